@@ -17,21 +17,21 @@ public record EndpointAddress(String text, boolean secure, String host, int port
     /// Splits the elements that are comma-separated lists, and drops blanks around the commas and empty parts. A comma
     /// in the path of a Unix socket stays, unless a scheme follows it.
     public static List<String> split(List<String> texts) {
-        var all = new ArrayList<String>();
+        var endpoints = new ArrayList<String>();
         for (var text : texts) {
             if (text.indexOf(',') < 0) {
-                all.add(text);
+                endpoints.add(text);
                 continue;
             }
             for (var group : text.split(",(?=\\s*\\w+://)", -1)) {
-                boolean socket = group.strip().toLowerCase(Locale.ROOT).matches("(?s)unixs?://.*");
-                Stream.of(socket ? new String[] {group} : group.split(",", -1))
+                boolean isSocket = group.strip().toLowerCase(Locale.ROOT).matches("(?s)unixs?://.*");
+                Stream.of(isSocket ? new String[] {group} : group.split(",", -1))
                         .map(String::strip)
-                        .filter(each -> !each.isEmpty())
-                        .forEach(all::add);
+                        .filter(part -> !part.isEmpty())
+                        .forEach(endpoints::add);
             }
         }
-        return List.copyOf(all);
+        return List.copyOf(endpoints);
     }
 
     /// Parses `host`, `host:port`, URLs with the schemes `http`, `https`, `unix` and `unixs`, and gRPC's
@@ -39,10 +39,10 @@ public record EndpointAddress(String text, boolean secure, String host, int port
     public static EndpointAddress parse(String text) {
         var rest = text.strip();
         var scheme = "";
-        int at = rest.indexOf("://");
-        if (at >= 0) {
-            scheme = rest.substring(0, at).toLowerCase(Locale.ROOT);
-            rest = rest.substring(at + 3);
+        int schemeEnd = rest.indexOf("://");
+        if (schemeEnd >= 0) {
+            scheme = rest.substring(0, schemeEnd).toLowerCase(Locale.ROOT);
+            rest = rest.substring(schemeEnd + 3);
         }
         switch (scheme) {
             case "unix", "unixs" -> {
@@ -52,14 +52,14 @@ public record EndpointAddress(String text, boolean secure, String host, int port
                 return new EndpointAddress(text, scheme.equals("unixs"), rest, -1);
             }
             case "", "http", "https" -> {
-                return hostAndPort(text, scheme.equals("https"), rest);
+                return parseHostAndPort(text, scheme.equals("https"), rest);
             }
             case "dns" -> {
                 if (!rest.startsWith("/")) {
                     throw new IllegalArgumentException("endpoint \"" + text
                             + "\" names a DNS server, which is not supported; write dns:///host:port");
                 }
-                return hostAndPort(text, false, rest.substring(1));
+                return parseHostAndPort(text, false, rest.substring(1));
             }
             default ->
                 throw new IllegalArgumentException(
@@ -67,7 +67,7 @@ public record EndpointAddress(String text, boolean secure, String host, int port
         }
     }
 
-    private static EndpointAddress hostAndPort(String text, boolean secure, String rest) {
+    private static EndpointAddress parseHostAndPort(String text, boolean secure, String rest) {
         int slash = rest.indexOf('/');
         var authority = slash < 0 ? rest : rest.substring(0, slash);
         if (authority.chars().anyMatch(c -> c == ',' || c == ';' || Character.isWhitespace(c))

@@ -19,7 +19,7 @@ import javax.naming.directory.InitialDirContext;
 /// @param scheme `https` for a record of the `-ssl` service, otherwise `http`
 /// @param host the target without its final dot, in the case that the name server sent
 public record SrvRecord(String scheme, int priority, int weight, String host, int port) {
-    private static final Pattern TEXT = Pattern.compile("(\\d{1,5}) (\\d{1,5}) (\\d{1,5}) (\\S*?)\\.?");
+    private static final Pattern RECORD_PATTERN = Pattern.compile("(\\d{1,5}) (\\d{1,5}) (\\d{1,5}) (\\S*?)\\.?");
 
     /// Returns the records of `_SERVICE[-ssl][-SUFFIX]._tcp.DOMAIN` by ascending priority; none if the name is unknown.
     ///
@@ -35,10 +35,10 @@ public record SrvRecord(String scheme, int priority, int weight, String host, in
             var records = query(name, scheme);
             records.sort(Comparator.comparingInt(SrvRecord::priority));
             return records;
-        } catch (NameNotFoundException absent) {
+        } catch (NameNotFoundException e) {
             return List.of();
-        } catch (NamingException failed) {
-            throw new IOException("lookup " + name + ": " + failed.getExplanation(), failed);
+        } catch (NamingException e) {
+            throw new IOException("lookup " + name + ": " + e.getExplanation(), e);
         }
     }
 
@@ -54,7 +54,7 @@ public record SrvRecord(String scheme, int priority, int weight, String host, in
             var texts = context.getAttributes(name, new String[] {"SRV"}).get("SRV");
             var records = new ArrayList<SrvRecord>();
             for (int i = 0; texts != null && i < texts.size(); i++) {
-                var fields = TEXT.matcher(String.valueOf(texts.get(i)));
+                var fields = RECORD_PATTERN.matcher(String.valueOf(texts.get(i)));
                 if (!fields.matches()) {
                     throw new NamingException("malformed SRV record");
                 }
@@ -79,16 +79,16 @@ public record SrvRecord(String scheme, int priority, int weight, String host, in
     /// @throws IOException if there is no record
     public static List<SrvRecord> clients(String domain, String suffix) throws IOException {
         var records = new ArrayList<SrvRecord>();
-        var none = new IOException("no etcd client SRV records found for " + domain);
+        var noRecordsError = new IOException("no etcd client SRV records found for " + domain);
         for (var scheme : List.of("https", "http")) {
             try {
                 records.addAll(lookup("etcd-client", scheme, suffix, domain));
-            } catch (IOException failed) {
-                none.addSuppressed(failed);
+            } catch (IOException e) {
+                noRecordsError.addSuppressed(e);
             }
         }
         if (records.isEmpty()) {
-            throw none;
+            throw noRecordsError;
         }
         return records;
     }

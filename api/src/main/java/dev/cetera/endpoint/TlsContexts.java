@@ -33,18 +33,18 @@ import org.jspecify.annotations.Nullable;
 /// unusable, the previous context stays in use.
 public final class TlsContexts {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
-    private static final byte[] PROBE = "whose key is it".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] KEY_CHECK_MESSAGE = "whose key is it".getBytes(StandardCharsets.US_ASCII);
 
     private TlsContexts() {}
 
     /// Returns a context that reloads its files when they change.
     ///
-    /// @param authorities the trusted CAs; null for the JVM's
-    /// @param certificate the client certificate; null for none, in which case `key` is ignored
+    /// @param caFile the trusted CAs; null for the JVM's
+    /// @param certFile the client certificate; null for none, in which case `keyFile` is ignored
     /// @throws IllegalArgumentException if the files cannot be loaded
     public static SSLContext context(
-            @Nullable Path authorities, @Nullable Path certificate, @Nullable Path key, Checks checks) {
-        return context(authorities, certificate, key, checks, "");
+            @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks) {
+        return context(caFile, certFile, keyFile, checks, "");
     }
 
     /// Returns a reloading context with a fixed server name, for HTTP clients that cannot choose the name to
@@ -52,22 +52,19 @@ public final class TlsContexts {
     ///
     /// @param serverName the name that servers' certificates must have; empty for each server's host
     public static SSLContext context(
-            @Nullable Path authorities,
-            @Nullable Path certificate,
-            @Nullable Path key,
-            Checks checks,
-            String serverName) {
+            @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile, Checks checks, String serverName) {
         try {
             var context = SSLContext.getInstance("TLS");
-            KeyManager[] keys = certificate == null || key == null
+            KeyManager[] keys = certFile == null || keyFile == null
                     ? null
                     : new KeyManager[] {
                         new ClientKeyManager(reloading(
-                                List.of(certificate, key), () -> identity(certificates(certificate), key(key))))
+                                List.of(certFile, keyFile),
+                                () -> checkedIdentity(readCertificates(certFile), key(keyFile))))
                     };
-            var files = authorities == null ? List.<Path>of() : List.of(authorities);
+            var files = caFile == null ? List.<Path>of() : List.of(caFile);
             var trust = new ServerTrustManager(
-                    checks == Checks.NONE ? null : reloading(files, () -> trusting(authorities)), serverName);
+                    checks == Checks.NONE ? null : reloading(files, () -> loadVerifier(caFile)), serverName);
             context.init(keys, new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException e) {
@@ -81,15 +78,15 @@ public final class TlsContexts {
         NONE
     }
 
-    /// Returns a verifier for the CAs in a file, or for the JVM's if `authorities` is null.
-    private static CertificateVerifier trusting(@Nullable Path authorities)
+    /// Returns a verifier for the CAs in a file, or for the JVM's if `caFile` is null.
+    private static CertificateVerifier loadVerifier(@Nullable Path caFile)
             throws IOException, GeneralSecurityException {
-        return authorities == null
+        return caFile == null
                 ? CertificateVerifier.ofJdkTrustStore()
-                : new CertificateVerifier(certificates(authorities));
+                : new CertificateVerifier(readCertificates(caFile));
     }
 
-    private static List<X509Certificate> certificates(Path file) throws IOException, CertificateException {
+    private static List<X509Certificate> readCertificates(Path file) throws IOException, CertificateException {
         var certificates = new ArrayList<X509Certificate>();
         for (var block : Pem.blocks(Files.readAllBytes(file))) {
             if (block.type().endsWith(Pem.CERTIFICATE)) {
@@ -118,25 +115,26 @@ public final class TlsContexts {
 
     /// Checks that the key belongs to the certificate. A mismatch would otherwise cause handshake failures without
     /// a clear reason.
-    private static Identity identity(List<X509Certificate> chain, PrivateKey key) throws GeneralSecurityException {
+    private static Identity checkedIdentity(List<X509Certificate> chain, PrivateKey key)
+            throws GeneralSecurityException {
         if (!matches(key, chain.get(0).getPublicKey())) {
             throw new InvalidKeyException("private key does not match public key");
         }
         return new Identity(chain.toArray(new X509Certificate[0]), key);
     }
 
-    private static boolean matches(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
+    private static boolean matches(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
         if (key instanceof RSAKey rsa) {
-            return certified instanceof RSAKey other && rsa.getModulus().equals(other.getModulus());
+            return publicKey instanceof RSAKey other && rsa.getModulus().equals(other.getModulus());
         }
         var signature = Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : key.getAlgorithm());
         signature.initSign(key);
-        signature.update(PROBE);
-        var signed = signature.sign();
+        signature.update(KEY_CHECK_MESSAGE);
+        var signatureBytes = signature.sign();
         try {
-            signature.initVerify(certified);
-            signature.update(PROBE);
-            return signature.verify(signed);
+            signature.initVerify(publicKey);
+            signature.update(KEY_CHECK_MESSAGE);
+            return signature.verify(signatureBytes);
         } catch (InvalidKeyException | SignatureException e) {
             return false; // the keys have different algorithms
         }

@@ -18,13 +18,13 @@ public record MemberMetrics(List<Sample> samples) {
     public record Sample(String name, String labels, double value) {
         /// Returns empty for a comment, a malformed line, `NaN` and `Inf`.
         public static Optional<Sample> parse(String line) {
-            var found = LINE.matcher(line);
-            if (!found.matches()) {
+            var match = LINE.matcher(line);
+            if (!match.matches()) {
                 return Optional.empty();
             }
-            var labels = Objects.requireNonNullElse(found.group(2), "");
-            double value = Double.parseDouble(found.group(3));
-            return Double.isFinite(value) ? Optional.of(new Sample(found.group(1), labels, value)) : Optional.empty();
+            var labels = Objects.requireNonNullElse(match.group(2), "");
+            double value = Double.parseDouble(match.group(3));
+            return Double.isFinite(value) ? Optional.of(new Sample(match.group(1), labels, value)) : Optional.empty();
         }
     }
 
@@ -39,7 +39,8 @@ public record MemberMetrics(List<Sample> samples) {
     /// Returns the value of the first of these series that exists. A series is a name followed by its labels.
     public OptionalLong value(String... series) {
         return Stream.of(series)
-                .flatMap(wanted -> samples.stream().filter(sample -> wanted.equals(sample.name() + sample.labels())))
+                .flatMap(seriesName ->
+                        samples.stream().filter(sample -> seriesName.equals(sample.name() + sample.labels())))
                 .mapToLong(sample -> (long) sample.value())
                 .findFirst();
     }
@@ -50,7 +51,7 @@ public record MemberMetrics(List<Sample> samples) {
         return samples.stream()
                 .flatMap(sample ->
                         pattern.matcher(sample.name() + sample.labels()).results())
-                .map(found -> found.group(1))
+                .map(match -> match.group(1))
                 .toList();
     }
 

@@ -72,30 +72,31 @@ public final class CertificateVerifier {
 
     /// Verifies a client's certificate.
     ///
-    /// @param presented the leaf, followed by any intermediates in any order
-    public void verifyClient(List<X509Certificate> presented) throws VerificationException {
-        checkCertificate(presented.get(0));
-        new Search(presented, CLIENT_AUTH, false).run();
+    /// @param peerCertificates the leaf, followed by any intermediates in any order
+    public void verifyClient(List<X509Certificate> peerCertificates) throws VerificationException {
+        checkCertificate(peerCertificates.get(0));
+        new ChainSearch(peerCertificates, CLIENT_AUTH, false).run();
     }
 
     /// Verifies a server's certificate. As in etcd 3.3, the common name of a certificate without alternative names
     /// counts as its host name, unless a CA has name constraints; newer Go releases reject such a certificate.
     ///
-    /// @param presented the leaf, followed by any intermediates in any order
+    /// @param peerCertificates the leaf, followed by any intermediates in any order
     /// @param peer the dialed DNS name or IP address. A port is ignored: gRPC leaves it on a name with an
     ///     underscore.
-    public void verifyServer(List<X509Certificate> presented, @Nullable String peer) throws VerificationException {
+    public void verifyServer(List<X509Certificate> peerCertificates, @Nullable String peer)
+            throws VerificationException {
         if (peer == null) {
             throw new VerificationException("x509: cannot verify a server without its host name");
         }
         var host = peer.replaceFirst("^([^:]*|\\[.*]):\\d+$", "$1");
-        var leaf = presented.get(0);
+        var leaf = peerCertificates.get(0);
         checkCertificate(leaf);
         boolean byCommonName = SubjectNames.onlyCommonNameCovers(leaf, host);
         if (!byCommonName) {
             SubjectNames.verify(leaf, host);
         }
-        new Search(presented, SERVER_AUTH, byCommonName).run();
+        new ChainSearch(peerCertificates, SERVER_AUTH, byCommonName).run();
     }
 
     /// Checks the critical extensions and the validity period, which apply at every position in a chain.
@@ -143,15 +144,16 @@ public final class CertificateVerifier {
     }
 
     /// Whether two certificates are for the same entity, which a chain may contain only once.
-    private static boolean isSameEntity(X509Certificate one, X509Certificate other) {
-        return one.getSubjectX500Principal().equals(other.getSubjectX500Principal())
-                && one.getPublicKey().equals(other.getPublicKey())
+    private static boolean isSameEntity(X509Certificate first, X509Certificate second) {
+        return first.getSubjectX500Principal().equals(second.getSubjectX500Principal())
+                && first.getPublicKey().equals(second.getPublicKey())
                 && Arrays.equals(
-                        one.getExtensionValue(SubjectNames.EXTENSION), other.getExtensionValue(SubjectNames.EXTENSION));
+                        first.getExtensionValue(SubjectNames.EXTENSION),
+                        second.getExtensionValue(SubjectNames.EXTENSION));
     }
 
     /// One depth-first search for a valid chain. Confined to the calling thread.
-    private final class Search {
+    private final class ChainSearch {
         private final List<X509Certificate> intermediates;
         private final String usage;
         private final boolean byCommonName;
@@ -167,11 +169,11 @@ public final class CertificateVerifier {
         /// The reason why the first CA with a matching subject was not the issuer.
         private String hint = "";
 
-        Search(List<X509Certificate> presented, String usage, boolean byCommonName) {
-            this.intermediates = presented.stream().skip(1).distinct().toList();
+        ChainSearch(List<X509Certificate> peerCertificates, String usage, boolean byCommonName) {
+            this.intermediates = peerCertificates.stream().skip(1).distinct().toList();
             this.usage = usage;
             this.byCommonName = byCommonName;
-            chain.add(presented.get(0));
+            chain.add(peerCertificates.get(0));
         }
 
         void run() throws VerificationException {
@@ -200,9 +202,9 @@ public final class CertificateVerifier {
                             "x509: signature check attempts limit reached while verifying certificate chain");
                     return false;
                 }
-                if (chain.stream().noneMatch(each -> isSameEntity(each, ca))
+                if (chain.stream().noneMatch(certificate -> isSameEntity(certificate, ca))
                         && hasSigned(ca, child)
-                        && completes(ca, trusted)) {
+                        && completesChain(ca, trusted)) {
                     return true;
                 }
             }
@@ -228,7 +230,7 @@ public final class CertificateVerifier {
         }
 
         /// Whether a valid chain continues with `ca`.
-        private boolean completes(X509Certificate ca, boolean trusted) {
+        private boolean completesChain(X509Certificate ca, boolean trusted) {
             int intermediatesBelow = chain.size() - 1;
             chain.add(ca);
             try {
@@ -263,8 +265,8 @@ public final class CertificateVerifier {
                     throw new VerificationException(
                             "x509: certificate relies on legacy Common Name field, use SANs instead");
                 }
-                for (var below : chain.subList(0, i)) {
-                    constraints.check(below);
+                for (var descendant : chain.subList(0, i)) {
+                    constraints.check(descendant);
                 }
             }
             checkPolicies();
@@ -273,7 +275,7 @@ public final class CertificateVerifier {
         /// Policies can invalidate a chain only if one of its certificates requires them.
         private void checkPolicies() throws VerificationException {
             var path = chain.subList(0, chain.size() - 1);
-            if (path.stream().anyMatch(each -> each.getExtensionValue(POLICY_CONSTRAINTS) != null)) {
+            if (path.stream().anyMatch(certificate -> certificate.getExtensionValue(POLICY_CONSTRAINTS) != null)) {
                 try {
                     Pkix.validate(path, chain.get(chain.size() - 1));
                 } catch (GeneralSecurityException e) {

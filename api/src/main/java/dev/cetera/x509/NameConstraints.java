@@ -51,13 +51,15 @@ final class NameConstraints {
         }
         for (var name : SubjectNames.of(certificate)) {
             var domain = name.tag == Der.IP_ADDRESS ? "" : domain(name);
-            var allowed =
-                    permitted.stream().filter(each -> each.tag == name.tag).toList();
-            if (!allowed.isEmpty() && allowed.stream().noneMatch(each -> contains(each, name, domain))) {
+            var allowed = permitted.stream()
+                    .filter(constraint -> constraint.tag == name.tag)
+                    .toList();
+            if (!allowed.isEmpty() && allowed.stream().noneMatch(constraint -> contains(constraint, name, domain))) {
                 throw violation(name, "is not permitted by any constraint");
             }
-            for (var each : excluded) {
-                if (each.tag == name.tag && (contains(each, name, domain) || wildcardCovers(domain, each))) {
+            for (var constraint : excluded) {
+                if (constraint.tag == name.tag
+                        && (contains(constraint, name, domain) || wildcardCovers(domain, constraint))) {
                     throw violation(name, "is excluded by a constraint");
                 }
             }
@@ -68,14 +70,14 @@ final class NameConstraints {
     private static String domain(Der name) throws VerificationException {
         var domain = name.text();
         if (name.tag == Der.EMAIL) {
-            int at = domain.indexOf('@');
-            if (at <= 0) {
+            int atSignIndex = domain.indexOf('@');
+            if (atSignIndex <= 0) {
                 throw violation(name, "cannot be parsed");
             }
-            domain = domain.substring(at + 1);
+            domain = domain.substring(atSignIndex + 1);
         } else if (name.tag == Der.URI) {
             var host = URI_HOST.matcher(domain);
-            if (!host.matches() || SubjectNames.literal(host.group(1)) != null) {
+            if (!host.matches() || SubjectNames.parseIpLiteral(host.group(1)) != null) {
                 throw violation(name, "cannot be matched against constraints");
             }
             domain = host.group(1);
@@ -92,11 +94,11 @@ final class NameConstraints {
             return isInNetwork(name.content, constraint.content);
         }
         var text = constraint.text();
-        int at = text.indexOf('@');
-        if (name.tag == Der.EMAIL && at >= 0) {
+        int atSignIndex = text.indexOf('@');
+        if (name.tag == Der.EMAIL && atSignIndex >= 0) {
             // The local part is case-sensitive.
-            return name.text().startsWith(text.substring(0, at + 1))
-                    && Ascii.equalsIgnoreCase(domain, text.substring(at + 1));
+            return name.text().startsWith(text.substring(0, atSignIndex + 1))
+                    && Ascii.equalsIgnoreCase(domain, text.substring(atSignIndex + 1));
         }
         var suffix = Ascii.toLowerCase(text);
         return suffix.isEmpty()

@@ -29,15 +29,16 @@ public record Pem(String type, byte[] der) {
     private static final int LINE_LENGTH = 64;
 
     /// DER of `SEQUENCE { OID 1.2.840.113549.1.1.1, NULL }`.
-    private static final byte[] RSA = {
+    private static final byte[] RSA_ALGORITHM_ID = {
         0x30, 0x0d, 0x06, 0x09, 0x2a, (byte) 0x86, 0x48, (byte) 0x86, (byte) 0xf7, 0x0d, 0x01, 0x01, 0x01, 0x05, 0x00
     };
     /// DER of `OID 1.2.840.10045.2.1`.
-    private static final byte[] EC = {0x06, 0x07, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 0x02, 0x01};
+    private static final byte[] EC_PUBLIC_KEY_OID = {0x06, 0x07, 0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 0x02, 0x01
+    };
     private static final byte[] VERSION_0 = {0x02, 0x01, 0x00};
     private static final int SEQUENCE = 0x30;
     private static final int INTEGER = 0x02;
-    private static final int OCTETS = 0x04;
+    private static final int OCTET_STRING = 0x04;
     private static final int CURVE_TAG = 0xa0;
 
     /// Returns all blocks in order. Text between blocks is ignored, and a damaged block is skipped, as in Go.
@@ -48,7 +49,7 @@ public record Pem(String type, byte[] der) {
             try {
                 var base64 = HEADER_OR_SPACE.matcher(block.group(2)).replaceAll("");
                 blocks.add(new Pem(block.group(1), Base64.getDecoder().decode(base64)));
-            } catch (IllegalArgumentException damaged) {
+            } catch (IllegalArgumentException e) {
                 // Skipped.
             }
         }
@@ -72,29 +73,34 @@ public record Pem(String type, byte[] der) {
         List<Der> fields;
         try {
             fields = Der.parse(der).children();
-        } catch (VerificationException malformed) {
-            throw new GeneralSecurityException("malformed private key", malformed);
+        } catch (VerificationException e) {
+            throw new GeneralSecurityException("malformed private key", e);
         }
         // Each encoding is a sequence that begins with a version; the type of the second field identifies it.
-        return pkcs8(
+        return parsePkcs8(
                 switch (fields.size() < 2 ? SEQUENCE : fields.get(1).tag) {
-                    case INTEGER -> tagged(SEQUENCE, VERSION_0, RSA, tagged(OCTETS, der));
-                    case OCTETS ->
-                        tagged(SEQUENCE, VERSION_0, tagged(SEQUENCE, EC, curve(fields)), tagged(OCTETS, der));
+                    case INTEGER ->
+                        encodeElement(SEQUENCE, VERSION_0, RSA_ALGORITHM_ID, encodeElement(OCTET_STRING, der));
+                    case OCTET_STRING ->
+                        encodeElement(
+                                SEQUENCE,
+                                VERSION_0,
+                                encodeElement(SEQUENCE, EC_PUBLIC_KEY_OID, curve(fields)),
+                                encodeElement(OCTET_STRING, der));
                     default -> der;
                 });
     }
 
-    private static PrivateKey pkcs8(byte[] der) throws GeneralSecurityException {
-        GeneralSecurityException last = null;
+    private static PrivateKey parsePkcs8(byte[] der) throws GeneralSecurityException {
+        GeneralSecurityException lastError = null;
         for (var algorithm : List.of("RSA", "EC", "EdDSA")) {
             try {
                 return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(der));
             } catch (GeneralSecurityException e) {
-                last = e; // try the next algorithm
+                lastError = e; // try the next algorithm
             }
         }
-        throw new GeneralSecurityException("unsupported private key algorithm", last);
+        throw new GeneralSecurityException("unsupported private key algorithm", lastError);
     }
 
     /// Returns the curve's OID, which is the field with tag 0 of a SEC1 key.
@@ -107,25 +113,25 @@ public record Pem(String type, byte[] der) {
         throw new GeneralSecurityException("EC private key does not specify its curve");
     }
 
-    private static byte[] tagged(int tag, byte[]... parts) {
+    private static byte[] encodeElement(int tag, byte[]... parts) {
         var content = new java.io.ByteArrayOutputStream();
         for (var part : parts) {
             content.writeBytes(part);
         }
-        var whole = new java.io.ByteArrayOutputStream();
-        whole.write(tag);
+        var element = new java.io.ByteArrayOutputStream();
+        element.write(tag);
         int length = content.size();
         if (length < 0x80) {
-            whole.write(length);
+            element.write(length);
         } else if (length < 0x100) {
-            whole.write(0x81);
-            whole.write(length);
+            element.write(0x81);
+            element.write(length);
         } else {
-            whole.write(0x82);
-            whole.write(length >> 8);
-            whole.write(length);
+            element.write(0x82);
+            element.write(length >> 8);
+            element.write(length);
         }
-        whole.writeBytes(content.toByteArray());
-        return whole.toByteArray();
+        element.writeBytes(content.toByteArray());
+        return element.toByteArray();
     }
 }

@@ -32,7 +32,7 @@ public final class ReloadingFiles<T> {
         default void reloaded() {}
 
         /// Called once for each change of the files and each distinct error message.
-        void failed(Exception error);
+        void e(Exception error);
     }
 
     /// Detects a change without reading the file: replacing it changes the file key, and writing to it changes
@@ -43,10 +43,10 @@ public final class ReloadingFiles<T> {
     private final List<Path> files;
     private final Loader<T, ?> loader;
     private final Listener listener;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final ReentrantLock lock = new ReentrantLock();
 
-    private List<@Nullable Fingerprint> seen;
+    private List<@Nullable Fingerprint> lastFingerprints;
     private T current;
 
     /// The error of the last reload, or null if it succeeded.
@@ -56,12 +56,12 @@ public final class ReloadingFiles<T> {
     private long lastFailureNanos;
 
     public <E extends Exception> ReloadingFiles(
-            List<Path> files, Loader<T, E> loader, Listener listener, LongSupplier nanos) throws E {
+            List<Path> files, Loader<T, E> loader, Listener listener, LongSupplier nanoClock) throws E {
         this.files = List.copyOf(files);
         this.loader = loader;
         this.listener = listener;
-        this.nanos = nanos;
-        seen = fingerprints();
+        this.nanoClock = nanoClock;
+        lastFingerprints = fingerprints();
         current = loader.read();
     }
 
@@ -71,11 +71,11 @@ public final class ReloadingFiles<T> {
         lock.lock();
         try {
             var fingerprints = fingerprints();
-            if (!fingerprints.equals(seen)) {
-                seen = fingerprints;
+            if (!fingerprints.equals(lastFingerprints)) {
+                lastFingerprints = fingerprints;
                 lastError = null;
                 reload();
-            } else if (lastError != null && nanos.getAsLong() - lastFailureNanos >= RETRY_NANOS) {
+            } else if (lastError != null && nanoClock.getAsLong() - lastFailureNanos >= RETRY_NANOS) {
                 reload();
             }
             return current;
@@ -99,13 +99,13 @@ public final class ReloadingFiles<T> {
             current = loader.read();
             lastError = null;
             listener.reloaded();
-        } catch (Exception unusable) {
-            var why = String.valueOf(unusable.getMessage());
-            if (!why.equals(lastError)) {
-                listener.failed(unusable);
+        } catch (Exception e) {
+            var reason = String.valueOf(e.getMessage());
+            if (!reason.equals(lastError)) {
+                listener.e(e);
             }
-            lastError = why;
-            lastFailureNanos = nanos.getAsLong();
+            lastError = reason;
+            lastFailureNanos = nanoClock.getAsLong();
         }
     }
 
@@ -121,7 +121,7 @@ public final class ReloadingFiles<T> {
         try {
             var attributes = Files.readAttributes(file, BasicFileAttributes.class);
             return new Fingerprint(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
-        } catch (IOException absent) {
+        } catch (IOException e) {
             return null; // a file that reappears counts as changed
         }
     }

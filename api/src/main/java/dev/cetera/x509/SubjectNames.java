@@ -32,7 +32,7 @@ public final class SubjectNames {
     }
 
     static void verify(X509Certificate certificate, String host) throws VerificationException {
-        var address = literal(host);
+        var address = parseIpLiteral(host);
         var candidates = new ArrayList<String>();
         for (var name : of(certificate)) {
             if (name.tag == (address == null ? Der.DNS_NAME : Der.IP_ADDRESS)) {
@@ -54,7 +54,7 @@ public final class SubjectNames {
 
     /// Whether the certificate has no alternative names, and its common name matches the DNS name `host`.
     static boolean onlyCommonNameCovers(X509Certificate certificate, String host) throws VerificationException {
-        if (certificate.getExtensionValue(EXTENSION) != null || literal(host) != null) {
+        if (certificate.getExtensionValue(EXTENSION) != null || parseIpLiteral(host) != null) {
             return false;
         }
         var commonName = "";
@@ -81,10 +81,10 @@ public final class SubjectNames {
     }
 
     /// Parses an IP address, which may have brackets and a zone. Returns null for anything else.
-    static @Nullable InetAddress literal(String host) {
-        var bare = host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
-        int zone = bare.indexOf('%');
-        var address = zone < 0 ? bare : bare.substring(0, zone);
+    static @Nullable InetAddress parseIpLiteral(String host) {
+        var unbracketed = host.startsWith("[") && host.endsWith("]") ? host.substring(1, host.length() - 1) : host;
+        int zone = unbracketed.indexOf('%');
+        var address = zone < 0 ? unbracketed : unbracketed.substring(0, zone);
         return InetAddresses.isInetAddress(address) ? InetAddresses.forString(address) : null;
     }
 
@@ -96,8 +96,8 @@ public final class SubjectNames {
         }
     }
 
-    private static boolean matches(String certified, String host) {
-        var pattern = Ascii.toLowerCase(certified);
+    private static boolean matches(String certificateName, String host) {
+        var pattern = Ascii.toLowerCase(certificateName);
         var name = Ascii.toLowerCase(host);
         var relative = name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
         if (!Arrays.stream(relative.split("\\.", -1)).allMatch(LABEL.asMatchPredicate())) {

@@ -71,7 +71,7 @@ public interface AsyncKV {
 
     /// The asynchronous form of [KV#stream]. The default implementation reads the range with one [#get(Op.Get)].
     default CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunks) {
-        return ChainedFuture.of(get(get), whole -> RangeStreamCall.deliver(whole, chunks));
+        return ChainedFuture.of(get(get), response -> RangeStreamCall.deliver(response, chunks));
     }
 
     /// Executes an operation of any type.

@@ -305,9 +305,7 @@ public final class Auth {
                     RetryPolicy.ALWAYS,
                     response -> new RoleResponse(
                             Protos.header(response.getHeader()),
-                            response.getPermList().stream()
-                                    .map(Auth::permission)
-                                    .toList()));
+                            response.getPermList().stream().map(Auth::fromProto).toList()));
         }
 
         /// The asynchronous form of [Auth#roles].
@@ -334,7 +332,7 @@ public final class Auth {
                     AuthGrpc.getRoleGrantPermissionMethod(),
                     AuthRoleGrantPermissionRequest.newBuilder()
                             .setName(role)
-                            .setPerm(message(permission))
+                            .setPerm(toProto(permission))
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
                     response -> new DoneResponse(Protos.header(response.getHeader())));
@@ -354,7 +352,7 @@ public final class Auth {
         }
     }
 
-    private static dev.cetera.api.authpb.Permission message(Permission permission) {
+    private static dev.cetera.api.authpb.Permission toProto(Permission permission) {
         return dev.cetera.api.authpb.Permission.newBuilder()
                 .setPermType(
                         switch (permission.access()) {
@@ -367,7 +365,7 @@ public final class Auth {
                 .build();
     }
 
-    private static Permission permission(dev.cetera.api.authpb.Permission message) {
+    private static Permission fromProto(dev.cetera.api.authpb.Permission message) {
         var access = switch (message.getPermType()) {
             case WRITE -> Access.WRITE;
             case READWRITE -> Access.READ_WRITE;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Starts calls on the transport with the settings (timeout, metadata, endpoint) of one view of the client.
 record CallInvoker(Transport transport, CallSettings settings) {
     /// The maximum number of consecutive times that a stream is reopened with a new token, as a member may reject each.
-    static final int MAX_LOGINS = 3;
+    static final int MAX_REAUTHENTICATIONS = 3;
 
     CallInvoker within(Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
@@ -26,12 +26,12 @@ record CallInvoker(Transport transport, CallSettings settings) {
     }
 
     /// Returns a copy without a timeout, for long-lived streams.
-    CallInvoker untimed() {
+    CallInvoker withoutTimeout() {
         return new CallInvoker(transport, new CallSettings(null, settings.metadata(), settings.endpoint()));
     }
 
-    CallInvoker at(String endpoint) {
-        return new CallInvoker(transport, settings.at(endpoint));
+    CallInvoker withEndpoint(String endpoint) {
+        return new CallInvoker(transport, settings.withEndpoint(endpoint));
     }
 
     CallInvoker requiringLeader() {
@@ -43,19 +43,21 @@ record CallInvoker(Transport transport, CallSettings settings) {
         return transport.call(method, request, retryPolicy, settings, mapper, EtcdException::from);
     }
 
-    <Q, A, R> CompletableFuture<R> timed(
+    <Q, A, R> CompletableFuture<R> callTimed(
             MethodDescriptor<Q, A> method, Q request, RetryPolicy retryPolicy, TimedResponseMapper<A, R> mapper) {
-        return transport.timed(method, request, retryPolicy, settings, mapper, EtcdException::from);
+        return transport.callTimed(method, request, retryPolicy, settings, mapper, EtcdException::from);
     }
 
     <Q, A> StreamCall<Q, A> open(
-            MethodDescriptor<Q, A> method, @Nullable StreamCall<?, ?> failed, StreamCall.Listener<Q, A> listener) {
-        return transport.open(method, settings, failed, listener);
+            MethodDescriptor<Q, A> method,
+            @Nullable StreamCall<?, ?> failedStream,
+            StreamCall.Listener<Q, A> listener) {
+        return transport.open(method, settings, failedStream, listener);
     }
 
     /// Returns whether a stream was rejected only because of its token. The next stream uses a new token.
     boolean hadStaleToken(@Nullable CallFailure failure) {
-        return failure != null && transport.hasLogin() && failure.isStaleToken();
+        return failure != null && transport.hasCredentials() && failure.isStaleToken();
     }
 
     /// Waits for a call; an interrupt cancels it. Safe on virtual threads, because it parks without holding a lock.

@@ -41,7 +41,7 @@ public final class Client implements AutoCloseable {
     private final Transport transport;
     private final CallInvoker calls;
     /// Runs the application's listeners.
-    private final Executor listeners;
+    private final Executor listenerExecutor;
     private final KV kv;
     private final Lease lease;
     private final KeepAliveManager keepAlives;
@@ -55,16 +55,16 @@ public final class Client implements AutoCloseable {
     Client(ClientConfig config, Executor pool) {
         this.config = config;
         this.executor = new ClientExecutor(pool);
-        this.transport = new Transport(settings(config, executor));
+        this.transport = new Transport(transportConfig(config, executor));
         var timeout = config.timeout();
         var defaults = timeout.isZero() ? CallSettings.DEFAULTS : CallSettings.DEFAULTS.withTimeout(timeout);
         this.calls = new CallInvoker(transport, defaults);
-        var streams = new CallInvoker(transport, CallSettings.DEFAULTS);
+        var streamInvoker = new CallInvoker(transport, CallSettings.DEFAULTS);
         this.kv = KV.over(new RemoteKV(calls));
-        this.listeners = config.executor().orElse(Runnable::run);
-        this.keepAlives = new KeepAliveManager(streams, listeners);
+        this.listenerExecutor = config.executor().orElse(Runnable::run);
+        this.keepAlives = new KeepAliveManager(streamInvoker, listenerExecutor);
         this.lease = new Lease(calls, keepAlives);
-        this.watch = new Watch(streams, listeners);
+        this.watch = new Watch(streamInvoker, listenerExecutor);
     }
 
     /// Connects to `endpoints` with default settings: no TLS configuration and no credentials.
@@ -83,7 +83,7 @@ public final class Client implements AutoCloseable {
     /// @throws DeadlineException if connecting or authenticating exceeds the dial timeout
     /// @throws EtcdException if authentication fails or the cluster is too old
     public static Client connect(ClientConfig config) {
-        var client = new Client(config, ClientExecutor.asNeeded());
+        var client = new Client(config, ClientExecutor.newCachedPool());
         try {
             client.dial();
         } catch (RuntimeException | Error e) {
@@ -157,11 +157,11 @@ public final class Client implements AutoCloseable {
 
     /// Replaces the endpoints. An endpoint that remains in the list keeps its connection.
     public void endpoints(List<String> endpoints) {
-        var all = EndpointAddress.split(endpoints);
-        if (all.isEmpty()) {
+        var splitEndpoints = EndpointAddress.split(endpoints);
+        if (splitEndpoints.isEmpty()) {
             throw new ClientException(ClientException.Reason.NO_ENDPOINTS);
         }
-        transport.endpoints(all);
+        transport.endpoints(splitEndpoints);
     }
 
     /// Replaces the endpoints with the client URLs that the members advertise. Skips URLs that are not valid endpoints,
@@ -172,7 +172,7 @@ public final class Client implements AutoCloseable {
 
     /// Creates a client that authenticates as another user and has its own connections.
     public Client as(String user, String password) {
-        var other = new ClientConfig(
+        var otherConfig = new ClientConfig(
                 endpoints(),
                 Optional.of(new ClientConfig.Login(user, password)),
                 config.tls(),
@@ -186,18 +186,18 @@ public final class Client implements AutoCloseable {
                 config.metadata(),
                 config.observer(),
                 config.executor());
-        return connect(other);
+        return connect(otherConfig);
     }
 
     /// Returns whether this client has been closed.
     public boolean isClosed() {
-        return transport.closed();
+        return transport.isClosed();
     }
 
     /// Runs `task` after a delay on a client thread, where it may block. Closing the client runs it immediately.
     /// Intended for background work, such as that of the recipes.
-    public void later(Runnable task, Duration pause) {
-        transport.afterPause(task, pause.toNanos());
+    public void later(Runnable task, Duration delay) {
+        transport.runAfterDelay(task, delay.toNanos());
     }
 
     /// Ends all calls, watches and keep-alives with a [ClosedException]. Leases are not revoked; they remain until they
@@ -211,20 +211,20 @@ public final class Client implements AutoCloseable {
     }
 
     /// Returns an invoker with this client's settings over an application-supplied channel.
-    CallInvoker over(Channel channel, CallOptions options) {
-        return new CallInvoker(transport.over(channel, options), calls.settings());
+    CallInvoker invokerFor(Channel channel, CallOptions options) {
+        return new CallInvoker(transport.forChannel(channel, options), calls.settings());
     }
 
-    Executor listeners() {
-        return listeners;
+    Executor listenerExecutor() {
+        return listenerExecutor;
     }
 
     private void dial() {
         if (config.dialing() == ClientConfig.Dialing.UNTIL_CONNECTED) {
-            awaitWithinDialTimeout(transport.connected(EtcdException::from));
+            awaitWithinDialTimeout(transport.whenConnected(EtcdException::from));
         }
         if (config.login().isPresent()) {
-            awaitWithinDialTimeout(transport.authenticated());
+            awaitWithinDialTimeout(transport.authenticate());
         }
         if (config.clusters() == ClientConfig.Clusters.SUPPORTED) {
             awaitWithinDialTimeout(checkVersions());
@@ -233,15 +233,15 @@ public final class Client implements AutoCloseable {
     }
 
     private <T extends @Nullable Object> void awaitWithinDialTimeout(CompletableFuture<T> future) {
-        var limit = config.dialTimeout();
+        var dialTimeout = config.dialTimeout();
         try {
-            if (limit.isZero()) {
+            if (dialTimeout.isZero()) {
                 future.get();
             } else {
-                future.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+                future.get(dialTimeout.toNanos(), TimeUnit.NANOSECONDS);
             }
         } catch (TimeoutException e) {
-            throw EtcdException.from(transport.expired(null, false));
+            throw EtcdException.from(transport.deadlineFailure(null, false));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CanceledException(EtcdException.Fate.NOT_APPLIED);
@@ -250,7 +250,7 @@ public final class Client implements AutoCloseable {
             if (failure != null) {
                 throw EtcdException.from(failure);
             }
-            throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e);
+            throw e.getCause() instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(e);
         }
     }
 
@@ -264,19 +264,19 @@ public final class Client implements AutoCloseable {
                         .handle((status, failure) -> Optional.ofNullable(status)))
                 .toList();
         return CompletableFuture.allOf(statuses.toArray(new CompletableFuture<?>[0]))
-                .thenAccept(all -> {
-                    var known = statuses.stream()
+                .thenAccept(ignored -> {
+                    var responses = statuses.stream()
                             .map(CompletableFuture::join)
                             .flatMap(Optional::stream)
                             .toList();
-                    if (known.isEmpty() || known.stream().anyMatch(status -> isOld(status.version()))) {
+                    if (responses.isEmpty() || responses.stream().anyMatch(status -> isOldVersion(status.version()))) {
                         throw new ClientException(ClientException.Reason.OLD_CLUSTER)
-                                .explainedBy(transport.expired(null, false));
+                                .withUnreachableCause(transport.deadlineFailure(null, false));
                     }
                 });
     }
 
-    static boolean isOld(String version) {
+    static boolean isOldVersion(String version) {
         var parts = version.split("\\.", 3);
         try {
             int major = Integer.parseInt(parts[0]);
@@ -291,15 +291,15 @@ public final class Client implements AutoCloseable {
         if (!interval.isZero()) {
             var unused = transport.schedule(
                     () -> {
-                        var unusedToo = syncEndpointsAsync().whenComplete((nothing, failure) -> scheduleSync());
+                        var unusedSync = syncEndpointsAsync().whenComplete((ignored, failure) -> scheduleSync());
                     },
                     interval.toNanos());
         }
     }
 
     private CompletableFuture<List<String>> syncEndpointsAsync() {
-        return ChainedFuture.of(cluster().within(Duration.ofSeconds(5)).async().list(), list -> {
-            var urls = list.members().stream()
+        return ChainedFuture.of(cluster().within(Duration.ofSeconds(5)).async().list(), response -> {
+            var urls = response.members().stream()
                     .filter(member -> member.role() == Cluster.Role.VOTER)
                     .flatMap(member -> member.clientUrls().stream())
                     .filter(this::isEndpoint)
@@ -325,13 +325,13 @@ public final class Client implements AutoCloseable {
         }
     }
 
-    private static TransportConfig settings(ClientConfig config, Executor own) {
+    private static TransportConfig transportConfig(ClientConfig config, Executor clientExecutor) {
         var addresses = config.endpoints().stream().map(EndpointAddress::parse).toList();
         var tls = config.tls().orElse(addresses.get(0).secure() ? Tls.system() : null);
         var keepAlive = config.keepAlive();
         return new TransportConfig(
                 addresses,
-                tls == null ? null : context(tls),
+                tls == null ? null : sslContext(tls),
                 tls != null && tls.scope() == Tls.Scope.ALL_BUT_HTTP
                         ? TransportConfig.Scope.ALL_BUT_HTTP
                         : TransportConfig.Scope.ALL,
@@ -348,13 +348,13 @@ public final class Client implements AutoCloseable {
                 },
                 config.limits().sendBytes(),
                 config.limits().receiveBytes(),
-                own,
+                clientExecutor,
                 config.metadata(),
-                (method, endpoint, code, nanos, attempts) -> SerialExecutor.run(
+                (method, endpoint, code, nanos, attempts) -> SerialExecutor.runLoggingErrors(
                         () -> config.observer().ended(method, endpoint, code, Duration.ofNanos(nanos), attempts)));
     }
 
-    private static SSLContext context(Tls tls) {
+    private static SSLContext sslContext(Tls tls) {
         return tls.context()
                 .orElseGet(() -> TlsContexts.context(
                         tls.authorities().orElse(null),

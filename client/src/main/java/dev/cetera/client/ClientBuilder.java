@@ -19,25 +19,25 @@ public final class ClientBuilder {
     private ClientConfig.Dialing dialing = ClientConfig.Dialing.IN_BACKGROUND;
     private ClientConfig.KeepAliveConfig keepAlive = new ClientConfig.KeepAliveConfig(
             Duration.ofSeconds(5), Duration.ofSeconds(3), ClientConfig.KeepAliveConfig.Asks.WITH_OPEN_CALLS);
-    private int sendBytes = ClientConfig.Limits.DEFAULT_SEND_BYTES;
-    private int receiveBytes = Integer.MAX_VALUE;
+    private int maxSendBytes = ClientConfig.Limits.DEFAULT_SEND_BYTES;
+    private int maxReceiveBytes = Integer.MAX_VALUE;
     private ClientConfig.Clusters clusters = ClientConfig.Clusters.ANY;
     private Duration syncInterval = Duration.ZERO;
     private Duration timeout = Duration.ZERO;
     private Supplier<Map<String, String>> metadata = Map::of;
-    private ClientConfig.Observer observer = (method, endpoint, outcome, took, attempts) -> {};
+    private ClientConfig.Observer observer = (method, endpoint, outcome, elapsed, attempts) -> {};
     private Optional<Executor> executor = Optional.empty();
 
     ClientBuilder() {}
 
     /// Sets the endpoints; see [ClientConfig] for their syntax.
-    public ClientBuilder endpoints(String... all) {
-        return endpoints(List.of(all));
+    public ClientBuilder endpoints(String... urls) {
+        return endpoints(List.of(urls));
     }
 
     /// Sets the endpoints; see [ClientConfig] for their syntax.
-    public ClientBuilder endpoints(List<String> all) {
-        endpoints = List.copyOf(all);
+    public ClientBuilder endpoints(List<String> urls) {
+        endpoints = List.copyOf(urls);
         return this;
     }
 
@@ -56,8 +56,8 @@ public final class ClientBuilder {
             return endpoints(SrvRecord.clients(domain, serviceName).stream()
                     .map(record -> record.url().toLowerCase(Locale.ROOT))
                     .toList());
-        } catch (IOException none) {
-            throw new IllegalArgumentException(none.getMessage(), none);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 
@@ -68,14 +68,14 @@ public final class ClientBuilder {
     }
 
     /// Sets the TLS settings.
-    public ClientBuilder tls(Tls how) {
-        tls = Optional.of(how);
+    public ClientBuilder tls(Tls settings) {
+        tls = Optional.of(settings);
         return this;
     }
 
     /// Sets the timeout for connecting and authenticating; 5 s by default. Exceeding it causes a [DeadlineException].
-    public ClientBuilder dialTimeout(Duration limit) {
-        dialTimeout = limit;
+    public ClientBuilder dialTimeout(Duration duration) {
+        dialTimeout = duration;
         return this;
     }
 
@@ -87,26 +87,26 @@ public final class ClientBuilder {
 
     /// Sets how long a connection may be silent before it is probed, and the timeout of the probe. The defaults are 5 s
     /// and 3 s, and only connections with open calls are probed.
-    public ClientBuilder keepAlive(Duration interval, Duration limit) {
-        keepAlive = new ClientConfig.KeepAliveConfig(interval, limit, keepAlive.asks());
+    public ClientBuilder keepAlive(Duration interval, Duration probeTimeout) {
+        keepAlive = new ClientConfig.KeepAliveConfig(interval, probeTimeout, keepAlive.asks());
         return this;
     }
 
     /// Sets which connections are probed; by default, those with open calls.
-    public ClientBuilder keepAliveAsks(ClientConfig.KeepAliveConfig.Asks which) {
-        keepAlive = new ClientConfig.KeepAliveConfig(keepAlive.interval(), keepAlive.timeout(), which);
+    public ClientBuilder keepAliveAsks(ClientConfig.KeepAliveConfig.Asks policy) {
+        keepAlive = new ClientConfig.KeepAliveConfig(keepAlive.interval(), keepAlive.timeout(), policy);
         return this;
     }
 
     /// Sets the maximum request size. The default is 2 MiB, which is what etcd accepts by default.
     public ClientBuilder maxSendBytes(int bytes) {
-        sendBytes = bytes;
+        maxSendBytes = bytes;
         return this;
     }
 
     /// Sets the maximum response size; unlimited by default.
     public ClientBuilder maxReceiveBytes(int bytes) {
-        receiveBytes = bytes;
+        maxReceiveBytes = bytes;
         return this;
     }
 
@@ -123,8 +123,8 @@ public final class ClientBuilder {
     }
 
     /// Sets the default timeout of every request; none by default. [KV#within] overrides it for a view.
-    public ClientBuilder timeout(Duration limit) {
-        timeout = limit;
+    public ClientBuilder timeout(Duration duration) {
+        timeout = duration;
         return this;
     }
 
@@ -135,14 +135,14 @@ public final class ClientBuilder {
     }
 
     /// Sets the metrics callback for completed requests.
-    public ClientBuilder observer(ClientConfig.Observer metrics) {
-        observer = metrics;
+    public ClientBuilder observer(ClientConfig.Observer callback) {
+        observer = callback;
         return this;
     }
 
     /// Sets the executor for watch and lease listeners. Everything else runs on the client's own threads.
-    public ClientBuilder executor(Executor runs) {
-        executor = Optional.of(runs);
+    public ClientBuilder executor(Executor listenerExecutor) {
+        executor = Optional.of(listenerExecutor);
         return this;
     }
 
@@ -155,7 +155,7 @@ public final class ClientBuilder {
                 dialTimeout,
                 dialing,
                 keepAlive,
-                new ClientConfig.Limits(sendBytes, receiveBytes),
+                new ClientConfig.Limits(maxSendBytes, maxReceiveBytes),
                 clusters,
                 syncInterval,
                 timeout,

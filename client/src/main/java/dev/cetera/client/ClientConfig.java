@@ -26,7 +26,8 @@ import java.util.function.Supplier;
 ///     fails as if no member were reachable
 /// @param observer notified of each completed request
 /// @param executor runs the callbacks of each [WatchListener], [LeaseListener] and
-///     [java.util.concurrent.Flow.Subscriber]. If it is empty or rejects a task, the client's own threads run them.
+///     [java.util.concurrent.ChunkedResponse.Subscriber]. If it is empty or rejects a task, the client's own threads
+/// run them.
 ///     Those threads also run everything else, including dependents of futures and the callbacks of views and
 ///     elections, so requests and lease renewals proceed however busy the executor is. Code on them may block, because
 ///     the pool always adds another thread
@@ -103,7 +104,7 @@ public record ClientConfig(
         /// @param endpoint the endpoint of the last attempt; empty if there was none
         /// @param outcome `OK`, or the name of the gRPC status code
         /// @param attempts how many times the request was sent
-        void ended(String method, String endpoint, String outcome, Duration took, int attempts);
+        void ended(String method, String endpoint, String outcome, Duration elapsed, int attempts);
     }
 
     public ClientConfig {

@@ -13,22 +13,22 @@ import java.util.concurrent.locks.LockSupport;
 /// of tasks, such as a watch that is to be resumed.
 ///
 /// @param pool an executor that never queues one task behind another
-/// @param later runs postponed tasks after a delay
-record ClientExecutor(Executor pool, Executor later) implements Executor {
+/// @param delayedExecutor runs postponed tasks after a delay
+record ClientExecutor(Executor pool, Executor delayedExecutor) implements Executor {
     private static final long IDLE_SECONDS = 10;
-    private static final long PAUSE_MILLIS = 20;
+    private static final long RETRY_DELAY_MILLIS = 20;
 
     ClientExecutor(Executor pool) {
-        this(pool, CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run));
-        later.execute(() -> {}); // starts the JVM's timer thread while threads can still be created
+        this(pool, CompletableFuture.delayedExecutor(RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run));
+        delayedExecutor.execute(() -> {}); // starts the JVM's timer thread while threads can still be created
     }
 
     /// Returns an unbounded pool of daemon threads that end when idle.
-    static Executor asNeeded() {
-        var number = new AtomicInteger();
+    static Executor newCachedPool() {
+        var threadCount = new AtomicInteger();
         return new ThreadPoolExecutor(
                 0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), task -> {
-                    var thread = new Thread(task, "cetera-client-" + number.incrementAndGet());
+                    var thread = new Thread(task, "cetera-client-" + threadCount.incrementAndGet());
                     thread.setDaemon(true);
                     return thread;
                 });
@@ -38,8 +38,8 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
     /// calls
     /// and notifies their listeners.
     void release() {
-        if (pool instanceof ThreadPoolExecutor threads) {
-            threads.setKeepAliveTime(0, TimeUnit.NANOSECONDS);
+        if (pool instanceof ThreadPoolExecutor threadPool) {
+            threadPool.setKeepAliveTime(0, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -47,7 +47,7 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
     @Override
     public void execute(Runnable task) {
         while (!tryExecute(task) && !tryPostpone(task)) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MILLIS));
         }
     }
 
@@ -62,7 +62,7 @@ record ClientExecutor(Executor pool, Executor later) implements Executor {
 
     private boolean tryPostpone(Runnable task) {
         try {
-            later.execute(() -> execute(task));
+            delayedExecutor.execute(() -> execute(task));
             return true;
         } catch (OutOfMemoryError e) {
             return false;

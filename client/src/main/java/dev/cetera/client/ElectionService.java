@@ -69,7 +69,7 @@ public final class ElectionService {
     /// time. Fails over to another member when one fails or is partitioned from the cluster. Updates in quick
     /// succession may be skipped, but the latest is always delivered.
     public Observing observe(Key name, Consumer<LeaderResponse> listener) {
-        return new LeaderStream(calls.untimed().requiringLeader(), name, listener).begin();
+        return new LeaderStream(calls.withoutTimeout().requiringLeader(), name, listener).start();
     }
 
     /// The asynchronous form of [ElectionService].
@@ -100,7 +100,7 @@ public final class ElectionService {
             return calls.call(
                     ElectionGrpc.getProclaimMethod(),
                     ProclaimRequest.newBuilder()
-                            .setLeader(message(leader))
+                            .setLeader(toProto(leader))
                             .setValue(proclamation.content())
                             .build(),
                     RetryPolicy.IF_NOT_SENT,
@@ -121,13 +121,13 @@ public final class ElectionService {
         public CompletableFuture<DoneResponse> resign(LeaderKey leader) {
             return calls.call(
                     ElectionGrpc.getResignMethod(),
-                    ResignRequest.newBuilder().setLeader(message(leader)).build(),
+                    ResignRequest.newBuilder().setLeader(toProto(leader)).build(),
                     RetryPolicy.ALWAYS,
                     response -> new DoneResponse(Protos.header(response.getHeader())));
         }
     }
 
-    private static dev.cetera.api.v3electionpb.LeaderKey message(LeaderKey leader) {
+    private static dev.cetera.api.v3electionpb.LeaderKey toProto(LeaderKey leader) {
         return dev.cetera.api.v3electionpb.LeaderKey.newBuilder()
                 .setName(leader.name().content())
                 .setKey(leader.key().content())

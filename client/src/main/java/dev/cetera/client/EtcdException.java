@@ -76,16 +76,16 @@ public abstract sealed class EtcdException extends RuntimeException
         var code = Code.of(failure.status().getCode().value());
         var fate = failure.sent() ? Fate.UNKNOWN : Fate.NOT_APPLIED;
         return switch (failure.origin()) {
-            case DEADLINE -> new DeadlineException(fate).explainedBy(failure);
+            case DEADLINE -> new DeadlineException(fate).withUnreachableCause(failure);
             case CANCELED -> new CanceledException(fate);
             case CLOSED -> new ClosedException(fate);
             case LIMIT -> new LimitException(failure.text(), fate);
-            case REMOTE -> remote(code, failure, fate);
+            case REMOTE -> fromRemote(code, failure, fate);
         };
     }
 
     /// Sets the cause to a [ConnectionException] if `failure` says why the endpoints are unreachable.
-    EtcdException explainedBy(CallFailure failure) {
+    EtcdException withUnreachableCause(CallFailure failure) {
         if (failure.status().getCause() instanceof UnreachableException unreachable) {
             var cause = new ConnectionException(String.valueOf(unreachable.getMessage()), fate);
             cause.initCause(unreachable.getCause());
@@ -95,7 +95,7 @@ public abstract sealed class EtcdException extends RuntimeException
         return this;
     }
 
-    private static EtcdException remote(Code code, CallFailure failure, Fate fate) {
+    private static EtcdException fromRemote(Code code, CallFailure failure, Fate fate) {
         var refusal = RefusedException.refusalOf(failure.text());
         if (code == Code.UNAVAILABLE && refusal == null && !failure.text().startsWith("etcdserver: ")) {
             return new ConnectionException(failure.text(), fate);

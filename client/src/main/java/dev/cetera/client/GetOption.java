@@ -49,9 +49,9 @@ public record GetOption(
     }
 
     /// Returns a copy that reads the store at the given revision.
-    public GetOption withRevision(long at) {
+    public GetOption withRevision(long readRevision) {
         return new GetOption(
-                at,
+                readRevision,
                 limit,
                 sortBy,
                 order,
@@ -64,10 +64,10 @@ public record GetOption(
     }
 
     /// Returns a copy that limits the number of keys returned.
-    public GetOption withLimit(long most) {
+    public GetOption withLimit(long maxKeys) {
         return new GetOption(
                 revision,
-                most,
+                maxKeys,
                 sortBy,
                 order,
                 consistency,
@@ -79,11 +79,11 @@ public record GetOption(
     }
 
     /// Returns a copy with the given sort field and direction.
-    public GetOption withSort(SortTarget by, SortOrder direction) {
+    public GetOption withSort(SortTarget target, SortOrder direction) {
         return new GetOption(
                 revision,
                 limit,
-                by,
+                target,
                 direction,
                 consistency,
                 content,
@@ -118,14 +118,14 @@ public record GetOption(
         return withContent(Content.COUNT);
     }
 
-    private GetOption withContent(Content what) {
+    private GetOption withContent(Content newContent) {
         return new GetOption(
                 revision,
                 limit,
                 sortBy,
                 order,
                 consistency,
-                what,
+                newContent,
                 minModRevision,
                 maxModRevision,
                 minCreateRevision,
@@ -133,24 +133,15 @@ public record GetOption(
     }
 
     /// Returns a copy that selects only keys whose mod revision is within the inclusive bounds; 0 means unbounded.
-    public GetOption withModRevisions(long least, long most) {
+    public GetOption withModRevisions(long min, long max) {
         return new GetOption(
-                revision,
-                limit,
-                sortBy,
-                order,
-                consistency,
-                content,
-                least,
-                most,
-                minCreateRevision,
-                maxCreateRevision);
+                revision, limit, sortBy, order, consistency, content, min, max, minCreateRevision, maxCreateRevision);
     }
 
     /// Returns a copy that selects only keys whose create revision is within the inclusive bounds; 0 means unbounded.
-    public GetOption withCreateRevisions(long least, long most) {
+    public GetOption withCreateRevisions(long min, long max) {
         return new GetOption(
-                revision, limit, sortBy, order, consistency, content, minModRevision, maxModRevision, least, most);
+                revision, limit, sortBy, order, consistency, content, minModRevision, maxModRevision, min, max);
     }
 
     /// Returns options that select only the first key of a range, sorted by `target`.

@@ -60,15 +60,15 @@ public final class KV {
         return CallInvoker.await(async.get(get));
     }
 
-    /// Reads a range at one revision and passes it to a consumer piece by piece, so that it need not fit in memory. The
-    /// result has the header, `more` and `count`, and no key-value pairs.
+    /// Reads a range at one revision and passes it to a consumer piece by piece, so that it need not fit in memory.
+    /// The result has the header, `more` and `count`, and no key-value pairs.
     ///
-    /// The consumer is called on a client thread, one call at a time, and may block; the member waits meanwhile. If it
-    /// throws, the call fails with that exception. The request is retried only until the first chunk arrives. The whole
-    /// range arrives as one chunk if the member has no `RangeStream` (etcd before 3.7) or cannot stream the request
-    /// (custom sort orders, revision filters), and through the ordering and leasing wrappers.
-    public GetResponse stream(KeyRange keys, GetOption option, Consumer<List<KeyValue>> chunks) {
-        return CallInvoker.await(async.stream(Op.get(keys, option), chunks));
+    /// The consumer is called on a client thread, one call at a time, and may block; the member waits meanwhile. If
+    /// it throws, the call fails with that exception. The request is retried only until the first chunk arrives.
+    /// The whole range arrives as one chunk if the member has no `RangeStream` (etcd before 3.7) or cannot stream
+    /// the request (custom sort orders, revision filters), and through the ordering and leasing wrappers.
+    public GetResponse stream(KeyRange keys, GetOption option, Consumer<List<KeyValue>> chunkConsumer) {
+        return CallInvoker.await(async.stream(Op.get(keys, option), chunkConsumer));
     }
 
     /// Writes a key.

@@ -29,94 +29,94 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveManager {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long MAX_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final long MAX_RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long FIRST_RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAX_RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long FIRST_RENEWAL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final CallInvoker calls;
-    private final Executor listeners;
+    private final Executor listenerExecutor;
     private final SerialExecutor serial;
     /// The leases in renewal order. Adding a lease again moves it to the end.
-    private final Set<KeptLease> held = Collections.newSetFromMap(new LinkedHashMap<>(16, 0.75f, true));
+    private final Set<KeptLease> leases = Collections.newSetFromMap(new LinkedHashMap<>(16, 0.75f, true));
     /// The renewals that await a response on the current stream, oldest first.
-    private final ArrayList<InFlightRenewal> sent = new ArrayList<>();
+    private final ArrayList<InFlightRenewal> inFlightRenewals = new ArrayList<>();
 
     private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
-    private @Nullable StreamCall<?, ?> failed;
+    private @Nullable StreamCall<?, ?> failedStream;
     /// When the current stream was requested.
     private long streamRequestedNanos;
 
-    private boolean open;
+    private boolean isStreamOpen;
     /// The periodic [#tick]; null while no lease is held.
-    private @Nullable ScheduledFuture<?> ticks;
+    private @Nullable ScheduledFuture<?> tickTask;
 
     private boolean closed;
-    private long pauseNanos = FIRST_PAUSE_NANOS;
-    private long reopenNanos = System.nanoTime();
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
+    private long reopenAtNanos = System.nanoTime();
 
-    private record InFlightRenewal(KeptLease lease, long nanos) {}
+    private record InFlightRenewal(KeptLease lease, long sentNanos) {}
 
     /// Creates a manager without a stream.
     ///
-    /// @param listeners runs the listeners' callbacks, and no work that other leases depend on
-    KeepAliveManager(CallInvoker calls, Executor listeners) {
+    /// @param listenerExecutor runs the listeners' callbacks, and no work that other leases depend on
+    KeepAliveManager(CallInvoker calls, Executor listenerExecutor) {
         this.calls = calls.requiringLeader();
-        this.listeners = listeners;
+        this.listenerExecutor = listenerExecutor;
         this.serial = new SerialExecutor(calls.transport().executor());
         calls.transport().whenClosed(this::close);
     }
 
-    KeepAlive keep(long id, long requestedNanos, long ttlSeconds, LeaseListener listener) {
+    KeepAlive keepAlive(long id, long requestedNanos, long ttlSeconds, LeaseListener listener) {
         return register(new KeptLease(id, listener, requestedNanos, TimeUnit.SECONDS.toNanos(ttlSeconds)));
     }
 
-    KeepAlive keep(long id, LeaseListener listener) {
-        var fresh = new KeptLease(id, listener, System.nanoTime(), FIRST_RENEWAL_NANOS);
-        fresh.dueNanos = System.nanoTime();
-        return register(fresh);
+    KeepAlive keepAlive(long id, LeaseListener listener) {
+        var lease = new KeptLease(id, listener, System.nanoTime(), FIRST_RENEWAL_TIMEOUT_NANOS);
+        lease.renewAtNanos = System.nanoTime();
+        return register(lease);
     }
 
     void close() {
-        serial.execute(this::loseAll);
+        serial.execute(this::markAllLost);
     }
 
-    private KeepAlive register(KeptLease fresh) {
+    private KeepAlive register(KeptLease lease) {
         serial.execute(() -> {
             if (closed) {
-                lose(fresh, new ClosedException(EtcdException.Fate.UNKNOWN));
-            } else if (!fresh.released) {
-                held.add(fresh);
+                markLost(lease, new ClosedException(EtcdException.Fate.UNKNOWN));
+            } else if (!lease.released) {
+                leases.add(lease);
                 tick();
             }
         });
-        return fresh;
+        return lease;
     }
 
     // Serial executor only
 
-    private void loseAll() {
+    private void markAllLost() {
         closed = true;
-        for (var lease : new ArrayList<>(held)) {
-            lose(lease, new ClosedException(EtcdException.Fate.UNKNOWN));
+        for (var lease : new ArrayList<>(leases)) {
+            markLost(lease, new ClosedException(EtcdException.Fate.UNKNOWN));
         }
     }
 
     /// Expires leases, maintains the stream and sends due renewals. If a tick fails, the next one repeats its work.
     private void tick() {
-        if (ticks == null && !held.isEmpty()) {
-            ticks = calls.transport().every(() -> serial.execute(this::tick), TICK_NANOS);
+        if (tickTask == null && !leases.isEmpty()) {
+            tickTask = calls.transport().schedulePeriodic(() -> serial.execute(this::tick), TICK_NANOS);
         }
         long now = System.nanoTime();
-        for (var lease : new ArrayList<>(held)) {
+        for (var lease : new ArrayList<>(leases)) {
             if (lease.aliveUntilNanos - now <= 0) {
-                lose(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
+                markLost(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
             }
         }
-        if (held.isEmpty()) {
-            if (ticks != null) {
-                ticks.cancel(false);
-                ticks = null;
+        if (leases.isEmpty()) {
+            if (tickTask != null) {
+                tickTask.cancel(false);
+                tickTask = null;
             }
             if (stream != null) {
                 abandonStream(stream);
@@ -124,13 +124,13 @@ final class KeepAliveManager {
             return;
         }
         if (stream == null) {
-            if (reopenNanos - now <= 0) {
+            if (reopenAtNanos - now <= 0) {
                 streamRequestedNanos = now;
-                stream = calls.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, new ResponseListener());
+                stream = calls.open(LeaseGrpc.getLeaseKeepAliveMethod(), failedStream, new ResponseListener());
             }
         } else if (hasTimedOut(now)) {
             abandonStream(stream);
-        } else if (open) {
+        } else if (isStreamOpen) {
             renewDue(stream, now);
         }
     }
@@ -138,54 +138,56 @@ final class KeepAliveManager {
     /// Returns whether a renewal or the opening of the stream has timed out. A stream that has not opened may only
     /// be waiting for a connection, but replacing it is harmless.
     private boolean hasTimedOut(long now) {
-        return open
-                ? sent.stream().anyMatch(renewal -> now - renewal.nanos > renewal.lease.responseTimeoutNanos())
-                : now - streamRequestedNanos > MAX_RESPONSE_NANOS;
+        return isStreamOpen
+                ? inFlightRenewals.stream()
+                        .anyMatch(renewal -> now - renewal.sentNanos > renewal.lease.responseTimeoutNanos())
+                : now - streamRequestedNanos > MAX_RESPONSE_TIMEOUT_NANOS;
     }
 
     /// Cancels the stream and treats it as closed at once, because its close callback may be lost if memory runs out.
-    private void abandonStream(StreamCall<?, ?> silent) {
-        handleClose(silent);
-        silent.cancel();
+    private void abandonStream(StreamCall<?, ?> staleStream) {
+        handleClose(staleStream);
+        staleStream.cancel();
     }
 
-    private void renewDue(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> target, long now) {
-        for (var lease : held) {
-            if (!lease.inFlight && lease.dueNanos - now <= 0) {
-                sent.add(new InFlightRenewal(lease, System.nanoTime()));
+    private void renewDue(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> currentStream, long now) {
+        for (var lease : leases) {
+            if (!lease.inFlight && lease.renewAtNanos - now <= 0) {
+                inFlightRenewals.add(new InFlightRenewal(lease, System.nanoTime()));
                 lease.inFlight = true;
-                target.send(LeaseKeepAliveRequest.newBuilder().setID(lease.id).build());
+                currentStream.send(
+                        LeaseKeepAliveRequest.newBuilder().setID(lease.id).build());
             }
         }
     }
 
     private void handleResponse(LeaseKeepAliveResponse response) {
-        pauseNanos = FIRST_PAUSE_NANOS;
-        failed = null;
-        for (Iterator<InFlightRenewal> each = sent.iterator(); each.hasNext(); ) {
-            var renewal = each.next();
+        backoffNanos = INITIAL_BACKOFF_NANOS;
+        failedStream = null;
+        for (Iterator<InFlightRenewal> iterator = inFlightRenewals.iterator(); iterator.hasNext(); ) {
+            var renewal = iterator.next();
             if (renewal.lease.id == response.getID()) {
-                each.remove();
-                renewed(renewal, response);
+                iterator.remove();
+                handleRenewal(renewal, response);
                 return;
             }
         }
     }
 
-    private void renewed(InFlightRenewal renewal, LeaseKeepAliveResponse response) {
+    private void handleRenewal(InFlightRenewal renewal, LeaseKeepAliveResponse response) {
         var lease = renewal.lease;
         lease.inFlight = false;
-        if (!held.contains(lease)) {
+        if (!leases.contains(lease)) {
             return;
         }
         if (response.getTTL() <= 0) {
-            lose(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
+            markLost(lease, new RefusedException(Refusal.LEASE_NOT_FOUND));
             return;
         }
-        lease.extend(renewal.nanos, TimeUnit.SECONDS.toNanos(response.getTTL()));
+        lease.extend(renewal.sentNanos, TimeUnit.SECONDS.toNanos(response.getTTL()));
         var result =
                 new Lease.KeepAliveResponse(Protos.header(response.getHeader()), response.getID(), response.getTTL());
-        lease.delivery.execute(() -> {
+        lease.listenerQueue.execute(() -> {
             if (!lease.released) {
                 lease.listener.onRenewed(result);
             }
@@ -198,65 +200,66 @@ final class KeepAliveManager {
             return;
         }
         stream = null;
-        open = false;
-        failed = closedStream;
-        if (!sent.isEmpty()) {
+        isStreamOpen = false;
+        failedStream = closedStream;
+        if (!inFlightRenewals.isEmpty()) {
             // Members renew in order and end the stream when they reject a renewal. The oldest pending lease may be the
             // cause, so it moves to the end, where it cannot block the others again.
-            var first = sent.get(0).lease;
-            if (held.contains(first)) {
-                held.add(first);
+            var oldest = inFlightRenewals.get(0).lease;
+            if (leases.contains(oldest)) {
+                leases.add(oldest);
             }
         }
-        sent.forEach(renewal -> renewal.lease.inFlight = false);
-        sent.clear();
-        reopenNanos = System.nanoTime() + pauseNanos;
-        pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
+        inFlightRenewals.forEach(renewal -> renewal.lease.inFlight = false);
+        inFlightRenewals.clear();
+        reopenAtNanos = System.nanoTime() + backoffNanos;
+        backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
     }
 
-    private void lose(KeptLease lease, EtcdException cause) {
+    private void markLost(KeptLease lease, EtcdException cause) {
         lease.aliveUntilNanos = System.nanoTime() - 1;
         // The future completes on a separate task. On the delivery executor a busy listener would delay it, and on this
         // executor its dependents would delay all other leases.
         if (!lease.released) {
-            calls.transport().executor().execute(() -> lease.lost.give(cause));
+            calls.transport().executor().execute(() -> lease.lost.completeInternal(cause));
         }
-        lease.delivery.execute(() -> {
+        lease.listenerQueue.execute(() -> {
             if (!lease.released) {
                 lease.released = true;
-                lease.lost.give(cause); // the future must be complete before the listener runs
+                lease.lost.completeInternal(cause); // the future must be complete before the listener runs
                 lease.listener.onLost(cause);
             }
         });
-        held.remove(lease); // last, so that the next tick retries if the notification ran out of memory
+        leases.remove(lease); // last, so that the next tick retries if the notification ran out of memory
     }
 
     @SuppressWarnings("ReferenceEquality") // compares stream identity
     private final class ResponseListener implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
         @Override
-        public void opened(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> opened, String endpoint) {
-            opened.request(1);
+        public void onOpen(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> openedStream, String endpoint) {
+            openedStream.request(1);
             serial.execute(() -> {
-                if (stream == opened) {
-                    open = true;
+                if (stream == openedStream) {
+                    isStreamOpen = true;
                     tick();
                 }
             });
         }
 
         @Override
-        public void message(
-                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> from, LeaseKeepAliveResponse response) {
-            from.request(1);
+        public void onMessage(
+                StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> sourceStream,
+                LeaseKeepAliveResponse response) {
+            sourceStream.request(1);
             serial.execute(() -> {
-                if (stream == from) {
+                if (stream == sourceStream) {
                     handleResponse(response);
                 }
             });
         }
 
         @Override
-        public void closed(
+        public void onClose(
                 StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> closedStream, @Nullable CallFailure failure) {
             serial.execute(() -> handleClose(closedStream));
         }
@@ -267,30 +270,30 @@ final class KeepAliveManager {
     private final class KeptLease implements KeepAlive {
         private final long id;
         private final LeaseListener listener;
-        private final SerialExecutor delivery;
+        private final SerialExecutor listenerQueue;
         private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
         private volatile long aliveUntilNanos;
         private volatile boolean released;
         private long ttlNanos;
-        private long dueNanos;
+        private long renewAtNanos;
         private boolean inFlight;
 
-        KeptLease(long id, LeaseListener listener, long fromNanos, long ttlNanos) {
+        KeptLease(long id, LeaseListener listener, long startNanos, long ttlNanos) {
             this.id = id;
             this.listener = listener;
-            this.delivery = new SerialExecutor(calls.transport().executor(), listeners);
-            extend(fromNanos, ttlNanos);
+            this.listenerQueue = new SerialExecutor(calls.transport().executor(), listenerExecutor);
+            extend(startNanos, ttlNanos);
         }
 
-        private void extend(long fromNanos, long newTtlNanos) {
+        private void extend(long startNanos, long newTtlNanos) {
             ttlNanos = newTtlNanos;
-            dueNanos = fromNanos + ttlNanos / 3;
-            aliveUntilNanos = fromNanos + ttlNanos - Math.min(ttlNanos / 10, MAX_MARGIN_NANOS);
+            renewAtNanos = startNanos + ttlNanos / 3;
+            aliveUntilNanos = startNanos + ttlNanos - Math.min(ttlNanos / 10, MAX_MARGIN_NANOS);
         }
 
         /// Returns the timeout of a renewal, which leaves time to try other members before the lease expires.
         private long responseTimeoutNanos() {
-            return Math.min(ttlNanos / 6, MAX_RESPONSE_NANOS);
+            return Math.min(ttlNanos / 6, MAX_RESPONSE_TIMEOUT_NANOS);
         }
 
         @Override
@@ -311,7 +314,7 @@ final class KeepAliveManager {
         @Override
         public void close() {
             released = true;
-            serial.execute(() -> held.remove(this));
+            serial.execute(() -> leases.remove(this));
         }
     }
 }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
         implements StreamCall.Listener<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
     private static final int MAX_ATTEMPTS = 100;
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     private final CallInvoker calls;
     private final long id;
-    private final long beganNanos = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private volatile @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
     private int attempts;
-    private int logins;
+    private int reauthentications;
 
     KeepAliveOnce(CallInvoker calls, long id) {
         this.calls = calls;
@@ -36,58 +36,58 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
     }
 
     @Override
-    protected void giveUp() {
-        var running = stream;
-        if (running != null) {
-            running.cancel();
+    protected void cancelInFlight() {
+        var currentStream = stream;
+        if (currentStream != null) {
+            currentStream.cancel();
         }
     }
 
-    private void open(@Nullable StreamCall<?, ?> failed) {
-        if (isOver()) {
+    private void open(@Nullable StreamCall<?, ?> failedStream) {
+        if (isDoneOrAbandoned()) {
             return; // canceled during the backoff
         }
         attempts++;
         var invoker = calls;
         var timeout = calls.settings().timeout();
         if (timeout != null) {
-            var remaining = timeout.minusNanos(System.nanoTime() - beganNanos);
+            var remaining = timeout.minusNanos(System.nanoTime() - startNanos);
             if (remaining.isNegative() || remaining.isZero()) {
                 fail(EtcdException.from(
-                        calls.transport().expired(calls.settings().endpoint(), true)));
+                        calls.transport().deadlineFailure(calls.settings().endpoint(), true)));
                 return;
             }
             invoker = calls.within(remaining);
         }
-        var opened = invoker.open(LeaseGrpc.getLeaseKeepAliveMethod(), failed, this);
-        stream = opened;
-        if (isOver()) {
-            opened.cancel(); // canceled before the stream was assigned
+        var openedStream = invoker.open(LeaseGrpc.getLeaseKeepAliveMethod(), failedStream, this);
+        stream = openedStream;
+        if (isDoneOrAbandoned()) {
+            openedStream.cancel(); // canceled before the stream was assigned
         }
     }
 
     @Override
-    public void opened(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> opened, String endpoint) {
-        opened.request(1);
-        opened.send(LeaseKeepAliveRequest.newBuilder().setID(id).build());
+    public void onOpen(StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> openedStream, String endpoint) {
+        openedStream.request(1);
+        openedStream.send(LeaseKeepAliveRequest.newBuilder().setID(id).build());
     }
 
     @Override
-    public void message(
-            StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> from, LeaseKeepAliveResponse response) {
+    public void onMessage(
+            StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> sourceStream, LeaseKeepAliveResponse response) {
         if (response.getTTL() <= 0) {
             fail(new RefusedException(Refusal.LEASE_NOT_FOUND));
         } else {
             succeed(new Lease.KeepAliveResponse(
                     Protos.header(response.getHeader()), response.getID(), response.getTTL()));
         }
-        from.cancel();
+        sourceStream.cancel();
     }
 
     @Override
-    public void closed(
+    public void onClose(
             StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> closedStream, @Nullable CallFailure failure) {
-        if (isOver()) {
+        if (isDoneOrAbandoned()) {
             return;
         }
         var error = failure == null
@@ -95,11 +95,11 @@ final class KeepAliveOnce extends CallFuture<Lease.KeepAliveResponse>
                 : EtcdException.from(failure);
         boolean retryable = error.code() == Code.UNAVAILABLE
                 || error.code() == Code.INTERNAL
-                || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
+                || (calls.hadStaleToken(failure) && reauthentications++ < CallInvoker.MAX_REAUTHENTICATIONS);
         if (!retryable || attempts >= MAX_ATTEMPTS) {
             fail(error);
         } else {
-            calls.transport().afterPause(() -> open(closedStream), PAUSE_NANOS);
+            calls.transport().runAfterDelay(() -> open(closedStream), BACKOFF_NANOS);
         }
     }
 }

@@ -60,7 +60,7 @@ public final class Key implements Comparable<Key> {
                 return new Key(ByteString.copyFrom(end));
             }
         }
-        return KeyRange.NO_END;
+        return KeyRange.UNBOUNDED_END;
     }
 
     /// Returns the smallest key that is greater than this one.

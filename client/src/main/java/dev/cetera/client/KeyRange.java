@@ -3,7 +3,7 @@ package dev.cetera.client;
 /// The keys that a request addresses: a single key, a prefix, all keys from a key on, or an interval. `end` is
 /// exclusive. An empty `end` selects `key` alone, and the single byte 0 means unbounded.
 public record KeyRange(Key key, Key end) {
-    static final Key NO_END = Key.of(new byte[1]);
+    static final Key UNBOUNDED_END = Key.of(new byte[1]);
 
     /// Returns the range that contains only `key`.
     public static KeyRange of(Key key) {
@@ -27,7 +27,7 @@ public record KeyRange(Key key, Key end) {
 
     /// Returns the range of keys greater than or equal to `key`.
     public static KeyRange from(Key key) {
-        return new KeyRange(key.isEmpty() ? NO_END : key, NO_END);
+        return new KeyRange(key.isEmpty() ? UNBOUNDED_END : key, UNBOUNDED_END);
     }
 
     /// Returns the range from `first`, inclusive, to `end`, exclusive.
@@ -37,7 +37,7 @@ public record KeyRange(Key key, Key end) {
 
     /// Returns the range of all keys.
     public static KeyRange all() {
-        return new KeyRange(NO_END, NO_END);
+        return new KeyRange(UNBOUNDED_END, UNBOUNDED_END);
     }
 
     /// Returns whether the range selects a single key.
@@ -47,7 +47,7 @@ public record KeyRange(Key key, Key end) {
 
     /// Returns whether the range has no upper bound, and so contains every key from `key` on.
     public boolean isOpen() {
-        return end.equals(NO_END);
+        return end.equals(UNBOUNDED_END);
     }
 
     /// Returns whether `candidate` is in the range.

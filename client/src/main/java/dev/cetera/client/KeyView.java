@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Updates run on the client's own threads, so application threads may block waiting for a revision.
 public final class KeyView implements AutoCloseable {
-    private static final int PAGE = 1000;
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final int PAGE_SIZE = 1000;
+    private static final Duration RELIST_DELAY = Duration.ofMillis(200);
 
     private final KV kv;
     private final Watch watch;
@@ -42,7 +42,7 @@ public final class KeyView implements AutoCloseable {
     private long revision;
 
     @GuardedBy("lock")
-    private @Nullable Watching watching;
+    private @Nullable Watching watcher;
 
     @GuardedBy("lock")
     private boolean closed;
@@ -108,15 +108,15 @@ public final class KeyView implements AutoCloseable {
     /// Blocks until the view has seen a change in its range, or a progress notification, at the given revision or
     /// later. Pass the revision of a change that is known to be in the range. Returns false if the timeout expires
     /// first.
-    public boolean awaitRevision(long wanted, Duration limit) {
-        long left = limit.toNanos();
+    public boolean awaitRevision(long minRevision, Duration timeout) {
+        long remainingNanos = timeout.toNanos();
         lock.lock();
         try {
-            while (revision < wanted) {
-                if (left <= 0 || closed) {
+            while (revision < minRevision) {
+                if (remainingNanos <= 0 || closed) {
                     return false;
                 }
-                left = revisionChanged.awaitNanos(left);
+                remainingNanos = revisionChanged.awaitNanos(remainingNanos);
             }
             return true;
         } catch (InterruptedException e) {
@@ -144,8 +144,8 @@ public final class KeyView implements AutoCloseable {
         lock.lock();
         try {
             closed = true;
-            if (watching != null) {
-                watching.close();
+            if (watcher != null) {
+                watcher.close();
             }
             revisionChanged.signalAll();
         } finally {
@@ -165,23 +165,23 @@ public final class KeyView implements AutoCloseable {
     }
 
     /// Lists the range page by page at the revision of the first page, and stops if the view is closed.
-    private void list(KeyRange from, Listing before, ChainedFuture<Listing> result) {
+    private void list(KeyRange remainingKeys, Listing partial, ChainedFuture<Listing> result) {
         if (isClosed()) {
             result.fail(new CanceledException(EtcdException.Fate.NOT_APPLIED));
             return;
         }
-        var option = GetOption.DEFAULTS.withRevision(before.revision).withLimit(PAGE);
+        var option = GetOption.DEFAULTS.withRevision(partial.revision).withLimit(PAGE_SIZE);
         result.then(
-                kv.async().get(Op.get(from, option)),
+                kv.async().get(Op.get(remainingKeys, option)),
                 page -> {
-                    var all = before.content;
-                    page.kvs().forEach(each -> all.put(each.key(), each));
-                    var now = new Listing(
-                            all, before.revision == 0 ? page.header().revision() : before.revision);
+                    var kvs = partial.content;
+                    page.kvs().forEach(pair -> kvs.put(pair.key(), pair));
+                    var listing = new Listing(
+                            kvs, partial.revision == 0 ? page.header().revision() : partial.revision);
                     if (page.more() && !page.kvs().isEmpty()) {
-                        list(new KeyRange(all.lastKey().next(), keys.end()), now, result);
+                        list(new KeyRange(kvs.lastKey().next(), keys.end()), listing, result);
                     } else {
-                        result.succeed(now);
+                        result.succeed(listing);
                     }
                 },
                 failure -> {
@@ -195,13 +195,13 @@ public final class KeyView implements AutoCloseable {
                 });
     }
 
-    private void applyListing(Listing listed) {
+    private void applyListing(Listing listing) {
         List<WatchEvent> differences;
         lock.lock();
         try {
-            differences = differences(content, listed.content, listed.revision);
-            content = listed.content;
-            revision = listed.revision;
+            differences = diff(content, listing.content, listing.revision);
+            content = listing.content;
+            revision = listing.revision;
             revisionChanged.signalAll();
         } finally {
             lock.unlock();
@@ -212,10 +212,10 @@ public final class KeyView implements AutoCloseable {
         try {
             if (!closed) {
                 var option = WatchOption.DEFAULTS
-                        .withStartRevision(listed.revision + 1)
+                        .withStartRevision(listing.revision + 1)
                         .withProgress()
                         .requiringLeader();
-                watching = watch.listen(keys, option, new ChangeListener(), Runnable::run);
+                watcher = watch.listen(keys, option, new ChangeListener(), Runnable::run);
             }
         } finally {
             lock.unlock();
@@ -224,22 +224,23 @@ public final class KeyView implements AutoCloseable {
 
     /// Lists the range again after a compaction. Retries until it succeeds, is rejected, or the view is closed.
     private void relist() {
-        var listed = list();
-        var unused = listed.whenComplete((done, failure) -> SerialExecutor.run(() -> handleRelisting(listed)));
+        var listing = list();
+        var unused = listing.whenComplete(
+                (ignored, failure) -> SerialExecutor.runLoggingErrors(() -> handleRelisting(listing)));
     }
 
     /// Applies a completed listing, or handles its failure.
-    private void handleRelisting(CompletableFuture<Listing> listed) {
+    private void handleRelisting(CompletableFuture<Listing> listing) {
         if (isClosed()) {
             return;
         }
         try {
-            applyListing(CallInvoker.await(listed));
+            applyListing(CallInvoker.await(listing));
         } catch (EtcdException e) {
             if (e.mayPass()) {
-                watch.later(this::relist, PAUSE);
+                watch.schedule(this::relist, RELIST_DELAY);
             } else {
-                end(e);
+                terminate(e);
             }
         }
     }
@@ -253,33 +254,33 @@ public final class KeyView implements AutoCloseable {
         }
     }
 
-    private void end(EtcdException cause) {
+    private void terminate(EtcdException cause) {
         close(); // first, because dependents of `ended` may wait for something that close() releases
-        ended.give(cause);
+        ended.completeInternal(cause);
     }
 
-    private static List<WatchEvent> differences(
+    private static List<WatchEvent> diff(
             NavigableMap<Key, KeyValue> before, NavigableMap<Key, KeyValue> after, long revision) {
-        var all = new ArrayList<WatchEvent>();
-        after.forEach((key, now) -> {
+        var events = new ArrayList<WatchEvent>();
+        after.forEach((key, current) -> {
             var previous = before.get(key);
-            if (!now.equals(previous)) {
-                all.add(new WatchEvent(WatchEvent.Kind.PUT, now, Optional.ofNullable(previous)));
+            if (!current.equals(previous)) {
+                events.add(new WatchEvent(WatchEvent.Kind.PUT, current, Optional.ofNullable(previous)));
             }
         });
         before.forEach((key, previous) -> {
             if (!after.containsKey(key)) {
                 var tombstone = new KeyValue(key, Value.EMPTY, 0, revision, 0, 0);
-                all.add(new WatchEvent(WatchEvent.Kind.DELETE, tombstone, Optional.of(previous)));
+                events.add(new WatchEvent(WatchEvent.Kind.DELETE, tombstone, Optional.of(previous)));
             }
         });
-        return all;
+        return events;
     }
 
     /// Notifies the listeners. An exception from one does not affect the others.
     private void notifyListeners(List<WatchEvent> events) {
         if (!events.isEmpty()) {
-            listeners.forEach(listener -> SerialExecutor.run(() -> listener.accept(events)));
+            listeners.forEach(listener -> SerialExecutor.runLoggingErrors(() -> listener.accept(events)));
         }
     }
 
@@ -311,7 +312,7 @@ public final class KeyView implements AutoCloseable {
             if (cause instanceof CompactedException) {
                 relist();
             } else {
-                end(cause);
+                terminate(cause);
             }
         }
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to its serial executor, except for `closed`.
 final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest, LeaderResponse> {
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final CallInvoker calls;
     private final Key name;
@@ -25,9 +25,9 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
     private final ReadOnlyFuture<EtcdException> ended = new ReadOnlyFuture<>();
     private volatile boolean closed;
     private @Nullable StreamCall<LeaderRequest, LeaderResponse> stream;
-    private @Nullable KeyValue last;
+    private @Nullable KeyValue lastLeader;
     /// The number of reauthentications since the last response.
-    private int logins;
+    private int reauthentications;
 
     LeaderStream(CallInvoker calls, Key name, Consumer<ElectionService.LeaderResponse> listener) {
         this.calls = calls;
@@ -36,7 +36,7 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
         this.serial = new SerialExecutor(calls.transport().executor());
     }
 
-    LeaderStream begin() {
+    LeaderStream start() {
         serial.execute(() -> open(null));
         return this;
     }
@@ -56,34 +56,34 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
         });
     }
 
-    private void open(@Nullable StreamCall<?, ?> failed) {
+    private void open(@Nullable StreamCall<?, ?> failedStream) {
         if (!closed) {
-            stream = calls.open(ElectionGrpc.getObserveMethod(), failed, this);
+            stream = calls.open(ElectionGrpc.getObserveMethod(), failedStream, this);
         }
     }
 
     @Override
-    public void opened(StreamCall<LeaderRequest, LeaderResponse> opened, String endpoint) {
-        opened.request(1);
-        opened.send(LeaderRequest.newBuilder().setName(name.content()).build());
-        opened.halfClose();
+    public void onOpen(StreamCall<LeaderRequest, LeaderResponse> openedStream, String endpoint) {
+        openedStream.request(1);
+        openedStream.send(LeaderRequest.newBuilder().setName(name.content()).build());
+        openedStream.halfClose();
     }
 
     @Override
-    public void message(StreamCall<LeaderRequest, LeaderResponse> from, LeaderResponse response) {
+    public void onMessage(StreamCall<LeaderRequest, LeaderResponse> sourceStream, LeaderResponse response) {
         serial.execute(() -> {
-            from.request(1);
-            logins = 0;
+            sourceStream.request(1);
+            reauthentications = 0;
             var leader = Protos.keyValue(response.getKv());
-            if (!closed && !leader.equals(last)) {
-                last = leader;
+            if (!closed && !leader.equals(lastLeader)) {
+                lastLeader = leader;
                 listener.accept(new ElectionService.LeaderResponse(Protos.header(response.getHeader()), leader));
             }
         });
     }
 
     @Override
-    public void closed(StreamCall<LeaderRequest, LeaderResponse> closedStream, @Nullable CallFailure failure) {
+    public void onClose(StreamCall<LeaderRequest, LeaderResponse> closedStream, @Nullable CallFailure failure) {
         serial.execute(() -> handleClose(closedStream, failure));
     }
 
@@ -92,16 +92,18 @@ final class LeaderStream implements Observing, StreamCall.Listener<LeaderRequest
             return;
         }
         var error = failure == null ? null : EtcdException.from(failure);
-        if (error == null || mayPass(error) || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS)) {
-            calls.transport().afterPause(() -> serial.execute(() -> open(closedStream)), PAUSE_NANOS);
+        if (error == null
+                || isTransient(error)
+                || (calls.hadStaleToken(failure) && reauthentications++ < CallInvoker.MAX_REAUTHENTICATIONS)) {
+            calls.transport().runAfterDelay(() -> serial.execute(() -> open(closedStream)), BACKOFF_NANOS);
         } else {
-            ended.give(error);
+            ended.completeInternal(error);
         }
     }
 
     /// Returns whether the failure is transient. An etcd member that has lost its leader ends a stream that
     /// requires one with "context canceled".
-    private static boolean mayPass(EtcdException error) {
+    private static boolean isTransient(EtcdException error) {
         return error.mayPass() || error.code() == Code.INTERNAL || error.text().equals("context canceled");
     }
 }

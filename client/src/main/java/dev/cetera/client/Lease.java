@@ -117,13 +117,13 @@ public final class Lease {
 
     /// Renews a lease until the handle is closed or the lease is lost. The grant response supplies the start of the
     /// lease's lifetime, so that its loss is detected even if no renewal ever succeeds.
-    public KeepAlive keepAlive(GrantResponse granted, LeaseListener listener) {
-        return keepAlives.keep(granted.id(), granted.askedNanos(), granted.ttl(), listener);
+    public KeepAlive keepAlive(GrantResponse grant, LeaseListener listener) {
+        return keepAlives.keepAlive(grant.id(), grant.askedNanos(), grant.ttl(), listener);
     }
 
     /// Keeps alive a lease that was granted elsewhere. Its remaining TTL is unknown until the first renewal.
     public KeepAlive keepAlive(long id, LeaseListener listener) {
-        return keepAlives.keep(id, listener);
+        return keepAlives.keepAlive(id, listener);
     }
 
     /// Grants a lease and keeps it alive.
@@ -148,7 +148,7 @@ public final class Lease {
                     .build();
             // If the response is lost, a retry leaves an unused lease, which expires. With a fixed ID, however, the
             // retry would be rejected because the first attempt created the lease.
-            return calls.timed(
+            return calls.callTimed(
                     LeaseGrpc.getLeaseGrantMethod(),
                     request,
                     id == 0 ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT,

@@ -10,5 +10,5 @@ public interface LeaseListener {
     /// happens before the cluster can give anything that the lease held to another client. It is called once and is
     /// the last callback. A busy application executor delays it, but does not delay [KeepAlive#lost] or
     /// [KeepAlive#isAlive].
-    void onLost(EtcdException why);
+    void onLost(EtcdException cause);
 }

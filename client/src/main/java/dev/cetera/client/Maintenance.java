@@ -170,8 +170,8 @@ public final class Maintenance {
     }
 
     /// Transfers leadership to another member. `endpoint` must be the leader's.
-    public DoneResponse moveLeader(String endpoint, long toMember) {
-        return CallInvoker.await(async().moveLeader(endpoint, toMember));
+    public DoneResponse moveLeader(String endpoint, long targetId) {
+        return CallInvoker.await(async().moveLeader(endpoint, targetId));
     }
 
     /// Streams the backend file of any one member, followed by a 32-byte checksum. A timeout applies to the whole
@@ -182,7 +182,7 @@ public final class Maintenance {
 
     /// Streams a snapshot of the member at `endpoint`; see [#snapshot()].
     public Snapshot snapshot(String endpoint) {
-        return Snapshot.open(calls.at(endpoint));
+        return Snapshot.open(calls.withEndpoint(endpoint));
     }
 
     /// The asynchronous form of [Maintenance].
@@ -191,40 +191,43 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#alarms].
         public CompletableFuture<AlarmsResponse> alarms() {
-            return alarm(AlarmRequest.AlarmAction.GET, new Alarm(0, AlarmKind.NONE), RetryPolicy.ALWAYS);
+            return sendAlarmRequest(AlarmRequest.AlarmAction.GET, new Alarm(0, AlarmKind.NONE), RetryPolicy.ALWAYS);
         }
 
         /// The asynchronous form of [Maintenance#disarm].
         public CompletableFuture<AlarmsResponse> disarm(Alarm alarm) {
             if (alarm.memberId() != 0 || alarm.kind() != AlarmKind.NONE) {
-                return alarm(AlarmRequest.AlarmAction.DEACTIVATE, alarm, RetryPolicy.ALWAYS);
+                return sendAlarmRequest(AlarmRequest.AlarmAction.DEACTIVATE, alarm, RetryPolicy.ALWAYS);
             }
             var result = new ChainedFuture<AlarmsResponse>();
             result.then(
                     alarms(),
-                    raised -> disarm(raised.alarms(), new AlarmsResponse(raised.header(), List.of()), result));
+                    active -> disarm(active.alarms(), new AlarmsResponse(active.header(), List.of()), result));
             return result;
         }
 
         /// Disarms the alarms sequentially, so that at most one request has to be canceled.
-        private void disarm(List<Alarm> left, AlarmsResponse before, ChainedFuture<AlarmsResponse> result) {
-            if (left.isEmpty()) {
-                result.succeed(before);
+        private void disarm(List<Alarm> remaining, AlarmsResponse accumulated, ChainedFuture<AlarmsResponse> result) {
+            if (remaining.isEmpty()) {
+                result.succeed(accumulated);
                 return;
             }
-            result.then(disarm(left.get(0)), disarmed -> {
-                var cleared = new ArrayList<>(before.alarms());
+            result.then(disarm(remaining.get(0)), disarmed -> {
+                var cleared = new ArrayList<>(accumulated.alarms());
                 cleared.addAll(disarmed.alarms());
-                disarm(left.subList(1, left.size()), new AlarmsResponse(before.header(), cleared), result);
+                disarm(
+                        remaining.subList(1, remaining.size()),
+                        new AlarmsResponse(accumulated.header(), cleared),
+                        result);
             });
         }
 
         /// The asynchronous form of [Maintenance#raise].
         public CompletableFuture<AlarmsResponse> raise(Alarm alarm) {
-            return alarm(AlarmRequest.AlarmAction.ACTIVATE, alarm, RetryPolicy.ALWAYS);
+            return sendAlarmRequest(AlarmRequest.AlarmAction.ACTIVATE, alarm, RetryPolicy.ALWAYS);
         }
 
-        private CompletableFuture<AlarmsResponse> alarm(
+        private CompletableFuture<AlarmsResponse> sendAlarmRequest(
                 AlarmRequest.AlarmAction action, Alarm alarm, RetryPolicy retryPolicy) {
             var request = AlarmRequest.newBuilder()
                     .setAction(action)
@@ -246,17 +249,17 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#detailedStatus].
         public CompletableFuture<DetailedStatusResponse> detailedStatus(String endpoint) {
-            return calls.at(endpoint)
+            return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getStatusMethod(),
                             StatusRequest.getDefaultInstance(),
                             RetryPolicy.ALWAYS,
-                            Maintenance::statusOf);
+                            Maintenance::toDetailedStatus);
         }
 
         /// The asynchronous form of [Maintenance#defragment].
         public CompletableFuture<DoneResponse> defragment(String endpoint) {
-            return calls.at(endpoint)
+            return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getDefragmentMethod(),
                             DefragmentRequest.getDefaultInstance(),
@@ -266,7 +269,7 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#hash].
         public CompletableFuture<HashResponse> hash(String endpoint) {
-            return calls.at(endpoint)
+            return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getHashMethod(),
                             HashRequest.getDefaultInstance(),
@@ -281,7 +284,7 @@ public final class Maintenance {
 
         /// The asynchronous form of [Maintenance#detailedHashKv].
         public CompletableFuture<DetailedHashKvResponse> detailedHashKv(String endpoint, long revision) {
-            return calls.at(endpoint)
+            return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getHashKVMethod(),
                             HashKVRequest.newBuilder().setRevision(revision).build(),
@@ -322,17 +325,17 @@ public final class Maintenance {
         }
 
         /// The asynchronous form of [Maintenance#moveLeader].
-        public CompletableFuture<DoneResponse> moveLeader(String endpoint, long toMember) {
-            return calls.at(endpoint)
+        public CompletableFuture<DoneResponse> moveLeader(String endpoint, long targetId) {
+            return calls.withEndpoint(endpoint)
                     .call(
                             MaintenanceGrpc.getMoveLeaderMethod(),
-                            MoveLeaderRequest.newBuilder().setTargetID(toMember).build(),
+                            MoveLeaderRequest.newBuilder().setTargetID(targetId).build(),
                             RetryPolicy.ALWAYS,
                             response -> new DoneResponse(Protos.header(response.getHeader())));
         }
     }
 
-    private static DetailedStatusResponse statusOf(dev.cetera.api.etcdserverpb.StatusResponse response) {
+    private static DetailedStatusResponse toDetailedStatus(dev.cetera.api.etcdserverpb.StatusResponse response) {
         var status = new StatusResponse(
                 Protos.header(response.getHeader()),
                 response.getVersion(),

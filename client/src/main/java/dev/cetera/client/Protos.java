@@ -51,9 +51,9 @@ final class Protos {
                 .setMaxCreateRevision(option.maxCreateRevision())
                 .setSortTarget(sortTarget(option.sortBy()));
         // The store returns keys in ascending order, so that order needs no sorting.
-        boolean natural =
+        boolean isKeyOrder =
                 option.sortBy() == GetOption.SortTarget.KEY && option.order() == GetOption.SortOrder.ASCENDING;
-        return request.setSortOrder(natural ? RangeRequest.SortOrder.NONE : sortOrder(option.order()))
+        return request.setSortOrder(isKeyOrder ? RangeRequest.SortOrder.NONE : sortOrder(option.order()))
                 .build();
     }
 
@@ -121,11 +121,11 @@ final class Protos {
         return request.build();
     }
 
-    static boolean onlyReads(Op op) {
+    static boolean isReadOnly(Op op) {
         return op instanceof Op.Get
                 || (op instanceof Txn txn
-                        && txn.success().stream().allMatch(Protos::onlyReads)
-                        && txn.failure().stream().allMatch(Protos::onlyReads));
+                        && txn.success().stream().allMatch(Protos::isReadOnly)
+                        && txn.failure().stream().allMatch(Protos::isReadOnly));
     }
 
     private static RequestOp op(Op op) {

@@ -21,29 +21,29 @@ import org.jspecify.annotations.Nullable;
 final class RangeStreamCall extends CallFuture<GetResponse>
         implements StreamCall.Listener<RangeRequest, RangeStreamResponse> {
     private static final int MAX_ATTEMPTS = 100;
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     private final CallInvoker calls;
     private final RangeRequest request;
-    private final Consumer<List<KeyValue>> chunks;
-    private final long beganNanos = System.nanoTime();
+    private final Consumer<List<KeyValue>> chunkConsumer;
+    private final long startNanos = System.nanoTime();
     private volatile @Nullable StreamCall<RangeRequest, RangeStreamResponse> stream;
     private volatile boolean unsupported;
     /// The latest chunk without its pairs. Only the last chunk has the header and the totals.
     private @Nullable GetResponse summary;
     private int attempts;
-    private int logins;
+    private int reauthentications;
 
-    RangeStreamCall(CallInvoker calls, RangeRequest request, Consumer<List<KeyValue>> chunks) {
+    RangeStreamCall(CallInvoker calls, RangeRequest request, Consumer<List<KeyValue>> chunkConsumer) {
         this.calls = calls;
         this.request = request;
-        this.chunks = chunks;
+        this.chunkConsumer = chunkConsumer;
     }
 
     /// Passes the pairs of a response to the consumer, unless there are none, and returns the rest of it.
-    static GetResponse deliver(GetResponse response, Consumer<List<KeyValue>> chunks) {
+    static GetResponse deliver(GetResponse response, Consumer<List<KeyValue>> chunkConsumer) {
         if (!response.kvs().isEmpty()) {
-            chunks.accept(response.kvs());
+            chunkConsumer.accept(response.kvs());
         }
         return new GetResponse(response.header(), List.of(), response.more(), response.count());
     }
@@ -58,57 +58,56 @@ final class RangeStreamCall extends CallFuture<GetResponse>
         return unsupported;
     }
 
-    private void open(@Nullable StreamCall<?, ?> failed) {
-        if (isOver()) {
+    private void open(@Nullable StreamCall<?, ?> failedStream) {
+        if (isDoneOrAbandoned()) {
             return;
         }
         attempts++;
-        var remaining = calls;
+        var invoker = calls;
         var timeout = calls.settings().timeout();
         if (timeout != null) {
-            remaining =
-                    calls.within(Duration.ofNanos(Math.max(1, timeout.toNanos() - (System.nanoTime() - beganNanos))));
+            invoker = calls.within(Duration.ofNanos(Math.max(1, timeout.toNanos() - (System.nanoTime() - startNanos))));
         }
-        var opened = remaining.open(KVGrpc.getRangeStreamMethod(), failed, this);
-        stream = opened;
-        if (isOver()) {
-            opened.cancel();
-        }
-    }
-
-    @Override
-    protected void giveUp() {
-        var running = stream;
-        if (running != null) {
-            running.cancel();
+        var openedStream = invoker.open(KVGrpc.getRangeStreamMethod(), failedStream, this);
+        stream = openedStream;
+        if (isDoneOrAbandoned()) {
+            openedStream.cancel();
         }
     }
 
     @Override
-    public void opened(StreamCall<RangeRequest, RangeStreamResponse> opened, String endpoint) {
-        opened.send(request);
-        opened.halfClose();
-        opened.request(1);
+    protected void cancelInFlight() {
+        var currentStream = stream;
+        if (currentStream != null) {
+            currentStream.cancel();
+        }
     }
 
     @Override
-    public void message(StreamCall<RangeRequest, RangeStreamResponse> from, RangeStreamResponse response) {
-        if (isOver()) {
-            from.cancel();
+    public void onOpen(StreamCall<RangeRequest, RangeStreamResponse> openedStream, String endpoint) {
+        openedStream.send(request);
+        openedStream.halfClose();
+        openedStream.request(1);
+    }
+
+    @Override
+    public void onMessage(StreamCall<RangeRequest, RangeStreamResponse> sourceStream, RangeStreamResponse response) {
+        if (isDoneOrAbandoned()) {
+            sourceStream.cancel();
             return;
         }
         try {
-            summary = deliver(Protos.rangeResponse(response.getRangeResponse()), chunks);
+            summary = deliver(Protos.rangeResponse(response.getRangeResponse()), chunkConsumer);
         } catch (Throwable e) { // the consumer may be in a language without checked exceptions
             fail(e);
-            from.cancel();
+            sourceStream.cancel();
             return;
         }
-        from.request(1);
+        sourceStream.request(1);
     }
 
     @Override
-    public void closed(StreamCall<RangeRequest, RangeStreamResponse> closedStream, @Nullable CallFailure failure) {
+    public void onClose(StreamCall<RangeRequest, RangeStreamResponse> closedStream, @Nullable CallFailure failure) {
         if (failure == null) {
             if (summary == null) {
                 fail(new RefusedException(Code.INTERNAL, "range stream completed without a response message"));
@@ -118,10 +117,10 @@ final class RangeStreamCall extends CallFuture<GetResponse>
             return;
         }
         var error = EtcdException.from(failure);
-        boolean transientFailure =
-                error.code() == Code.UNAVAILABLE || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
-        if (summary == null && transientFailure && attempts < MAX_ATTEMPTS) {
-            calls.transport().afterPause(() -> open(closedStream), PAUSE_NANOS);
+        boolean isTransient = error.code() == Code.UNAVAILABLE
+                || (calls.hadStaleToken(failure) && reauthentications++ < CallInvoker.MAX_REAUTHENTICATIONS);
+        if (summary == null && isTransient && attempts < MAX_ATTEMPTS) {
+            calls.transport().runAfterDelay(() -> open(closedStream), BACKOFF_NANOS);
         } else {
             unsupported = summary == null && error.code() == Code.UNIMPLEMENTED;
             fail(error);

@@ -17,12 +17,12 @@ record RemoteKV(CallInvoker calls) implements AsyncKV {
     }
 
     @Override
-    public CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunks) {
+    public CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunkConsumer) {
         var result = new ChainedFuture<GetResponse>();
-        var streamed = new RangeStreamCall(calls, Protos.range(get), chunks);
-        result.then(streamed.start(), result::succeed, failure -> {
-            if (streamed.isUnsupported()) {
-                result.then(get(get), whole -> result.succeed(RangeStreamCall.deliver(whole, chunks)));
+        var streamCall = new RangeStreamCall(calls, Protos.range(get), chunkConsumer);
+        result.then(streamCall.start(), result::succeed, failure -> {
+            if (streamCall.isUnsupported()) {
+                result.then(get(get), response -> result.succeed(RangeStreamCall.deliver(response, chunkConsumer)));
             } else {
                 result.fail(failure);
             }
@@ -43,7 +43,7 @@ record RemoteKV(CallInvoker calls) implements AsyncKV {
 
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
-        var retryPolicy = Protos.onlyReads(txn) ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT;
+        var retryPolicy = Protos.isReadOnly(txn) ? RetryPolicy.ALWAYS : RetryPolicy.IF_NOT_SENT;
         return calls.call(KVGrpc.getTxnMethod(), Protos.txn(txn), retryPolicy, Protos::txnResponse);
     }
 

@@ -19,7 +19,7 @@ final class SerialExecutor implements Executor {
     private static final System.Logger LOG = System.getLogger("dev.cetera.client");
 
     /// The length of a turn. It is limited because other executors may be waiting for the same thread.
-    private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final Executor clientExecutor;
     private final Executor delegate;
@@ -27,9 +27,9 @@ final class SerialExecutor implements Executor {
     /// The number of queued and running tasks.
     private final AtomicInteger pendingTasks = new AtomicInteger();
     /// Whether a turn is scheduled. Invariant: if so, no turn is running and the queue is not empty.
-    private final AtomicBoolean turnScheduled = new AtomicBoolean();
+    private final AtomicBoolean isSliceScheduled = new AtomicBoolean();
     /// Allocated in advance, because a turn that cannot be scheduled for lack of memory would block all tasks.
-    private final Runnable next = this::begin;
+    private final Runnable submitSliceTask = this::submitSlice;
 
     /// Creates an executor that runs on the client's own threads.
     SerialExecutor(Executor clientExecutor) {
@@ -48,51 +48,51 @@ final class SerialExecutor implements Executor {
     public void execute(Runnable task) {
         tasks.add(task);
         if (pendingTasks.getAndIncrement() == 0) {
-            scheduleTurn();
-        } else if (turnScheduled.get() && mayHaveDropped()) {
-            clientExecutor.execute(this::turn);
+            scheduleSlice();
+        } else if (isSliceScheduled.get() && isDelegateShutDown()) {
+            clientExecutor.execute(this::runSlice);
         }
     }
 
-    private void scheduleTurn() {
-        turnScheduled.set(true);
-        clientExecutor.execute(next);
+    private void scheduleSlice() {
+        isSliceScheduled.set(true);
+        clientExecutor.execute(submitSliceTask);
     }
 
-    private void begin() {
+    private void submitSlice() {
         try {
-            delegate.execute(this::turn);
+            delegate.execute(this::runSlice);
         } catch (Throwable e) {
-            turn(); // the delegate rejected the turn
+            runSlice(); // the delegate rejected the turn
         }
-        if (mayHaveDropped()) {
-            turn();
+        if (isDelegateShutDown()) {
+            runSlice();
         }
     }
 
     /// Returns whether the delegate is shut down, in which case it may silently drop submitted and queued tasks.
-    private boolean mayHaveDropped() {
+    private boolean isDelegateShutDown() {
         return delegate instanceof ExecutorService pool && pool.isShutdown();
     }
 
     /// Runs the scheduled turn, unless another thread has claimed it.
-    private void turn() {
-        if (!turnScheduled.compareAndSet(true, false)) {
+    private void runSlice() {
+        if (!isSliceScheduled.compareAndSet(true, false)) {
             return;
         }
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         do {
-            run(tasks.remove());
+            runLoggingErrors(tasks.remove());
             if (pendingTasks.decrementAndGet() == 0) {
                 return;
             }
-        } while (System.nanoTime() - began < TURN_NANOS);
-        scheduleTurn();
+        } while (System.nanoTime() - startNanos < TIME_SLICE_NANOS);
+        scheduleSlice();
     }
 
     /// Runs application code and logs whatever it throws. That includes checked exceptions, which other JVM
     /// languages need not declare.
-    static void run(Runnable task) {
+    static void runLoggingErrors(Runnable task) {
         try {
             task.run();
         } catch (Throwable e) {

@@ -27,18 +27,18 @@ public final class Snapshot extends InputStream {
     private final CallInvoker calls;
     private volatile @Nullable StreamCall<SnapshotRequest, SnapshotResponse> stream;
     private volatile boolean canceled;
-    private volatile boolean begun;
+    private volatile boolean hasReceivedData;
     private int attempts;
-    private int logins;
-    private ByteString current = ByteString.EMPTY;
+    private int reauthentications;
+    private ByteString currentChunk = ByteString.EMPTY;
     private int position;
-    private volatile long remaining = -1;
+    private volatile long remainingBytes = -1;
     private volatile String storageVersion = "";
-    private boolean ended;
+    private boolean isEof;
 
     /// A chunk of data, or the end of the stream: normal, or with a failure.
     private record Chunk(
-            ByteString bytes, boolean last, @Nullable EtcdException error) {}
+            ByteString bytes, boolean isLast, @Nullable EtcdException error) {}
 
     private Snapshot(CallInvoker calls) {
         this.calls = calls;
@@ -50,15 +50,15 @@ public final class Snapshot extends InputStream {
         return snapshot;
     }
 
-    private void openStream(@Nullable StreamCall<?, ?> failed) {
+    private void openStream(@Nullable StreamCall<?, ?> failedStream) {
         attempts++;
-        stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failed, new ResponseListener());
+        stream = calls.open(MaintenanceGrpc.getSnapshotMethod(), failedStream, new ResponseListener());
     }
 
     /// Returns the number of bytes still to come, as of the data read so far, or -1 before any data has arrived. The
     /// member does not count the checksum.
     public long remaining() {
-        return remaining;
+        return remainingBytes;
     }
 
     /// Returns the storage version of the snapshot, such as `3.6.0`. It is empty before any data has arrived, and for
@@ -84,29 +84,29 @@ public final class Snapshot extends InputStream {
 
     @Override
     public int read() {
-        return fillBuffer() ? current.byteAt(position++) & 0xff : -1;
+        return fillBuffer() ? currentChunk.byteAt(position++) & 0xff : -1;
     }
 
     @Override
-    public int read(byte[] into, int offset, int length) {
+    public int read(byte[] buffer, int offset, int length) {
         if (length == 0) {
             return 0;
         }
         if (!fillBuffer()) {
             return -1;
         }
-        int count = Math.min(length, current.size() - position);
-        current.substring(position, position + count).copyTo(into, offset);
+        int count = Math.min(length, currentChunk.size() - position);
+        currentChunk.substring(position, position + count).copyTo(buffer, offset);
         position += count;
         return count;
     }
 
     private boolean fillBuffer() {
-        while (position == current.size()) {
+        while (position == currentChunk.size()) {
             if (canceled) {
                 throw new CanceledException(EtcdException.Fate.NOT_APPLIED);
             }
-            if (ended) {
+            if (isEof) {
                 return false;
             }
             Chunk chunk;
@@ -121,12 +121,12 @@ public final class Snapshot extends InputStream {
                 chunks.add(chunk); // later reads fail in the same way
                 throw chunk.error;
             }
-            ended = chunk.last;
-            current = chunk.bytes;
+            isEof = chunk.isLast;
+            currentChunk = chunk.bytes;
             position = 0;
-            var from = stream;
-            if (from != null) {
-                from.request(1);
+            var currentStream = stream;
+            if (currentStream != null) {
+                currentStream.request(1);
             }
         }
         return true;
@@ -135,24 +135,24 @@ public final class Snapshot extends InputStream {
     @Override
     public void close() {
         canceled = true;
-        var running = stream;
-        if (running != null) {
-            running.cancel();
+        var currentStream = stream;
+        if (currentStream != null) {
+            currentStream.cancel();
         }
     }
 
     private final class ResponseListener implements StreamCall.Listener<SnapshotRequest, SnapshotResponse> {
         @Override
-        public void opened(StreamCall<SnapshotRequest, SnapshotResponse> opened, String endpoint) {
-            opened.request(1);
-            opened.send(SnapshotRequest.getDefaultInstance());
-            opened.halfClose();
+        public void onOpen(StreamCall<SnapshotRequest, SnapshotResponse> openedStream, String endpoint) {
+            openedStream.request(1);
+            openedStream.send(SnapshotRequest.getDefaultInstance());
+            openedStream.halfClose();
         }
 
         @Override
-        public void message(StreamCall<SnapshotRequest, SnapshotResponse> from, SnapshotResponse response) {
-            begun = true;
-            remaining = response.getRemainingBytes();
+        public void onMessage(StreamCall<SnapshotRequest, SnapshotResponse> sourceStream, SnapshotResponse response) {
+            hasReceivedData = true;
+            remainingBytes = response.getRemainingBytes();
             if (!response.getVersion().isEmpty()) {
                 storageVersion = response.getVersion();
             }
@@ -160,15 +160,15 @@ public final class Snapshot extends InputStream {
         }
 
         @Override
-        public void closed(StreamCall<SnapshotRequest, SnapshotResponse> closedStream, @Nullable CallFailure failure) {
+        public void onClose(StreamCall<SnapshotRequest, SnapshotResponse> closedStream, @Nullable CallFailure failure) {
             if (failure == null) {
                 chunks.add(new Chunk(ByteString.EMPTY, true, null));
                 return;
             }
             var error = EtcdException.from(failure);
             boolean retryable = error.code() == Code.UNAVAILABLE
-                    || (calls.hadStaleToken(failure) && logins++ < CallInvoker.MAX_LOGINS);
-            if (retryable && !begun && attempts < MAX_ATTEMPTS && !canceled) {
+                    || (calls.hadStaleToken(failure) && reauthentications++ < CallInvoker.MAX_REAUTHENTICATIONS);
+            if (retryable && !hasReceivedData && attempts < MAX_ATTEMPTS && !canceled) {
                 openStream(closedStream);
             } else {
                 chunks.add(new Chunk(ByteString.EMPTY, true, error));

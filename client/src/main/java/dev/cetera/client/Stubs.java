@@ -18,31 +18,31 @@ public final class Stubs {
 
     /// Creates a KV service over the stub's channel.
     public static KV kv(KVGrpc.KVFutureStub stub, Client client) {
-        return KV.over(new RemoteKV(calls(stub, client)));
+        return KV.over(new RemoteKV(newInvoker(stub, client)));
     }
 
     /// Creates a Lease service over the stub's channel.
     public static Lease lease(LeaseGrpc.LeaseStub stub, Client client) {
-        var calls = calls(stub, client);
-        return new Lease(calls, new KeepAliveManager(calls.untimed(), client.listeners()));
+        var calls = newInvoker(stub, client);
+        return new Lease(calls, new KeepAliveManager(calls.withoutTimeout(), client.listenerExecutor()));
     }
 
     /// Creates a Watch service over the stub's channel.
     public static Watch watch(WatchGrpc.WatchStub stub, Client client) {
-        return new Watch(calls(stub, client).untimed(), client.listeners());
+        return new Watch(newInvoker(stub, client).withoutTimeout(), client.listenerExecutor());
     }
 
     /// Creates a Cluster service over the stub's channel.
     public static Cluster cluster(ClusterGrpc.ClusterFutureStub stub, Client client) {
-        return new Cluster(calls(stub, client));
+        return new Cluster(newInvoker(stub, client));
     }
 
     /// Creates a Maintenance service over the stub's channel.
     public static Maintenance maintenance(MaintenanceGrpc.MaintenanceFutureStub stub, Client client) {
-        return new Maintenance(calls(stub, client));
+        return new Maintenance(newInvoker(stub, client));
     }
 
-    private static CallInvoker calls(AbstractStub<?> stub, Client client) {
-        return client.over(stub.getChannel(), stub.getCallOptions());
+    private static CallInvoker newInvoker(AbstractStub<?> stub, Client client) {
+        return client.invokerFor(stub.getChannel(), stub.getCallOptions());
     }
 }

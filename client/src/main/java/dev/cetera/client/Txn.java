@@ -31,21 +31,21 @@ public record Txn(List<Compare> compares, List<Op> success, List<Op> failure) im
     }
 
     /// Returns a copy with additional conditions.
-    public Txn and(Compare... more) {
-        return new Txn(joined(compares, more), success, failure);
+    public Txn and(Compare... additional) {
+        return new Txn(concat(compares, additional), success, failure);
     }
 
     /// Returns a copy with `ops` appended to the branch that runs if all conditions hold.
     public Txn then(Op... ops) {
-        return new Txn(compares, joined(success, ops), failure);
+        return new Txn(compares, concat(success, ops), failure);
     }
 
     /// Returns a copy with `ops` appended to the branch that runs if any condition fails.
     public Txn otherwise(Op... ops) {
-        return new Txn(compares, success, joined(failure, ops));
+        return new Txn(compares, success, concat(failure, ops));
     }
 
-    private static <T> List<T> joined(List<T> some, T[] more) {
-        return Stream.concat(some.stream(), Stream.of(more)).toList();
+    private static <T> List<T> concat(List<T> existing, T[] additional) {
+        return Stream.concat(existing.stream(), Stream.of(additional)).toList();
     }
 }

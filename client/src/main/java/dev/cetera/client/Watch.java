@@ -12,30 +12,30 @@ import java.util.concurrent.Flow;
 /// stream.
 public final class Watch {
     private final CallInvoker calls;
-    private final Executor listeners;
+    private final Executor listenerExecutor;
     private final ConcurrentHashMap<WatchOption.Leader, WatchMultiplexer> multiplexers = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
     /// Creates the service.
     ///
-    /// @param listeners runs the listeners' callbacks
-    Watch(CallInvoker calls, Executor listeners) {
+    /// @param listenerExecutor runs the listeners' callbacks
+    Watch(CallInvoker calls, Executor listenerExecutor) {
         this.calls = calls;
-        this.listeners = listeners;
+        this.listenerExecutor = listenerExecutor;
     }
 
     /// Starts a watch that delivers to `listener`. Returns immediately; see [Watching#created].
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener) {
-        return listen(keys, option, listener, listeners);
+        return listen(keys, option, listener, listenerExecutor);
     }
 
     /// Starts a watch that calls `listener` on `executor` instead of the client's configured executor. `Runnable::run`
     /// selects the client's own threads: use it for a listener that other work waits for, and that must run however
     /// busy the application is.
     public Watching listen(KeyRange keys, WatchOption option, WatchListener listener, Executor executor) {
-        var delivery = new WatchListenerDispatcher(serial(executor), listener);
-        var watcher = new Watcher(multiplexer(option), keys, option, delivery);
-        delivery.begin(watcher);
+        var dispatcher = new WatchListenerDispatcher(newSerialExecutor(executor), listener);
+        var watcher = new Watcher(multiplexer(option), keys, option, dispatcher);
+        dispatcher.start(watcher);
         return watcher;
     }
 
@@ -46,7 +46,7 @@ public final class Watch {
     public WatchIterator open(KeyRange keys, WatchOption option) {
         var iterator = begin(keys, option);
         try {
-            CallInvoker.await(iterator.watching().created());
+            CallInvoker.await(iterator.watcher().created());
         } catch (CompactedException e) {
             return iterator; // the iterator throws the exception on first use
         } catch (EtcdException e) {
@@ -59,7 +59,7 @@ public final class Watch {
     /// Starts a watch like [#open], but does not block. Use it with an explicit start revision, or when unresponsive
     /// members must not delay the caller.
     public WatchIterator begin(KeyRange keys, WatchOption option) {
-        return new WatchIterator(signal -> started(new Watcher(multiplexer(option), keys, option, signal)));
+        return new WatchIterator(signal -> start(new Watcher(multiplexer(option), keys, option, signal)));
     }
 
     /// Watches one key with the default options; see [#open(KeyRange, WatchOption)].
@@ -70,8 +70,8 @@ public final class Watch {
     /// Returns a publisher of batches. Each subscriber gets its own watch, which starts on subscription, and receives
     /// no more batches than it requests (backpressure).
     public Flow.Publisher<WatchBatch> publisher(KeyRange keys, WatchOption option) {
-        return subscriber -> new WatchSubscription(subscriber, serial(listeners))
-                .begin(signal -> started(new Watcher(multiplexer(option), keys, option, signal)));
+        return subscriber -> new WatchSubscription(subscriber, newSerialExecutor(listenerExecutor))
+                .start(signal -> start(new Watcher(multiplexer(option), keys, option, signal)));
     }
 
     /// Asks the members for an immediate progress notification, which goes to each watch that has
@@ -82,16 +82,16 @@ public final class Watch {
     }
 
     /// Runs `task` later, or as soon as the client is closed.
-    void later(Runnable task, Duration wait) {
-        calls.transport().afterPause(task, wait.toNanos());
+    void schedule(Runnable task, Duration delay) {
+        calls.transport().runAfterDelay(task, delay.toNanos());
     }
 
-    private SerialExecutor serial(Executor executor) {
+    private SerialExecutor newSerialExecutor(Executor executor) {
         return new SerialExecutor(calls.transport().executor(), executor);
     }
 
-    private Watcher started(Watcher watcher) {
-        watcher.begin();
+    private Watcher start(Watcher watcher) {
+        watcher.start();
         return watcher;
     }
 

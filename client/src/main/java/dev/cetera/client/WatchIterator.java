@@ -29,7 +29,7 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         this.watcher = factory.apply(this::signal);
     }
 
-    Watching watching() {
+    Watching watcher() {
         return watcher;
     }
 
@@ -51,7 +51,7 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
         try {
             while (buffered == null) {
                 var batch = pollOrThrow();
-                if (batch == null && watcher.released()) {
+                if (batch == null && watcher.isReleased()) {
                     return false;
                 }
                 buffered = batch;
@@ -84,17 +84,17 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
     }
 
     /// Waits up to the timeout for the next batch. Returns empty on timeout or if the iterator was closed.
-    public Optional<WatchBatch> poll(Duration limit) {
-        long left = limit.toNanos();
+    public Optional<WatchBatch> poll(Duration timeout) {
+        long remainingNanos = timeout.toNanos();
         lock.lock();
         try {
             while (buffered == null) {
                 buffered = pollOrThrow();
                 if (buffered == null) {
-                    if (left <= 0 || watcher.released()) {
+                    if (remainingNanos <= 0 || watcher.isReleased()) {
                         return Optional.empty();
                     }
-                    left = changed.awaitNanos(left);
+                    remainingNanos = changed.awaitNanos(remainingNanos);
                 }
             }
             var batch = buffered;
@@ -112,11 +112,11 @@ public final class WatchIterator implements Iterator<WatchBatch>, AutoCloseable 
     private @Nullable WatchBatch pollOrThrow() {
         var batch = watcher.poll();
         if (batch == null) {
-            var end = watcher.end();
+            var endCause = watcher.end();
             // A last batch may have arrived between the poll and the check for the end.
-            batch = end == null ? null : watcher.poll();
-            if (end != null && batch == null && !watcher.released()) {
-                throw end;
+            batch = endCause == null ? null : watcher.poll();
+            if (endCause != null && batch == null && !watcher.isReleased()) {
+                throw endCause;
             }
         }
         return batch;

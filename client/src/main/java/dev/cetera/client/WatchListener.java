@@ -8,5 +8,5 @@ public interface WatchListener {
 
     /// Called when the watch terminates on its own: it was compacted or rejected, or the client was closed. This is the
     /// last callback. Member failures do not terminate a watch.
-    default void onEnd(EtcdException why) {}
+    default void onEnd(EtcdException cause) {}
 }

@@ -14,9 +14,9 @@ final class WatchListenerDispatcher implements Runnable {
         this.listener = listener;
     }
 
-    void begin(Watcher started) {
-        watcher = started;
-        started.begin();
+    void start(Watcher newWatcher) {
+        watcher = newWatcher;
+        newWatcher.start();
     }
 
     /// Schedules the delivery of one batch, or of the end of the watch.
@@ -26,16 +26,16 @@ final class WatchListenerDispatcher implements Runnable {
     }
 
     private void deliver() {
-        var from = watcher;
-        if (from == null || from.released()) {
+        var currentWatcher = watcher;
+        if (currentWatcher == null || currentWatcher.isReleased()) {
             return;
         }
-        var batch = from.poll();
-        var end = from.end();
+        var batch = currentWatcher.poll();
+        var endCause = currentWatcher.end();
         if (batch != null) {
             listener.onBatch(batch);
-        } else if (end != null) {
-            listener.onEnd(end);
+        } else if (endCause != null) {
+            listener.onEnd(endCause);
         }
     }
 }

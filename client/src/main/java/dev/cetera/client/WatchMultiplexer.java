@@ -29,35 +29,35 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to its serial executor, except for the methods that submit work to it.
 final class WatchMultiplexer {
-    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     /// The backoff after a failure that is likely to recur: a rejected token, an overloaded member, or a response
     /// that did not fit in memory.
-    private static final long LONG_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long LONG_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /// The errors of etcd 3.4 and later for a token that predates a change of users or roles, or the enabling of
     /// authentication.
     private static final List<String> STALE_TOKEN_ERRORS =
             List.of("etcdserver: revision of auth store is old", Refusal.USER_EMPTY.text());
 
     /// The watch ID in the response to a progress request.
-    private static final long ALL_WATCHES = -1;
+    private static final long BROADCAST_WATCH_ID = -1;
 
     private final CallInvoker calls;
     private final SerialExecutor serial;
 
     private final Set<Watcher> watchers = new LinkedHashSet<>();
-    private final Map<Long, Watcher> byId = new HashMap<>();
+    private final Map<Long, Watcher> watchersById = new HashMap<>();
     private final Deque<Watcher> pendingCreates = new ArrayDeque<>();
-    private @Nullable Watcher creating;
+    private @Nullable Watcher watcherBeingCreated;
     private @Nullable StreamCall<WatchRequest, WatchResponse> stream;
-    private @Nullable StreamCall<?, ?> failed;
-    private boolean open;
+    private @Nullable StreamCall<?, ?> failedStream;
+    private boolean isStreamOpen;
     /// A progress request waits until all watches are created, so that its response reaches them too.
     private boolean progressRequested;
 
-    private boolean pausing;
+    private boolean isBackingOff;
     private boolean closed;
-    private long pauseNanos = FIRST_PAUSE_NANOS;
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
 
     WatchMultiplexer(CallInvoker calls) {
         this.calls = calls;
@@ -68,7 +68,7 @@ final class WatchMultiplexer {
         serial.execute(() -> {
             if (closed) {
                 watcher.end(new ClosedException(EtcdException.Fate.NOT_APPLIED));
-            } else if (!watcher.released()) {
+            } else if (!watcher.isReleased()) {
                 watchers.add(watcher);
                 enqueueCreate(watcher);
             }
@@ -92,7 +92,7 @@ final class WatchMultiplexer {
         serial.execute(() -> {
             if (watchers.contains(watcher)
                     && watcher.id() < 0
-                    && watcher != creating
+                    && watcher != watcherBeingCreated
                     && !pendingCreates.contains(watcher)) {
                 enqueueCreate(watcher);
             }
@@ -114,7 +114,7 @@ final class WatchMultiplexer {
     void close() {
         serial.execute(() -> {
             closed = true;
-            endAll(new ClosedException(EtcdException.Fate.NOT_APPLIED));
+            terminateAll(new ClosedException(EtcdException.Fate.NOT_APPLIED));
             if (stream != null) {
                 stream.cancel();
             }
@@ -126,8 +126,8 @@ final class WatchMultiplexer {
     private void enqueueCreate(Watcher watcher) {
         pendingCreates.add(watcher);
         if (stream == null) {
-            if (!pausing) {
-                stream = calls.open(WatchGrpc.getWatchMethod(), failed, new ResponseListener());
+            if (!isBackingOff) {
+                stream = calls.open(WatchGrpc.getWatchMethod(), failedStream, new ResponseListener());
             }
         } else {
             sendNextRequest();
@@ -135,14 +135,15 @@ final class WatchMultiplexer {
     }
 
     private void sendNextRequest() {
-        if (!open || creating != null || stream == null) {
+        if (!isStreamOpen || watcherBeingCreated != null || stream == null) {
             return;
         }
         var next = pendingCreates.poll();
         if (next != null) {
-            creating = next;
-            stream.send(
-                    WatchRequest.newBuilder().setCreateRequest(next.request()).build());
+            watcherBeingCreated = next;
+            stream.send(WatchRequest.newBuilder()
+                    .setCreateRequest(next.createRequest())
+                    .build());
         } else if (progressRequested) {
             progressRequested = false;
             stream.send(WatchRequest.newBuilder()
@@ -153,14 +154,14 @@ final class WatchMultiplexer {
 
     private void cancelWatch(Watcher watcher) {
         long id = watcher.id();
-        if (id >= 0 && byId.remove(id, watcher)) {
+        if (id >= 0 && watchersById.remove(id, watcher)) {
             watcher.detach();
             cancelOnMember(id);
         }
     }
 
     private void cancelOnMember(long id) {
-        if (stream != null && open) {
+        if (stream != null && isStreamOpen) {
             stream.send(WatchRequest.newBuilder()
                     .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
                     .build());
@@ -169,52 +170,52 @@ final class WatchMultiplexer {
 
     /// Handles a response and requests the next. If handling fails, it cancels the stream, so that the watches
     /// resume and receive the lost events again.
-    private void receive(StreamCall<?, ?> from, WatchResponse response) {
+    private void receive(StreamCall<?, ?> sourceStream, WatchResponse response) {
         try {
             message(response);
-            from.request(1);
+            sourceStream.request(1);
         } catch (Throwable e) {
-            pauseNanos = LONG_PAUSE_NANOS;
-            from.cancel();
+            backoffNanos = LONG_BACKOFF_NANOS;
+            sourceStream.cancel();
             throw e;
         }
     }
 
     private void message(WatchResponse response) {
-        pauseNanos = FIRST_PAUSE_NANOS;
+        backoffNanos = INITIAL_BACKOFF_NANOS;
         if (response.getCreated()) {
             handleCreated(response);
             return;
         }
-        if (response.getWatchId() == ALL_WATCHES && !response.getCanceled()) {
-            for (var each : List.copyOf(byId.values())) {
-                if (each.requestedProgress(Protos.header(response.getHeader()))) {
-                    pause(each);
+        if (response.getWatchId() == BROADCAST_WATCH_ID && !response.getCanceled()) {
+            for (var progressWatcher : List.copyOf(watchersById.values())) {
+                if (progressWatcher.onRequestedProgress(Protos.header(response.getHeader()))) {
+                    pause(progressWatcher);
                 }
             }
             return;
         }
-        var watcher = byId.get(response.getWatchId());
+        var watcher = watchersById.get(response.getWatchId());
         if (watcher == null) {
             return; // the response was in flight when the watch was canceled
         }
         if (response.getCanceled()) {
-            byId.remove(response.getWatchId());
+            watchersById.remove(response.getWatchId());
             watcher.detach();
             handleCanceled(watcher, response);
             return;
         }
         var header = Protos.header(response.getHeader());
-        boolean full;
+        boolean isQueueFull;
         if (response.getEventsCount() > 0 || response.getFragment()) {
             var events = response.getEventsList().stream()
-                    .map(WatchMultiplexer::event)
+                    .map(WatchMultiplexer::toWatchEvent)
                     .toList();
-            full = watcher.receive(header, events, response.getSerializedSize(), response.getFragment());
+            isQueueFull = watcher.receive(header, events, response.getSerializedSize(), response.getFragment());
         } else {
-            full = watcher.progress(header);
+            isQueueFull = watcher.onProgress(header);
         }
-        if (full) {
+        if (isQueueFull) {
             pause(watcher);
         }
     }
@@ -228,15 +229,15 @@ final class WatchMultiplexer {
     }
 
     private void handleCreated(WatchResponse response) {
-        var watcher = creating;
-        creating = null;
+        var watcher = watcherBeingCreated;
+        watcherBeingCreated = null;
         if (watcher != null) {
             if (response.getCanceled() || response.getWatchId() < 0) {
                 if (watchers.contains(watcher)) {
                     handleCanceled(watcher, response);
                 }
             } else if (watchers.contains(watcher)) {
-                byId.put(response.getWatchId(), watcher);
+                watchersById.put(response.getWatchId(), watcher);
                 watcher.created(response.getWatchId(), Protos.header(response.getHeader()));
             } else {
                 cancelOnMember(response.getWatchId()); // closed while it was being created
@@ -249,42 +250,44 @@ final class WatchMultiplexer {
     private void handleCanceled(Watcher watcher, WatchResponse response) {
         var reason = response.getCancelReason(); // the error text follows a gRPC status prefix
         if (response.getCompactRevision() != 0) {
-            end(watcher, new CompactedException(response.getCompactRevision(), Protos.header(response.getHeader())));
+            terminate(
+                    watcher,
+                    new CompactedException(response.getCompactRevision(), Protos.header(response.getHeader())));
         } else if (isTokenRejection(watcher, reason)) {
             // A new stream is needed to send a new token.
             pendingCreates.add(watcher);
-            pauseNanos = LONG_PAUSE_NANOS;
+            backoffNanos = LONG_BACKOFF_NANOS;
             if (stream != null) {
                 calls.transport().renewToken();
                 stream.cancel();
             }
         } else if (reason.isEmpty()) {
-            end(watcher, new RefusedException(Refusal.FUTURE_REVISION));
+            terminate(watcher, new RefusedException(Refusal.FUTURE_REVISION));
         } else {
-            end(watcher, new RefusedException(Code.FAILED_PRECONDITION, reason));
+            terminate(watcher, new RefusedException(Code.FAILED_PRECONDITION, reason));
         }
     }
 
     /// Returns whether a watch may have been rejected only because of the token of its stream.
     private boolean isTokenRejection(Watcher watcher, String reason) {
         return reason.endsWith(Refusal.INVALID_TOKEN.text())
-                || (calls.transport().hasLogin()
+                || (calls.transport().hasCredentials()
                         && (STALE_TOKEN_ERRORS.stream().anyMatch(reason::endsWith)
                                 || (reason.endsWith(Refusal.PERMISSION_DENIED.text()) && watcher.recordDenial())));
     }
 
-    private void end(Watcher watcher, EtcdException cause) {
+    private void terminate(Watcher watcher, EtcdException cause) {
         watchers.remove(watcher);
         watcher.end(cause);
     }
 
-    private void endAll(EtcdException cause) {
+    private void terminateAll(EtcdException cause) {
         pendingCreates.clear();
-        byId.clear();
-        creating = null;
+        watchersById.clear();
+        watcherBeingCreated = null;
         for (var watcher : new ArrayList<>(watchers)) {
             watcher.detach();
-            end(watcher, cause);
+            terminate(watcher, cause);
         }
     }
 
@@ -294,49 +297,49 @@ final class WatchMultiplexer {
             return;
         }
         stream = null;
-        open = false;
-        failed = closedStream;
-        creating = null;
-        byId.clear();
+        isStreamOpen = false;
+        failedStream = closedStream;
+        watcherBeingCreated = null;
+        watchersById.clear();
         pendingCreates.clear();
-        if (failure != null && isFinal(failure)) {
-            endAll(EtcdException.from(failure));
+        if (failure != null && isPermanent(failure)) {
+            terminateAll(EtcdException.from(failure));
             return;
         }
         for (var watcher : watchers) {
             watcher.detach();
-            if (!watcher.paused()) {
+            if (!watcher.isPaused()) {
                 pendingCreates.add(watcher);
             }
         }
         if (failure != null
                 && (failure.status().getCause() instanceof Error // a response did not fit in memory
                         || failure.text().equals(Refusal.TOO_MANY_REQUESTS.text()))) {
-            pauseNanos = LONG_PAUSE_NANOS;
+            backoffNanos = LONG_BACKOFF_NANOS;
         }
-        pausing = true;
-        long pause = pauseNanos;
-        pauseNanos = Math.min(pauseNanos * 5 / 4 + 1, MAX_PAUSE_NANOS);
-        calls.transport().afterPause(() -> serial.execute(this::reopen), pause);
+        isBackingOff = true;
+        long delayNanos = backoffNanos;
+        backoffNanos = Math.min(backoffNanos * 5 / 4 + 1, MAX_BACKOFF_NANOS);
+        calls.transport().runAfterDelay(() -> serial.execute(this::reopen), delayNanos);
     }
 
     private void reopen() {
-        pausing = false;
+        isBackingOff = false;
         if (stream == null && !pendingCreates.isEmpty() && !closed) {
-            stream = calls.open(WatchGrpc.getWatchMethod(), failed, new ResponseListener());
+            stream = calls.open(WatchGrpc.getWatchMethod(), failedStream, new ResponseListener());
         }
     }
 
     /// Returns whether a new stream would fail in the same way. Failures of a member or its connection are not final.
-    private static boolean isFinal(CallFailure failure) {
+    private static boolean isPermanent(CallFailure failure) {
         return switch (failure.origin()) {
             case CANCELED, DEADLINE -> false; // initiated by this multiplexer
             case CLOSED, LIMIT -> true;
-            case REMOTE -> isRefusal(failure);
+            case REMOTE -> isPermanentRejection(failure);
         };
     }
 
-    private static boolean isRefusal(CallFailure failure) {
+    private static boolean isPermanentRejection(CallFailure failure) {
         var cause = EtcdException.from(failure);
         return switch (cause.code()) {
             case UNAUTHENTICATED -> !cause.text().equals(Refusal.INVALID_TOKEN.text());
@@ -347,7 +350,7 @@ final class WatchMultiplexer {
         };
     }
 
-    private static WatchEvent event(Event event) {
+    private static WatchEvent toWatchEvent(Event event) {
         return new WatchEvent(
                 event.getType() == Event.EventType.DELETE ? WatchEvent.Kind.DELETE : WatchEvent.Kind.PUT,
                 Protos.keyValue(event.getKv()),
@@ -357,13 +360,13 @@ final class WatchMultiplexer {
     @SuppressWarnings("ReferenceEquality") // compares stream identity
     private final class ResponseListener implements StreamCall.Listener<WatchRequest, WatchResponse> {
         @Override
-        public void opened(StreamCall<WatchRequest, WatchResponse> opened, String endpoint) {
-            opened.request(1);
+        public void onOpen(StreamCall<WatchRequest, WatchResponse> openedStream, String endpoint) {
+            openedStream.request(1);
             serial.execute(() -> {
-                if (stream == opened) {
-                    open = true;
+                if (stream == openedStream) {
+                    isStreamOpen = true;
                     if (watchers.isEmpty()) {
-                        opened.cancel();
+                        openedStream.cancel();
                     } else {
                         sendNextRequest();
                     }
@@ -372,16 +375,16 @@ final class WatchMultiplexer {
         }
 
         @Override
-        public void message(StreamCall<WatchRequest, WatchResponse> from, WatchResponse response) {
+        public void onMessage(StreamCall<WatchRequest, WatchResponse> sourceStream, WatchResponse response) {
             serial.execute(() -> {
-                if (stream == from) {
-                    receive(from, response);
+                if (stream == sourceStream) {
+                    receive(sourceStream, response);
                 }
             });
         }
 
         @Override
-        public void closed(StreamCall<WatchRequest, WatchResponse> closedStream, @Nullable CallFailure failure) {
+        public void onClose(StreamCall<WatchRequest, WatchResponse> closedStream, @Nullable CallFailure failure) {
             serial.execute(() -> handleClose(closedStream, failure));
         }
     }

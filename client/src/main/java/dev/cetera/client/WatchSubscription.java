@@ -19,7 +19,7 @@ final class WatchSubscription implements Flow.Subscription {
         this.serial = serial;
     }
 
-    void begin(Function<Runnable, Watcher> factory) {
+    void start(Function<Runnable, Watcher> factory) {
         serial.execute(() -> {
             subscriber.onSubscribe(this);
             subscribed = true;
@@ -51,15 +51,15 @@ final class WatchSubscription implements Flow.Subscription {
     /// Delivers one batch if there is demand. Each batch is a separate task, so that a busy watch shares the
     /// executor fairly with others.
     private void deliver() {
-        var from = watcher;
-        if (!subscribed || from == null || ended || canceled || demand == 0) {
+        var currentWatcher = watcher;
+        if (!subscribed || currentWatcher == null || ended || canceled || demand == 0) {
             return;
         }
-        var end = from.end();
-        var batch = from.poll();
+        var endCause = currentWatcher.end();
+        var batch = currentWatcher.poll();
         if (batch == null) {
-            if (end != null) {
-                fail(end);
+            if (endCause != null) {
+                fail(endCause);
             }
             return;
         }
@@ -84,9 +84,9 @@ final class WatchSubscription implements Flow.Subscription {
 
     private void release() {
         ended = true;
-        var from = watcher;
-        if (from != null) {
-            from.close();
+        var currentWatcher = watcher;
+        if (currentWatcher != null) {
+            currentWatcher.close();
         }
     }
 }

@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
 /// The queue and the volatile fields are thread-safe. The marked sections are confined to the multiplexer's serial
 /// executor.
 final class Watcher implements Watching {
-    private static final long HIGH_BYTES = 16L << 20;
-    private static final long LOW_BYTES = 4L << 20;
+    private static final long HIGH_WATERMARK_BYTES = 16L << 20;
+    private static final long LOW_WATERMARK_BYTES = 4L << 20;
     /// The estimated memory of a batch besides its keys and values.
-    private static final long BATCH_BYTES = 256;
+    private static final long BATCH_OVERHEAD_BYTES = 256;
 
     private final WatchMultiplexer multiplexer;
     private final KeyRange keys;
@@ -32,16 +32,16 @@ final class Watcher implements Watching {
     private final CompletableFuture<Header> created = new CompletableFuture<>();
     private volatile boolean released;
     private volatile boolean paused;
-    private volatile @Nullable EtcdException end;
+    private volatile @Nullable EtcdException endCause;
 
     // Multiplexer's serial executor only
     private long nextRevision;
     private long id = -1;
-    private boolean deniedBefore;
+    private boolean wasDenied;
     private final List<WatchEvent> fragments = new ArrayList<>();
     private long fragmentBytes;
     /// The number of signals still owed for batches and for the end. A signal can fail for lack of memory.
-    private int unsignaled;
+    private int pendingSignals;
 
     private record QueuedBatch(WatchBatch batch, long bytes) {}
 
@@ -56,7 +56,7 @@ final class Watcher implements Watching {
         this.nextRevision = option.startRevision();
     }
 
-    void begin() {
+    void start() {
         multiplexer.add(this);
     }
 
@@ -69,38 +69,38 @@ final class Watcher implements Watching {
     public void close() {
         released = true;
         multiplexer.remove(this);
-        var cause = end; // a listener may close the watch before `created` has failed with this cause
+        var cause = endCause; // a listener may close the watch before `created` has failed with this cause
         created.completeExceptionally(cause == null ? new CanceledException(EtcdException.Fate.NOT_APPLIED) : cause);
     }
 
-    boolean released() {
+    boolean isReleased() {
         return released;
     }
 
     /// Removes and returns the next batch, or returns null.
     @Nullable
     WatchBatch poll() {
-        var next = queue.poll();
-        if (next == null) {
+        var queued = queue.poll();
+        if (queued == null) {
             return null;
         }
-        long left = queuedBytes.addAndGet(-next.bytes);
-        if (paused && left <= LOW_BYTES) {
+        long remainingBytes = queuedBytes.addAndGet(-queued.bytes);
+        if (paused && remainingBytes <= LOW_WATERMARK_BYTES) {
             paused = false;
             multiplexer.resume(this);
         }
-        return next.batch;
+        return queued.batch;
     }
 
     /// Returns why the watch terminated on its own, or null. Queued batches must still be delivered.
     @Nullable
     EtcdException end() {
-        return end;
+        return endCause;
     }
 
     // Multiplexer's serial executor only
 
-    WatchCreateRequest request() {
+    WatchCreateRequest createRequest() {
         var request = WatchCreateRequest.newBuilder()
                 .setKey(keys.key().content())
                 .setRangeEnd(keys.end().content())
@@ -128,7 +128,7 @@ final class Watcher implements Watching {
         if (nextRevision == 0) {
             nextRevision = header.revision() + 1;
         }
-        deniedBefore = false;
+        wasDenied = false;
         signal();
         multiplexer.executor().execute(() -> created.complete(header));
     }
@@ -136,9 +136,9 @@ final class Watcher implements Watching {
     /// Returns whether this is the first denial since the watch was last created. etcd 3.3 reports "permission
     /// denied" for an unknown token, for example after a restart, so the first denial is retried with a new token.
     boolean recordDenial() {
-        boolean first = !deniedBefore;
-        deniedBefore = true;
-        return first;
+        boolean isFirstDenial = !wasDenied;
+        wasDenied = true;
+        return isFirstDenial;
     }
 
     /// Resets the state after the watch has ceased to exist on the member.
@@ -150,58 +150,58 @@ final class Watcher implements Watching {
 
     /// Queues events, skipping those that a resumed watch has already received. Returns whether the watch must be
     /// paused.
-    boolean receive(Header header, List<WatchEvent> events, long bytes, boolean more) {
+    boolean receive(Header header, List<WatchEvent> events, long bytes, boolean hasMoreFragments) {
         for (var event : events) {
             if (event.revision() >= nextRevision) {
                 fragments.add(event);
             }
         }
         fragmentBytes += bytes;
-        if (more || fragments.isEmpty()) {
+        if (hasMoreFragments || fragments.isEmpty()) {
             return false;
         }
         var batch = new WatchBatch(header, fragments);
-        long next = fragments.get(fragments.size() - 1).revision() + 1;
-        long cost = fragmentBytes + BATCH_BYTES;
+        long resumeRevision = fragments.get(fragments.size() - 1).revision() + 1;
+        long batchBytes = fragmentBytes + BATCH_OVERHEAD_BYTES;
         fragments.clear();
         fragmentBytes = 0;
-        return offer(batch, cost, next);
+        return offer(batch, batchBytes, resumeRevision);
     }
 
-    boolean progress(Header header) {
+    boolean onProgress(Header header) {
         nextRevision = Math.max(nextRevision, header.revision() + 1);
         return option.progress() == WatchOption.Progress.TOLD
-                && offer(new WatchBatch(header, List.of()), BATCH_BYTES, nextRevision);
+                && offer(new WatchBatch(header, List.of()), BATCH_OVERHEAD_BYTES, nextRevision);
     }
 
-    /// Unlike [#progress], this leaves the resume revision alone: older etcd releases respond to a progress request
+    /// Unlike [#onProgress], this leaves the resume revision alone: older etcd releases respond to a progress request
     /// before they have sent all events, which a resumed watch would then skip.
-    boolean requestedProgress(Header header) {
+    boolean onRequestedProgress(Header header) {
         return option.progress() == WatchOption.Progress.TOLD
                 && fragments.isEmpty()
-                && offer(new WatchBatch(header, List.of()), BATCH_BYTES, nextRevision);
+                && offer(new WatchBatch(header, List.of()), BATCH_OVERHEAD_BYTES, nextRevision);
     }
 
     /// Queues a batch, and returns whether the watch must be paused.
     ///
-    /// @param next the resume revision, which takes effect only once the batch is queued
-    private boolean offer(WatchBatch batch, long bytes, long next) {
+    /// @param resumeRevision the resume revision, which takes effect only once the batch is queued
+    private boolean offer(WatchBatch batch, long bytes, long resumeRevision) {
         if (released) {
             return false;
         }
         queue.add(new QueuedBatch(batch, bytes));
-        nextRevision = next;
-        boolean full = queuedBytes.addAndGet(bytes) > HIGH_BYTES;
-        if (full) {
+        nextRevision = resumeRevision;
+        boolean isFull = queuedBytes.addAndGet(bytes) > HIGH_WATERMARK_BYTES;
+        if (isFull) {
             paused = true;
         }
-        unsignaled++;
+        pendingSignals++;
         signal();
-        return full;
+        return isFull;
     }
 
     private void signal() {
-        for (; unsignaled > 0; unsignaled--) {
+        for (; pendingSignals > 0; pendingSignals--) {
             signal.run();
         }
     }
@@ -209,21 +209,21 @@ final class Watcher implements Watching {
     /// Clears the pause and returns true if the consumer caught up while the watch was being paused. No later poll
     /// would resume it then.
     boolean resumeIfCaughtUp() {
-        if (paused && queuedBytes.get() <= LOW_BYTES) {
+        if (paused && queuedBytes.get() <= LOW_WATERMARK_BYTES) {
             paused = false;
             return true;
         }
         return false;
     }
 
-    boolean paused() {
+    boolean isPaused() {
         return paused;
     }
 
     void end(EtcdException cause) {
-        end = cause;
+        endCause = cause;
         multiplexer.executor().execute(() -> created.completeExceptionally(cause));
-        unsignaled++;
+        pendingSignals++;
         signal();
     }
 }

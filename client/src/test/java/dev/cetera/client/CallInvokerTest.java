@@ -44,7 +44,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Which requests are retried, on which member, and how they fail.
 class CallInvokerTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -60,40 +60,40 @@ class CallInvokerTest {
     private static ClientBuilder builder(FakeMember... members) {
         return Client.builder()
                 .endpoints(List.of(members).stream().map(FakeMember::endpoint).toList())
-                .dialTimeout(SOON)
+                .dialTimeout(TIMEOUT)
                 .waitUntilConnected();
     }
 
     @Test
-    void aReadIsRepeatedWhenAMemberIsNotAvailable() throws IOException {
+    void readIsRetriedWhenMemberIsUnavailable() throws IOException {
         var member = member();
-        member.refusals.addAll(List.of(Refusal.NO_LEADER.status(), Status.UNAVAILABLE, Refusal.TIMED_OUT.status()));
+        member.nextErrors.addAll(List.of(Refusal.NO_LEADER.status(), Status.UNAVAILABLE, Refusal.TIMED_OUT.status()));
         assertThat(client(member).kv().get("a").count()).isEqualTo(1);
-        assertThat(member.count("Range")).isEqualTo(4);
+        assertThat(member.callCount("Range")).isEqualTo(4);
     }
 
     @Test
-    void anAnswerThatThereIsNoMemoryForIsNotAskedForAgain() throws IOException {
+    void outOfMemoryWhileParsingResponseIsNotRetried() throws IOException {
         var member = member();
         var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
                 .usePlaintext()
                 .build();
         evidence.closing(channel::shutdownNow);
         var range = KVGrpc.getRangeMethod();
-        var answer = client(member)
-                .over(channel, CallOptions.DEFAULT)
+        var future = client(member)
+                .invokerFor(channel, CallOptions.DEFAULT)
                 .call(
-                        range.toBuilder(range.getRequestMarshaller(), new TooLarge())
+                        range.toBuilder(range.getRequestMarshaller(), new OutOfMemoryMarshaller())
                                 .build(),
                         RangeRequest.getDefaultInstance(),
                         RetryPolicy.ALWAYS,
                         Function.identity());
-        assertThat(answer).failsWithin(SOON);
-        assertThat(member.count("Range")).isEqualTo(1);
+        assertThat(future).failsWithin(TIMEOUT);
+        assertThat(member.callCount("Range")).isEqualTo(1);
     }
 
     /// Fails to parse every response with an OutOfMemoryError.
-    private static final class TooLarge implements MethodDescriptor.Marshaller<RangeResponse> {
+    private static final class OutOfMemoryMarshaller implements MethodDescriptor.Marshaller<RangeResponse> {
         @Override
         public InputStream stream(RangeResponse value) {
             throw new AssertionError(value);
@@ -106,108 +106,109 @@ class CallInvokerTest {
     }
 
     @Test
-    void aCallEndsThoughThereIsNoMemoryForWhatIsMadeOfItsAnswer() throws IOException {
-        var answer = client(member())
-                .over(new ScriptedChannel(), CallOptions.DEFAULT)
+    void outOfMemoryInResponseMapperFailsTheCall() throws IOException {
+        var future = client(member())
+                .invokerFor(new ScriptedChannel(), CallOptions.DEFAULT)
                 .call(KVGrpc.getRangeMethod(), RangeRequest.getDefaultInstance(), RetryPolicy.ALWAYS, message -> {
                     throw new OutOfMemoryError("injected by the test");
                 });
-        assertThat(answer).failsWithin(SOON);
+        assertThat(future).failsWithin(TIMEOUT);
     }
 
     @Test
-    void aWriteThatWasSentIsNeverRepeated() throws IOException {
+    void sentWriteIsNeverRetried() throws IOException {
         var member = member();
-        member.refusals.add(Status.UNAVAILABLE.withDescription("transport is closing"));
+        member.nextErrors.add(Status.UNAVAILABLE.withDescription("transport is closing"));
         var client = client(member);
         var failure = catchThrowableOfType(
                 ConnectionException.class, () -> client.kv().put("a", "1"));
         assertThat(failure.fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
         assertThat(failure.isConnectionCanceled()).isTrue();
-        assertThat(member.count("Put")).isEqualTo(1);
+        assertThat(member.callCount("Put")).isEqualTo(1);
     }
 
     @Test
-    void aWriteGoesToAnotherMemberWhenTheFirstIsDown() throws IOException {
-        int nobody = freePort();
+    void writeFailsOverWhenFirstEndpointIsDown() throws IOException {
+        int closedPort = freePort();
         var member = member();
-        var client = evidence.closing(Client.connect("http://127.0.0.1:" + nobody, member.endpoint()));
+        var client = evidence.closing(Client.connect("http://127.0.0.1:" + closedPort, member.endpoint()));
         for (int i = 0; i < 4; i++) {
-            client.kv().within(SOON).put("a", "1");
+            client.kv().within(TIMEOUT).put("a", "1");
         }
-        assertThat(member.count("Put")).isEqualTo(4);
+        assertThat(member.callCount("Put")).isEqualTo(4);
     }
 
     /// The member allows one concurrent call, so the write is queued in the client's connection. gRPC has not sent it,
     /// but closing the connection ends the first call and may flush the write.
     @Test
-    void aWriteOnAConnectionThatIsGivenUpIsNotRepeated() throws IOException {
-        var here = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    void writeQueuedOnConnectionClosedByKeepAliveIsNotRetried() throws IOException {
+        var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         var member = evidence.closing(
-                new FakeMember(1, false, NettyServerBuilder.forAddress(here).maxConcurrentCallsPerConnection(1)));
+                new FakeMember(1, false, NettyServerBuilder.forAddress(address).maxConcurrentCallsPerConnection(1)));
         var client = evidence.closing(builder(member)
                 .keepAlive(Duration.ofMillis(200), Duration.ofMillis(200))
                 .connect());
-        member.silent.set(true);
+        member.unresponsive.set(true);
         var first = client.kv().within(Duration.ofMinutes(1)).async().get("a");
-        Await.await("the member is busy", SOON, () -> member.count("Range") >= 1);
+        Await.await("the member is busy", TIMEOUT, () -> member.callCount("Range") >= 1);
         var failure = catchThrowableOfType(
-                ConnectionException.class, () -> client.kv().within(SOON).put("a", "1"));
+                ConnectionException.class, () -> client.kv().within(TIMEOUT).put("a", "1"));
         assertThat(failure.fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
-        assertThat(member.callers.getOrDefault("Put", Set.of())).isSubsetOf(member.callers.get("Range"));
+        assertThat(member.remoteAddressesByMethod.getOrDefault("Put", Set.of()))
+                .isSubsetOf(member.remoteAddressesByMethod.get("Range"));
         first.cancel(true);
     }
 
     @Test
-    void membersTakeTurns() throws IOException {
+    void callsAreBalancedRoundRobin() throws IOException {
         var first = member();
         var second = evidence.closing(new FakeMember(2));
         var client = client(first, second);
-        Await.await("both connected", SOON, () -> client.connectedEndpoints().size() == 2);
+        Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
         for (int i = 0; i < 10; i++) {
             client.kv().get("a");
         }
-        assertThat(first.count("Range")).isEqualTo(5);
-        assertThat(second.count("Range")).isEqualTo(5);
+        assertThat(first.callCount("Range")).isEqualTo(5);
+        assertThat(second.callCount("Range")).isEqualTo(5);
     }
 
     @Test
-    void anEndpointThatIsTakenAwayMayStillAnswer() throws Exception {
+    void inFlightCallCompletesAfterItsEndpointIsRemoved() throws Exception {
         var first = member();
         var second = evidence.closing(new FakeMember(2));
-        first.slowPuts.set(true);
+        first.blockPuts.set(true);
         var client = client(first);
         var pending = client.kv().async().put("a", "1");
-        Await.await("asked", SOON, () -> first.count("Put") == 1);
+        Await.await("asked", TIMEOUT, () -> first.callCount("Put") == 1);
         client.endpoints(List.of(second.endpoint()));
-        assertThat(client.kv().within(SOON).get("a").header().memberId()).isEqualTo(2);
-        first.mayAnswerPuts.countDown();
+        assertThat(client.kv().within(TIMEOUT).get("a").header().memberId()).isEqualTo(2);
+        first.putResponseLatch.countDown();
         assertThat(pending.get(30, TimeUnit.SECONDS).header().memberId()).isEqualTo(1);
     }
 
     @Test
-    void aMemberThatHangsIsFoundOutAndLeft() throws IOException {
+    void callsFailOverFromHungMember() throws IOException {
         var hung = member();
-        var well = evidence.closing(new FakeMember(2));
-        var client = evidence.closing(builder(hung, well)
+        var healthy = evidence.closing(new FakeMember(2));
+        var client = evidence.closing(builder(hung, healthy)
                 .keepAlive(Duration.ofMillis(200), Duration.ofMillis(200))
                 .connect());
-        Await.await("both connected", SOON, () -> client.connectedEndpoints().size() == 2);
-        hung.silent.set(true);
+        Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
+        hung.unresponsive.set(true);
         for (int i = 0; i < 4; i++) {
-            assertThat(client.kv().within(SOON).get("a").header().memberId()).isEqualTo(2);
+            assertThat(client.kv().within(TIMEOUT).get("a").header().memberId()).isEqualTo(2);
         }
     }
 
     @Test
-    void aMemberThatHangsIsFoundOutThoughOthersGiveTheirCallsUpSooner() throws Exception {
+    void keepAliveDetectsHungMemberWhileOtherCallsTimeOut() throws Exception {
         var hung = member();
         var client = evidence.closing(builder(hung)
                 .keepAlive(Duration.ofMillis(500), Duration.ofMillis(500))
                 .connect());
-        hung.silent.set(true);
+        hung.unresponsive.set(true);
         var write = client.kv().async().put("a", "1");
-        Await.await("the connection is given up", SOON, () -> {
+        Await.await("the connection is given up", TIMEOUT, () -> {
             assertThatThrownBy(() -> client.kv().within(Duration.ofMillis(50)).get("a"))
                     .isInstanceOf(EtcdException.class);
             return write.isDone();
@@ -216,15 +217,15 @@ class CallInvokerTest {
     }
 
     @Test
-    void aMemberThatHangsIsFoundOutThoughEachCallIsGivenUpBeforeTheNext() throws Exception {
+    void keepAliveDetectsHungMemberWhenEveryCallTimesOutEarly() throws Exception {
         var hung = member();
         var client = evidence.closing(builder(hung)
                 .keepAlive(Duration.ofMillis(500), Duration.ofMillis(500))
                 .connect());
         client.kv().get("a");
         assertThat(hung.connections).hasValue(1);
-        hung.silent.set(true);
-        Await.await("the connection is made anew", SOON, () -> {
+        hung.unresponsive.set(true);
+        Await.await("the connection is made anew", TIMEOUT, () -> {
             assertThatThrownBy(() -> client.kv().within(Duration.ofMillis(50)).get("a"))
                     .isInstanceOf(EtcdException.class);
             return hung.connections.get() > 1;
@@ -232,40 +233,40 @@ class CallInvokerTest {
     }
 
     @Test
-    void aRefusedTokenIsReplacedOnceForAll() throws IOException {
+    void rejectedTokenIsRenewedOnceForAllCalls() throws IOException {
         var member = member();
-        member.goodToken = "first";
+        member.validToken = "first";
         var client = evidence.closing(builder(member).login("root", "right").connect());
         assertThat(member.logins).hasValue(1);
-        member.goodToken = "second";
+        member.validToken = "second";
         client.kv().put("a", "1");
         client.kv().put("a", "2");
         assertThat(member.logins).hasValue(2);
     }
 
     @Test
-    void aTokenThatIsRefusedToAStreamIsReplacedToo() throws Exception {
+    void tokenRejectedOnStreamIsRenewed() throws Exception {
         var member = member();
-        member.goodToken = "first";
+        member.validToken = "first";
         var client = evidence.closing(builder(member).login("root", "right").connect());
-        member.goodToken = "second";
+        member.validToken = "second";
         assertThat(client.lease().keepAliveOnce(5).id()).isEqualTo(5);
-        member.goodToken = "third";
+        member.validToken = "third";
         try (var snapshot = client.maintenance().snapshot()) {
             assertThat(snapshot.read()).isEqualTo('h');
         }
-        member.goodToken = "fourth";
+        member.validToken = "fourth";
         var leader = new CompletableFuture<ElectionService.LeaderResponse>();
-        try (var observing = client.election().observe(Key.of("e"), leader::complete)) {
+        try (var observation = client.election().observe(Key.of("e"), leader::complete)) {
             assertThat(leader.get(30, TimeUnit.SECONDS).leader().key()).isEqualTo(Key.of("e"));
-            assertThat(observing.ended()).isNotDone();
+            assertThat(observation.ended()).isNotDone();
         }
         assertThat(member.logins).hasValue(4);
     }
 
     /// A caller inside a gRPC handler has a context, whose cancellation ends the calls that are made in it.
     @Test
-    void theLoginOfAllIsNotMadeInTheContextOfWhoeverNeedsItFirst() {
+    void authenticateRunsInRootGrpcContextNotTheCallers() {
         var contexts = new ConcurrentHashMap<String, Context>();
         var channel = ClientInterceptors.intercept(new ScriptedChannel(), new ClientInterceptor() {
             @Override
@@ -277,77 +278,77 @@ class CallInvokerTest {
         });
         var config =
                 Client.builder().endpoints("127.0.0.1:1").login("root", "right").config();
-        var client = evidence.closing(new Client(config, ClientExecutor.asNeeded()));
-        var kv = KV.over(new RemoteKV(client.over(channel, CallOptions.DEFAULT)));
+        var client = evidence.closing(new Client(config, ClientExecutor.newCachedPool()));
+        var kv = KV.over(new RemoteKV(client.invokerFor(channel, CallOptions.DEFAULT)));
         Context.ROOT.withValue(Context.key("of"), "a request").run(() -> kv.get("k"));
         assertThat(contexts).containsEntry("etcdserverpb.Auth/Authenticate", Context.ROOT);
     }
 
     /// Authentication may be enabled after the client has connected.
     @Test
-    void aMemberThatAsksWhoItIsIsToldInMaintenanceToo() throws IOException {
+    void maintenanceCallReauthenticatesOnEmptyUserError() throws IOException {
         var member = member();
         var client = evidence.closing(builder(member).login("root", "right").connect());
         assertThat(member.logins).hasValue(1);
-        member.refusals.add(Refusal.RAW_USER_EMPTY.status());
+        member.nextErrors.add(Refusal.RAW_USER_EMPTY.status());
         assertThat(client.maintenance().status(member.endpoint()).version()).isEqualTo(member.version);
         assertThat(member.logins).hasValue(2);
     }
 
     @Test
-    void aWrongPasswordIsReportedWhenConnecting() throws IOException {
+    void wrongPasswordFailsConnect() throws IOException {
         var member = member();
-        member.goodToken = "any";
+        member.validToken = "any";
         assertThatThrownBy(() -> builder(member).login("root", "wrong").connect())
                 .isInstanceOf(RefusedException.class)
                 .hasMessage("etcdserver: authentication failed, invalid user ID or password");
     }
 
     @Test
-    void aLoginIsNotNeededWhereThereAreNoUsers() throws IOException {
+    void credentialsAreIgnoredWhenAuthIsDisabled() throws IOException {
         var member = member();
         var client = evidence.closing(builder(member).login("root", "any").connect());
         client.kv().put("a", "1");
-        assertThat(member.count("Put")).isEqualTo(1);
+        assertThat(member.callCount("Put")).isEqualTo(1);
     }
 
     @Test
-    void aCallThatRunsOutOfTimeIsTheDeadlineError() throws IOException {
+    void timedOutCallThrowsDeadlineException() throws IOException {
         var member = member();
         var client = client(member);
-        member.silent.set(true);
+        member.unresponsive.set(true);
         assertThatThrownBy(() -> client.kv().within(Duration.ofMillis(100)).get("a"))
                 .isInstanceOf(DeadlineException.class)
                 .hasMessage("context deadline exceeded");
     }
 
     @Test
-    void anInterruptGivesUpTheCall() throws Exception {
+    void interruptCancelsTheCall() throws Exception {
         var member = member();
         var client = client(member);
-        member.silent.set(true);
-        var seen = new CopyOnWriteArrayList<Throwable>();
+        member.unresponsive.set(true);
+        var errors = new CopyOnWriteArrayList<Throwable>();
         var thread = new Thread(() -> {
             try {
                 client.kv().get("a");
             } catch (EtcdException e) {
-                seen.add(e);
+                errors.add(e);
             }
         });
         thread.start();
-        Await.await("asked", SOON, () -> member.count("Range") == 1);
+        Await.await("asked", TIMEOUT, () -> member.callCount("Range") == 1);
         thread.interrupt();
         thread.join();
-        assertThat(seen).singleElement().isInstanceOf(CanceledException.class);
+        assertThat(errors).singleElement().isInstanceOf(CanceledException.class);
     }
 
     @Test
-    void aClosedClientSaysSo() throws IOException {
+    void closedClientFailsPendingAndNewCalls() throws IOException {
         var member = member();
         var client = client(member);
-        member.silent.set(true);
+        member.unresponsive.set(true);
         var pending = client.kv().async().get("a");
-        Await.await("asked", SOON, () -> member.count("Range") == 1);
+        Await.await("asked", TIMEOUT, () -> member.callCount("Range") == 1);
         client.close();
         assertThatThrownBy(pending::join).hasCauseInstanceOf(ClosedException.class);
         assertThatThrownBy(() -> client.kv().get("a"))
@@ -356,13 +357,13 @@ class CallInvokerTest {
     }
 
     @Test
-    void everyRefusalIsKnownByItsText() throws IOException {
+    void everyEtcdErrorIsRecognizedByItsMessage() throws IOException {
         var member = member();
         var client = client(member);
         for (var refusal : Refusal.values()) {
-            member.refusals.clear();
+            member.nextErrors.clear();
             // Sent under a code that is not its own, as etcd does for some of them.
-            member.refusals.add(Status.UNKNOWN.withDescription(refusal.text()));
+            member.nextErrors.add(Status.UNKNOWN.withDescription(refusal.text()));
             var failure = catchThrowableOfType(
                     RefusedException.class, () -> client.kv().put("a", "1"));
             assertThat(failure.refusal()).contains(refusal);
@@ -371,43 +372,43 @@ class CallInvokerTest {
     }
 
     @Test
-    void whatIsRefusedAfterTheChangeMayHaveBeenApplied() {
+    void errorsThatCanFollowApplyHaveUnknownOutcome() {
         assertThat(new RefusedException(Refusal.ANSWER_TOO_LARGE).fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
         assertThat(new RefusedException(Refusal.NO_SPACE).fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
         assertThat(new RefusedException(Refusal.REQUEST_TOO_LARGE).fate()).isEqualTo(EtcdException.Fate.NOT_APPLIED);
     }
 
     @Test
-    void theObserverHearsOfEveryCall() throws IOException {
+    void observerGetsMethodEndpointOutcomeAndAttempts() throws IOException {
         var member = member();
-        member.refusals.add(Status.UNAVAILABLE);
-        var heard = new HashSet<String>();
+        member.nextErrors.add(Status.UNAVAILABLE);
+        var observedCalls = new HashSet<String>();
         var client = evidence.closing(builder(member)
-                .observer((method, endpoint, outcome, took, attempts) ->
-                        heard.add(method + " " + endpoint + " " + outcome + " " + attempts))
+                .observer((method, endpoint, outcome, elapsed, attempts) ->
+                        observedCalls.add(method + " " + endpoint + " " + outcome + " " + attempts))
                 .connect());
         client.kv().get("a");
-        assertThat(heard).containsExactly("etcdserverpb.KV/Range " + member.endpoint() + " OK 2");
+        assertThat(observedCalls).containsExactly("etcdserverpb.KV/Range " + member.endpoint() + " OK 2");
     }
 
     @Test
-    void anObserverThatThrowsIsInNobodysWay() throws IOException {
+    void throwingObserverDoesNotFailTheCall() throws IOException {
         var client = evidence.closing(builder(member())
-                .observer((method, endpoint, outcome, took, attempts) -> {
+                .observer((method, endpoint, outcome, elapsed, attempts) -> {
                     throw new IllegalStateException("injected by the test");
                 })
                 .connect());
-        assertThat(client.kv().async().get("a")).succeedsWithin(SOON);
+        assertThat(client.kv().async().get("a")).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void metadataThatCannotBeHadFailsACallAndDelaysAStream() throws Exception {
+    void throwingMetadataSupplierFailsUnaryCallButStreamRetries() throws Exception {
         var member = member();
-        var asked = new AtomicInteger();
+        var supplierCalls = new AtomicInteger();
         var client = evidence.closing(builder(member)
                 .metadata(() -> {
-                    if (asked.incrementAndGet() <= 2) {
-                        throw Undeclared.exception();
+                    if (supplierCalls.incrementAndGet() <= 2) {
+                        throw SneakyThrow.ioException();
                     }
                     return Map.of();
                 })
@@ -420,29 +421,30 @@ class CallInvokerTest {
     }
 
     @Test
-    void anInterceptorThatThrowsFailsACallAndDelaysAStream() throws Exception {
+    void throwingInterceptorFailsUnaryCallButStreamRetries() throws Exception {
         var member = member();
         var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
                 .usePlaintext()
                 .build();
         evidence.closing(channel::shutdownNow);
-        var calls =
-                client(member).over(ClientInterceptors.intercept(channel, new FirstTwoNotTaken()), CallOptions.DEFAULT);
-        assertThat(new RemoteKV(calls).get(Key.of("a"))).failsWithin(SOON);
+        var calls = client(member)
+                .invokerFor(
+                        ClientInterceptors.intercept(channel, new FailFirstTwoCallsInterceptor()), CallOptions.DEFAULT);
+        assertThat(new RemoteKV(calls).get(Key.of("a"))).failsWithin(TIMEOUT);
         new Watch(calls, Runnable::run).listen(KeyRange.all(), WatchOption.DEFAULTS, batch -> {});
         assertThat(member.watchStreams.poll(30, TimeUnit.SECONDS)).isNotNull();
     }
 
     /// Throws instead of starting the first two calls.
-    private static final class FirstTwoNotTaken implements ClientInterceptor {
-        private final AtomicInteger started = new AtomicInteger();
+    private static final class FailFirstTwoCallsInterceptor implements ClientInterceptor {
+        private final AtomicInteger startedCalls = new AtomicInteger();
 
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
             return new ForwardingClientCall.SimpleForwardingClientCall<Q, A>(next.newCall(method, options)) {
                 @Override
                 public void start(Listener<A> listener, Metadata headers) {
-                    if (started.incrementAndGet() <= 2) {
+                    if (startedCalls.incrementAndGet() <= 2) {
                         throw new IllegalStateException("injected by the test");
                     }
                     super.start(listener, headers);
@@ -453,15 +455,15 @@ class CallInvokerTest {
 
     /// An etcd member that loses its leader ends the stream with "context canceled".
     @Test
-    void whoObservesAnElectionLeavesAMemberThatHasLostItsLeader() throws Exception {
+    void electionObserveReopensWhenMemberLosesItsLeader() throws Exception {
         var member = member();
-        member.refusals.add(Status.CANCELLED.withDescription("context canceled"));
+        member.nextErrors.add(Status.CANCELLED.withDescription("context canceled"));
         var leader = new CompletableFuture<ElectionService.LeaderResponse>();
-        try (var observing = client(member).election().observe(Key.of("e"), leader::complete)) {
+        try (var observation = client(member).election().observe(Key.of("e"), leader::complete)) {
             assertThat(leader.get(30, TimeUnit.SECONDS).leader().key()).isEqualTo(Key.of("e"));
-            assertThat(observing.ended()).isNotDone();
+            assertThat(observation.ended()).isNotDone();
         }
-        assertThat(member.needLeader).containsExactly("Observe");
+        assertThat(member.leaderRequiredMethods).containsExactly("Observe");
     }
 
     private static int freePort() throws IOException {

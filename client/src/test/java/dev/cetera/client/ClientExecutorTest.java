@@ -9,11 +9,11 @@ import org.junit.jupiter.api.Test;
 /// Tasks run even when the JVM is out of threads and memory.
 class ClientExecutorTest {
     @Test
-    void aTaskRunsThoughThereWasNoThreadForItNorMemoryToPutItOff() {
-        var refusals = new AtomicInteger(2);
-        var threads = new ClientExecutor(
+    void taskRunsAfterThreadCreationAndPostponingBothFail() {
+        var remainingFailures = new AtomicInteger(2);
+        var executor = new ClientExecutor(
                 task -> {
-                    if (refusals.getAndDecrement() > 0) {
+                    if (remainingFailures.getAndDecrement() > 0) {
                         throw new OutOfMemoryError("unable to create native thread");
                     }
                     task.run();
@@ -21,8 +21,8 @@ class ClientExecutorTest {
                 task -> {
                     throw new OutOfMemoryError("Java heap space");
                 });
-        var done = new AtomicBoolean();
-        threads.execute(() -> done.set(true));
-        assertThat(done).isTrue();
+        var hasRun = new AtomicBoolean();
+        executor.execute(() -> hasRun.set(true));
+        assertThat(hasRun).isTrue();
     }
 }

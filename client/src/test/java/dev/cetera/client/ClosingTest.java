@@ -22,30 +22,30 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Closing a client fails its calls, watches and keep-alives, and notifies their callers.
 class ClosingTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void callsThatPauseBeforeTheyAreRepeatedEnd() throws IOException {
+    void closeFailsCallsInRetryBackoff() throws IOException {
         var member = evidence.closing(new FakeMember(1));
-        member.refusals.addAll(Collections.nCopies(2000, Status.UNAVAILABLE));
+        member.nextErrors.addAll(Collections.nCopies(2000, Status.UNAVAILABLE));
         var client = evidence.closing(Client.connect(member.endpoint()));
         var calls = IntStream.range(0, 20)
-                .mapToObj(number -> client.kv().async().get("a"))
+                .mapToObj(i -> client.kv().async().get("a"))
                 .toList();
-        Await.await("all are repeated", SOON, () -> member.count("Range") >= 40);
+        Await.await("all are repeated", TIMEOUT, () -> member.callCount("Range") >= 40);
         client.close();
         calls.forEach(ClosingTest::assertClosed);
     }
 
     @RepeatedTest(10)
-    void callsThatStartDuringCloseEnd() throws IOException {
+    void callsStartedDuringCloseFailWithClosedException() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
         var writers = IntStream.range(0, 3)
-                .mapToObj(number -> CompletableFuture.runAsync(
+                .mapToObj(i -> CompletableFuture.runAsync(
                         () -> {
                             while (true) {
                                 client.kv().put("a", "b");
@@ -53,13 +53,13 @@ class ClosingTest {
                         },
                         task -> new Thread(task).start()))
                 .toList();
-        Await.await("writes are in flight", SOON, () -> member.count("Put") >= 10);
+        Await.await("writes are in flight", TIMEOUT, () -> member.callCount("Put") >= 10);
         client.close();
         writers.forEach(ClosingTest::assertClosed);
     }
 
     @Test
-    void whatGoesOnOverAChannelOfTheUsersOwnEnds() throws Exception {
+    void closeEndsCallsOnApplicationChannelButKeepsItOpen() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
         var client = evidence.closing(Client.connect(member.endpoint()));
@@ -67,36 +67,37 @@ class ClosingTest {
                 .usePlaintext()
                 .build();
         try {
-            var ended = new CompletableFuture<EtcdException>();
+            var watchEnd = new CompletableFuture<EtcdException>();
             Stubs.watch(WatchGrpc.newStub(channel), client)
                     .listen(KeyRange.all(), WatchOption.DEFAULTS, new WatchListener() {
                         @Override
                         public void onBatch(WatchBatch batch) {}
 
                         @Override
-                        public void onEnd(EtcdException why) {
-                            ended.complete(why);
+                        public void onEnd(EtcdException cause) {
+                            watchEnd.complete(cause);
                         }
                     });
             assertThat(member.watchStreams.poll(30, TimeUnit.SECONDS)).isNotNull();
-            var lost = new CompletableFuture<EtcdException>();
-            Stubs.lease(LeaseGrpc.newStub(channel), client).keepAlive(5, lost::complete);
-            Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
-            member.silent.set(true);
-            var keys = Stubs.kv(KVGrpc.newFutureStub(channel), client).async();
-            var read = keys.get("a");
-            var write = keys.put("a", "b");
-            Await.await("both", SOON, () -> member.count("Range") > 0 && member.count("Put") > 0);
+            var leaseLoss = new CompletableFuture<EtcdException>();
+            Stubs.lease(LeaseGrpc.newStub(channel), client).keepAlive(5, leaseLoss::complete);
+            Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
+            member.unresponsive.set(true);
+            var kv = Stubs.kv(KVGrpc.newFutureStub(channel), client).async();
+            var read = kv.get("a");
+            var write = kv.put("a", "b");
+            Await.await("both", TIMEOUT, () -> member.callCount("Range") > 0 && member.callCount("Put") > 0);
             client.close();
-            assertThat(ended.get(30, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
-            assertThat(lost.get(30, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
+            assertThat(watchEnd.get(30, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
+            assertThat(leaseLoss.get(30, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
             assertClosed(read);
             assertThat(write)
-                    .failsWithin(SOON)
+                    .failsWithin(TIMEOUT)
                     .withThrowableOfType(ExecutionException.class)
                     .havingCause()
                     .isInstanceOfSatisfying(
-                            ClosedException.class, why -> assertThat(why.fate()).isEqualTo(EtcdException.Fate.UNKNOWN));
+                            ClosedException.class,
+                            cause -> assertThat(cause.fate()).isEqualTo(EtcdException.Fate.UNKNOWN));
             assertThat(channel.isShutdown()).isFalse();
         } finally {
             channel.shutdownNow();
@@ -105,7 +106,7 @@ class ClosingTest {
 
     private static void assertClosed(CompletableFuture<?> call) {
         assertThat(call)
-                .failsWithin(SOON)
+                .failsWithin(TIMEOUT)
                 .withThrowableOfType(ExecutionException.class)
                 .withCauseInstanceOf(ClosedException.class);
     }

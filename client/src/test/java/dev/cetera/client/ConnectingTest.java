@@ -25,77 +25,77 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Endpoint syntax, discovery and synchronization, and the checks made when connecting.
 class ConnectingTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void connectingDoesNotWaitUnlessAsked() throws IOException {
+    void connectDoesNotBlockByDefault() throws IOException {
         var client = evidence.closing(Client.connect("127.0.0.1:1"));
         assertThat(client.connectedEndpoints()).isEmpty();
         var member = evidence.closing(new FakeMember(1));
         client.endpoints(List.of(member.endpoint()));
-        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     @Test
-    void aHostMayHaveANameThatIsNoneInUris() throws IOException {
+    void hostNameThatIsInvalidInUrisIsAccepted() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         // The second is short for 127.0.0.1.
         var client = evidence.closing(Client.connect("http://a_b:1", "http://127.1:" + member.port()));
-        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     @Test
-    void aMembersUrlThatIsNoEndpointKeepsNoOtherFromUse() throws IOException {
+    void syncSkipsInvalidAdvertisedClientUrl() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         member.clientUrls = List.of("http://127.0.0.1:0", member.endpoint());
         var client = evidence.closing(Client.connect("http://127.0.0.1:1", member.endpoint()));
-        client.kv().within(SOON).get("a"); // connects first, because the sync has a short timeout
+        client.kv().within(TIMEOUT).get("a"); // connects first, because the sync has a short timeout
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
     }
 
     @Test
-    void aLearnersUrlIsNoEndpoint() throws IOException {
+    void syncSkipsLearnerUrls() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         member.clientUrls = List.of(member.endpoint());
         member.learnerUrls = List.of("http://127.0.0.1:1");
         var client = evidence.closing(Client.connect(member.endpoint()));
-        client.kv().within(SOON).get("a"); // connects first, because the sync has a short timeout
+        client.kv().within(TIMEOUT).get("a"); // connects first, because the sync has a short timeout
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
     }
 
     @Test
-    void aClientThatCannotBeMadeLeavesNothingOpen() throws IOException {
-        assertCannotBeMade(); // warms up, so that the jars are open before counting
-        long before = openFiles();
+    void failedConnectLeaksNoFileDescriptors() throws IOException {
+        assertConnectFails(); // warms up, so that the jars are open before counting
+        long openFilesBefore = countOpenFiles();
         for (int i = 0; i < 20; i++) {
-            assertCannotBeMade();
+            assertConnectFails();
         }
-        assertThat(openFiles()).isLessThan(before + 20);
+        assertThat(countOpenFiles()).isLessThan(openFilesBefore + 20);
     }
 
-    private static void assertCannotBeMade() {
+    private static void assertConnectFails() {
         assertThatThrownBy(() -> Client.connect("http://127.0.0.1:1", "http://a b:1"))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 
-    private static long openFiles() throws IOException {
+    private static long countOpenFiles() throws IOException {
         try (var files = Files.list(Path.of("/proc/self/fd"))) {
             return files.count();
         }
     }
 
     @Test
-    void anEndpointThatAsksForTlsHasItWhateverTheFirstOneAsksFor() throws IOException {
-        try (var listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            listening.setSoTimeout((int) SOON.toMillis());
-            evidence.closing(Client.connect("http://127.0.0.1:1", "https://127.0.0.1:" + listening.getLocalPort()));
-            try (var connection = listening.accept()) {
-                connection.setSoTimeout((int) SOON.toMillis());
+    void httpsEndpointUsesTlsEvenIfFirstEndpointIsHttp() throws IOException {
+        try (var serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
+            evidence.closing(Client.connect("http://127.0.0.1:1", "https://127.0.0.1:" + serverSocket.getLocalPort()));
+            try (var connection = serverSocket.accept()) {
+                connection.setSoTimeout((int) TIMEOUT.toMillis());
                 assertThat(connection.getInputStream().read())
                         .as("a record of a handshake")
                         .isEqualTo(22);
@@ -104,57 +104,59 @@ class ConnectingTest {
     }
 
     @Test
-    void aPeerThatNeverSaidAWordIsSoonAskedWhetherItIsThere() throws IOException {
-        try (var listening = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            listening.setSoTimeout((int) SOON.toMillis());
-            evidence.closing(Client.connect("http://127.0.0.1:" + listening.getLocalPort()));
-            try (var connection = listening.accept()) {
+    void tcpKeepAliveIsSetOnConnectionToSilentServer() throws IOException {
+        try (var serverSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
+            evidence.closing(Client.connect("http://127.0.0.1:" + serverSocket.getLocalPort()));
+            try (var connection = serverSocket.accept()) {
                 // The client's socket in /proc/net/tcp: its port, and a keepalive timer (02) below 65536 / 100 s.
-                var asksSoon = Pattern.compile(
+                var keepAliveTimerPattern = Pattern.compile(
                         "^ *[0-9]+: [0-9A-F]+:%04X .* 02:0000".formatted(connection.getPort()), Pattern.MULTILINE);
-                Await.await("a question to come", SOON, () -> {
-                    var six = Path.of("/proc/net/tcp6"); // absent without IPv6
+                Await.await("a question to come", TIMEOUT, () -> {
+                    var tcp6Table = Path.of("/proc/net/tcp6"); // absent without IPv6
                     var sockets = Files.readString(Path.of("/proc/net/tcp"))
-                            + (Files.exists(six) ? Files.readString(six) : "");
-                    return asksSoon.matcher(sockets).find();
+                            + (Files.exists(tcp6Table) ? Files.readString(tcp6Table) : "");
+                    return keepAliveTimerPattern.matcher(sockets).find();
                 });
             }
         }
     }
 
     @Test
-    void aSocketFileIsAnEndpoint() throws Exception {
+    void unixSocketEndpointIsSupported() throws Exception {
         var file = Files.createTempDirectory("client").resolve("member");
-        var loops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
+        var eventLoops = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         try (var member = new FakeMember(
                         3,
                         false,
                         NettyServerBuilder.forAddress(new DomainSocketAddress(file.toFile()))
                                 .channelType(EpollServerDomainSocketChannel.class)
-                                .bossEventLoopGroup(loops)
-                                .workerEventLoopGroup(loops));
+                                .bossEventLoopGroup(eventLoops)
+                                .workerEventLoopGroup(eventLoops));
                 var client = Client.connect("unix://" + file)) {
-            assertThat(client.kv().within(SOON).get("a").header().memberId()).isEqualTo(3);
-            assertThat(member.count("Range")).isEqualTo(1);
+            assertThat(client.kv().within(TIMEOUT).get("a").header().memberId()).isEqualTo(3);
+            assertThat(member.callCount("Range")).isEqualTo(1);
         } finally {
-            var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).await();
+            var unused = eventLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).await();
         }
     }
 
     @Test
-    void anOldClusterIsRefusedWhenThatIsAsked() throws IOException {
-        var old = evidence.closing(new FakeMember(1));
-        var fresh = evidence.closing(new FakeMember(2));
-        old.version = "3.1.20";
-        var both = Client.builder().endpoints(old.endpoint(), fresh.endpoint()).dialTimeout(SOON);
-        evidence.closing(both.connect());
-        assertThatThrownBy(() -> both.rejectOldCluster().connect()).hasMessage("etcdclient: old cluster version");
-        old.version = "3.2.0";
-        evidence.closing(both.connect());
+    void rejectOldClusterRefusesMembersBefore32() throws IOException {
+        var oldMember = evidence.closing(new FakeMember(1));
+        var newMember = evidence.closing(new FakeMember(2));
+        oldMember.version = "3.1.20";
+        var builder = Client.builder()
+                .endpoints(oldMember.endpoint(), newMember.endpoint())
+                .dialTimeout(TIMEOUT);
+        evidence.closing(builder.connect());
+        assertThatThrownBy(() -> builder.rejectOldCluster().connect()).hasMessage("etcdclient: old cluster version");
+        oldMember.version = "3.2.0";
+        evidence.closing(builder.connect());
     }
 
     @Test
-    void srvRecordsNameTheEndpoints() throws Exception {
+    void endpointsAreDiscoveredFromSrvRecords() throws Exception {
         try (var dns = new DnsServer()) {
             dns.add("_etcd-client._tcp.example.com", 2, 0, "c.example.com", 2381);
             dns.add("_etcd-client._tcp.example.com", 1, 0, "b.example.com", 2380);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Calls leave a member that has no leader or is a learner, and stay during an election.
 class FailoverTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -29,55 +29,57 @@ class FailoverTest {
     private Client connect(FakeMember... members) {
         var client = evidence.closing(Client.builder()
                 .endpoints(List.of(members).stream().map(FakeMember::endpoint).toList())
-                .timeout(SOON)
+                .timeout(TIMEOUT)
                 .connect());
         awaitConnected(client);
         return client;
     }
 
     private static void awaitConnected(Client client) {
-        Await.await("all are connected", SOON, () -> client.connectedEndpoints().equals(client.endpoints()));
+        Await.await(
+                "all are connected", TIMEOUT, () -> client.connectedEndpoints().equals(client.endpoints()));
     }
 
-    private static void add(Client client, FakeMember first, FakeMember second) {
+    private static void setEndpoints(Client client, FakeMember first, FakeMember second) {
         client.endpoints(List.of(first.endpoint(), second.endpoint()));
         awaitConnected(client);
     }
 
     @Test
     void aRejectedWriteIsExecutedOnceElsewhereAndTheMemberIsUsedAgainLater() throws Exception {
-        var cut = member(1);
+        var partitioned = member(1);
         var healthy = member(2);
-        var client = connect(cut, healthy);
-        cut.leaderless = true;
+        var client = connect(partitioned, healthy);
+        partitioned.leaderless = true;
 
         for (int i = 0; i < 6; i++) {
             assertThat(client.kv().put("k", "v").header().memberId()).isEqualTo(2);
         }
-        assertThat(cut.count("Put")).isEqualTo(1);
-        assertThat(cut.admitted).isEmpty();
-        assertThat(healthy.count("Put")).isEqualTo(6);
+        assertThat(partitioned.callCount("Put")).isEqualTo(1);
+        assertThat(partitioned.admittedMethods).isEmpty();
+        assertThat(healthy.callCount("Put")).isEqualTo(6);
 
-        cut.leaderless = false;
+        partitioned.leaderless = false;
         Await.await(
-                "it is used again", SOON, () -> client.kv().get("k").header().memberId() == 1);
+                "it is used again", TIMEOUT, () -> client.kv().get("k").header().memberId() == 1);
     }
 
     @Test
-    void aWaitingReadMovesAndAWaitingWriteFailsInDoubt() throws Exception {
-        var cut = member(1);
+    void onLeaderLossPendingReadFailsOverAndWriteOutcomeIsUnknown() throws Exception {
+        var partitioned = member(1);
         var healthy = member(2);
-        healthy.silent.set(true);
-        cut.quorumLost = true;
-        var client = connect(cut, healthy);
+        healthy.unresponsive.set(true);
+        partitioned.quorumLost = true;
+        var client = connect(partitioned, healthy);
         var writes =
                 List.of(client.kv().async().put("k", "v"), client.kv().async().put("k", "v"));
-        Await.await("each has a write", SOON, () -> cut.count("Put") == 1 && healthy.count("Put") == 1);
-        healthy.silent.set(false);
+        Await.await(
+                "each has a write", TIMEOUT, () -> partitioned.callCount("Put") == 1 && healthy.callCount("Put") == 1);
+        healthy.unresponsive.set(false);
         var reads = List.of(client.kv().async().get("k"), client.kv().async().get("k"));
-        Await.await("a read waits", SOON, () -> cut.count("Range") == 1);
+        Await.await("a read waits", TIMEOUT, () -> partitioned.callCount("Range") == 1);
 
-        cut.leaderless = true;
+        partitioned.leaderless = true;
 
         for (var read : reads) {
             assertThat(read.join().header().memberId()).isEqualTo(2);
@@ -87,30 +89,31 @@ class FailoverTest {
                 .cause()
                 .isInstanceOfSatisfying(
                         ConnectionException.class, e -> assertThat(e.fate()).isEqualTo(EtcdException.Fate.UNKNOWN));
-        assertThat(cut.count("Put") + healthy.count("Put")).isEqualTo(2);
+        assertThat(partitioned.callCount("Put") + healthy.callCount("Put")).isEqualTo(2);
     }
 
     @Test
-    void openCallsStayWhileNoMemberReachesAQuorum() throws Exception {
+    void openCallsDoNotFailOverWhileNoMemberHasQuorum() throws Exception {
         var candidate = member(1);
         var follower = member(2);
         follower.quorumLost = true;
-        candidate.slowPuts.set(true);
+        candidate.blockPuts.set(true);
         var client = connect(candidate);
         var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
-        Await.await("the watch is open", SOON, () -> candidate.count("Watch") == 1);
-        add(client, candidate, follower);
+        Await.await("the watch is open", TIMEOUT, () -> candidate.callCount("Watch") == 1);
+        setEndpoints(client, candidate, follower);
         var writes =
                 List.of(client.kv().async().put("k", "v"), client.kv().async().put("k", "v"));
-        Await.await("each has a write", SOON, () -> candidate.count("Put") == 1 && follower.count("Put") == 1);
+        Await.await(
+                "each has a write", TIMEOUT, () -> candidate.callCount("Put") == 1 && follower.callCount("Put") == 1);
 
         candidate.leaderless = true;
-        Await.await("several probes have failed", SOON, () -> candidate.rejectedProbes.get() >= 5);
+        Await.await("several probes have failed", TIMEOUT, () -> candidate.rejectedProbes.get() >= 5);
         candidate.leaderless = false;
-        candidate.mayAnswerPuts.countDown();
+        candidate.putResponseLatch.countDown();
 
         assertThat(CompletableFuture.anyOf(writes.get(0), writes.get(1)).join()).isInstanceOf(PutResponse.class);
-        assertThat(candidate.count("Watch") + follower.count("Watch")).isEqualTo(1);
+        assertThat(candidate.callCount("Watch") + follower.callCount("Watch")).isEqualTo(1);
         watch.close();
     }
 
@@ -128,39 +131,39 @@ class FailoverTest {
                 .isEqualTo(1);
         client.kv().put("k", "v");
 
-        assertThat(List.of(first, second).stream().flatMap(member -> member.admitted.stream()))
+        assertThat(List.of(first, second).stream().flatMap(member -> member.admittedMethods.stream()))
                 .containsExactlyInAnyOrder("Range", "Put");
     }
 
     @Test
-    void aSingleEndpointIsNeitherProbedNorAskedForALeader() throws Exception {
-        var only = member(1);
-        only.leaderless = true;
-        var client = connect(only);
+    void singleEndpointIsNotProbedAndRequiresNoLeader() throws Exception {
+        var member = member(1);
+        member.leaderless = true;
+        var client = connect(member);
 
         var watch = client.watch().begin(KeyRange.of("k"), WatchOption.DEFAULTS);
-        Await.await("the watch is open", SOON, () -> only.count("Watch") == 1);
+        Await.await("the watch is open", TIMEOUT, () -> member.callCount("Watch") == 1);
         client.kv().put("k", "v");
 
-        assertThat(only.needLeader).isEmpty();
-        assertThat(only.rejectedProbes).hasValue(0);
+        assertThat(member.leaderRequiredMethods).isEmpty();
+        assertThat(member.rejectedProbes).hasValue(0);
         watch.close();
     }
 
     @Test
-    void streamsLeaveALearnerWhateverTheCodeOfItsError() throws Exception {
+    void streamsFailOverFromLearnerForEitherStatusCode() throws Exception {
         var text = Refusal.NOT_SUPPORTED_FOR_LEARNER.text();
         var learner = member(1);
         var voter = member(2);
         for (var code : List.of(Status.UNAVAILABLE, Status.FAILED_PRECONDITION)) {
-            learner.rejectsAll = code.withDescription(text);
+            learner.errorForAllCalls = code.withDescription(text);
             for (var method : List.of("Watch", "LeaseKeepAlive", "Snapshot", "Observe")) {
-                int before = learner.count(method);
+                int callsBefore = learner.callCount(method);
                 // A new client does not know the learner, and starts with its first endpoint.
                 try (var client = connect(learner, voter)) {
                     useStream(client, method, voter);
                 }
-                assertThat(learner.count(method)).as(method).isEqualTo(before + 1);
+                assertThat(learner.callCount(method)).as(method).isEqualTo(callsBefore + 1);
             }
         }
     }
@@ -182,9 +185,9 @@ class FailoverTest {
             }
             default -> {
                 var leader = new CompletableFuture<ElectionService.LeaderResponse>();
-                var observing = client.election().observe(Key.of("e"), leader::complete);
+                var observation = client.election().observe(Key.of("e"), leader::complete);
                 assertThat(leader.get(30, TimeUnit.SECONDS).header().memberId()).isEqualTo(2);
-                observing.close();
+                observation.close();
             }
         }
     }

@@ -76,35 +76,35 @@ final class FakeMember implements AutoCloseable {
             Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
     /// The ID of every granted lease.
-    static final long GRANTED = 77;
+    static final long GRANTED_LEASE_ID = 77;
 
     /// The errors for the next requests, in order.
-    final Queue<Status> refusals = new ConcurrentLinkedQueue<>();
+    final Queue<Status> nextErrors = new ConcurrentLinkedQueue<>();
     /// All requests but those of the health service, by method.
-    final List<String> asked = new CopyOnWriteArrayList<>();
+    final List<String> calledMethods = new CopyOnWriteArrayList<>();
     /// The methods that were called with the `hasleader` metadata.
-    final Set<String> needLeader = ConcurrentHashMap.newKeySet();
+    final Set<String> leaderRequiredMethods = ConcurrentHashMap.newKeySet();
     /// The remote addresses from which each method was called.
-    final Map<String, Set<SocketAddress>> callers = new ConcurrentHashMap<>();
+    final Map<String, Set<SocketAddress>> remoteAddressesByMethod = new ConcurrentHashMap<>();
     final BlockingQueue<WatchStream> watchStreams = new LinkedBlockingQueue<>();
-    final AtomicBoolean silent = new AtomicBoolean();
+    final AtomicBoolean unresponsive = new AtomicBoolean();
     /// The number of connections accepted so far.
     final AtomicInteger connections = new AtomicInteger();
     final AtomicInteger logins = new AtomicInteger();
     final AtomicLong keepAliveTtl = new AtomicLong(1);
     /// The [System#nanoTime] of the latest lease grant request.
-    final AtomicLong askedForLease = new AtomicLong();
+    final AtomicLong lastGrantNanos = new AtomicLong();
     /// Leases whose renewal returns a TTL of 0.
-    final Set<Long> gone = ConcurrentHashMap.newKeySet();
+    final Set<Long> expiredLeases = ConcurrentHashMap.newKeySet();
     /// Leases whose revocation gets no response until the future completes.
-    final Map<Long, CompletableFuture<?>> stuck = new ConcurrentHashMap<>();
+    final Map<Long, CompletableFuture<?>> blockedRevocations = new ConcurrentHashMap<>();
     /// Leases whose renewal ends the stream, with "permission denied".
-    final Set<Long> denied = ConcurrentHashMap.newKeySet();
+    final Set<Long> deniedLeases = ConcurrentHashMap.newKeySet();
     /// Releases the responses to blocked puts.
-    final CountDownLatch mayAnswerPuts = new CountDownLatch(1);
-    final AtomicBoolean slowPuts = new AtomicBoolean();
+    final CountDownLatch putResponseLatch = new CountDownLatch(1);
+    final AtomicBoolean blockPuts = new AtomicBoolean();
     /// The methods of the requests that passed the checks for a leader, in order.
-    final List<String> admitted = new CopyOnWriteArrayList<>();
+    final List<String> admittedMethods = new CopyOnWriteArrayList<>();
 
     final AtomicInteger rejectedProbes = new AtomicInteger();
     /// Whether requests that require a leader are rejected.
@@ -112,9 +112,9 @@ final class FakeMember implements AutoCloseable {
     /// Whether requests other than health checks get no response, as at a follower of a failed leader.
     volatile boolean quorumLost;
     /// The error for every request, as at a learner.
-    volatile @Nullable Status rejectsAll;
+    volatile @Nullable Status errorForAllCalls;
     /// The only valid token; null if authentication is disabled.
-    volatile @Nullable String goodToken;
+    volatile @Nullable String validToken;
 
     /// The client URLs of the voter in the member list.
     volatile List<String> clientUrls = List.of();
@@ -145,11 +145,11 @@ final class FakeMember implements AutoCloseable {
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), credentials));
     }
 
-    FakeMember(long id, boolean secure, NettyServerBuilder where) throws IOException {
+    FakeMember(long id, boolean secure, NettyServerBuilder builder) throws IOException {
         this.id = id;
         this.secure = secure;
-        server = where.maxInboundMessageSize(16 << 20)
-                .intercept(new Gate())
+        server = builder.maxInboundMessageSize(16 << 20)
+                .intercept(new FaultInterceptor())
                 .addTransportFilter(new ServerTransportFilter() {
                     @Override
                     public Attributes transportReady(Attributes attributes) {
@@ -157,14 +157,14 @@ final class FakeMember implements AutoCloseable {
                         return attributes;
                     }
                 })
-                .addService(new Keys())
-                .addService(new Watches())
-                .addService(new Leases())
-                .addService(new Members())
-                .addService(new Logins())
-                .addService(new Snapshots())
-                .addService(new Elections())
-                .addService(health())
+                .addService(new KvService())
+                .addService(new WatchService())
+                .addService(new LeaseService())
+                .addService(new ClusterService())
+                .addService(new AuthService())
+                .addService(new MaintenanceService())
+                .addService(new FakeElectionService())
+                .addService(healthService())
                 .build()
                 .start();
     }
@@ -177,8 +177,8 @@ final class FakeMember implements AutoCloseable {
         return server.getPort();
     }
 
-    int count(String method) {
-        return (int) asked.stream().filter(method::equals).count();
+    int callCount(String method) {
+        return (int) calledMethods.stream().filter(method::equals).count();
     }
 
     @Override
@@ -196,7 +196,7 @@ final class FakeMember implements AutoCloseable {
     }
 
     /// Responds to health checks with `UNIMPLEMENTED`, unless the member is unresponsive.
-    private static ServerServiceDefinition health() {
+    private static ServerServiceDefinition healthService() {
         return ServerServiceDefinition.builder("grpc.health.v1.Health")
                 .addMethod(
                         MethodDescriptor.<WatchRequest, WatchRequest>newBuilder()
@@ -213,23 +213,25 @@ final class FakeMember implements AutoCloseable {
     }
 
     /// Records each request, and rejects or ignores it as the test has configured.
-    private final class Gate implements ServerInterceptor {
+    private final class FaultInterceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
             var method = call.getMethodDescriptor().getBareMethodName();
             if (!"Check".equals(method)) {
-                callers.computeIfAbsent(String.valueOf(method), any -> ConcurrentHashMap.newKeySet())
+                remoteAddressesByMethod
+                        .computeIfAbsent(String.valueOf(method), key -> ConcurrentHashMap.newKeySet())
                         .add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-                asked.add(String.valueOf(method));
+                calledMethods.add(String.valueOf(method));
                 if ("true".equals(headers.get(HAS_LEADER))) {
-                    needLeader.add(String.valueOf(method));
+                    leaderRequiredMethods.add(String.valueOf(method));
                 }
             }
-            if (silent.get()) {
+            if (unresponsive.get()) {
                 return new ServerCall.Listener<>() {};
             }
-            var rejection = leaderless && headers.containsKey(HAS_LEADER) ? Refusal.NO_LEADER.status() : rejectsAll;
+            var rejection =
+                    leaderless && headers.containsKey(HAS_LEADER) ? Refusal.NO_LEADER.status() : errorForAllCalls;
             if (rejection != null) {
                 if ("Check".equals(method)) {
                     rejectedProbes.incrementAndGet();
@@ -243,72 +245,72 @@ final class FakeMember implements AutoCloseable {
             if (quorumLost) {
                 return new ServerCall.Listener<>() {};
             }
-            admitted.add(String.valueOf(method));
-            var token = goodToken;
+            admittedMethods.add(String.valueOf(method));
+            var token = validToken;
             if (token != null && !"Authenticate".equals(method) && !token.equals(headers.get(TOKEN))) {
                 call.close(Refusal.INVALID_TOKEN.status(), new Metadata());
                 return new ServerCall.Listener<>() {};
             }
-            var refusal = refusals.poll();
-            if (refusal != null) {
-                call.close(refusal, new Metadata());
+            var error = nextErrors.poll();
+            if (error != null) {
+                call.close(error, new Metadata());
                 return new ServerCall.Listener<>() {};
             }
             return next.startCall(call, headers);
         }
     }
 
-    private final class Keys extends KVGrpc.KVImplBase {
+    private final class KvService extends KVGrpc.KVImplBase {
         @Override
-        public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-            answer.onNext(RangeResponse.newBuilder()
+        public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+            responseObserver.onNext(RangeResponse.newBuilder()
                     .setHeader(header(7))
                     .setCount(1)
                     .addKvs(dev.cetera.api.mvccpb.KeyValue.newBuilder()
                             .setKey(request.getKey())
                             .setValue(value))
                     .build());
-            answer.onCompleted();
+            responseObserver.onCompleted();
         }
 
         @Override
-        public void put(PutRequest request, StreamObserver<dev.cetera.api.etcdserverpb.PutResponse> answer) {
-            if (slowPuts.get()) {
+        public void put(PutRequest request, StreamObserver<dev.cetera.api.etcdserverpb.PutResponse> responseObserver) {
+            if (blockPuts.get()) {
                 try {
-                    mayAnswerPuts.await();
+                    putResponseLatch.await();
                 } catch (InterruptedException e) {
                     return; // the member is closed
                 }
             }
-            answer.onNext(dev.cetera.api.etcdserverpb.PutResponse.newBuilder()
+            responseObserver.onNext(dev.cetera.api.etcdserverpb.PutResponse.newBuilder()
                     .setHeader(header(8))
                     .build());
-            answer.onCompleted();
+            responseObserver.onCompleted();
         }
     }
 
     /// One watch stream, which the test drives.
     static final class WatchStream {
         final BlockingQueue<WatchRequest> requests = new LinkedBlockingQueue<>();
-        private final StreamObserver<WatchResponse> answers;
+        private final StreamObserver<WatchResponse> responseObserver;
 
-        WatchStream(StreamObserver<WatchResponse> answers) {
-            this.answers = answers;
+        WatchStream(StreamObserver<WatchResponse> responseObserver) {
+            this.responseObserver = responseObserver;
         }
 
-        void send(WatchResponse answer) {
-            answers.onNext(answer);
+        void send(WatchResponse response) {
+            responseObserver.onNext(response);
         }
 
         void fail(Status status) {
-            answers.onError(status.asRuntimeException());
+            responseObserver.onError(status.asRuntimeException());
         }
     }
 
-    private final class Watches extends WatchGrpc.WatchImplBase {
+    private final class WatchService extends WatchGrpc.WatchImplBase {
         @Override
-        public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
-            var stream = new WatchStream(answers);
+        public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responseObserver) {
+            var stream = new WatchStream(responseObserver);
             watchStreams.add(stream);
             return new StreamObserver<>() {
                 @Override
@@ -317,7 +319,7 @@ final class FakeMember implements AutoCloseable {
                 }
 
                 @Override
-                public void onError(Throwable gone) {}
+                public void onError(Throwable error) {}
 
                 @Override
                 public void onCompleted() {}
@@ -325,57 +327,60 @@ final class FakeMember implements AutoCloseable {
         }
     }
 
-    private final class Leases extends LeaseGrpc.LeaseImplBase {
+    private final class LeaseService extends LeaseGrpc.LeaseImplBase {
         @Override
-        public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> answer) {
-            askedForLease.set(System.nanoTime());
-            answer.onNext(LeaseGrantResponse.newBuilder()
+        public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> responseObserver) {
+            lastGrantNanos.set(System.nanoTime());
+            responseObserver.onNext(LeaseGrantResponse.newBuilder()
                     .setHeader(header(9))
-                    .setID(GRANTED)
+                    .setID(GRANTED_LEASE_ID)
                     .setTTL(request.getTTL())
                     .build());
-            answer.onCompleted();
+            responseObserver.onCompleted();
         }
 
         @Override
-        public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> answer) {
-            var unused = stuck.getOrDefault(request.getID(), CompletableFuture.allOf())
+        public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> responseObserver) {
+            var unused = blockedRevocations
+                    .getOrDefault(request.getID(), CompletableFuture.allOf())
                     .thenRun(() -> {
-                        answer.onNext(LeaseRevokeResponse.newBuilder()
+                        responseObserver.onNext(LeaseRevokeResponse.newBuilder()
                                 .setHeader(header(9))
                                 .build());
-                        answer.onCompleted();
+                        responseObserver.onCompleted();
                     });
         }
 
         @Override
-        public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(StreamObserver<LeaseKeepAliveResponse> answers) {
+        public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+                StreamObserver<LeaseKeepAliveResponse> responseObserver) {
             return new StreamObserver<>() {
-                private final ArrayDeque<Long> renewed = new ArrayDeque<>();
+                private final ArrayDeque<Long> renewedIds = new ArrayDeque<>();
                 private boolean ended;
 
                 @Override
                 public void onNext(LeaseKeepAliveRequest request) {
-                    if (silent.get() || ended) {
+                    if (unresponsive.get() || ended) {
                         return;
                     }
-                    if (denied.contains(request.getID())) {
+                    if (deniedLeases.contains(request.getID())) {
                         ended = true;
-                        answers.onError(Refusal.PERMISSION_DENIED.status().asRuntimeException());
+                        responseObserver.onError(
+                                Refusal.PERMISSION_DENIED.status().asRuntimeException());
                         return;
                     }
-                    asked.add("renewal");
-                    asked.add("renewal of " + request.getID());
-                    renewed.add(request.getID());
-                    answers.onNext(LeaseKeepAliveResponse.newBuilder()
+                    calledMethods.add("renewal");
+                    calledMethods.add("renewal of " + request.getID());
+                    renewedIds.add(request.getID());
+                    responseObserver.onNext(LeaseKeepAliveResponse.newBuilder()
                             .setHeader(header(9))
-                            .setID(renewed.remove())
-                            .setTTL(gone.contains(request.getID()) ? 0 : keepAliveTtl.get())
+                            .setID(renewedIds.remove())
+                            .setTTL(expiredLeases.contains(request.getID()) ? 0 : keepAliveTtl.get())
                             .build());
                 }
 
                 @Override
-                public void onError(Throwable gone) {}
+                public void onError(Throwable error) {}
 
                 @Override
                 public void onCompleted() {}
@@ -383,40 +388,41 @@ final class FakeMember implements AutoCloseable {
         }
     }
 
-    private final class Members extends ClusterGrpc.ClusterImplBase {
+    private final class ClusterService extends ClusterGrpc.ClusterImplBase {
         @Override
-        public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> answer) {
-            answer.onNext(MemberListResponse.newBuilder()
+        public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> responseObserver) {
+            responseObserver.onNext(MemberListResponse.newBuilder()
                     .setHeader(header(7))
                     .addMembers(Member.newBuilder().setID(id).addAllClientURLs(clientUrls))
                     .addMembers(
                             Member.newBuilder().setID(id + 1).setIsLearner(true).addAllClientURLs(learnerUrls))
                     .build());
-            answer.onCompleted();
+            responseObserver.onCompleted();
         }
     }
 
-    private final class Logins extends AuthGrpc.AuthImplBase {
+    private final class AuthService extends AuthGrpc.AuthImplBase {
         @Override
-        public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> answer) {
+        public void authenticate(AuthenticateRequest request, StreamObserver<AuthenticateResponse> responseObserver) {
             logins.incrementAndGet();
-            var token = goodToken;
+            var token = validToken;
             if (token == null) {
-                answer.onError(Refusal.AUTH_NOT_ENABLED.status().asRuntimeException());
+                responseObserver.onError(Refusal.AUTH_NOT_ENABLED.status().asRuntimeException());
             } else if (!request.getPassword().equals("right")) {
-                answer.onError(Refusal.AUTH_FAILED.status().asRuntimeException());
+                responseObserver.onError(Refusal.AUTH_FAILED.status().asRuntimeException());
             } else {
-                answer.onNext(AuthenticateResponse.newBuilder().setToken(token).build());
-                answer.onCompleted();
+                responseObserver.onNext(
+                        AuthenticateResponse.newBuilder().setToken(token).build());
+                responseObserver.onCompleted();
             }
         }
     }
 
     /// Reports one leader.
-    private final class Elections extends ElectionGrpc.ElectionImplBase {
+    private final class FakeElectionService extends ElectionGrpc.ElectionImplBase {
         @Override
-        public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answers) {
-            answers.onNext(LeaderResponse.newBuilder()
+        public void observe(LeaderRequest request, StreamObserver<LeaderResponse> responseObserver) {
+            responseObserver.onNext(LeaderResponse.newBuilder()
                     .setHeader(header(7))
                     .setKv(dev.cetera.api.mvccpb.KeyValue.newBuilder().setKey(request.getName()))
                     .build());
@@ -424,19 +430,19 @@ final class FakeMember implements AutoCloseable {
     }
 
     /// Reports its version. A snapshot stalls after the first chunk.
-    private final class Snapshots extends MaintenanceGrpc.MaintenanceImplBase {
+    private final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         @Override
-        public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
-            answer.onNext(StatusResponse.newBuilder()
+        public void status(StatusRequest request, StreamObserver<StatusResponse> responseObserver) {
+            responseObserver.onNext(StatusResponse.newBuilder()
                     .setHeader(header(7))
                     .setVersion(version)
                     .build());
-            answer.onCompleted();
+            responseObserver.onCompleted();
         }
 
         @Override
-        public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> answers) {
-            answers.onNext(SnapshotResponse.newBuilder()
+        public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> responseObserver) {
+            responseObserver.onNext(SnapshotResponse.newBuilder()
                     .setRemainingBytes(4)
                     .setBlob(ByteString.copyFromUtf8("half"))
                     .build());

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// How a view recovers from compaction.
 class KeyViewTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private final Pages pages = new Pages();
+    private final ScriptedKV scriptedKv = new ScriptedKV();
     private FakeMember member;
     private Client client;
 
@@ -34,126 +34,128 @@ class KeyViewTest {
         client = evidence.closing(Client.connect(member.endpoint()));
     }
 
-    private KeyView view() {
-        return evidence.closing(KeyView.open(KV.over(pages), client.watch(), KeyRange.all()));
+    private KeyView openView() {
+        return evidence.closing(KeyView.open(KV.over(scriptedKv), client.watch(), KeyRange.all()));
     }
 
     @Test
-    void aListWhoseRevisionIsCompactedInBetweenIsBegunAnew() {
-        pages.answer(page(10, true, "a"));
-        pages.fail(new RefusedException(Refusal.COMPACTED));
-        pages.answer(page(20, true, "a"));
-        pages.answer(page(21, false, "b"));
-        var view = view();
+    void listRestartsWhenCompactedBetweenPages() {
+        scriptedKv.respond(page(10, true, "a"));
+        scriptedKv.fail(new RefusedException(Refusal.COMPACTED));
+        scriptedKv.respond(page(20, true, "a"));
+        scriptedKv.respond(page(21, false, "b"));
+        var view = openView();
         assertThat(view.all()).extracting(KeyValue::key).containsExactly(Key.of("a"), Key.of("b"));
         assertThat(view.revision()).isEqualTo(20);
-        assertThat(pages.asked).extracting(get -> get.option().revision()).containsExactly(0L, 10L, 0L, 20L);
+        assertThat(scriptedKv.requests)
+                .extracting(get -> get.option().revision())
+                .containsExactly(0L, 10L, 0L, 20L);
     }
 
     @Test
-    void aViewIsListedAgainHoweverLongMembersAreAway() throws Exception {
-        pages.answer(page(10, false, "a"));
-        var view = view();
-        var told = new CopyOnWriteArrayList<WatchEvent>();
-        view.onChange(told::addAll);
+    void relistAfterCompactionRetriesConnectionFailures() throws Exception {
+        scriptedKv.respond(page(10, false, "a"));
+        var view = openView();
+        var events = new CopyOnWriteArrayList<WatchEvent>();
+        view.onChange(events::addAll);
         var stream = member.watchStreams.poll(30, TimeUnit.SECONDS);
         assertThat(stream).isNotNull();
-        pages.fail(new ConnectionException("io exception", EtcdException.Fate.UNKNOWN));
-        pages.fail(new ConnectionException("io exception", EtcdException.Fate.UNKNOWN));
-        pages.answer(page(40, false, "b"));
-        refuseAsCompacted(stream);
-        Await.await("listed again", SOON, () -> view.revision() == 40);
+        scriptedKv.fail(new ConnectionException("io exception", EtcdException.Fate.UNKNOWN));
+        scriptedKv.fail(new ConnectionException("io exception", EtcdException.Fate.UNKNOWN));
+        scriptedKv.respond(page(40, false, "b"));
+        rejectAsCompacted(stream);
+        Await.await("listed again", TIMEOUT, () -> view.revision() == 40);
         assertThat(view.all()).extracting(KeyValue::key).containsExactly(Key.of("b"));
-        Await.await("told", SOON, () -> told.size() == 2);
-        assertThat(told).extracting(event -> event.kind() + " " + event.key()).containsExactly("PUT b", "DELETE a");
+        Await.await("told", TIMEOUT, () -> events.size() == 2);
+        assertThat(events).extracting(event -> event.kind() + " " + event.key()).containsExactly("PUT b", "DELETE a");
         assertThat(view.ended()).isNotDone();
-        var next = stream.requests.poll(30, TimeUnit.SECONDS);
-        assertThat(next).isNotNull();
-        assertThat(next.getCreateRequest().getStartRevision()).isEqualTo(41);
+        var nextRequest = stream.requests.poll(30, TimeUnit.SECONDS);
+        assertThat(nextRequest).isNotNull();
+        assertThat(nextRequest.getCreateRequest().getStartRevision()).isEqualTo(41);
     }
 
     @Test
-    void aViewThatIsToBeListedAgainEndsWithItsClient() throws Exception {
-        pages.answer(page(10, false, "a"));
-        var view = view();
+    void closingClientEndsViewDuringRelist() throws Exception {
+        scriptedKv.respond(page(10, false, "a"));
+        var view = openView();
         var stream = member.watchStreams.poll(30, TimeUnit.SECONDS);
         assertThat(stream).isNotNull();
-        pages.fail(new ConnectionException("io exception", EtcdException.Fate.UNKNOWN));
-        pages.fail(new ClosedException(EtcdException.Fate.NOT_APPLIED));
-        refuseAsCompacted(stream);
-        Await.await("a first attempt", SOON, () -> pages.asked.size() == 2);
+        scriptedKv.fail(new ConnectionException("io exception", EtcdException.Fate.UNKNOWN));
+        scriptedKv.fail(new ClosedException(EtcdException.Fate.NOT_APPLIED));
+        rejectAsCompacted(stream);
+        Await.await("a first attempt", TIMEOUT, () -> scriptedKv.requests.size() == 2);
         client.close();
-        assertThat(view.ended()).succeedsWithin(SOON);
+        assertThat(view.ended()).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void aViewIsListedAgainThoughTheApplicationHasNoThreadToSpare() throws Exception {
-        var busy = evidence.closing(Client.builder()
+    void relistDoesNotNeedTheApplicationExecutor() throws Exception {
+        var busyClient = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .executor(task -> {})
                 .connect());
-        evidence.closing(busy.view(KeyRange.all()));
+        evidence.closing(busyClient.view(KeyRange.all()));
         var stream = member.watchStreams.poll(30, TimeUnit.SECONDS);
         assertThat(stream).isNotNull();
-        refuseAsCompacted(stream);
+        rejectAsCompacted(stream);
         assertThat(stream.requests.poll(30, TimeUnit.SECONDS)).isNotNull();
     }
 
     @Test
-    void whoHearsOfTheEndNeedNotWaitForMore() {
-        pages.answer(page(10, false, "a"));
-        var view = view();
-        var waiting = view.ended().thenApply(why -> view.awaitRevision(11, Duration.ofDays(1)));
+    void awaitRevisionReturnsFalseOnceViewHasEnded() {
+        scriptedKv.respond(page(10, false, "a"));
+        var view = openView();
+        var awaitResult = view.ended().thenApply(cause -> view.awaitRevision(11, Duration.ofDays(1)));
         client.close();
-        assertThat(waiting).succeedsWithin(SOON).isEqualTo(false);
+        assertThat(awaitResult).succeedsWithin(TIMEOUT).isEqualTo(false);
     }
 
     @Test
-    void whatOneListenerThrowsKeepsNothingFromTheOthers() throws Exception {
-        pages.answer(page(10, false, "a"));
-        var view = view();
+    void throwingListenerDoesNotAffectOtherListeners() throws Exception {
+        scriptedKv.respond(page(10, false, "a"));
+        var view = openView();
         view.onChange(changes -> {
             throw new IllegalStateException("injected by the test");
         });
-        var told = new CopyOnWriteArrayList<WatchEvent>();
-        view.onChange(told::addAll);
+        var events = new CopyOnWriteArrayList<WatchEvent>();
+        view.onChange(events::addAll);
         var stream = member.watchStreams.poll(30, TimeUnit.SECONDS);
         assertThat(stream).isNotNull();
-        pages.answer(page(40, false, "b"));
-        refuseAsCompacted(stream);
-        Await.await("told", SOON, () -> told.size() == 2);
+        scriptedKv.respond(page(40, false, "b"));
+        rejectAsCompacted(stream);
+        Await.await("told", TIMEOUT, () -> events.size() == 2);
     }
 
     @Test
-    void aViewThatIsGivenUpIsListedNoFurther() {
-        pages.answer(page(10, true, "a"));
-        var second = new CompletableFuture<GetResponse>();
-        pages.answers.add(second);
+    void interruptedOpenRequestsNoMorePages() {
+        scriptedKv.respond(page(10, true, "a"));
+        var secondPage = new CompletableFuture<GetResponse>();
+        scriptedKv.responses.add(secondPage);
         Thread.currentThread().interrupt();
-        assertThatThrownBy(this::view).isInstanceOf(CanceledException.class);
+        assertThatThrownBy(this::openView).isInstanceOf(CanceledException.class);
         assertThat(Thread.interrupted()).isTrue();
-        second.complete(page(10, true, "b"));
-        assertThat(pages.asked).hasSize(2);
+        secondPage.complete(page(10, true, "b"));
+        assertThat(scriptedKv.requests).hasSize(2);
     }
 
     @Test
-    void aClosedViewStaysAsItWas() throws Exception {
-        pages.answer(page(10, false, "a"));
-        var view = view();
+    void closedViewIgnoresLateListing() throws Exception {
+        scriptedKv.respond(page(10, false, "a"));
+        var view = openView();
         var stream = member.watchStreams.poll(30, TimeUnit.SECONDS);
         assertThat(stream).isNotNull();
-        var late = new CompletableFuture<GetResponse>();
-        pages.answers.add(late);
-        refuseAsCompacted(stream);
-        Await.await("listed again", SOON, () -> late.getNumberOfDependents() > 0);
+        var latePage = new CompletableFuture<GetResponse>();
+        scriptedKv.responses.add(latePage);
+        rejectAsCompacted(stream);
+        Await.await("listed again", TIMEOUT, () -> latePage.getNumberOfDependents() > 0);
         view.close();
-        late.complete(page(40, false, "b"));
+        latePage.complete(page(40, false, "b"));
         assertThat(view.revision()).isEqualTo(10);
         assertThat(view.ended()).isNotDone();
     }
 
     /// Rejects the next watch request as compacted.
-    private static void refuseAsCompacted(FakeMember.WatchStream stream) throws InterruptedException {
+    private static void rejectAsCompacted(FakeMember.WatchStream stream) throws InterruptedException {
         stream.requests.poll(30, TimeUnit.SECONDS);
         stream.send(WatchResponse.newBuilder()
                 .setWatchId(0)
@@ -169,22 +171,22 @@ class KeyViewTest {
     }
 
     /// Returns the scripted responses in order.
-    private static final class Pages implements AsyncKV {
-        private final ConcurrentLinkedQueue<CompletableFuture<GetResponse>> answers = new ConcurrentLinkedQueue<>();
-        private final List<Op.Get> asked = new CopyOnWriteArrayList<>();
+    private static final class ScriptedKV implements AsyncKV {
+        private final ConcurrentLinkedQueue<CompletableFuture<GetResponse>> responses = new ConcurrentLinkedQueue<>();
+        private final List<Op.Get> requests = new CopyOnWriteArrayList<>();
 
-        void answer(GetResponse page) {
-            answers.add(CompletableFuture.completedFuture(page));
+        void respond(GetResponse page) {
+            responses.add(CompletableFuture.completedFuture(page));
         }
 
-        void fail(EtcdException why) {
-            answers.add(CompletableFuture.failedFuture(why));
+        void fail(EtcdException cause) {
+            responses.add(CompletableFuture.failedFuture(cause));
         }
 
         @Override
         public CompletableFuture<GetResponse> get(Op.Get get) {
-            asked.add(get);
-            return answers.remove();
+            requests.add(get);
+            return responses.remove();
         }
 
         @Override

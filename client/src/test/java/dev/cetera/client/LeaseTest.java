@@ -35,109 +35,109 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Lease renewal, failover, and when a lease counts as lost.
 class LeaseTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void aLeaseIsLostWhenNobodyAnswers() throws Exception {
+    void leaseIsLostWhenNoRenewalGetsAResponse() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
-        var granted = client.lease().grant(Duration.ofSeconds(1));
-        member.silent.set(true);
-        var lost = new CompletableFuture<EtcdException>();
-        var held = client.lease().keepAlive(granted, lost::complete);
-        assertThat(lost.get(30, TimeUnit.SECONDS)).hasMessage("etcdserver: requested lease not found");
-        assertThat(held.isAlive()).isFalse();
-        assertThat(held.lost()).isDone();
+        var grant = client.lease().grant(Duration.ofSeconds(1));
+        member.unresponsive.set(true);
+        var lossCause = new CompletableFuture<EtcdException>();
+        var keepAlive = client.lease().keepAlive(grant, lossCause::complete);
+        assertThat(lossCause.get(30, TimeUnit.SECONDS)).hasMessage("etcdserver: requested lease not found");
+        assertThat(keepAlive.isAlive()).isFalse();
+        assertThat(keepAlive.lost()).isDone();
     }
 
     @Test
-    void aLeaseThatIsGoneIsReportedAtTheNextRenewal() throws Exception {
+    void expiredLeaseIsReportedAtNextRenewal() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
-        var lost = new CompletableFuture<EtcdException>();
-        client.lease().hold(Duration.ofSeconds(3), lost::complete);
-        Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
+        var lossCause = new CompletableFuture<EtcdException>();
+        client.lease().hold(Duration.ofSeconds(3), lossCause::complete);
+        Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
         member.keepAliveTtl.set(0);
-        assertThat(lost.get(30, TimeUnit.SECONDS)).isInstanceOf(RefusedException.class);
+        assertThat(lossCause.get(30, TimeUnit.SECONDS)).isInstanceOf(RefusedException.class);
     }
 
     @Test
-    void renewalsGoOnOverAnotherMemberWhenOneIsSilent() throws Exception {
+    void renewalsFailOverFromUnresponsiveMember() throws Exception {
         var first = evidence.closing(new FakeMember(1));
         var second = evidence.closing(new FakeMember(2));
         first.keepAliveTtl.set(6);
         second.keepAliveTtl.set(6);
         var client = evidence.closing(Client.connect(first.endpoint(), second.endpoint()));
-        Await.await("both connected", SOON, () -> client.connectedEndpoints().size() == 2);
-        var held = client.lease().hold(Duration.ofSeconds(6), why -> {});
-        Await.await("a renewal", SOON, () -> first.count("renewal") + second.count("renewal") > 0);
-        var silent = first.count("renewal") > 0 ? first : second;
-        var other = silent == first ? second : first;
-        silent.silent.set(true);
-        Await.await("a renewal over the other", SOON, () -> other.count("renewal") > 0);
-        assertThat(held.isAlive()).isTrue();
+        Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
+        var keepAlive = client.lease().hold(Duration.ofSeconds(6), cause -> {});
+        Await.await("a renewal", TIMEOUT, () -> first.callCount("renewal") + second.callCount("renewal") > 0);
+        var silentMember = first.callCount("renewal") > 0 ? first : second;
+        var otherMember = silentMember == first ? second : first;
+        silentMember.unresponsive.set(true);
+        Await.await("a renewal over the other", TIMEOUT, () -> otherMember.callCount("renewal") > 0);
+        assertThat(keepAlive.isAlive()).isTrue();
     }
 
     @Test
-    void aShortLeaseIsNotLostBehindALongOneWhenAMemberIsSilent() throws Exception {
+    void shortLeaseFailsOverInTimeDespitePendingLongLeaseRenewal() throws Exception {
         var first = evidence.closing(new FakeMember(1));
         var second = evidence.closing(new FakeMember(2));
         first.keepAliveTtl.set(60);
         second.keepAliveTtl.set(60);
         var client = evidence.closing(Client.connect(first.endpoint(), second.endpoint()));
-        Await.await("both connected", SOON, () -> client.connectedEndpoints().size() == 2);
-        client.lease().keepAlive(4, why -> {});
-        Await.await("a renewal", SOON, () -> first.count("renewal") + second.count("renewal") > 0);
-        var silent = first.count("renewal") > 0 ? first : second;
-        var other = silent == first ? second : first;
-        silent.silent.set(true);
-        client.lease().keepAlive(granted(5, 60, 30), why -> {});
+        Await.await("both connected", TIMEOUT, () -> client.connectedEndpoints().size() == 2);
+        client.lease().keepAlive(4, cause -> {});
+        Await.await("a renewal", TIMEOUT, () -> first.callCount("renewal") + second.callCount("renewal") > 0);
+        var silentMember = first.callCount("renewal") > 0 ? first : second;
+        var otherMember = silentMember == first ? second : first;
+        silentMember.unresponsive.set(true);
+        client.lease().keepAlive(pastGrant(5, 60, 30), cause -> {});
         // This lease expires before the 5 s timeout of the long lease's renewal.
-        var held = client.lease().keepAlive(granted(6, 8, 3), why -> {});
-        Await.await("a renewal over the other", SOON, () -> other.count("renewal of 6") > 0);
-        assertThat(held.isAlive()).isTrue();
+        var keepAlive = client.lease().keepAlive(pastGrant(6, 8, 3), cause -> {});
+        Await.await("a renewal over the other", TIMEOUT, () -> otherMember.callCount("renewal of 6") > 0);
+        assertThat(keepAlive.isAlive()).isTrue();
     }
 
     @Test
-    void aLeaseThatNobodyMayRenewTakesNoOtherWithIt() throws Exception {
+    void deniedRenewalDoesNotBlockOtherLeases() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
-        member.denied.add(5L);
+        member.deniedLeases.add(5L);
         var client = evidence.closing(Client.connect(member.endpoint()));
-        client.lease().keepAlive(granted(5, 60, 30), why -> {});
-        var held = client.lease().keepAlive(granted(6, 60, 30), why -> {});
-        Await.await("a renewal of the other", SOON, () -> member.count("renewal of 6") > 0);
-        assertThat(held.isAlive()).isTrue();
+        client.lease().keepAlive(pastGrant(5, 60, 30), cause -> {});
+        var keepAlive = client.lease().keepAlive(pastGrant(6, 60, 30), cause -> {});
+        Await.await("a renewal of the other", TIMEOUT, () -> member.callCount("renewal of 6") > 0);
+        assertThat(keepAlive.isAlive()).isTrue();
     }
 
     @Test
-    void aLeaseCountsFromTheAttemptThatWasAnswered() throws Exception {
+    void ttlCountsFromTheSuccessfulGrantAttempt() throws Exception {
         var member = evidence.closing(new FakeMember(1));
-        member.refusals.add(Status.UNAVAILABLE);
-        var lastAttempt = new AtomicLong();
+        member.nextErrors.add(Status.UNAVAILABLE);
+        var lastAttemptNanos = new AtomicLong();
         var client = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .metadata(() -> {
-                    lastAttempt.set(System.nanoTime());
+                    lastAttemptNanos.set(System.nanoTime());
                     return Map.of();
                 })
                 .connect());
-        var granted = client.lease().grant(Duration.ofSeconds(1));
-        assertThat(member.count("LeaseGrant")).isEqualTo(2);
-        assertThat(granted.askedNanos()).isBetween(lastAttempt.get(), member.askedForLease.get());
+        var grant = client.lease().grant(Duration.ofSeconds(1));
+        assertThat(member.callCount("LeaseGrant")).isEqualTo(2);
+        assertThat(grant.askedNanos()).isBetween(lastAttemptNanos.get(), member.lastGrantNanos.get());
     }
 
     /// A lease that was granted some seconds ago.
-    private static Lease.GrantResponse granted(long id, long ttl, long secondsAgo) {
-        long asked = System.nanoTime() - TimeUnit.SECONDS.toNanos(secondsAgo);
-        return new Lease.GrantResponse(new Header(1, 1, 1, 1), id, ttl, asked);
+    private static Lease.GrantResponse pastGrant(long id, long ttl, long secondsAgo) {
+        long requestedNanos = System.nanoTime() - TimeUnit.SECONDS.toNanos(secondsAgo);
+        return new Lease.GrantResponse(new Header(1, 1, 1, 1), id, ttl, requestedNanos);
     }
 
     @Test
-    void renewingOnceSaysThatALeaseIsGone() throws Exception {
+    void keepAliveOnceFailsForExpiredLease() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(0);
         var client = evidence.closing(Client.connect(member.endpoint()));
@@ -147,15 +147,15 @@ class LeaseTest {
     }
 
     @Test
-    void aRenewalThatIsGivenUpBetweenTwoTriesIsNotTriedAgain() throws Exception {
+    void keepAliveOnceCanceledDuringBackoffIsNotRetried() throws Exception {
         var member = evidence.closing(new FakeMember(1));
-        member.refusals.add(Status.UNAVAILABLE);
+        member.nextErrors.add(Status.UNAVAILABLE);
         var thread = Executors.newSingleThreadExecutor();
         evidence.closing(thread::shutdown);
-        var secondTry = new CompletableFuture<Runnable>();
+        var scheduledRetry = new CompletableFuture<Runnable>();
         Executor executor = task -> {
             if (Thread.currentThread().getName().equals("cetera-client-timer")) {
-                secondTry.complete(task);
+                scheduledRetry.complete(task);
             } else {
                 thread.execute(task);
             }
@@ -163,151 +163,153 @@ class LeaseTest {
         var client = evidence.closing(
                 new Client(Client.builder().endpoints(member.endpoint()).config(), executor));
         var renewal = client.lease().async().keepAliveOnce(5);
-        var pauseIsOver = secondTry.get(30, TimeUnit.SECONDS);
+        var retryTask = scheduledRetry.get(30, TimeUnit.SECONDS);
         renewal.cancel(true);
-        pauseIsOver.run();
+        retryTask.run();
         assertThat(client.lease().keepAliveOnce(6).id()).isEqualTo(6);
-        assertThat(member.count("LeaseKeepAlive")).isEqualTo(2);
+        assertThat(member.callCount("LeaseKeepAlive")).isEqualTo(2);
     }
 
     @Test
-    void renewalsGoOnWhileTheApplicationsThreadsAreBusy() throws Exception {
+    void renewalsContinueWhileApplicationExecutorIsBusy() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var pool = Executors.newFixedThreadPool(1);
         evidence.closing(pool::shutdown);
         member.keepAliveTtl.set(3);
         var client = client(member, pool);
-        client.lease().keepAlive(5, why -> {});
-        Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
-        var mayGoOn = new CountDownLatch(1);
-        evidence.closing(mayGoOn::countDown);
-        pool.execute(() -> awaitUninterruptibly(mayGoOn));
-        int before = member.count("renewal");
-        Await.await("more renewals", SOON, () -> member.count("renewal") >= before + 2);
+        client.lease().keepAlive(5, cause -> {});
+        Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
+        var resumeLatch = new CountDownLatch(1);
+        evidence.closing(resumeLatch::countDown);
+        pool.execute(() -> awaitUninterruptibly(resumeLatch));
+        int renewalsBefore = member.callCount("renewal");
+        Await.await("more renewals", TIMEOUT, () -> member.callCount("renewal") >= renewalsBefore + 2);
     }
 
     @Test
-    void theOnlyThreadOfAnApplicationMayWaitForAnAnswer() throws Exception {
+    void blockingCallOnSingleThreadExecutorDoesNotDeadlock() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var pool = Executors.newFixedThreadPool(1);
         evidence.closing(pool::shutdown);
         var client = client(member, pool);
-        var answer = pool.submit(() -> client.kv().get("a"));
-        assertThat(answer.get(30, TimeUnit.SECONDS).count()).isEqualTo(1);
+        var future = pool.submit(() -> client.kv().get("a"));
+        assertThat(future.get(30, TimeUnit.SECONDS).count()).isEqualTo(1);
     }
 
     @Test
-    void aListenerHoldsUpNoOtherLeaseThoughWhoHandsOverMustRunIt() throws Exception {
+    void blockedListenerOnCallerRunsExecutorDelaysNoOtherLease() throws Exception {
         var member = evidence.closing(new FakeMember(1));
-        var pool = withoutQueue();
+        var pool = newCallerRunsPool();
         evidence.closing(pool::shutdown);
-        var mayGoOn = new CountDownLatch(1);
-        evidence.closing(mayGoOn::countDown);
-        pool.execute(() -> awaitUninterruptibly(mayGoOn));
+        var resumeLatch = new CountDownLatch(1);
+        evidence.closing(resumeLatch::countDown);
+        pool.execute(() -> awaitUninterruptibly(resumeLatch));
         member.keepAliveTtl.set(3);
         var client = client(member, pool);
-        client.lease().keepAlive(5, renewed(() -> awaitUninterruptibly(mayGoOn)));
-        client.lease().keepAlive(6, why -> {});
-        Await.await("the other goes on", SOON, () -> member.count("renewal of 6") >= 4);
+        client.lease().keepAlive(5, renewalListener(() -> awaitUninterruptibly(resumeLatch)));
+        client.lease().keepAlive(6, cause -> {});
+        Await.await("the other goes on", TIMEOUT, () -> member.callCount("renewal of 6") >= 4);
     }
 
     @Test
-    void listenersHearWhatTheExecutorRefusesOrDrops() throws Exception {
+    void listenerRunsEvenIfExecutorRejectsOrDropsTasks() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
-        Executor full = task -> {
+        Executor rejectingExecutor = task -> {
             throw new RejectedExecutionException("injected by the test");
         };
-        var over = withoutQueue();
-        over.shutdown();
-        for (Executor executor : List.of(full, over)) {
-            var heard = new CountDownLatch(2);
-            client(member, executor).lease().keepAlive(5, renewed(heard::countDown));
-            assertThat(heard.await(30, TimeUnit.SECONDS)).isTrue();
+        var shutDownPool = newCallerRunsPool();
+        shutDownPool.shutdown();
+        for (Executor executor : List.of(rejectingExecutor, shutDownPool)) {
+            var renewals = new CountDownLatch(2);
+            client(member, executor).lease().keepAlive(5, renewalListener(renewals::countDown));
+            assertThat(renewals.await(30, TimeUnit.SECONDS)).isTrue();
         }
     }
 
     @Test
-    void aListenerHearsTheLossThoughItsPoolHasDroppedWhatCameBefore() throws Exception {
+    void onLostRunsAfterExecutorDroppedEarlierCallbacks() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var pool = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
         evidence.closing(pool::shutdownNow);
         pool.execute(() -> awaitUninterruptibly(new CountDownLatch(1)));
-        var lost = new CompletableFuture<EtcdException>();
-        client(member, pool).lease().keepAlive(5, lost::complete);
-        Await.await("a renewal is to be told", SOON, () -> pool.getQueue().size() == 1);
+        var lossCause = new CompletableFuture<EtcdException>();
+        client(member, pool).lease().keepAlive(5, lossCause::complete);
+        Await.await("a renewal is to be told", TIMEOUT, () -> pool.getQueue().size() == 1);
         assertThat(pool.shutdownNow()).hasSize(1);
-        member.gone.add(5L);
-        assertThat(lost.get(30, TimeUnit.SECONDS)).isInstanceOf(RefusedException.class);
+        member.expiredLeases.add(5L);
+        assertThat(lossCause.get(30, TimeUnit.SECONDS)).isInstanceOf(RefusedException.class);
     }
 
     @Test
-    void aListenerThatThrowsWhatItDoesNotDeclareHearsMore() throws Exception {
+    void listenerThrowingCheckedExceptionGetsLaterCallbacks() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
         var client = evidence.closing(Client.connect(member.endpoint()));
-        var heard = new CountDownLatch(2);
-        client.lease().keepAlive(5, renewed(() -> {
-            heard.countDown();
-            throw Undeclared.exception();
+        var renewals = new CountDownLatch(2);
+        client.lease().keepAlive(5, renewalListener(() -> {
+            renewals.countDown();
+            throw SneakyThrow.ioException();
         }));
-        assertThat(heard.await(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(renewals.await(30, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
-    void renewalsGoOnAfterAMomentInWhichThereWasNoThread() throws Exception {
-        assertRenewalsGoOnAfter(new OutOfMemoryError("unable to create native thread"));
+    void renewalsContinueAfterThreadCreationFailure() throws Exception {
+        assertRenewalsContinueAfter(new OutOfMemoryError("unable to create native thread"));
     }
 
     /// With a full heap, the task cannot be postponed either.
     @Test
-    void renewalsGoOnAfterAMomentInWhichNothingWorked() throws Exception {
-        assertRenewalsGoOnAfter(new InternalError("injected by the test"));
+    void renewalsContinueAfterExecutorThrowsError() throws Exception {
+        assertRenewalsContinueAfter(new InternalError("injected by the test"));
     }
 
     /// @param failure thrown once by the executor
-    private void assertRenewalsGoOnAfter(Error failure) throws Exception {
+    private void assertRenewalsContinueAfter(Error failure) throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
         var pool = Executors.newCachedThreadPool();
         evidence.closing(pool::shutdown);
-        var fails = new AtomicBoolean();
+        var shouldFail = new AtomicBoolean();
         Executor executor = task -> {
             // The timer thread submits the delayed tasks.
-            if (Thread.currentThread().getName().equals("cetera-client-timer") && fails.compareAndSet(true, false)) {
+            if (Thread.currentThread().getName().equals("cetera-client-timer")
+                    && shouldFail.compareAndSet(true, false)) {
                 throw failure;
             }
             pool.execute(task);
         };
         var client = evidence.closing(
                 new Client(Client.builder().endpoints(member.endpoint()).config(), executor));
-        client.lease().keepAlive(5, why -> {});
-        Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
-        fails.set(true);
-        Await.await("the moment has been", SOON, () -> !fails.get());
-        int before = member.count("renewal");
-        Await.await("more renewals", SOON, () -> member.count("renewal") >= before + 2);
+        client.lease().keepAlive(5, cause -> {});
+        Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
+        shouldFail.set(true);
+        Await.await("the moment has been", TIMEOUT, () -> !shouldFail.get());
+        int renewalsBefore = member.callCount("renewal");
+        Await.await("more renewals", TIMEOUT, () -> member.callCount("renewal") >= renewalsBefore + 2);
     }
 
     /// The close callback can be lost when memory runs out.
     @Test
-    void renewalsGoOnThoughNobodySaysThatTheirStreamHasEnded() throws Exception {
+    void renewalsContinueWhenStreamCloseCallbackIsLost() throws Exception {
         var member = evidence.closing(new FakeMember(1));
-        member.refusals.add(Status.UNAVAILABLE);
+        member.nextErrors.add(Status.UNAVAILABLE);
         var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
                 .usePlaintext()
                 .build();
         evidence.closing(channel::shutdownNow);
         var calls = evidence.closing(Client.connect(member.endpoint()))
-                .over(ClientInterceptors.intercept(channel, new FirstEndUntold()), CallOptions.DEFAULT);
-        long asked = System.nanoTime() - TimeUnit.SECONDS.toNanos(5);
-        new KeepAliveManager(calls, Runnable::run).keep(5, asked, 12, why -> {});
-        Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
+                .invokerFor(
+                        ClientInterceptors.intercept(channel, new DropFirstCloseInterceptor()), CallOptions.DEFAULT);
+        long requestedNanos = System.nanoTime() - TimeUnit.SECONDS.toNanos(5);
+        new KeepAliveManager(calls, Runnable::run).keepAlive(5, requestedNanos, 12, cause -> {});
+        Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
     }
 
     /// Drops the close callback of the first call.
-    private static final class FirstEndUntold implements ClientInterceptor {
-        private final AtomicBoolean told = new AtomicBoolean();
+    private static final class DropFirstCloseInterceptor implements ClientInterceptor {
+        private final AtomicBoolean hasDropped = new AtomicBoolean();
 
         @Override
         public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
@@ -318,7 +320,7 @@ class LeaseTest {
                             new ForwardingClientCallListener.SimpleForwardingClientCallListener<A>(listener) {
                                 @Override
                                 public void onClose(Status status, Metadata trailers) {
-                                    if (told.getAndSet(true)) {
+                                    if (hasDropped.getAndSet(true)) {
                                         super.onClose(status, trailers);
                                     }
                                 }
@@ -335,48 +337,48 @@ class LeaseTest {
     }
 
     /// Runs a task on the submitting thread when its own is busy, and drops it after shutdown.
-    private static ThreadPoolExecutor withoutQueue() {
+    private static ThreadPoolExecutor newCallerRunsPool() {
         return new ThreadPoolExecutor(
                 1, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>(), new ThreadPoolExecutor.CallerRunsPolicy());
     }
 
-    private static LeaseListener renewed(Runnable what) {
+    private static LeaseListener renewalListener(Runnable action) {
         return new LeaseListener() {
             @Override
             public void onRenewed(Lease.KeepAliveResponse renewal) {
-                what.run();
+                action.run();
             }
 
             @Override
-            public void onLost(EtcdException why) {}
+            public void onLost(EtcdException cause) {}
         };
     }
 
     @Test
-    void aClosedClientLosesItsLeases() throws Exception {
+    void closingClientReportsLeasesAsLost() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
-        var lost = new CompletableFuture<EtcdException>();
-        client.lease().hold(Duration.ofSeconds(60), lost::complete);
+        var lossCause = new CompletableFuture<EtcdException>();
+        client.lease().hold(Duration.ofSeconds(60), lossCause::complete);
         client.close();
-        assertThat(lost.get(30, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
+        assertThat(lossCause.get(30, TimeUnit.SECONDS)).isInstanceOf(ClosedException.class);
     }
 
     @Test
-    void whatAUserDoesAboutALostLeaseHoldsUpNoOther() throws Exception {
+    void blockingDependentOfLostLeaseDelaysNoOtherLease() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(3);
         var client = evidence.closing(Client.connect(member.endpoint()));
-        client.lease().keepAlive(6, why -> {});
-        var doomed = client.lease().keepAlive(5, why -> {});
-        var mayGoOn = new CountDownLatch(1);
-        var busy = doomed.lost().thenRun(() -> awaitUninterruptibly(mayGoOn));
-        member.gone.add(5L);
-        Await.await("one is lost", SOON, () -> doomed.lost().isDone());
-        int before = member.count("renewal of 6");
-        Await.await("the other goes on", SOON, () -> member.count("renewal of 6") >= before + 3);
-        assertThat(busy).isNotDone();
-        mayGoOn.countDown();
+        client.lease().keepAlive(6, cause -> {});
+        var expiringLease = client.lease().keepAlive(5, cause -> {});
+        var resumeLatch = new CountDownLatch(1);
+        var blockedDependent = expiringLease.lost().thenRun(() -> awaitUninterruptibly(resumeLatch));
+        member.expiredLeases.add(5L);
+        Await.await("one is lost", TIMEOUT, () -> expiringLease.lost().isDone());
+        int renewalsBefore = member.callCount("renewal of 6");
+        Await.await("the other goes on", TIMEOUT, () -> member.callCount("renewal of 6") >= renewalsBefore + 3);
+        assertThat(blockedDependent).isNotDone();
+        resumeLatch.countDown();
     }
 
     private static void awaitUninterruptibly(CountDownLatch latch) {

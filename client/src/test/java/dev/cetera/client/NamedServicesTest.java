@@ -17,33 +17,33 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The addresses that the name resolver reports to a channel.
 class NamedServicesTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void aChannelThatAsksAgainIsToldAgainThoughNoKeyHasChanged() throws IOException {
+    void resolverRefreshReportsAddressesEvenIfUnchanged() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         var services = new NamedServices(evidence.closing(Client.connect(member.endpoint())));
-        var resolver = Objects.requireNonNull(services.newNameResolver(URI.create("etcd:///greeter"), channel()));
+        var resolver = Objects.requireNonNull(services.newNameResolver(URI.create("etcd:///greeter"), resolverArgs()));
         evidence.closing(resolver::shutdown);
-        var told = new AtomicInteger();
+        var resultCount = new AtomicInteger();
         resolver.start(new NameResolver.Listener2() {
             @Override
             public void onResult(NameResolver.ResolutionResult result) {
-                told.incrementAndGet();
+                resultCount.incrementAndGet();
             }
 
             @Override
-            public void onError(Status why) {}
+            public void onError(Status status) {}
         });
-        Await.await("the addresses", SOON, () -> told.get() == 1);
+        Await.await("the addresses", TIMEOUT, () -> resultCount.get() == 1);
         resolver.refresh();
-        Await.await("the addresses, looked up again", SOON, () -> told.get() == 2);
+        Await.await("the addresses, looked up again", TIMEOUT, () -> resultCount.get() == 2);
     }
 
-    private static NameResolver.Args channel() {
+    private static NameResolver.Args resolverArgs() {
         return NameResolver.Args.newBuilder()
                 .setDefaultPort(1)
                 .setProxyDetector(target -> {

@@ -24,19 +24,19 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RetryPolicyTest {
     private static final Key KEY = Key.of("k");
 
-    /// @param repeatable whether an idempotent request is retried
-    /// @param others whether any other request is retried
-    private record Rule(Status failure, boolean sent, boolean repeatable, boolean others) {}
+    /// @param retriesIdempotent whether an idempotent request is retried
+    /// @param retriesNonIdempotent whether any other request is retried
+    private record Rule(Status failure, boolean sent, boolean retriesIdempotent, boolean retriesNonIdempotent) {}
 
     private static final List<Rule> RULES = List.of(
             new Rule(Status.UNAVAILABLE.withDescription("io exception"), true, true, false),
             new Rule(Status.UNAVAILABLE.withDescription("io exception"), false, true, true),
-            new Rule(closed(), true, true, false),
-            new Rule(closed(), false, true, true),
+            new Rule(channelClosed(), true, true, false),
+            new Rule(channelClosed(), false, true, true),
             new Rule(Refusal.NO_LEADER.status(), true, true, false),
             new Rule(Refusal.TIMED_OUT.status(), true, true, false),
             new Rule(Status.CANCELLED, true, true, false),
-            new Rule(cutOff(), true, true, false),
+            new Rule(streamReset(), true, true, false),
             new Rule(Status.DEADLINE_EXCEEDED, true, true, false),
             new Rule(Status.UNKNOWN.withDescription("channel closed"), true, false, false),
             new Rule(Status.INTERNAL, true, false, false),
@@ -47,12 +47,12 @@ class RetryPolicyTest {
             new Rule(Refusal.LEASE_NOT_FOUND.status(), true, false, false));
 
     /// gRPC's status for a stream that a member has reset.
-    private static Status cutOff() {
+    private static Status streamReset() {
         return Status.CANCELLED.withDescription("RST_STREAM closed stream. HTTP/2 error code: CANCEL");
     }
 
     /// gRPC's status for a connection that closes during a write.
-    private static Status closed() {
+    private static Status channelClosed() {
         return Status.UNKNOWN.withDescription("channel closed").withCause(new ClosedChannelException());
     }
 
@@ -61,7 +61,7 @@ class RetryPolicyTest {
 
     private @Nullable Client client;
 
-    private record Parts(CallInvoker calls, String endpoint) {
+    private record Services(CallInvoker calls, String endpoint) {
         AsyncKV kv() {
             return new RemoteKV(calls);
         }
@@ -91,100 +91,105 @@ class RetryPolicyTest {
         }
     }
 
-    private static Map<String, Function<Parts, CompletableFuture<?>>> repeatable() {
-        var all = new TreeMap<String, Function<Parts, CompletableFuture<?>>>();
+    private static Map<String, Function<Services, CompletableFuture<?>>> idempotentRequests() {
+        var requests = new TreeMap<String, Function<Services, CompletableFuture<?>>>();
         var alarm = new Maintenance.Alarm(1, Maintenance.AlarmKind.NO_SPACE);
-        all.put("get", on -> on.kv().get(KEY));
-        all.put("txn of reads", on -> on.kv().commit(Txn.of(Op.get("k"), Txn.of(Op.get("l")))));
-        all.put("grant", on -> on.lease().grant(Duration.ofSeconds(1)));
-        all.put("revoke", on -> on.lease().revoke(1));
-        all.put("timeToLive", on -> on.lease().timeToLive(1, Lease.Keys.LISTED));
-        all.put("leases", on -> on.lease().leases());
-        all.put("list members", on -> on.cluster().list());
-        all.put("alarms", on -> on.maintenance().alarms());
-        all.put("disarm", on -> on.maintenance().disarm(alarm));
-        all.put("raise", on -> on.maintenance().raise(alarm));
-        all.put("status", on -> on.maintenance().status(on.endpoint));
-        all.put("hash", on -> on.maintenance().hash(on.endpoint));
-        all.put("hashKv", on -> on.maintenance().hashKv(on.endpoint, 0));
-        all.put("moveLeader", on -> on.maintenance().moveLeader(on.endpoint, 1));
-        all.put("user", on -> on.auth().user("u"));
-        all.put("users", on -> on.auth().users());
-        all.put("role", on -> on.auth().role("r"));
-        all.put("roles", on -> on.auth().roles());
-        all.put("leader", on -> on.election().leader(KEY));
-        all.put("resign", on -> on.election().resign(new ElectionService.LeaderKey(KEY, KEY, 1, 1)));
-        return all;
+        requests.put("get", services -> services.kv().get(KEY));
+        requests.put("txn of reads", services -> services.kv().commit(Txn.of(Op.get("k"), Txn.of(Op.get("l")))));
+        requests.put("grant", services -> services.lease().grant(Duration.ofSeconds(1)));
+        requests.put("revoke", services -> services.lease().revoke(1));
+        requests.put("timeToLive", services -> services.lease().timeToLive(1, Lease.Keys.LISTED));
+        requests.put("leases", services -> services.lease().leases());
+        requests.put("list members", services -> services.cluster().list());
+        requests.put("alarms", services -> services.maintenance().alarms());
+        requests.put("disarm", services -> services.maintenance().disarm(alarm));
+        requests.put("raise", services -> services.maintenance().raise(alarm));
+        requests.put("status", services -> services.maintenance().status(services.endpoint));
+        requests.put("hash", services -> services.maintenance().hash(services.endpoint));
+        requests.put("hashKv", services -> services.maintenance().hashKv(services.endpoint, 0));
+        requests.put("moveLeader", services -> services.maintenance().moveLeader(services.endpoint, 1));
+        requests.put("user", services -> services.auth().user("u"));
+        requests.put("users", services -> services.auth().users());
+        requests.put("role", services -> services.auth().role("r"));
+        requests.put("roles", services -> services.auth().roles());
+        requests.put("leader", services -> services.election().leader(KEY));
+        requests.put("resign", services -> services.election().resign(new ElectionService.LeaderKey(KEY, KEY, 1, 1)));
+        return requests;
     }
 
-    private static Map<String, Function<Parts, CompletableFuture<?>>> others() {
-        var all = new TreeMap<String, Function<Parts, CompletableFuture<?>>>();
+    private static Map<String, Function<Services, CompletableFuture<?>>> nonIdempotentRequests() {
+        var requests = new TreeMap<String, Function<Services, CompletableFuture<?>>>();
         var permission = new Auth.Permission(Auth.Access.READ, KeyRange.of(KEY));
-        all.put("put", on -> on.kv().put("k", "v"));
-        all.put("delete", on -> on.kv().delete("k"));
-        all.put("txn that writes", on -> on.kv().commit(Txn.of(Op.get("k"), Op.put("k", "v"))));
-        all.put("txn that may write", on -> on.kv().commit(Txn.of(Op.get("k")).otherwise(Op.delete("k"))));
-        all.put("txn that writes deep inside", on -> on.kv().commit(Txn.of(Txn.of(Op.put("k", "v")))));
-        all.put("compact", on -> on.kv().compact(1, CompactOption.DEFAULTS));
-        all.put("grant by id", on -> on.lease().grant(Duration.ofSeconds(1), 5));
-        all.put("add member", on -> on.cluster().add(List.of("http://p"), Cluster.Role.VOTER));
-        all.put("remove member", on -> on.cluster().remove(1));
-        all.put("update member", on -> on.cluster().update(1, List.of("http://p")));
-        all.put("promote member", on -> on.cluster().promote(1));
-        all.put("defragment", on -> on.maintenance().defragment(on.endpoint));
-        all.put("enable", on -> on.auth().enable());
-        all.put("disable", on -> on.auth().disable());
-        all.put("addUser", on -> on.auth().addUser("u", "p"));
-        all.put("deleteUser", on -> on.auth().deleteUser("u"));
-        all.put("changePassword", on -> on.auth().changePassword("u", "p"));
-        all.put("grantRole", on -> on.auth().grantRole("u", "r"));
-        all.put("revokeRole", on -> on.auth().revokeRole("u", "r"));
-        all.put("addRole", on -> on.auth().addRole("r"));
-        all.put("deleteRole", on -> on.auth().deleteRole("r"));
-        all.put("grantPermission", on -> on.auth().grantPermission("r", permission));
-        all.put("revokePermission", on -> on.auth().revokePermission("r", KeyRange.of(KEY)));
-        all.put("lock", on -> on.lock().lock(KEY, 1));
-        all.put("unlock", on -> on.lock().unlock(KEY));
-        all.put("campaign", on -> on.election().campaign(KEY, 1, Value.of("v")));
-        all.put("proclaim", on -> on.election().proclaim(new ElectionService.LeaderKey(KEY, KEY, 1, 1), Value.of("v")));
-        return all;
+        requests.put("put", services -> services.kv().put("k", "v"));
+        requests.put("delete", services -> services.kv().delete("k"));
+        requests.put("txn that writes", services -> services.kv().commit(Txn.of(Op.get("k"), Op.put("k", "v"))));
+        requests.put(
+                "txn that may write",
+                services -> services.kv().commit(Txn.of(Op.get("k")).otherwise(Op.delete("k"))));
+        requests.put("txn that writes deep inside", services -> services.kv().commit(Txn.of(Txn.of(Op.put("k", "v")))));
+        requests.put("compact", services -> services.kv().compact(1, CompactOption.DEFAULTS));
+        requests.put("grant by id", services -> services.lease().grant(Duration.ofSeconds(1), 5));
+        requests.put("add member", services -> services.cluster().add(List.of("http://p"), Cluster.Role.VOTER));
+        requests.put("remove member", services -> services.cluster().remove(1));
+        requests.put("update member", services -> services.cluster().update(1, List.of("http://p")));
+        requests.put("promote member", services -> services.cluster().promote(1));
+        requests.put("defragment", services -> services.maintenance().defragment(services.endpoint));
+        requests.put("enable", services -> services.auth().enable());
+        requests.put("disable", services -> services.auth().disable());
+        requests.put("addUser", services -> services.auth().addUser("u", "p"));
+        requests.put("deleteUser", services -> services.auth().deleteUser("u"));
+        requests.put("changePassword", services -> services.auth().changePassword("u", "p"));
+        requests.put("grantRole", services -> services.auth().grantRole("u", "r"));
+        requests.put("revokeRole", services -> services.auth().revokeRole("u", "r"));
+        requests.put("addRole", services -> services.auth().addRole("r"));
+        requests.put("deleteRole", services -> services.auth().deleteRole("r"));
+        requests.put("grantPermission", services -> services.auth().grantPermission("r", permission));
+        requests.put("revokePermission", services -> services.auth().revokePermission("r", KeyRange.of(KEY)));
+        requests.put("lock", services -> services.lock().lock(KEY, 1));
+        requests.put("unlock", services -> services.lock().unlock(KEY));
+        requests.put("campaign", services -> services.election().campaign(KEY, 1, Value.of("v")));
+        requests.put(
+                "proclaim",
+                services -> services.election().proclaim(new ElectionService.LeaderKey(KEY, KEY, 1, 1), Value.of("v")));
+        return requests;
     }
 
     @Test
-    void whatIsTheSameDoneTwiceGoesAgainWhenTheMemberOrTheWayToItFails() throws IOException {
+    void idempotentRequestIsRetriedOnMemberOrConnectionFailure() throws IOException {
         for (var rule : RULES) {
-            for (var request : repeatable().entrySet()) {
-                check(rule, rule.repeatable, request);
+            for (var request : idempotentRequests().entrySet()) {
+                assertRetry(rule, rule.retriesIdempotent, request);
             }
         }
     }
 
     @Test
-    void whatIsNotGoesAgainOnlyIfItNeverLeft() throws IOException {
+    void nonIdempotentRequestIsRetriedOnlyIfNotSent() throws IOException {
         for (var rule : RULES) {
-            for (var request : others().entrySet()) {
-                check(rule, rule.others, request);
+            for (var request : nonIdempotentRequests().entrySet()) {
+                assertRetry(rule, rule.retriesNonIdempotent, request);
             }
         }
     }
 
-    private void check(Rule rule, boolean goesAgain, Map.Entry<String, Function<Parts, CompletableFuture<?>>> request)
+    private void assertRetry(
+            Rule rule, boolean expectRetry, Map.Entry<String, Function<Services, CompletableFuture<?>>> request)
             throws IOException {
-        var what = request.getKey() + " after " + rule;
+        var description = request.getKey() + " after " + rule;
         var channel = new ScriptedChannel();
         channel.failures.add(new ScriptedChannel.Failure(rule.failure, rule.sent));
-        var calls = nowhere().over(channel, CallOptions.DEFAULT);
-        var answer = request.getValue().apply(new Parts(calls, "127.0.0.1:1"));
-        if (goesAgain) {
-            assertThat(answer).as(what).succeedsWithin(Duration.ofSeconds(30));
-            assertThat(channel.calls).as(what).hasValue(2);
+        var calls = unreachableClient().invokerFor(channel, CallOptions.DEFAULT);
+        var future = request.getValue().apply(new Services(calls, "127.0.0.1:1"));
+        if (expectRetry) {
+            assertThat(future).as(description).succeedsWithin(Duration.ofSeconds(30));
+            assertThat(channel.callCount).as(description).hasValue(2);
         } else {
-            assertThatThrownBy(answer::join).as(what).hasCauseInstanceOf(EtcdException.class);
-            assertThat(channel.calls).as(what).hasValue(1);
+            assertThatThrownBy(future::join).as(description).hasCauseInstanceOf(EtcdException.class);
+            assertThat(channel.callCount).as(description).hasValue(1);
         }
     }
 
-    private Client nowhere() {
+    private Client unreachableClient() {
         if (client == null) {
             client = evidence.closing(Client.connect("127.0.0.1:1"));
         }
@@ -192,10 +197,10 @@ class RetryPolicyTest {
     }
 
     @Test
-    void aConnectionThatWasClosedIsNoRefusal() {
+    void closedChannelThrowsConnectionException() {
         var channel = new ScriptedChannel();
-        channel.failures.add(new ScriptedChannel.Failure(closed(), true));
-        var kv = KV.over(new RemoteKV(nowhere().over(channel, CallOptions.DEFAULT)));
+        channel.failures.add(new ScriptedChannel.Failure(channelClosed(), true));
+        var kv = KV.over(new RemoteKV(unreachableClient().invokerFor(channel, CallOptions.DEFAULT)));
         assertThatThrownBy(() -> kv.put("k", "v"))
                 .isInstanceOfSatisfying(ConnectionException.class, failure -> {
                     assertThat(failure.code()).isEqualTo(Code.UNAVAILABLE);
@@ -205,10 +210,10 @@ class RetryPolicyTest {
     }
 
     @Test
-    void aStreamThatAMemberCutsOffWasNotGivenUpByThisSide() {
+    void streamResetByMemberIsUnavailableNotCanceled() {
         var channel = new ScriptedChannel();
-        channel.failures.add(new ScriptedChannel.Failure(cutOff(), true));
-        var kv = KV.over(new RemoteKV(nowhere().over(channel, CallOptions.DEFAULT)));
+        channel.failures.add(new ScriptedChannel.Failure(streamReset(), true));
+        var kv = KV.over(new RemoteKV(unreachableClient().invokerFor(channel, CallOptions.DEFAULT)));
         assertThatThrownBy(() -> kv.put("k", "v")).isInstanceOfSatisfying(ConnectionException.class, failure -> {
             assertThat(failure.code()).isEqualTo(Code.UNAVAILABLE);
             assertThat(failure.fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
@@ -216,13 +221,13 @@ class RetryPolicyTest {
     }
 
     @Test
-    void whatGoesOnFailingIsGivenUpAfterAHundredTimes() {
+    void retriesStopAfter100Attempts() {
         var channel = new ScriptedChannel();
         for (int i = 0; i < 200; i++) {
             channel.failures.add(new ScriptedChannel.Failure(Status.UNAVAILABLE, true));
         }
-        var kv = KV.over(new RemoteKV(nowhere().over(channel, CallOptions.DEFAULT)));
+        var kv = KV.over(new RemoteKV(unreachableClient().invokerFor(channel, CallOptions.DEFAULT)));
         assertThatThrownBy(() -> kv.get("k")).isInstanceOf(ConnectionException.class);
-        assertThat(channel.calls).hasValue(100);
+        assertThat(channel.callCount).hasValue(100);
     }
 }

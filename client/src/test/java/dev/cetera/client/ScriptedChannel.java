@@ -20,7 +20,7 @@ final class ScriptedChannel extends Channel {
     record Failure(Status status, boolean sent) {}
 
     final Queue<Failure> failures = new ConcurrentLinkedQueue<>();
-    final AtomicInteger calls = new AtomicInteger();
+    final AtomicInteger callCount = new AtomicInteger();
 
     @Override
     public String authority() {
@@ -49,9 +49,9 @@ final class ScriptedChannel extends Channel {
 
         @Override
         public void halfClose() {
-            calls.incrementAndGet();
+            callCount.incrementAndGet();
             var failure = failures.poll();
-            var told = Objects.requireNonNull(listener);
+            var callListener = Objects.requireNonNull(listener);
             if (failure == null || failure.sent) {
                 options.getStreamTracerFactories()
                         .forEach(factory -> factory.newClientStreamTracer(
@@ -62,10 +62,10 @@ final class ScriptedChannel extends Channel {
             }
             Objects.requireNonNull(options.getExecutor()).execute(() -> {
                 if (failure == null) {
-                    told.onMessage(method.parseResponse(new ByteArrayInputStream(new byte[0])));
-                    told.onClose(Status.OK, new Metadata());
+                    callListener.onMessage(method.parseResponse(new ByteArrayInputStream(new byte[0])));
+                    callListener.onClose(Status.OK, new Metadata());
                 } else {
-                    told.onClose(failure.status, new Metadata());
+                    callListener.onClose(failure.status, new Metadata());
                 }
             });
         }

@@ -20,24 +20,24 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// How sessions end.
 class SessionTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void oneThatIsLostIsClosedWithoutWaitingForMembers() throws Exception {
+    void lostSessionClosesWithoutWaitingForMembers() throws Exception {
         var member = evidence.closing(new FakeMember(1));
-        member.gone.add(5L);
+        member.expiredLeases.add(5L);
         var client = evidence.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         session.lost().get(30, TimeUnit.SECONDS);
-        member.silent.set(true);
-        assertThat(CompletableFuture.runAsync(session::close)).succeedsWithin(SOON);
+        member.unresponsive.set(true);
+        assertThat(CompletableFuture.runAsync(session::close)).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void whoAsksForNoTimeHasTheUsualOne() throws IOException {
+    void nonPositiveTtlUsesTheDefault() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
         for (var ttl : List.of(Duration.ZERO, Duration.ofSeconds(-1))) {
@@ -45,74 +45,74 @@ class SessionTest {
                 assertThat(session.isAlive()).isTrue();
             }
         }
-        assertThat(member.count("LeaseRevoke")).isEqualTo(2);
+        assertThat(member.callCount("LeaseRevoke")).isEqualTo(2);
     }
 
     @Test
-    void whoSeesByTheClockThatItIsLostNeedNotWaitEither() throws Exception {
+    void sessionExpiredByLocalClockClosesWithoutWaiting() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
-        Await.await("renewed", SOON, () -> member.count("LeaseKeepAlive") > 0);
-        member.silent.set(true);
+        Await.await("renewed", TIMEOUT, () -> member.callCount("LeaseKeepAlive") > 0);
+        member.unresponsive.set(true);
         while (session.isAlive()) {
             Thread.onSpinWait();
         }
-        assertThat(CompletableFuture.runAsync(session::close)).succeedsWithin(SOON);
+        assertThat(CompletableFuture.runAsync(session::close)).succeedsWithin(TIMEOUT);
     }
 
     /// Repeated calls therefore allocate nothing.
     @Test
-    void allWhoAskForTheLossShareAFutureThatNoneOfThemCanEnd() throws IOException {
+    void lostFutureIsSharedAndReadOnly() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(600);
         var client = evidence.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         var lost = session.lost();
         assertThat(session.lost()).isSameAs(lost);
-        assertThat(lost.orTimeout(1, TimeUnit.MILLISECONDS)).failsWithin(SOON);
+        assertThat(lost.orTimeout(1, TimeUnit.MILLISECONDS)).failsWithin(TIMEOUT);
         assertThat(lost.cancel(true)).isFalse();
         assertThat(lost).isNotDone();
     }
 
     @Test
-    void aPlaceIsAskedForAgainWhenAMemberHasTooMuchToDo() throws IOException {
+    void waiterLeaseGrantIsRetriedAfterTooManyRequests() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(600);
         var client = evidence.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
-        Await.await("a renewal", SOON, () -> member.count("renewal") > 0);
-        member.refusals.add(Refusal.TOO_MANY_REQUESTS.status());
+        Await.await("a renewal", TIMEOUT, () -> member.callCount("renewal") > 0);
+        member.nextErrors.add(Refusal.TOO_MANY_REQUESTS.status());
         // The retry grants the waiter's lease; the transaction then fails as unimplemented.
         assertThatThrownBy(() -> new Mutex(session, "m").tryLock()).isInstanceOf(RefusedException.class);
-        assertThat(member.count("LeaseGrant")).isEqualTo(2);
+        assertThat(member.callCount("LeaseGrant")).isEqualTo(2);
     }
 
     @Test
-    void closingWaitsForPlacesThatWereGivenUpBefore() throws Exception {
+    void closeWaitsForRevocationOfAbandonedWaiterLeases() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(600);
-        member.stuck.put(FakeMember.GRANTED, new CompletableFuture<>());
+        member.blockedRevocations.put(FakeMember.GRANTED_LEASE_ID, new CompletableFuture<>());
         var client = evidence.closing(Client.connect(member.endpoint()));
         var session = Session.on(client, 5, Duration.ofMinutes(10));
         // The waiter's lease is granted; the transaction then fails as unimplemented.
         assertThatThrownBy(() -> new Mutex(session, "m").tryLock()).isInstanceOf(RefusedException.class);
-        var closing = CompletableFuture.runAsync(session::close);
-        assertThatThrownBy(() -> closing.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+        var closeFuture = CompletableFuture.runAsync(session::close);
+        assertThatThrownBy(() -> closeFuture.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
         client.close();
-        assertThat(closing).succeedsWithin(SOON);
+        assertThat(closeFuture).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void whoIsInterruptedWhileClosingHasItDoneInTheBackground() throws Exception {
+    void interruptedCloseRevokesLeaseInBackground() throws Exception {
         var member = evidence.closing(new FakeMember(1));
         member.keepAliveTtl.set(60);
-        var mayBeAnswered = new CompletableFuture<Boolean>();
-        member.stuck.put(5L, mayBeAnswered);
+        var revokeGate = new CompletableFuture<Boolean>();
+        member.blockedRevocations.put(5L, revokeGate);
         var revoked = new CompletableFuture<String>();
         var client = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
-                .observer((method, endpoint, outcome, took, attempts) -> {
+                .observer((method, endpoint, outcome, elapsed, attempts) -> {
                     if (method.endsWith("/LeaseRevoke") && outcome.equals("OK")) {
                         revoked.complete(endpoint);
                     }
@@ -123,7 +123,7 @@ class SessionTest {
         var failure = catchThrowable(session::close);
         assertThat(Thread.interrupted()).isTrue();
         assertThat(failure).isInstanceOf(CanceledException.class);
-        mayBeAnswered.complete(true);
-        assertThat(revoked).succeedsWithin(SOON);
+        revokeGate.complete(true);
+        assertThat(revoked).succeedsWithin(TIMEOUT);
     }
 }

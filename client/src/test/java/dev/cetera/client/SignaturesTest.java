@@ -25,74 +25,76 @@ import org.junit.jupiter.api.Test;
 
 /// The public API exposes no types of the client's dependencies.
 class SignaturesTest {
-    private static final List<Class<?>> ONE_OF_EACH_PACKAGE = List.of(
+    private static final List<Class<?>> ONE_CLASS_PER_PACKAGE = List.of(
             Client.class, Session.class, Leasing.class, Mirror.class, Namespace.class, OrderedKV.class, Naming.class);
-    private static final List<Class<?>> DOORS = List.of(Stubs.class, NamedServices.class);
+    private static final List<Class<?>> GRPC_INTEGRATION_POINTS = List.of(Stubs.class, NamedServices.class);
 
     @Test
-    void noTypeOfALibraryIsInAPublicSignatureButThoseOfTheDoorsToGrpc() throws Exception {
-        var strangers = new ArrayList<String>();
-        int seen = 0;
-        for (var known : ONE_OF_EACH_PACKAGE) {
-            for (var type : publicClassesBeside(known)) {
-                seen++;
-                if (!DOORS.contains(type)) {
-                    members(type)
-                            .filter(member -> types(member).anyMatch(SignaturesTest::isStrange))
-                            .forEach(member -> strangers.add(member.toString()));
+    void onlyGrpcIntegrationPointsExposeLibraryTypes() throws Exception {
+        var violations = new ArrayList<String>();
+        int classCount = 0;
+        for (var sampleClass : ONE_CLASS_PER_PACKAGE) {
+            for (var type : publicClassesInPackageOf(sampleClass)) {
+                classCount++;
+                if (!GRPC_INTEGRATION_POINTS.contains(type)) {
+                    exposedMembers(type)
+                            .filter(member -> signatureTypes(member).anyMatch(SignaturesTest::isLibraryType))
+                            .forEach(member -> violations.add(member.toString()));
                 }
             }
         }
-        assertThat(strangers).isEmpty();
-        assertThat(seen).isGreaterThan(50);
+        assertThat(violations).isEmpty();
+        assertThat(classCount).isGreaterThan(50);
     }
 
-    private static Stream<Member> members(Class<?> type) {
+    private static Stream<Member> exposedMembers(Class<?> type) {
         return Stream.<Member[]>of(type.getDeclaredMethods(), type.getDeclaredConstructors(), type.getDeclaredFields())
                 .flatMap(Stream::of)
                 .filter(member -> (member.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0);
     }
 
-    private static Stream<Class<?>> types(Member member) {
+    private static Stream<Class<?>> signatureTypes(Member member) {
         if (member instanceof Field field) {
             return Stream.of(field.getType());
         }
-        var all = Stream.of(((Executable) member).getParameterTypes());
-        return member instanceof Method method ? Stream.concat(all, Stream.of(method.getReturnType())) : all;
+        var parameterTypes = Stream.of(((Executable) member).getParameterTypes());
+        return member instanceof Method method
+                ? Stream.concat(parameterTypes, Stream.of(method.getReturnType()))
+                : parameterTypes;
     }
 
-    private static boolean isStrange(Class<?> type) {
-        var plain = type.isArray() ? type.getComponentType() : type;
-        var name = plain.getName();
-        return !plain.isPrimitive()
+    private static boolean isLibraryType(Class<?> type) {
+        var elementType = type.isArray() ? type.getComponentType() : type;
+        var name = elementType.getName();
+        return !elementType.isPrimitive()
                 && !name.startsWith("java.")
                 && !name.startsWith("javax.net.ssl.")
                 && !name.matches("dev\\.cetera\\.client\\.(?!(call|raw|transport)\\.).*")
                 && !name.equals("dev.cetera.api.Refusal");
     }
 
-    private static List<Class<?>> publicClassesBeside(Class<?> known)
+    private static List<Class<?>> publicClassesInPackageOf(Class<?> sampleClass)
             throws IOException, URISyntaxException, ClassNotFoundException {
         var root = Path.of(
-                known.getProtectionDomain().getCodeSource().getLocation().toURI());
-        var folder = root.resolve(known.getPackageName().replace('.', '/'));
-        var found = new ArrayList<Class<?>>();
+                sampleClass.getProtectionDomain().getCodeSource().getLocation().toURI());
+        var folder = root.resolve(sampleClass.getPackageName().replace('.', '/'));
+        var classes = new ArrayList<Class<?>>();
         try (var files = Files.list(folder)) {
-            for (var file : files.map(each -> each.getFileName().toString()).toList()) {
+            for (var file : files.map(path -> path.getFileName().toString()).toList()) {
                 if (file.endsWith(".class") && !file.equals("package-info.class")) {
-                    var type = Class.forName(known.getPackageName() + "." + file.substring(0, file.length() - 6));
+                    var type = Class.forName(sampleClass.getPackageName() + "." + file.substring(0, file.length() - 6));
                     if (isPublic(type)) {
-                        found.add(type);
+                        classes.add(type);
                     }
                 }
             }
         }
-        return found;
+        return classes;
     }
 
     private static boolean isPublic(Class<?> type) {
-        for (Class<?> each = type; each != null; each = each.getEnclosingClass()) {
-            if (!Modifier.isPublic(each.getModifiers())) {
+        for (Class<?> enclosing = type; enclosing != null; enclosing = enclosing.getEnclosingClass()) {
+            if (!Modifier.isPublic(enclosing.getModifiers())) {
                 return false;
             }
         }

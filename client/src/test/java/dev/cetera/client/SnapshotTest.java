@@ -17,7 +17,7 @@ class SnapshotTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void aFileThatIsThereStaysAsItIs() throws IOException {
+    void saveToDoesNotOverwriteExistingFile() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
         var file = Files.writeString(evidence.directory().resolve("backup.db"), "old");
@@ -27,7 +27,7 @@ class SnapshotTest {
     }
 
     @Test
-    void halfAFileIsRemoved() throws IOException {
+    void failedSaveDeletesPartialFile() throws IOException {
         var member = evidence.closing(new FakeMember(1));
         var client = evidence.closing(Client.connect(member.endpoint()));
         var file = evidence.directory().resolve("backup.db");

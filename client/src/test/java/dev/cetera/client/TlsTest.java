@@ -30,54 +30,57 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Verification of server certificates, and client certificates.
 class TlsTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void keysOfEveryWrappingAreShown() throws IOException {
+    void clientKeyMayBePkcs1Pkcs8OrSec1() throws IOException {
         var member = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
         for (var key : List.of("rsa-pkcs1", "rsa-pkcs8", "ec-sec1", "ec-pkcs8")) {
-            var tls = Tls.trusting(file("ca")).withCertificate(file(key.substring(0, key.indexOf('-'))), file(key));
+            var tls = Tls.trusting(pemFile("ca"))
+                    .withCertificate(pemFile(key.substring(0, key.indexOf('-'))), pemFile(key));
             var client = connect(member, tls);
-            assertThat(client.kv().within(SOON).get("a").count()).as(key).isEqualTo(1);
+            assertThat(client.kv().within(TIMEOUT).get("a").count()).as(key).isEqualTo(1);
         }
     }
 
     @Test
-    void aMemberWhoseCertificateIsForAnotherNameIsNotBelieved() throws IOException {
+    void serverCertificateForAnotherHostIsRejected() throws IOException {
         var member = member("elsewhere", TlsServerCredentials.ClientAuth.NONE);
-        var refused = connect(member, Tls.trusting(file("ca")));
-        assertThatThrownBy(() -> refused.kv().within(Duration.ofMillis(500)).get("a"))
+        var mismatchedClient = connect(member, Tls.trusting(pemFile("ca")));
+        assertThatThrownBy(() ->
+                        mismatchedClient.kv().within(Duration.ofMillis(500)).get("a"))
                 .isInstanceOf(DeadlineException.class);
-        assertThat(member.count("Range")).isZero();
+        assertThat(member.callCount("Range")).isZero();
 
-        var named = connect(member, Tls.trusting(file("ca")).withServerName("elsewhere.example"));
-        assertThat(named.kv().within(SOON).get("a").count()).isEqualTo(1);
-        var careless = connect(member, Tls.system().withoutVerification());
-        assertThat(careless.kv().within(SOON).get("a").count()).isEqualTo(1);
+        var serverNameClient = connect(member, Tls.trusting(pemFile("ca")).withServerName("elsewhere.example"));
+        assertThat(serverNameClient.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
+        var insecureClient = connect(member, Tls.system().withoutVerification());
+        assertThat(insecureClient.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     /// The name includes the port, like gRPC's authority for the endpoint `a_b:1`.
     @Test
-    void aNameWithAnUnderscoreIsLookedForInTheCertificateToo() throws IOException {
+    void serverNameWithUnderscoreIsVerified() throws IOException {
         var member = member("underscore", TlsServerCredentials.ClientAuth.NONE);
-        var tls = Tls.trusting(file("underscore"));
-        var named = connect(member, tls.withServerName("a_b:1"));
-        assertThat(named.kv().within(SOON).get("a").count()).isEqualTo(1);
-        var refused = connect(member, tls.withServerName("c_d:1"));
-        assertThatThrownBy(() -> refused.kv().within(Duration.ofMillis(500)).get("a"))
+        var tls = Tls.trusting(pemFile("underscore"));
+        var serverNameClient = connect(member, tls.withServerName("a_b:1"));
+        assertThat(serverNameClient.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
+        var mismatchedClient = connect(member, tls.withServerName("c_d:1"));
+        assertThatThrownBy(() ->
+                        mismatchedClient.kv().within(Duration.ofMillis(500)).get("a"))
                 .isInstanceOf(DeadlineException.class);
-        assertThat(member.count("Range")).isEqualTo(1);
+        assertThat(member.callCount("Range")).isEqualTo(1);
     }
 
     /// Common tutorials generate such certificates, and etcd accepts them.
     @Test
-    void aMemberMayHaveAKeyForEnciphermentAlone() throws IOException {
+    void serverCertificateWithOnlyKeyEnciphermentUsageIsAccepted() throws IOException {
         var member = member("encipherment", TlsServerCredentials.ClientAuth.NONE);
-        var client = connect(member, Tls.trusting(file("encipherment-ca")));
-        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        var client = connect(member, Tls.trusting(pemFile("encipherment-ca")));
+        assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     @Test
@@ -85,57 +88,59 @@ class TlsTest {
         var untrusted =
                 member("encipherment", TlsServerCredentials.ClientAuth.NONE).endpoint();
         var misnamed = member("elsewhere", TlsServerCredentials.ClientAuth.NONE).endpoint();
-        var demanding = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
-        var cleartext = "http://127.0.0.1:" + demanding.port();
+        var mutualTlsMember = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
+        var cleartext = "http://127.0.0.1:" + mutualTlsMember.port();
         var withoutTls =
                 "https://127.0.0.1:" + evidence.closing(new FakeMember(2)).port();
-        var bound = evidence.closing(new Socket());
-        bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        var closed = "127.0.0.1:" + bound.getLocalPort();
+        var boundSocket = evidence.closing(new Socket());
+        boundSocket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        var closedEndpoint = "127.0.0.1:" + boundSocket.getLocalPort();
         var client = evidence.closing(Client.builder()
-                .endpoints(untrusted, misnamed, demanding.endpoint(), cleartext, withoutTls, closed)
-                .tls(Tls.trusting(file("ca")).exceptForHttp())
+                .endpoints(untrusted, misnamed, mutualTlsMember.endpoint(), cleartext, withoutTls, closedEndpoint)
+                .tls(Tls.trusting(pemFile("ca")).exceptForHttp())
                 .connect());
-        var limit = Duration.ofMillis(50);
+        var timeout = Duration.ofMillis(50);
 
         awaitCause(
-                () -> client.kv().within(limit).put("a", "1"),
+                () -> client.kv().within(timeout).put("a", "1"),
                 untrusted + ": the server certificate is signed by an unknown authority",
                 misnamed + ": the server certificate was rejected: x509: c",
-                demanding.endpoint() + ": the server [^;]*it may require a client certificate",
+                mutualTlsMember.endpoint() + ": the server [^;]*it may require a client certificate",
                 cleartext + ": the server is not a member, or it requires TLS",
                 withoutTls + ": no TLS response",
-                closed + ": connection refused");
-        awaitCause(() -> client.lease().within(limit).keepAliveOnce(1), closed + ": connection refused");
+                closedEndpoint + ": connection refused");
+        awaitCause(() -> client.lease().within(timeout).keepAliveOnce(1), closedEndpoint + ": connection refused");
         awaitCause(
-                () -> client.maintenance().within(limit).status(closed), "^" + closed + ": connection refused[^;]*$");
+                () -> client.maintenance().within(timeout).status(closedEndpoint),
+                "^" + closedEndpoint + ": connection refused[^;]*$");
         awaitCause(
                 () -> Client.builder()
-                        .endpoints(closed)
+                        .endpoints(closedEndpoint)
                         .dialTimeout(Duration.ofMillis(300))
                         .waitUntilConnected()
                         .connect(),
-                closed + ": connection refused");
+                closedEndpoint + ": connection refused");
     }
 
     /// Repeats the call until every connection attempt has had the time to fail.
     private static void awaitCause(ThrowingCallable call, String... patterns) {
-        var last = new AtomicReference<>("");
+        var lastCause = new AtomicReference<>("");
         try {
-            Await.await("the reasons", SOON, () -> {
+            Await.await("the reasons", TIMEOUT, () -> {
                 var thrown = catchThrowable(call);
                 assertThat(thrown).isInstanceOf(DeadlineException.class).hasMessage("context deadline exceeded");
-                last.set(String.valueOf(assertThat(thrown)
+                lastCause.set(String.valueOf(assertThat(thrown)
                         .cause()
                         .isInstanceOf(ConnectionException.class)
                         .actual()
                         .getMessage()));
                 return Stream.of(patterns)
-                        .allMatch(each ->
-                                Pattern.compile(each).matcher(last.get()).find());
+                        .allMatch(pattern -> Pattern.compile(pattern)
+                                .matcher(lastCause.get())
+                                .find());
             });
         } catch (AssertionError | RuntimeException e) {
-            throw new AssertionError("last cause: " + last.get(), e);
+            throw new AssertionError("last cause: " + lastCause.get(), e);
         }
     }
 
@@ -145,72 +150,76 @@ class TlsTest {
         var second = member("server", TlsServerCredentials.ClientAuth.NONE).endpoint();
         var client = evidence.closing(Client.builder()
                 .endpoints(first + ", " + second + ",")
-                .tls(Tls.trusting(file("ca")))
+                .tls(Tls.trusting(pemFile("ca")))
                 .connect());
 
         assertThat(client.endpoints()).containsExactly(first, second);
-        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
         client.endpoints(List.of(second + "," + first));
         assertThat(client.endpoints()).containsExactly(second, first);
     }
 
     @Test
-    void eachEndpointIsCheckedForItsOwnName() throws IOException {
-        var wrong = member("elsewhere", TlsServerCredentials.ClientAuth.NONE);
-        var right = member("server", TlsServerCredentials.ClientAuth.NONE);
+    void eachEndpointIsVerifiedAgainstItsOwnHostName() throws IOException {
+        var misnamedMember = member("elsewhere", TlsServerCredentials.ClientAuth.NONE);
+        var validMember = member("server", TlsServerCredentials.ClientAuth.NONE);
         var client = evidence.closing(Client.builder()
-                .endpoints(wrong.endpoint(), right.endpoint())
-                .tls(Tls.trusting(file("ca")))
+                .endpoints(misnamedMember.endpoint(), validMember.endpoint())
+                .tls(Tls.trusting(pemFile("ca")))
                 .connect());
         for (int i = 0; i < 4; i++) {
-            client.kv().within(SOON).put("a", "1");
+            client.kv().within(TIMEOUT).put("a", "1");
         }
-        assertThat(right.count("Put")).isEqualTo(4);
-        assertThat(wrong.asked).isEmpty();
+        assertThat(validMember.callCount("Put")).isEqualTo(4);
+        assertThat(misnamedMember.calledMethods).isEmpty();
     }
 
     @Test
-    void endpointsThatSayHttpHaveCleartextOnlyIfThatIsAskedFor() throws IOException {
+    void httpEndpointUsesTlsUnlessExceptForHttpIsSet() throws IOException {
         var secure = member("server", TlsServerCredentials.ClientAuth.NONE);
         var plain = evidence.closing(new FakeMember(2));
-        var tls = Tls.trusting(file("ca"));
-        var everywhere = evidence.closing(Client.builder()
+        var tls = Tls.trusting(pemFile("ca"));
+        var tlsOnlyClient = evidence.closing(Client.builder()
                 .endpoints("http://127.0.0.1:" + secure.port())
                 .tls(tls)
                 .connect());
-        assertThat(everywhere.kv().within(SOON).get("a").count()).isEqualTo(1);
+        assertThat(tlsOnlyClient.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
 
-        var both = evidence.closing(Client.builder()
+        var mixedClient = evidence.closing(Client.builder()
                 .endpoints(secure.endpoint(), plain.endpoint())
                 .tls(tls.exceptForHttp())
                 .connect());
         for (var member : List.of(secure, plain)) {
-            assertThat(both.maintenance().within(SOON).status(member.endpoint()).version())
+            assertThat(mixedClient
+                            .maintenance()
+                            .within(TIMEOUT)
+                            .status(member.endpoint())
+                            .version())
                     .isEqualTo(member.version);
         }
     }
 
     @Test
-    void filesThatChangeAreReadAgain() throws IOException {
+    void changedCaFileIsReloadedAndInvalidOneIgnored() throws IOException {
         var member = member("server", TlsServerCredentials.ClientAuth.REQUIRE);
         // A CA that did not sign the member's certificate, later replaced with the right one.
-        var trusted = evidence.directory().resolve("trusted.pem");
-        Files.copy(file("rsa"), trusted);
-        var client = connect(member, Tls.trusting(trusted).withCertificate(file("rsa"), file("rsa-pkcs8")));
+        var caFile = evidence.directory().resolve("trusted.pem");
+        Files.copy(pemFile("rsa"), caFile);
+        var client = connect(member, Tls.trusting(caFile).withCertificate(pemFile("rsa"), pemFile("rsa-pkcs8")));
         assertThatThrownBy(() -> client.kv().within(Duration.ofMillis(500)).get("a"))
                 .isInstanceOf(DeadlineException.class);
-        Files.copy(file("ca"), trusted, StandardCopyOption.REPLACE_EXISTING);
-        Files.setLastModifiedTime(trusted, FileTime.from(Instant.now().plusSeconds(5)));
-        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        Files.copy(pemFile("ca"), caFile, StandardCopyOption.REPLACE_EXISTING);
+        Files.setLastModifiedTime(caFile, FileTime.from(Instant.now().plusSeconds(5)));
+        assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
 
         // After an invalid update, new connections still use the previous CA.
-        Files.writeString(trusted, "no certificate");
+        Files.writeString(caFile, "no certificate");
         client.endpoints(List.of(member.endpoint() + "/"));
-        assertThat(client.kv().within(SOON).get("a").count()).isEqualTo(1);
+        assertThat(client.kv().within(TIMEOUT).get("a").count()).isEqualTo(1);
     }
 
     @Test
-    void filesThatCannotBeUsedAreNamed() throws IOException {
+    void errorNamesTheMissingTlsFile() throws IOException {
         var missing = evidence.directory().resolve("missing.pem");
         assertThatThrownBy(() -> Client.builder()
                         .endpoints("https://127.0.0.1:1")
@@ -225,20 +234,20 @@ class TlsTest {
                 Client.builder().endpoints(member.endpoint()).tls(tls).connect());
     }
 
-    private FakeMember member(String certificate, TlsServerCredentials.ClientAuth asks) throws IOException {
+    private FakeMember member(String certificate, TlsServerCredentials.ClientAuth clientAuth) throws IOException {
         try (InputStream chain = resource(certificate);
                 InputStream key = resource(certificate + "-key");
-                InputStream authority = resource("ca")) {
+                InputStream ca = resource("ca")) {
             ServerCredentials credentials = TlsServerCredentials.newBuilder()
                     .keyManager(chain, key)
-                    .trustManager(authority)
-                    .clientAuth(asks)
+                    .trustManager(ca)
+                    .clientAuth(clientAuth)
                     .build();
             return evidence.closing(new FakeMember(1, 0, credentials));
         }
     }
 
-    private Path file(String name) throws IOException {
+    private Path pemFile(String name) throws IOException {
         var file = evidence.directory().resolve(name + ".pem");
         if (!Files.exists(file)) {
             try (InputStream content = resource(name)) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// What etcd's guide for upgrades from 3.2 to 3.3 says of clients, a test for each statement.
 class UpgradeGuideClientTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -32,7 +32,10 @@ class UpgradeGuideClientTest {
     }
 
     private static ClientBuilder builder(FakeMember member) {
-        return Client.builder().endpoints(member.endpoint()).dialTimeout(SOON).waitUntilConnected();
+        return Client.builder()
+                .endpoints(member.endpoint())
+                .dialTimeout(TIMEOUT)
+                .waitUntilConnected();
     }
 
     @Test
@@ -42,29 +45,30 @@ class UpgradeGuideClientTest {
         assertThatThrownBy(() -> client.kv().put(Key.of("foo"), Value.of(new byte[5 << 20])))
                 .isInstanceOf(LimitException.class)
                 .hasMessage("grpc: trying to send message larger than max (5242890 vs. 2097152)");
-        assertThat(member.count("Put")).isZero();
+        assertThat(member.callCount("Put")).isZero();
         client.kv().put(Key.of("foo"), Value.of(new byte[(2 << 20) - 1000]));
-        var larger = evidence.closing(builder(member).maxSendBytes(6 << 20).connect());
-        larger.kv().put(Key.of("foo"), Value.of(new byte[5 << 20]));
-        assertThat(member.count("Put")).isEqualTo(2);
+        var largerLimitClient =
+                evidence.closing(builder(member).maxSendBytes(6 << 20).connect());
+        largerLimitClient.kv().put(Key.of("foo"), Value.of(new byte[5 << 20]));
+        assertThat(member.callCount("Put")).isEqualTo(2);
     }
 
     /// The request is within the client's limit, so the member's error is returned.
     @Test
-    void whatIsTooLargeForTheMemberIsItsRequestTooLarge() throws IOException {
+    void requestOverServerLimitFailsWithRequestTooLarge() throws IOException {
         var member = member();
-        member.refusals.add(Refusal.REQUEST_TOO_LARGE.status());
+        member.nextErrors.add(Refusal.REQUEST_TOO_LARGE.status());
         var client = client(member);
         assertThatThrownBy(() -> client.kv().put(Key.of("foo"), Value.of(new byte[1700 << 10])))
-                .isInstanceOfSatisfying(RefusedException.class, refused -> {
-                    assertThat(refused.is(Refusal.REQUEST_TOO_LARGE)).isTrue();
-                    assertThat(refused.code()).isEqualTo(Code.INVALID_ARGUMENT);
+                .isInstanceOfSatisfying(RefusedException.class, e -> {
+                    assertThat(e.is(Refusal.REQUEST_TOO_LARGE)).isTrue();
+                    assertThat(e.code()).isEqualTo(Code.INVALID_ARGUMENT);
                 })
                 .hasMessage("etcdserver: request is too large");
     }
 
     @Test
-    void theReceiveLimitIsNoneUnlessConfigured() throws IOException {
+    void receiveSizeIsUnlimitedUnlessConfigured() throws IOException {
         var member = member();
         member.value = ByteString.copyFrom(new byte[4 << 20]);
         var client = evidence.closing(builder(member).maxReceiveBytes(3 << 20).connect());
@@ -104,24 +108,25 @@ class UpgradeGuideClientTest {
     @Test
     void aSnapshotReportsCancellationAndDeadlineAsPublicErrors() throws IOException {
         var client = client(member());
-        var canceled = client.maintenance().snapshot();
-        assertThat(canceled.read()).isEqualTo('h');
-        canceled.close();
-        assertThatThrownBy(canceled::readAllBytes)
+        var canceledSnapshot = client.maintenance().snapshot();
+        assertThat(canceledSnapshot.read()).isEqualTo('h');
+        canceledSnapshot.close();
+        assertThatThrownBy(canceledSnapshot::readAllBytes)
                 .isInstanceOf(CanceledException.class)
                 .hasMessage("context canceled");
-        try (var late = client.maintenance().within(Duration.ofMillis(300)).snapshot()) {
-            assertThatThrownBy(late::readAllBytes)
+        try (var timedOutSnapshot =
+                client.maintenance().within(Duration.ofMillis(300)).snapshot()) {
+            assertThatThrownBy(timedOutSnapshot::readAllBytes)
                     .isInstanceOf(DeadlineException.class)
                     .hasMessage("context deadline exceeded");
         }
     }
 
     @Test
-    void aDialThatRunsOutOfTimeIsTheDeadlineError() throws IOException {
-        int nobody = freePort();
+    void dialTimeoutThrowsDeadlineException() throws IOException {
+        int closedPort = freePort();
         assertThatThrownBy(() -> Client.builder()
-                        .endpoints("127.0.0.1:" + nobody)
+                        .endpoints("127.0.0.1:" + closedPort)
                         .dialTimeout(Duration.ofMillis(100))
                         .waitUntilConnected()
                         .connect())
@@ -130,22 +135,23 @@ class UpgradeGuideClientTest {
     }
 
     @Test
-    void connectingWaitsOnlyWhenAsked() throws IOException {
-        int nobody = freePort();
+    void connectDoesNotBlockByDefault() throws IOException {
+        int closedPort = freePort();
         var client = evidence.closing(Client.builder()
-                .endpoints("127.0.0.1:" + nobody)
+                .endpoints("127.0.0.1:" + closedPort)
                 .dialTimeout(Duration.ofMillis(100))
                 .connect());
         assertThat(client.connectedEndpoints()).isEmpty();
     }
 
     @Test
-    void aCanceledConnectionIsToldApart() throws IOException {
+    void isConnectionCanceledRecognizesOnlyCancellationAndClose() throws IOException {
         var client = client(member());
         client.close();
-        var late = catchThrowableOfType(ClosedException.class, () -> client.kv().get("a"));
-        assertThat(late.isConnectionCanceled()).isTrue();
-        assertThat(EtcdException.isConnectionCanceled(late)).isTrue();
+        var error =
+                catchThrowableOfType(ClosedException.class, () -> client.kv().get("a"));
+        assertThat(error.isConnectionCanceled()).isTrue();
+        assertThat(EtcdException.isConnectionCanceled(error)).isTrue();
         assertThat(EtcdException.isConnectionCanceled(new CancellationException()))
                 .isTrue();
         assertThat(EtcdException.isConnectionCanceled(new IllegalStateException("x")))

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /// Keys, values, ranges, comparisons and version parsing.
 class ValuesTest {
     @Test
-    void thePrefixEndIsBehindAllKeysWithThePrefix() {
+    void prefixEndIsGreaterThanAllKeysWithThePrefix() {
         assertThat(Key.of("ab").prefixEnd()).isEqualTo(Key.of("ac"));
         assertThat(Key.of(new byte[] {1, (byte) 0xff}).prefixEnd()).isEqualTo(Key.of(new byte[] {2}));
         assertThat(Key.of(new byte[] {(byte) 0xff}).prefixEnd()).isEqualTo(Key.of(new byte[] {0}));
@@ -23,7 +23,7 @@ class ValuesTest {
     }
 
     @Test
-    void rangesContainWhatTheyCover() {
+    void containsFollowsSingleKeyPrefixAndOpenRangeBounds() {
         assertThat(KeyRange.of("a").contains(Key.of("a"))).isTrue();
         assertThat(KeyRange.of("a").contains(Key.of("ab"))).isFalse();
         assertThat(KeyRange.prefix("a").contains(Key.of("ab"))).isTrue();
@@ -33,7 +33,7 @@ class ValuesTest {
     }
 
     @Test
-    void whatAKeyIsMadeFromMayChangeAfterwards() {
+    void keyAndValueCopyTheirInput() {
         var bytes = new byte[] {1, 2};
         var key = Key.of(bytes);
         var value = Value.of(ByteBuffer.wrap(bytes));
@@ -54,9 +54,9 @@ class ValuesTest {
 
     @Test
     void clustersBefore32AreOld() {
-        assertThat(Client.isOld("3.1.20")).isTrue();
-        assertThat(Client.isOld("2.3.8")).isTrue();
-        assertThat(Client.isOld("3.2.0")).isFalse();
-        assertThat(Client.isOld("3.10.0")).isFalse();
+        assertThat(Client.isOldVersion("3.1.20")).isTrue();
+        assertThat(Client.isOldVersion("2.3.8")).isTrue();
+        assertThat(Client.isOldVersion("3.2.0")).isFalse();
+        assertThat(Client.isOldVersion("3.10.0")).isFalse();
     }
 }

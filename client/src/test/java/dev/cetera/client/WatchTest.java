@@ -43,7 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Watches against a scripted member.
 class WatchTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final KeyRange KEYS = KeyRange.prefix("k");
 
     @RegisterExtension
@@ -59,57 +59,60 @@ class WatchTest {
     }
 
     @Test
-    void aBrokenStreamIsResumedBehindTheLastEvent() throws Exception {
-        var seen = new CopyOnWriteArrayList<Long>();
-        var watching = client.watch()
+    void brokenStreamResumesAfterLastEvent() throws Exception {
+        var revisions = new CopyOnWriteArrayList<Long>();
+        var watcher = client.watch()
                 .listen(
                         KEYS,
                         WatchOption.DEFAULTS,
-                        batch -> batch.events().forEach(event -> seen.add(event.revision())));
-        var stream = next();
-        assertThat(create(stream).getStartRevision()).isZero();
-        stream.send(created(5, 10));
-        assertThat(watching.created().get(30, TimeUnit.SECONDS).revision()).isEqualTo(10);
-        stream.send(events(5, 11, 12));
-        Await.await("two events", SOON, () -> seen.size() == 2);
+                        batch -> batch.events().forEach(event -> revisions.add(event.revision())));
+        var stream = nextStream();
+        assertThat(takeCreateRequest(stream).getStartRevision()).isZero();
+        stream.send(createdResponse(5, 10));
+        assertThat(watcher.created().get(30, TimeUnit.SECONDS).revision()).isEqualTo(10);
+        stream.send(eventsResponse(5, 11, 12));
+        Await.await("two events", TIMEOUT, () -> revisions.size() == 2);
         stream.fail(Status.UNAVAILABLE);
 
-        var second = next();
-        assertThat(create(second).getStartRevision()).isEqualTo(13);
-        second.send(created(0, 20));
+        var secondStream = nextStream();
+        assertThat(takeCreateRequest(secondStream).getStartRevision()).isEqualTo(13);
+        secondStream.send(createdResponse(0, 20));
         // An event that the member sends again is skipped.
-        second.send(events(0, 12));
-        second.send(events(0, 13));
-        Await.await("three events", SOON, () -> seen.size() == 3);
-        assertThat(seen).containsExactly(11L, 12L, 13L);
+        secondStream.send(eventsResponse(0, 12));
+        secondStream.send(eventsResponse(0, 13));
+        Await.await("three events", TIMEOUT, () -> revisions.size() == 3);
+        assertThat(revisions).containsExactly(11L, 12L, 13L);
     }
 
     @Test
-    void whatThereWasNoMemoryToTellOfIsToldLaterAndTheWatchGoesOn() throws Exception {
+    void outOfMemoryWhileSignalingLosesNoBatch() throws Exception {
         var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
                 .usePlaintext()
                 .build();
         evidence.closing(channel::shutdownNow);
-        var noMemory = new AtomicBoolean(true);
-        var told = new Semaphore(0);
+        var failNextSignal = new AtomicBoolean(true);
+        var signals = new Semaphore(0);
         var watcher = new Watcher(
-                new WatchMultiplexer(client.over(channel, CallOptions.DEFAULT)), KEYS, WatchOption.DEFAULTS, () -> {
-                    if (noMemory.compareAndSet(true, false)) {
+                new WatchMultiplexer(client.invokerFor(channel, CallOptions.DEFAULT)),
+                KEYS,
+                WatchOption.DEFAULTS,
+                () -> {
+                    if (failNextSignal.compareAndSet(true, false)) {
                         throw new OutOfMemoryError("injected by the test");
                     }
-                    told.release();
+                    signals.release();
                 });
-        watcher.begin();
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
-        stream.send(events(0, 11));
+        watcher.start();
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
+        stream.send(eventsResponse(0, 11));
 
-        var second = next();
-        assertThat(create(second).getStartRevision()).isEqualTo(12);
-        second.send(created(0, 20));
-        second.send(events(0, 12));
-        assertThat(told.tryAcquire(2, 30, TimeUnit.SECONDS)).isTrue();
+        var secondStream = nextStream();
+        assertThat(takeCreateRequest(secondStream).getStartRevision()).isEqualTo(12);
+        secondStream.send(createdResponse(0, 20));
+        secondStream.send(eventsResponse(0, 12));
+        assertThat(signals.tryAcquire(2, 30, TimeUnit.SECONDS)).isTrue();
         for (long revision = 11; revision <= 12; revision++) {
             var batch = Objects.requireNonNull(watcher.poll());
             assertThat(batch.events())
@@ -120,29 +123,31 @@ class WatchTest {
     }
 
     @Test
-    void anAnswerThatThereIsNoMemoryForIsNotAskedForAgainAtOnce() throws Exception {
+    void outOfMemoryWhileParsingResponseBacksOffBeforeResuming() throws Exception {
         var channel = NettyChannelBuilder.forAddress("127.0.0.1", member.port())
                 .usePlaintext()
                 .build();
         evidence.closing(channel::shutdownNow);
-        var calls = client.over(ClientInterceptors.intercept(channel, new SecondTooLarge()), CallOptions.DEFAULT);
-        new Watcher(new WatchMultiplexer(calls), KEYS, WatchOption.DEFAULTS, () -> {}).begin();
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
-        long sent = System.nanoTime();
-        stream.send(events(0, 11));
-        assertThat(create(next()).getStartRevision()).isEqualTo(11);
-        assertThat(System.nanoTime() - sent).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(400));
+        var calls = client.invokerFor(
+                ClientInterceptors.intercept(channel, new SecondResponseOomInterceptor()), CallOptions.DEFAULT);
+        new Watcher(new WatchMultiplexer(calls), KEYS, WatchOption.DEFAULTS, () -> {}).start();
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
+        long sentNanos = System.nanoTime();
+        stream.send(eventsResponse(0, 11));
+        assertThat(takeCreateRequest(nextStream()).getStartRevision()).isEqualTo(11);
+        assertThat(System.nanoTime() - sentNanos).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(400));
     }
 
     /// Fails to parse the second response with an OutOfMemoryError.
-    private static final class SecondTooLarge implements ClientInterceptor {
-        private final AtomicInteger answers = new AtomicInteger();
+    private static final class SecondResponseOomInterceptor implements ClientInterceptor {
+        private final AtomicInteger responseCount = new AtomicInteger();
 
         @Override
-        public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-            var reading = new MethodDescriptor.Marshaller<A>() {
+        public <Q, A> ClientCall<Q, A> interceptCall(
+                MethodDescriptor<Q, A> method, CallOptions options, Channel nextRevision) {
+            var marshaller = new MethodDescriptor.Marshaller<A>() {
                 @Override
                 public InputStream stream(A value) {
                     throw new AssertionError(value);
@@ -150,78 +155,79 @@ class WatchTest {
 
                 @Override
                 public A parse(InputStream stream) {
-                    if (answers.incrementAndGet() == 2) {
+                    if (responseCount.incrementAndGet() == 2) {
                         throw new OutOfMemoryError("injected by the test");
                     }
                     return method.parseResponse(stream);
                 }
             };
-            return next.newCall(
-                    method.toBuilder(method.getRequestMarshaller(), reading).build(), options);
+            return nextRevision.newCall(
+                    method.toBuilder(method.getRequestMarshaller(), marshaller).build(), options);
         }
     }
 
     @Test
-    void aDenialIsBelievedOnlyOfANewToken() throws Exception {
-        member.goodToken = "first";
-        var user = evidence.closing(Client.builder()
+    void permissionDeniedEndsWatchOnlyAfterRetryWithNewToken() throws Exception {
+        member.validToken = "first";
+        var authClient = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .login("root", "right")
                 .connect());
-        var ended = new CompletableFuture<EtcdException>();
-        user.watch().listen(KEYS, WatchOption.DEFAULTS, new WatchListener() {
+        var endCause = new CompletableFuture<EtcdException>();
+        authClient.watch().listen(KEYS, WatchOption.DEFAULTS, new WatchListener() {
             @Override
             public void onBatch(WatchBatch batch) {}
 
             @Override
-            public void onEnd(EtcdException why) {
-                ended.complete(why);
+            public void onEnd(EtcdException cause) {
+                endCause.complete(cause);
             }
         });
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
         stream.fail(Status.UNAVAILABLE);
 
         // The member has restarted and lost its tokens.
-        var second = next();
-        create(second);
-        member.goodToken = "second";
-        second.send(denied());
-        var third = next();
-        assertThat(create(third).getStartRevision()).isEqualTo(11);
+        var secondStream = nextStream();
+        takeCreateRequest(secondStream);
+        member.validToken = "second";
+        secondStream.send(permissionDeniedResponse());
+        var thirdStream = nextStream();
+        assertThat(takeCreateRequest(thirdStream).getStartRevision()).isEqualTo(11);
         assertThat(member.logins).hasValue(2);
-        assertThat(ended).isNotDone();
-        third.send(denied());
-        assertThat(ended.get(30, TimeUnit.SECONDS)).hasMessageEndingWith("etcdserver: permission denied");
+        assertThat(endCause).isNotDone();
+        thirdStream.send(permissionDeniedResponse());
+        assertThat(endCause.get(30, TimeUnit.SECONDS)).hasMessageEndingWith("etcdserver: permission denied");
     }
 
     /// A token becomes stale when users or roles change, or when authentication is enabled after connecting.
     @Test
-    void aWatchThatIsRefusedForAnOldTokenIsMadeWithANewOne() throws Exception {
-        member.goodToken = "first";
-        var user = evidence.closing(Client.builder()
+    void watchRejectedForStaleTokenIsRecreatedWithNewToken() throws Exception {
+        member.validToken = "first";
+        var authClient = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .login("root", "right")
                 .connect());
-        user.watch().listen(KEYS, WatchOption.DEFAULTS.withStartRevision(11), batch -> {});
-        var stream = next();
-        create(stream);
-        member.goodToken = "second";
-        stream.send(refused("rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old"));
-        var second = next();
-        create(second);
-        member.goodToken = "third";
-        second.send(refused("rpc error: code = InvalidArgument desc = etcdserver: user name is empty"));
-        assertThat(create(next()).getStartRevision()).isEqualTo(11);
+        authClient.watch().listen(KEYS, WatchOption.DEFAULTS.withStartRevision(11), batch -> {});
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        member.validToken = "second";
+        stream.send(
+                rejectedResponse("rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old"));
+        var secondStream = nextStream();
+        takeCreateRequest(secondStream);
+        member.validToken = "third";
+        secondStream.send(rejectedResponse("rpc error: code = InvalidArgument desc = etcdserver: user name is empty"));
+        assertThat(takeCreateRequest(nextStream()).getStartRevision()).isEqualTo(11);
         assertThat(member.logins).hasValue(3);
     }
 
-    private static WatchResponse denied() {
-        return refused("rpc error: code = PermissionDenied desc = etcdserver: permission denied");
+    private static WatchResponse permissionDeniedResponse() {
+        return rejectedResponse("rpc error: code = PermissionDenied desc = etcdserver: permission denied");
     }
 
-    private static WatchResponse refused(String reason) {
+    private static WatchResponse rejectedResponse(String reason) {
         return WatchResponse.newBuilder()
                 .setHeader(header(20))
                 .setWatchId(-1)
@@ -232,131 +238,131 @@ class WatchTest {
     }
 
     @Test
-    void aMemberWithTooMuchToDoEndsNoWatch() throws Exception {
-        member.refusals.add(Refusal.TOO_MANY_REQUESTS.status());
+    void tooManyRequestsDoesNotEndWatch() throws Exception {
+        member.nextErrors.add(Refusal.TOO_MANY_REQUESTS.status());
         client.watch().listen(KEYS, WatchOption.DEFAULTS, batch -> {});
-        create(next());
+        takeCreateRequest(nextStream());
     }
 
     @Test
-    void aMirrorFollowsOnlyMembersThatHaveALeader() throws Exception {
-        var opening =
+    void mirrorWatchRequiresLeader() throws Exception {
+        var openFuture =
                 CompletableFuture.supplyAsync(() -> Mirror.at(client, KEYS, 10).changes());
-        var stream = next();
-        assertThat(create(stream).getStartRevision()).isEqualTo(11);
-        stream.send(created(0, 20));
-        opening.get(30, TimeUnit.SECONDS).close();
-        assertThat(member.needLeader).containsExactly("Watch");
+        var stream = nextStream();
+        assertThat(takeCreateRequest(stream).getStartRevision()).isEqualTo(11);
+        stream.send(createdResponse(0, 20));
+        openFuture.get(30, TimeUnit.SECONDS).close();
+        assertThat(member.leaderRequiredMethods).containsExactly("Watch");
     }
 
     @Test
-    void aQuietWatchIsResumedBehindWhereItWasMade() throws Exception {
+    void idleWatchResumesAfterItsCreationRevision() throws Exception {
         client.watch().listen(KEYS, WatchOption.DEFAULTS, batch -> {});
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
         stream.fail(Status.INTERNAL);
-        assertThat(create(next()).getStartRevision()).isEqualTo(11);
+        assertThat(takeCreateRequest(nextStream()).getStartRevision()).isEqualTo(11);
     }
 
     @Test
-    void progressMovesWhereAWatchIsResumed() throws Exception {
-        var seen = new CopyOnWriteArrayList<WatchBatch>();
-        client.watch().listen(KEYS, WatchOption.DEFAULTS.withProgress(), seen::add);
-        var stream = next();
-        assertThat(create(stream).getProgressNotify()).isTrue();
-        stream.send(created(0, 10));
+    void progressNotificationAdvancesResumeRevision() throws Exception {
+        var batches = new CopyOnWriteArrayList<WatchBatch>();
+        client.watch().listen(KEYS, WatchOption.DEFAULTS.withProgress(), batches::add);
+        var stream = nextStream();
+        assertThat(takeCreateRequest(stream).getProgressNotify()).isTrue();
+        stream.send(createdResponse(0, 10));
         stream.send(
                 WatchResponse.newBuilder().setHeader(header(30)).setWatchId(0).build());
-        Await.await("progress", SOON, () -> seen.size() == 1);
-        assertThat(seen.get(0).isProgress()).isTrue();
+        Await.await("progress", TIMEOUT, () -> batches.size() == 1);
+        assertThat(batches.get(0).isProgress()).isTrue();
         stream.fail(Status.UNAVAILABLE);
-        assertThat(create(next()).getStartRevision()).isEqualTo(31);
+        assertThat(takeCreateRequest(nextStream()).getStartRevision()).isEqualTo(31);
     }
 
     @Test
-    void progressMovesAlsoAWatchThatDoesNotTellOfIt() throws Exception {
-        var seen = new CopyOnWriteArrayList<WatchBatch>();
-        client.watch().listen(KEYS, WatchOption.DEFAULTS, seen::add);
-        var stream = next();
-        assertThat(create(stream).getProgressNotify()).isTrue();
-        stream.send(created(0, 10));
+    void undeliveredProgressNotificationAdvancesResumeRevision() throws Exception {
+        var batches = new CopyOnWriteArrayList<WatchBatch>();
+        client.watch().listen(KEYS, WatchOption.DEFAULTS, batches::add);
+        var stream = nextStream();
+        assertThat(takeCreateRequest(stream).getProgressNotify()).isTrue();
+        stream.send(createdResponse(0, 10));
         stream.send(
                 WatchResponse.newBuilder().setHeader(header(30)).setWatchId(0).build());
         stream.fail(Status.UNAVAILABLE);
-        assertThat(create(next()).getStartRevision()).isEqualTo(31);
-        assertThat(seen).isEmpty();
+        assertThat(takeCreateRequest(nextStream()).getStartRevision()).isEqualTo(31);
+        assertThat(batches).isEmpty();
     }
 
     @Test
-    void piecesAreOneBatchAndAHalfOneIsForgotten() throws Exception {
-        var seen = new CopyOnWriteArrayList<WatchBatch>();
-        client.watch().listen(KEYS, WatchOption.DEFAULTS, seen::add);
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
-        stream.send(events(0, 11).toBuilder().setFragment(true).build());
-        stream.send(events(0, 11).toBuilder().setFragment(true).build());
-        stream.send(events(0, 11));
-        Await.await("a batch", SOON, () -> seen.size() == 1);
-        assertThat(seen.get(0).events()).hasSize(3);
-        stream.send(events(0, 12).toBuilder().setFragment(true).build());
+    void fragmentsFormOneBatchAndPartialBatchIsDroppedOnResume() throws Exception {
+        var batches = new CopyOnWriteArrayList<WatchBatch>();
+        client.watch().listen(KEYS, WatchOption.DEFAULTS, batches::add);
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
+        stream.send(eventsResponse(0, 11).toBuilder().setFragment(true).build());
+        stream.send(eventsResponse(0, 11).toBuilder().setFragment(true).build());
+        stream.send(eventsResponse(0, 11));
+        Await.await("a batch", TIMEOUT, () -> batches.size() == 1);
+        assertThat(batches.get(0).events()).hasSize(3);
+        stream.send(eventsResponse(0, 12).toBuilder().setFragment(true).build());
         stream.fail(Status.UNAVAILABLE);
-        var second = next();
-        assertThat(create(second).getStartRevision()).isEqualTo(12);
-        second.send(created(0, 20));
-        second.send(events(0, 12));
-        Await.await("another batch", SOON, () -> seen.size() == 2);
-        assertThat(seen.get(1).events()).hasSize(1);
+        var secondStream = nextStream();
+        assertThat(takeCreateRequest(secondStream).getStartRevision()).isEqualTo(12);
+        secondStream.send(createdResponse(0, 20));
+        secondStream.send(eventsResponse(0, 12));
+        Await.await("another batch", TIMEOUT, () -> batches.size() == 2);
+        assertThat(batches.get(1).events()).hasSize(1);
     }
 
     @Test
-    void compactionEndsAWatchAndSaysUpToWhere() throws Exception {
-        try (var thread = new Reader()) {
-            var stream = next();
-            create(stream);
-            stream.send(created(0, 10));
-            stream.send(events(0, 11));
+    void compactionEndsWatchWithCompactRevision() throws Exception {
+        try (var reader = new WatchReader()) {
+            var stream = nextStream();
+            takeCreateRequest(stream);
+            stream.send(createdResponse(0, 10));
+            stream.send(eventsResponse(0, 11));
             stream.send(WatchResponse.newBuilder()
                     .setHeader(header(90))
                     .setWatchId(0)
                     .setCanceled(true)
                     .setCompactRevision(80)
                     .build());
-            thread.join();
-            assertThat(thread.batches).hasSize(1);
-            assertThat(thread.end).isInstanceOfSatisfying(CompactedException.class, end -> {
-                assertThat(end.compactRevision()).isEqualTo(80);
-                assertThat(end.header().revision()).isEqualTo(90);
-                assertThat(end).hasMessage("etcdserver: mvcc: required revision has been compacted");
+            reader.join();
+            assertThat(reader.batches).hasSize(1);
+            assertThat(reader.endCause).isInstanceOfSatisfying(CompactedException.class, e -> {
+                assertThat(e.compactRevision()).isEqualTo(80);
+                assertThat(e.header().revision()).isEqualTo(90);
+                assertThat(e).hasMessage("etcdserver: mvcc: required revision has been compacted");
             });
         }
     }
 
     @Test
-    void oneStreamServesAllAndTheyAreMadeOneAfterAnother() throws Exception {
-        var seen = new CopyOnWriteArrayList<String>();
+    void watchesShareOneStreamAndAreCreatedSequentially() throws Exception {
+        var notifiedWatches = new CopyOnWriteArrayList<String>();
         for (var name : List.of("a", "b", "c")) {
-            client.watch().listen(KeyRange.of(name), WatchOption.DEFAULTS, batch -> seen.add(name));
+            client.watch().listen(KeyRange.of(name), WatchOption.DEFAULTS, batch -> notifiedWatches.add(name));
         }
-        var stream = next();
+        var stream = nextStream();
         long id = 40;
         for (int i = 0; i < 3; i++) {
-            create(stream);
+            takeCreateRequest(stream);
             assertThat(stream.requests).isEmpty();
-            stream.send(created(id++, 10));
+            stream.send(createdResponse(id++, 10));
         }
-        stream.send(events(41, 11));
-        Await.await("an event", SOON, () -> !seen.isEmpty());
-        assertThat(seen).containsExactly("b");
+        stream.send(eventsResponse(41, 11));
+        Await.await("an event", TIMEOUT, () -> !notifiedWatches.isEmpty());
+        assertThat(notifiedWatches).containsExactly("b");
         assertThat(member.watchStreams).isEmpty();
     }
 
     @Test
-    void aRefusedWatchSaysWhy() throws Exception {
-        try (var thread = new Reader()) {
-            var stream = next();
-            create(stream);
+    void rejectedWatchReportsCancelReason() throws Exception {
+        try (var reader = new WatchReader()) {
+            var stream = nextStream();
+            takeCreateRequest(stream);
             stream.send(WatchResponse.newBuilder()
                     .setHeader(header(10))
                     .setWatchId(-1)
@@ -364,28 +370,30 @@ class WatchTest {
                     .setCanceled(true)
                     .setCancelReason("etcdserver: permission denied")
                     .build());
-            thread.join();
-            assertThat(thread.end).isInstanceOf(RefusedException.class).hasMessage("etcdserver: permission denied");
+            reader.join();
+            assertThat(reader.endCause)
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessage("etcdserver: permission denied");
         }
     }
 
     @Test
-    void closingCancelsOnTheMember() throws Exception {
-        var watching = client.watch().listen(KEYS, WatchOption.DEFAULTS, batch -> {});
+    void closingWatchSendsCancelRequest() throws Exception {
+        var watcher = client.watch().listen(KEYS, WatchOption.DEFAULTS, batch -> {});
         client.watch().listen(KEYS, WatchOption.DEFAULTS, batch -> {});
-        var stream = next();
-        create(stream);
-        stream.send(created(3, 10));
-        create(stream);
-        stream.send(created(4, 10));
-        watching.close();
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(3, 10));
+        takeCreateRequest(stream);
+        stream.send(createdResponse(4, 10));
+        watcher.close();
         var request = Objects.requireNonNull(stream.requests.poll(30, TimeUnit.SECONDS));
         assertThat(request.getCancelRequest().getWatchId()).isEqualTo(3);
     }
 
     @Test
-    void aSubscriberGetsNoMoreThanItAskedFor() throws Exception {
-        var seen = new CopyOnWriteArrayList<WatchBatch>();
+    void subscriberGetsNoMoreBatchesThanRequested() throws Exception {
+        var batches = new CopyOnWriteArrayList<WatchBatch>();
         var subscriptions = new CopyOnWriteArrayList<Flow.Subscription>();
         client.watch().publisher(KEYS, WatchOption.DEFAULTS).subscribe(new Flow.Subscriber<>() {
             @Override
@@ -396,124 +404,124 @@ class WatchTest {
 
             @Override
             public void onNext(WatchBatch batch) {
-                seen.add(batch);
+                batches.add(batch);
             }
 
             @Override
-            public void onError(Throwable why) {}
+            public void onError(Throwable cause) {}
 
             @Override
             public void onComplete() {}
         });
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
-        stream.send(events(0, 11));
-        stream.send(events(0, 12));
-        Await.await("one", SOON, () -> seen.size() == 1);
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
+        stream.send(eventsResponse(0, 11));
+        stream.send(eventsResponse(0, 12));
+        Await.await("one", TIMEOUT, () -> batches.size() == 1);
         subscriptions.get(0).request(5);
-        Await.await("the other", SOON, () -> seen.size() == 2);
+        Await.await("the other", TIMEOUT, () -> batches.size() == 2);
         subscriptions.get(0).cancel();
     }
 
     @Test
-    void whoIsSlowIsTakenOffTheMemberAndGoesOnWhereHeWas() throws Exception {
+    void slowConsumerPausesWatchAndResumesWithoutGap() throws Exception {
         var thread = Thread.currentThread();
         assertThat(thread.isInterrupted()).isFalse();
-        var opening = java.util.concurrent.CompletableFuture.supplyAsync(
+        var openFuture = java.util.concurrent.CompletableFuture.supplyAsync(
                 () -> client.watch().open(KEYS, WatchOption.DEFAULTS));
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 0));
-        try (var batches = opening.get(30, TimeUnit.SECONDS)) {
-            var big = ByteString.copyFrom(new byte[1 << 20]);
-            int sent = 0;
-            while (stream.requests.isEmpty() && sent < 100) {
-                sent++;
-                stream.send(event(0, sent, big));
-                if (sent >= 17) {
-                    var soon = stream.requests.poll(100, TimeUnit.MILLISECONDS);
-                    if (soon != null) {
-                        assertThat(soon.hasCancelRequest()).isTrue();
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 0));
+        try (var batches = openFuture.get(30, TimeUnit.SECONDS)) {
+            var largeValue = ByteString.copyFrom(new byte[1 << 20]);
+            int sentCount = 0;
+            while (stream.requests.isEmpty() && sentCount < 100) {
+                sentCount++;
+                stream.send(event(0, sentCount, largeValue));
+                if (sentCount >= 17) {
+                    var request = stream.requests.poll(100, TimeUnit.MILLISECONDS);
+                    if (request != null) {
+                        assertThat(request.hasCancelRequest()).isTrue();
                         break;
                     }
                 }
             }
-            long last = 0;
+            long lastRevision = 0;
             for (int i = 0; i < 14; i++) {
-                last = batches.next().events().get(0).revision();
+                lastRevision = batches.next().events().get(0).revision();
             }
-            assertThat(last).isEqualTo(14);
+            assertThat(lastRevision).isEqualTo(14);
             // The events that were in flight when the watch was paused are sent again.
-            long from = create(stream).getStartRevision();
-            assertThat(from).isBetween(17L, 19L);
-            stream.send(created(1, 50));
-            stream.send(event(1, from, ByteString.EMPTY));
-            while (last < from) {
-                long next = batches.next().events().get(0).revision();
-                assertThat(next).isEqualTo(last + 1);
-                last = next;
+            long resumeRevision = takeCreateRequest(stream).getStartRevision();
+            assertThat(resumeRevision).isBetween(17L, 19L);
+            stream.send(createdResponse(1, 50));
+            stream.send(event(1, resumeRevision, ByteString.EMPTY));
+            while (lastRevision < resumeRevision) {
+                long nextRevision = batches.next().events().get(0).revision();
+                assertThat(nextRevision).isEqualTo(lastRevision + 1);
+                lastRevision = nextRevision;
             }
         }
     }
 
     @Test
     void aClosedClientEndsItsWatches() throws Exception {
-        var ends = new CopyOnWriteArrayList<EtcdException>();
-        var watching = client.watch().listen(KEYS, WatchOption.DEFAULTS, new WatchListener() {
+        var endCauses = new CopyOnWriteArrayList<EtcdException>();
+        var watcher = client.watch().listen(KEYS, WatchOption.DEFAULTS, new WatchListener() {
             @Override
             public void onBatch(WatchBatch batch) {}
 
             @Override
-            public void onEnd(EtcdException why) {
-                ends.add(why);
+            public void onEnd(EtcdException cause) {
+                endCauses.add(cause);
             }
         });
-        create(next());
+        takeCreateRequest(nextStream());
         client.close();
-        Await.await("the end", SOON, () -> !ends.isEmpty());
-        assertThat(ends).singleElement().isInstanceOf(ClosedException.class);
-        assertThatThrownBy(() -> watching.created().join()).hasCauseInstanceOf(ClosedException.class);
+        Await.await("the end", TIMEOUT, () -> !endCauses.isEmpty());
+        assertThat(endCauses).singleElement().isInstanceOf(ClosedException.class);
+        assertThatThrownBy(() -> watcher.created().join()).hasCauseInstanceOf(ClosedException.class);
     }
 
     @Test
-    void aLeasingKeyIsGivenUpThoughTheApplicationHasNoThreadToSpare() throws Exception {
-        var busy = evidence.closing(Client.builder()
+    void leasingKeyIsReleasedWhileApplicationExecutorIsBusy() throws Exception {
+        var busyClient = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .executor(task -> {})
                 .connect());
-        var opening = CompletableFuture.supplyAsync(() -> Leasing.open(busy, "leasing/"));
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
-        evidence.closing(opening.get(30, TimeUnit.SECONDS));
-        var wish = event(11, ByteString.copyFromUtf8("REVOKE")).toBuilder();
-        wish.getKvBuilder().setKey(ByteString.copyFromUtf8("leasing/k")).setLease(FakeMember.GRANTED);
+        var openFuture = CompletableFuture.supplyAsync(() -> Leasing.open(busyClient, "leasing/"));
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
+        evidence.closing(openFuture.get(30, TimeUnit.SECONDS));
+        var revokeEvent = event(11, ByteString.copyFromUtf8("REVOKE")).toBuilder();
+        revokeEvent.getKvBuilder().setKey(ByteString.copyFromUtf8("leasing/k")).setLease(FakeMember.GRANTED_LEASE_ID);
         stream.send(WatchResponse.newBuilder()
                 .setHeader(header(11))
                 .setWatchId(0)
-                .addEvents(wish)
+                .addEvents(revokeEvent)
                 .build());
-        Await.await("it is to be deleted", SOON, () -> member.count("Txn") > 0);
+        Await.await("it is to be deleted", TIMEOUT, () -> member.callCount("Txn") > 0);
     }
 
     @Test
-    void aLeasingClientThatMayNotWatchSaysWhy() throws Exception {
-        var opening = CompletableFuture.supplyAsync(() -> catchThrowable(() -> Leasing.open(client, "leasing/")));
-        var stream = next();
-        create(stream);
-        stream.send(denied());
-        assertThat(opening.get(30, TimeUnit.SECONDS)).isInstanceOf(RefusedException.class);
+    void leasingOpenFailsWhenWatchIsDenied() throws Exception {
+        var openFuture = CompletableFuture.supplyAsync(() -> catchThrowable(() -> Leasing.open(client, "leasing/")));
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(permissionDeniedResponse());
+        assertThat(openFuture.get(30, TimeUnit.SECONDS)).isInstanceOf(RefusedException.class);
     }
 
     @Test
-    void aBusyListenerLeavesTheOnlyThreadToOthersNowAndThen() throws Exception {
-        assertLeavesTheOnlyThread((watch, work) -> watch.listen(KEYS, WatchOption.DEFAULTS, batch -> work.run()));
+    void busyListenerYieldsExecutorThreadToOtherWatches() throws Exception {
+        assertYieldsExecutorThread((watch, work) -> watch.listen(KEYS, WatchOption.DEFAULTS, batch -> work.run()));
     }
 
     @Test
-    void soDoesABusySubscriber() throws Exception {
-        assertLeavesTheOnlyThread((watch, work) -> watch.publisher(KEYS, WatchOption.DEFAULTS)
+    void busySubscriberYieldsExecutorThreadToOtherWatches() throws Exception {
+        assertYieldsExecutorThread((watch, work) -> watch.publisher(KEYS, WatchOption.DEFAULTS)
                 .subscribe(new Flow.Subscriber<>() {
                     @Override
                     public void onSubscribe(Flow.Subscription subscription) {
@@ -526,49 +534,49 @@ class WatchTest {
                     }
 
                     @Override
-                    public void onError(Throwable why) {}
+                    public void onError(Throwable cause) {}
 
                     @Override
                     public void onComplete() {}
                 }));
     }
 
-    /// @param begin starts a watch that runs the given work for each batch
-    private void assertLeavesTheOnlyThread(BiConsumer<Watch, Runnable> begin) throws Exception {
+    /// @param startWatch starts a watch that runs the given work for each batch
+    private void assertYieldsExecutorThread(BiConsumer<Watch, Runnable> startWatch) throws Exception {
         var pool = new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
         evidence.closing(pool::shutdown);
-        var user = evidence.closing(
+        var pooledClient = evidence.closing(
                 Client.builder().endpoints(member.endpoint()).executor(pool).connect());
-        var seen = new CopyOnWriteArrayList<String>();
-        begin.accept(user.watch(), () -> {
-            seen.add("busy");
-            long began = System.nanoTime();
-            while (System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(20)) {
+        var notifiedWatches = new CopyOnWriteArrayList<String>();
+        startWatch.accept(pooledClient.watch(), () -> {
+            notifiedWatches.add("busy");
+            long startNanos = System.nanoTime();
+            while (System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(20)) {
                 Thread.onSpinWait();
             }
         });
-        var stream = next();
-        create(stream);
-        stream.send(created(0, 10));
-        user.watch().listen(KeyRange.of("other"), WatchOption.DEFAULTS, batch -> seen.add("other"));
-        create(stream);
-        stream.send(created(1, 10));
-        var mayGoOn = new CompletableFuture<String>();
-        pool.execute(() -> assertThat(mayGoOn).succeedsWithin(SOON));
-        stream.send(events(0, 11));
-        stream.send(events(0, 12));
-        stream.send(events(0, 13));
-        Await.await("its turn is to come", SOON, () -> pool.getQueue().size() == 1);
-        stream.send(events(1, 14));
-        Await.await("the other's too, behind it", SOON, () -> pool.getQueue().size() == 2);
-        mayGoOn.complete("all at once");
-        Await.await("all are seen", SOON, () -> seen.size() == 4);
-        assertThat(seen).containsExactly("busy", "other", "busy", "busy");
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(0, 10));
+        pooledClient.watch().listen(KeyRange.of("other"), WatchOption.DEFAULTS, batch -> notifiedWatches.add("other"));
+        takeCreateRequest(stream);
+        stream.send(createdResponse(1, 10));
+        var resume = new CompletableFuture<String>();
+        pool.execute(() -> assertThat(resume).succeedsWithin(TIMEOUT));
+        stream.send(eventsResponse(0, 11));
+        stream.send(eventsResponse(0, 12));
+        stream.send(eventsResponse(0, 13));
+        Await.await("its turn is to come", TIMEOUT, () -> pool.getQueue().size() == 1);
+        stream.send(eventsResponse(1, 14));
+        Await.await("the other's too, behind it", TIMEOUT, () -> pool.getQueue().size() == 2);
+        resume.complete("all at once");
+        Await.await("all are seen", TIMEOUT, () -> notifiedWatches.size() == 4);
+        assertThat(notifiedWatches).containsExactly("busy", "other", "busy", "busy");
     }
 
     @Test
-    void aSubscriberThatThrowsWantsNoMore() throws Exception {
-        var seen = new CopyOnWriteArrayList<WatchBatch>();
+    void throwingSubscriberCancelsItsWatch() throws Exception {
+        var batches = new CopyOnWriteArrayList<WatchBatch>();
         client.watch().publisher(KEYS, WatchOption.DEFAULTS).subscribe(new Flow.Subscriber<>() {
             @Override
             public void onSubscribe(Flow.Subscription subscription) {
@@ -577,34 +585,34 @@ class WatchTest {
 
             @Override
             public void onNext(WatchBatch batch) {
-                seen.add(batch);
-                throw Undeclared.exception();
+                batches.add(batch);
+                throw SneakyThrow.ioException();
             }
 
             @Override
-            public void onError(Throwable why) {}
+            public void onError(Throwable cause) {}
 
             @Override
             public void onComplete() {}
         });
-        var stream = next();
-        create(stream);
-        stream.send(created(3, 10));
+        var stream = nextStream();
+        takeCreateRequest(stream);
+        stream.send(createdResponse(3, 10));
         client.watch().listen(KeyRange.of("other"), WatchOption.DEFAULTS, batch -> {}); // keeps the stream
-        create(stream);
-        stream.send(created(4, 10));
-        stream.send(events(3, 11));
-        stream.send(events(3, 12));
-        var last = Objects.requireNonNull(stream.requests.poll(30, TimeUnit.SECONDS), "the watch goes on");
-        assertThat(last.getCancelRequest().getWatchId()).isEqualTo(3);
-        assertThat(seen).hasSize(1);
+        takeCreateRequest(stream);
+        stream.send(createdResponse(4, 10));
+        stream.send(eventsResponse(3, 11));
+        stream.send(eventsResponse(3, 12));
+        var request = Objects.requireNonNull(stream.requests.poll(30, TimeUnit.SECONDS), "the watch goes on");
+        assertThat(request.getCancelRequest().getWatchId()).isEqualTo(3);
+        assertThat(batches).hasSize(1);
     }
 
-    private FakeMember.WatchStream next() throws InterruptedException {
+    private FakeMember.WatchStream nextStream() throws InterruptedException {
         return Objects.requireNonNull(member.watchStreams.poll(30, TimeUnit.SECONDS), "no watch stream");
     }
 
-    private static WatchCreateRequest create(FakeMember.WatchStream stream) throws InterruptedException {
+    private static WatchCreateRequest takeCreateRequest(FakeMember.WatchStream stream) throws InterruptedException {
         var request = Objects.requireNonNull(stream.requests.poll(30, TimeUnit.SECONDS), "no request");
         assertThat(request.hasCreateRequest()).isTrue();
         return request.getCreateRequest();
@@ -614,7 +622,7 @@ class WatchTest {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 
-    private static WatchResponse created(long id, long revision) {
+    private static WatchResponse createdResponse(long id, long revision) {
         return WatchResponse.newBuilder()
                 .setHeader(header(revision))
                 .setWatchId(id)
@@ -622,14 +630,14 @@ class WatchTest {
                 .build();
     }
 
-    private static WatchResponse events(long id, long... revisions) {
-        var answer = WatchResponse.newBuilder()
+    private static WatchResponse eventsResponse(long id, long... revisions) {
+        var response = WatchResponse.newBuilder()
                 .setHeader(header(revisions[revisions.length - 1]))
                 .setWatchId(id);
         for (long revision : revisions) {
-            answer.addEvents(event(revision, ByteString.EMPTY));
+            response.addEvents(event(revision, ByteString.EMPTY));
         }
-        return answer.build();
+        return response.build();
     }
 
     private static WatchResponse event(long id, long revision, ByteString value) {
@@ -650,12 +658,12 @@ class WatchTest {
     }
 
     /// Reads a watch to its end.
-    private final class Reader implements AutoCloseable {
+    private final class WatchReader implements AutoCloseable {
         final List<WatchBatch> batches = new CopyOnWriteArrayList<>();
-        volatile @org.jspecify.annotations.Nullable EtcdException end;
+        volatile @org.jspecify.annotations.Nullable EtcdException endCause;
         private final Thread thread = new Thread(this::read);
 
-        Reader() {
+        WatchReader() {
             thread.start();
         }
 
@@ -665,12 +673,12 @@ class WatchTest {
                     batches.add(iterator.next());
                 }
             } catch (EtcdException e) {
-                end = e;
+                endCause = e;
             }
         }
 
         void join() throws InterruptedException {
-            thread.join(SOON.toMillis());
+            thread.join(TIMEOUT.toMillis());
             assertThat(thread.isAlive()).isFalse();
         }
 

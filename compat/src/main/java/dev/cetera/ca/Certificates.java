@@ -44,7 +44,7 @@ final class Certificates {
     /// Each certificate is valid this long before it was issued, for hosts whose clocks are behind.
     private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
-    private static final String SIGNATURE = "SHA256withECDSA";
+    private static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
     private static final int SERIAL_BITS = 127;
     private static final Pattern HOST_NAME = Pattern.compile("(\\*\\.)?[\\w-]{1,63}(\\.[\\w-]{1,63}){0,126}");
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -52,17 +52,17 @@ final class Certificates {
     private Certificates() {}
 
     /// Creates a self-signed CA. Its path length allows the cross-certificate of its successor.
-    static Identity root(String commonName, Instant now, Instant end) {
+    static Identity createRootCa(String commonName, Instant now, Instant notAfter) {
         var keys = newKeys();
         var name = subject(null, commonName);
-        var builder = builder(name, name, keys.getPublic(), now, end);
+        var builder = builder(name, name, keys.getPublic(), now, notAfter);
         return new Identity(keys.getPrivate(), List.of(signCa(builder, keys.getPublic(), 1, keys)));
     }
 
     /// Certifies the name and key of a new CA with an old one.
-    static X509Certificate cross(Identity issuer, X509Certificate ca, Instant now) {
-        var end = ca.getNotAfter().toInstant();
-        var builder = builder(subject(issuer.certificate()), subject(ca), ca.getPublicKey(), now, end);
+    static X509Certificate crossSign(Identity issuer, X509Certificate ca, Instant now) {
+        var notAfter = ca.getNotAfter().toInstant();
+        var builder = builder(subject(issuer.certificate()), subject(ca), ca.getPublicKey(), now, notAfter);
         return signCa(builder, ca.getPublicKey(), 0, keys(issuer));
     }
 
@@ -70,9 +70,9 @@ final class Certificates {
     ///
     /// @param hosts the hosts that it may serve; if there are none, it is valid only for a TLS client
     /// @throws IllegalArgumentException if a host is neither a DNS name nor an IP address
-    static Identity leaf(Identity issuer, X500Name subject, List<String> hosts, Instant now, Instant end) {
+    static Identity issueLeaf(Identity issuer, X500Name subject, List<String> hosts, Instant now, Instant notAfter) {
         var keys = newKeys();
-        var builder = builder(subject(issuer.certificate()), subject, keys.getPublic(), now, end);
+        var builder = builder(subject(issuer.certificate()), subject, keys.getPublic(), now, notAfter);
         var purposes = hosts.isEmpty()
                 ? new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth}
                 : new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
@@ -81,11 +81,14 @@ final class Certificates {
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                     .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
             if (!hosts.isEmpty()) {
-                var names = hosts.stream().map(Certificates::name).distinct().toArray(GeneralName[]::new);
+                var names = hosts.stream()
+                        .map(Certificates::toGeneralName)
+                        .distinct()
+                        .toArray(GeneralName[]::new);
                 builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names));
             }
-        } catch (IOException failed) {
-            throw cannotBuild(failed);
+        } catch (IOException e) {
+            throw cannotBuild(e);
         }
         var chain = new ArrayList<>(issuer.chain());
         chain.set(0, sign(builder, keys.getPublic(), keys(issuer)));
@@ -106,11 +109,11 @@ final class Certificates {
 
     /// Returns whether the key belongs to the certificate.
     static boolean isKeyPair(Identity identity) throws GeneralSecurityException {
-        var signature = Signature.getInstance(SIGNATURE);
+        var signature = Signature.getInstance(SIGNATURE_ALGORITHM);
         signature.initSign(identity.key());
-        var signed = signature.sign();
+        var signatureBytes = signature.sign();
         signature.initVerify(identity.certificate().getPublicKey());
-        return signature.verify(signed);
+        return signature.verify(signatureBytes);
     }
 
     static String pem(List<X509Certificate> certificates) {
@@ -119,8 +122,8 @@ final class Certificates {
             for (var certificate : certificates) {
                 text.append(new Pem(Pem.CERTIFICATE, certificate.getEncoded()).text());
             }
-        } catch (CertificateException failed) {
-            throw cannotBuild(failed);
+        } catch (CertificateException e) {
+            throw cannotBuild(e);
         }
         return text.toString();
     }
@@ -129,7 +132,7 @@ final class Certificates {
         return new Pem(Pem.PRIVATE_KEY, key.getEncoded()).text();
     }
 
-    private static GeneralName name(String host) {
+    private static GeneralName toGeneralName(String host) {
         var address = host.replaceFirst("%.*", ""); // without an IPv6 zone
         if (IPAddress.isValid(address)) {
             return new GeneralName(GeneralName.iPAddress, address);
@@ -154,16 +157,16 @@ final class Certificates {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
             return generator.generateKeyPair();
-        } catch (GeneralSecurityException failed) {
-            throw cannotBuild(failed);
+        } catch (GeneralSecurityException e) {
+            throw cannotBuild(e);
         }
     }
 
     private static X509v3CertificateBuilder builder(
-            X500Name issuer, X500Name subject, PublicKey key, Instant now, Instant end) {
+            X500Name issuer, X500Name subject, PublicKey key, Instant now, Instant notAfter) {
         var serial = new BigInteger(SERIAL_BITS, RANDOM).add(BigInteger.ONE);
         return new JcaX509v3CertificateBuilder(
-                issuer, serial, Date.from(now.minus(CLOCK_SKEW)), Date.from(end), subject, key);
+                issuer, serial, Date.from(now.minus(CLOCK_SKEW)), Date.from(notAfter), subject, key);
     }
 
     private static X509Certificate signCa(
@@ -171,8 +174,8 @@ final class Certificates {
         try {
             builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(pathLength))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-        } catch (IOException failed) {
-            throw cannotBuild(failed);
+        } catch (IOException e) {
+            throw cannotBuild(e);
         }
         return sign(builder, key, issuer);
     }
@@ -180,16 +183,16 @@ final class Certificates {
     private static X509Certificate sign(X509v3CertificateBuilder builder, PublicKey key, KeyPair issuer) {
         try {
             var identifiers = new JcaX509ExtensionUtils();
-            var signed = builder.addExtension(
+            var holder = builder.addExtension(
                             Extension.subjectKeyIdentifier, false, identifiers.createSubjectKeyIdentifier(key))
                     .addExtension(
                             Extension.authorityKeyIdentifier,
                             false,
                             identifiers.createAuthorityKeyIdentifier(issuer.getPublic()))
-                    .build(new JcaContentSignerBuilder(SIGNATURE).build(issuer.getPrivate()));
-            return new Pem(Pem.CERTIFICATE, signed.getEncoded()).certificate();
-        } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
-            throw cannotBuild(failed);
+                    .build(new JcaContentSignerBuilder(SIGNATURE_ALGORITHM).build(issuer.getPrivate()));
+            return new Pem(Pem.CERTIFICATE, holder.getEncoded()).certificate();
+        } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
+            throw cannotBuild(e);
         }
     }
 

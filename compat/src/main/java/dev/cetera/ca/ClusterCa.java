@@ -22,7 +22,7 @@ public final class ClusterCa {
     public static final Duration DEFAULT_VALIDITY = Duration.ofDays(3650);
 
     /// The limit of X.520 for a common name.
-    private static final int MAX_NAME = 64;
+    private static final int MAX_NAME_LENGTH = 64;
 
     private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
     private static final Pattern SUBJECT = Pattern.compile("CN=Cetera (peer|client) CA ([0-9a-f]{8}),O=Cetera");
@@ -42,7 +42,8 @@ public final class ClusterCa {
         var id = HexFormat.of().toHexDigits(new SecureRandom().nextInt());
         var active = new EnumMap<Port, Identity>(Port.class);
         for (var port : Port.values()) {
-            active.put(port, Certificates.root("Cetera " + port.label() + " CA " + id, now, now.plus(validity)));
+            active.put(
+                    port, Certificates.createRootCa("Cetera " + port.label() + " CA " + id, now, now.plus(validity)));
         }
         return new ClusterCa(active, Map.of());
     }
@@ -55,7 +56,7 @@ public final class ClusterCa {
         var successors = new EnumMap<Port, Identity>(Port.class);
         var predecessors = new EnumMap<Port, X509Certificate>(Port.class);
         generate(now, validity).active.forEach((port, next) -> {
-            var cross = Certificates.cross(active(port), next.certificate(), now);
+            var cross = Certificates.crossSign(active(port), next.certificate(), now);
             successors.put(port, new Identity(next.key(), List.of(next.certificate(), cross)));
             predecessors.put(port, active(port).certificate());
         });
@@ -115,19 +116,20 @@ public final class ClusterCa {
     /// Issues a member's certificate, for these hosts and for loopback. It has no common name, so it is never a user.
     ///
     /// @throws IllegalArgumentException if a host is neither a DNS name nor an IP address
-    public Identity issueMember(Port port, String name, List<String> hosts, Instant now, Instant end) {
-        var all = Stream.concat(hosts.stream(), LOOPBACK.stream()).toList();
-        return Certificates.leaf(active(port), Certificates.subject("member " + name, null), all, now, end);
+    public Identity issueMember(Port port, String name, List<String> hosts, Instant now, Instant notAfter) {
+        var allHosts = Stream.concat(hosts.stream(), LOOPBACK.stream()).toList();
+        return Certificates.issueLeaf(
+                active(port), Certificates.subject("member " + name, null), allHosts, now, notAfter);
     }
 
     /// Issues a client's certificate. It is not valid for a server.
     ///
     /// @throws IllegalArgumentException if the name is not a valid common name
-    public Identity issueClient(String user, Instant now, Instant end) {
-        if (user.isEmpty() || user.length() > MAX_NAME) {
-            throw new IllegalArgumentException("the name must have 1 to " + MAX_NAME + " characters");
+    public Identity issueClient(String user, Instant now, Instant notAfter) {
+        if (user.isEmpty() || user.length() > MAX_NAME_LENGTH) {
+            throw new IllegalArgumentException("the name must have 1 to " + MAX_NAME_LENGTH + " characters");
         }
-        return Certificates.leaf(active(Port.CLIENT), Certificates.subject(null, user), List.of(), now, end);
+        return Certificates.issueLeaf(active(Port.CLIENT), Certificates.subject(null, user), List.of(), now, notAfter);
     }
 
     Identity active(Port port) {

@@ -45,17 +45,17 @@ public final class ClusterCaFile {
         byte[] bytes;
         try (var in = Files.newInputStream(file)) {
             bytes = in.readNBytes(MAX_BYTES);
-        } catch (NoSuchFileException absent) {
-            throw new IOException("open " + file + ": no such file or directory", absent);
-        } catch (AccessDeniedException denied) {
-            throw new IOException("open " + file + ": permission denied", denied);
-        } catch (IOException failed) {
-            throw new IOException("read " + file + ": " + failed.getMessage(), failed);
+        } catch (NoSuchFileException e) {
+            throw new IOException("open " + file + ": no such file or directory", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("open " + file + ": permission denied", e);
+        } catch (IOException e) {
+            throw new IOException("read " + file + ": " + e.getMessage(), e);
         }
         try {
             return parse(new String(bytes, StandardCharsets.ISO_8859_1));
-        } catch (GeneralSecurityException malformed) {
-            throw new IOException(file + " is not a usable cluster CA file: " + malformed.getMessage(), malformed);
+        } catch (GeneralSecurityException e) {
+            throw new IOException(file + " is not a usable cluster CA file: " + e.getMessage(), e);
         }
     }
 
@@ -113,12 +113,13 @@ public final class ClusterCaFile {
         var active = new EnumMap<Port, Identity>(Port.class);
         var retiring = new EnumMap<Port, X509Certificate>(Port.class);
         for (var port : Port.values()) {
-            var blocks = take(sections, port.label() + " " + ACTIVE, rotating ? 3 : 2);
-            var root = root(port, blocks.getFirst());
+            var blocks = takeSection(sections, port.label() + " " + ACTIVE, rotating ? 3 : 2);
+            var root = parseRootCa(port, blocks.getFirst());
             var chain = new ArrayList<>(List.of(root));
             if (rotating) {
-                var predecessor = root(
-                        port, take(sections, port.label() + " " + RETIRING, 1).getFirst());
+                var predecessor = parseRootCa(
+                        port,
+                        takeSection(sections, port.label() + " " + RETIRING, 1).getFirst());
                 var cross = blocks.getLast().certificate();
                 cross.verify(predecessor.getPublicKey());
                 check(cross.getPublicKey().equals(root.getPublicKey()), "a cross-certificate is for another CA");
@@ -137,23 +138,23 @@ public final class ClusterCaFile {
         return ca;
     }
 
-    private static List<Pem> take(Map<String, List<Pem>> sections, String label, int count)
+    private static List<Pem> takeSection(Map<String, List<Pem>> sections, String label, int count)
             throws GeneralSecurityException {
         var blocks = Objects.requireNonNullElse(sections.remove(label), List.<Pem>of());
         check(blocks.size() == count, "expected " + count + " PEM blocks after \"CA: " + label + "\"");
         return blocks;
     }
 
-    private static X509Certificate root(Port port, Pem block) throws GeneralSecurityException {
+    private static X509Certificate parseRootCa(Port port, Pem block) throws GeneralSecurityException {
         var root = block.certificate();
         root.verify(root.getPublicKey());
         check(!ClusterCa.id(port, root).isEmpty(), "another certificate is in the place of a " + port.label() + " CA");
         return root;
     }
 
-    private static void check(boolean condition, String otherwise) throws GeneralSecurityException {
+    private static void check(boolean condition, String message) throws GeneralSecurityException {
         if (!condition) {
-            throw new GeneralSecurityException(otherwise);
+            throw new GeneralSecurityException(message);
         }
     }
 }

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /// The PEM files with which another program connects to one kind of port. Immutable.
 ///
-/// @param authorities the trusted CAs
-public record IssuedFiles(Path authorities, Path certificate, Path key) {
+/// @param caFile the trusted CAs
+public record IssuedFiles(Path caFile, Path certificate, Path key) {
     private static final Pattern FILE_NAME = Pattern.compile("(?i)(?!(peer-)?ca$)[^/\\p{Cc}]+");
 
     /// Returns `ca.crt`, `NAME.crt` and `NAME.key`; for the peer port `peer-ca.crt`, `NAME-peer.crt` and
@@ -34,17 +34,17 @@ public record IssuedFiles(Path authorities, Path certificate, Path key) {
     }
 
     /// Returns a file's absolute path as one word of a shell command.
-    public static String forShell(Path file) {
+    public static String shellQuote(Path file) {
         var path = file.toAbsolutePath().normalize().toString();
         return path.matches("[\\w./:@+-]+") ? path : "'" + path.replace("'", "'\\''") + "'";
     }
 
     /// Returns the files that exist and that [#write] would change.
     public List<Path> conflicts(List<X509Certificate> trusted) throws IOException {
-        boolean sameAuthorities = Files.isRegularFile(authorities)
-                && Files.readString(authorities, StandardCharsets.ISO_8859_1).equals(Certificates.pem(trusted));
-        return Stream.of(authorities, certificate, key)
-                .skip(sameAuthorities ? 1 : 0)
+        boolean isCaFileUnchanged = Files.isRegularFile(caFile)
+                && Files.readString(caFile, StandardCharsets.ISO_8859_1).equals(Certificates.pem(trusted));
+        return Stream.of(caFile, certificate, key)
+                .skip(isCaFileUnchanged ? 1 : 0)
                 .filter(Files::exists)
                 .toList();
     }
@@ -52,7 +52,7 @@ public record IssuedFiles(Path authorities, Path certificate, Path key) {
     /// Writes or replaces the files, and creates their directory.
     public void write(List<X509Certificate> trusted, Identity identity) throws IOException {
         Files.createDirectories(Objects.requireNonNull(key.toAbsolutePath().getParent()));
-        PrivateFiles.replace(authorities, Certificates.pem(trusted));
+        PrivateFiles.replace(caFile, Certificates.pem(trusted));
         PrivateFiles.replace(key, Certificates.pem(identity.key()));
         PrivateFiles.replace(certificate, Certificates.pem(identity.chain()));
     }

@@ -65,9 +65,9 @@ final class PrivateFiles {
     private static void link(Path temporary, Path file) throws IOException {
         try {
             Files.createLink(file, temporary);
-        } catch (FileAlreadyExistsException exists) {
-            throw exists;
-        } catch (FileSystemException | UnsupportedOperationException noHardLinks) {
+        } catch (FileAlreadyExistsException e) {
+            throw e;
+        } catch (FileSystemException | UnsupportedOperationException e) {
             Files.move(temporary, file);
         }
     }

@@ -22,8 +22,8 @@ public final class GoBase64 {
         int length = 0;
         int bits = 0;
         int digits = 0;
-        for (int at = 0; at < text.length(); at++) {
-            char c = text.charAt(at);
+        for (int offset = 0; offset < text.length(); offset++) {
+            char c = text.charAt(offset);
             int value = c < 128 ? VALUES[c] : -1;
             if (value >= 0) {
                 bits = bits << 6 | value;
@@ -34,7 +34,7 @@ public final class GoBase64 {
                     digits = 0;
                 }
             } else if (c == '=') {
-                checkPadding(text, at, digits);
+                checkPadding(text, offset, digits);
                 bits <<= 6 * (4 - digits);
                 out[length++] = (byte) (bits >> 16);
                 if (digits == 3) {
@@ -42,44 +42,44 @@ public final class GoBase64 {
                 }
                 return Arrays.copyOf(out, length);
             } else if (c != '\n' && c != '\r') {
-                throw illegal(at);
+                throw illegalDataError(offset);
             }
         }
         if (digits != 0) {
-            throw illegal(text.length() - digits);
+            throw illegalDataError(text.length() - digits);
         }
         return Arrays.copyOf(out, length);
     }
 
     /// Validates the padding and the text that follows it.
-    private static void checkPadding(String text, int padding, int digits) {
+    private static void checkPadding(String text, int paddingOffset, int digits) {
         if (digits < 2) {
-            throw illegal(padding);
+            throw illegalDataError(paddingOffset);
         }
-        int at = afterLineEnds(text, padding + 1);
+        int offset = skipLineBreaks(text, paddingOffset + 1);
         if (digits == 2) {
-            if (at == text.length()) {
-                throw illegal(at);
+            if (offset == text.length()) {
+                throw illegalDataError(offset);
             }
-            if (text.charAt(at) != '=') {
-                throw illegal(at - 1);
+            if (text.charAt(offset) != '=') {
+                throw illegalDataError(offset - 1);
             }
-            at = afterLineEnds(text, at + 1);
+            offset = skipLineBreaks(text, offset + 1);
         }
-        if (at < text.length()) {
-            throw illegal(at);
+        if (offset < text.length()) {
+            throw illegalDataError(offset);
         }
     }
 
-    private static int afterLineEnds(String text, int from) {
-        int at = from;
-        while (at < text.length() && (text.charAt(at) == '\n' || text.charAt(at) == '\r')) {
-            at++;
+    private static int skipLineBreaks(String text, int from) {
+        int offset = from;
+        while (offset < text.length() && (text.charAt(offset) == '\n' || text.charAt(offset) == '\r')) {
+            offset++;
         }
-        return at;
+        return offset;
     }
 
-    private static IllegalArgumentException illegal(int at) {
-        return new IllegalArgumentException("illegal base64 data at input byte " + at);
+    private static IllegalArgumentException illegalDataError(int offset) {
+        return new IllegalArgumentException("illegal base64 data at input byte " + offset);
     }
 }

@@ -18,7 +18,7 @@ public final class GoCaBundles {
     /// Returns the file that `SSL_CERT_FILE` names, or else one path for each kind of system. The first that exists is
     /// the bundle.
     public static List<String> candidates(Map<String, String> environment) {
-        var named = environment.getOrDefault("SSL_CERT_FILE", "");
-        return named.isEmpty() ? BUNDLES : List.of(named);
+        var certFile = environment.getOrDefault("SSL_CERT_FILE", "");
+        return certFile.isEmpty() ? BUNDLES : List.of(certFile);
     }
 }

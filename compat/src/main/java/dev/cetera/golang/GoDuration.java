@@ -9,7 +9,7 @@ public final class GoDuration {
     private static final long MICRO = 1_000;
     private static final long MILLI = 1_000 * MICRO;
     private static final long SECOND = 1_000 * MILLI;
-    private static final Map<String, Long> NANOS = Map.of(
+    private static final Map<String, Long> NANOS_PER_UNIT = Map.of(
             "ns", 1L,
             "us", 1_000L,
             "\u00b5s", 1_000L,
@@ -22,14 +22,14 @@ public final class GoDuration {
     private GoDuration() {}
 
     /// Formats a duration like Go's `Duration.String`.
-    public static String text(Duration duration) {
-        return text(duration.toNanos());
+    public static String format(Duration duration) {
+        return format(duration.toNanos());
     }
 
     /// Formats nanoseconds like Go's `Duration.String`.
-    public static String text(long nanos) {
+    public static String format(long nanos) {
         if (nanos < 0) {
-            return nanos == Long.MIN_VALUE ? "-2562047h47m16.854775808s" : "-" + text(-nanos);
+            return nanos == Long.MIN_VALUE ? "-2562047h47m16.854775808s" : "-" + format(-nanos);
         }
         if (nanos == 0) {
             return "0s";
@@ -37,10 +37,10 @@ public final class GoDuration {
         if (nanos < SECOND) {
             return nanos < MICRO
                     ? nanos + "ns"
-                    : nanos < MILLI ? fraction(nanos, MICRO) + "µs" : fraction(nanos, MILLI) + "ms";
+                    : nanos < MILLI ? formatFraction(nanos, MICRO) + "µs" : formatFraction(nanos, MILLI) + "ms";
         }
         long minutes = nanos / SECOND / 60;
-        var seconds = fraction(nanos - minutes * 60 * SECOND, SECOND) + "s";
+        var seconds = formatFraction(nanos - minutes * 60 * SECOND, SECOND) + "s";
         if (minutes == 0) {
             return seconds;
         }
@@ -48,12 +48,12 @@ public final class GoDuration {
     }
 
     /// Formats `nanos / unit` without trailing zeros.
-    private static String fraction(long nanos, long unit) {
-        long rest = nanos % unit;
-        if (rest == 0) {
+    private static String formatFraction(long nanos, long unit) {
+        long remainder = nanos % unit;
+        if (remainder == 0) {
             return String.valueOf(nanos / unit);
         }
-        var digits = String.valueOf(unit + rest).substring(1).replaceFirst("0+$", "");
+        var digits = String.valueOf(unit + remainder).substring(1).replaceFirst("0+$", "");
         return nanos / unit + "." + digits;
     }
 
@@ -64,17 +64,17 @@ public final class GoDuration {
 
     /// Like [#parse], but returns nanoseconds. Accepts text such as `1h30m`, `10.5s`, `-1ms` or `0`.
     public static long parseNanos(String text) {
-        int at = text.startsWith("-") || text.startsWith("+") ? 1 : 0;
-        if (text.substring(at).equals("0")) {
+        int position = text.startsWith("-") || text.startsWith("+") ? 1 : 0;
+        if (text.substring(position).equals("0")) {
             return 0;
         }
-        if (at == text.length()) {
+        if (position == text.length()) {
             throw new IllegalArgumentException("time: invalid duration " + GoStrconv.quote(text));
         }
         long total = 0;
-        while (at < text.length()) {
-            int numberEnd = skip(text, at, true);
-            var number = text.substring(at, numberEnd);
+        while (position < text.length()) {
+            int numberEnd = skip(text, position, true);
+            var number = text.substring(position, numberEnd);
             if (number.isEmpty() || number.equals(".") || number.indexOf('.') != number.lastIndexOf('.')) {
                 throw new IllegalArgumentException("time: invalid duration " + GoStrconv.quote(text));
             }
@@ -83,24 +83,24 @@ public final class GoDuration {
             if (unit.isEmpty()) {
                 throw new IllegalArgumentException("time: missing unit in duration " + GoStrconv.quote(text));
             }
-            var nanos = NANOS.get(unit);
+            var nanos = NANOS_PER_UNIT.get(unit);
             if (nanos == null) {
                 throw new IllegalArgumentException(
                         "time: unknown unit " + GoStrconv.quote(unit) + " in duration " + GoStrconv.quote(text));
             }
             try {
-                total = Math.addExact(total, times(number, nanos));
-            } catch (ArithmeticException | NumberFormatException tooBig) {
-                throw new IllegalArgumentException("time: invalid duration " + GoStrconv.quote(text), tooBig);
+                total = Math.addExact(total, multiply(number, nanos));
+            } catch (ArithmeticException | NumberFormatException e) {
+                throw new IllegalArgumentException("time: invalid duration " + GoStrconv.quote(text), e);
             }
-            at = unitEnd;
+            position = unitEnd;
         }
         return text.startsWith("-") ? -total : total;
     }
 
     /// Returns `number * nanos`, rounded down. Whole numbers avoid [BigDecimal], whose initialization would add 25
     /// ms to startup.
-    private static long times(String number, long nanos) {
+    private static long multiply(String number, long nanos) {
         if (!number.contains(".")) {
             return Math.multiplyExact(Long.parseLong(number), nanos);
         }
@@ -110,12 +110,13 @@ public final class GoDuration {
                 .longValueExact();
     }
 
-    private static int skip(String text, int from, boolean number) {
-        int at = from;
-        while (at < text.length() && (text.charAt(at) == '.' || isDigit(text.charAt(at))) == number) {
-            at++;
+    private static int skip(String text, int from, boolean skipDigits) {
+        int position = from;
+        while (position < text.length()
+                && (text.charAt(position) == '.' || isDigit(text.charAt(position))) == skipDigits) {
+            position++;
         }
-        return at;
+        return position;
     }
 
     private static boolean isDigit(char c) {

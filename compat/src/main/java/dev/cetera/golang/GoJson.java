@@ -31,18 +31,18 @@ public final class GoJson {
 
     /// Appends the escaped text without quotes.
     public static StringBuilder escape(StringBuilder out, String text) {
-        int plain = 0;
+        int unescapedStart = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (Character.isHighSurrogate(c) && i + 1 < text.length() && Character.isLowSurrogate(text.charAt(i + 1))) {
                 i++;
             } else if (mustEscape(c)) {
-                out.append(text, plain, i);
+                out.append(text, unescapedStart, i);
                 escape(out, c);
-                plain = i + 1;
+                unescapedStart = i + 1;
             }
         }
-        return out.append(text, plain, text.length());
+        return out.append(text, unescapedStart, text.length());
     }
 
     private static boolean mustEscape(char c) {
@@ -59,10 +59,10 @@ public final class GoJson {
             case '\r' -> out.append("\\r");
             case '\t' -> out.append("\\t");
             default -> {
-                char shown = Character.isSurrogate(c) ? '\ufffd' : c;
+                char escaped = Character.isSurrogate(c) ? '\ufffd' : c;
                 out.append("\\u");
                 for (int shift = 12; shift >= 0; shift -= 4) {
-                    out.append(HEX.charAt(shown >> shift & 0xf));
+                    out.append(HEX.charAt(escaped >> shift & 0xf));
                 }
             }
         }

@@ -33,28 +33,28 @@ public final class GoStrconv {
     ///
     /// @param radix 0 selects the base by prefix: 16 (`0x`), 8 (`0`, `0o`), 2 (`0b`), otherwise 10
     public static long parseInt(String text, int radix) {
-        return signed(text, radix, false);
+        return parseSigned(text, radix, false);
     }
 
     /// Parses a 64-bit integer like `strconv.ParseUint`, without underscores. The radix is as for [#parseInt].
     public static long parseUint(String text, int radix) {
-        return magnitude("ParseUint", text, text, radix, false);
+        return parseMagnitude("ParseUint", text, text, radix, false);
     }
 
     /// Like [#parseInt] with radix 0, but also accepts single underscores after a base prefix and between digits.
     public static long parseIntLiteral(String text) {
-        return signed(text, 0, true);
+        return parseSigned(text, 0, true);
     }
 
     /// The unsigned form of [#parseIntLiteral].
     public static long parseUintLiteral(String text) {
-        return magnitude("ParseUint", text, text, 0, true);
+        return parseMagnitude("ParseUint", text, text, 0, true);
     }
 
-    private static long signed(String text, int radix, boolean underscores) {
+    private static long parseSigned(String text, int radix, boolean allowUnderscores) {
         boolean negative = text.startsWith("-");
         var number = negative || text.startsWith("+") ? text.substring(1) : text;
-        long magnitude = magnitude("ParseInt", text, number, radix, underscores);
+        long magnitude = parseMagnitude("ParseInt", text, number, radix, allowUnderscores);
         if (magnitude < 0 && !(negative && magnitude == Long.MIN_VALUE)) {
             throw new RangeException("ParseInt", text);
         }
@@ -62,15 +62,16 @@ public final class GoStrconv {
     }
 
     /// Parses `number`, which is `text` without its sign, as an unsigned 64-bit value.
-    private static long magnitude(String function, String text, String number, int radix, boolean underscores) {
+    private static long parseMagnitude(
+            String function, String text, String number, int radix, boolean allowUnderscores) {
         var digits = number;
         int base = radix == 0 ? 10 : radix;
         if (radix == 0 && number.length() > 1 && number.charAt(0) == '0') {
-            char mark = Character.toLowerCase(number.charAt(1));
-            base = mark == 'x' ? 16 : mark == 'b' ? 2 : 8;
-            digits = number.substring(mark == 'x' || mark == 'b' || mark == 'o' ? 2 : 1);
+            char basePrefix = Character.toLowerCase(number.charAt(1));
+            base = basePrefix == 'x' ? 16 : basePrefix == 'b' ? 2 : 8;
+            digits = number.substring(basePrefix == 'x' || basePrefix == 'b' || basePrefix == 'o' ? 2 : 1);
         }
-        if (underscores && !number.startsWith("_") && !number.endsWith("_") && !number.contains("__")) {
+        if (allowUnderscores && !number.startsWith("_") && !number.endsWith("_") && !number.contains("__")) {
             digits = digits.replace("_", "");
         }
         if (digits.isEmpty()) {
@@ -104,16 +105,16 @@ public final class GoStrconv {
     /// Quotes bytes like `strconv.Quote` and `%q`. Bytes that are not valid UTF-8 become `\x` escapes.
     public static String quote(ByteString bytes) {
         var out = new StringBuilder("\"");
-        int at = 0;
-        while (at < bytes.size()) {
-            int length = runeLength(bytes, at);
+        int offset = 0;
+        while (offset < bytes.size()) {
+            int length = runeLength(bytes, offset);
             if (length == 0) {
-                hex(out, bytes.byteAt(at));
-                at++;
+                hex(out, bytes.byteAt(offset));
+                offset++;
                 continue;
             }
-            append(out, bytes.substring(at, at + length).toStringUtf8().codePointAt(0));
-            at += length;
+            append(out, bytes.substring(offset, offset + length).toStringUtf8().codePointAt(0));
+            offset += length;
         }
         return out.append('"').toString();
     }
@@ -121,8 +122,8 @@ public final class GoStrconv {
     /// Like [#quote(ByteString)], without the enclosing quotes.
     public static String escape(ByteString bytes) {
         for (int i = 0; i < bytes.size(); i++) {
-            byte each = bytes.byteAt(i);
-            if (each < ' ' || each > '~' || each == '"' || each == '\\') {
+            byte b = bytes.byteAt(i);
+            if (b < ' ' || b > '~' || b == '"' || b == '\\') {
                 var quoted = quote(bytes);
                 return quoted.substring(1, quoted.length() - 1);
             }
@@ -133,8 +134,8 @@ public final class GoStrconv {
     /// Escapes every byte: `\x66\x6f`.
     public static String hex(ByteString bytes) {
         var out = new StringBuilder();
-        for (byte each : bytes) {
-            hex(out, each);
+        for (byte b : bytes) {
+            hex(out, b);
         }
         return out.toString();
     }
@@ -185,16 +186,18 @@ public final class GoStrconv {
         };
     }
 
-    /// Returns the length of the UTF-8 sequence at `at`, or 0 if it is invalid.
-    private static int runeLength(ByteString bytes, int at) {
-        int first = bytes.byteAt(at) & 0xff;
-        int length = first < 0x80 ? 1 : first < 0xc2 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf5 ? 4 : 0;
-        if (length == 0 || at + length > bytes.size()) {
+    /// Returns the length of the UTF-8 sequence at `offset`, or 0 if it is invalid.
+    private static int runeLength(ByteString bytes, int offset) {
+        int firstByte = bytes.byteAt(offset) & 0xff;
+        int length = firstByte < 0x80
+                ? 1
+                : firstByte < 0xc2 ? 0 : firstByte < 0xe0 ? 2 : firstByte < 0xf0 ? 3 : firstByte < 0xf5 ? 4 : 0;
+        if (length == 0 || offset + length > bytes.size()) {
             return 0;
         }
         var decoder = StandardCharsets.UTF_8.newDecoder();
         var result = decoder.decode(
-                ByteBuffer.wrap(bytes.substring(at, at + length).toByteArray()), CharBuffer.allocate(2), true);
+                ByteBuffer.wrap(bytes.substring(offset, offset + length).toByteArray()), CharBuffer.allocate(2), true);
         return result.isError() ? 0 : length;
     }
 }

@@ -13,27 +13,29 @@ import java.nio.charset.StandardCharsets;
 /// surrogate followed by one character per byte. It thus names the same user on all members, and no client can send it
 /// to this member to authenticate as that user. Stateless.
 public final class GoString {
-    private static final String NO_TEXT = "\udc00";
+    private static final String INVALID_UTF8_MARKER = "\udc00";
 
     private GoString() {}
 
-    public static boolean isText(String string) {
-        return !string.startsWith(NO_TEXT);
+    public static boolean isValidUtf8(String string) {
+        return !string.startsWith(INVALID_UTF8_MARKER);
     }
 
     public static String of(ByteString bytes) {
-        return bytes.isValidUtf8() ? bytes.toStringUtf8() : NO_TEXT + bytes.toString(StandardCharsets.ISO_8859_1);
+        return bytes.isValidUtf8()
+                ? bytes.toStringUtf8()
+                : INVALID_UTF8_MARKER + bytes.toString(StandardCharsets.ISO_8859_1);
     }
 
     public static ByteString bytes(String string) {
-        return isText(string)
+        return isValidUtf8(string)
                 ? ByteString.copyFromUtf8(string)
-                : ByteString.copyFrom(string.substring(NO_TEXT.length()), StandardCharsets.ISO_8859_1);
+                : ByteString.copyFrom(string.substring(INVALID_UTF8_MARKER.length()), StandardCharsets.ISO_8859_1);
     }
 
     /// Returns valid text for logs and responses, with U+FFFD in place of invalid bytes.
-    public static String shown(String string) {
-        return isText(string) ? string : bytes(string).toStringUtf8();
+    public static String toDisplayString(String string) {
+        return isValidUtf8(string) ? string : bytes(string).toStringUtf8();
     }
 
     /// Parses a message whose strings may be invalid UTF-8, except those inside repeated messages.
@@ -42,7 +44,7 @@ public final class GoString {
     /// @param data the encoded message; its nesting depth is not limited here, so it must not overflow the stack
     public static <B extends Message.Builder> B read(B message, ByteString data) throws InvalidProtocolBufferException {
         var fields = UnknownFieldSet.parseFrom(data);
-        var others = fields.toBuilder();
+        var remainingFields = fields.toBuilder();
         for (var field : message.getDescriptorForType().getFields()) {
             boolean isString = field.getJavaType() == JavaType.STRING;
             if (!isString && (field.getJavaType() != JavaType.MESSAGE || field.isRepeated())) {
@@ -58,9 +60,9 @@ public final class GoString {
                     message.setField(field, value);
                 }
             }
-            others.clearField(field.getNumber());
+            remainingFields.clearField(field.getNumber());
         }
-        var in = others.build().toByteString().newCodedInput();
+        var in = remainingFields.build().toByteString().newCodedInput();
         in.setRecursionLimit(Integer.MAX_VALUE);
         message.mergeFrom(message.getDefaultInstanceForType().getParserForType().parseFrom(in));
         return message;

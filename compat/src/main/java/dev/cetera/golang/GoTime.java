@@ -19,7 +19,7 @@ public final class GoTime {
     private GoTime() {}
 
     /// Returns RFC 3339 in UTC, without trailing zeros in the fraction of the second.
-    public static String text(Instant time) {
+    public static String format(Instant time) {
         return RFC_3339_NANO.format(time);
     }
 }

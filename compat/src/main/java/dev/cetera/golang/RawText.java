@@ -45,14 +45,14 @@ public final class RawText {
     }
 
     /// Returns valid text, with U+FFFD in place of invalid bytes.
-    public static String text(String raw) {
+    public static String toDisplayString(String raw) {
         return bytes(raw).toStringUtf8();
     }
 
     /// Compares by the original bytes, which is the order of Go's strings.
     public static int compare(String a, String b) {
-        int shared = Math.min(a.length(), b.length());
-        for (int i = 0; i < shared; i++) {
+        int commonLength = Math.min(a.length(), b.length());
+        for (int i = 0; i < commonLength; i++) {
             char x = a.charAt(i);
             char y = b.charAt(i);
             if (x != y) {

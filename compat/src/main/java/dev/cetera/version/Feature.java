@@ -369,10 +369,10 @@ public enum Feature {
     /// @param firstReleases the first patch release of each minor version that has the feature, in ascending order;
     ///     minor versions after the last one have it from their first release
     private static Predicate<Version> since(String... firstReleases) {
-        var firsts = Arrays.stream(firstReleases).map(Feature::version).toList();
-        var last = firsts.get(firsts.size() - 1);
+        var firstVersions = Arrays.stream(firstReleases).map(Feature::version).toList();
+        var last = firstVersions.get(firstVersions.size() - 1);
         return version -> !version.isBefore(last)
-                || firsts.stream()
+                || firstVersions.stream()
                         .anyMatch(first -> first.major() == version.major()
                                 && first.minor() == version.minor()
                                 && !version.isBefore(first));

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// same minor version fixes.
 public final class PatchBugs {
     /// The bug that a release has if it lacks the feature.
-    private static final List<Map.Entry<Feature, String>> WITHOUT = List.of(
+    private static final List<Map.Entry<Feature, String>> BUGS_BY_MISSING_FEATURE = List.of(
             Map.entry(Feature.ATOMIC_CONSISTENT_INDEX, "can lose an applied entry in a crash"),
             Map.entry(Feature.DURABLE_SINGLE_MEMBER, "can lose an acknowledged write as the only member"),
             Map.entry(Feature.IGNORES_OLD_DEFRAG_FILE, "can restore deleted keys after an interrupted defragmentation"),
@@ -25,25 +25,26 @@ public final class PatchBugs {
             Map.entry(Feature.STORES_PROMOTIONS, "does not store the promotion of a learner in its backend"));
 
     /// The lowest patch releases from which etcd supports an upgrade to the next minor version.
-    private static final List<Version> UPGRADE_FROM = List.of(new Version(3, 5, 32), new Version(3, 6, 11));
+    private static final List<Version> MIN_UPGRADE_RELEASES = List.of(new Version(3, 5, 32), new Version(3, 6, 11));
 
     private PatchBugs() {}
 
     /// Describes the bugs of a release. The releases that Cetera presents have none.
     public static List<String> of(Version release) {
-        var last = Releases.named(release.shortText());
-        return WITHOUT.stream()
-                .filter(row -> row.getKey().in(last) && !row.getKey().in(release))
+        var lastPatch = Releases.byName(release.shortText());
+        return BUGS_BY_MISSING_FEATURE.stream()
+                .filter(row -> row.getKey().in(lastPatch) && !row.getKey().in(release))
                 .map(Map.Entry::getValue)
                 .toList();
     }
 
     /// Returns the patch release that a member should run before it is upgraded to `target`, or null if its current
     /// release is sufficient.
-    public static @Nullable Version neededBeforeUpgrade(Version release, Version target) {
-        return UPGRADE_FROM.stream()
-                .filter(needed -> needed.withoutPatch().equals(release.withoutPatch()) && release.isBefore(needed))
-                .filter(needed -> needed.isBefore(target.withoutPatch()))
+    public static @Nullable Version patchRequiredForUpgrade(Version release, Version target) {
+        return MIN_UPGRADE_RELEASES.stream()
+                .filter(minRelease ->
+                        minRelease.withoutPatch().equals(release.withoutPatch()) && release.isBefore(minRelease))
+                .filter(minRelease -> minRelease.isBefore(target.withoutPatch()))
                 .findFirst()
                 .orElse(null);
     }

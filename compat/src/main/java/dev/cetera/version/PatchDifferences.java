@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// cluster version, whose rules Cetera follows.
 public final class PatchDifferences {
     /// The behavior of a release that lacks the feature.
-    private static final List<Map.Entry<Feature, String>> WITHOUT = List.of(
+    private static final List<Map.Entry<Feature, String>> BEHAVIOR_BY_MISSING_FEATURE = List.of(
             Map.entry(Feature.CHECKS_NESTED_TXN, "does not check permissions in nested transactions"),
             Map.entry(
                     Feature.CHECKS_TXN_PUT_OPTIONS,
@@ -27,7 +27,7 @@ public final class PatchDifferences {
 
     /// Returns the permission checks of a release that were added in patch releases. Members with different checks can
     /// diverge while authentication is enabled.
-    public static List<Feature> inPermissionChecks(Version release) {
+    public static List<Feature> permissionChecksOf(Version release) {
         return Stream.of(
                         Feature.CHECKS_NESTED_TXN,
                         Feature.CHECKS_TXN_PUT_OPTIONS,
@@ -40,12 +40,13 @@ public final class PatchDifferences {
 
     /// Describes the differences of a peer. There are none below cluster version 3.4.
     public static List<String> of(Version peer, @Nullable Version cluster) {
-        if (!Feature.CHECKS_NESTED_TXN.in(Releases.applying(cluster))) {
+        if (!Feature.CHECKS_NESTED_TXN.in(Releases.appliedAt(cluster))) {
             return List.of();
         }
-        var followed = Releases.presenting(cluster, Releases.DEFAULT);
-        return WITHOUT.stream()
-                .filter(row -> row.getKey().in(followed) && !row.getKey().in(peer))
+        var referenceRelease = Releases.presentedAt(cluster, Releases.DEFAULT);
+        return BEHAVIOR_BY_MISSING_FEATURE.stream()
+                .filter(row ->
+                        row.getKey().in(referenceRelease) && !row.getKey().in(peer))
                 .map(Map.Entry::getValue)
                 .toList();
     }

@@ -32,7 +32,7 @@ public final class PresentedRelease implements Supplier<Version> {
     /// Returns the server version that clients see. Like that of etcd, it is ahead of the cluster version while the
     /// member waits for an upgrade, and during a downgrade.
     public Version reported() {
-        return VersionPolicy.later(lowestReported, release);
+        return VersionPolicy.max(lowestReported, release);
     }
 
     /// Sets the lower bound of [#reported]; null removes it.

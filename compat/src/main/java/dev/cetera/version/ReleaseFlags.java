@@ -5,8 +5,8 @@ import java.util.List;
 /// The server flags that only some releases of Go etcd accept, as of the last patch of each minor version. Go etcd
 /// exits on an unknown flag; Cetera accepts them all.
 public final class ReleaseFlags {
-    /// Flags that exist from the minor version `first` to `last` of etcd 3.
-    private record Row(int first, int last, String names) {
+    /// Flags that exist from the minor version `firstMinor` to `lastMinor` of etcd 3.
+    private record Row(int firstMinor, int lastMinor, String names) {
         boolean has(String flag) {
             return List.of(names.split("\\s+", -1)).contains(flag);
         }
@@ -62,8 +62,9 @@ public final class ReleaseFlags {
     /// Returns whether a release is known to lack a flag.
     ///
     /// @param flag the name, without leading dashes
-    public static boolean lacks(Version release, String flag) {
+    public static boolean isUnsupported(Version release, String flag) {
         return ROWS.stream()
-                .anyMatch(row -> (release.minor() < row.first() || release.minor() > row.last()) && row.has(flag));
+                .anyMatch(row ->
+                        (release.minor() < row.firstMinor() || release.minor() > row.lastMinor()) && row.has(flag));
     }
 }

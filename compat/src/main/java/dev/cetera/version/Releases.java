@@ -22,10 +22,10 @@ public final class Releases {
 
     /// Returns the release that a member presents at a cluster version.
     ///
-    /// @param undecided the result while the cluster has no version, or only the provisional one
-    public static Version presenting(@Nullable Version cluster, Version undecided) {
+    /// @param fallback the result while the cluster has no version, or only the provisional one
+    public static Version presentedAt(@Nullable Version cluster, Version fallback) {
         if (cluster == null || cluster.equals(VersionPolicy.MIN_CLUSTER)) {
-            return undecided;
+            return fallback;
         }
         // Runs for every request, so it avoids a stream.
         var minor = cluster.withoutPatch();
@@ -38,11 +38,11 @@ public final class Releases {
     }
 
     /// Returns the release whose rules apply to entries when the cluster has no etcd member.
-    public static Version applying(@Nullable Version cluster) {
+    public static Version appliedAt(@Nullable Version cluster) {
         if (cluster == null) {
             return VersionPolicy.MIN_CLUSTER;
         }
-        return cluster.isBefore(DEFAULT.withoutPatch()) ? cluster : presenting(cluster, DEFAULT);
+        return cluster.isBefore(DEFAULT.withoutPatch()) ? cluster : presentedAt(cluster, DEFAULT);
     }
 
     /// Whether all releases that can be members at a cluster version agree on a feature.
@@ -66,7 +66,7 @@ public final class Releases {
     /// Looks up a release by its minor version, such as `3.6`, or by the name `latest`.
     ///
     /// @return null if there is none
-    public static @Nullable Version named(String name) {
+    public static @Nullable Version byName(String name) {
         return name.equals("latest")
                 ? NEWEST
                 : ALL.stream()

@@ -11,24 +11,24 @@ public final class StartupResponse {
 
     public static final String REASON = "the member is starting, or waits for a quorum";
 
-    private static final String START = "HTTP/1.1 503 Service Unavailable\r\n" + HEADER + ": 1\r\n";
+    private static final String PREFIX = "HTTP/1.1 503 Service Unavailable\r\n" + HEADER + ": 1\r\n";
 
-    /// The number of bytes that [#begins] examines.
-    public static final int START_BYTES = START.length();
+    /// The number of bytes that [#matchesPrefix] examines.
+    public static final int PREFIX_BYTES = PREFIX.length();
 
     /// The number of bytes that [#isOmittedFor] needs, unless the first is that of a TLS handshake.
     public static final int REQUEST_BYTES = 4;
 
     /// The TLS record type of a handshake.
-    private static final byte HANDSHAKE = 22;
+    private static final byte TLS_HANDSHAKE = 22;
 
     private StartupResponse() {}
 
     /// Returns whether a connection that begins with these bytes is closed without a response: one with TLS or HTTP/2.
     /// gRPC for Java reports a closed connection as `UNAVAILABLE`, but an HTTP/1 response as `INTERNAL`.
-    public static boolean isOmittedFor(byte[] start) {
-        return (start.length > 0 && start[0] == HANDSHAKE)
-                || new String(start, StandardCharsets.US_ASCII).startsWith("PRI ");
+    public static boolean isOmittedFor(byte[] requestPrefix) {
+        return (requestPrefix.length > 0 && requestPrefix[0] == TLS_HANDSHAKE)
+                || new String(requestPrefix, StandardCharsets.US_ASCII).startsWith("PRI ");
     }
 
     /// Returns the response.
@@ -36,14 +36,14 @@ public final class StartupResponse {
     /// @param withBody false for a HEAD request
     public static byte[] encode(boolean withBody) {
         var body = REASON + "\n";
-        var head = START + "Content-Type: text/plain; charset=utf-8\r\nContent-Length: " + body.length()
+        var head = PREFIX + "Content-Type: text/plain; charset=utf-8\r\nContent-Length: " + body.length()
                 + "\r\nConnection: close\r\n\r\n";
         return (withBody ? head + body : head).getBytes(StandardCharsets.US_ASCII);
     }
 
     /// Returns whether the first bytes from a member are those of this response.
-    public static boolean begins(ByteBuffer received) {
-        return received.remaining() >= START_BYTES
-                && received.slice(received.position(), START_BYTES).equals(StandardCharsets.US_ASCII.encode(START));
+    public static boolean matchesPrefix(ByteBuffer received) {
+        return received.remaining() >= PREFIX_BYTES
+                && received.slice(received.position(), PREFIX_BYTES).equals(StandardCharsets.US_ASCII.encode(PREFIX));
     }
 }

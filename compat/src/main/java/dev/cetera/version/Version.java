@@ -13,13 +13,13 @@ public record Version(int major, int minor, int patch) {
             .thenComparingInt(Version::minor)
             .thenComparingInt(Version::patch);
 
-    private static final Pattern FORM = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(?:[-+].*)?");
+    private static final Pattern PATTERN = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})(?:[-+].*)?");
 
     /// Parses `major.minor.patch` and drops a suffix such as `-rc.0`.
     ///
     /// @return null if the text has another form
     public static @Nullable Version parse(String text) {
-        var match = FORM.matcher(text);
+        var match = PATTERN.matcher(text);
         return match.matches()
                 ? new Version(
                         Integer.parseInt(match.group(1)),

@@ -28,24 +28,25 @@ public final class VersionPolicy {
     /// @param common the [common version][#commonVersion] of all members
     /// @param downgradeTarget null unless a downgrade is enabled
     /// @return null if the version should not change
-    public static @Nullable Version next(Version current, Version common, @Nullable Version downgradeTarget) {
+    public static @Nullable Version nextClusterVersion(
+            Version current, Version common, @Nullable Version downgradeTarget) {
         if (downgradeTarget != null) {
             boolean ready = Feature.DOWNGRADE.in(current) && common.equals(current);
-            return ready && downgradeTarget.equals(previous(current)) ? downgradeTarget : null;
+            return ready && downgradeTarget.equals(previousMinor(current)) ? downgradeTarget : null;
         }
-        if (Feature.FOLLOW_OLDER_MEMBER.in(current) && common.equals(previous(current))) {
+        if (Feature.FOLLOW_OLDER_MEMBER.in(current) && common.equals(previousMinor(current))) {
             return common;
         }
         return current.isBefore(common) ? common : null;
     }
 
     /// Returns the previous minor version, which is the only valid downgrade target.
-    public static Version previous(Version cluster) {
+    public static Version previousMinor(Version cluster) {
         return new Version(cluster.major(), cluster.minor() - 1, 0);
     }
 
     /// Returns the next minor version.
-    public static Version following(Version cluster) {
+    public static Version nextMinor(Version cluster) {
         return new Version(cluster.major(), cluster.minor() + 1, 0);
     }
 
@@ -60,8 +61,8 @@ public final class VersionPolicy {
     }
 
     /// Returns the later of two versions. The first may be null.
-    public static Version later(@Nullable Version one, Version other) {
-        return one == null || one.isBefore(other) ? other : one;
+    public static Version max(@Nullable Version first, Version second) {
+        return first == null || first.isBefore(second) ? second : first;
     }
 
     /// Whether going from one version to another is an upgrade.

@@ -26,7 +26,7 @@ class ClusterCaTest {
     private static final Duration DAY = Duration.ofDays(1);
 
     private final Instant now = Instant.now();
-    private final ClusterCa first = ClusterCa.generate(now, DAY);
+    private final ClusterCa initialCa = ClusterCa.generate(now, DAY);
 
     @TempDir
     Path directory;
@@ -45,11 +45,11 @@ class ClusterCaTest {
     }
 
     @Test
-    void membersAtAdjacentRotationStepsAcceptEachOtherAndDroppedCasAreRefused() throws Exception {
-        var steps = new ArrayList<>(List.of(first));
+    void adjacentRotationStepsTrustEachOtherButNotDroppedCas() throws Exception {
+        var steps = new ArrayList<>(List.of(initialCa));
         for (int rotation = 0; rotation < 2; rotation++) {
-            steps.add(stored(steps.getLast().rotate(now, DAY)));
-            steps.add(stored(steps.getLast().dropRetiring()));
+            steps.add(writeAndRead(steps.getLast().rotate(now, DAY)));
+            steps.add(writeAndRead(steps.getLast().dropRetiring()));
         }
         for (int i = 1; i < steps.size(); i++) {
             assertThat(accepts(steps.get(i), steps.get(i - 1))).as("step %d", i).isTrue();
@@ -65,23 +65,23 @@ class ClusterCaTest {
         ClusterCaFile.create(file, ClusterCa.generate(now.minus(DAY.multipliedBy(2)), DAY));
 
         assertThatThrownBy(() -> ClusterCaFile.readUnexpired(file, now)).hasMessageContaining("ca rotate");
-        var rotated = stored(ClusterCaFile.read(file).rotate(now, DAY));
+        var rotated = writeAndRead(ClusterCaFile.read(file).rotate(now, DAY));
         assertThat(accepts(rotated, rotated)).isTrue();
     }
 
     @Test
     void aClientCertificateIsValidNeitherForAPeerNorForAServer() throws Exception {
-        var chain = first.issueClient("localhost", now, now.plus(DAY)).chain();
-        var clients = new CertificateVerifier(first.trusted(Port.CLIENT));
+        var chain = initialCa.issueClient("localhost", now, now.plus(DAY)).chain();
+        var clients = new CertificateVerifier(initialCa.trusted(Port.CLIENT));
 
         clients.verifyClient(chain);
         assertThatThrownBy(() -> clients.verifyServer(chain, "localhost")).hasMessageContaining("key usage");
-        assertThatThrownBy(() -> new CertificateVerifier(first.trusted(Port.PEER)).verifyClient(chain))
+        assertThatThrownBy(() -> new CertificateVerifier(initialCa.trusted(Port.PEER)).verifyClient(chain))
                 .hasMessageContaining("unknown authority");
     }
 
     @Test
-    void certificatesOfAClockThatIsAnHourAheadAreValid() {
+    void certificatesTolerateOneHourOfClockSkew() {
         var ahead = now.plus(Duration.ofHours(1));
         var ca = ClusterCa.generate(ahead, DAY);
         var chain = ca.issueMember(Port.PEER, "s1", List.of(), ahead, ahead.plus(DAY))
@@ -91,7 +91,7 @@ class ClusterCaTest {
     }
 
     @Test
-    void aCopyThatEndsAfterAnyLineIsRefused() throws Exception {
+    void fileTruncatedAtAnyLineIsRejected() throws Exception {
         var text = Files.readString(sample("format-1-rotating.pem")).strip();
         var file = directory.resolve("partial.pem");
         for (int length = 0; length >= 0; length = text.indexOf('\n', length + 1)) {
@@ -101,7 +101,7 @@ class ClusterCaTest {
     }
 
     @Test
-    void editedFilesAreRefusedWithoutQuotingThem() throws Exception {
+    void editedFileIsRejectedWithoutLeakingItsContents() throws Exception {
         var text = Files.readString(sample("format-1.pem"));
         var keys = Pem.blocks(Files.readAllBytes(sample("format-1.pem"))).stream()
                 .filter(block -> block.type().equals(Pem.PRIVATE_KEY))
@@ -132,7 +132,7 @@ class ClusterCaTest {
     @Test
     void filesArePrivateAndCreateNeverOverwrites() throws Exception {
         var file = directory.resolve("cluster.pem");
-        ClusterCaFile.create(file, first);
+        ClusterCaFile.create(file, initialCa);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         assertThatThrownBy(() -> ClusterCaFile.create(file, ClusterCa.generate(now, DAY)))
@@ -141,7 +141,7 @@ class ClusterCaTest {
         var link = Files.createSymbolicLink(directory.resolve("link"), file);
         ClusterCaFile.replace(link, ClusterCaFile.read(link).rotate(now, DAY));
 
-        assertThat(ClusterCaFile.read(file).retiringId()).isEqualTo(first.activeId());
+        assertThat(ClusterCaFile.read(file).retiringId()).isEqualTo(initialCa.activeId());
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         assertThat(directory.toFile().list()).containsExactlyInAnyOrder("cluster.pem", "link");
@@ -152,7 +152,7 @@ class ClusterCaTest {
                 Objects.requireNonNull(ClusterCaTest.class.getResource(name)).toURI());
     }
 
-    private ClusterCa stored(ClusterCa ca) throws IOException {
+    private ClusterCa writeAndRead(ClusterCa ca) throws IOException {
         var file = directory.resolve("stored.pem");
         ClusterCaFile.replace(file, ca);
         return ClusterCaFile.read(file);

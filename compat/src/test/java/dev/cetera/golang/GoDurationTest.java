@@ -30,9 +30,9 @@ final class GoDurationTest {
         "7200000000000,2h0m0s",
         "90061000000000,25h1m1s"
     })
-    void spansOfTimeAreShownAndReadAsInGo(long nanos, String shown) {
-        assertThat(GoDuration.text(nanos)).isEqualTo(shown);
-        assertThat(GoDuration.parseNanos(shown)).isEqualTo(nanos);
+    void formatAndParseRoundTripAsInGo(long nanos, String formatted) {
+        assertThat(GoDuration.format(nanos)).isEqualTo(formatted);
+        assertThat(GoDuration.parseNanos(formatted)).isEqualTo(nanos);
     }
 
     @ParameterizedTest
@@ -43,27 +43,26 @@ final class GoDurationTest {
         "-1000000,-1ms",
         "9223372036854775807,2562047h47m16.854775807s"
     })
-    void otherSpellingsAreRead(long nanos, String written) {
-        assertThat(GoDuration.parseNanos(written)).isEqualTo(nanos);
+    void parsesNonCanonicalForms(long nanos, String text) {
+        assertThat(GoDuration.parseNanos(text)).isEqualTo(nanos);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"9223372036854775808ns", "2562048h", "2562048.5h", "2562047h48m"})
-    void whatIsTooLongIsRefused(String written) {
-        assertThatThrownBy(() -> GoDuration.parseNanos(written))
-                .hasMessage("time: invalid duration \"" + written + "\"");
+    void overflowingDurationIsRejected(String text) {
+        assertThatThrownBy(() -> GoDuration.parseNanos(text)).hasMessage("time: invalid duration \"" + text + "\"");
     }
 
     @Test
-    void durationsAreWrittenAsGoWritesThem() {
-        assertThat(GoDuration.text(Duration.ofNanos(2_097_054))).isEqualTo("2.097054ms");
-        assertThat(GoDuration.text(Duration.ofMillis(1500))).isEqualTo("1.5s");
-        assertThat(GoDuration.text(Duration.ofHours(1))).isEqualTo("1h0m0s");
-        assertThat(GoDuration.text(Duration.ZERO)).isEqualTo("0s");
+    void formatMatchesGo() {
+        assertThat(GoDuration.format(Duration.ofNanos(2_097_054))).isEqualTo("2.097054ms");
+        assertThat(GoDuration.format(Duration.ofMillis(1500))).isEqualTo("1.5s");
+        assertThat(GoDuration.format(Duration.ofHours(1))).isEqualTo("1h0m0s");
+        assertThat(GoDuration.format(Duration.ZERO)).isEqualTo("0s");
     }
 
     @Test
-    void durationsAreReadAsGoReadsThem() {
+    void parseResultsAndErrorsMatchGo() {
         assertThat(GoDuration.parse("1h2m3.5s")).isEqualTo(Duration.ofMillis(3_723_500));
         assertThatThrownBy(() -> GoDuration.parse("x")).hasMessage("time: invalid duration \"x\"");
         assertThatThrownBy(() -> GoDuration.parse("5")).hasMessage("time: missing unit in duration \"5\"");

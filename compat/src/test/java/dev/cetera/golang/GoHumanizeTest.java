@@ -18,12 +18,12 @@ final class GoHumanizeTest {
         "765952,766 kB",
         "1500000,1.5 MB"
     })
-    void sizesAreShownAsInEtcd(long bytes, String shown) {
-        assertThat(GoHumanize.bytes(bytes)).isEqualTo(shown);
+    void byteSizesAreFormattedAsInEtcd(long bytes, String expected) {
+        assertThat(GoHumanize.bytes(bytes)).isEqualTo(expected);
     }
 
     @Test
-    void sizesAreInUnitsOfAThousand() {
+    void byteSizesUseDecimalUnits() {
         assertThat(GoHumanize.bytes(5)).isEqualTo("5 B");
         assertThat(GoHumanize.bytes(20480)).isEqualTo("20 kB");
         assertThat(GoHumanize.bytes(2_100_000)).isEqualTo("2.1 MB");

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class GoStrconvTest {
     @Test
-    void whatIsNoNumberIsToldInGosWords() {
+    void invalidIntegerFailsWithGoErrorText() {
         assertThatThrownBy(() -> GoStrconv.parseInt("zz", 16))
                 .hasMessage("strconv.ParseInt: parsing \"zz\": invalid syntax");
         assertThatThrownBy(() -> GoStrconv.parseInt("99999999999999999999", 10))
@@ -17,7 +17,7 @@ class GoStrconvTest {
     }
 
     @Test
-    void bytesThatAreNoTextAreQuotedAsNumbers() {
+    void quoteEscapesInvalidUtf8AsHex() {
         assertThat(GoStrconv.quote(ByteString.copyFrom(new byte[] {'a', (byte) 0xff, 0, '"'})))
                 .isEqualTo("\"a\\xff\\x00\\\"\"");
     }

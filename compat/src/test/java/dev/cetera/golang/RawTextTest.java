@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Test;
 
 class RawTextTest {
     @Test
-    void whateverWasTypedComesBack() {
+    void arbitraryBytesRoundTrip() {
         for (long seed : Seeds.range(0, 10_000)) {
             var bytes = new byte[8];
             new Random(seed).nextBytes(bytes);
-            var typed = ByteString.copyFrom(bytes).concat(ByteString.copyFromUtf8("aä€😀"));
-            assertThat(RawText.bytes(RawText.of(typed))).as("seed " + seed).isEqualTo(typed);
+            var input = ByteString.copyFrom(bytes).concat(ByteString.copyFromUtf8("aä€😀"));
+            assertThat(RawText.bytes(RawText.of(input))).as("seed " + seed).isEqualTo(input);
         }
     }
 
     @Test
-    void onlyWhatIsNoTextLooksDifferent() {
-        var typed = ByteString.copyFromUtf8("aä€😀");
-        assertThat(RawText.of(typed)).isEqualTo("aä€😀");
-        assertThat(RawText.text(RawText.ofLatin1("caf\u00e9"))).isEqualTo("caf\ufffd");
+    void onlyInvalidUtf8IsReplacedForDisplay() {
+        var input = ByteString.copyFromUtf8("aä€😀");
+        assertThat(RawText.of(input)).isEqualTo("aä€😀");
+        assertThat(RawText.toDisplayString(RawText.ofLatin1("caf\u00e9"))).isEqualTo("caf\ufffd");
     }
 
     @Test

@@ -123,7 +123,7 @@ class FeatureTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyFeatureBeginsAndEndsWhereEtcdsDoes(Feature feature) {
+    void everyFeatureHasEtcdsVersionBoundaries(Feature feature) {
         assertThat(BOUNDARIES).containsKey(feature);
         for (var expected : Objects.requireNonNull(BOUNDARIES.get(feature)).split(" ", -1)) {
             var version = Objects.requireNonNull(Version.parse(expected.substring(1)));

@@ -6,14 +6,14 @@ import org.junit.jupiter.api.Test;
 
 final class PatchBugsTest {
     @Test
-    void presentedAndUnknownReleasesHaveNone() {
+    void presentedAndUnknownReleasesHaveNoKnownBugs() {
         assertThat(Releases.ALL).allMatch(release -> PatchBugs.of(release).isEmpty());
         assertThat(PatchBugs.of(new Version(3, 2, 21))).isEmpty();
         assertThat(PatchBugs.of(new Version(3, 8, 0))).isEmpty();
     }
 
     @Test
-    void aBugEndsWithItsFix() {
+    void bugIsNotReportedFromThePatchThatFixesIt() {
         assertThat(PatchBugs.of(new Version(3, 5, 2))).contains("can lose an applied entry in a crash");
         assertThat(PatchBugs.of(new Version(3, 5, 3)))
                 .isNotEmpty()
@@ -22,13 +22,13 @@ final class PatchBugsTest {
     }
 
     @Test
-    void onlyAnUpgradeNeedsALatePatch() {
+    void minimumPatchIsRequiredOnlyForMinorUpgrade() {
         var release = new Version(3, 5, 31);
-        assertThat(PatchBugs.neededBeforeUpgrade(release, new Version(3, 6, 14)))
+        assertThat(PatchBugs.patchRequiredForUpgrade(release, new Version(3, 6, 14)))
                 .isEqualTo(new Version(3, 5, 32));
-        assertThat(PatchBugs.neededBeforeUpgrade(release, new Version(3, 5, 33)))
+        assertThat(PatchBugs.patchRequiredForUpgrade(release, new Version(3, 5, 33)))
                 .isNull();
-        assertThat(PatchBugs.neededBeforeUpgrade(new Version(3, 5, 32), new Version(3, 7, 1)))
+        assertThat(PatchBugs.patchRequiredForUpgrade(new Version(3, 5, 32), new Version(3, 7, 1)))
                 .isNull();
     }
 }

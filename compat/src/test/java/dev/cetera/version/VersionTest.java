@@ -18,8 +18,8 @@ class VersionTest {
         assertThat(VersionPolicy.commonVersion(List.of(new Version(3, 10, 0), v33)))
                 .isEqualTo(new Version(3, 3, 0));
         assertThat(Version.parse("3.4.0-rc.0")).isEqualTo(new Version(3, 4, 0));
-        for (var bad : List.of("", "3", "3.3", "a.b.c", "not_decided", "3.3.0.0")) {
-            assertThat(Version.parse(bad)).as(bad).isNull();
+        for (var invalid : List.of("", "3", "3.3", "a.b.c", "not_decided", "3.3.0.0")) {
+            assertThat(Version.parse(invalid)).as(invalid).isNull();
         }
     }
 
@@ -39,7 +39,7 @@ class VersionTest {
     })
     void theLeaderChangesTheClusterVersionAsEtcdsDoes(
             String current, String lowest, String downgrade, String expected) {
-        var next = VersionPolicy.next(
+        var next = VersionPolicy.nextClusterVersion(
                 Objects.requireNonNull(Version.parse(current)),
                 Objects.requireNonNull(Version.parse(lowest)).withoutPatch(),
                 downgrade == null ? null : Version.parse(downgrade));
@@ -47,7 +47,7 @@ class VersionTest {
     }
 
     @Test
-    void aNewerClusterRefusesAnOlderProgram() {
+    void clusterVersionAboveTheMembersReleaseIsTooNew() {
         var release = new Version(3, 3, 27);
         assertThat(VersionPolicy.isTooNew(new Version(3, 3, 0), release)).isFalse();
         assertThat(VersionPolicy.isTooNew(new Version(3, 2, 0), release)).isFalse();

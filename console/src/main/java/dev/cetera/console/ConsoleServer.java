@@ -27,7 +27,7 @@ public final class ConsoleServer implements AutoCloseable {
     /// The largest response that the console's client should accept from the cluster.
     public static final int MAX_RECEIVE_BYTES = 32 << 20;
 
-    private static final String API = "/api/";
+    private static final String API_PREFIX = "/api/";
     private static final int MAX_BODY_BYTES = 8 << 20;
     private static final int MAX_REQUESTS = 8;
     private static final int MAX_STREAMS = 4;
@@ -39,9 +39,9 @@ public final class ConsoleServer implements AutoCloseable {
             "jdk.httpserver.maxConnections", "128");
 
     private final RequestGuard guard = new RequestGuard();
-    private final Semaphore requests = new Semaphore(MAX_REQUESTS, true);
-    private final Semaphore streams = new Semaphore(MAX_STREAMS, true);
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private final Semaphore requestPermits = new Semaphore(MAX_REQUESTS, true);
+    private final Semaphore streamPermits = new Semaphore(MAX_STREAMS, true);
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final String contentSecurityPolicy = Assets.contentSecurityPolicy();
     private final ConsoleOptions options;
     private final HttpServer http;
@@ -64,7 +64,7 @@ public final class ConsoleServer implements AutoCloseable {
     public static ConsoleServer start(Client client, ConsoleOptions options) throws IOException {
         SERVER_PROPERTIES.forEach(System.getProperties()::putIfAbsent);
         var server = new ConsoleServer(client, options);
-        server.http.setExecutor(server.threads);
+        server.http.setExecutor(server.executor);
         server.http.createContext("/", server::handle);
         server.http.start();
         return server;
@@ -99,9 +99,9 @@ public final class ConsoleServer implements AutoCloseable {
             try {
                 guard.checkOrigin(exchange.getRequestHeaders());
                 var path = String.valueOf(exchange.getRequestURI().getRawPath());
-                if (path.startsWith(API)) {
+                if (path.startsWith(API_PREFIX)) {
                     guard.checkToken(exchange.getRequestHeaders());
-                    call(path.substring(API.length()), exchange, response);
+                    call(path.substring(API_PREFIX.length()), exchange, response);
                 } else {
                     sendAsset(path, exchange);
                 }
@@ -130,12 +130,14 @@ public final class ConsoleServer implements AutoCloseable {
         if (route == null) {
             throw new ConsoleException(Reason.NOT_FOUND, "no such operation");
         }
-        boolean change = route.kind() == Routes.Kind.CHANGE || route.kind() == Routes.Kind.UPLOAD;
-        if (change && !options.allowWrites()) {
+        boolean isWrite = route.kind() == Routes.Kind.CHANGE || route.kind() == Routes.Kind.UPLOAD;
+        if (isWrite && !options.allowWrites()) {
             throw new ConsoleException(Reason.FORBIDDEN, "the console is read-only; start it with --allow-writes");
         }
-        requireMethod(exchange, change ? "POST" : "GET");
-        var permits = route.kind() == Routes.Kind.STREAM || route.kind() == Routes.Kind.UPLOAD ? streams : requests;
+        requireMethod(exchange, isWrite ? "POST" : "GET");
+        var permits = route.kind() == Routes.Kind.STREAM || route.kind() == Routes.Kind.UPLOAD
+                ? streamPermits
+                : requestPermits;
         if (!permits.tryAcquire(options.timeout().toMillis(), TimeUnit.MILLISECONDS)) {
             throw new ConsoleException(Reason.BUSY, "too many requests are in progress; close another console page");
         }
@@ -150,12 +152,12 @@ public final class ConsoleServer implements AutoCloseable {
         var query = exchange.getRequestURI().getRawQuery();
         return switch (kind) {
             case READ, STREAM -> new Parameters(query);
-            case CHANGE -> new Parameters(new String(body(exchange, MAX_BODY_BYTES), UTF_8));
-            case UPLOAD -> new Parameters(query, body(exchange, ExportFile.MAX_BYTES));
+            case CHANGE -> new Parameters(new String(readBody(exchange, MAX_BODY_BYTES), UTF_8));
+            case UPLOAD -> new Parameters(query, readBody(exchange, ExportFile.MAX_BYTES));
         };
     }
 
-    private static byte[] body(HttpExchange exchange, int maxBytes) throws IOException {
+    private static byte[] readBody(HttpExchange exchange, int maxBytes) throws IOException {
         var body = exchange.getRequestBody().readNBytes(maxBytes + 1);
         if (body.length > maxBytes) {
             throw new ConsoleException(Reason.TOO_LARGE, "the request is larger than " + (maxBytes >> 20) + " MiB");
@@ -172,7 +174,7 @@ public final class ConsoleServer implements AutoCloseable {
     @Override
     public void close() {
         http.stop(0);
-        var _ = threads.shutdownNow();
+        var _ = executor.shutdownNow();
         metrics.close();
     }
 }

@@ -54,7 +54,7 @@ final class Parameters {
         return values.containsKey(name);
     }
 
-    boolean is(String name) {
+    boolean isTrue(String name) {
         return text(name).equals("true");
     }
 
@@ -98,7 +98,7 @@ final class Parameters {
     }
 
     Secrets secrets() {
-        return is("reveal") ? Secrets.REVEALED : Secrets.HIDDEN;
+        return isTrue("reveal") ? Secrets.REVEALED : Secrets.HIDDEN;
     }
 
     /// Returns the parameter `value`, which is text unless the format is `HEX`. With `check`, text must be valid in the
@@ -108,10 +108,10 @@ final class Parameters {
             throw invalid("value", "present");
         }
         if (format() != Format.HEX) {
-            if (is("check")) {
+            if (isTrue("check")) {
                 checkSyntax();
             }
-            return Value.of(is("compact") ? JsonLayout.compact(text("value")) : text("value"));
+            return Value.of(isTrue("compact") ? JsonLayout.compact(text("value")) : text("value"));
         }
         return parse(
                 "value",

@@ -49,8 +49,8 @@ final class RequestGuard {
 
     /// Checks the bearer token. Applies to every request except those for static files.
     void checkToken(Headers headers) {
-        var given = String.valueOf(headers.getFirst("Authorization"));
-        if (!MessageDigest.isEqual(("Bearer " + token).getBytes(UTF_8), given.getBytes(UTF_8))) {
+        var authorization = String.valueOf(headers.getFirst("Authorization"));
+        if (!MessageDigest.isEqual(("Bearer " + token).getBytes(UTF_8), authorization.getBytes(UTF_8))) {
             throw new ConsoleException(Reason.BAD_TOKEN, "open the URL that ceteractl console printed");
         }
     }

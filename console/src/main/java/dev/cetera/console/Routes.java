@@ -6,7 +6,6 @@ import dev.cetera.client.KV;
 import dev.cetera.client.Lease;
 import dev.cetera.client.Maintenance;
 import dev.cetera.client.Watch;
-import dev.cetera.console.service.Accounts;
 import dev.cetera.console.service.Cached;
 import dev.cetera.console.service.ChangeFeed;
 import dev.cetera.console.service.ClusterMonitor;
@@ -22,6 +21,7 @@ import dev.cetera.console.service.ReadPermissions;
 import dev.cetera.console.service.Revisions;
 import dev.cetera.console.service.Sink;
 import dev.cetera.console.service.SpaceScanner;
+import dev.cetera.console.service.UsersAndRoles;
 import dev.cetera.console.service.Values;
 import java.io.IOException;
 import java.time.Duration;
@@ -69,19 +69,19 @@ final class Routes {
     record TopResult(@Nullable UsageReport usage) {}
 
     Routes(Client client, MetricsClient metrics, ConsoleOptions options) {
-        var login = client.config().login().map(ClientConfig.Login::user).orElse(null);
+        var user = client.config().login().map(ClientConfig.Login::user).orElse(null);
         var kv = client.kv().within(options.timeout());
         var auth = client.auth().within(options.timeout());
         var lease = client.lease().within(options.timeout());
-        permissions = new ReadPermissions(kv, auth, login == null ? options.certificateUser() : login);
+        permissions = new ReadPermissions(kv, auth, user == null ? options.certificateUser() : user);
         var leases = new Leases(lease);
-        var accounts = new Accounts(auth);
-        read("settings", _ -> new Settings(client.endpoints(), login, options.allowWrites()));
-        read("scope", _ -> permissions.summary());
-        read("access", p -> accounts.list(p.text("name")));
-        read("leases", p -> leases.list(p.text("id"), p.number("offset")));
-        read("lease", p -> leases.get(p.leaseId()));
-        change("revoke", p -> leases.revoke(p.leaseId(), p.text("digest")));
+        var usersAndRoles = new UsersAndRoles(auth);
+        addRead("settings", _ -> new Settings(client.endpoints(), user, options.allowWrites()));
+        addRead("scope", _ -> permissions.summary());
+        addRead("access", params -> usersAndRoles.list(params.text("name")));
+        addRead("leases", params -> leases.list(params.text("id"), params.number("offset")));
+        addRead("lease", params -> leases.get(params.leaseId()));
+        addChange("revoke", params -> leases.revoke(params.leaseId(), params.text("digest")));
         addKeyReads(kv);
         addKeyStreams(kv, client.watch(), () -> !client.connectedEndpoints().isEmpty());
         addKeyChanges(kv, lease);
@@ -98,56 +98,81 @@ final class Routes {
     }
 
     private void addKeyReads(KV kv) {
-        read(
+        addRead(
                 "tree",
-                p -> new KeyTree(kv, permissions.scope()).list(p.key("prefix"), p.key("from"), p.number("revision")));
-        read("count", p -> new KeyTree(kv).count(p.key("prefix"), 0));
+                params -> new KeyTree(kv, permissions.scope())
+                        .list(params.key("prefix"), params.key("from"), params.number("revision")));
+        addRead("count", params -> new KeyTree(kv).count(params.key("prefix"), 0));
 
         var revisions = new Revisions(kv);
-        read("revisions", _ -> revisions.span());
-        read("deletion", p -> revisions.deletion(p.key("key")));
+        addRead("revisions", _ -> revisions.span());
+        addRead("deletion", params -> revisions.deletion(params.key("key")));
 
         var values = new Values(kv);
-        read("value", p -> values.detail(p.key("key"), p.number("revision"), p.format(), p.is("whole"), p.secrets()));
-        read("head", p -> values.head(p.key("key")));
-        read("source", p -> values.source(p.key("key"), p.secrets()));
-        read("history", p -> values.history(p.key("key"), p.number("revision")));
-        read("diff", p -> values.diff(p.key("key"), p.requiredNumber("from"), p.number("to"), p.secrets()));
+        addRead(
+                "value",
+                params -> values.detail(
+                        params.key("key"),
+                        params.number("revision"),
+                        params.format(),
+                        params.isTrue("whole"),
+                        params.secrets()));
+        addRead("head", params -> values.head(params.key("key")));
+        addRead("source", params -> values.source(params.key("key"), params.secrets()));
+        addRead("history", params -> values.history(params.key("key"), params.number("revision")));
+        addRead(
+                "diff",
+                params -> values.diff(
+                        params.key("key"), params.requiredNumber("from"), params.number("to"), params.secrets()));
     }
 
     private void addKeyStreams(KV kv, Watch watch, BooleanSupplier connected) {
         var scanner = new SpaceScanner(kv);
-        stream("space", (p, sink) -> scanner.scan(permissions.scope(), p.key("prefix"), sink));
-        stream(
+        addStream("space", (params, sink) -> scanner.scan(permissions.scope(), params.key("prefix"), sink));
+        addStream(
                 "watch",
-                (p, sink) -> new ChangeFeed(kv, watch, connected, p.key("prefix")).stream(permissions.scope(), sink));
-        stream("search", (p, sink) -> {
+                (params, sink) ->
+                        new ChangeFeed(kv, watch, connected, params.key("prefix")).stream(permissions.scope(), sink));
+        addStream("search", (params, sink) -> {
             var query = new KeySearch.Query(
-                    p.key("prefix"), p.key("from"), p.number("revision"), p.key("text"), p.is("values"));
+                    params.key("prefix"),
+                    params.key("from"),
+                    params.number("revision"),
+                    params.key("text"),
+                    params.isTrue("values"));
             new KeySearch(kv, permissions.scope(), query).run(sink);
         });
-        stream(
+        addStream(
                 "export",
-                (p, sink) -> new Exporter(kv, permissions.scope())
-                        .export(p.key("prefix"), p.number("revision"), p.secrets(), sink));
+                (params, sink) -> new Exporter(kv, permissions.scope())
+                        .export(params.key("prefix"), params.number("revision"), params.secrets(), sink));
     }
 
     private void addKeyChanges(KV kv, Lease lease) {
-        upload("import-plan", (p, sink) -> sink.send(new Importer(kv, p.file()).plan(sink)));
-        upload(
+        addUpload("import-plan", (params, sink) -> sink.send(new Importer(kv, params.file()).plan(sink)));
+        addUpload(
                 "import",
-                (p, sink) -> new Importer(kv, p.file())
-                        .apply(p.requiredNumber("revision"), p.choice("existing", Importer.Existing.class), sink));
+                (params, sink) -> new Importer(kv, params.file())
+                        .apply(
+                                params.requiredNumber("revision"),
+                                params.choice("existing", Importer.Existing.class),
+                                sink));
 
         var changes = new KeyChanges(kv, lease);
-        change("put", p -> changes.put(p.key("key"), p.value(), p.requiredNumber("modRevision")));
-        change("put-with-ttl", p -> changes.createWithTtl(p.key("key"), p.value(), p.requiredNumber("ttl")));
-        change(
+        addChange(
+                "put", params -> changes.put(params.key("key"), params.value(), params.requiredNumber("modRevision")));
+        addChange(
+                "put-with-ttl",
+                params -> changes.createWithTtl(params.key("key"), params.value(), params.requiredNumber("ttl")));
+        addChange(
                 "restore",
-                p -> changes.restore(p.key("key"), p.requiredNumber("revision"), p.requiredNumber("modRevision")));
-        change("delete", p -> changes.delete(p.key("key"), p.requiredNumber("modRevision")));
-        change("delete-prefix", p -> changes.deletePrefix(p.key("prefix"), p.requiredNumber("revision")));
-        change("compact", p -> changes.compact(p.requiredNumber("revision")));
+                params -> changes.restore(
+                        params.key("key"), params.requiredNumber("revision"), params.requiredNumber("modRevision")));
+        addChange("delete", params -> changes.delete(params.key("key"), params.requiredNumber("modRevision")));
+        addChange(
+                "delete-prefix",
+                params -> changes.deletePrefix(params.key("prefix"), params.requiredNumber("revision")));
+        addChange("compact", params -> changes.compact(params.requiredNumber("revision")));
     }
 
     private void addClusterRoutes(Client client, MetricsClient metrics, ConsoleOptions options) {
@@ -157,38 +182,40 @@ final class Routes {
         var overview =
                 new Cached<>(SAMPLE_LIFETIME, new ClusterMonitor(client, members, metrics, probeTimeout)::sample);
         var findings = new Cached<>(FINDINGS_LIFETIME, options.doctor());
-        read("cluster", _ -> overview.get());
+        addRead("cluster", _ -> overview.get());
         var status = new Cached<>(SAMPLE_LIFETIME, options.status());
-        read("status", _ -> new StatusResult(status.get().orElse(null)));
+        addRead("status", _ -> new StatusResult(status.get().orElse(null)));
         var usage = new Cached<>(SAMPLE_LIFETIME, options.usage());
-        read("top", _ -> new TopResult(usage.get().orElse(null)));
-        read("findings", _ -> findings.get());
+        addRead("top", _ -> new TopResult(usage.get().orElse(null)));
+        addRead("findings", _ -> findings.get());
 
         Map<String, Consumer<Parameters>> maintenance = Map.of(
-                "move-leader", p -> members.moveLeader(p.memberId()),
-                "defragment", p -> members.defragment(p.memberId()),
-                "disarm", p -> members.disarm(p.memberId(), p.choice("kind", Maintenance.AlarmKind.class)));
-        maintenance.forEach((name, action) -> change(name, p -> {
-            action.accept(p);
+                "move-leader", params -> members.moveLeader(params.memberId()),
+                "defragment", params -> members.defragment(params.memberId()),
+                "disarm",
+                        params ->
+                                members.disarm(params.memberId(), params.choice("kind", Maintenance.AlarmKind.class)));
+        maintenance.forEach((name, action) -> addChange(name, params -> {
+            action.accept(params);
             overview.invalidate();
             findings.invalidate();
             return Map.of();
         }));
     }
 
-    private void read(String name, Function<Parameters, Object> operation) {
-        routes.put(name, new Route(Kind.READ, (p, sink) -> sink.send(operation.apply(p))));
+    private void addRead(String name, Function<Parameters, Object> operation) {
+        routes.put(name, new Route(Kind.READ, (params, sink) -> sink.send(operation.apply(params))));
     }
 
-    private void stream(String name, Handler handler) {
+    private void addStream(String name, Handler handler) {
         routes.put(name, new Route(Kind.STREAM, handler));
     }
 
-    private void upload(String name, Handler handler) {
+    private void addUpload(String name, Handler handler) {
         routes.put(name, new Route(Kind.UPLOAD, handler));
     }
 
-    private void change(String name, Function<Parameters, Object> operation) {
-        routes.put(name, new Route(Kind.CHANGE, (p, sink) -> sink.send(operation.apply(p))));
+    private void addChange(String name, Function<Parameters, Object> operation) {
+        routes.put(name, new Route(Kind.CHANGE, (params, sink) -> sink.send(operation.apply(params))));
     }
 }

@@ -57,22 +57,22 @@ public final class Ctl {
         try {
             line = CommandLine.read(program.root(), arguments);
         } catch (CommandLine.NoSuchCommandException e) {
-            e.explained(program.root().name()).forEach(terminal.err()::println);
+            e.errorLines(program.root().name()).forEach(terminal.err()::println);
             return ExitCode.ERROR.code();
         } catch (UsageException e) {
-            return badUsage(arguments, e);
+            return reportUsageError(arguments, e);
         }
-        if (line.asks() == CommandLine.Action.HELP) {
-            printHelp(line.command(), Help.Trigger.WHEN_ASKED_FOR);
+        if (line.action() == CommandLine.Action.HELP) {
+            printHelp(line.command(), Help.Trigger.REQUESTED);
             return ExitCode.SUCCESS.code();
         }
         if (line.command().name().equals(Commands.HELP.name())) {
-            return help(line.words());
+            return help(line.args());
         }
         var action = line.command().action();
         if (action == null) {
-            boolean bare = arguments.stream().noneMatch(each -> each.startsWith("-"));
-            printHelp(line.command(), bare ? Help.Trigger.INSTEAD_OF_A_COMMAND : Help.Trigger.WHEN_ASKED_FOR);
+            boolean hasNoFlags = arguments.stream().noneMatch(argument -> argument.startsWith("-"));
+            printHelp(line.command(), hasNoFlags ? Help.Trigger.MISSING_SUBCOMMAND : Help.Trigger.REQUESTED);
             suggestSubcommand(line);
             return ExitCode.SUCCESS.code();
         }
@@ -81,9 +81,9 @@ public final class Ctl {
 
     /// Suggests similar names for an unknown subcommand. etcdctl prints only the group's help.
     private void suggestSubcommand(CommandLine<Session> line) {
-        var similar = line.words().isEmpty()
+        var similar = line.args().isEmpty()
                 ? List.<String>of()
-                : line.command().similar(line.words().getFirst());
+                : line.command().suggestions(line.args().getFirst());
         if (!similar.isEmpty()) {
             terminal.out().flush();
             terminal.err().println("Did you mean this?");
@@ -100,10 +100,10 @@ public final class Ctl {
             } catch (CommandException e) {
                 return failWithDiagnosis(reviseUsageError(e, session), session);
             } catch (EtcdException e) {
-                return failWithDiagnosis(new CommandException(ExitCode.ERROR, RpcException.told(e)), session);
+                return failWithDiagnosis(new CommandException(ExitCode.ERROR, RpcException.goMessage(e)), session);
             }
         } catch (IOException e) {
-            return fail(new CommandException(ExitCode.IO, IoErrors.of(e)));
+            return fail(new CommandException(ExitCode.IO, IoErrors.describe(e)));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return ExitCode.INTERRUPTED.code();
@@ -114,7 +114,7 @@ public final class Ctl {
 
     private static CommandException reviseUsageError(CommandException failure, Session session) {
         var message = String.valueOf(failure.getMessage());
-        if (failure.exit() != ExitCode.BAD_ARGUMENTS
+        if (failure.exitCode() != ExitCode.BAD_ARGUMENTS
                 || !message.endsWith(".")
                 || !session.has(Feature.CTL_REVISED_USAGE_ERRORS)) {
             return failure;
@@ -124,8 +124,8 @@ public final class Ctl {
 
     /// Prints the connection diagnosis and then the error, because scripts look for the error in the last line.
     private int failWithDiagnosis(CommandException failure, Session session) throws InterruptedException {
-        if (!failure.isTold()) {
-            var diagnoses = session.troubles(failure);
+        if (!failure.isReported()) {
+            var diagnoses = session.diagnose(failure);
             // Close the session first: callers that react to the error expect it to be the program's last action.
             session.close();
             diagnoses.forEach(terminal.err()::println);
@@ -135,27 +135,27 @@ public final class Ctl {
 
     private int fail(CommandException failure) {
         terminal.out().flush();
-        if (!failure.isTold()) {
+        if (!failure.isReported()) {
             terminal.err().println("Error: " + failure.getMessage());
         }
         return failure.code();
     }
 
     private int help(List<String> words) {
-        var command = CommandLine.named(program.root(), words);
+        var command = CommandLine.findCommand(program.root(), words);
         if (command == program.root() && !words.isEmpty()) {
             terminal.err()
                     .print("Unknown help topic "
-                            + words.stream().map(each -> "`" + each + "`").toList() + ".");
+                            + words.stream().map(word -> "`" + word + "`").toList() + ".");
         }
-        printHelp(command, Help.Trigger.WHEN_ASKED_FOR);
+        printHelp(command, Help.Trigger.REQUESTED);
         return ExitCode.SUCCESS.code();
     }
 
     /// Prints the error, the command's help, and the error again, as etcdctl does.
-    private int badUsage(List<String> arguments, UsageException error) {
+    private int reportUsageError(List<String> arguments, UsageException error) {
         terminal.err().println("Error: " + error.getMessage());
-        printHelp(CommandLine.named(program.root(), arguments), Help.Trigger.WHEN_ASKED_FOR);
+        printHelp(CommandLine.findCommand(program.root(), arguments), Help.Trigger.REQUESTED);
         terminal.out().flush();
         terminal.err().println();
         terminal.err().println("Error: " + error.getMessage());

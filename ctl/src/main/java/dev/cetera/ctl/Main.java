@@ -34,7 +34,7 @@ public final class Main {
     }
 
     /// Returns the terminal width from `stty`, because Java has no API for it.
-    private static int width() {
+    private static int terminalWidth() {
         try {
             var stty = new ProcessBuilder("stty", "size")
                     .redirectInput(new File("/dev/tty"))
@@ -49,7 +49,7 @@ public final class Main {
     }
 
     /// Sets terminal echo with `stty`. Java's console can do so only if standard output is also a terminal.
-    private static void echo(Terminal.Echo mode) {
+    private static void setEcho(Terminal.Echo mode) {
         try {
             var _ = new ProcessBuilder("stty", mode == Terminal.Echo.ON ? "echo" : "-echo")
                     .redirectInput(ProcessBuilder.Redirect.INHERIT)
@@ -67,16 +67,16 @@ public final class Main {
     /// Returns the arguments with their original bytes. Java replaces invalid UTF-8 with U+FFFD, which would
     /// corrupt binary keys and values.
     private static List<String> rawArguments(String[] arguments) {
-        if (Stream.of(arguments).noneMatch(each -> each.contains("\ufffd"))) {
+        if (Stream.of(arguments).noneMatch(argument -> argument.contains("\ufffd"))) {
             return List.of(arguments);
         }
         try {
             // Arguments are NUL-terminated, and the JVM's own come first.
             var bytes = Files.readAllBytes(Path.of("/proc/self/cmdline"));
-            var all = new String(bytes, StandardCharsets.ISO_8859_1).split("\0", -1);
-            return Stream.of(all)
-                    .limit(all.length - 1)
-                    .skip(all.length - 1 - arguments.length)
+            var processArguments = new String(bytes, StandardCharsets.ISO_8859_1).split("\0", -1);
+            return Stream.of(processArguments)
+                    .limit(processArguments.length - 1)
+                    .skip(processArguments.length - 1 - arguments.length)
                     .map(RawText::ofLatin1)
                     .toList();
         } catch (IOException e) {
@@ -85,7 +85,7 @@ public final class Main {
     }
 
     public static void main(String[] arguments) {
-        Signals.endProgram();
+        Signals.restoreDefaultAction();
         // Library logs appear only with --debug. The commands report failures themselves.
         if (!List.of(arguments).contains("--debug")) {
             GRPC_LOGGER.setLevel(Level.OFF);
@@ -95,7 +95,8 @@ public final class Main {
                 false,
                 StandardCharsets.UTF_8);
         var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
-        var terminal = new Terminal(System.in, out, err, System.getenv(), Main::console, Main::echo, Main::width);
+        var terminal =
+                new Terminal(System.in, out, err, System.getenv(), Main::console, Main::setEcho, Main::terminalWidth);
         int code = new Ctl(terminal).run(rawArguments(arguments));
         // Halt, because the commands have released their resources and nothing else needs an orderly shutdown. The JVM
         // waits up to 300 ms for threads in native code, such as network I/O threads, but those have already stopped.

@@ -57,17 +57,17 @@ final class TrainingRun {
     static void main(String[] arguments) {
         var endpoint = "--endpoints=" + arguments[1];
         for (var command : COMMANDS) {
-            run("3", 0, words(endpoint + " --dial-timeout=1m --command-timeout=1m " + command));
+            run("3", 0, splitArguments(endpoint + " --dial-timeout=1m --command-timeout=1m " + command));
         }
         for (var command : FAILING_COMMANDS) {
-            run("3", 1, words(endpoint + " " + command));
+            run("3", 1, splitArguments(endpoint + " " + command));
         }
         for (var command : V2_COMMANDS) {
-            run("2", 0, words(endpoint + " --timeout=1m --total-timeout=1m " + command));
+            run("2", 0, splitArguments(endpoint + " --timeout=1m --total-timeout=1m " + command));
         }
         var directory = Path.of(arguments[0]);
         for (var keyType : List.of("rsa", "ec")) {
-            var line = words("get key --command-timeout=1m --endpoints=https://" + arguments[2]);
+            var line = splitArguments("get key --command-timeout=1m --endpoints=https://" + arguments[2]);
             line.add("--cacert=" + directory.resolve("ca.pem"));
             line.add("--cert=" + directory.resolve(keyType + ".pem"));
             line.add("--key=" + directory.resolve(keyType + "-key.pem"));
@@ -76,7 +76,7 @@ final class TrainingRun {
         Main.main(new String[] {"get", "key", endpoint});
     }
 
-    private static List<String> words(String line) {
+    private static List<String> splitArguments(String line) {
         return new ArrayList<>(List.of(line.split(" ")));
     }
 

@@ -1,6 +1,6 @@
 package dev.cetera.ctl;
 
-import static dev.cetera.ctl.CommandResult.line;
+import static dev.cetera.ctl.CommandResult.runCtl;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -38,13 +38,14 @@ final class ArchiveFormatTest {
 
     @ParameterizedTest
     @CsvSource({"--to-revision=3, a=1 b=1", "--to-revision=5, a=2", "--to-latest, a=2 c=1"})
-    void itIsRestored(String moment, String keys, @TempDir Path root) throws IOException, URISyntaxException {
+    void format2ArchiveRestoresToEachRevision(String targetFlag, String keys, @TempDir Path root)
+            throws IOException, URISyntaxException {
         var data = root.resolve("data");
 
-        var result = line(
+        var result = runCtl(
                 "backup",
                 "restore",
-                moment,
+                targetFlag,
                 "--from=" + resource("backup-format-2"),
                 "--identity=" + resource("backup-format-2.key"),
                 "--data-dir=" + data);
@@ -55,7 +56,7 @@ final class ArchiveFormatTest {
                 .containsExactly(keys.split(" ", -1));
     }
 
-    private static Path copyTo(Path root) throws IOException, URISyntaxException {
+    private static Path copyArchiveTo(Path root) throws IOException, URISyntaxException {
         var backup = Files.createDirectory(root.resolve("backup"));
         try (var files = Files.list(resource("backup-format-2"))) {
             for (var file : files.toList()) {
@@ -66,16 +67,16 @@ final class ArchiveFormatTest {
     }
 
     @Test
-    void itsChainIsContinued(@TempDir Path root) throws Exception {
-        var backup = copyTo(root);
+    void writerAppendsToTheChainOfAFormat2Archive(@TempDir Path root) throws Exception {
+        var backup = copyArchiveTo(root);
         var key = resource("backup-format-2.key");
         var identity = new SecretKeySpec(Files.readAllLines(key).getLast().getBytes(UTF_8), "X25519");
         var recipient = new String(new X25519KeyFactory().translateKey(identity).getEncoded(), UTF_8);
-        try (var store = ObjectStore.at(backup.toString(), Map.of());
+        try (var store = ObjectStore.forLocation(backup.toString(), Map.of());
                 var archive =
                         Archive.open(store, Encryption.to(List.of(recipient)), Disk.real(), root.resolve("spool"))) {
             assertThat(archive.resume(Assertions::fail)).isEmpty();
-            try (var writer = archive.writer(archive.checkedLast(Envelope.NONE), System::nanoTime)) {
+            try (var writer = archive.writer(archive.checkedLastEnvelope(Envelope.NONE), System::nanoTime)) {
                 assertThat(writer.gap()).isNull();
                 var end = writer.committed().end();
                 assertThat(end.digest()).isNotNull();
@@ -94,10 +95,10 @@ final class ArchiveFormatTest {
             }
         }
 
-        assertThat(line("backup", "verify", "--from=" + backup, "--identity=" + key)
+        assertThat(runCtl("backup", "verify", "--from=" + backup, "--identity=" + key)
                         .out())
                 .startsWith("chain 1: ok");
-        assertThat(line(
+        assertThat(runCtl(
                                 "backup",
                                 "restore",
                                 "--to-latest",
@@ -109,12 +110,12 @@ final class ArchiveFormatTest {
     }
 
     @Test
-    void aSnapshotBeyondTheLogShowsThatTheEndIsLost(@TempDir Path root) throws Exception {
-        var backup = copyTo(root);
+    void snapshotBeyondTheLogIsReportedAsAMissingSegment(@TempDir Path root) throws Exception {
+        var backup = copyArchiveTo(root);
         var snapshot = "snapshot-00000001-000000000000000000%d-20261228T234250.142Z-1b9e009e07615a96.db.age";
         Files.copy(backup.resolve(snapshot.formatted(3)), backup.resolve(snapshot.formatted(9)));
 
-        assertThat(line("backup", "list", "--from=" + backup).err())
+        assertThat(runCtl("backup", "list", "--from=" + backup).err())
                 .contains("missing log segment (revision 7 of chain 1");
     }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.ctl;
 
-import static dev.cetera.ctl.CommandResult.line;
+import static dev.cetera.ctl.CommandResult.runCtl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.leasepb.Lease;
@@ -57,13 +57,13 @@ final class BackupFormatTest {
         }
     }
 
-    private CommandResult backup(String words) {
-        var all = new ArrayList<>(List.of(("backup " + words).split(" ", -1)));
-        all.add("--from=" + backup);
-        if (words.startsWith("restore")) {
-            all.add("--data-dir=" + data);
+    private CommandResult backup(String arguments) {
+        var commandLine = new ArrayList<>(List.of(("backup " + arguments).split(" ", -1)));
+        commandLine.add("--from=" + backup);
+        if (arguments.startsWith("restore")) {
+            commandLine.add("--data-dir=" + data);
         }
-        return line(all.toArray(String[]::new));
+        return runCtl(commandLine.toArray(String[]::new));
     }
 
     private List<String> restoredKeys() throws IOException {
@@ -73,7 +73,7 @@ final class BackupFormatTest {
     }
 
     @Test
-    void itIsListedAndVerified() {
+    void format1BackupIsListedAndVerified() {
         assertThat(backup("list").out()).isEqualTo("""
                 1, 3bfb10883804c169, 3, 7, 2026-12-26T13:19:55.482Z, 2026-12-26T13:20:09.875Z, 1
                 2, 3bfb10883804c169, 9, 10, 2026-12-26T13:20:18.640Z, 2026-12-26T13:20:23.335Z, 1, \
@@ -96,8 +96,8 @@ final class BackupFormatTest {
         "--to-latest, d=3 e=1, 3600",
         "--to-time=2026-12-26T14:20:02+01:00, a=2 c=1 leased=1, 3600"
     })
-    void itIsRestoredAboveEveryKnownRevision(String moment, String keys, long ttl) throws IOException {
-        var result = backup("restore --bump-revision=4 " + moment);
+    void restoreBumpsTheRevisionAboveEveryKnownOne(String targetFlag, String keys, long ttl) throws IOException {
+        var result = backup("restore --bump-revision=4 " + targetFlag);
         assertThat(result.code()).as(result.err()).isZero();
         assertThat(String.join(" ", restoredKeys())).isEqualTo(keys);
         try (var tx = Bolt.view(Disk.real(), db)) {
@@ -108,7 +108,7 @@ final class BackupFormatTest {
     }
 
     @Test
-    void itsChangesAreListed() throws IOException {
+    void backupLogListsTheRecordedChanges() throws IOException {
         assertThat(backup("log").out().replaceAll("2026-\\S+ ", "")).isEqualTo("""
                 1, 4, PUT, "leased"
                 1, 5, PUT, "a"
@@ -127,10 +127,10 @@ final class BackupFormatTest {
                 .hasSize(4);
 
         Files.write(log, Arrays.copyOf(Files.readAllBytes(log), 450));
-        var damaged = backup("log");
-        assertThat(damaged.code()).isEqualTo(3);
-        assertThat(damaged.err()).contains(log.toString());
-        assertThat(damaged.out().lines()).hasSize(5);
+        var damagedResult = backup("log");
+        assertThat(damagedResult.code()).isEqualTo(3);
+        assertThat(damagedResult.err()).contains(log.toString());
+        assertThat(damagedResult.out().lines()).hasSize(5);
     }
 
     @Test
@@ -140,7 +140,7 @@ final class BackupFormatTest {
     }
 
     @Test
-    void withoutABumpRevisionAndHistoryStay() throws IOException {
+    void restoreWithoutBumpKeepsRevisionAndHistory() throws IOException {
         assertThat(backup("restore --to-revision=5 --bump-revision=0").err()).contains("revisions up to 10");
         try (var tx = Bolt.view(Disk.real(), db)) {
             assertThat(KeyHistory.revision(tx)).isEqualTo(5);
@@ -152,14 +152,14 @@ final class BackupFormatTest {
     void aTruncatedLogIsNamedAndItsLastGoodRevisionRestores() throws IOException {
         var bytes = Files.readAllBytes(log);
         Files.write(log, Arrays.copyOf(bytes, 450));
-        var verified = backup("verify");
-        assertThat(verified.code()).isEqualTo(3);
-        assertThat(verified.out()).contains("chain 1: FAILED", log.toString(), "chain 2: ok");
+        var verifyResult = backup("verify");
+        assertThat(verifyResult.code()).isEqualTo(3);
+        assertThat(verifyResult.out()).contains("chain 1: FAILED", log.toString(), "chain 2: ok");
         assertThat(backup("list").err()).contains("truncated to 450 of 608 bytes");
 
-        var refused = backup("restore --to-revision=7");
-        assertThat(refused.code()).isEqualTo(3);
-        assertThat(refused.err()).contains(log.toString(), "--to-revision 5 restores");
+        var restoreResult = backup("restore --to-revision=7");
+        assertThat(restoreResult.code()).isEqualTo(3);
+        assertThat(restoreResult.err()).contains(log.toString(), "--to-revision 5 restores");
         assertThat(data.getParent()).doesNotExist();
         assertThat(backup("restore --to-revision=5").code()).isZero();
         assertThat(restoredKeys()).containsExactly("a=2", "c=1", "leased=1");
@@ -185,8 +185,8 @@ final class BackupFormatTest {
         "revert --prefix=a, 128, either --to-revision or --to-time",
         "list extra, 128, takes no arguments"
     })
-    void badInputIsRefusedAndLeavesNothing(String words, int code, String message) {
-        var result = backup(words);
+    void badInputIsRejectedAndCreatesNoFiles(String arguments, int code, String message) {
+        var result = backup(arguments);
         assertThat(result.err()).contains(message);
         assertThat(result.code()).isEqualTo(code);
         assertThat(data.getParent()).doesNotExist();
@@ -197,14 +197,14 @@ final class BackupFormatTest {
         Files.delete(backup.resolve("00000002-0000000000000000009-20261226T132018.640Z.db"));
         var problem = "chain 2 has no snapshot, so its revisions up to 10 cannot be restored";
 
-        for (var words : List.of("verify", "verify -w json", "verify --to-latest")) {
-            var verified = backup(words);
-            assertThat(verified.code()).isEqualTo(3);
-            assertThat(verified.out()).contains(problem);
+        for (var arguments : List.of("verify", "verify -w json", "verify --to-latest")) {
+            var verifyResult = backup(arguments);
+            assertThat(verifyResult.code()).isEqualTo(3);
+            assertThat(verifyResult.out()).contains(problem);
         }
-        var refused = backup("restore --to-latest");
-        assertThat(refused.code()).isEqualTo(3);
-        assertThat(refused.err()).contains(problem, "add --chain 1");
+        var restoreResult = backup("restore --to-latest");
+        assertThat(restoreResult.code()).isEqualTo(3);
+        assertThat(restoreResult.err()).contains(problem, "add --chain 1");
         assertThat(data.getParent()).doesNotExist();
         assertThat(backup("restore --to-latest --chain=1").out()).contains("as of revision 7 of chain 1");
     }
@@ -213,9 +213,9 @@ final class BackupFormatTest {
     void anOlderChainWithoutASnapshotIsAWarning() throws IOException {
         Files.delete(backup.resolve("00000001-0000000000000000003-20261226T131955.482Z.db"));
 
-        var verified = backup("verify");
-        assertThat(verified.code()).isZero();
-        assertThat(verified.err()).startsWith("Warning: chain 1 has no snapshot");
+        var verifyResult = backup("verify");
+        assertThat(verifyResult.code()).isZero();
+        assertThat(verifyResult.err()).startsWith("Warning: chain 1 has no snapshot");
     }
 
     @Test
@@ -229,15 +229,15 @@ final class BackupFormatTest {
     }
 
     @Test
-    void verifyLimitsTheAgeOfTheNewestRestorableMoment() {
-        var moment = "2026-12-26T13:20:23.335Z";
+    void verifyFailsIfTheBackupIsOlderThanMaxAge() {
+        var lastTime = "2026-12-26T13:20:23.335Z";
         long hours =
-                Duration.between(Instant.parse(moment), Instant.now()).abs().toHours();
+                Duration.between(Instant.parse(lastTime), Instant.now()).abs().toHours();
 
         assertThat(backup("verify --max-age=" + (hours + 2) + "h").code()).isZero();
-        var stale = backup("verify --max-age=1ms");
-        assertThat(stale.code()).isEqualTo(3);
-        assertThat(stale.out()).contains("chain 1: ok", "chain 2: FAILED", moment, "exceeds --max-age");
+        var staleResult = backup("verify --max-age=1ms");
+        assertThat(staleResult.code()).isEqualTo(3);
+        assertThat(staleResult.out()).contains("chain 1: ok", "chain 2: FAILED", lastTime, "exceeds --max-age");
         assertThat(backup("verify --max-age=0s").err()).contains("must be positive");
     }
 }

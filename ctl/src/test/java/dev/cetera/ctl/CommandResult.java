@@ -11,16 +11,16 @@ import java.util.Optional;
 
 /// The exit code and the output of one command line.
 record CommandResult(int code, String out, String err) {
-    static CommandResult line(String... words) {
-        return line(Map.of(), words);
+    static CommandResult runCtl(String... arguments) {
+        return runCtl(Map.of(), arguments);
     }
 
-    static CommandResult line(Map<String, String> environment, String... words) {
-        return line(environment, new ByteArrayOutputStream(), words);
+    static CommandResult runCtl(Map<String, String> environment, String... arguments) {
+        return runCtl(environment, new ByteArrayOutputStream(), arguments);
     }
 
     /// @param err may be read while the command runs
-    static CommandResult line(Map<String, String> environment, ByteArrayOutputStream err, String... words) {
+    static CommandResult runCtl(Map<String, String> environment, ByteArrayOutputStream err, String... arguments) {
         var out = new ByteArrayOutputStream();
         var terminal = new Terminal(
                 new ByteArrayInputStream(new byte[0]),
@@ -30,7 +30,7 @@ record CommandResult(int code, String out, String err) {
                 Optional::empty,
                 _ -> {},
                 () -> 80);
-        int code = new Ctl(terminal).run(List.of(words));
+        int code = new Ctl(terminal).run(List.of(arguments));
         return new CommandResult(code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
 }

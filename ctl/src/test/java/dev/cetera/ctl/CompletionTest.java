@@ -14,7 +14,7 @@ class CompletionTest {
     private final Completion completion = new Completion(Commands.ROOT);
 
     /// Returns bash's completions for the last word of a line that is already split into words.
-    private String offered(String... words) throws IOException {
+    private String bashCompletions(String... words) throws IOException {
         var quoted = Stream.of(words).map(word -> "'" + word + "'").collect(Collectors.joining(" "));
         var bash = new ProcessBuilder("bash", "--norc", "-s")
                 .redirectErrorStream(true)
@@ -28,24 +28,24 @@ class CompletionTest {
     }
 
     @Test
-    void bashOffersCommandsBehindTheOnesThatStandThere() throws IOException {
-        assertThat(offered("ceteractl", "sn")).isEqualTo("snapshot");
-        assertThat(offered("ceteractl", "snapshot", "")).isEqualTo("save restore status");
-        assertThat(offered("ceteractl", "--endpoints", "=", "a", "--hex", "lease", "re"))
+    void bashCompletesCommandsAndSubcommands() throws IOException {
+        assertThat(bashCompletions("ceteractl", "sn")).isEqualTo("snapshot");
+        assertThat(bashCompletions("ceteractl", "snapshot", "")).isEqualTo("save restore status");
+        assertThat(bashCompletions("ceteractl", "--endpoints", "=", "a", "--hex", "lease", "re"))
                 .isEqualTo("revoke");
-        assertThat(offered("ceteractl", "--endpoints", "lease", "re")).isEmpty();
+        assertThat(bashCompletions("ceteractl", "--endpoints", "lease", "re")).isEmpty();
     }
 
     @Test
-    void bashOffersTheFlagsOfTheCommandAndTheirValues() throws IOException {
-        assertThat(offered("ceteractl", "get", "a", "--p")).isEqualTo("--password --prefix --print-value-only");
-        assertThat(offered("ceteractl", "get", "-w", "")).isEqualTo("fields json protobuf simple table");
-        assertThat(offered("ceteractl", "get", "--write-out", "=", "j")).isEqualTo("json");
-        assertThat(offered("ceteractl", "--user", "")).isEmpty();
+    void bashCompletesFlagsAndTheirValues() throws IOException {
+        assertThat(bashCompletions("ceteractl", "get", "a", "--p")).isEqualTo("--password --prefix --print-value-only");
+        assertThat(bashCompletions("ceteractl", "get", "-w", "")).isEqualTo("fields json protobuf simple table");
+        assertThat(bashCompletions("ceteractl", "get", "--write-out", "=", "j")).isEqualTo("json");
+        assertThat(bashCompletions("ceteractl", "--user", "")).isEmpty();
     }
 
     @Test
-    void theOtherShellsHaveEveryCommandAndEveryFlag() {
+    void zshAndFishScriptsListCommandsAndFlags() {
         assertThat(completion.zsh())
                 .startsWith("#compdef ceteractl\n")
                 .contains(

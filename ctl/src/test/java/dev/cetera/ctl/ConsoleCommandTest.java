@@ -9,15 +9,16 @@ import org.junit.jupiter.api.Test;
 class ConsoleCommandTest {
     @Test
     void aPortOutOfRangeIsRefused() {
-        assertThat(CommandResult.line("console", "--port=65536"))
+        assertThat(CommandResult.runCtl("console", "--port=65536"))
                 .isEqualTo(new CommandResult(128, "", "Error: --port must be from 0 to 65535, not 65536\n"));
     }
 
     @Test
-    void aPortInUseIsNamed() throws Exception {
-        try (var taken = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-            var address = "127.0.0.1:" + taken.getLocalPort();
-            var result = CommandResult.line("console", "--port=" + taken.getLocalPort(), "--endpoints=" + address);
+    void portInUseIsReportedWithItsAddress() throws Exception {
+        try (var boundSocket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+            var address = "127.0.0.1:" + boundSocket.getLocalPort();
+            var result =
+                    CommandResult.runCtl("console", "--port=" + boundSocket.getLocalPort(), "--endpoints=" + address);
             assertThat(result.code()).isEqualTo(1);
             assertThat(result.out()).isEmpty();
             assertThat(result.err())

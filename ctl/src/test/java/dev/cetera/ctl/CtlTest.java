@@ -14,14 +14,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// Parsing, help and error reporting, which need no cluster.
 class CtlTest {
     @Test
-    void theVersionIsThatOfTheEtcdctlItIsLike() {
-        assertThat(CommandResult.line("version"))
+    void versionDefaultsToEtcdctl33() {
+        assertThat(CommandResult.runCtl("version"))
                 .isEqualTo(new CommandResult(0, "etcdctl version: 3.3.27\nAPI version: 3.3\n", ""));
     }
 
     @Test
-    void anUnknownCommandIsToldWithThoseThatMayHaveBeenMeant() {
-        var commandResult = CommandResult.line("l");
+    void unknownCommandSuggestsSimilarOnes() {
+        var commandResult = CommandResult.runCtl("l");
         assertThat(commandResult.code()).isEqualTo(1);
         assertThat(commandResult.err()).startsWith("""
                 Error: unknown command "l" for "ceteractl"
@@ -37,30 +37,30 @@ class CtlTest {
 
     @Test
     void aSubcommandIsSuggestedWithItsGroup() {
-        assertThat(CommandResult.line("doctor").err()).contains("Did you mean this?\n\tcluster doctor\n");
-        assertThat(CommandResult.line("member", "lst").err()).isEqualTo("Did you mean this?\n\tmember list\n");
+        assertThat(CommandResult.runCtl("doctor").err()).contains("Did you mean this?\n\tcluster doctor\n");
+        assertThat(CommandResult.runCtl("member", "lst").err()).isEqualTo("Did you mean this?\n\tmember list\n");
     }
 
     @Test
-    void anUnknownFlagIsToldAroundThePageOfItsCommand() {
-        var commandResult = CommandResult.line("get", "--nosuch");
+    void unknownFlagIsReportedBeforeAndAfterTheHelp() {
+        var commandResult = CommandResult.runCtl("get", "--nosuch");
         assertThat(commandResult.code()).isEqualTo(1);
         assertThat(commandResult.err()).isEqualTo("Error: unknown flag: --nosuch\n\nError: unknown flag: --nosuch\n");
         assertThat(commandResult.out()).startsWith("NAME:\n\tget - Reads a key or a range of keys\n");
     }
 
-    private static void fails(int code, String error, String... words) {
-        assertThat(CommandResult.line(words)).isEqualTo(new CommandResult(code, "", "Error: " + error + "\n"));
+    private static void assertFails(int code, String error, String... arguments) {
+        assertThat(CommandResult.runCtl(arguments)).isEqualTo(new CommandResult(code, "", "Error: " + error + "\n"));
     }
 
     @Test
-    void wrongArgumentsEndWith128AndValuesThatAreNoneWith4() {
-        fails(128, "range command needs arguments.", "get");
-        fails(4, "unsupported output format", "get", "a", "-w", "bogus");
-        fails(4, "bad sort order up", "get", "a", "--order=up");
-        fails(4, "unknown load option zz", "check", "perf", "--load=zz");
-        fails(128, "make-mirror takes one destination argument.", "make-mirror");
-        fails(
+    void badArgumentsExitWith128AndBadFlagValuesWith4() {
+        assertFails(128, "range command needs arguments.", "get");
+        assertFails(4, "unsupported output format", "get", "a", "-w", "bogus");
+        assertFails(4, "bad sort order up", "get", "a", "--order=up");
+        assertFails(4, "unknown load option zz", "check", "perf", "--load=zz");
+        assertFails(128, "make-mirror takes one destination argument.", "make-mirror");
+        assertFails(
                 128,
                 "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one.",
                 "make-mirror",
@@ -70,92 +70,94 @@ class CtlTest {
     }
 
     @Test
-    void whatTlsNeedsIsMissedBeforeAnythingIsConnected(@TempDir Path directory) throws IOException {
+    void missingTlsFilesFailBeforeConnecting(@TempDir Path directory) throws IOException {
         var file = Files.writeString(directory.resolve("pem"), "").toString();
-        fails(128, "KeyFile and CertFile must both be present[key: , cert: c]", "get", "a", "--cert=c");
-        fails(128, "empty string is passed to --cacert option", "get", "a", "--cacert=");
-        fails(128, "open nosuch: no such file or directory", "get", "a", "--cacert=nosuch");
-        fails(128, "open nosuch: no such file or directory", "get", "a", "--cert=" + file, "--key=nosuch");
+        assertFails(128, "KeyFile and CertFile must both be present[key: , cert: c]", "get", "a", "--cert=c");
+        assertFails(128, "empty string is passed to --cacert option", "get", "a", "--cacert=");
+        assertFails(128, "open nosuch: no such file or directory", "get", "a", "--cacert=nosuch");
+        assertFails(128, "open nosuch: no such file or directory", "get", "a", "--cert=" + file, "--key=nosuch");
     }
 
     @Test
-    void withoutEndpointsThereIsNoConnection() {
-        fails(2, "etcdclient: no available endpoints", "get", "a", "--endpoints=");
+    void emptyEndpointListFails() {
+        assertFails(2, "etcdclient: no available endpoints", "get", "a", "--endpoints=");
     }
 
     /// Scripts often append a comma to each endpoint.
     @Test
-    void behindTheLastCommaThereIsNoEndpoint() throws IOException {
-        var closed = closedPort();
-        assertThat(CommandResult.line("get", "a", "--endpoints", closed + ",", "--command-timeout=100ms"))
-                .isEqualTo(CommandResult.line("get", "a", "--endpoints", closed, "--command-timeout=100ms"));
+    void trailingCommaInEndpointsIsIgnored() throws IOException {
+        var endpoint = closedEndpoint();
+        assertThat(CommandResult.runCtl("get", "a", "--endpoints", endpoint + ",", "--command-timeout=100ms"))
+                .isEqualTo(CommandResult.runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms"));
     }
 
-    private static String closedPort() throws IOException {
+    private static String closedEndpoint() throws IOException {
         try (var server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return "127.0.0.1:" + server.getLocalPort();
         }
     }
 
     @Test
-    void aSnapshotThatNobodyCanSendIsNotWaitedForWithoutEnd(@TempDir Path directory) throws IOException {
-        var closed = closedPort();
+    void snapshotSaveTimesOutOnAnUnreachableEndpoint(@TempDir Path directory) throws IOException {
+        var endpoint = closedEndpoint();
         var file = directory.resolve("backup.db").toString();
-        var commandResult = CommandResult.line(
-                "snapshot", "save", file, "--endpoints", closed, "--dial-timeout=100ms", "--command-timeout=100ms");
+        var commandResult = CommandResult.runCtl(
+                "snapshot", "save", file, "--endpoints", endpoint, "--dial-timeout=100ms", "--command-timeout=100ms");
         assertThat(commandResult)
                 .isEqualTo(new CommandResult(
                         2,
                         "",
-                        closed + ": connection refused (no member is listening)\nError: context deadline exceeded\n"));
+                        endpoint
+                                + ": connection refused (no member is listening)\nError: context deadline exceeded\n"));
         assertThat(directory).isEmptyDirectory();
     }
 
     @Test
-    void whyNobodyAnswersStandsBeforeTheErrorThatScriptsKnow() throws IOException {
-        var closed = closedPort();
-        var commandResult = CommandResult.line("get", "a", "--endpoints", closed, "--command-timeout=100ms");
+    void connectionDiagnosisPrecedesTheErrorLine() throws IOException {
+        var endpoint = closedEndpoint();
+        var commandResult = CommandResult.runCtl("get", "a", "--endpoints", endpoint, "--command-timeout=100ms");
         assertThat(commandResult)
                 .isEqualTo(new CommandResult(
                         1,
                         "",
-                        closed + ": connection refused (no member is listening)\nError: context deadline exceeded\n"));
+                        endpoint
+                                + ": connection refused (no member is listening)\nError: context deadline exceeded\n"));
     }
 
     @Test
-    void commandsMayBeShortenedAndFlagsStandAnywhere() {
-        assertThat(CommandResult.line("--hex", "vers", "-w=json").code()).isZero();
-        assertThat(CommandResult.line("lease", "grant", "--help").out()).contains("lease grant - Creates a lease");
+    void commandsMayBeAbbreviatedAndFlagsMayAppearAnywhere() {
+        assertThat(CommandResult.runCtl("--hex", "vers", "-w=json").code()).isZero();
+        assertThat(CommandResult.runCtl("lease", "grant", "--help").out()).contains("lease grant - Creates a lease");
     }
 
     @Test
-    void theVariableSelectsTheApi() {
-        assertThat(CommandResult.line(Map.of("ETCDCTL_API", "2"), "--version").out())
+    void etcdctlApiVariableSelectsTheApiVersion() {
+        assertThat(CommandResult.runCtl(Map.of("ETCDCTL_API", "2"), "--version").out())
                 .endsWith("API version: 2\n");
-        assertThat(CommandResult.line(Map.of("ETCDCTL_API", "5"), "get", "a").err())
+        assertThat(CommandResult.runCtl(Map.of("ETCDCTL_API", "5"), "get", "a").err())
                 .isEqualTo("unsupported API version 5\n");
-        assertThat(CommandResult.line(Map.of("ETCDCTL_API", "3"), "version").code())
+        assertThat(CommandResult.runCtl(Map.of("ETCDCTL_API", "3"), "version").code())
                 .isZero();
     }
 
     @Test
-    void theEnvironmentSetsWhatTheLineDoesNotAndIsWarnedOfWhatNobodyReads() {
+    void environmentSetsUnsetFlagsAndUnusedVariablesCauseWarnings() {
         var environment = Map.of("ETCDCTL_ENDPOINTS", "", "ETCDCTL_WRITE_OUT", "bogus", "ETCDCTL_FOO", "1");
-        var commandResult = CommandResult.line(environment, "get", "a");
+        var commandResult = CommandResult.runCtl(environment, "get", "a");
         assertThat(commandResult.code()).isEqualTo(4);
         assertThat(commandResult.err())
                 .contains(" W | pkg/flags: unrecognized environment variable ETCDCTL_FOO=1\n")
                 .endsWith("Error: unsupported output format\n");
-        assertThat(CommandResult.line(environment, "get", "a", "-w", "simple", "--endpoints=")
+        assertThat(CommandResult.runCtl(environment, "get", "a", "-w", "simple", "--endpoints=")
                         .err())
                 .contains(
                         "recognized environment variable ETCDCTL_WRITE_OUT, but unused: shadowed by corresponding flag");
     }
 
     @Test
-    void debuggingShowsTheFlagsButNoPassword() {
+    void debugPrintsTheFlagsButNoPassword() {
         var commandResult =
-                CommandResult.line("get", "a", "--debug", "--user=root:secret", "--endpoints=", "-w", "json");
+                CommandResult.runCtl("get", "a", "--debug", "--user=root:secret", "--endpoints=", "-w", "json");
         assertThat(commandResult.err())
                 .contains("ETCDCTL_COMMAND_TIMEOUT=5s\n", "ETCDCTL_ENDPOINTS=[]\n", "ETCDCTL_USER=root\n")
                 .contains("ETCDCTL_WRITE_OUT=json\n")
@@ -163,8 +165,8 @@ class CtlTest {
     }
 
     @Test
-    void anUnknownTopicOfHelpIsToldBesideThePage() {
-        var commandResult = CommandResult.line("help", "nosuch");
+    void unknownHelpTopicIsReportedWithTheRootHelp() {
+        var commandResult = CommandResult.runCtl("help", "nosuch");
         assertThat(commandResult.code()).isZero();
         assertThat(commandResult.err()).isEqualTo("Unknown help topic [`nosuch`].");
         assertThat(commandResult.out())
@@ -172,7 +174,7 @@ class CtlTest {
     }
 
     @Test
-    void aFileThatIsNotThereHasNoStatus() {
-        fails(1, "stat nosuch.db: no such file or directory", "snapshot", "status", "nosuch.db");
+    void snapshotStatusFailsForAMissingFile() {
+        assertFails(1, "stat nosuch.db: no such file or directory", "snapshot", "status", "nosuch.db");
     }
 }

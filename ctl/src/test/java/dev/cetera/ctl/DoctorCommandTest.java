@@ -14,12 +14,13 @@ final class DoctorCommandTest {
     Path directory;
 
     private CommandResult doctor(String... arguments) {
-        var start = Stream.of("cluster", "doctor", "--endpoints=unix://" + directory.resolve("absent.sock"));
-        return CommandResult.line(Stream.concat(start, Stream.of(arguments)).toArray(String[]::new));
+        var baseArguments = Stream.of("cluster", "doctor", "--endpoints=unix://" + directory.resolve("absent.sock"));
+        return CommandResult.runCtl(
+                Stream.concat(baseArguments, Stream.of(arguments)).toArray(String[]::new));
     }
 
     @Test
-    void badArgumentsAreRefusedBeforeAnyExamination() {
+    void badArgumentsAreRejectedBeforeAnyCheck() {
         assertThat(doctor("--target=3.8"))
                 .isEqualTo(new CommandResult(
                         128, "", "Error: unsupported --target \"3.8\": expected 3.3 to 3.7, or latest\n"));
@@ -39,7 +40,7 @@ final class DoctorCommandTest {
     }
 
     @Test
-    void anEmptyWalIsDamageAndAMissingOneSuggestsTheFlag() throws IOException {
+    void emptyWalIsDamageAndMissingWalSuggestsWalDir() throws IOException {
         var data = directory.resolve("a,b");
         Files.createDirectories(data.resolve("member/snap"));
         assertThat(doctor("--data-dir=" + data).err()).contains("use --wal-dir");

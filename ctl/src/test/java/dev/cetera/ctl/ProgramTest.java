@@ -1,6 +1,6 @@
 package dev.cetera.ctl;
 
-import static dev.cetera.ctl.CommandResult.line;
+import static dev.cetera.ctl.CommandResult.runCtl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.Disk;
@@ -17,47 +17,48 @@ import org.junit.jupiter.api.io.TempDir;
 class ProgramTest {
     private static final Map<String, String> ETCDCTL = Map.of("CETERA_PROGRAM", "etcdctl");
     private static final Map<String, String> ETCDUTL = Map.of("CETERA_PROGRAM", "etcdutl");
-    private static final String NEWEST =
+    private static final String NEWEST_VERSION_LINES =
             " version: " + Releases.NEWEST.text() + "\nAPI version: " + Releases.NEWEST.shortText() + "\n";
 
     @Test
-    void bothReportTheNewestRelease() {
-        assertThat(line(ETCDCTL, "version").out()).isEqualTo("etcdctl" + NEWEST);
-        assertThat(line(ETCDUTL, "version").out()).isEqualTo("etcdutl" + NEWEST);
-        assertThat(line(ETCDUTL, "--version").out()).startsWith("etcdutl" + NEWEST + "Cetera Version: ");
-        assertThat(line("--version").out()).startsWith("etcdctl version: 3.3.27\nAPI version: 3.3\nCetera Version: ");
+    void etcdctlAndEtcdutlReportTheNewestRelease() {
+        assertThat(runCtl(ETCDCTL, "version").out()).isEqualTo("etcdctl" + NEWEST_VERSION_LINES);
+        assertThat(runCtl(ETCDUTL, "version").out()).isEqualTo("etcdutl" + NEWEST_VERSION_LINES);
+        assertThat(runCtl(ETCDUTL, "--version").out())
+                .startsWith("etcdutl" + NEWEST_VERSION_LINES + "Cetera Version: ");
+        assertThat(runCtl("--version").out()).startsWith("etcdctl version: 3.3.27\nAPI version: 3.3\nCetera Version: ");
     }
 
     @Test
     void etcdctlStillTakesAnOutputRelease() {
-        var older = Map.of("CETERA_PROGRAM", "etcdctl", "CETERACTL_OUTPUT_RELEASE", "3.5");
-        assertThat(line(older, "version").out()).startsWith("etcdctl version: 3.5.");
+        var environment = Map.of("CETERA_PROGRAM", "etcdctl", "CETERACTL_OUTPUT_RELEASE", "3.5");
+        assertThat(runCtl(environment, "version").out()).startsWith("etcdctl version: 3.5.");
     }
 
     @Test
-    void helpAndCompletionUseTheName() {
-        assertThat(line(ETCDCTL, "help", "member", "list").out()).contains("\tetcdctl member list");
-        assertThat(line(ETCDUTL, "completion", "bash").out())
+    void helpAndCompletionUseTheProgramName() {
+        assertThat(runCtl(ETCDCTL, "help", "member", "list").out()).contains("\tetcdctl member list");
+        assertThat(runCtl(ETCDUTL, "completion", "bash").out())
                 .contains("complete -F _etcdutl etcdutl")
                 .doesNotContain("--endpoints");
-        assertThat(line("help", "member", "list").out()).contains("\tceteractl member list");
+        assertThat(runCtl("help", "member", "list").out()).contains("\tceteractl member list");
     }
 
     @Test
-    void etcdutlHasNoWayToContactACluster() {
-        assertThat(line(ETCDUTL, "put", "key", "value").err()).contains("unknown command \"put\" for \"etcdutl\"");
-        assertThat(line(ETCDUTL, "snapshot", "--help").out())
+    void etcdutlHasNoOnlineCommandsOrFlags() {
+        assertThat(runCtl(ETCDUTL, "put", "key", "value").err()).contains("unknown command \"put\" for \"etcdutl\"");
+        assertThat(runCtl(ETCDUTL, "snapshot", "--help").out())
                 .contains("restore")
                 .doesNotContain("save");
-        assertThat(line(ETCDUTL, "defrag", "--cluster").err()).contains("unknown flag: --cluster");
-        assertThat(line(ETCDUTL, "defrag", "--endpoints=x").err()).contains("unknown flag: --endpoints");
-        assertThat(line(ETCDUTL, "defrag"))
+        assertThat(runCtl(ETCDUTL, "defrag", "--cluster").err()).contains("unknown flag: --cluster");
+        assertThat(runCtl(ETCDUTL, "defrag", "--endpoints=x").err()).contains("unknown flag: --endpoints");
+        assertThat(runCtl(ETCDUTL, "defrag"))
                 .isEqualTo(new CommandResult(1, "", "Error: required flag(s) \"data-dir\" not set\n"));
     }
 
     @Test
     void etcdutlDoesNotConvertV2Keys() {
-        assertThat(line(ETCDUTL, "migrate", "--data-dir=x"))
+        assertThat(runCtl(ETCDUTL, "migrate", "--data-dir=x"))
                 .isEqualTo(new CommandResult(1, "", "Error: required flag(s) \"target-version\" not set\n"));
     }
 
@@ -69,10 +70,10 @@ class ProgramTest {
             backend.commit();
         }
         var environment = Map.of("CETERA_PROGRAM", "etcdutl", "ETCDCTL_API", "2", "ETCDCTL_WRITE_OUT", "json");
-        assertThat(line(environment, "--timeout=1s", "defrag", "--data-dir=" + directory))
+        assertThat(runCtl(environment, "--timeout=1s", "defrag", "--data-dir=" + directory))
                 .isEqualTo(new CommandResult(0, "", ""));
-        assertThat(line(environment, "snapshot", "status", database.toString()))
-                .isEqualTo(line("--output-release=latest", "snapshot", "status", database.toString()))
+        assertThat(runCtl(environment, "snapshot", "status", database.toString()))
+                .isEqualTo(runCtl("--output-release=latest", "snapshot", "status", database.toString()))
                 .returns(0, CommandResult::code);
     }
 }

@@ -29,7 +29,7 @@ class SmallHeapTest {
 
     @Test
     void snapshotStatusCountsMoreKeysThanTheHeapHolds(@TempDir Path dir) throws Exception {
-        var file = backend(dir, 250_000);
+        var file = createBackend(dir, 250_000);
         var status = ceteractl("snapshot", "status", file.toString(), "--output-release=3.6", "-w=json");
         assertThat(status.out()).contains("\"totalKey\":249999,");
     }
@@ -37,10 +37,10 @@ class SmallHeapTest {
     @Test
     void theDoctorReadsMoreEntriesThanTheHeapHolds(@TempDir Path dir) throws Exception {
         var data = dir.resolve("data");
-        var restore = CommandResult.line(
-                "snapshot", "restore", backend(dir, 2).toString(), "--skip-hash-check", "--data-dir=" + data);
+        var restore = CommandResult.runCtl(
+                "snapshot", "restore", createBackend(dir, 2).toString(), "--skip-hash-check", "--data-dir=" + data);
         assertThat(restore.code()).as(restore.err()).isZero();
-        var before = CommandResult.line("cluster", "doctor", "--data-dir=" + data);
+        var before = CommandResult.runCtl("cluster", "doctor", "--data-dir=" + data);
         assertThat(before.out()).contains("Result: ");
         var put = InternalRaftRequest.newBuilder()
                 .setPut(PutRequest.newBuilder().setKey(key(0)).setValue(ByteString.copyFrom(new byte[1 << 20])))
@@ -57,9 +57,9 @@ class SmallHeapTest {
     }
 
     /// Writes a backend with one put of each key, followed by the deletion of the first key.
-    private static Path backend(Path dir, int keys) throws IOException {
+    private static Path createBackend(Path dir, int keys) throws IOException {
         var file = dir.resolve("db");
-        try (var bolt = Bolt.open(Disk.real(), file, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(Disk.real(), file, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             var _ = tx.createBucket(Bucket.META.bytes());
             var rows = tx.createBucket(Bucket.KEY.bytes());
@@ -82,7 +82,7 @@ class SmallHeapTest {
     }
 
     /// Runs a command in its own process. The result has both streams in `out`.
-    private static CommandResult ceteractl(String... words) throws IOException, InterruptedException {
+    private static CommandResult ceteractl(String... arguments) throws IOException, InterruptedException {
         var command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -92,7 +92,7 @@ class SmallHeapTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Main.class.getName()));
-        command.addAll(List.of(words));
+        command.addAll(List.of(arguments));
         var builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(name -> name.startsWith("ETCDCTL_"));
         var process = builder.start();

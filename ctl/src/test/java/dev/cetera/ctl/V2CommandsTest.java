@@ -24,8 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The v2 commands against scripted responses. `CeteractlV2InteropTest` compares them with etcdctl.
 class V2CommandsTest {
-    private static final String SET = "200 {'action':'set','node':{'key':'/a','value':'$(v)','modifiedIndex':7}}";
-    private static final String CLEARED = "400 {'errorCode':401,'message':'cleared','cause':'x','index':9}";
+    private static final String SET_RESPONSE =
+            "200 {'action':'set','node':{'key':'/a','value':'$(v)','modifiedIndex':7}}";
+    private static final String INDEX_CLEARED_RESPONSE =
+            "400 {'errorCode':401,'message':'cleared','cause':'x','index':9}";
 
     private final Queue<String> responses = new ConcurrentLinkedQueue<>();
     private final Queue<String> requests = new ConcurrentLinkedQueue<>();
@@ -53,10 +55,10 @@ class V2CommandsTest {
         server.stop(0);
     }
 
-    private static CommandResult run(String endpoints, String... words) {
+    private static CommandResult run(String endpoints, String... arguments) {
         var line = new ArrayList<>(List.of("--timeout=1m", "--total-timeout=1m"));
-        line.addAll(List.of(words));
-        return CommandResult.line(
+        line.addAll(List.of(arguments));
+        return CommandResult.runCtl(
                 Map.of("ETCDCTL_API", "2", "ETCDCTL_ENDPOINTS", endpoints), line.toArray(String[]::new));
     }
 
@@ -68,7 +70,7 @@ class V2CommandsTest {
 
     @Test
     void usesTheAdvertisedUrlsAndSendsBytesUnchanged() {
-        responses.addAll(List.of("200 {'members':[{'clientURLs':['" + endpoint + "/advertised']}]}", SET));
+        responses.addAll(List.of("200 {'members':[{'clientURLs':['" + endpoint + "/advertised']}]}", SET_RESPONSE));
 
         assertThat(run(endpoint, "set", "a b?", "\udcff&").out()).isEqualTo("$(v)\n");
         assertThat(requests).containsExactly("GET /v2/members", "PUT /advertised/v2/keys/a%20b%3F value=%FF%26");
@@ -76,14 +78,14 @@ class V2CommandsTest {
 
     @Test
     void onlyRepeatableRequestsGoToTheNextEndpointAfterAServerError() {
-        var both = endpoint + "," + endpoint;
-        responses.addAll(List.of("500", SET));
-        assertThat(run(both, "--no-sync", "set", "a", "1").code()).isZero();
+        var endpoints = endpoint + "," + endpoint;
+        responses.addAll(List.of("500", SET_RESPONSE));
+        assertThat(run(endpoints, "--no-sync", "set", "a", "1").code()).isZero();
 
         for (var line : List.of("mk a 1", "mk --in-order a 1", "mkdir a", "rm a")) {
             requests.clear();
             responses.add("500");
-            assertThat(run(both, ("--no-sync " + line).split(" ", -1)))
+            assertThat(run(endpoints, ("--no-sync " + line).split(" ", -1)))
                     .isEqualTo(
                             new CommandResult(4, "", "Error:  client: etcd member " + endpoint + " has no leader\n"));
             assertThat(requests).as(line).hasSize(1);
@@ -102,7 +104,7 @@ class V2CommandsTest {
 
     @Test
     void aRequestThatWasNotSentGoesToTheNextEndpoint() throws IOException {
-        responses.add(SET);
+        responses.add(SET_RESPONSE);
 
         assertThat(run((closedEndpoint() + ",").repeat(20) + endpoint, "--no-sync", "mk", "a", "1")
                         .code())
@@ -111,7 +113,11 @@ class V2CommandsTest {
 
     @Test
     void aWatchContinuesAfterItsLastEvent() {
-        responses.addAll(List.of("200", SET, "200 {'action':'set','node':{'dir':true,'modifiedIndex':8}}", CLEARED));
+        responses.addAll(List.of(
+                "200",
+                SET_RESPONSE,
+                "200 {'action':'set','node':{'dir':true,'modifiedIndex':8}}",
+                INDEX_CLEARED_RESPONSE));
 
         assertThat(run(endpoint, "--no-sync", "watch", "/", "-f", "-r"))
                 .isEqualTo(new CommandResult(4, "[set] /a\n$(v)\n", "Error:  401: cleared (x) [9]\n"));
@@ -122,7 +128,7 @@ class V2CommandsTest {
 
     @Test
     void execWatchPassesTheEventInVariables() {
-        responses.addAll(List.of(SET, CLEARED));
+        responses.addAll(List.of(SET_RESPONSE, INDEX_CLEARED_RESPONSE));
         var file = dir.resolve("event");
         var script = "echo \"$ETCD_WATCH_ACTION $ETCD_WATCH_KEY $ETCD_WATCH_VALUE $ETCD_WATCH_MODIFIED_INDEX\" >\"$0\"";
 
@@ -137,8 +143,8 @@ class V2CommandsTest {
 
     @Test
     void clusterHealthReportsEachMember() throws IOException {
-        var closed = closedEndpoint();
-        responses.add("200 {'members':[{'id':'a','clientURLs':['" + closed + "','" + endpoint + "']},"
+        var unreachableEndpoint = closedEndpoint();
+        responses.add("200 {'members':[{'id':'a','clientURLs':['" + unreachableEndpoint + "','" + endpoint + "']},"
                 + "{'id':'b','clientURLs':['" + endpoint + "']},{'id':'c'}]}");
         responses.addAll(List.of("200 {'health':true}", "503 {'health':'false'}"));
 
@@ -147,8 +153,9 @@ class V2CommandsTest {
         assertThat(result.code()).isEqualTo(5);
         assertThat(result.out().lines())
                 .containsExactly(
-                        "failed to check the health of member a on " + closed + ": Get " + closed + "/health: dial tcp "
-                                + closed.substring("http://".length()) + ": connect: connection refused",
+                        "failed to check the health of member a on " + unreachableEndpoint + ": Get "
+                                + unreachableEndpoint + "/health: dial tcp "
+                                + unreachableEndpoint.substring("http://".length()) + ": connect: connection refused",
                         "member a is healthy: got healthy result from " + endpoint,
                         "member b is unhealthy: got unhealthy result from " + endpoint,
                         "member c is unreachable: no available published client urls",
@@ -182,8 +189,8 @@ class V2CommandsTest {
         assertThat(run(endpoint, "backup", source, target, "--with-v3").code()).isEqualTo(1);
         assertThat(dir).isEmptyDirectory();
 
-        var earlier = Files.createDirectories(dir.resolve("backup/member/snap"));
+        var existingDirectory = Files.createDirectories(dir.resolve("backup/member/snap"));
         assertThat(run(endpoint, "backup", source, target).err()).endsWith("/member\" to be empty\n");
-        assertThat(earlier).exists();
+        assertThat(existingDirectory).exists();
     }
 }

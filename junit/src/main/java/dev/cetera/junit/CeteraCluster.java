@@ -86,24 +86,24 @@ public final class CeteraCluster implements AutoCloseable {
         /// @throws IllegalArgumentException for a flag that the cluster sets itself: names, directories, URLs,
         ///     the initial cluster, and the level and destination of the log
         @CanIgnoreReturnValue
-        public Builder flags(String... more) {
-            for (var flag : more) {
-                var form = FLAG.matcher(flag);
-                if (!form.matches()) {
+        public Builder flags(String... extraFlags) {
+            for (var flag : extraFlags) {
+                var matcher = FLAG.matcher(flag);
+                if (!matcher.matches()) {
                     throw new IllegalArgumentException("flag \"" + flag + "\" is not of the form --name=value");
                 }
-                if (RESERVED.matcher(form.group(1)).matches()) {
-                    throw new IllegalArgumentException("--" + form.group(1) + " is managed by the test cluster");
+                if (RESERVED.matcher(matcher.group(1)).matches()) {
+                    throw new IllegalArgumentException("--" + matcher.group(1) + " is managed by the test cluster");
                 }
             }
-            flags.addAll(List.of(more));
+            flags.addAll(List.of(extraFlags));
             return this;
         }
 
         /// Sets whether the members are child processes even where they could run in this JVM.
         @CanIgnoreReturnValue
-        public Builder childProcesses(boolean always) {
-            childProcesses = always;
+        public Builder childProcesses(boolean enabled) {
+            childProcesses = enabled;
             return this;
         }
 
@@ -163,11 +163,11 @@ public final class CeteraCluster implements AutoCloseable {
         commonFlags.addAll(settings.flags);
         members.forEach(CeteraMember::launch);
         awaitServing();
-        try (var admin = admin(members.subList(0, 1))) {
-            for (var listed : admin.cluster().listSerializable().members()) {
+        try (var admin = adminClient(members.subList(0, 1))) {
+            for (var listedMember : admin.cluster().listSerializable().members()) {
                 members.stream()
-                        .filter(member -> listed.peerUrls().contains(member.peerUrl()))
-                        .forEach(member -> member.identify(listed.id()));
+                        .filter(member -> listedMember.peerUrls().contains(member.peerUrl()))
+                        .forEach(member -> member.setId(listedMember.id()));
             }
         }
     }
@@ -197,7 +197,7 @@ public final class CeteraCluster implements AutoCloseable {
     @CanIgnoreReturnValue
     public synchronized CeteraMember leader() {
         var majority = requireMajority();
-        try (var admin = admin(majority)) {
+        try (var admin = adminClient(majority)) {
             return awaitLeader(admin, majority);
         }
     }
@@ -209,25 +209,25 @@ public final class CeteraCluster implements AutoCloseable {
     }
 
     /// Transfers leadership to a member of the connected majority.
-    public synchronized void moveLeader(CeteraMember to) {
+    public synchronized void moveLeader(CeteraMember target) {
         var majority = requireMajority();
-        if (!majority.contains(requireMember(to))) {
-            throw new IllegalStateException(to + " is not in the connected majority " + majority);
+        if (!majority.contains(requireMember(target))) {
+            throw new IllegalStateException(target + " is not in the connected majority " + majority);
         }
-        try (var admin = admin(majority)) {
-            await(to + " has not become the leader", () -> {
+        try (var admin = adminClient(majority)) {
+            await(target + " has not become the leader", () -> {
                 var leader = awaitLeader(admin, majority);
-                if (!leader.equals(to)) {
-                    transfer(admin, leader, to);
+                if (!leader.equals(target)) {
+                    transferLeadership(admin, leader, target);
                 }
-                return leader.equals(to);
+                return leader.equals(target);
             });
         }
     }
 
-    private static void transfer(Client admin, CeteraMember from, CeteraMember to) {
+    private static void transferLeadership(Client admin, CeteraMember leader, CeteraMember target) {
         try {
-            var unused = admin.maintenance().moveLeader(from.directEndpoint(), to.id());
+            var unused = admin.maintenance().moveLeader(leader.directEndpoint(), target.id());
         } catch (EtcdException e) {
             // Leadership may have changed since the leader was looked up.
             if (!e.mayPass() && !e.text().equals(Refusal.NOT_LEADER.text())) {
@@ -263,7 +263,7 @@ public final class CeteraCluster implements AutoCloseable {
     ///
     /// @throws EtcdException if the lease does not exist
     public synchronized void expireLease(long leaseId) {
-        try (var admin = admin(List.of(leader()))) {
+        try (var admin = adminClient(List.of(leader()))) {
             var unused = admin.lease().revoke(leaseId);
         }
     }
@@ -271,7 +271,7 @@ public final class CeteraCluster implements AutoCloseable {
     /// Discards the history before the current revision, and returns that revision.
     @CanIgnoreReturnValue
     public synchronized long compact() {
-        try (var admin = admin(List.of(leader()))) {
+        try (var admin = adminClient(List.of(leader()))) {
             long revision = admin.kv().get("revision").header().revision();
             try {
                 compact(revision);
@@ -289,11 +289,11 @@ public final class CeteraCluster implements AutoCloseable {
     ///
     /// @throws EtcdException if the revision is in the future or already compacted
     public synchronized void compact(long revision) {
-        try (var admin = admin(List.of(leader()))) {
+        try (var admin = adminClient(List.of(leader()))) {
             var unused = admin.kv().compact(revision, CompactOption.DEFAULTS.waitingUntilRemoved());
         }
         for (var member : majority()) {
-            try (var admin = admin(List.of(member))) {
+            try (var admin = adminClient(List.of(member))) {
                 // A linearizable read waits until the member has applied all that is committed.
                 var unused = admin.kv().get("revision");
             }
@@ -312,7 +312,7 @@ public final class CeteraCluster implements AutoCloseable {
     public void close() {
         try {
             Runtime.getRuntime().removeShutdownHook(shutdownHook);
-        } catch (IllegalStateException shuttingDown) {
+        } catch (IllegalStateException e) {
             // The shutdown hook calls release() too.
         }
         release();
@@ -373,7 +373,7 @@ public final class CeteraCluster implements AutoCloseable {
     private List<CeteraMember> majority() {
         return members.stream()
                 .filter(CeteraMember::isRunning)
-                .collect(Collectors.groupingBy(member -> network.side(member.name())))
+                .collect(Collectors.groupingBy(member -> network.partitionOf(member.name())))
                 .values()
                 .stream()
                 .filter(side -> side.size() > members.size() / 2)
@@ -393,23 +393,24 @@ public final class CeteraCluster implements AutoCloseable {
     }
 
     private static CeteraMember awaitLeader(Client admin, List<CeteraMember> majority) {
-        var reported = new HashSet<Long>();
+        var reportedLeaders = new HashSet<Long>();
         await("no leader was elected", () -> {
-            reported.clear();
-            majority.forEach(member -> reported.add(
+            reportedLeaders.clear();
+            majority.forEach(member -> reportedLeaders.add(
                     admin.maintenance().status(member.directEndpoint()).leader()));
-            return reported.size() == 1 && majority.stream().anyMatch(member -> reported.contains(member.id()));
+            return reportedLeaders.size() == 1
+                    && majority.stream().anyMatch(member -> reportedLeaders.contains(member.id()));
         });
         return majority.stream()
-                .filter(member -> reported.contains(member.id()))
+                .filter(member -> reportedLeaders.contains(member.id()))
                 .findAny()
                 .orElseThrow();
     }
 
     /// Connects to members directly, bypassing their proxies.
-    private Client admin(List<CeteraMember> to) {
+    private Client adminClient(List<CeteraMember> targets) {
         return login.apply(Client.builder())
-                .endpoints(to.stream().map(CeteraMember::directEndpoint).toList())
+                .endpoints(targets.stream().map(CeteraMember::directEndpoint).toList())
                 .timeout(TIMEOUT)
                 .dialTimeout(TIMEOUT)
                 .connect();
@@ -422,14 +423,14 @@ public final class CeteraCluster implements AutoCloseable {
         return member;
     }
 
-    private static void await(String failure, BooleanSupplier condition) {
-        long start = System.nanoTime();
+    private static void await(String failureMessage, BooleanSupplier condition) {
+        long startNanos = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (Thread.currentThread().isInterrupted()) {
-                throw new IllegalStateException(failure + ": interrupted");
+                throw new IllegalStateException(failureMessage + ": interrupted");
             }
-            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
-                throw new IllegalStateException(failure + " within " + TIMEOUT.toSeconds() + " s");
+            if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
+                throw new IllegalStateException(failureMessage + " within " + TIMEOUT.toSeconds() + " s");
             }
             LockSupport.parkNanos(POLL_NANOS);
         }

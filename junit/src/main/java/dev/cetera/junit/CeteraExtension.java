@@ -57,24 +57,24 @@ final class CeteraExtension implements ParameterResolver {
     }
 
     private static CeteraCluster cluster(ExtensionContext context) {
-        var annotated = context;
-        var found = AnnotationSupport.findAnnotation(annotated.getElement(), CeteraTest.class);
-        while (found.isEmpty()) {
-            annotated = annotated.getParent().orElseThrow();
-            found = AnnotationSupport.findAnnotation(annotated.getElement(), CeteraTest.class);
+        var annotatedContext = context;
+        var annotation = AnnotationSupport.findAnnotation(annotatedContext.getElement(), CeteraTest.class);
+        while (annotation.isEmpty()) {
+            annotatedContext = annotatedContext.getParent().orElseThrow();
+            annotation = AnnotationSupport.findAnnotation(annotatedContext.getElement(), CeteraTest.class);
         }
         // Each invocation of a parameterized class or a repeated test has a context with the element of its template.
-        var element = annotated.getElement();
-        annotated = annotated
+        var element = annotatedContext.getElement();
+        annotatedContext = annotatedContext
                 .getParent()
                 .filter(parent -> parent.getElement().equals(element))
-                .orElse(annotated);
-        var settings = found.get();
+                .orElse(annotatedContext);
+        var settings = annotation.get();
         if (!settings.shared() && context.getTestMethod().isEmpty()) {
             throw new ParameterResolutionException(
                     "each test has its own cluster, so there is none outside of a test; use @CeteraTest(shared = true)");
         }
-        return getOrStart(settings.shared() ? annotated : context, settings);
+        return getOrStart(settings.shared() ? annotatedContext : context, settings);
     }
 
     @SuppressWarnings("deprecation") // JUnit 5 lacks computeIfAbsent

@@ -66,19 +66,20 @@ public final class CeteraMember {
 
     /// Returns whether the member has been started and has not exited.
     public boolean isRunning() {
-        var current = server;
+        var currentServer = server;
         // A failed start counts as running until its cause is known, so that a waiting caller receives that cause.
-        return current != null && (current.isAlive() || !current.serving().isDone());
+        return currentServer != null
+                && (currentServer.isAlive() || !currentServer.serving().isDone());
     }
 
     /// Shuts the member down as SIGTERM does: it transfers leadership and finishes its calls. Does nothing if the
     /// member is not running.
     public void stop() {
         synchronized (cluster) {
-            var current = server;
+            var currentServer = server;
             try {
-                if (current != null) {
-                    current.stop();
+                if (currentServer != null) {
+                    currentServer.stop();
                 }
             } finally {
                 kill();
@@ -91,10 +92,10 @@ public final class CeteraMember {
     public void kill() {
         synchronized (cluster) {
             network.detach(name);
-            var current = server;
+            var currentServer = server;
             server = null;
-            if (current != null) {
-                current.kill();
+            if (currentServer != null) {
+                currentServer.kill();
             }
         }
     }
@@ -131,19 +132,19 @@ public final class CeteraMember {
         return directEndpoint;
     }
 
-    void identify(long memberId) {
+    void setId(long memberId) {
         id = memberId;
-        network.identify(name, memberId);
+        network.registerId(name, memberId);
     }
 
     void launch() {
         try {
             int clientPort;
             int peerPort;
-            try (var first = Network.bindFreePort();
-                    var second = Network.bindFreePort()) {
-                clientPort = first.getLocalPort();
-                peerPort = second.getLocalPort();
+            try (var clientSocket = Network.bindFreePort();
+                    var peerSocket = Network.bindFreePort()) {
+                clientPort = clientSocket.getLocalPort();
+                peerPort = peerSocket.getLocalPort();
             }
             directEndpoint = Network.url(clientPort);
             var flags = new ArrayList<>(List.of(
@@ -163,17 +164,17 @@ public final class CeteraMember {
     /// Returns a future that completes when the server is ready or has failed. It is already complete if there is
     /// no server.
     CompletableFuture<Void> serving() {
-        var current = server;
-        return current == null ? CompletableFuture.completedFuture(null) : current.serving();
+        var currentServer = server;
+        return currentServer == null ? CompletableFuture.completedFuture(null) : currentServer.serving();
     }
 
     /// Relaunches the member if a port was in use, and throws if its start failed for another reason.
     void checkStart() {
         try {
             serving().getNow(null);
-        } catch (CompletionException failed) {
+        } catch (CompletionException e) {
             kill();
-            var cause = failed.getCause() == null ? failed : failed.getCause();
+            var cause = e.getCause() == null ? e : e.getCause();
             var reason = String.valueOf(cause.getMessage());
             if (!reason.contains("address already in use") || ++bindFailures % BIND_ATTEMPTS == 0) {
                 throw new IllegalStateException("cannot start member " + name + ": " + reason, cause);

@@ -30,8 +30,8 @@ final class InProcessServer implements Server {
             // The member's threads inherit the context class loader, which libraries use to look up providers.
             thread.setContextClassLoader(loader);
             server.start(loader, flags);
-        } catch (InvocationTargetException failed) {
-            server.failed(failed.getTargetException());
+        } catch (InvocationTargetException e) {
+            server.onFailure(e.getTargetException());
         } catch (ReflectiveOperationException e) {
             throw new IOException("cannot load the server: " + e, e);
         } finally {
@@ -58,14 +58,14 @@ final class InProcessServer implements Server {
         var memberType = loader.loadClass("dev.cetera.embed.Cetera");
         var config =
                 configType.getMethod("ofFlags", String[].class).invoke(null, (Object) flags.toArray(String[]::new));
-        Consumer<Throwable> end = this::failed;
-        var started = memberType.getMethod("start", configType, Consumer.class).invoke(null, config, end);
-        member = (AutoCloseable) started;
-        var ready = (CompletableFuture<?>) memberType.getMethod("serving").invoke(started);
+        Consumer<Throwable> failureHandler = this::onFailure;
+        var instance = memberType.getMethod("start", configType, Consumer.class).invoke(null, config, failureHandler);
+        member = (AutoCloseable) instance;
+        var ready = (CompletableFuture<?>) memberType.getMethod("serving").invoke(instance);
         var unused = ready.thenRun(() -> serving.complete(null));
     }
 
-    private void failed(Throwable cause) {
+    private void onFailure(Throwable cause) {
         kill();
         if (!serving.completeExceptionally(cause)) {
             System.getLogger("dev.cetera.junit").log(System.Logger.Level.WARNING, "a member has ended", cause);
@@ -85,10 +85,10 @@ final class InProcessServer implements Server {
     @Override
     public void stop() {
         ended = true;
-        var running = member;
-        if (running != null) {
+        var currentMember = member;
+        if (currentMember != null) {
             try {
-                running.close();
+                currentMember.close();
             } catch (Exception e) {
                 throw new IllegalStateException("cannot close the member", e);
             }

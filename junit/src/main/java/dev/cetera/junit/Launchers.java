@@ -56,7 +56,7 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
         var home = setting("cetera.home");
         if (home.isPresent()) {
             var program = home.get().resolve("bin/cetera");
-            if (!isProgram(program)) {
+            if (!isExecutableFile(program)) {
                 throw new IllegalStateException(
                         "cetera.home or CETERA_HOME is " + home.get() + ", which has no executable bin/cetera");
             }
@@ -64,7 +64,7 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
         }
         var javaHome = setting("cetera.java.home");
         if (javaHome.isPresent()) {
-            if (!runsServer(javaHome.get())) {
+            if (!canRunServer(javaHome.get())) {
                 throw new IllegalStateException("cetera.java.home or CETERA_JAVA_HOME is " + javaHome.get()
                         + ", which is not a JDK " + SERVER_RELEASE + " or later");
             }
@@ -74,20 +74,20 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
             return List.of();
         }
         for (var candidate : javaHomes()) {
-            if (runsServer(candidate)) {
+            if (canRunServer(candidate)) {
                 return javaCommand(candidate, directory);
             }
         }
-        var installed = onPath("cetera");
+        var installed = findOnPath("cetera");
         installed.add(root.resolve("usr/bin/cetera"));
         return installed.stream()
-                .filter(Launchers::isProgram)
+                .filter(Launchers::isExecutableFile)
                 .findFirst()
                 .map(program -> List.of(program.toString()))
-                .orElseThrow(this::nothingFound);
+                .orElseThrow(this::notFoundError);
     }
 
-    private IllegalStateException nothingFound() {
+    private IllegalStateException notFoundError() {
         return new IllegalStateException("Cetera's server needs Java " + SERVER_RELEASE + ", this is Java "
                 + javaRelease
                 + ", and neither a JDK " + SERVER_RELEASE + " nor an installed Cetera was found. Set CETERA_JAVA_HOME"
@@ -107,11 +107,11 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
         var homes = new ArrayList<Path>();
         setting("java.home").ifPresent(homes::add);
         Optional.ofNullable(environment.get("JAVA_HOME")).map(Path::of).ifPresent(homes::add);
-        for (var java : onPath("java")) {
+        for (var java : findOnPath("java")) {
             homes.add(java.toRealPath().resolveSibling("..").normalize());
         }
         var parents = new ArrayList<>(SYSTEM_JDKS.stream().map(root::resolve).toList());
-        setting("user.home").ifPresent(user -> USER_JDKS.forEach(name -> parents.add(user.resolve(name))));
+        setting("user.home").ifPresent(userHome -> USER_JDKS.forEach(name -> parents.add(userHome.resolve(name))));
         for (var parent : parents) {
             if (Files.isDirectory(parent) && Files.isReadable(parent)) {
                 try (var children = Files.list(parent)) {
@@ -122,24 +122,24 @@ record Launchers(int javaRelease, Properties properties, Map<String, String> env
         return homes;
     }
 
-    private List<Path> onPath(String program) {
+    private List<Path> findOnPath(String program) {
         return new ArrayList<>(
                 Arrays.stream(environment.getOrDefault("PATH", "").split(File.pathSeparator, -1))
                         .filter(entry -> !entry.isEmpty())
                         .map(entry -> Path.of(entry, program))
-                        .filter(Launchers::isProgram)
+                        .filter(Launchers::isExecutableFile)
                         .toList());
     }
 
-    private static boolean isProgram(Path file) {
+    private static boolean isExecutableFile(Path file) {
         return Files.isRegularFile(file) && Files.isExecutable(file);
     }
 
     /// Returns whether a JDK can run the server. Reads its `release` file, because starting each candidate would be
     /// slow.
-    private static boolean runsServer(Path javaHome) throws IOException {
+    private static boolean canRunServer(Path javaHome) throws IOException {
         var release = javaHome.resolve("release");
-        if (!isProgram(javaHome.resolve("bin/java")) || !Files.isReadable(release)) {
+        if (!isExecutableFile(javaHome.resolve("bin/java")) || !Files.isReadable(release)) {
             return false;
         }
         var version = VERSION.matcher(Files.readString(release, StandardCharsets.ISO_8859_1));

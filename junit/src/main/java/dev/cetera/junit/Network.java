@@ -37,12 +37,12 @@ final class Network implements AutoCloseable {
 
     private final Map<ServerSocket, Thread> acceptors = new HashMap<>();
     private final Map<Target, Integer> routes = new HashMap<>();
-    private final Map<Long, String> names = new HashMap<>();
-    private final Map<String, Integer> sides = new HashMap<>();
-    private final Set<String> withoutClients = new HashSet<>();
+    private final Map<Long, String> namesById = new HashMap<>();
+    private final Map<String, Integer> partitions = new HashMap<>();
+    private final Set<String> clientsDisconnected = new HashSet<>();
     private final Set<ProxyConnection> connections = new HashSet<>();
-    private final Set<ProxyConnection> incomplete = new HashSet<>();
-    private int lastSide;
+    private final Set<ProxyConnection> connectionsWithGap = new HashSet<>();
+    private int lastPartitionId;
 
     @SuppressWarnings("AddressSelection") // a literal; the JDK's loopback address may be ::1
     static ServerSocket bindFreePort() throws IOException {
@@ -66,16 +66,16 @@ final class Network implements AutoCloseable {
         while (!socket.isClosed()) {
             try {
                 open(socket.accept(), target);
-            } catch (IOException closedOrAborted) {
+            } catch (IOException e) {
                 // The loop ends if the socket was closed, and continues if only one connection was aborted.
             }
         }
     }
 
-    private synchronized void open(Socket caller, Target target) {
+    private synchronized void open(Socket clientSocket, Target target) {
         connections.removeIf(ProxyConnection::hasEnded);
-        incomplete.retainAll(connections);
-        var connection = new ProxyConnection(caller, target, this::forwards);
+        connectionsWithGap.retainAll(connections);
+        var connection = new ProxyConnection(clientSocket, target, this::shouldForward);
         var port = routes.get(target);
         if (port == null) {
             connection.reset();
@@ -98,82 +98,82 @@ final class Network implements AutoCloseable {
     }
 
     /// Records the ID that a member sends in its peer requests.
-    synchronized void identify(String member, long id) {
-        names.put(id, member);
+    synchronized void registerId(String member, long id) {
+        namesById.put(id, member);
     }
 
     /// Moves members into a new partition.
     synchronized void partition(Collection<String> members) {
-        lastSide++;
-        members.forEach(member -> sides.put(member, lastSide));
+        lastPartitionId++;
+        members.forEach(member -> partitions.put(member, lastPartitionId));
         resetRestored();
     }
 
     synchronized void disconnectClients(String member) {
-        withoutClients.add(member);
+        clientsDisconnected.add(member);
     }
 
     synchronized void heal() {
-        sides.clear();
-        withoutClients.clear();
+        partitions.clear();
+        clientsDisconnected.clear();
         resetRestored();
     }
 
     /// Returns the number of a member's partition. Members with the same number can reach each other.
-    synchronized int side(String member) {
-        return sides.getOrDefault(member, 0);
+    synchronized int partitionOf(String member) {
+        return partitions.getOrDefault(member, 0);
     }
 
     /// Returns whether the bytes that a connection has just read should be forwarded.
-    private synchronized boolean forwards(ProxyConnection connection) {
+    private synchronized boolean shouldForward(ProxyConnection connection) {
         var sender = sender(connection);
         if (sender != null && !routes.containsKey(new Target(sender, Port.PEER))) {
             connection.reset();
             return false;
         }
-        if (isCut(connection)) {
-            incomplete.add(connection);
+        if (isPartitioned(connection)) {
+            connectionsWithGap.add(connection);
         }
-        return !incomplete.contains(connection);
+        return !connectionsWithGap.contains(connection);
     }
 
-    private boolean isCut(ProxyConnection connection) {
+    private boolean isPartitioned(ProxyConnection connection) {
         var target = connection.target();
         if (target.port() == Port.CLIENT) {
-            return withoutClients.contains(target.member());
+            return clientsDisconnected.contains(target.member());
         }
         var sender = sender(connection);
-        return sender != null && side(sender) != side(target.member());
+        return sender != null && partitionOf(sender) != partitionOf(target.member());
     }
 
     /// Returns the member that opened a connection, or null for a client or a peer that has not sent its ID yet.
     private @Nullable String sender(ProxyConnection connection) {
-        return names.get(connection.senderId());
+        return namesById.get(connection.senderId());
     }
 
     private void resetRestored() {
-        reset(connection -> incomplete.contains(connection) && !isCut(connection));
+        reset(connection -> connectionsWithGap.contains(connection) && !isPartitioned(connection));
     }
 
-    private void reset(Predicate<ProxyConnection> which) {
-        connections.stream().filter(which).forEach(ProxyConnection::reset);
+    private void reset(Predicate<ProxyConnection> filter) {
+        connections.stream().filter(filter).forEach(ProxyConnection::reset);
     }
 
     /// Closes all ports and connections, and waits for their threads.
     @Override
     public void close() throws IOException {
-        Map<ServerSocket, Thread> listening;
-        List<ProxyConnection> open;
+        Map<ServerSocket, Thread> acceptorsCopy;
+        List<ProxyConnection> openConnections;
         synchronized (this) {
             routes.clear();
-            listening = Map.copyOf(acceptors);
-            open = new ArrayList<>(connections);
+            acceptorsCopy = Map.copyOf(acceptors);
+            openConnections = new ArrayList<>(connections);
         }
-        for (var acceptor : listening.entrySet()) {
+        for (var acceptor : acceptorsCopy.entrySet()) {
             acceptor.getKey().close();
             Threads.join(acceptor.getValue());
         }
-        open.forEach(ProxyConnection::reset);
-        open.forEach(ProxyConnection::join);
+        openConnections.forEach(ProxyConnection::reset);
+        openConnections.forEach(ProxyConnection::join);
     }
 }

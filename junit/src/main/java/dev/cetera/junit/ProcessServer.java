@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class ProcessServer implements Server {
-    private static final String READY = "ready to serve client requests";
+    private static final String READY_MESSAGE = "ready to serve client requests";
 
     /// The number of leading log lines kept. An error is either at the end of the log, or at its start before the
     /// usage.
@@ -36,9 +36,9 @@ final class ProcessServer implements Server {
 
     /// See [Server.Launcher#launch].
     static Server launch(List<String> command, String name, List<String> flags) throws IOException {
-        var line = new ArrayList<>(command);
-        line.addAll(flags);
-        var builder = new ProcessBuilder(line).redirectErrorStream(true);
+        var commandLine = new ArrayList<>(command);
+        commandLine.addAll(flags);
+        var builder = new ProcessBuilder(commandLine).redirectErrorStream(true);
         // Drop variables that are meant for the developer's own etcd or for the test's JVM, such as agents and debug
         // ports.
         builder.environment()
@@ -54,29 +54,29 @@ final class ProcessServer implements Server {
 
     private void supervise(String name) {
         var log = Logger.getLogger(LOG.getName() + "." + name);
-        var kept = new ArrayList<String>();
+        var retainedLines = new ArrayList<String>();
         Process watchdog = null;
         try (var lines = process.inputReader(StandardCharsets.UTF_8)) {
             watchdog = startWatchdog();
             for (var line = lines.readLine(); line != null; line = lines.readLine()) {
                 log.info(line);
-                if (line.contains(READY)) {
+                if (line.contains(READY_MESSAGE)) {
                     serving.complete(null);
                 }
-                if (kept.size() == FIRST_LINES + LAST_LINES) {
-                    kept.remove(FIRST_LINES);
+                if (retainedLines.size() == FIRST_LINES + LAST_LINES) {
+                    retainedLines.remove(FIRST_LINES);
                 }
-                kept.add(line);
+                retainedLines.add(line);
             }
         } catch (IOException e) {
-            kept.add(e.toString());
+            retainedLines.add(e.toString());
             process.destroyForcibly();
         }
         if (watchdog != null) {
             watchdog.destroyForcibly().onExit().join();
         }
         int code = process.onExit().join().exitValue();
-        serving.completeExceptionally(new IOException("exit code " + code + "\n" + String.join("\n", kept)));
+        serving.completeExceptionally(new IOException("exit code " + code + "\n" + String.join("\n", retainedLines)));
     }
 
     /// Starts a shell that kills the member when the shell's standard input closes, which happens however this JVM

@@ -20,13 +20,13 @@ final class ProxyConnection {
     private static final int BUFFER_BYTES = 16 << 10;
 
     /// Enough for a header that is split between two reads.
-    private static final int OVERLAP = 64;
+    private static final int OVERLAP_CHARS = 64;
 
-    private final Socket caller;
-    private final Socket member = new Socket(Proxy.NO_PROXY);
+    private final Socket clientSocket;
+    private final Socket memberSocket = new Socket(Proxy.NO_PROXY);
     private final Network.Target target;
-    private final Predicate<ProxyConnection> forwards;
-    private final Thread requests;
+    private final Predicate<ProxyConnection> shouldForward;
+    private final Thread requestThread;
     private volatile int port;
     private volatile long senderId;
 
@@ -35,48 +35,49 @@ final class ProxyConnection {
 
     /// Creates a connection that has not been started.
     ///
-    /// @param forwards decides after each read whether the bytes are forwarded or discarded
-    ProxyConnection(Socket caller, Network.Target target, Predicate<ProxyConnection> forwards) {
-        this.caller = caller;
+    /// @param shouldForward decides after each read whether the bytes are forwarded or discarded
+    ProxyConnection(Socket clientSocket, Network.Target target, Predicate<ProxyConnection> shouldForward) {
+        this.clientSocket = clientSocket;
         this.target = target;
-        this.forwards = forwards;
-        this.requests = Threads.daemon("to-" + target.member(), this::run);
+        this.shouldForward = shouldForward;
+        this.requestThread = Threads.daemon("to-" + target.member(), this::run);
     }
 
     void start(int memberPort) {
         port = memberPort;
-        requests.start();
+        requestThread.start();
     }
 
     private void run() {
-        try (caller;
-                member) {
-            member.connect(new InetSocketAddress(caller.getLocalAddress(), port));
-            member.setTcpNoDelay(true);
-            caller.setTcpNoDelay(true);
-            var responses = Threads.daemon("from-" + target.member(), () -> copy(member, caller, false));
-            responses.start();
-            copy(caller, member, target.port() == Network.Port.PEER);
-            Threads.join(responses);
-        } catch (IOException notListening) {
+        try (clientSocket;
+                memberSocket) {
+            memberSocket.connect(new InetSocketAddress(clientSocket.getLocalAddress(), port));
+            memberSocket.setTcpNoDelay(true);
+            clientSocket.setTcpNoDelay(true);
+            var responseThread =
+                    Threads.daemon("from-" + target.member(), () -> copy(memberSocket, clientSocket, false));
+            responseThread.start();
+            copy(clientSocket, memberSocket, target.port() == Network.Port.PEER);
+            Threads.join(responseThread);
+        } catch (IOException e) {
             // Both sockets are closed, which signals the failure to the caller.
         }
     }
 
-    private void copy(Socket from, Socket to, boolean findsSender) {
+    private void copy(Socket from, Socket to, boolean scanForSender) {
         var buffer = new byte[BUFFER_BYTES];
         try {
             var in = from.getInputStream();
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-                if (findsSender && senderId == 0) {
+                if (scanForSender && senderId == 0) {
                     findSender(buffer, length);
                 }
-                if (forwards.test(this)) {
+                if (shouldForward.test(this)) {
                     to.getOutputStream().write(buffer, 0, length);
                 }
             }
             to.shutdownOutput();
-        } catch (IOException broken) {
+        } catch (IOException e) {
             reset();
         }
     }
@@ -89,7 +90,7 @@ final class ProxyConnection {
         if (header.find()) {
             senderId = Long.parseUnsignedLong(header.group(1), 16);
         }
-        tail = text.substring(Math.max(0, text.length() - OVERLAP));
+        tail = text.substring(Math.max(0, text.length() - OVERLAP_CHARS));
     }
 
     Network.Target target() {
@@ -102,21 +103,21 @@ final class ProxyConnection {
     }
 
     boolean hasEnded() {
-        return !requests.isAlive();
+        return !requestThread.isAlive();
     }
 
     /// Aborts both sockets. Does not block.
     void reset() {
-        for (var socket : List.of(caller, member)) {
+        for (var socket : List.of(clientSocket, memberSocket)) {
             try (socket) {
                 socket.setSoLinger(true, 0);
-            } catch (IOException alreadyClosed) {
+            } catch (IOException e) {
                 // Another thread has already closed the socket.
             }
         }
     }
 
     void join() {
-        Threads.join(requests);
+        Threads.join(requestThread);
     }
 }

@@ -55,9 +55,9 @@ final class ServerClassLoader extends ClassLoader {
     @Override
     protected @Nullable URL findResource(String name) {
         try {
-            var all = findResources(name);
-            return all.hasMoreElements() ? all.nextElement() : null;
-        } catch (IOException notAUrl) {
+            var urls = findResources(name);
+            return urls.hasMoreElements() ? urls.nextElement() : null;
+        } catch (IOException e) {
             return null;
         }
     }
@@ -65,14 +65,14 @@ final class ServerClassLoader extends ClassLoader {
     @Override
     @SuppressWarnings("deprecation") // Java 17 lacks URL.of
     protected Enumeration<URL> findResources(String name) throws IOException {
-        var found = new ArrayList<URL>();
+        var urls = new ArrayList<URL>();
         for (var jar : jars) {
             var entry = jar.getJarEntry(name);
             if (entry != null) {
-                found.add(new URL("cetera", "", -1, jar.getName() + "!/" + name, new EntryHandler(jar, entry)));
+                urls.add(new URL("cetera", "", -1, jar.getName() + "!/" + name, new EntryHandler(jar, entry)));
             }
         }
-        return Collections.enumeration(found);
+        return Collections.enumeration(urls);
     }
 
     private static final class EntryHandler extends URLStreamHandler {

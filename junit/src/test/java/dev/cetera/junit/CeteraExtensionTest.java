@@ -25,19 +25,19 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /// Runs the nested classes in a launcher of their own, to see what is left after them and how they fail.
 class CeteraExtensionTest {
-    private static final List<CeteraCluster> SEEN = new ArrayList<>();
+    private static final List<CeteraCluster> CLUSTERS = new ArrayList<>();
 
     @BeforeEach
-    void forgetClusters() {
-        SEEN.clear();
+    void clearClusters() {
+        CLUSTERS.clear();
     }
 
     @CeteraTest
     static class PerTest {
-        private final CeteraCluster ofConstructor;
+        private final CeteraCluster constructorCluster;
 
         PerTest(CeteraCluster cluster) {
-            ofConstructor = cluster;
+            constructorCluster = cluster;
         }
 
         @BeforeEach
@@ -46,16 +46,16 @@ class CeteraExtensionTest {
         }
 
         @RepeatedTest(2)
-        void isFresh(CeteraCluster cluster, Client client) {
-            assertThat(cluster).isSameAs(ofConstructor);
+        void eachRepetitionGetsFreshCluster(CeteraCluster cluster, Client client) {
+            assertThat(cluster).isSameAs(constructorCluster);
             assertThat(client.kv().get("prepared").first().orElseThrow().version())
                     .isOne();
-            SEEN.add(cluster);
+            CLUSTERS.add(cluster);
         }
 
         @Test
         @CeteraTest(release = "3.5", flags = "--max-request-bytes=2000")
-        void hasItsOwnSettings(
+        void methodAnnotationOverridesClassSettings(
                 CeteraCluster cluster,
                 @Endpoints List<String> list,
                 @Endpoints String[] array,
@@ -70,7 +70,7 @@ class CeteraExtensionTest {
             assertThat(cluster.client().maintenance().status(joined).version()).startsWith("3.5.");
             assertThatThrownBy(() -> cluster.client().kv().put("k", "v".repeat(3000)))
                     .hasMessageContaining("too large");
-            SEEN.add(cluster);
+            CLUSTERS.add(cluster);
         }
     }
 
@@ -78,33 +78,33 @@ class CeteraExtensionTest {
     void eachTestHasItsOwnCluster() {
         assertThat(failuresOf(PerTest.class)).isEmpty();
 
-        assertThat(SEEN).hasSize(3).doesNotHaveDuplicates().allSatisfy(CeteraExtensionTest::isRemoved);
+        assertThat(CLUSTERS).hasSize(3).doesNotHaveDuplicates().allSatisfy(CeteraExtensionTest::assertRemoved);
     }
 
     @CeteraTest(shared = true)
     static class Shared {
         @BeforeAll
         static void prepare(CeteraCluster cluster) {
-            SEEN.add(cluster);
+            CLUSTERS.add(cluster);
         }
 
         @Test
-        void outer(CeteraCluster cluster) {
-            SEEN.add(cluster);
+        void outerTestGetsSharedCluster(CeteraCluster cluster) {
+            CLUSTERS.add(cluster);
         }
 
         @Nested
         class Inner {
             @Test
-            void inner(CeteraCluster cluster) {
+            void nestedTestGetsSharedCluster(CeteraCluster cluster) {
                 assertThat(cluster.member(0).isRunning()).isTrue();
-                SEEN.add(cluster);
+                CLUSTERS.add(cluster);
             }
 
             @Test
             @CeteraTest
-            void separate(CeteraCluster cluster) {
-                assertThat(cluster).isNotSameAs(SEEN.get(0));
+            void annotatedMethodGetsItsOwnCluster(CeteraCluster cluster) {
+                assertThat(cluster).isNotSameAs(CLUSTERS.get(0));
             }
         }
     }
@@ -115,8 +115,8 @@ class CeteraExtensionTest {
     void aSharedClusterLastsForItsClass() {
         assertThat(failuresOf(InheritsShared.class)).isEmpty();
 
-        assertThat(SEEN).hasSize(3);
-        assertThat(Set.copyOf(SEEN)).singleElement().satisfies(CeteraExtensionTest::isRemoved);
+        assertThat(CLUSTERS).hasSize(3);
+        assertThat(Set.copyOf(CLUSTERS)).singleElement().satisfies(CeteraExtensionTest::assertRemoved);
     }
 
     @CeteraTest(shared = true)
@@ -128,17 +128,17 @@ class CeteraExtensionTest {
 
         @BeforeAll
         static void prepare(CeteraCluster cluster) {
-            SEEN.add(cluster);
+            CLUSTERS.add(cluster);
         }
 
         @Test
-        void writes(CeteraCluster cluster) {
+        void eachInvocationWritesToSharedCluster(CeteraCluster cluster) {
             cluster.client().kv().put(key, "written");
-            SEEN.add(cluster);
+            CLUSTERS.add(cluster);
         }
 
         @AfterAll
-        static void seesEveryInvocation(Client client) {
+        static void assertAllInvocationsWrote(Client client) {
             assertThat(client.kv().get("first").count()
                             + client.kv().get("second").count())
                     .isEqualTo(2);
@@ -148,61 +148,61 @@ class CeteraExtensionTest {
     static class SharedRepeated {
         @RepeatedTest(3)
         @CeteraTest(shared = true)
-        void repeated(CeteraCluster cluster) {
-            SEEN.add(cluster);
+        void eachRepetitionGetsSharedCluster(CeteraCluster cluster) {
+            CLUSTERS.add(cluster);
         }
     }
 
     @ParameterizedTest
     @ValueSource(classes = {SharedParameterized.class, SharedRepeated.class})
-    void aSharedClusterLastsForAllInvocations(Class<?> tests) {
-        assertThat(failuresOf(tests)).isEmpty();
+    void aSharedClusterLastsForAllInvocations(Class<?> testClass) {
+        assertThat(failuresOf(testClass)).isEmpty();
 
-        assertThat(SEEN).hasSize(3);
-        assertThat(Set.copyOf(SEEN)).singleElement().satisfies(CeteraExtensionTest::isRemoved);
+        assertThat(CLUSTERS).hasSize(3);
+        assertThat(Set.copyOf(CLUSTERS)).singleElement().satisfies(CeteraExtensionTest::assertRemoved);
     }
 
     @CeteraTest
     static class Failing {
         @Test
-        void wrongType(@Endpoints int endpoints) {}
+        void endpointsParameterOfWrongTypeFails(@Endpoints int endpoints) {}
 
         @Test
-        void fails(CeteraCluster cluster) {
-            SEEN.add(cluster);
+        void failsAfterClusterStarts(CeteraCluster cluster) {
+            CLUSTERS.add(cluster);
             throw new IllegalStateException("intended");
         }
     }
 
     @CeteraTest
-    static class TooEarly {
+    static class UnsharedClusterInBeforeAll {
         @BeforeAll
         static void prepare(Client client) {}
 
         @Test
-        void neverRuns() {}
+        void isSkippedAfterBeforeAllFails() {}
     }
 
     @Test
-    void mistakesAreExplainedAndAFailedTestIsCleanedUp() {
+    void misuseIsReportedAndFailedTestsClusterIsRemoved() {
         assertThat(failuresOf(Failing.class))
                 .satisfiesExactlyInAnyOrder(
                         failure -> assertThat(failure).hasMessageEndingWith("URI[] or String, not int"),
                         failure -> assertThat(failure).hasMessage("intended"));
-        assertThat(SEEN).singleElement().satisfies(CeteraExtensionTest::isRemoved);
-        assertThat(failuresOf(TooEarly.class))
+        assertThat(CLUSTERS).singleElement().satisfies(CeteraExtensionTest::assertRemoved);
+        assertThat(failuresOf(UnsharedClusterInBeforeAll.class))
                 .singleElement()
                 .satisfies(failure -> assertThat(failure).hasMessageContaining("shared = true"));
     }
 
-    private static void isRemoved(CeteraCluster cluster) {
+    private static void assertRemoved(CeteraCluster cluster) {
         assertThat(cluster.member(0).isRunning()).isFalse();
         assertThat(cluster.member(0).dataDir()).doesNotExist();
     }
 
-    private static List<Throwable> failuresOf(Class<?> tests) {
+    private static List<Throwable> failuresOf(Class<?> testClass) {
         var listener = new SummaryGeneratingListener();
-        var request = LauncherDiscoveryRequestBuilder.request().selectors(selectClass(tests));
+        var request = LauncherDiscoveryRequestBuilder.request().selectors(selectClass(testClass));
         LauncherFactory.create().execute(request.build(), listener);
         return listener.getSummary().getFailures().stream()
                 .map(failure -> failure.getException())

@@ -22,38 +22,38 @@ class ChildProcessInteropTest extends ClusterOperations {
     void membersEndWhenTheTestJvmIsKilled(@TempDir Path directory) throws IOException {
         var java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         var classPath = System.getProperty("java.class.path");
-        var test = new ProcessBuilder(
+        var testJvm = new ProcessBuilder(
                         java,
                         "-XX:TieredStopAtLevel=1",
                         "-Djava.io.tmpdir=" + directory,
                         "-cp",
                         classPath,
-                        Abandoning.class.getName())
+                        ClusterLeakingMain.class.getName())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        try (var output = test.inputReader(StandardCharsets.UTF_8)) {
+        try (var output = testJvm.inputReader(StandardCharsets.UTF_8)) {
             assertThat(output.readLine()).isEqualTo("started");
-            var member = test.children()
+            var member = testJvm.children()
                     .filter(child -> child.info().command().orElse("").endsWith("java"))
                     .findAny()
                     .orElseThrow();
 
-            test.toHandle().destroyForcibly();
+            testJvm.toHandle().destroyForcibly();
 
             // An orphan may remain a zombie, which counts as alive but has no command.
             await(
                     "the end of the member",
-                    PATIENCE,
+                    TIMEOUT,
                     () -> member.info().command().isEmpty());
         } finally {
-            test.descendants().forEach(ProcessHandle::destroyForcibly);
-            test.destroyForcibly().onExit().join();
+            testJvm.descendants().forEach(ProcessHandle::destroyForcibly);
+            testJvm.destroyForcibly().onExit().join();
         }
     }
 
     /// Starts a cluster and never closes it.
-    static final class Abandoning {
-        private Abandoning() {}
+    static final class ClusterLeakingMain {
+        private ClusterLeakingMain() {}
 
         public static void main(String[] args) throws IOException {
             var unused = CeteraCluster.builder().childProcesses(true).start();

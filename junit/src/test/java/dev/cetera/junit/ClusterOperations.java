@@ -19,16 +19,16 @@ import org.junit.jupiter.api.Test;
 
 /// The operations that depend on where the members run. Each subclass runs them in one way.
 abstract class ClusterOperations {
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /// For calls that must not get a response.
-    static final Duration BRIEFLY = Duration.ofMillis(300);
+    static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     abstract CeteraCluster.Builder builder();
 
     /// Repeats the put, because an election may fail it.
     static void put(Client client, String key, String value) {
-        await("a put", PATIENCE, () -> client.kv().put(key, value).header().revision() > 0);
+        await("a put", TIMEOUT, () -> client.kv().put(key, value).header().revision() > 0);
     }
 
     /// Waits for a linearizable read, and returns its value.
@@ -36,7 +36,7 @@ abstract class ClusterOperations {
         var values = new ArrayList<String>();
         await(
                 "a get",
-                PATIENCE,
+                TIMEOUT,
                 () -> values.add(client.kv()
                         .get(key)
                         .first()
@@ -52,7 +52,7 @@ abstract class ClusterOperations {
             var crashed = cluster.leader();
             crashed.kill();
             assertThat(crashed.isRunning()).isFalse();
-            assertThatThrownBy(() -> crashed.client().kv().within(BRIEFLY).get("k"))
+            assertThatThrownBy(() -> crashed.client().kv().within(SHORT_TIMEOUT).get("k"))
                     .isInstanceOf(DeadlineException.class);
             assertThat(cluster.leader()).isNotEqualTo(crashed);
             put(cluster.client(), "k", "2");
@@ -90,24 +90,24 @@ abstract class ClusterOperations {
     }
 
     @Test
-    void aPortThatAnotherProgramTakesIsReplaced() throws IOException {
-        var taken = new ArrayList<ServerSocket>();
+    void memberRelaunchesOnNewPortAfterBindFailure() throws IOException {
+        var occupiedSockets = new ArrayList<ServerSocket>();
         try (var cluster = builder().start(Launchers.ofThisMachine(), launcher -> (name, flags) -> {
-            if (taken.isEmpty()) {
+            if (occupiedSockets.isEmpty()) {
                 int port = Integer.parseInt(flag(flags, "listen-peer-urls").replaceAll(".*:", ""));
-                taken.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
+                occupiedSockets.add(new ServerSocket(port, 1, InetAddress.getLoopbackAddress()));
             }
             return launcher.launch(name, flags);
         })) {
             assertThat(cluster.client().kv().put("k", "v").header().revision()).isEqualTo(2);
         } finally {
-            taken.get(0).close();
+            occupiedSockets.get(0).close();
         }
     }
 
     @Test
-    void noThreadProcessOrFileRemains() {
-        var before = Thread.getAllStackTraces().keySet();
+    void closeLeavesNoThreadProcessOrFile() {
+        var threadsBefore = Thread.getAllStackTraces().keySet();
         var cluster = builder().start();
         put(cluster.client(), "k", "v");
         var member = cluster.member(0);
@@ -122,9 +122,9 @@ abstract class ClusterOperations {
         assertThatThrownBy(cluster::client).hasMessage("the cluster is closed");
         // gRPC and Netty end their shared threads after a second without work. The JDK's own pools take longer.
         await("the end of all threads", Duration.ofSeconds(30), () -> {
-            var added = new HashSet<>(Thread.getAllStackTraces().keySet());
-            added.removeAll(before);
-            var names = added.stream()
+            var newThreads = new HashSet<>(Thread.getAllStackTraces().keySet());
+            newThreads.removeAll(threadsBefore);
+            var names = newThreads.stream()
                     .map(Thread::getName)
                     .filter(name -> !name.matches("ForkJoinPool.*|VirtualThread-.*|.*Poller.*|process reaper.*"))
                     .toList();

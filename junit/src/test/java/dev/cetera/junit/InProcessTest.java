@@ -49,7 +49,8 @@ class InProcessTest extends ClusterOperations {
 
             cluster.partition(isolated);
 
-            assertThatThrownBy(() -> isolated.client().kv().within(BRIEFLY).put("lost", "x"))
+            assertThatThrownBy(
+                            () -> isolated.client().kv().within(SHORT_TIMEOUT).put("lost", "x"))
                     .isInstanceOf(EtcdException.class);
             var successor = cluster.leader();
             assertThat(successor).isNotEqualTo(isolated);
@@ -72,7 +73,7 @@ class InProcessTest extends ClusterOperations {
         try (var cluster = builder().start()) {
             long lease = cluster.client().lease().grant(Duration.ofMinutes(10)).id();
             var kv = cluster.client().kv();
-            long written = kv.put(Key.of("k"), Value.of("v"), PutOption.DEFAULTS.withLease(lease))
+            long putRevision = kv.put(Key.of("k"), Value.of("v"), PutOption.DEFAULTS.withLease(lease))
                     .header()
                     .revision();
 
@@ -81,14 +82,15 @@ class InProcessTest extends ClusterOperations {
             assertThat(kv.get("k").count()).isZero();
             assertThat(cluster.client().lease().timeToLive(lease).expired()).isTrue();
             assertThatThrownBy(() -> cluster.expireLease(lease)).hasMessageContaining("lease not found");
-            var past = GetOption.DEFAULTS.withRevision(written);
-            assertThat(kv.get(KeyRange.of("k"), past).count()).isOne();
+            var atOldRevision = GetOption.DEFAULTS.withRevision(putRevision);
+            assertThat(kv.get(KeyRange.of("k"), atOldRevision).count()).isOne();
 
-            assertThat(cluster.compact()).isEqualTo(written + 1);
+            assertThat(cluster.compact()).isEqualTo(putRevision + 1);
 
-            assertThatThrownBy(() -> kv.get(KeyRange.of("k"), past)).hasMessageContaining("has been compacted");
-            assertThat(cluster.compact()).isEqualTo(written + 1);
-            assertThatThrownBy(() -> cluster.compact(written + 2)).hasMessageContaining("future revision");
+            assertThatThrownBy(() -> kv.get(KeyRange.of("k"), atOldRevision))
+                    .hasMessageContaining("has been compacted");
+            assertThat(cluster.compact()).isEqualTo(putRevision + 1);
+            assertThatThrownBy(() -> cluster.compact(putRevision + 2)).hasMessageContaining("future revision");
         }
     }
 
@@ -100,14 +102,14 @@ class InProcessTest extends ClusterOperations {
             long lease = leader.client().lease().grant(Duration.ofMinutes(10)).id();
             var isolated = followers.get(0).client().lease();
             var connected = followers.get(2).client().lease();
-            await("a renewal", PATIENCE, () -> isolated.keepAliveOnce(lease).ttl() > 0);
+            await("a renewal", TIMEOUT, () -> isolated.keepAliveOnce(lease).ttl() > 0);
 
             cluster.partition(followers.get(0), followers.get(1));
 
             // For another second the isolated follower knows the leader, and has an open connection to it.
-            assertThatThrownBy(() -> isolated.within(BRIEFLY).keepAliveOnce(lease))
+            assertThatThrownBy(() -> isolated.within(SHORT_TIMEOUT).keepAliveOnce(lease))
                     .isInstanceOf(EtcdException.class);
-            await("a renewal", PATIENCE, () -> connected.keepAliveOnce(lease).ttl() > 0);
+            await("a renewal", TIMEOUT, () -> connected.keepAliveOnce(lease).ttl() > 0);
 
             cluster.partition(leader);
             assertThatThrownBy(cluster::leader).hasMessageContaining("no majority");
@@ -115,14 +117,14 @@ class InProcessTest extends ClusterOperations {
     }
 
     @Test
-    void whatDisconnectedClientsSendNeverArrives() {
+    void writeOfDisconnectedClientIsNeverDelivered() {
         try (var cluster = builder().start()) {
             var client = cluster.client();
             put(client, "k", "before");
 
             cluster.member(0).disconnectClients();
 
-            assertThatThrownBy(() -> client.kv().within(BRIEFLY).put("k", "lost"))
+            assertThatThrownBy(() -> client.kv().within(SHORT_TIMEOUT).put("k", "lost"))
                     .isInstanceOf(DeadlineException.class);
             assertThat(cluster.compact()).isEqualTo(2);
             cluster.heal();
@@ -161,12 +163,12 @@ class InProcessTest extends ClusterOperations {
                 .withMessageContaining("--name=value");
         assertThatThrownBy(() -> builder().release("2.3").start()).hasMessageContainingAll("2.3", "release");
         try (var cluster = builder().start();
-                var other = builder().start()) {
+                var otherCluster = builder().start()) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> cluster.partition(cluster.member(0)))
                     .withMessageContaining("both sides");
             assertThatIllegalArgumentException()
-                    .isThrownBy(() -> cluster.moveLeader(other.member(0)))
+                    .isThrownBy(() -> cluster.moveLeader(otherCluster.member(0)))
                     .withMessage("m0 belongs to another cluster");
         }
     }

@@ -25,9 +25,9 @@ class LaunchersTest {
     }
 
     @Test
-    void java25RunsMembersInProcessUnlessAskedOtherwise() throws IOException {
+    void java25RunsMembersInProcessByDefault() throws IOException {
         properties.setProperty("java.home", root.resolve("own").toString());
-        var java = jdk("own", "25.0.1");
+        var java = createJdk("own", "25.0.1");
 
         assertThat(command(25, false)).isEmpty();
         assertThat(command(25, true)).startsWith(java).endsWith("dev.cetera.launcher.Main");
@@ -35,34 +35,34 @@ class LaunchersTest {
 
     @Test
     void olderJavaPrefersAJdk25ToAnInstalledCetera() throws IOException {
-        var unused = jdk("usr/lib/jvm/a", "24.0.2");
-        var packaged = program("usr/bin/cetera");
+        var unused = createJdk("usr/lib/jvm/a", "24.0.2");
+        var packaged = createExecutable("usr/bin/cetera");
         assertThat(command(17, false)).containsExactly(packaged);
 
-        var onPath = program("tools/cetera");
+        var onPath = createExecutable("tools/cetera");
         environment.put("PATH", root.resolve("tools").toString());
         assertThat(command(17, false)).containsExactly(onPath);
 
         properties.setProperty("user.home", root.resolve("home").toString());
-        var managed = jdk("home/.sdkman/candidates/java/26", "26");
-        assertThat(command(24, false)).startsWith(managed);
+        var sdkmanJava = createJdk("home/.sdkman/candidates/java/26", "26");
+        assertThat(command(24, false)).startsWith(sdkmanJava);
     }
 
     @Test
-    void settingsWinOverTheSearch() throws IOException {
-        var java = jdk("chosen jdk", "25");
+    void explicitHomeSettingsOverrideJdkSearch() throws IOException {
+        var java = createJdk("chosen jdk", "25");
         environment.put("CETERA_JAVA_HOME", root.resolve("chosen jdk").toString());
         assertThat(command(25, false)).startsWith(java);
 
-        var installed = program("archive/bin/cetera");
+        var installed = createExecutable("archive/bin/cetera");
         environment.put("CETERA_HOME", root.resolve("overridden").toString());
         properties.setProperty("cetera.home", root.resolve("archive").toString());
         assertThat(command(25, false)).containsExactly(installed);
     }
 
     @Test
-    void aWrongSettingIsNotIgnored() throws IOException {
-        var unused = jdk("old", "1.8.0_402");
+    void invalidHomeSettingFails() throws IOException {
+        var unused = createJdk("old", "1.8.0_402");
         environment.put("CETERA_JAVA_HOME", root.resolve("old").toString());
         assertThatIllegalStateException()
                 .isThrownBy(() -> command(25, false))
@@ -75,8 +75,8 @@ class LaunchersTest {
     }
 
     @Test
-    void findingNeitherSaysWhatToSet() throws IOException {
-        var unused = jdk("usr/lib/jvm/java-21", "21.0.4");
+    void errorNamesSettingsWhenNoJdkOrCeteraIsFound() throws IOException {
+        var unused = createJdk("usr/lib/jvm/java-21", "21.0.4");
 
         assertThatIllegalStateException()
                 .isThrownBy(() -> command(21, false))
@@ -90,13 +90,13 @@ class LaunchersTest {
     }
 
     /// Returns the JDK's `java`.
-    private String jdk(String home, String version) throws IOException {
-        var java = program(home + "/bin/java");
+    private String createJdk(String home, String version) throws IOException {
+        var java = createExecutable(home + "/bin/java");
         Files.writeString(root.resolve(home + "/release"), "IMPLEMENTOR=\"x\"\nJAVA_VERSION=\"" + version + "\"\n");
         return java;
     }
 
-    private String program(String path) throws IOException {
+    private String createExecutable(String path) throws IOException {
         var file = root.resolve(path);
         Files.createDirectories(file.getParent());
         var executable = PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));

@@ -54,15 +54,15 @@ public final class Lab {
     /// @return 0 on success, 1 if a guarantee was violated, 2 for an invalid command line, 3 if the lab itself
     ///     failed
     static int run(String... arguments) {
-        var line = new CommandLine(new Lab());
+        var commandLine = new CommandLine(new Lab());
         // Print only the error and a pointer to --help, not the full usage text.
-        line.setParameterExceptionHandler((error, _) -> {
+        commandLine.setParameterExceptionHandler((error, _) -> {
             var err = error.getCommandLine().getErr();
             err.println(error.getMessage());
             err.println("See '" + error.getCommandLine().getCommandSpec().qualifiedName() + " --help'.");
             return CommandLine.ExitCode.USAGE;
         });
-        line.setExecutionExceptionHandler((error, command, _) -> {
+        commandLine.setExecutionExceptionHandler((error, command, _) -> {
             var err = command.getErr();
             err.println("the lab failed: " + error);
             if (!(error instanceof IOException)) {
@@ -70,6 +70,6 @@ public final class Lab {
             }
             return 3;
         });
-        return line.execute(arguments);
+        return commandLine.execute(arguments);
     }
 }

@@ -74,7 +74,7 @@ final class DocsTest {
 
     @Test
     void relativeLinksAndAnchorsResolve() throws IOException {
-        var broken = new ArrayList<String>();
+        var brokenLinks = new ArrayList<String>();
         int links = 0;
         for (var page : pages()) {
             var link = LINK.matcher(prose(page).replaceAll("`[^`\\n]*`", "code"));
@@ -82,29 +82,29 @@ final class DocsTest {
                 if (!link.group(1).matches("[a-z]+:.*")) {
                     links++;
                     if (!resolves(page, URI.create(link.group(1)))) {
-                        broken.add(ROOT.relativize(page) + ": " + link.group(1));
+                        brokenLinks.add(ROOT.relativize(page) + ": " + link.group(1));
                     }
                 }
             }
         }
-        assertThat(broken).isEmpty();
+        assertThat(brokenLinks).isEmpty();
         assertThat(links).isPositive();
     }
 
     @Test
-    void everyAlertLinksToItsRemedy() throws IOException {
+    void everyAlertHasAValidRunbookLink() throws IOException {
         var rules = Files.readString(ROOT.resolve("packaging/helm/cetera/monitoring/alerts.yaml"));
         var runbook = Pattern.compile("runbook_url: (docs/\\S+)");
-        var broken = new ArrayList<String>();
+        var brokenLinks = new ArrayList<String>();
         var alerts = List.of(rules.split("- alert: ", -1));
         assertThat(alerts).hasSizeGreaterThan(1);
         for (var alert : alerts.subList(1, alerts.size())) {
             var link = runbook.matcher(alert);
             if (!link.find() || !resolves(ROOT.resolve("README.md"), URI.create(link.group(1)))) {
-                broken.add(alert.lines().findFirst().orElseThrow());
+                brokenLinks.add(alert.lines().findFirst().orElseThrow());
             }
         }
-        assertThat(broken).isEmpty();
+        assertThat(brokenLinks).isEmpty();
     }
 
     private static boolean resolves(Path page, URI link) throws IOException {

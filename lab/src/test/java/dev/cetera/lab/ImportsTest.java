@@ -88,24 +88,24 @@ class ImportsTest {
     private static void read(String name, Path file) throws IOException {
         var imports = IMPORTS.computeIfAbsent(name, _ -> new TreeSet<>());
         var code = Files.readString(file).replaceAll("(?m)^\\s*//.*$|\"dev\\.cetera[^\"]*\"", "");
-        for (var found = REFERENCE.matcher(code); found.find(); ) {
-            var other = found.group(1).replaceAll("\\.$", "").replaceAll("^api\\..*", "api");
-            if (!other.equals(name)) {
-                imports.add(other);
+        for (var matcher = REFERENCE.matcher(code); matcher.find(); ) {
+            var imported = matcher.group(1).replaceAll("\\.$", "").replaceAll("^api\\..*", "api");
+            if (!imported.equals(name)) {
+                imports.add(imported);
             }
         }
     }
 
     @Test
-    void everyPackageHasAPlaceInTheOrder() {
+    void everyPackageIsListedInTheImportOrder() {
         assertThat(IMPORTS.keySet()).containsExactlyInAnyOrderElementsOf(ORDER);
     }
 
     @Test
-    void importsPointOneWay() {
+    void packagesImportOnlyEarlierPackages() {
         IMPORTS.forEach((name, imports) -> assertThat(imports)
                 .as("imports of %s", name)
-                .allMatch(other -> ORDER.indexOf(other) < ORDER.indexOf(name), "comes earlier"));
+                .allMatch(imported -> ORDER.indexOf(imported) < ORDER.indexOf(name), "comes earlier"));
     }
 
     @Test
@@ -116,7 +116,9 @@ class ImportsTest {
                     .toList();
             assertThat(matching).as(importers).isNotEmpty();
             for (var name : matching) {
-                assertThat(IMPORTS.get(name)).as("imports of %s", name).noneMatch(other -> other.matches(forbidden));
+                assertThat(IMPORTS.get(name))
+                        .as("imports of %s", name)
+                        .noneMatch(imported -> imported.matches(forbidden));
             }
         });
     }

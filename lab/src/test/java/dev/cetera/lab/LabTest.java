@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LabTest {
     @Test
-    void troublesOfTheLaboratoryAreNoBrokenPromise() {
+    void labErrorExitsWith3UnlikeAViolation() {
         assertThat(Lab.run("fuzz", "--target=snap", "--replay=no-such-file")).isEqualTo(3);
     }
 }

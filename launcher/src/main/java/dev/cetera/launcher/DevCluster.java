@@ -50,7 +50,7 @@ final class DevCluster {
         }
         flags.add("--autopilot");
         flags.add("--initial-cluster-release=latest");
-        flags.add("--initial-cluster=" + join(member -> member.name + "=" + member.peerUrl()));
+        flags.add("--initial-cluster=" + joinMembers(member -> member.name + "=" + member.peerUrl()));
         flags.addAll(options.memberFlags());
     }
 
@@ -69,8 +69,8 @@ final class DevCluster {
                     deleteTree(directory);
                 }
             }
-        } catch (IOException failed) {
-            err.println("cetera dev: " + Main.reason(failed));
+        } catch (IOException e) {
+            err.println("cetera dev: " + Main.describeError(e));
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
@@ -82,16 +82,15 @@ final class DevCluster {
         for (int port = options.firstPort(); port < options.firstPort() + 2 * options.members(); port++) {
             try {
                 new ServerSocket(port, 1, InetAddress.ofLiteral("127.0.0.1")).close();
-            } catch (BindException failed) {
+            } catch (BindException e) {
                 throw new IOException(
-                        "cannot listen on 127.0.0.1:" + port + ": " + failed.getMessage() + "; choose another --port",
-                        failed);
+                        "cannot listen on 127.0.0.1:" + port + ": " + e.getMessage() + "; choose another --port", e);
             }
         }
     }
 
     private int run() throws IOException, InterruptedException {
-        Signals.handle(signals::add);
+        Signals.installHandler(signals::add);
         try {
             for (var member : members) {
                 member.start(flags);
@@ -112,14 +111,14 @@ final class DevCluster {
     /// Returns the signal that has ended the wait, if any.
     private @Nullable Integer awaitHealthy() throws IOException, InterruptedException {
         while (!members.stream().allMatch(member -> hasLeft(member) || member.isHealthy())) {
-            var failed = members.stream().filter(DevCluster::hasFailed).findFirst();
+            var failedMember = members.stream().filter(DevCluster::hasFailed).findFirst();
             var signal = signals.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
             if (signal != null) {
                 return signal;
             }
-            if (failed.isPresent()) {
-                throw new IOException(
-                        failed.get().name + " did not start: " + failed.get().lastLogLine());
+            if (failedMember.isPresent()) {
+                throw new IOException(failedMember.get().name + " did not start: "
+                        + failedMember.get().lastLogLine());
             }
         }
         return null;
@@ -129,9 +128,9 @@ final class DevCluster {
         members.removeIf(DevCluster::hasLeft);
         for (var member : members) {
             out.println(member.name + ": " + member.clientUrl() + ", peers " + member.peerUrl() + ", process "
-                    + member.process().pid() + ", data " + member.dataDir + ", log " + member.log);
+                    + member.process().pid() + ", data " + member.dataDir + ", log " + member.logFile);
         }
-        out.println("export ETCDCTL_ENDPOINTS=" + join(DevMember::clientUrl));
+        out.println("export ETCDCTL_ENDPOINTS=" + joinMembers(DevMember::clientUrl));
         if (tls != null) {
             out.println(tls.exports());
         }
@@ -141,7 +140,7 @@ final class DevCluster {
 
     /// Returns the signal, or null if all members have left.
     private @Nullable Integer supervise() throws IOException, InterruptedException {
-        var restarts = new HashMap<DevMember, Long>();
+        var restartTimes = new HashMap<DevMember, Long>();
         while (!members.isEmpty()) {
             var signal = signals.poll(POLL_MILLIS, TimeUnit.MILLISECONDS);
             if (signal != null) {
@@ -152,10 +151,11 @@ final class DevCluster {
                     out.println(member.name + " has left the cluster");
                     members.remove(member);
                 } else if (hasFailed(member)) {
-                    long due = restarts.computeIfAbsent(member, _ -> System.nanoTime() + RESTART_DELAY.toNanos());
-                    if (System.nanoTime() - due >= 0) {
+                    long restartAtNanos =
+                            restartTimes.computeIfAbsent(member, _ -> System.nanoTime() + RESTART_DELAY.toNanos());
+                    if (System.nanoTime() - restartAtNanos >= 0) {
                         int code = member.process().exitValue();
-                        restarts.remove(member);
+                        restartTimes.remove(member);
                         member.start(flags);
                         out.println(member.name + " exited with code " + code + ", and restarts as process "
                                 + member.process().pid());
@@ -174,8 +174,8 @@ final class DevCluster {
         return !member.process().isAlive() && member.process().exitValue() != 0;
     }
 
-    private String join(Function<DevMember, String> part) {
-        return members.stream().map(part).collect(Collectors.joining(","));
+    private String joinMembers(Function<DevMember, String> mapper) {
+        return members.stream().map(mapper).collect(Collectors.joining(","));
     }
 
     private static void deleteTree(Path root) throws IOException {

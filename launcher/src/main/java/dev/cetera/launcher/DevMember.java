@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 
 /// A member of a [DevCluster]: a child process with the JVM options of this one. Confined to the main thread.
 final class DevMember {
-    private static final int PROBE_MILLIS = 1_000;
+    private static final int PROBE_TIMEOUT_MILLIS = 1_000;
     private static final long STOP_SECONDS = 10;
 
     final String name;
-    final Path log;
+    final Path logFile;
     final Path dataDir;
     private final int clientPort;
     private final @Nullable DevTls tls;
@@ -31,7 +31,7 @@ final class DevMember {
     DevMember(String name, Path directory, int clientPort, @Nullable DevTls tls) {
         this.tls = tls;
         this.name = name;
-        this.log = directory.resolve(name + ".log");
+        this.logFile = directory.resolve(name + ".log");
         this.dataDir = directory.resolve(name);
         this.clientPort = clientPort;
     }
@@ -73,7 +73,7 @@ final class DevMember {
         command.addAll(flags);
         var builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()));
         // The variables of a real member on this host must not connect this one to its cluster or its files.
         builder.environment().keySet().removeIf(key -> key.startsWith("ETCD_") || key.equals("NOTIFY_SOCKET"));
         process = builder.start();
@@ -88,8 +88,8 @@ final class DevMember {
                     ((HttpsURLConnection) connection)
                             .setSSLSocketFactory(tls.context().getSocketFactory());
                 }
-                connection.setConnectTimeout(PROBE_MILLIS);
-                connection.setReadTimeout(PROBE_MILLIS);
+                connection.setConnectTimeout(PROBE_TIMEOUT_MILLIS);
+                connection.setReadTimeout(PROBE_TIMEOUT_MILLIS);
                 return connection.getResponseCode() == HttpURLConnection.HTTP_OK;
             } finally {
                 connection.disconnect();
@@ -102,7 +102,7 @@ final class DevMember {
     /// Returns the last line of its log, which has the reason for an exit.
     String lastLogLine() throws IOException {
         try (var reader =
-                new BufferedReader(new InputStreamReader(Files.newInputStream(log), StandardCharsets.UTF_8))) {
+                new BufferedReader(new InputStreamReader(Files.newInputStream(logFile), StandardCharsets.UTF_8))) {
             return reader.lines().reduce("", (_, last) -> last);
         }
     }

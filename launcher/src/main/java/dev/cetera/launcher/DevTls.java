@@ -27,14 +27,13 @@ record DevTls(Path clusterCa, IssuedFiles client, SSLContext context) {
         var ca = ClusterCaFile.readUnexpired(file, now);
         var client = IssuedFiles.in(directory, Port.CLIENT, USER);
         client.write(ca.trusted(Port.CLIENT), ca.issueClient(USER, now, ca.activeExpiry()));
-        var context =
-                TlsContexts.context(client.authorities(), client.certificate(), client.key(), TlsContexts.Checks.ALL);
+        var context = TlsContexts.context(client.caFile(), client.certificate(), client.key(), TlsContexts.Checks.ALL);
         return new DevTls(file, client, context);
     }
 
     /// Returns the shell command that makes `ceteractl` and `etcdctl` use the certificate.
     String exports() {
-        return "export ETCDCTL_CACERT=" + IssuedFiles.forShell(client.authorities()) + " ETCDCTL_CERT="
-                + IssuedFiles.forShell(client.certificate()) + " ETCDCTL_KEY=" + IssuedFiles.forShell(client.key());
+        return "export ETCDCTL_CACERT=" + IssuedFiles.shellQuote(client.caFile()) + " ETCDCTL_CERT="
+                + IssuedFiles.shellQuote(client.certificate()) + " ETCDCTL_KEY=" + IssuedFiles.shellQuote(client.key());
     }
 }

@@ -33,12 +33,12 @@ record JournalOutput(Path socket, LogOutput fallback) implements LogOutput {
 
     /// The message is prefixed with its length, so a line break in it cannot start another field.
     private static byte[] entry(Line line) {
-        var head = ("PRIORITY=" + line.priority() + "\nSYSLOG_IDENTIFIER=etcd\nMESSAGE\n")
+        var header = ("PRIORITY=" + line.priority() + "\nSYSLOG_IDENTIFIER=etcd\nMESSAGE\n")
                 .getBytes(StandardCharsets.UTF_8);
         var text = line.text().getBytes(StandardCharsets.UTF_8); // the trailing newline terminates the field
-        return ByteBuffer.allocate(head.length + Long.BYTES + text.length)
+        return ByteBuffer.allocate(header.length + Long.BYTES + text.length)
                 .order(ByteOrder.LITTLE_ENDIAN)
-                .put(head)
+                .put(header)
                 .putLong(text.length - 1L)
                 .put(text)
                 .array();

@@ -28,23 +28,23 @@ final class LogSetup {
 
     /// How long a joining member buffers its first lines while it learns the cluster's release, which determines
     /// the default format. After that, they are written as text.
-    private static final Duration WAIT_FOR_RELEASE = Duration.ofSeconds(5);
+    private static final Duration RELEASE_WAIT_TIMEOUT = Duration.ofSeconds(5);
 
     private final Config.Logging logging;
     private final LogOptions options;
-    private final boolean joins;
+    private final boolean isJoining;
 
     LogSetup(Config config) {
         this.logging = config.logging();
         this.options = LogOptions.of(config.settings());
-        this.joins = config.clustering().beginning() == Clustering.Beginning.JOIN;
+        this.isJoining = config.clustering().beginning() == Clustering.Beginning.JOIN;
     }
 
     /// Opens the outputs.
     ///
-    /// @param errorsReader the consumer of `err`
+    /// @param stderrReader the consumer of `err`
     /// @param release      the estimate of the presented release
-    Logs install(OutputStream out, OutputStream err, Logs.Reader errorsReader, Version release) throws IOException {
+    Logs install(OutputStream out, OutputStream err, Logs.Reader stderrReader, Version release) throws IOException {
         var outputs = new ArrayList<LogOutput>();
         for (var name : outputNames()) {
             outputs.add(
@@ -52,14 +52,15 @@ final class LogSetup {
                         case LogOptions.STDERR -> LogOutput.of(err);
                         case LogOptions.STDOUT -> LogOutput.of(out);
                         case LogOptions.JOURNAL -> JournalOutput.open(JournalOutput.SYSTEM_SOCKET, LogOutput.of(err));
-                        default -> file(name);
+                        default -> openFile(name);
                     });
         }
-        boolean byDefault = options.outputs().isEmpty() && logging.output() == Config.Output.DEFAULT;
+        boolean isDefaultOutput = options.outputs().isEmpty() && logging.output() == Config.Output.DEFAULT;
         var format = format(release);
-        boolean mayChange = joins && options.format() == LogOptions.Format.BY_RELEASE && format == Logs.Format.TEXT;
-        var hold = mayChange ? WAIT_FOR_RELEASE : Duration.ZERO;
-        return Logs.install(outputs, byDefault ? errorsReader : Logs.Reader.ANYBODY, format, hold);
+        boolean formatMayChange =
+                isJoining && options.format() == LogOptions.Format.BY_RELEASE && format == Logs.Format.TEXT;
+        var bufferDuration = formatMayChange ? RELEASE_WAIT_TIMEOUT : Duration.ZERO;
+        return Logs.install(outputs, isDefaultOutput ? stderrReader : Logs.Reader.PLAIN, format, bufferDuration);
     }
 
     private List<String> outputNames() {
@@ -68,7 +69,7 @@ final class LogSetup {
                 : options.outputs();
     }
 
-    private LogOutput file(String name) throws IOException {
+    private LogOutput openFile(String name) throws IOException {
         var rotation = options.rotation();
         try {
             if (rotation == null) {
@@ -77,27 +78,27 @@ final class LogSetup {
             return new RotatingFile(
                     Path.of(name),
                     new RotatingFile.Policy(
-                            rotation.megabytes() << 20,
-                            Duration.ofDays(rotation.days()),
-                            rotation.backups(),
+                            rotation.maxMegabytes() << 20,
+                            Duration.ofDays(rotation.maxAgeDays()),
+                            rotation.maxBackups(),
                             rotation.compress()),
                     rotation.localTime() ? Clock.system(ZoneId.systemDefault()) : Clock.systemUTC(),
                     cleanup -> Thread.ofVirtual().name("log-cleanup").start(cleanup));
-        } catch (IOException | InvalidPathException failed) {
-            throw new IOException("--log-outputs: cannot open " + name + ": " + failed.getMessage(), failed);
+        } catch (IOException | InvalidPathException e) {
+            throw new IOException("--log-outputs: cannot open " + name + ": " + e.getMessage(), e);
         }
     }
 
     /// Returns a factory that makes the format follow the release of the member that it starts.
-    NodeFactory following(NodeFactory factory, Logs logs) {
-        return (config, metrics, peerAccess, end) -> {
+    NodeFactory withReleaseLogFormat(NodeFactory factory, Logs logs) {
+        return (config, metrics, peerAccess, onExit) -> {
             var release = peerAccess.release();
-            release.onChange(next -> {
-                logs.format(format(next));
-                LOG.info("now presenting etcd " + next.text());
+            release.onChange(newRelease -> {
+                logs.setFormat(format(newRelease));
+                LOG.info("now presenting etcd " + newRelease.text());
             });
-            var member = factory.start(config, metrics, peerAccess, end);
-            logs.format(format(release.get()));
+            var member = factory.start(config, metrics, peerAccess, onExit);
+            logs.setFormat(format(release.get()));
             return member;
         };
     }

@@ -6,8 +6,8 @@ import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config;
 import dev.cetera.config.MemberSetting;
 import dev.cetera.config.Note;
-import dev.cetera.config.Note.Moment;
-import dev.cetera.config.Note.Weight;
+import dev.cetera.config.Note.Level;
+import dev.cetera.config.Note.Phase;
 import dev.cetera.discovery.ClusterFullException;
 import dev.cetera.disk.Disk;
 import dev.cetera.disk.IoErrors;
@@ -49,7 +49,7 @@ public final class Main {
     private static final Log SIGNAL_LOG = Log.of("pkg/osutil");
     private static final int EXIT_REMOVED = 0;
     static final int EXIT_FATAL = 1;
-    private static final int EXIT_UNREADABLE = 2;
+    private static final int EXIT_USAGE_ERROR = 2;
 
     /// Not an exit code: the member has found damage, and its next start repairs it.
     private static final int RESTART = -1;
@@ -65,14 +65,14 @@ public final class Main {
     private final boolean warmsUpByDefault;
 
     /// Whether a member is being opened. Read by the signal handler.
-    private volatile boolean opening;
+    private volatile boolean isOpeningMember;
 
     Main() {
         this(new CatchUpProgress(TimeSource.system()));
     }
 
     private Main(CatchUpProgress progress) {
-        this(Standalone.members(progress), progress, stream(FileDescriptor.out), stream(FileDescriptor.err), true);
+        this(Standalone.nodeFactory(progress), progress, stream(FileDescriptor.out), stream(FileDescriptor.err), true);
     }
 
     Main(NodeFactory factory, PrintStream out, PrintStream err) {
@@ -96,7 +96,7 @@ public final class Main {
         ServerNames.acceptAny();
         int code = new Main().run(List.of(args), System.getenv());
         if (code > EXIT_BY_SIGNAL) {
-            Signals.die(code - EXIT_BY_SIGNAL);
+            Signals.raiseWithDefaultAction(code - EXIT_BY_SIGNAL);
         }
         System.exit(code);
     }
@@ -107,19 +107,19 @@ public final class Main {
     int run(List<String> args, Map<String, String> environment) {
         var systemd = SystemdNotifier.of(environment);
         return switch (CommandLine.read(args, environment)) {
-            case Outcome.Print(var onOut, var onErr) -> {
-                err.print(onErr);
-                out.print(onOut);
+            case Outcome.Print(var stdoutText, var stderrText) -> {
+                err.print(stderrText);
+                out.print(stdoutText);
                 out.flush();
                 yield 0;
             }
-            case Outcome.Unreadable(var message, var usage) -> {
+            case Outcome.UsageError(var message, var usage) -> {
                 err.println(message);
                 err.print(usage);
-                yield EXIT_UNREADABLE;
+                yield EXIT_USAGE_ERROR;
             }
-            case Outcome.Contradiction(var message, var hint, var notes) -> {
-                var logs = Logs.install(err, systemd.errorsReader());
+            case Outcome.InvalidConfig(var message, var hint, var notes) -> {
+                var logs = Logs.install(err, systemd.stderrReader());
                 notes.forEach(Main::log);
                 LOG.error("error verifying flags, " + message + ". See 'etcd --help'.");
                 if (hint != null) {
@@ -129,13 +129,13 @@ public final class Main {
                 yield EXIT_FATAL;
             }
             case Outcome.Fatal(var source, var message, int code, var notes) -> {
-                var logs = Logs.install(err, systemd.errorsReader());
+                var logs = Logs.install(err, systemd.stderrReader());
                 notes.forEach(Main::log);
                 Log.of(source).critical(message);
                 logs.flush();
                 yield code;
             }
-            case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.errorsReader()), systemd);
+            case Outcome.Proxy proxy -> ProxyProgram.run(proxy, Logs.install(err, systemd.stderrReader()), systemd);
             case Outcome.Dev dev -> DevCluster.run(dev, out, err);
             case Outcome.Run(var config, var notes) -> serve(config, notes, systemd);
         };
@@ -143,42 +143,42 @@ public final class Main {
 
     private int serve(Config config, List<Note> notes, SystemdNotifier systemd) {
         var logging = config.logging();
-        var setup = new LogSetup(config);
+        var logSetup = new LogSetup(config);
         var release = Standalone.estimateRelease(config);
         Logs logs;
         try {
-            logs = setup.install(out, err, systemd.errorsReader(), release);
-        } catch (IOException failed) {
-            var fallback = Logs.install(err, systemd.errorsReader());
-            LOG.critical(String.valueOf(failed.getMessage()));
+            logs = logSetup.install(out, err, systemd.stderrReader(), release);
+        } catch (IOException e) {
+            var fallback = Logs.install(err, systemd.stderrReader());
+            LOG.critical(String.valueOf(e.getMessage()));
             fallback.flush();
             return EXIT_FATAL;
         }
-        notes.stream().filter(note -> note.moment() == Moment.READING).forEach(Main::log);
-        logs.level(setup.level());
+        notes.stream().filter(note -> note.phase() == Phase.BEFORE_BANNER).forEach(Main::log);
+        logs.setLevel(logSetup.level());
         if (!logging.packageLevels().isEmpty()) {
-            var levelError = logs.packageLevels(logging.packageLevels());
+            var levelError = logs.setPackageLevels(logging.packageLevels());
             if (levelError != null) {
                 LOG.warning("couldn't parse log level string: " + levelError + ", continuing with default levels");
             }
         }
         logBanner(config, release);
-        notes.stream().filter(note -> note.moment() == Moment.STARTING).forEach(Main::log);
+        notes.stream().filter(note -> note.phase() == Phase.AFTER_BANNER).forEach(Main::log);
         try {
             if (V2ProxyStep.isProxy(config)) {
                 return serveProxy(config, systemd);
             }
             // Before the signal handlers are installed, so that a signal ends the wait for other members.
             var discovered = Standalone.discover(config);
-            return serve(withWarmUp(discovered), setup.following(factory, logs), logs, systemd);
-        } catch (IOException failed) {
-            if (failed instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
+            return serve(withWarmUp(discovered), logSetup.withReleaseLogFormat(factory, logs), logs, systemd);
+        } catch (IOException e) {
+            if (e instanceof ClusterFullException && V2ProxyStep.isFallback(config)) {
                 LOG.notice("discovery cluster full, falling back to proxy");
                 return serveProxy(config, systemd);
             }
-            LOG.critical(reason(failed));
+            LOG.critical(describeError(e));
             return EXIT_FATAL;
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return EXIT_FATAL;
         } finally {
@@ -195,23 +195,23 @@ public final class Main {
                 : config;
     }
 
-    private int serve(Config config, NodeFactory nodes, Logs logs, SystemdNotifier systemd)
+    private int serve(Config config, NodeFactory nodeFactory, Logs logs, SystemdNotifier systemd)
             throws InterruptedException {
-        var signalled = new CompletableFuture<Integer>();
+        var signalExitCode = new CompletableFuture<Integer>();
         var stopping = new AtomicBoolean();
-        Signals.handle(signal -> {
+        Signals.installHandler(signal -> {
             if (stopping.getAndSet(true)) {
-                Signals.die(signal); // second signal: exit immediately
+                Signals.raiseWithDefaultAction(signal); // second signal: exit immediately
             }
-            signalled.complete(EXIT_BY_SIGNAL + signal);
+            signalExitCode.complete(EXIT_BY_SIGNAL + signal);
             var state = progress.current();
-            if (opening && state != null && state.phase() == CatchUpProgress.Phase.INDEX) {
+            if (isOpeningMember && state != null && state.phase() == CatchUpProgress.Phase.INDEX) {
                 abortRebuild(signal, logs);
             }
         });
         int code;
         do {
-            code = serveOnce(config, nodes, logs, systemd, signalled);
+            code = serveOnce(config, nodeFactory, logs, systemd, signalExitCode);
         } while (code == RESTART);
         return code > EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
     }
@@ -223,38 +223,42 @@ public final class Main {
         if (ProcessHandle.current().pid() == 1) {
             Runtime.getRuntime().halt(0);
         }
-        Signals.die(signal);
+        Signals.raiseWithDefaultAction(signal);
     }
 
     private int serveOnce(
             Config config,
-            NodeFactory nodes,
+            NodeFactory nodeFactory,
             Logs logs,
             SystemdNotifier systemd,
-            CompletableFuture<Integer> signalled) {
-        var end = signalled.copy();
+            CompletableFuture<Integer> signalExitCode) {
+        var exitFuture = signalExitCode.copy();
         var stopExtending = systemd.extendStartTimeout(progress::steps);
-        var _ = end.thenRun(stopExtending);
+        var _ = exitFuture.thenRun(stopExtending);
         Cetera cetera;
-        opening = true;
+        isOpeningMember = true;
         try {
             cetera = Standalone.start(
-                    config, nodes, logs::level, why -> end.complete(exitCode(config, why)), signalled::isDone);
-        } catch (IOException | RuntimeException failed) {
+                    config,
+                    nodeFactory,
+                    logs::setLevel,
+                    cause -> exitFuture.complete(exitCode(config, cause)),
+                    signalExitCode::isDone);
+        } catch (IOException | RuntimeException e) {
             stopExtending.run();
-            if (failed instanceof InterruptedIOException && signalled.isDone()) {
-                return signalled.join();
+            if (e instanceof InterruptedIOException && signalExitCode.isDone()) {
+                return signalExitCode.join();
             }
-            LOG.critical(reason(failed));
+            LOG.critical(describeError(e));
             return EXIT_FATAL;
         } finally {
-            opening = false;
+            isOpeningMember = false;
         }
-        var _ = cetera.serving().thenRun(stopExtending).thenRun(systemd::ready);
-        int code = end.join();
+        var _ = cetera.serving().thenRun(stopExtending).thenRun(systemd::notifyReady);
+        int code = exitFuture.join();
         if (code > EXIT_BY_SIGNAL) {
             SIGNAL_LOG.notice("received " + Signals.name(code - EXIT_BY_SIGNAL) + " signal, shutting down...");
-            systemd.stopping();
+            systemd.notifyStopping();
         }
         if (code != EXIT_FATAL) {
             cetera.close(); // after another failure nothing more may be written, so the process just ends
@@ -263,18 +267,18 @@ public final class Main {
     }
 
     /// Logs why a member has ended, and returns the exit code or [#RESTART].
-    private static int exitCode(Config config, Throwable why) {
-        if (why instanceof RemovedException) {
+    private static int exitCode(Config config, Throwable cause) {
+        if (cause instanceof RemovedException) {
             return EXIT_REMOVED;
         }
-        if (Standalone.isRepairable(config, why)) {
-            LOG.error("restarting the member to repair it: " + reason(why));
+        if (Standalone.isRepairable(config, cause)) {
+            LOG.error("restarting the member to repair it: " + describeError(cause));
             return RESTART;
         }
-        if (why instanceof RuntimeException bug && !(bug instanceof UncheckedIOException)) {
-            LOG.critical(reason(bug), bug);
+        if (cause instanceof RuntimeException unexpected && !(unexpected instanceof UncheckedIOException)) {
+            LOG.critical(describeError(unexpected), unexpected);
         } else {
-            LOG.critical(reason(why));
+            LOG.critical(describeError(cause));
         }
         return EXIT_FATAL;
     }
@@ -283,18 +287,18 @@ public final class Main {
         return ProxyProgram.run((eventLoops, _) -> V2ProxyStep.start(config, eventLoops)::close, systemd);
     }
 
-    static String reason(Throwable failed) {
-        return failed instanceof IOException ioException && ioException.getMessage() != null
-                ? IoErrors.of(ioException)
-                : failed.toString();
+    static String describeError(Throwable error) {
+        return error instanceof IOException ioException && ioException.getMessage() != null
+                ? IoErrors.describe(ioException)
+                : error.toString();
     }
 
     private static void logBanner(Config config, Version release) {
         int processors = Runtime.getRuntime().availableProcessors();
         boolean isNew = Standalone.isNew(config);
-        boolean joins = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;
+        boolean isJoining = isNew && config.clustering().beginning() == Clustering.Beginning.JOIN;
         LOG.info("Cetera " + Product.version() + ", presenting "
-                + (joins ? "the etcd release of the cluster that it joins" : "etcd " + release.text()));
+                + (isJoining ? "the etcd release of the cluster that it joins" : "etcd " + release.text()));
         LOG.info("etcd Version: " + release.text());
         LOG.info("Git SHA: Not provided");
         LOG.info("Go Version: java" + Runtime.version());
@@ -305,7 +309,7 @@ public final class Main {
         LOG.info("heap of at most " + (HeapPlan.CURRENT.heapBytes() >> 20)
                 + " MiB; CETERA_JAVA_OPTS=-Xmx... sets another");
         if (isNew
-                && !joins
+                && !isJoining
                 && release.equals(Releases.DEFAULT)
                 && !config.settings().isSet(MemberSetting.INITIAL_CLUSTER_RELEASE)
                 && config.settings().get(MemberSetting.PROXY).equals("off")) {
@@ -317,7 +321,7 @@ public final class Main {
 
     private static void log(Note note) {
         var log = Log.of(note.source());
-        if (note.weight() == Weight.WARNING) {
+        if (note.level() == Level.WARNING) {
             log.warning(note.text());
         } else {
             log.info(note.text());

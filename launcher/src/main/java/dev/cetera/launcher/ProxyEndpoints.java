@@ -36,17 +36,18 @@ final class ProxyEndpoints {
     /// @param identity the trusted CA, and the certificate to present when targets are verified
     /// @throws IOException if there is no endpoint, or one is the proxy itself
     /// @throws IllegalArgumentException if an endpoint is malformed
-    static List<Endpoint> of(Settings flags, Config.Tls identity, InetSocketAddress listen, EventLoops eventLoops)
+    static List<Endpoint> of(
+            Settings flags, Config.Tls identity, InetSocketAddress listenAddress, EventLoops eventLoops)
             throws IOException {
         List<Endpoint> endpoints = List.of();
         if (!flags.get(ProxySetting.DISCOVERY_SRV).isEmpty()) {
             try {
                 endpoints = discover(flags, identity, eventLoops);
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 if (!flags.isSet(ProxySetting.ENDPOINTS)) {
-                    throw failed;
+                    throw e;
                 }
-                LOG.warning(failed.getMessage() + "; using --endpoints");
+                LOG.warning(e.getMessage() + "; using --endpoints");
             }
         }
         if (endpoints.isEmpty()) {
@@ -59,7 +60,7 @@ final class ProxyEndpoints {
             throw new IOException("no endpoints found");
         }
         for (var endpoint : endpoints) {
-            if (isOwnAddress(endpoint.address(), listen)) {
+            if (isOwnAddress(endpoint.address(), listenAddress)) {
                 throw new IOException("endpoint " + endpoint.address().text() + " is the proxy's own listen address");
             }
         }
@@ -74,31 +75,32 @@ final class ProxyEndpoints {
                 "discovered the cluster " + records.stream().map(SrvRecord::url).toList() + " from " + domain);
         if (!flags.get(ProxySetting.INSECURE_DISCOVERY) && !identity.trust().isEmpty()) {
             var tls = ClientTls.open(identity, TlsPolicy.DEFAULT, AllowedNames.ANY, domain);
-            records = verified(records, Dialer.withSystemResolver(eventLoops, tls, DIAL_TIMEOUT), eventLoops);
+            records = verifyTargets(records, Dialer.withSystemResolver(eventLoops, tls, DIAL_TIMEOUT), eventLoops);
             if (records.isEmpty()) {
                 throw new IOException("no SRV target of " + domain + " presents a trusted certificate for that domain");
             }
         }
         return records.stream()
-                .map(each -> new Endpoint(EndpointAddress.parse(each.url()), each.priority(), each.weight()))
+                .map(record -> new Endpoint(EndpointAddress.parse(record.url()), record.priority(), record.weight()))
                 .toList();
     }
 
     /// DNS is not authenticated, so a target must prove by its certificate that it belongs to the domain.
-    private static List<SrvRecord> verified(List<SrvRecord> records, Dialer dialer, EventLoops eventLoops) {
+    private static List<SrvRecord> verifyTargets(List<SrvRecord> records, Dialer dialer, EventLoops eventLoops) {
         var accepted = new ArrayList<SrvRecord>();
-        for (var each : records) {
-            if (!each.scheme().equals("https")) {
-                LOG.warning("ignoring discovered endpoint " + each.url() + " because it is insecure");
+        for (var record : records) {
+            if (!record.scheme().equals("https")) {
+                LOG.warning("ignoring discovered endpoint " + record.url() + " because it is insecure");
                 continue;
             }
-            var dial = dialer.dial(eventLoops.members().next(), new PeerUrl("https", each.host(), each.port()), _ -> {})
+            var dial = dialer.dial(
+                            eventLoops.peerLoops().next(), new PeerUrl("https", record.host(), record.port()), _ -> {})
                     .awaitUninterruptibly();
             if (dial.isSuccess()) {
                 var _ = dial.getNow().close();
-                accepted.add(each);
+                accepted.add(record);
             } else {
-                LOG.warning("ignoring discovered endpoint " + each.url() + ": "
+                LOG.warning("ignoring discovered endpoint " + record.url() + ": "
                         + dial.cause().getMessage());
             }
         }
@@ -106,20 +108,20 @@ final class ProxyEndpoints {
     }
 
     /// A proxy that forwards to itself would loop until it runs out of descriptors or memory (CVE-2020-15114).
-    private static boolean isOwnAddress(EndpointAddress endpoint, InetSocketAddress listen) throws IOException {
-        if (endpoint.port() != listen.getPort()) {
+    private static boolean isOwnAddress(EndpointAddress endpoint, InetSocketAddress listenAddress) throws IOException {
+        if (endpoint.port() != listenAddress.getPort()) {
             return false;
         }
         try {
             for (var address : InetAddress.getAllByName(endpoint.host())) {
                 boolean local = address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
-                if (address.equals(listen.getAddress())
+                if (address.equals(listenAddress.getAddress())
                         || address.isAnyLocalAddress()
-                        || (local && listen.getAddress().isAnyLocalAddress())) {
+                        || (local && listenAddress.getAddress().isAnyLocalAddress())) {
                     return true;
                 }
             }
-        } catch (UnknownHostException unresolved) {
+        } catch (UnknownHostException e) {
             LOG.warning("failed to resolve endpoint host: " + endpoint.host());
         }
         return false;

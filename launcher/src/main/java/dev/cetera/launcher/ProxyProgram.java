@@ -26,20 +26,21 @@ final class ProxyProgram {
     interface Starter {
         /// Starts the proxy and returns an action that stops it.
         ///
-        /// @param fatal called if the proxy cannot continue
-        Runnable start(EventLoops eventLoops, Consumer<Throwable> fatal) throws IOException;
+        /// @param onFatalError called if the proxy cannot continue
+        Runnable start(EventLoops eventLoops, Consumer<Throwable> onFatalError) throws IOException;
     }
 
     private ProxyProgram() {}
 
     /// Runs the gateway or the gRPC proxy, and returns the exit code.
     static int run(Outcome.Proxy command, Logs logs, SystemdNotifier systemd) {
-        boolean grpc = command.command() == ProxyCommand.GRPC_PROXY;
-        logs.level(grpc && command.settings().get(ProxySetting.DEBUG) ? LogLevel.DEBUG : LogLevel.INFO);
+        boolean isGrpc = command.command() == ProxyCommand.GRPC_PROXY;
+        logs.setLevel(isGrpc && command.settings().get(ProxySetting.DEBUG) ? LogLevel.DEBUG : LogLevel.INFO);
         try {
             return run(
-                    (eventLoops, fatal) ->
-                            grpc ? grpcProxy(command, eventLoops, fatal)::close : gateway(command, eventLoops)::close,
+                    (eventLoops, onFatalError) -> isGrpc
+                            ? startGrpcProxy(command, eventLoops, onFatalError)::close
+                            : startGateway(command, eventLoops)::close,
                     systemd);
         } finally {
             logs.flush();
@@ -48,31 +49,31 @@ final class ProxyProgram {
 
     /// Runs a proxy and returns the exit code, or 128 plus the signal number if a signal stopped it.
     static int run(Starter starter, SystemdNotifier systemd) {
-        var end = new CompletableFuture<Integer>();
+        var exitFuture = new CompletableFuture<Integer>();
         try (var eventLoops = EventLoops.forProxy()) {
-            var stop = starter.start(eventLoops, why -> {
-                LOG.critical(Main.reason(why));
-                end.complete(Main.EXIT_FATAL);
+            var stop = starter.start(eventLoops, cause -> {
+                LOG.critical(Main.describeError(cause));
+                exitFuture.complete(Main.EXIT_FATAL);
             });
-            Signals.handle(signal -> {
-                if (!end.complete(Main.EXIT_BY_SIGNAL + signal)) {
-                    Signals.die(signal);
+            Signals.installHandler(signal -> {
+                if (!exitFuture.complete(Main.EXIT_BY_SIGNAL + signal)) {
+                    Signals.raiseWithDefaultAction(signal);
                 }
             });
-            systemd.ready();
-            int code = end.join();
-            systemd.stopping();
+            systemd.notifyReady();
+            int code = exitFuture.join();
+            systemd.notifyStopping();
             stop.run();
             return code > Main.EXIT_BY_SIGNAL && ProcessHandle.current().pid() == 1 ? 0 : code;
-        } catch (IOException failed) {
-            LOG.critical(Main.reason(failed));
-        } catch (IllegalArgumentException invalid) {
-            LOG.critical(String.valueOf(invalid.getMessage()));
+        } catch (IOException e) {
+            LOG.critical(Main.describeError(e));
+        } catch (IllegalArgumentException e) {
+            LOG.critical(String.valueOf(e.getMessage()));
         }
         return Main.EXIT_FATAL;
     }
 
-    static TcpProxy gateway(Outcome.Proxy command, EventLoops eventLoops) throws IOException {
+    static TcpProxy startGateway(Outcome.Proxy command, EventLoops eventLoops) throws IOException {
         var flags = command.settings();
         var listen = listenAddress(command);
         var identity = new Config.Tls("", "", "", flags.get(ProxySetting.GATEWAY_TRUSTED_CA_FILE), "", false, false);
@@ -93,7 +94,7 @@ final class ProxyProgram {
         return new TcpProxy(eventLoops, listen, endpoints, flags.get(ProxySetting.RETRY_DELAY));
     }
 
-    static GrpcProxy grpcProxy(Outcome.Proxy command, EventLoops eventLoops, Consumer<Throwable> fatal)
+    static GrpcProxy startGrpcProxy(Outcome.Proxy command, EventLoops eventLoops, Consumer<Throwable> onFatalError)
             throws IOException {
         var flags = command.settings();
         var listen = listenAddress(command);
@@ -108,11 +109,11 @@ final class ProxyProgram {
         var endpoints = ProxyEndpoints.of(flags, identity, listen, eventLoops).stream()
                 .map(endpoint -> endpoint.address().text())
                 .toList();
-        return new GrpcProxy(eventLoops, listen, endpoints, flags, fatal);
+        return new GrpcProxy(eventLoops, listen, endpoints, flags, onFatalError);
     }
 
     private static InetSocketAddress listenAddress(Outcome.Proxy command) throws IOException {
-        var url = command.listen();
+        var url = command.listenUrl();
         int port = Integer.parseInt(url.port());
         var address = url.host().isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(url.host(), port);
         if (address.isUnresolved()) {

@@ -28,17 +28,17 @@ final class Signals {
 
     /// Restores the signal's default action and raises it, so that the parent process sees which signal caused the
     /// exit.
-    static void die(int signal) {
+    static void raiseWithDefaultAction(int signal) {
         try {
             var signalType = Class.forName("sun.misc.Signal");
             var handlerType = Class.forName("sun.misc.SignalHandler");
             var name = signal == INTERRUPT ? "INT" : "TERM";
-            var raised = signalType.getConstructor(String.class).newInstance(name);
+            var signalObject = signalType.getConstructor(String.class).newInstance(name);
             var _ = signalType
                     .getMethod("handle", signalType, handlerType)
-                    .invoke(null, raised, handlerType.getField("SIG_DFL").get(null));
-        } catch (ReflectiveOperationException absent) {
-            throw new IllegalStateException("this JVM cannot reset signal handlers", absent);
+                    .invoke(null, signalObject, handlerType.getField("SIG_DFL").get(null));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this JVM cannot reset signal handlers", e);
         }
         kill(signal);
     }
@@ -51,28 +51,28 @@ final class Signals {
                 linker.defaultLookup().findOrThrow("kill"), FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
         try {
             int _ = (int) kill.invokeExact((int) ProcessHandle.current().pid(), signal);
-        } catch (Throwable impossible) {
-            throw new IllegalStateException("the process failed to terminate itself", impossible);
+        } catch (Throwable e) {
+            throw new IllegalStateException("the process failed to terminate itself", e);
         }
     }
 
     /// Calls the listener on a JVM thread with the number of each SIGINT or SIGTERM.
-    static void handle(IntConsumer received) {
+    static void installHandler(IntConsumer listener) {
         try {
             var signalType = Class.forName("sun.misc.Signal");
             var handlerType = Class.forName("sun.misc.SignalHandler");
             var handle = signalType.getMethod("handle", signalType, handlerType);
             var accept = MethodHandles.publicLookup()
                     .findVirtual(IntConsumer.class, "accept", MethodType.methodType(void.class, int.class))
-                    .bindTo(received);
+                    .bindTo(listener);
             for (var entry : HANDLED.entrySet()) {
                 var handler = MethodHandles.dropArguments(
                         MethodHandles.insertArguments(accept, 0, (int) entry.getValue()), 0, signalType);
                 var signal = signalType.getConstructor(String.class).newInstance(entry.getKey());
                 handle.invoke(null, signal, MethodHandleProxies.asInterfaceInstance(handlerType, handler));
             }
-        } catch (ReflectiveOperationException absent) {
-            throw new IllegalStateException("this JVM cannot handle signals", absent);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("this JVM cannot handle signals", e);
         }
     }
 }

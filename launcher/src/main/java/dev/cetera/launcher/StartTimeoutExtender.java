@@ -16,15 +16,15 @@ final class StartTimeoutExtender implements AutoCloseable {
 
     /// Starts a thread that runs until [#close].
     ///
-    /// @param steps returns a counter that starts at 0 and grows with the progress
+    /// @param progressCounter returns a counter that starts at 0 and grows with the progress
     /// @param extend receives the time that the start may take from now on
-    StartTimeoutExtender(LongSupplier steps, Consumer<Duration> extend, Duration interval) {
+    StartTimeoutExtender(LongSupplier progressCounter, Consumer<Duration> extend, Duration interval) {
         thread = Thread.ofPlatform().name("start-timeout").daemon().start(() -> {
             try {
-                for (long seen = 0; ; Thread.sleep(interval)) {
-                    long now = steps.getAsLong();
-                    if (now != seen) {
-                        seen = now;
+                for (long lastSteps = 0; ; Thread.sleep(interval)) {
+                    long currentSteps = progressCounter.getAsLong();
+                    if (currentSteps != lastSteps) {
+                        lastSteps = currentSteps;
                         extend.accept(EXTENSION);
                     }
                 }

@@ -26,13 +26,13 @@ final class SystemdNotifier {
     private static final int MSG_DONTWAIT = 0x40;
 
     private final @Nullable String socket;
-    private final String journal;
-    private final boolean service;
+    private final String journalStream;
+    private final boolean isService;
 
-    private SystemdNotifier(@Nullable String socket, String journal, boolean service) {
+    private SystemdNotifier(@Nullable String socket, String journalStream, boolean isService) {
         this.socket = socket;
-        this.journal = journal;
-        this.service = service;
+        this.journalStream = journalStream;
+        this.isService = isService;
     }
 
     static SystemdNotifier of(Map<String, String> environment) {
@@ -45,40 +45,40 @@ final class SystemdNotifier {
 
     /// Returns whether standard error goes to the journal or elsewhere. The variable alone is not enough, because a
     /// service's child processes inherit it.
-    Logs.Reader errorsReader() {
-        if (journal.isEmpty()) {
-            return Logs.Reader.ANYBODY;
+    Logs.Reader stderrReader() {
+        if (journalStream.isEmpty()) {
+            return Logs.Reader.PLAIN;
         }
         try {
-            var file = Files.readAttributes(STANDARD_ERROR, "unix:dev,ino");
-            boolean same = journal.equals(file.get("dev") + ":" + file.get("ino"));
-            return same ? Logs.Reader.JOURNAL : Logs.Reader.ANYBODY;
-        } catch (IOException | UnsupportedOperationException unknown) {
-            return Logs.Reader.ANYBODY;
+            var attributes = Files.readAttributes(STANDARD_ERROR, "unix:dev,ino");
+            boolean isJournal = journalStream.equals(attributes.get("dev") + ":" + attributes.get("ino"));
+            return isJournal ? Logs.Reader.JOURNAL : Logs.Reader.PLAIN;
+        } catch (IOException | UnsupportedOperationException e) {
+            return Logs.Reader.PLAIN;
         }
     }
 
     /// Notifies systemd that the member is serving.
-    void ready() {
+    void notifyReady() {
         if (socket != null) {
             sendState("READY=1", 0);
-        } else if (service) {
+        } else if (isService) {
             LOG.error("forgot to set Type=notify in systemd service file?");
         }
     }
 
     /// Extends the start timeout whenever a counter grows, until the returned action is run.
-    Runnable extendStartTimeout(LongSupplier steps) {
+    Runnable extendStartTimeout(LongSupplier progressCounter) {
         if (socket == null) {
             return () -> {};
         }
         Consumer<Duration> extend =
-                time -> sendState("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(time), MSG_DONTWAIT);
-        return new StartTimeoutExtender(steps, extend, StartTimeoutExtender.INTERVAL)::close;
+                timeout -> sendState("EXTEND_TIMEOUT_USEC=" + TimeUnit.MICROSECONDS.convert(timeout), MSG_DONTWAIT);
+        return new StartTimeoutExtender(progressCounter, extend, StartTimeoutExtender.INTERVAL)::close;
     }
 
     /// Notifies systemd that the process is stopping. The notification is optional, so this never blocks.
-    void stopping() {
+    void notifyStopping() {
         if (socket != null) {
             sendState("STOPPING=1", MSG_DONTWAIT);
         }

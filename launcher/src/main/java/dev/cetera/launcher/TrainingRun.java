@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 /// members of the newest release follow, which use mutual TLS for clients and peers.
 final class TrainingRun {
     /// The timeout for the whole run. An idle machine needs about 15 s.
-    private static final long LIMIT_MILLIS = 300_000;
-    private static final int PAUSE_MILLIS = 20;
+    private static final long TIMEOUT_MILLIS = 300_000;
+    private static final int POLL_MILLIS = 20;
     private static final int EXIT_FAILED = 1;
     private static final int CLUSTER_SIZE = 3;
 
@@ -45,19 +45,19 @@ final class TrainingRun {
         var directory = Path.of(args[0]);
         TrainingCertificates.generate(directory);
         var ports = freePorts(3);
-        var clients = url("http", ports.get(0)) + "," + url("https", ports.get(1));
-        var peer = url("http", ports.get(2));
+        var clientUrls = url("http", ports.get(0)) + "," + url("https", ports.get(1));
+        var peerUrl = url("http", ports.get(2));
         var flags = List.of(
                 "--data-dir=" + directory.resolve("data"),
-                "--listen-client-urls=" + clients,
+                "--listen-client-urls=" + clientUrls,
                 "--advertise-client-urls=" + url("http", ports.get(0)),
                 "--cert-file=" + TrainingCertificates.RSA.certificate(directory),
                 "--key-file=" + TrainingCertificates.RSA.key(directory),
-                "--trusted-ca-file=" + TrainingCertificates.authorities(directory),
+                "--trusted-ca-file=" + TrainingCertificates.caFile(directory),
                 "--client-cert-auth",
-                "--listen-peer-urls=" + peer,
-                "--initial-advertise-peer-urls=" + peer,
-                "--initial-cluster=default=" + peer);
+                "--listen-peer-urls=" + peerUrl,
+                "--initial-advertise-peer-urls=" + peerUrl,
+                "--initial-cluster=default=" + peerUrl);
         Thread.ofPlatform().name("member").start(() -> {
             new Main().run(flags, Map.of());
             Runtime.getRuntime().halt(EXIT_FAILED); // the member exited unexpectedly
@@ -65,11 +65,12 @@ final class TrainingRun {
         var trainingRun = new TrainingRun(ports.get(0));
         trainingRun.awaitServing();
         trainingRun.sendWorkload();
-        var served = new ArrayList<>(ports.subList(0, 2));
+        var servingPorts = new ArrayList<>(ports.subList(0, 2));
         if (List.of(args).contains("cluster")) {
-            served.addAll(startCluster(directory));
+            servingPorts.addAll(startCluster(directory));
         }
-        System.out.println(served.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(" ")));
+        System.out.println(
+                servingPorts.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(" ")));
         System.out.flush();
         System.in.transferTo(OutputStream.nullOutputStream());
         System.exit(0);
@@ -80,7 +81,7 @@ final class TrainingRun {
     private static void haltOnFailure() {
         var main = Thread.currentThread();
         main.setUncaughtExceptionHandler((_, failure) -> halt(failure));
-        CompletableFuture.delayedExecutor(LIMIT_MILLIS, TimeUnit.MILLISECONDS).execute(() -> {
+        CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).execute(() -> {
             var timeout = new TimeoutException("the training run has not ended; this is its main thread");
             timeout.setStackTrace(main.getStackTrace());
             halt(timeout);
@@ -116,7 +117,7 @@ final class TrainingRun {
         var ports = freePorts(2 * CLUSTER_SIZE);
         var peerPorts = ports.subList(0, CLUSTER_SIZE);
         var clientPorts = ports.subList(CLUSTER_SIZE, ports.size());
-        var authorities = TrainingCertificates.authorities(directory);
+        var caFile = TrainingCertificates.caFile(directory);
         var certificate = TrainingCertificates.EC.certificate(directory);
         var key = TrainingCertificates.EC.key(directory);
         var members = new ArrayList<Cetera>();
@@ -127,14 +128,14 @@ final class TrainingRun {
                     .release(MemberBuilder.Release.LATEST)
                     .clientUrls(url("https", clientPorts.get(members.size())))
                     .clientTls(certificate, key)
-                    .requireClientCertificates(authorities)
+                    .requireClientCertificates(caFile)
                     .peerUrls(url("https", peerPort))
-                    .peerTls(certificate, key, authorities);
+                    .peerTls(certificate, key, caFile);
             peerPorts.forEach(port -> builder.initialMember("m" + port, url("https", port)));
             members.add(builder.start(TrainingRun::halt));
         }
         for (var member : members) {
-            member.awaitServing(LIMIT_MILLIS);
+            member.awaitServing(TIMEOUT_MILLIS);
         }
         return clientPorts;
     }
@@ -145,10 +146,10 @@ final class TrainingRun {
                 if (send("GET /health HTTP/1.1", "").contains("true")) {
                     return;
                 }
-            } catch (IOException notYet) {
+            } catch (IOException e) {
                 // The server is not listening yet.
             }
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(POLL_MILLIS);
         }
     }
 
@@ -171,16 +172,16 @@ final class TrainingRun {
         return send("POST /v3beta/" + method + " HTTP/1.1", json);
     }
 
-    private static void expect(String part, String response) throws IOException {
-        if (!response.contains(part)) {
-            throw new IOException("expected " + part + " in " + response);
+    private static void expect(String expected, String response) throws IOException {
+        if (!response.contains(expected)) {
+            throw new IOException("expected " + expected + " in " + response);
         }
     }
 
     /// Sends an HTTP request and returns the raw response, or only its beginning for a watch.
-    private String send(String request, String body) throws IOException {
+    private String send(String requestLine, String body) throws IOException {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            var head = request + "\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n"
+            var head = requestLine + "\r\nHost: 127.0.0.1\r\nConnection: close\r\nContent-Type: application/json\r\n"
                     + "Content-Length: " + body.length() + "\r\n\r\n";
             socket.getOutputStream().write((head + body).getBytes(StandardCharsets.UTF_8));
             return readResponse(socket.getInputStream());
@@ -188,16 +189,16 @@ final class TrainingRun {
     }
 
     private static String readResponse(InputStream in) throws IOException {
-        var all = new StringBuilder();
+        var response = new StringBuilder();
         var buffer = new byte[1 << 16];
         int length = in.read(buffer);
         while (length >= 0) {
-            all.append(new String(buffer, 0, length, StandardCharsets.UTF_8));
-            if (all.indexOf("\"created\"") >= 0) {
+            response.append(new String(buffer, 0, length, StandardCharsets.UTF_8));
+            if (response.indexOf("\"created\"") >= 0) {
                 break;
             }
             length = in.read(buffer);
         }
-        return all.toString();
+        return response.toString();
     }
 }

@@ -32,9 +32,9 @@ final class UnixDatagrams {
     private UnixDatagrams() {}
 
     @SuppressWarnings("restricted") // the descriptors match the C signatures
-    private static MethodHandle link(String name, FunctionDescriptor types, Linker.Option... options) {
+    private static MethodHandle link(String name, FunctionDescriptor signature, Linker.Option... options) {
         var linker = Linker.nativeLinker();
-        return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), types, options);
+        return linker.downcallHandle(linker.defaultLookup().findOrThrow(name), signature, options);
     }
 
     /// Sends one datagram, and returns whether the socket accepted it.
@@ -47,16 +47,16 @@ final class UnixDatagrams {
             int descriptor = (int) SOCKET.invokeExact((int) AF_UNIX, SOCK_DGRAM, 0); // on failure, sendto fails too
             var layout = Linker.Option.captureStateLayout();
             var callState = arena.allocate(layout);
-            long errno = layout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
-            long sent;
+            long errnoOffset = layout.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+            long sentBytes;
             do {
-                sent = (long) SEND_TO.invokeExact(
+                sentBytes = (long) SEND_TO.invokeExact(
                         callState, descriptor, data, data.byteSize(), flags, address, (int) address.byteSize());
-            } while (sent < 0 && callState.get(JAVA_INT, errno) == EINTR);
+            } while (sentBytes < 0 && callState.get(JAVA_INT, errnoOffset) == EINTR);
             int _ = (int) CLOSE.invokeExact(descriptor);
-            return sent == data.byteSize();
-        } catch (Throwable impossible) {
-            throw new IllegalStateException("a system call cannot throw", impossible);
+            return sentBytes == data.byteSize();
+        } catch (Throwable e) {
+            throw new IllegalStateException("a system call cannot throw", e);
         }
     }
 

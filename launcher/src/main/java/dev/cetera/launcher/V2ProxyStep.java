@@ -26,15 +26,15 @@ final class V2ProxyStep {
     /// Returns whether to run as a proxy. An existing data directory determines the role; `--proxy` matters only
     /// for a new one.
     static boolean isProxy(Config config) throws IOException {
-        boolean member = Files.isDirectory(Path.of(config.dataDir(), "member"));
-        boolean proxy = Files.isDirectory(Path.of(config.dataDir(), "proxy"));
-        if (member && proxy) {
+        boolean hasMemberDir = Files.isDirectory(Path.of(config.dataDir(), "member"));
+        boolean hasProxyDir = Files.isDirectory(Path.of(config.dataDir(), "proxy"));
+        if (hasMemberDir && hasProxyDir) {
             throw new IOException("invalid datadir. Both member and proxy directories exist.");
         }
-        if (member || proxy) {
-            var role = member ? "member" : "proxy";
+        if (hasMemberDir || hasProxyDir) {
+            var role = hasMemberDir ? "member" : "proxy";
             LOG.notice("the server is already initialized as " + role + " before, starting as etcd " + role + "...");
-            return proxy;
+            return hasProxyDir;
         }
         return !config.settings().get(MemberSetting.PROXY).equals("off");
     }
@@ -53,8 +53,8 @@ final class V2ProxyStep {
     static HttpProxy start(Config config, EventLoops eventLoops) throws IOException {
         var release = Standalone.estimateRelease(config);
         var listeners = new Listeners(config, eventLoops, () -> Feature.TRUSTED_CA_REQUIRES_CERTS.in(release));
-        var tls = new HttpProxy.Outgoing(listeners.dialing(), listeners.dialingClientUrls());
-        var addresses = listeners.clients();
+        var tls = new HttpProxy.OutgoingTls(listeners.peerDialTls(), listeners.clientUrlDialTls());
+        var addresses = listeners.clientAddresses();
         var proxy = new HttpProxy(eventLoops, config, addresses, tls, peerUrls(config));
         for (var url : config.addresses().listenClient()) {
             LOG.info("proxy: listening for client requests on " + url);
@@ -82,8 +82,8 @@ final class V2ProxyStep {
                     .toList();
             LOG.info("proxy: using peer urls [" + String.join(" ", urls) + "]");
             return urls;
-        } catch (BadClusterException invalid) {
-            throw new IOException("error setting up initial cluster: " + invalid.getMessage(), invalid);
+        } catch (BadClusterException e) {
+            throw new IOException("error setting up initial cluster: " + e.getMessage(), e);
         }
     }
 }

@@ -35,14 +35,14 @@ public enum TrainingCertificates {
     private static final Duration VALIDITY = Duration.ofDays(1);
 
     private final int keyBits;
-    private final String signature;
+    private final String signatureAlgorithm;
 
-    TrainingCertificates(int keyBits, String signature) {
+    TrainingCertificates(int keyBits, String signatureAlgorithm) {
         this.keyBits = keyBits;
-        this.signature = signature;
+        this.signatureAlgorithm = signatureAlgorithm;
     }
 
-    public static Path authorities(Path directory) {
+    public static Path caFile(Path directory) {
         return directory.resolve("ca.pem");
     }
 
@@ -57,14 +57,14 @@ public enum TrainingCertificates {
     /// Generates new keys and writes all files.
     public static void generate(Path directory)
             throws IOException, GeneralSecurityException, OperatorCreationException {
-        try (var authorities = new PemWriter(Files.newBufferedWriter(authorities(directory)))) {
+        try (var caWriter = new PemWriter(Files.newBufferedWriter(caFile(directory)))) {
             for (var type : values()) {
                 var generator = KeyPairGenerator.getInstance(type.name());
                 generator.initialize(type.keyBits);
                 // The CA shares the key, because RSA keys are slow to generate.
                 var keys = generator.generateKeyPair();
-                authorities.writeObject(type.authority(keys));
-                write(type.certificate(directory), type.leaf(keys));
+                caWriter.writeObject(type.caCertificate(keys));
+                write(type.certificate(directory), type.leafCertificate(keys));
                 write(
                         type.key(directory),
                         new PemObject("PRIVATE KEY", keys.getPrivate().getEncoded()));
@@ -72,13 +72,13 @@ public enum TrainingCertificates {
         }
     }
 
-    private PemObject authority(KeyPair keys) throws IOException, OperatorCreationException {
+    private PemObject caCertificate(KeyPair keys) throws IOException, OperatorCreationException {
         return sign(
                 builder(issuer(), keys).addExtension(Extension.basicConstraints, true, new BasicConstraints(true)),
                 keys);
     }
 
-    private PemObject leaf(KeyPair keys) throws IOException, OperatorCreationException {
+    private PemObject leafCertificate(KeyPair keys) throws IOException, OperatorCreationException {
         var purposes = new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
         var names = new GeneralName[] {
             new GeneralName(GeneralName.iPAddress, "127.0.0.1"), new GeneralName(GeneralName.dNSName, "localhost")
@@ -108,7 +108,7 @@ public enum TrainingCertificates {
 
     private PemObject sign(X509v3CertificateBuilder certificate, KeyPair keys)
             throws IOException, OperatorCreationException {
-        var signer = new JcaContentSignerBuilder(signature).build(keys.getPrivate());
+        var signer = new JcaContentSignerBuilder(signatureAlgorithm).build(keys.getPrivate());
         return new PemObject("CERTIFICATE", certificate.build(signer).getEncoded());
     }
 

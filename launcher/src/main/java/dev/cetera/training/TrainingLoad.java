@@ -27,7 +27,7 @@ final class TrainingLoad {
     private static final int CONNECTIONS = 12;
 
     private final Path directory;
-    private final EventLoops loops;
+    private final EventLoops eventLoops;
     private final long endNanos = System.nanoTime() + DURATION_NANOS;
 
     private record Endpoint(InetSocketAddress address, boolean secure) {
@@ -37,9 +37,9 @@ final class TrainingLoad {
         }
     }
 
-    private TrainingLoad(Path directory, EventLoops loops) {
+    private TrainingLoad(Path directory, EventLoops eventLoops) {
         this.directory = directory;
-        this.loops = loops;
+        this.eventLoops = eventLoops;
     }
 
     /// Runs the load.
@@ -47,24 +47,24 @@ final class TrainingLoad {
     /// @param args the certificate directory, the addresses of a single member without and with mutual TLS,
     ///     and those of a cluster's members with mutual TLS
     static void main(String[] args) throws InterruptedException, ExecutionException {
-        var single = List.of(Endpoint.of(args[1], false), Endpoint.of(args[2], true));
+        var singleMember = List.of(Endpoint.of(args[1], false), Endpoint.of(args[2], true));
         var cluster = List.of(args).subList(3, args.length).stream()
                 .map(address -> Endpoint.of(address, true))
                 .toList();
-        try (var loops = EventLoops.best();
+        try (var eventLoops = EventLoops.create();
                 var threads = Executors.newCachedThreadPool()) {
-            var load = new TrainingLoad(Path.of(args[0]), loops);
+            var load = new TrainingLoad(Path.of(args[0]), eventLoops);
             var tasks = new ArrayList<Callable<Long>>();
-            tasks.add(() -> load.send(single));
+            tasks.add(() -> load.send(singleMember));
             tasks.add(() -> load.send(cluster));
-            tasks.add(() -> load.handshake(List.of(single.getLast(), cluster.getFirst())));
+            tasks.add(() -> load.handshake(List.of(singleMember.getLast(), cluster.getFirst())));
             for (var task : threads.invokeAll(tasks)) {
                 var _ = task.get();
             }
         }
     }
 
-    private boolean hasTime() {
+    private boolean hasTimeLeft() {
         return System.nanoTime() - endNanos < 0;
     }
 
@@ -72,7 +72,7 @@ final class TrainingLoad {
     ///
     /// @return the number of calls
     private long send(List<Endpoint> endpoints) throws IOException, InterruptedException {
-        try (var workload = new Workload(loops)) {
+        try (var workload = new Workload(eventLoops)) {
             var tls = tls(TrainingCertificates.EC);
             for (int i = 0; i < CONNECTIONS; i++) {
                 var endpoint = endpoints.get(i % endpoints.size());
@@ -80,7 +80,7 @@ final class TrainingLoad {
             }
             do {
                 workload.cycle(() -> true);
-            } while (hasTime());
+            } while (hasTimeLeft());
             return workload.calls();
         }
     }
@@ -89,7 +89,7 @@ final class TrainingLoad {
     private long handshake(List<Endpoint> endpoints) throws IOException, InterruptedException {
         long calls = 0;
         do {
-            try (var workload = new Workload(loops)) {
+            try (var workload = new Workload(eventLoops)) {
                 for (var endpoint : endpoints) {
                     for (var type : TrainingCertificates.values()) {
                         workload.connect(endpoint.address(), tls(type));
@@ -98,7 +98,7 @@ final class TrainingLoad {
                 workload.get();
                 calls += workload.calls();
             }
-        } while (hasTime());
+        } while (hasTimeLeft());
         return calls;
     }
 
@@ -108,7 +108,7 @@ final class TrainingLoad {
                 type.certificate(directory).toString(),
                 type.key(directory).toString(),
                 "",
-                TrainingCertificates.authorities(directory).toString(),
+                TrainingCertificates.caFile(directory).toString(),
                 "",
                 false,
                 false);

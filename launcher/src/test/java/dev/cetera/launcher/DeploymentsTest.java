@@ -2,7 +2,7 @@ package dev.cetera.launcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,13 +25,13 @@ final class DeploymentsTest {
 
     @BeforeEach
     void createCertificates() {
-        var authority = new TestAuthority(dir, "ca");
-        var signed = authority.sign("member", TestAuthority.Wish.of("member", "127.0.0.1"));
+        var ca = new TestCa(dir, "ca");
+        var identity = ca.sign("member", TestCa.CertificateSpec.of("member", "127.0.0.1"));
         placeholders = Map.of(
                 "$DATA", dir.resolve("data").toString(),
-                "$CA", authority.file().toString(),
-                "$PEM", signed.certificate().toString(),
-                "$KEY", signed.key().toString(),
+                "$CA", ca.file().toString(),
+                "$PEM", identity.certificate().toString(),
+                "$KEY", identity.key().toString(),
                 "$TLS", "https://127.0.0.1:0",
                 "$PLAIN", "http://127.0.0.1:0",
                 "$OTHER", "http://localhost:0");
@@ -67,18 +67,18 @@ final class DeploymentsTest {
                 "--experimental-initial-corrupt-check=true --experimental-watch-progress-notify-interval=5s",
                 "--feature-gates=InitialCorruptCheck=true --watch-progress-notify-interval=5s"
             })
-    void kubeadm(String byRelease) throws IOException {
+    void startsWithKubeadmFlags(String releaseFlags) throws IOException {
         serve("""
                 --name=cp1 --data-dir=$DATA --initial-cluster=cp1=$TLS --snapshot-count=10000
                 --listen-client-urls=$TLS --advertise-client-urls=$TLS --listen-metrics-urls=$PLAIN
                 --listen-peer-urls=$TLS --initial-advertise-peer-urls=$TLS
                 --cert-file=$PEM --key-file=$KEY --trusted-ca-file=$CA --client-cert-auth=true
                 --peer-cert-file=$PEM --peer-key-file=$KEY --peer-trusted-ca-file=$CA --peer-client-cert-auth=true
-                """ + byRelease, "");
+                """ + releaseFlags, "");
     }
 
     @Test
-    void kubespray() throws IOException {
+    void startsWithKubesprayVariables() throws IOException {
         var log = serve("", """
                 ETCD_NAME=etcd1 ETCD_DATA_DIR=$DATA ETCD_INITIAL_CLUSTER=etcd1=$TLS ETCD_INITIAL_CLUSTER_STATE=new
                 ETCD_INITIAL_CLUSTER_TOKEN=k8s_etcd ETCD_LISTEN_CLIENT_URLS=$TLS ETCD_ADVERTISE_CLIENT_URLS=$TLS
@@ -95,7 +95,7 @@ final class DeploymentsTest {
     }
 
     @Test
-    void k3s() throws IOException {
+    void startsWithK3sConfigFile() throws IOException {
         var file = Files.writeString(dir.resolve("config"), expand("""
                 name: server-1a2b
                 data-dir: $DATA
@@ -124,7 +124,7 @@ final class DeploymentsTest {
 
     /// The image passes its own variables, some of them empty, with etcd's prefix.
     @Test
-    void bitnami() throws IOException {
+    void startsWithBitnamiVariablesAndLogsNoPassword() throws IOException {
         var log = serve("", """
                 ETCD_NAME=etcd-0 ETCD_DATA_DIR=$DATA ETCD_LOG_LEVEL=info ETCD_INITIAL_CLUSTER=etcd-0=$PLAIN
                 ETCD_LISTEN_CLIENT_URLS=$PLAIN ETCD_ADVERTISE_CLIENT_URLS=$PLAIN,$OTHER ETCD_LISTEN_PEER_URLS=$PLAIN
@@ -138,7 +138,7 @@ final class DeploymentsTest {
 
     /// The unit sets a name and a directory; the URLs are from `/etc/default/etcd`.
     @Test
-    void debian() throws IOException {
+    void startsWithDebianDefaults() throws IOException {
         serve("", """
                 DAEMON_ARGS= ETCD_NAME=host ETCD_DATA_DIR=$DATA ETCD_LISTEN_CLIENT_URLS=$PLAIN
                 ETCD_ADVERTISE_CLIENT_URLS=$PLAIN ETCD_LISTEN_PEER_URLS=$PLAIN

@@ -13,7 +13,7 @@ import dev.cetera.embed.RunningMember;
 import dev.cetera.embed.Standalone;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.DnsServer;
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
@@ -30,14 +30,14 @@ import org.junit.jupiter.api.io.TempDir;
 /// Embedded members that bootstrap by DNS and by v3 discovery, with a Cetera member as the service.
 @Timeout(120)
 class DiscoveryStepTest {
-    private static final String SIZE = "/_etcd/registry/t/_config/size";
+    private static final String SIZE_KEY = "/_etcd/registry/t/_config/size";
     private static final KeyRange MEMBERS = KeyRange.prefix("/_etcd/registry/t/members/");
 
     @TempDir
     Path dir;
 
     private Config config(String name, int peerPort, String... flags) {
-        var all = new ArrayList<>(List.of(
+        var args = new ArrayList<>(List.of(
                 "--name=" + name,
                 "--data-dir=" + dir.resolve(name),
                 "--heartbeat-interval=20",
@@ -46,16 +46,16 @@ class DiscoveryStepTest {
                 "--advertise-client-urls=http://127.0.0.1:0",
                 "--listen-peer-urls=http://127.0.0.1:" + peerPort,
                 "--initial-advertise-peer-urls=http://127.0.0.1:" + peerPort));
-        all.addAll(List.of(flags));
-        return Config.ofFlags(all.toArray(String[]::new));
+        args.addAll(List.of(flags));
+        return Config.ofFlags(args.toArray(String[]::new));
     }
 
-    private static ServerSocket hold() throws IOException {
+    private static ServerSocket reservePort() throws IOException {
         return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     }
 
     private static int freePort() throws IOException {
-        try (var socket = hold()) {
+        try (var socket = reservePort()) {
             return socket.getLocalPort();
         }
     }
@@ -64,9 +64,9 @@ class DiscoveryStepTest {
         return "127.0.0.1:" + member.address().getPort();
     }
 
-    private static String[] v3(RunningMember service, String... more) {
+    private static String[] v3DiscoveryFlags(RunningMember service, String... extraFlags) {
         var flags = new ArrayList<>(List.of("--discovery-token=t", "--discovery-endpoints=" + endpoint(service)));
-        flags.addAll(List.of(more));
+        flags.addAll(List.of(extraFlags));
         return flags.toArray(String[]::new);
     }
 
@@ -94,14 +94,14 @@ class DiscoveryStepTest {
     void membersBootstrapFromDnsAndRestartWithoutIt() throws Exception {
         try (var dns = new DnsServer()) {
             var configs = new ArrayList<Config>();
-            try (var one = hold();
-                    var two = hold()) {
-                configs.add(config("a", one.getLocalPort(), "--discovery-srv=example.test"));
-                configs.add(config("b", two.getLocalPort(), "--discovery-srv=example.test"));
+            try (var firstSocket = reservePort();
+                    var secondSocket = reservePort()) {
+                configs.add(config("a", firstSocket.getLocalPort(), "--discovery-srv=example.test"));
+                configs.add(config("b", secondSocket.getLocalPort(), "--discovery-srv=example.test"));
                 assertThatThrownBy(() -> start(configs.getFirst()).close()).hasMessageContaining("no usable record");
                 assertThat(dir).isEmptyDirectory();
-                dns.add("_etcd-server._tcp.example.test", "127.0.0.1", one.getLocalPort());
-                dns.add("_etcd-server._tcp.example.test", "127.0.0.1", two.getLocalPort());
+                dns.add("_etcd-server._tcp.example.test", "127.0.0.1", firstSocket.getLocalPort());
+                dns.add("_etcd-server._tcp.example.test", "127.0.0.1", secondSocket.getLocalPort());
             }
             for (int run = 0; run < 2; run++) {
                 try (var a = start(configs.getFirst());
@@ -114,79 +114,83 @@ class DiscoveryStepTest {
     }
 
     @Test
-    void membersWaitForEachOtherAndALateOneFindsTheClusterFull() throws Exception {
+    void v3DiscoveryWaitsForAllMembersAndRejectsExtraMember() throws Exception {
         try (var service = new RunningMember(dir.resolve("service"));
-                var operator = Client.connect(endpoint(service))) {
-            operator.kv().put(SIZE, "2");
-            var first = config("a", freePort(), v3(service));
-            var stopped = new FutureTask<>(() -> start(first));
-            var thread = Thread.ofPlatform().start(stopped);
+                var admin = Client.connect(endpoint(service))) {
+            admin.kv().put(SIZE_KEY, "2");
+            var firstConfig = config("a", freePort(), v3DiscoveryFlags(service));
+            var interruptedStart = new FutureTask<>(() -> start(firstConfig));
+            var thread = Thread.ofPlatform().start(interruptedStart);
             Await.await(
                     "a registration",
                     Duration.ofSeconds(60),
-                    () -> operator.kv().get(MEMBERS).count() == 1);
+                    () -> admin.kv().get(MEMBERS).count() == 1);
             thread.interrupt();
-            assertThatThrownBy(stopped::get).hasCauseInstanceOf(InterruptedIOException.class);
+            assertThatThrownBy(interruptedStart::get).hasCauseInstanceOf(InterruptedIOException.class);
             assertThat(dir.resolve("a")).doesNotExist();
 
-            var again = new FutureTask<>(() -> start(first));
-            Thread.ofPlatform().start(again);
-            try (var b = start(config("b", freePort(), v3(service)));
-                    var a = again.get()) {
+            var secondStart = new FutureTask<>(() -> start(firstConfig));
+            Thread.ofPlatform().start(secondStart);
+            try (var b = start(config("b", freePort(), v3DiscoveryFlags(service)));
+                    var a = secondStart.get()) {
                 assertOneCluster(a, b);
             }
-            assertThatThrownBy(() -> start(config("c", freePort(), v3(service, "--peer-auto-tls")))
+            assertThatThrownBy(() -> start(config("c", freePort(), v3DiscoveryFlags(service, "--peer-auto-tls")))
                             .close())
                     .isInstanceOf(ClusterFullException.class);
             assertThat(dir.resolve("c")).doesNotExist();
-            assertThat(operator.kv().get(MEMBERS).count()).isEqualTo(2);
+            assertThat(admin.kv().get(MEMBERS).count()).isEqualTo(2);
         }
     }
 
     @Test
     void aMemberThatCannotStartDoesNotRegister() throws Exception {
         try (var service = new RunningMember(dir.resolve("service"));
-                var operator = Client.connect(endpoint(service));
-                var taken = hold()) {
+                var admin = Client.connect(endpoint(service));
+                var occupiedSocket = reservePort()) {
             assertFails(
-                    config("a", 0, v3(service)), "failed to join discovery cluster (discovery: size key not found)");
-            operator.kv().put(SIZE, "1");
-            assertFails(config("a", taken.getLocalPort(), v3(service)), "bind: address already in use");
-            assertFails(config("a", 0, v3(service, "--cert-file=no.crt", "--key-file=no.key")), "no.crt");
-            assertFails(config("a", 0, v3(service, "--discovery-cacert=no.crt")), "no.crt");
-            assertFails(config("a", 0, v3(service, "--discovery-cert=no.crt")), "must be set together");
-            assertFails(config("a", 0, v3(service, "--initial-cluster-state=existing")), "should not be set");
-            assertThat(operator.kv().get(MEMBERS).count()).isZero();
+                    config("a", 0, v3DiscoveryFlags(service)),
+                    "failed to join discovery cluster (discovery: size key not found)");
+            admin.kv().put(SIZE_KEY, "1");
+            assertFails(
+                    config("a", occupiedSocket.getLocalPort(), v3DiscoveryFlags(service)),
+                    "bind: address already in use");
+            assertFails(config("a", 0, v3DiscoveryFlags(service, "--cert-file=no.crt", "--key-file=no.key")), "no.crt");
+            assertFails(config("a", 0, v3DiscoveryFlags(service, "--discovery-cacert=no.crt")), "no.crt");
+            assertFails(config("a", 0, v3DiscoveryFlags(service, "--discovery-cert=no.crt")), "must be set together");
+            assertFails(
+                    config("a", 0, v3DiscoveryFlags(service, "--initial-cluster-state=existing")), "should not be set");
+            assertThat(admin.kv().get(MEMBERS).count()).isZero();
         }
     }
 
     @Test
-    void theServiceMayRequireTlsAndAPassword() throws Exception {
-        var authority = new TestAuthority(dir, "ca");
-        var signed = authority.sign("any", TestAuthority.Wish.of("any", "IP:127.0.0.1"));
-        var tls = Tls.trusting(authority.file()).withCertificate(signed.certificate(), signed.key());
+    void discoveryServiceMayRequireTlsAndPassword() throws Exception {
+        var ca = new TestCa(dir, "ca");
+        var identity = ca.sign("any", TestCa.CertificateSpec.of("any", "IP:127.0.0.1"));
+        var tls = Tls.trusting(ca.file()).withCertificate(identity.certificate(), identity.key());
         try (var service = new RunningMember(
                         dir.resolve("service"),
                         "--listen-client-urls=https://127.0.0.1:0",
-                        "--cert-file=" + signed.certificate(),
-                        "--key-file=" + signed.key(),
-                        "--trusted-ca-file=" + authority.file(),
+                        "--cert-file=" + identity.certificate(),
+                        "--key-file=" + identity.key(),
+                        "--trusted-ca-file=" + ca.file(),
                         "--client-cert-auth",
                         "--bcrypt-cost=4");
-                var operator =
+                var admin =
                         Client.builder().endpoints(endpoint(service)).tls(tls).connect()) {
-            operator.kv().put(SIZE, "1");
-            operator.auth().addUser("root", "secret");
-            operator.auth().grantRole("root", "root");
-            operator.auth().enable();
+            admin.kv().put(SIZE_KEY, "1");
+            admin.auth().addUser("root", "secret");
+            admin.auth().grantRole("root", "root");
+            admin.auth().enable();
             var config = config(
                     "a",
                     0,
-                    v3(
+                    v3DiscoveryFlags(
                             service,
-                            "--discovery-cacert=" + authority.file(),
-                            "--discovery-cert=" + signed.certificate(),
-                            "--discovery-key=" + signed.key(),
+                            "--discovery-cacert=" + ca.file(),
+                            "--discovery-cert=" + identity.certificate(),
+                            "--discovery-key=" + identity.key(),
                             "--discovery-user=root",
                             "--discovery-password=secret"));
 

@@ -4,8 +4,8 @@ import static dev.cetera.testkit.Await.await;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Host names as containers have them. The member is a process, because the settings involved belong to its JVM.
 @Tag("interop")
 final class HostNamesTest {
-    private static final Duration LONG = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final String HOST = "127.0.0.78";
 
     @TempDir
@@ -43,8 +43,8 @@ final class HostNamesTest {
     private String log() {
         try {
             return Files.readString(dir.resolve("log"));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -58,19 +58,19 @@ final class HostNamesTest {
             socket.setSSLParameters(parameters);
             socket.getOutputStream().write(("GET " + path + " HTTP/1.0\r\n\r\n").getBytes(US_ASCII));
             return new String(socket.getInputStream().readAllBytes(), US_ASCII);
-        } catch (IOException refused) {
-            return refused.toString();
+        } catch (IOException e) {
+            return e.toString();
         }
     }
 
     @Test
-    void anyServerNameAndAnyAliasOfAPeerAreAccepted() throws Exception {
-        var authority = new TestAuthority(dir, "ca");
-        var own = authority.sign("own", Wish.of("own", "DNS:*.depot.test"));
+    void sniWithUnderscoreAndPeerHostAliasAreAccepted() throws Exception {
+        var ca = new TestCa(dir, "ca");
+        var identity = ca.sign("own", CertificateSpec.of("own", "DNS:*.depot.test"));
         var hosts = Files.writeString(dir.resolve("hosts"), "127.0.0.1 localhost one.depot.test\n");
-        int client = freePort();
-        int peer = freePort();
-        int metrics = freePort();
+        int clientPort = freePort();
+        int peerPort = freePort();
+        int metricsPort = freePort();
         var command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
@@ -79,30 +79,36 @@ final class HostNamesTest {
                 System.getProperty("java.class.path"),
                 Main.class.getName(),
                 "--data-dir=" + dir.resolve("data"),
-                "--listen-client-urls=https://" + HOST + ":" + client,
-                "--advertise-client-urls=https://" + HOST + ":" + client,
-                "--listen-peer-urls=https://" + HOST + ":" + peer,
-                "--listen-metrics-urls=https://" + HOST + ":" + metrics));
-        for (var side : List.of("--", "--peer-")) {
+                "--listen-client-urls=https://" + HOST + ":" + clientPort,
+                "--advertise-client-urls=https://" + HOST + ":" + clientPort,
+                "--listen-peer-urls=https://" + HOST + ":" + peerPort,
+                "--listen-metrics-urls=https://" + HOST + ":" + metricsPort));
+        for (var flagPrefix : List.of("--", "--peer-")) {
             command.addAll(List.of(
-                    side + "cert-file=" + own.certificate(),
-                    side + "key-file=" + own.key(),
-                    side + "trusted-ca-file=" + authority.file(),
-                    side + "client-cert-auth"));
+                    flagPrefix + "cert-file=" + identity.certificate(),
+                    flagPrefix + "key-file=" + identity.key(),
+                    flagPrefix + "trusted-ca-file=" + ca.file(),
+                    flagPrefix + "client-cert-auth"));
         }
         var member = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(dir.resolve("log").toFile())
                 .start();
         try {
-            await("the member serves", LONG, () -> log().contains("serving client requests on") || !member.isAlive());
-            var tls = SslContextBuilder.forClient().trustManager(authority.certificate());
-            assertThat(get(tls, client, "/version")).doesNotContain(" 200 ");
-            tls.keyManager(own.keys().getPrivate(), own.x509());
-            assertThat(List.of(get(tls, client, "/version"), get(tls, peer, "/version"), get(tls, metrics, "/metrics")))
+            await(
+                    "the member serves",
+                    TIMEOUT,
+                    () -> log().contains("serving client requests on") || !member.isAlive());
+            var tls = SslContextBuilder.forClient().trustManager(ca.certificate());
+            assertThat(get(tls, clientPort, "/version")).doesNotContain(" 200 ");
+            tls.keyManager(identity.keys().getPrivate(), identity.x509());
+            assertThat(List.of(
+                            get(tls, clientPort, "/version"),
+                            get(tls, peerPort, "/version"),
+                            get(tls, metricsPort, "/metrics")))
                     .as(this::log)
                     .allMatch(response -> response.contains(" 200 "));
-            await("the name is logged", LONG, () -> log().contains("certificate\", ServerName \"depot_store_1\""));
+            await("the name is logged", TIMEOUT, () -> log().contains("certificate\", ServerName \"depot_store_1\""));
         } finally {
             member.destroyForcibly().waitFor();
         }

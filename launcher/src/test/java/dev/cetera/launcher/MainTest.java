@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class MainTest {
     /// A port of this address stays free until it is bound; outgoing connections take ports of 127.0.0.1.
-    private static final String QUIET = "127.0.0.77";
+    private static final String UNUSED_LOOPBACK = "127.0.0.77";
 
     @TempDir
     private Path dir;
@@ -65,24 +65,24 @@ final class MainTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     /// A member that is ready at once, or when the test completes its future.
-    private static final class Fake implements NodeFactory, NodeFactory.Running {
+    private static final class FakeMember implements NodeFactory, NodeFactory.Running {
         private final FakeNode node = new FakeNode();
         private final CompletableFuture<Void> ready;
         private boolean closed;
-        private boolean handedOver;
-        private Runnable whileHandingOver = () -> {};
+        private boolean leadershipTransferred;
+        private Runnable onLeadershipTransfer = () -> {};
         private Supplier<List<ServerServiceDefinition>> services = List::of;
 
-        Fake() {
+        FakeMember() {
             this(CompletableFuture.completedFuture(null));
         }
 
-        Fake(CompletableFuture<Void> ready) {
+        FakeMember(CompletableFuture<Void> ready) {
             this.ready = ready;
         }
 
         @Override
-        public Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> end) {
+        public Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onExit) {
             return this;
         }
 
@@ -92,17 +92,17 @@ final class MainTest {
         }
 
         @Override
-        public RaftReceiver inbound() {
-            return new Deaf();
+        public RaftReceiver raftReceiver() {
+            return new NoOpRaftReceiver();
         }
 
         @Override
-        public void handOver() throws InterruptedException {
-            whileHandingOver.run();
+        public void transferLeadership() throws InterruptedException {
+            onLeadershipTransfer.run();
             if (Thread.interrupted()) { // like a real wait for the new leader
                 throw new InterruptedException();
             }
-            handedOver = !closed;
+            leadershipTransferred = !closed;
         }
 
         @Override
@@ -123,7 +123,7 @@ final class MainTest {
     }
 
     /// A receiver that gets no raft messages.
-    private static final class Deaf implements RaftReceiver {
+    private static final class NoOpRaftReceiver implements RaftReceiver {
         @Override
         public long memberId() {
             return 1;
@@ -148,7 +148,7 @@ final class MainTest {
         public void unreachable(long member) {}
 
         @Override
-        public void snapshotDelivered(long member, boolean arrived) {}
+        public void snapshotDelivered(long member, boolean delivered) {}
 
         @Override
         public SnapshotSink receiveSnapshot(Message.InstallSnapshot message) throws IOException {
@@ -177,7 +177,7 @@ final class MainTest {
 
     /// The server replaces the logging configuration of the process, which later tests need.
     @AfterEach
-    void giveBackTheLog() throws IOException {
+    void restoreLogging() throws IOException {
         LogManager.getLogManager().readConfiguration();
     }
 
@@ -205,21 +205,22 @@ final class MainTest {
         };
     }
 
-    private static NodeFactory failing(String message) {
+    private static NodeFactory failingFactory(String message) {
         return (_, _, _, _) -> {
             throw new IOException(message);
         };
     }
 
     @Test
-    void anUnknownFlagEndsWithUsageAndTwo() {
-        assertThat(run(new Fake(), "--nosuch")).isEqualTo(2);
+    void unknownFlagPrintsUsageAndExitsWith2() {
+        assertThat(run(new FakeMember(), "--nosuch")).isEqualTo(2);
         assertThat(err()).startsWith("flag provided but not defined: -nosuch\nusage: ");
     }
 
     @Test
-    void aContradictionEndsWithALineAndOne() {
-        assertThat(run(new Fake(), "--listen-client-urls=http://127.0.0.1:1")).isEqualTo(1);
+    void invalidConfigLogsErrorAndExitsWith1() {
+        assertThat(run(new FakeMember(), "--listen-client-urls=http://127.0.0.1:1"))
+                .isEqualTo(1);
         assertThat(err().lines())
                 .hasSize(2)
                 .first()
@@ -231,14 +232,14 @@ final class MainTest {
 
     @Test
     void theVersionGoesToStandardOutput() {
-        assertThat(run(new Fake(), "--version")).isZero();
+        assertThat(run(new FakeMember(), "--version")).isZero();
         assertThat(out.toString(StandardCharsets.UTF_8)).startsWith("etcd Version: 3.3.27\n");
         assertThat(err()).isEmpty();
     }
 
     @Test
-    void aMemberThatCannotStartEndsWithACriticalLine() {
-        assertThat(run(failing("disk is on fire"), arguments())).isEqualTo(1);
+    void startFailureIsLoggedAsCriticalAndExitsWith1() {
+        assertThat(run(failingFactory("disk is on fire"), arguments())).isEqualTo(1);
         assertThat(err())
                 .contains(" I | etcdmain: etcd Version: 3.3.27\n")
                 .containsPattern(" I \\| etcdmain: heap of at most \\d+ MiB; CETERA_JAVA_OPTS=-Xmx")
@@ -250,10 +251,10 @@ final class MainTest {
     }
 
     @Test
-    void aMemberWithDataIsRecognized() throws Exception {
+    void existingDataDirIsLoggedAsAlreadyInitialized() throws Exception {
         Files.createDirectories(dir.resolve("member/wal"));
         Files.createFile(dir.resolve("member/wal/0.wal"));
-        run(failing("stop here"), arguments());
+        run(failingFactory("stop here"), arguments());
         assertThat(err())
                 .contains(
                         " N | etcdmain: the server is already initialized as member before, starting as etcd member...\n")
@@ -261,160 +262,163 @@ final class MainTest {
     }
 
     @Test
-    void anAddressInUseIsCritical() throws Exception {
-        try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            var address = "127.0.0.1:" + taken.getLocalPort();
+    void addressInUseIsLoggedAsCriticalAndExitsWith1() throws Exception {
+        try (var occupiedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var address = "127.0.0.1:" + occupiedSocket.getLocalPort();
             var args = arguments();
             args[2] = "--listen-client-urls=http://" + address;
-            assertThat(run(new Fake(), args)).isEqualTo(1);
+            assertThat(run(new FakeMember(), args)).isEqualTo(1);
             assertThat(err()).endsWith(" C | etcdmain: listen tcp " + address + ": bind: address already in use\n");
         }
     }
 
     @Test
-    void afterAFatalErrorTheProgramEnds() {
-        var fake = new Fake();
-        NodeFactory dying = (_, _, _, fatal) -> {
-            fatal.accept(new IOException("sync failed"));
-            return fake;
+    void fatalErrorExitsWith1WithoutClosingMember() {
+        var member = new FakeMember();
+        NodeFactory fatalErrorFactory = (_, _, _, onExit) -> {
+            onExit.accept(new IOException("sync failed"));
+            return member;
         };
-        assertThat(run(dying, arguments())).isEqualTo(1);
+        assertThat(run(fatalErrorFactory, arguments())).isEqualTo(1);
         assertThat(err()).contains(" C | etcdmain: sync failed\n");
-        assertThat(fake.closed).isFalse();
-        fake.close();
+        assertThat(member.closed).isFalse();
+        member.close();
     }
 
     @Test
-    void aRemovedMemberIsClosedInGoodOrderAndEndsWithZero() {
-        var fake = new Fake();
-        NodeFactory removed = (_, _, _, end) -> {
-            end.accept(new RemovedException());
-            return fake;
+    void removedMemberShutsDownGracefullyAndExitsWith0() {
+        var member = new FakeMember();
+        NodeFactory removingFactory = (_, _, _, onExit) -> {
+            onExit.accept(new RemovedException());
+            return member;
         };
-        assertThat(run(removed, arguments())).isZero();
+        assertThat(run(removingFactory, arguments())).isZero();
         assertThat(err()).doesNotContain(" C | ");
-        assertThat(fake.handedOver).isTrue();
-        assertThat(fake.closed).isTrue();
+        assertThat(member.leadershipTransferred).isTrue();
+        assertThat(member.closed).isTrue();
     }
 
     /// Scripts listen on port 0 and read the bound port from the log.
     @Test
-    void theAddressesThatAreServedAreToldAsTheyCameToBe() throws Exception {
+    void logShowsBoundClientAddressesForPortZero() throws Exception {
         var args = arguments();
         args[2] = "--listen-client-urls=http://0.0.0.0:0,http://127.0.0.1:0";
         var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
         try (var log = new LogLines("embed");
-                var cetera = startMember(config, new Fake(), _ -> {}, _ -> {})) {
+                var cetera = startMember(config, new FakeMember(), _ -> {}, _ -> {})) {
             cetera.awaitServing(10_000);
-            var bound = cetera.clientAddresses();
+            var addresses = cetera.clientAddresses();
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("serving insecure client requests on "))
                     .containsExactly(
-                            told("[::]:" + bound.getFirst().getPort()),
-                            told("127.0.0.1:" + bound.getLast().getPort()));
+                            servingLogLine("[::]:" + addresses.getFirst().getPort()),
+                            servingLogLine("127.0.0.1:" + addresses.getLast().getPort()));
         }
     }
 
     @Test
-    void whoMeasuresSeesAMemberThatHasNoLeader() throws Exception {
-        var fake = new Fake(new CompletableFuture<>());
-        fake.node.leader = false;
+    void metricsPortServesWhileMemberHasNoLeader() throws Exception {
+        var member = new FakeMember(new CompletableFuture<>());
+        member.node.hasLeader = false;
         var port = freePort();
         var args = arguments();
-        args[6] = "--listen-metrics-urls=http://" + QUIET + ":" + port;
+        args[6] = "--listen-metrics-urls=http://" + UNUSED_LOOPBACK + ":" + port;
         var config = ((Outcome.Run) CommandLine.read(List.of(args), Map.of())).config();
-        try (var _ = startMember(config, fake, _ -> {}, _ -> {});
+        try (var _ = startMember(config, member, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
-            var metrics = http.send(page(port, "/metrics"), BodyHandlers.ofString());
+            var metrics = http.send(httpGet(port, "/metrics"), BodyHandlers.ofString());
             assertThat(metrics.body()).contains("etcd_server_has_leader 0\n");
-            var health = http.send(page(port, "/health"), BodyHandlers.ofString());
+            var health = http.send(httpGet(port, "/health"), BodyHandlers.ofString());
             assertThat(health.statusCode()).isEqualTo(503);
         }
     }
 
     private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral(QUIET))) {
+        try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral(UNUSED_LOOPBACK))) {
             return socket.getLocalPort();
         }
     }
 
-    private static HttpRequest page(int port, String path) {
-        return HttpRequest.newBuilder(URI.create("http://" + QUIET + ":" + port + path))
+    private static HttpRequest httpGet(int port, String path) {
+        return HttpRequest.newBuilder(URI.create("http://" + UNUSED_LOOPBACK + ":" + port + path))
                 .timeout(Duration.ofSeconds(10))
                 .build();
     }
 
     /// Otherwise the member would apply nothing while a dependent, such as the systemd notification, runs.
     @Test
-    void whatWaitsForAMemberToServeDoesNotHoldItUp() throws Exception {
-        var fake = new Fake(new CompletableFuture<>());
+    void servingFutureCompletesOffTheMembersThread() throws Exception {
+        var member = new FakeMember(new CompletableFuture<>());
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = startMember(config, fake, _ -> {}, _ -> {})) {
-            var told = cetera.serving().thenApply(_ -> Thread.currentThread());
-            fake.ready.complete(null);
-            assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
+        try (var cetera = startMember(config, member, _ -> {}, _ -> {})) {
+            var callbackThread = cetera.serving().thenApply(_ -> Thread.currentThread());
+            member.ready.complete(null);
+            assertThat(callbackThread.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
         }
     }
 
     /// Disconnected clients move to the other members at once, so those need a leader first. Leadership may return
     /// while the clients drain.
     @Test
-    void leadershipIsHandedOnWhileClientsAreServedAndOnceMoreWhenTheyAreGone() throws Exception {
-        var fake = new Fake();
+    void closeTransfersLeadershipBeforeAndAfterClosingClientPort() throws Exception {
+        var member = new FakeMember();
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        var answers = new ArrayList<Integer>();
+        var statusCodes = new ArrayList<Integer>();
         try (var http = HttpClient.newHttpClient();
-                var cetera = startMember(config, fake, _ -> {}, _ -> {})) {
+                var cetera = startMember(config, member, _ -> {}, _ -> {})) {
             cetera.awaitServing(10_000);
             var port = cetera.clientAddresses().getFirst().getPort();
             var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics"))
                     .timeout(Duration.ofSeconds(10))
                     .build();
-            fake.whileHandingOver = () -> answers.add(http.sendAsync(request, BodyHandlers.discarding())
-                    .handle((answer, failed) -> failed == null ? answer.statusCode() : 0)
+            member.onLeadershipTransfer = () -> statusCodes.add(http.sendAsync(request, BodyHandlers.discarding())
+                    .handle((response, error) -> error == null ? response.statusCode() : 0)
                     .join());
         }
-        assertThat(answers).containsExactly(200, 0);
+        assertThat(statusCodes).containsExactly(200, 0);
     }
 
     /// gRPC keeps each of its servers until it is shut down, and the servers keep the member.
     @Test
-    void aMemberThatIsClosedInAHurryClosesItsPortsAllTheSame() throws Exception {
-        var before = InternalChannelz.instance().getServers(0, 1000).servers;
-        var cetera = startMember(Config.ofFlags(arguments()), new Fake(), _ -> {}, _ -> {});
+    void interruptedCloseStillShutsDownGrpcServers() throws Exception {
+        var serversBefore = InternalChannelz.instance().getServers(0, 1000).servers;
+        var cetera = startMember(Config.ofFlags(arguments()), new FakeMember(), _ -> {}, _ -> {});
         Thread.currentThread().interrupt();
         cetera.close();
         assertThat(Thread.interrupted()).isTrue();
         Await.await(
                 "all servers are shut down",
                 Duration.ofSeconds(10),
-                () -> before.containsAll(InternalChannelz.instance().getServers(0, 1000).servers));
+                () -> serversBefore.containsAll(InternalChannelz.instance().getServers(0, 1000).servers));
     }
 
     /// An application may supply an incompatible gRPC version.
     @Test
-    void aStartThatEndsWithAnErrorLeavesNoMemberRunning() {
-        var fake = new Fake();
-        fake.services = () -> {
+    void errorDuringStartClosesTheMember() {
+        var member = new FakeMember();
+        member.services = () -> {
             throw new NoSuchMethodError("not in this gRPC");
         };
         var config = Config.ofFlags(arguments());
-        assertThatThrownBy(() -> startMember(config, fake, _ -> {}, _ -> {})).isInstanceOf(NoSuchMethodError.class);
-        assertThat(fake.closed).isTrue();
+        assertThatThrownBy(() -> startMember(config, member, _ -> {}, _ -> {})).isInstanceOf(NoSuchMethodError.class);
+        assertThat(member.closed).isTrue();
     }
 
     /// The callback may close the member, which waits for the member's threads.
     @Test
-    void theEndIsToldOnAThreadOfItsOwnAndToThoseWhoWaitForTheMemberToServe() throws Exception {
-        var fake = new Fake(new CompletableFuture<>());
-        NodeFactory dying = (_, _, _, end) -> {
-            end.accept(new IOException("sync failed"));
-            return fake;
+    void fatalErrorRunsCallbackOnOwnThreadAndFailsServingFuture() throws Exception {
+        var member = new FakeMember(new CompletableFuture<>());
+        NodeFactory fatalErrorFactory = (_, _, _, onExit) -> {
+            onExit.accept(new IOException("sync failed"));
+            return member;
         };
-        var told = new CompletableFuture<Thread>();
-        try (var cetera =
-                startMember(Config.ofFlags(arguments()), dying, _ -> {}, _ -> told.complete(Thread.currentThread()))) {
-            assertThat(told.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
+        var callbackThread = new CompletableFuture<Thread>();
+        try (var cetera = startMember(
+                Config.ofFlags(arguments()),
+                fatalErrorFactory,
+                _ -> {},
+                _ -> callbackThread.complete(Thread.currentThread()))) {
+            assertThat(callbackThread.get(10, TimeUnit.SECONDS)).isNotSameAs(Thread.currentThread());
             assertThat(cetera.serving())
                     .failsWithin(10, TimeUnit.SECONDS)
                     .withThrowableThat()
@@ -423,9 +427,9 @@ final class MainTest {
     }
 
     @Test
-    void whoWaitsForAMemberToServeIsToldThatItWasClosed() throws Exception {
-        var fake = new Fake(new CompletableFuture<>());
-        var cetera = startMember(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
+    void closeFailsTheServingFuture() throws Exception {
+        var member = new FakeMember(new CompletableFuture<>());
+        var cetera = startMember(Config.ofFlags(arguments()), member, _ -> {}, _ -> {});
         cetera.close();
         assertThat(cetera.serving())
                 .failsWithin(10, TimeUnit.SECONDS)
@@ -435,40 +439,40 @@ final class MainTest {
 
     /// The caller may restart the member as soon as `close` returns.
     @Test
-    void whoeverClosesAMemberGoesOnWhenItIsClosed() throws Exception {
-        var fake = new Fake();
-        var closing = new CompletableFuture<Void>();
-        var goOn = new CompletableFuture<Void>();
-        fake.whileHandingOver = () -> {
-            closing.complete(null);
-            goOn.join();
+    void concurrentCloseWaitsUntilMemberIsClosed() throws Exception {
+        var member = new FakeMember();
+        var closeStarted = new CompletableFuture<Void>();
+        var resume = new CompletableFuture<Void>();
+        member.onLeadershipTransfer = () -> {
+            closeStarted.complete(null);
+            resume.join();
         };
-        var cetera = startMember(Config.ofFlags(arguments()), fake, _ -> {}, _ -> {});
-        var first = Thread.ofPlatform().start(cetera::close);
-        closing.get(10, TimeUnit.SECONDS);
-        var closed = new CompletableFuture<Boolean>();
-        var second = Thread.ofPlatform().start(() -> {
+        var cetera = startMember(Config.ofFlags(arguments()), member, _ -> {}, _ -> {});
+        var firstCloser = Thread.ofPlatform().start(cetera::close);
+        closeStarted.get(10, TimeUnit.SECONDS);
+        var closedOnReturn = new CompletableFuture<Boolean>();
+        var secondCloser = Thread.ofPlatform().start(() -> {
             cetera.close();
-            closed.complete(fake.closed);
+            closedOnReturn.complete(member.closed);
         });
         Await.await(
                 "the second one waits or has gone on",
                 Duration.ofSeconds(10),
-                () -> second.getState() != Thread.State.RUNNABLE);
-        goOn.complete(null);
-        first.join();
-        assertThat(closed.get(10, TimeUnit.SECONDS)).isTrue();
+                () -> secondCloser.getState() != Thread.State.RUNNABLE);
+        resume.complete(null);
+        firstCloser.join();
+        assertThat(closedOnReturn.get(10, TimeUnit.SECONDS)).isTrue();
     }
 
-    private static String told(String address) {
+    private static String servingLogLine(String address) {
         return "serving insecure client requests on " + address + ", this is strongly discouraged!";
     }
 
     @Test
     void anEmbeddedMemberServesAndCloses() throws Exception {
-        var fake = new Fake();
+        var member = new FakeMember();
         var config = ((Outcome.Run) CommandLine.read(List.of(arguments()), Map.of())).config();
-        try (var cetera = startMember(config, fake, _ -> {}, _ -> {});
+        try (var cetera = startMember(config, member, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
             cetera.awaitServing(10_000);
             var uri = URI.create(
@@ -479,7 +483,7 @@ final class MainTest {
                     .contains("etcd_server_id{server_id=\"a1\"} 1\n")
                     .contains("etcd_cluster_version{cluster_version=\"3.3\"} 1\n");
         }
-        assertThat(fake.closed).isTrue();
+        assertThat(member.closed).isTrue();
     }
 
     private Config withClientUrls(String urls, String... moreFlags) {
@@ -492,19 +496,20 @@ final class MainTest {
     /// A TCP probe may have to succeed before the next member is started, but clients must not wait here.
     @Test
     void theClientPortRespondsWith503WhileTheMemberWaitsForAQuorum() throws Exception {
-        var fake = new Fake(new CompletableFuture<>());
+        var member = new FakeMember(new CompletableFuture<>());
         int port = freePort();
         var config = withClientUrls(
-                "http://" + QUIET + ":" + port, "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
-        try (var cetera = startMember(config, fake, _ -> {}, _ -> {});
+                "http://" + UNUSED_LOOPBACK + ":" + port,
+                "--initial-cluster=s1=http://127.0.0.1:0,s2=http://127.0.0.1:1");
+        try (var cetera = startMember(config, member, _ -> {}, _ -> {});
                 var http = HttpClient.newHttpClient()) {
-            assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(QUIET, port));
+            assertThat(cetera.clientAddresses()).containsExactly(new InetSocketAddress(UNUSED_LOOPBACK, port));
             awaitStartupResponse(http, port);
-            assertThatThrownBy(() -> startMember(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}))
-                    .hasMessage("listen tcp " + QUIET + ":" + port + ": bind: address already in use");
-            fake.ready.complete(null);
+            assertThatThrownBy(() -> startMember(config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}))
+                    .hasMessage("listen tcp " + UNUSED_LOOPBACK + ":" + port + ": bind: address already in use");
+            member.ready.complete(null);
             cetera.awaitServing(10_000);
-            assertThat(http.send(page(port, "/version"), BodyHandlers.ofString())
+            assertThat(http.send(httpGet(port, "/version"), BodyHandlers.ofString())
                             .statusCode())
                     .isEqualTo(200);
         }
@@ -513,10 +518,10 @@ final class MainTest {
     private static void awaitStartupResponse(HttpClient http, int port) {
         Await.await("the port responds", Duration.ofSeconds(60), () -> {
             try {
-                return http.send(page(port, "/version"), BodyHandlers.ofString())
+                return http.send(httpGet(port, "/version"), BodyHandlers.ofString())
                                 .statusCode()
                         == 503;
-            } catch (IOException refused) {
+            } catch (IOException e) {
                 return false;
             }
         });
@@ -525,25 +530,25 @@ final class MainTest {
     @Test
     void theClientPortRespondsWith503WhileAutopilotWaitsForOtherMembers(@TempDir Path data) throws Exception {
         int port = freePort();
-        var self = "http://" + QUIET + ":" + freePort();
+        var peerUrl = "http://" + UNUSED_LOOPBACK + ":" + freePort();
         var config = withClientUrls(
-                "http://" + QUIET + ":" + port,
+                "http://" + UNUSED_LOOPBACK + ":" + port,
                 "--autopilot",
                 "--data-dir=" + data,
-                "--listen-peer-urls=" + self,
-                "--initial-advertise-peer-urls=" + self,
-                "--initial-cluster=s1=" + self + ",s2=http://" + QUIET + ":" + freePort());
+                "--listen-peer-urls=" + peerUrl,
+                "--initial-advertise-peer-urls=" + peerUrl,
+                "--initial-cluster=s1=" + peerUrl + ",s2=http://" + UNUSED_LOOPBACK + ":" + freePort());
         var cancelled = new AtomicBoolean();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor();
                 var http = HttpClient.newHttpClient()) {
-            var start = threads.submit(() ->
-                    Standalone.start(config, new Fake(new CompletableFuture<>()), _ -> {}, _ -> {}, cancelled::get));
+            var startFuture = threads.submit(() -> Standalone.start(
+                    config, new FakeMember(new CompletableFuture<>()), _ -> {}, _ -> {}, cancelled::get));
             try {
                 awaitStartupResponse(http, port);
             } finally {
                 cancelled.set(true);
             }
-            assertThatThrownBy(start::get).hasMessageContaining("stopped while waiting to join a cluster");
+            assertThatThrownBy(startFuture::get).hasMessageContaining("stopped while waiting to join a cluster");
         }
     }
 
@@ -551,23 +556,23 @@ final class MainTest {
     void theOnlyMemberOfANewClusterAcceptsConnectionsBeforeItServes() throws Exception {
         int port = freePort();
         try (var _ = startMember(
-                        withClientUrls("http://" + QUIET + ":" + port),
-                        new Fake(new CompletableFuture<>()),
+                        withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port),
+                        new FakeMember(new CompletableFuture<>()),
                         _ -> {},
                         _ -> {});
-                var socket = new Socket(QUIET, port)) {
+                var socket = new Socket(UNUSED_LOOPBACK, port)) {
             assertThat(socket.isConnected()).isTrue();
         }
     }
 
     @Test
     void aMemberThatIsClosedBeforeItServesReleasesItsClientPort() throws Exception {
-        var fake = new Fake(new CompletableFuture<>());
+        var member = new FakeMember(new CompletableFuture<>());
         int port = freePort();
-        startMember(withClientUrls("http://" + QUIET + ":" + port), fake, _ -> {}, _ -> {})
+        startMember(withClientUrls("http://" + UNUSED_LOOPBACK + ":" + port), member, _ -> {}, _ -> {})
                 .close();
-        fake.ready.complete(null);
-        try (var socket = new ServerSocket(port, 1, InetAddress.ofLiteral(QUIET))) {
+        member.ready.complete(null);
+        try (var socket = new ServerSocket(port, 1, InetAddress.ofLiteral(UNUSED_LOOPBACK))) {
             assertThat(socket.isBound()).isTrue();
         }
     }
@@ -578,17 +583,17 @@ final class MainTest {
         var config = Config.ofFlags(
                 "--data-dir=" + data,
                 "--listen-peer-urls=http://127.0.0.1:0",
-                "--listen-client-urls=http://" + QUIET + ":" + port,
-                "--advertise-client-urls=http://" + QUIET + ":" + port);
+                "--listen-client-urls=http://" + UNUSED_LOOPBACK + ":" + port,
+                "--advertise-client-urls=http://" + UNUSED_LOOPBACK + ":" + port);
         try (var _ = Cetera.start(config, _ -> {});
-                var socket = new Socket(QUIET, port)) {
+                var socket = new Socket(UNUSED_LOOPBACK, port)) {
             assertThat(socket.isConnected()).isTrue();
         }
     }
 
     private static Cetera startMember(
-            Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> end)
+            Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> onExit)
             throws IOException {
-        return Standalone.start(config, factory, logLevel, end, () -> false);
+        return Standalone.start(config, factory, logLevel, onExit, () -> false);
     }
 }

@@ -42,7 +42,7 @@ final class ProgramLogTest {
         return new RunningProgram(args, Map.of());
     }
 
-    private String logOfStart(String... flags) throws IOException {
+    private String startAndGetLog(String... flags) throws IOException {
         try (var program = start(flags)) {
             program.awaitOutput(READY);
             return program.output();
@@ -50,7 +50,7 @@ final class ProgramLogTest {
     }
 
     /// Fails if any line is not JSON.
-    private static JsonObject line(String log, String message) {
+    private static JsonObject findJsonLine(String log, String message) {
         var lines = log.lines()
                 .map(line -> JsonParser.parseString(line).getAsJsonObject())
                 .toList();
@@ -61,9 +61,10 @@ final class ProgramLogTest {
     }
 
     @Test
-    void theLogOfALaterReleaseIsJsonFromItsFirstLineAlsoAfterARestart() throws IOException {
-        var log = logOfStart("--initial-cluster-release=3.6");
-        assertThat(line(log, "published local member to cluster through raft").keySet())
+    void release36LogsJsonFromFirstLineAlsoAfterRestart() throws IOException {
+        var log = startAndGetLog("--initial-cluster-release=3.6");
+        assertThat(findJsonLine(log, "published local member to cluster through raft")
+                        .keySet())
                 .containsExactly(
                         "level",
                         "ts",
@@ -73,23 +74,24 @@ final class ProgramLogTest {
                         "local-member-attributes",
                         "cluster-id",
                         "publish-timeout");
-        assertThat(line(log, "set initial cluster version")
+        assertThat(findJsonLine(log, "set initial cluster version")
                         .get("cluster-version")
                         .getAsString())
                 .isEqualTo("3.6");
         assertThat(log).doesNotContain("is deprecated");
-        assertThat(line(logOfStart(), READY).get("level").getAsString()).isEqualTo("info");
-        assertThat(logOfStart("--logger=capnslog")).contains(" I | embed: " + READY);
+        assertThat(findJsonLine(startAndGetLog(), READY).get("level").getAsString())
+                .isEqualTo("info");
+        assertThat(startAndGetLog("--logger=capnslog")).contains(" I | embed: " + READY);
     }
 
     @Test
     void theSettingsInEffectAndDeprecatedFlagsAreLoggedWithEtcdsMessages() throws IOException {
-        var log = logOfStart(
+        var log = startAndGetLog(
                 "--initial-cluster-release=3.7",
                 "--snapshot-catchup-entries=1000",
                 "--max-snapshots=10",
                 "--v2-deprecation=not-yet");
-        assertThat(line(log, "starting an etcd server").toString())
+        assertThat(findJsonLine(log, "starting an etcd server").toString())
                 .contains(
                         "\"snapshot-catchup-entries\":1000,",
                         "\"snapshot-count\":10000,",
@@ -121,7 +123,9 @@ final class ProgramLogTest {
             try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 socket.getOutputStream().write('G');
                 program.awaitOutput("does not look like a TLS handshake\"}");
-                assertThat(line(program.output(), message).get("remote-addr").getAsString())
+                assertThat(findJsonLine(program.output(), message)
+                                .get("remote-addr")
+                                .getAsString())
                         .isEqualTo("127.0.0.1:" + socket.getLocalPort());
             }
         }
@@ -186,7 +190,7 @@ final class ProgramLogTest {
     }
 
     @Test
-    void everyOutputGetsTheLinesFromTheLevelUp() throws IOException {
+    void everyLogOutputGetsLinesAtOrAboveLogLevel() throws IOException {
         var file = Files.writeString(dir.resolve("etcd.log"), "earlier\n");
         try (var program = start("--log-outputs=stdout," + file, "--log-level=warn", "--unsafe-no-fsync")) {
             var warning = " W | etcdserver: --unsafe-no-fsync is set";

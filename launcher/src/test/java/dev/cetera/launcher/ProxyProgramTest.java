@@ -15,8 +15,8 @@ import dev.cetera.net.EventLoops;
 import dev.cetera.testkit.DnsServer;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.tls.TlsPolicy;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.ByteArrayOutputStream;
@@ -45,10 +45,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ProxyProgramTest {
     private static final String DOMAIN = "cluster.test";
 
-    private static TestAuthority authority;
-    private static TestAuthority.Signed identity;
+    private static TestCa ca;
+    private static TestCa.SignedCertificate identity;
     /// The proxy's client certificate, which must have no common name.
-    private static TestAuthority.Signed proxyClient;
+    private static TestCa.SignedCertificate proxyClient;
 
     private static RunningMember member;
 
@@ -57,16 +57,17 @@ class ProxyProgramTest {
 
     @BeforeAll
     static void startMember(@TempDir Path dir) throws Exception {
-        authority = new TestAuthority(dir, "ca");
-        identity = authority.sign("identity", Wish.of("identity", "IP:127.0.0.1", "DNS:localhost", "DNS:" + DOMAIN));
-        proxyClient = authority.sign("proxy", Wish.of("", "IP:127.0.0.1"));
+        ca = new TestCa(dir, "ca");
+        identity =
+                ca.sign("identity", CertificateSpec.of("identity", "IP:127.0.0.1", "DNS:localhost", "DNS:" + DOMAIN));
+        proxyClient = ca.sign("proxy", CertificateSpec.of("", "IP:127.0.0.1"));
         member = new RunningMember(
                 dir.resolve("data"),
                 "--unsafe-no-fsync",
                 "--listen-client-urls=https://127.0.0.1:0",
                 "--cert-file=" + identity.certificate(),
                 "--key-file=" + identity.key(),
-                "--trusted-ca-file=" + authority.file(),
+                "--trusted-ca-file=" + ca.file(),
                 "--client-cert-auth");
     }
 
@@ -81,11 +82,11 @@ class ProxyProgramTest {
         return (CommandLine.Outcome.Proxy) CommandLine.read(args, Map.of());
     }
 
-    private static CommandLine.Outcome.Proxy grpcProxy(String... flags) {
-        var all = new ArrayList<>(List.of(flags));
-        all.addAll(List.of(
-                "--cert=" + proxyClient.certificate(), "--key=" + proxyClient.key(), "--cacert=" + authority.file()));
-        return command("grpc-proxy", all.toArray(String[]::new));
+    private static CommandLine.Outcome.Proxy grpcProxyCommand(String... flags) {
+        var args = new ArrayList<>(List.of(flags));
+        args.addAll(
+                List.of("--cert=" + proxyClient.certificate(), "--key=" + proxyClient.key(), "--cacert=" + ca.file()));
+        return command("grpc-proxy", args.toArray(String[]::new));
     }
 
     private static String endpoints() {
@@ -115,27 +116,27 @@ class ProxyProgramTest {
 
     @Test
     void theGrpcProxyRequiresATrustedUnrevokedCertificateAndPresentsItsOwn() throws Exception {
-        var revoked = authority.sign("former", Wish.of("revoked"));
-        var command = grpcProxy(
+        var revoked = ca.sign("former", CertificateSpec.of("revoked"));
+        var command = grpcProxyCommand(
                 endpoints(),
                 "--cert-file=" + identity.certificate(),
                 "--key-file=" + identity.key(),
-                "--trusted-ca-file=" + authority.file(),
-                "--client-crl-file=" + authority.revoke(revoked));
-        try (var proxy = ProxyProgram.grpcProxy(command, eventLoops, _ -> {})) {
-            long before = put(proxy.address(), identity.side(authority.file()));
-            var anonymous = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
+                "--trusted-ca-file=" + ca.file(),
+                "--client-crl-file=" + ca.revoke(revoked));
+        try (var proxy = ProxyProgram.startGrpcProxy(command, eventLoops, _ -> {})) {
+            long revisionBefore = put(proxy.address(), identity.tlsConfig(ca.file()));
+            var anonymous = new Config.Tls("", "", "", ca.file().toString(), "", false, false);
             assertThatThrownBy(() -> put(proxy.address(), anonymous)).isInstanceOf(RuntimeException.class);
-            assertThatThrownBy(() -> put(proxy.address(), revoked.side(authority.file())))
+            assertThatThrownBy(() -> put(proxy.address(), revoked.tlsConfig(ca.file())))
                     .isInstanceOf(RuntimeException.class);
             assertThatThrownBy(() -> put(proxy.address(), null)).isInstanceOf(RuntimeException.class);
-            assertThat(put(proxy.address(), identity.side(authority.file()))).isEqualTo(before + 1);
+            assertThat(put(proxy.address(), identity.tlsConfig(ca.file()))).isEqualTo(revisionBefore + 1);
         }
     }
 
     @Test
     void theGrpcProxyScrapesAMemberThatRequiresItsCertificate() throws Exception {
-        try (var proxy = ProxyProgram.grpcProxy(grpcProxy(endpoints()), eventLoops, _ -> {});
+        try (var proxy = ProxyProgram.startGrpcProxy(grpcProxyCommand(endpoints()), eventLoops, _ -> {});
                 var metrics = URI.create("http://127.0.0.1:" + proxy.address().getPort() + "/metrics")
                         .toURL()
                         .openStream()) {
@@ -145,8 +146,8 @@ class ProxyProgramTest {
 
     @Test
     void theGrpcProxyGeneratesItsCertificate(@TempDir Path dir) throws Exception {
-        var command = grpcProxy(endpoints(), "--auto-tls", "--data-dir=" + dir);
-        try (var proxy = ProxyProgram.grpcProxy(command, eventLoops, _ -> {})) {
+        var command = grpcProxyCommand(endpoints(), "--auto-tls", "--data-dir=" + dir);
+        try (var proxy = ProxyProgram.startGrpcProxy(command, eventLoops, _ -> {})) {
             var generated = dir.resolve("fixtures/proxy/cert.pem").toString();
             assertThat(put(proxy.address(), new Config.Tls("", "", "", generated, "", false, false)))
                     .isPositive();
@@ -154,28 +155,28 @@ class ProxyProgramTest {
     }
 
     @Test
-    void bothFindTheMemberBySrvRecords() throws Exception {
+    void gatewayAndGrpcProxyDiscoverMemberBySrvRecords() throws Exception {
         try (var dns = new DnsServer()) {
             dns.add(
                     "_etcd-client-ssl-prod._tcp." + DOMAIN,
                     "localhost",
                     member.address().getPort());
             String[] srv = {"--discovery-srv=" + DOMAIN, "--discovery-srv-name=prod"};
-            try (var gateway = ProxyProgram.gateway(command("gateway", srv), eventLoops);
-                    var proxy = ProxyProgram.grpcProxy(grpcProxy(srv), eventLoops, _ -> {})) {
-                long first = put(gateway.address(), identity.side(authority.file()));
-                assertThat(put(proxy.address(), null)).isEqualTo(first + 1);
+            try (var gateway = ProxyProgram.startGateway(command("gateway", srv), eventLoops);
+                    var proxy = ProxyProgram.startGrpcProxy(grpcProxyCommand(srv), eventLoops, _ -> {})) {
+                long firstRevision = put(gateway.address(), identity.tlsConfig(ca.file()));
+                assertThat(put(proxy.address(), null)).isEqualTo(firstRevision + 1);
             }
         }
     }
 
-    private List<String> discovered(String domain, String... flags) throws Exception {
-        var all = new ArrayList<>(List.of(flags));
-        all.add("--discovery-srv=" + domain);
-        var settings = command("gateway", all.toArray(String[]::new)).settings();
+    private List<String> discoverEndpoints(String domain, String... flags) throws Exception {
+        var args = new ArrayList<>(List.of(flags));
+        args.add("--discovery-srv=" + domain);
+        var settings = command("gateway", args.toArray(String[]::new)).settings();
         return ProxyEndpoints.of(
                         settings,
-                        identity.side(authority.file()),
+                        identity.tlsConfig(ca.file()),
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         eventLoops)
                 .stream()
@@ -191,11 +192,12 @@ class ProxyProgramTest {
             dns.add("_etcd-client._tcp." + DOMAIN, "localhost", port);
             dns.add("_etcd-client-ssl._tcp.other.test", "localhost", port);
 
-            assertThat(discovered(DOMAIN)).containsExactly("https://localhost:" + port);
-            assertThat(discovered(DOMAIN, "--insecure-discovery")).hasSize(2);
-            assertThatThrownBy(() -> discovered("other.test")).hasMessageContaining("no SRV target of other.test");
-            assertThatThrownBy(() -> discovered("none.test")).hasMessageContaining("no etcd client SRV records");
-            assertThat(discovered("other.test", endpoints())).containsExactly("127.0.0.1:" + port);
+            assertThat(discoverEndpoints(DOMAIN)).containsExactly("https://localhost:" + port);
+            assertThat(discoverEndpoints(DOMAIN, "--insecure-discovery")).hasSize(2);
+            assertThatThrownBy(() -> discoverEndpoints("other.test"))
+                    .hasMessageContaining("no SRV target of other.test");
+            assertThatThrownBy(() -> discoverEndpoints("none.test")).hasMessageContaining("no etcd client SRV records");
+            assertThat(discoverEndpoints("other.test", endpoints())).containsExactly("127.0.0.1:" + port);
         }
     }
 
@@ -209,12 +211,12 @@ class ProxyProgramTest {
         "gateway, 127.0.0.1, MEMBER, bind: address already in use",
         "grpc-proxy, 127.0.0.1, MEMBER, bind: address already in use"
     })
-    void cve2020_15114ALoopAndOtherMistakesEndTheProgram(String name, String host, String endpoint, String message)
+    void cve2020_15114SelfLoopOrInvalidEndpointsFailStartup(String name, String host, String endpoint, String message)
             throws Exception {
         var output = new ByteArrayOutputStream();
         var stream = new PrintStream(output, true, UTF_8);
-        try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            var port = String.valueOf(taken.getLocalPort());
+        try (var occupiedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var port = String.valueOf(occupiedSocket.getLocalPort());
             var target = endpoint.replace("PORT", port)
                     .replace("MEMBER", "127.0.0.1:" + member.address().getPort());
             var args = List.of(name, "start", "--listen-addr=" + host + ":" + port, "--endpoints=" + target);

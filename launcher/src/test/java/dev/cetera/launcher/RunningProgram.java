@@ -20,16 +20,16 @@ import java.util.logging.LogManager;
 /// The server program with a real member, on a thread of this process. Confined to the test's thread.
 final class RunningProgram implements AutoCloseable {
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
-    private final CompletableFuture<Consumer<Throwable>> end = new CompletableFuture<>();
-    private final CompletableFuture<Integer> exit;
+    private final CompletableFuture<Consumer<Throwable>> exitCallback = new CompletableFuture<>();
+    private final CompletableFuture<Integer> exitCode;
 
     RunningProgram(List<String> args, Map<String, String> environment) {
         var stream = new PrintStream(output, true, UTF_8);
-        NodeFactory factory = (config, metrics, peerAccess, ended) -> {
-            end.complete(ended);
-            return Standalone.openMember(config, metrics, peerAccess, ended);
+        NodeFactory factory = (config, metrics, peerAccess, onExit) -> {
+            exitCallback.complete(onExit);
+            return Standalone.openMember(config, metrics, peerAccess, onExit);
         };
-        exit = CompletableFuture.supplyAsync(
+        exitCode = CompletableFuture.supplyAsync(
                 () -> new Main(factory, stream, stream).run(args, environment), task -> new Thread(task).start());
     }
 
@@ -39,14 +39,14 @@ final class RunningProgram implements AutoCloseable {
     }
 
     void awaitOutput(String text) {
-        Await.await(text, Duration.ofSeconds(60), () -> exit.isDone() || output().contains(text));
+        Await.await(text, Duration.ofSeconds(60), () -> exitCode.isDone() || output().contains(text));
         assertThat(output()).contains(text);
     }
 
     @Override
     public void close() throws IOException {
-        end.getNow(_ -> {}).accept(new RemovedException());
-        var _ = exit.join();
+        exitCallback.getNow(_ -> {}).accept(new RemovedException());
+        var _ = exitCode.join();
         LogManager.getLogManager().readConfiguration();
     }
 }

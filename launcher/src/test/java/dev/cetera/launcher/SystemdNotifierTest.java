@@ -38,9 +38,9 @@ final class SystemdNotifierTest {
     @TempDir
     private Path dir;
 
-    private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> datagrams = new LinkedBlockingQueue<>();
 
-    private void listenAt(String address, Runnable then) {
+    private void listenAt(String address, Runnable body) {
         var group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         try {
             new Bootstrap()
@@ -49,22 +49,22 @@ final class SystemdNotifierTest {
                     .handler(new SimpleChannelInboundHandler<DomainDatagramPacket>() {
                         @Override
                         protected void channelRead0(ChannelHandlerContext context, DomainDatagramPacket packet) {
-                            told.add(packet.content().toString(StandardCharsets.UTF_8));
+                            datagrams.add(packet.content().toString(StandardCharsets.UTF_8));
                         }
                     })
                     .bind(new DomainSocketAddress(address))
                     .syncUninterruptibly();
-            then.run();
+            body.run();
         } finally {
             group.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
         }
     }
 
-    private String next() {
+    private String nextDatagram() {
         try {
-            return String.valueOf(told.poll(10, TimeUnit.SECONDS));
-        } catch (InterruptedException hurried) {
-            throw new AssertionError(hurried);
+            return String.valueOf(datagrams.poll(10, TimeUnit.SECONDS));
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
         }
     }
 
@@ -73,7 +73,7 @@ final class SystemdNotifierTest {
         var socket = dir.resolve("notify").toString();
         listenAt(socket, () -> {
             var stop = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket)).extendStartTimeout(() -> 1);
-            assertThat(next()).isEqualTo("EXTEND_TIMEOUT_USEC=90000000");
+            assertThat(nextDatagram()).isEqualTo("EXTEND_TIMEOUT_USEC=90000000");
             stop.run();
         });
     }
@@ -97,35 +97,35 @@ final class SystemdNotifierTest {
     }
 
     @Test
-    void itIsToldWhenTheMemberServesAndWhenItEnds() {
+    void sendsReadyAndStoppingNotifications() {
         var socket = dir.resolve("notify").toString();
         listenAt(socket, () -> {
-            var manager = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket));
-            manager.ready();
-            assertThat(next()).isEqualTo("READY=1");
-            manager.stopping();
-            assertThat(next()).isEqualTo("STOPPING=1");
+            var notifier = SystemdNotifier.of(Map.of("NOTIFY_SOCKET", socket));
+            notifier.notifyReady();
+            assertThat(nextDatagram()).isEqualTo("READY=1");
+            notifier.notifyStopping();
+            assertThat(nextDatagram()).isEqualTo("STOPPING=1");
         });
     }
 
     @Test
-    void theJournalGetsEachLineWithItsPriorityAndStandardErrorGetsWhatItMisses() throws IOException {
+    void journalGetsPriorityAndUndeliveredLinesGoToFallback() throws IOException {
         var socket = dir.resolve("journal");
-        var missed = new ArrayList<LogOutput.Line>();
-        var journal = new JournalOutput(socket, missed::addAll);
+        var fallbackLines = new ArrayList<LogOutput.Line>();
+        var journal = new JournalOutput(socket, fallbackLines::addAll);
         var lines = List.of(new LogOutput.Line(4, "a\nb\n"));
         journal.write(lines);
         listenAt(socket.toString(), () -> {
             assertThatCode(() -> journal.write(lines)).doesNotThrowAnyException();
-            assertThat(next()).isEqualTo("PRIORITY=4\nSYSLOG_IDENTIFIER=etcd\nMESSAGE\n\3\0\0\0\0\0\0\0a\nb\n");
+            assertThat(nextDatagram()).isEqualTo("PRIORITY=4\nSYSLOG_IDENTIFIER=etcd\nMESSAGE\n\3\0\0\0\0\0\0\0a\nb\n");
         });
-        assertThat(missed).isEqualTo(lines);
+        assertThat(fallbackLines).isEqualTo(lines);
     }
 
     /// A service that may not load Netty's native library.
-    static final class Hardened {
+    static final class HardenedService {
         static void main(String[] args) {
-            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", args[0])).ready();
+            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", args[0])).notifyReady();
         }
 
         private static void start(String socket) {
@@ -136,50 +136,50 @@ final class SystemdNotifierTest {
                                 "--enable-native-access=ALL-UNNAMED",
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Hardened.class.getName(),
+                                HardenedService.class.getName(),
                                 socket)
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                         .start();
-            } catch (IOException failed) {
-                throw new AssertionError(failed);
+            } catch (IOException e) {
+                throw new AssertionError(e);
             }
         }
     }
 
     @Test
-    void itIsToldByAHardenedServiceToo() {
+    void notifiesWithoutNettyNativeTransport() {
         var socket = dir.resolve("notify").toString();
         listenAt(socket, () -> {
-            Hardened.start(socket);
-            assertThat(next()).isEqualTo("READY=1");
+            HardenedService.start(socket);
+            assertThat(nextDatagram()).isEqualTo("READY=1");
         });
     }
 
     @Test
-    void aSocketMayBeInNoDirectory() {
+    void notifySocketMayBeAbstract() {
         var name = "cetera-" + ProcessHandle.current().pid();
         listenAt("\0" + name, () -> {
-            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "@" + name)).ready();
-            assertThat(next()).isEqualTo("READY=1");
+            SystemdNotifier.of(Map.of("NOTIFY_SOCKET", "@" + name)).notifyReady();
+            assertThat(nextDatagram()).isEqualTo("READY=1");
         });
     }
 
     @Test
-    void nobodyListeningIsNoReasonToEnd() {
+    void missingNotifySocketIsNotFatal() {
         SystemdNotifier.of(Map.of("NOTIFY_SOCKET", dir.resolve("nosuch").toString()))
-                .ready();
-        SystemdNotifier.of(Map.of()).ready();
-        assertThat(told).isEmpty();
+                .notifyReady();
+        SystemdNotifier.of(Map.of()).notifyReady();
+        assertThat(datagrams).isEmpty();
     }
 
     @Test
-    void theJournalIsKnownByTheFileThatLeadsToIt() throws IOException {
-        var here = Files.readAttributes(Path.of("/proc/self/fd/2"), "unix:dev,ino");
-        var known = Map.of("JOURNAL_STREAM", here.get("dev") + ":" + here.get("ino"));
-        assertThat(SystemdNotifier.of(known).errorsReader()).isEqualTo(Logs.Reader.JOURNAL);
-        var inherited = Map.of("JOURNAL_STREAM", "8:1");
-        assertThat(SystemdNotifier.of(inherited).errorsReader()).isEqualTo(Logs.Reader.ANYBODY);
-        assertThat(SystemdNotifier.of(Map.of()).errorsReader()).isEqualTo(Logs.Reader.ANYBODY);
+    void journalIsDetectedByStderrDeviceAndInode() throws IOException {
+        var stderrAttributes = Files.readAttributes(Path.of("/proc/self/fd/2"), "unix:dev,ino");
+        var matchingEnv = Map.of("JOURNAL_STREAM", stderrAttributes.get("dev") + ":" + stderrAttributes.get("ino"));
+        assertThat(SystemdNotifier.of(matchingEnv).stderrReader()).isEqualTo(Logs.Reader.JOURNAL);
+        var inheritedEnv = Map.of("JOURNAL_STREAM", "8:1");
+        assertThat(SystemdNotifier.of(inheritedEnv).stderrReader()).isEqualTo(Logs.Reader.PLAIN);
+        assertThat(SystemdNotifier.of(Map.of()).stderrReader()).isEqualTo(Logs.Reader.PLAIN);
     }
 }

@@ -23,16 +23,16 @@ class TypedLookupsTest {
     @ParameterizedTest
     @ValueSource(strings = {"server", "proxy", "launcher"})
     void noSettingIsLookedUpByALiteral(String module) throws IOException {
-        var found = new ArrayList<String>();
+        var lookups = new ArrayList<String>();
         try (var files = Files.walk(Path.of("..", module, "target/classes"))) {
             var classes =
                     files.filter(file -> file.toString().endsWith(".class")).toList();
             assertThat(classes).isNotEmpty();
             for (var file : classes) {
-                found.addAll(literalLookups(file));
+                lookups.addAll(literalLookups(file));
             }
         }
-        assertThat(found)
+        assertThat(lookups)
                 .as("use MemberSetting, ProxySetting, TlsSide or FeatureGate")
                 .isEmpty();
     }
@@ -47,7 +47,7 @@ class TypedLookupsTest {
     }
 
     private static List<String> literalLookups(Path file) throws IOException {
-        var found = new ArrayList<String>();
+        var lookups = new ArrayList<String>();
         for (var method : ClassFile.of().parse(file).methods()) {
             var code = method.code().stream()
                     .flatMap(CodeModel::elementStream)
@@ -58,11 +58,11 @@ class TypedLookupsTest {
                         && call.owner().asInternalName().equals("dev/cetera/config/Settings")
                         && call.type().stringValue().startsWith("(Ljava/lang/String;)")
                         && code.get(i - 1) instanceof ConstantInstruction literal) {
-                    found.add(file.getFileName() + ": " + call.name().stringValue() + "(" + literal.constantValue()
+                    lookups.add(file.getFileName() + ": " + call.name().stringValue() + "(" + literal.constantValue()
                             + ")");
                 }
             }
         }
-        return found;
+        return lookups;
     }
 }

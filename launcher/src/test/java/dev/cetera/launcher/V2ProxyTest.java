@@ -16,7 +16,7 @@ import dev.cetera.proxy.v2.HttpProxy;
 import dev.cetera.testkit.DnsServer;
 import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import dev.cetera.tls.TlsPolicy;
 import dev.cetera.version.StartupResponse;
 import java.io.IOException;
@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The v2 proxy from its flags, in front of scripted members.
 class V2ProxyTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     @TempDir
@@ -121,13 +121,13 @@ class V2ProxyTest {
     }
 
     private Config config(String... flags) {
-        var all = new ArrayList<>(List.of(
+        var args = new ArrayList<>(List.of(
                 "--data-dir=" + dir.resolve("data"),
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0",
                 "--proxy-refresh-interval=100"));
-        all.addAll(List.of(flags));
-        return Config.ofFlags(all.toArray(String[]::new));
+        args.addAll(List.of(flags));
+        return Config.ofFlags(args.toArray(String[]::new));
     }
 
     private HttpProxy start(String... flags) throws IOException {
@@ -137,16 +137,16 @@ class V2ProxyTest {
     }
 
     /// Returns once the proxy knows all of [#clientUrls].
-    private HttpProxy ready(String... flags) throws IOException {
-        var all = new ArrayList<>(List.of("--proxy=on", "--initial-cluster=m=" + peerUrl));
-        all.addAll(List.of(flags));
-        return awaitEndpoints(start(all.toArray(String[]::new)));
+    private HttpProxy startAndAwaitEndpoints(String... flags) throws IOException {
+        var args = new ArrayList<>(List.of("--proxy=on", "--initial-cluster=m=" + peerUrl));
+        args.addAll(List.of(flags));
+        return awaitEndpoints(start(args.toArray(String[]::new)));
     }
 
     private HttpProxy awaitEndpoints(HttpProxy proxy) {
         await(
                 "endpoints",
-                DEADLINE,
+                TIMEOUT,
                 () -> clientUrls.stream()
                         .allMatch(send(proxy, "GET", "/v2/config/local/proxy").body()::contains));
         return proxy;
@@ -157,7 +157,7 @@ class V2ProxyTest {
     }
 
     private static HttpRequest.Builder request(HttpProxy proxy, String path) {
-        return HttpRequest.newBuilder(URI.create(url(proxy) + path)).timeout(DEADLINE);
+        return HttpRequest.newBuilder(URI.create(url(proxy) + path)).timeout(TIMEOUT);
     }
 
     private HttpResponse<String> send(HttpProxy proxy, String method, String path) throws Exception {
@@ -167,12 +167,12 @@ class V2ProxyTest {
 
     private static Socket connect(HttpProxy proxy, String request) throws IOException {
         var socket = new Socket(LOOPBACK, proxy.addresses().getFirst().getPort());
-        socket.setSoTimeout((int) DEADLINE.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
         socket.getOutputStream().write(request.getBytes(UTF_8));
         return socket;
     }
 
-    private static String raw(HttpProxy proxy, String request) throws IOException {
+    private static String sendRaw(HttpProxy proxy, String request) throws IOException {
         try (var socket = connect(proxy, request)) {
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         }
@@ -181,7 +181,7 @@ class V2ProxyTest {
     @Test
     void forwardsRequestsAndResponsesWithTheirHeaders() throws Exception {
         clientUrls.add(serve(V2ProxyTest::echo));
-        var proxy = ready();
+        var proxy = startAndAwaitEndpoints();
         var put = request(proxy, "/v2/keys/a%20b?prevExist=false")
                 .header("Authorization", "Basic x")
                 .header("X-Forwarded-For", "192.0.2.1")
@@ -194,35 +194,36 @@ class V2ProxyTest {
                 .isEqualTo("PUT /v2/keys/a%20b?prevExist=false Basic x 192.0.2.1, 127.0.0.1 bytes=1000000");
 
         assertThat(
-                        raw(
+                        sendRaw(
                                 proxy,
                                 "GET /1 HTTP/1.1\r\nHost: h\r\n\r\nGET /metrics HTTP/1.1\r\nHost: h\r\n\r\nGET /3 HTTP/1.0\r\n\r\n"))
                 .containsSubsequence("GET /1", "etcd_proxy_handled_total{code=\"201\",method=\"PUT\"} 1", "GET /3");
-        assertThat(raw(proxy, "PUT /k HTTP/1.1\r\nHost: h\r\nContent-Length: 20000000\r\n\r\n"))
+        assertThat(sendRaw(proxy, "PUT /k HTTP/1.1\r\nHost: h\r\nContent-Length: 20000000\r\n\r\n"))
                 .startsWith("HTTP/1.1 413");
     }
 
     @Test
     void readonlyRefusesAllButGet() throws Exception {
         clientUrls.add(serve(V2ProxyTest::echo));
-        var proxy = ready("--proxy=readonly");
+        var proxy = startAndAwaitEndpoints("--proxy=readonly");
         assertThat(send(proxy, "DELETE", "/v2/keys/a").statusCode()).isEqualTo(501);
         assertThat(send(proxy, "GET", "/v2/keys/a").statusCode()).isEqualTo(201);
     }
 
     @Test
     void aWriteSkipsEndpointsThatAreDownOrLeadBackToTheProxy() throws Exception {
-        try (var refusing = new Socket()) {
-            refusing.bind(new InetSocketAddress(LOOPBACK, 0));
+        try (var closedPortSocket = new Socket()) {
+            closedPortSocket.bind(new InetSocketAddress(LOOPBACK, 0));
             var proxy = start("--proxy=on", "--initial-cluster=m=" + peerUrl, "--proxy-failure-wait=3600000");
-            var none = send(proxy, "PUT", "/k");
-            assertThat(none.statusCode()).isEqualTo(503);
-            assertThat(none.body()).isEqualTo("{\"message\":\"httpproxy: zero endpoints currently available\"}");
+            var noEndpointsResponse = send(proxy, "PUT", "/k");
+            assertThat(noEndpointsResponse.statusCode()).isEqualTo(503);
+            assertThat(noEndpointsResponse.body())
+                    .isEqualTo("{\"message\":\"httpproxy: zero endpoints currently available\"}");
 
-            clientUrls.addAll(List.of("http://127.0.0.1:" + refusing.getLocalPort(), url(proxy)));
-            var failed = send(awaitEndpoints(proxy), "PUT", "/k");
-            assertThat(failed.statusCode()).isEqualTo(502);
-            assertThat(failed.body())
+            clientUrls.addAll(List.of("http://127.0.0.1:" + closedPortSocket.getLocalPort(), url(proxy)));
+            var badGatewayResponse = send(awaitEndpoints(proxy), "PUT", "/k");
+            assertThat(badGatewayResponse.statusCode()).isEqualTo(502);
+            assertThat(badGatewayResponse.body())
                     .isEqualTo("{\"message\":\"httpproxy: unable to get response from 2 endpoint(s)\"}");
 
             clientUrls.add(serve(V2ProxyTest::echo));
@@ -232,42 +233,43 @@ class V2ProxyTest {
 
     @Test
     void aWriteSkipsMembersThatAreStarting() throws Exception {
-        var arrived = new AtomicInteger();
-        HttpHandler starting = exchange -> {
-            arrived.incrementAndGet();
+        var requestCount = new AtomicInteger();
+        HttpHandler startingHandler = exchange -> {
+            requestCount.incrementAndGet();
             exchange.getResponseHeaders().add(StartupResponse.HEADER, "1");
             respond(exchange, 503, StartupResponse.REASON);
         };
-        clientUrls.addAll(List.of(serve(starting), serve(starting)));
-        assertThat(send(ready(), "POST", "/v2/keys/queue").statusCode()).isEqualTo(502);
-        assertThat(arrived).hasValue(2);
+        clientUrls.addAll(List.of(serve(startingHandler), serve(startingHandler)));
+        assertThat(send(startAndAwaitEndpoints(), "POST", "/v2/keys/queue").statusCode())
+                .isEqualTo(502);
+        assertThat(requestCount).hasValue(2);
     }
 
     @Test
-    void onlyAReadIsRepeatedAfterItMayHaveArrived() throws Exception {
-        var arrived = new CopyOnWriteArrayList<String>();
-        HttpHandler dropping = exchange -> {
-            arrived.add(exchange.getRequestMethod());
+    void onlyReadsAreRetriedAfterRequestMayHaveArrived() throws Exception {
+        var receivedMethods = new CopyOnWriteArrayList<String>();
+        HttpHandler droppingHandler = exchange -> {
+            receivedMethods.add(exchange.getRequestMethod());
             exchange.close();
         };
-        clientUrls.addAll(List.of(serve(dropping), serve(dropping)));
-        var proxy = ready();
+        clientUrls.addAll(List.of(serve(droppingHandler), serve(droppingHandler)));
+        var proxy = startAndAwaitEndpoints();
         assertThat(send(proxy, "POST", "/v2/keys/queue").statusCode()).isEqualTo(502);
         assertThat(send(proxy, "GET", "/v2/keys/queue").statusCode()).isEqualTo(502);
-        assertThat(arrived).containsExactly("POST", "GET", "GET");
+        assertThat(receivedMethods).containsExactly("POST", "GET", "GET");
     }
 
     private ServerSocket rawMember() throws IOException {
         var member = new ServerSocket(0, 1, LOOPBACK);
         resources.push(member);
-        member.setSoTimeout((int) DEADLINE.toMillis());
+        member.setSoTimeout((int) TIMEOUT.toMillis());
         clientUrls.add("http://127.0.0.1:" + member.getLocalPort());
         return member;
     }
 
-    private static void readUntil(Socket socket, String end) throws IOException {
-        socket.setSoTimeout((int) DEADLINE.toMillis());
-        for (var text = new StringBuilder(); text.indexOf(end) < 0; ) {
+    private static void readUntil(Socket socket, String terminator) throws IOException {
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
+        for (var text = new StringBuilder(); text.indexOf(terminator) < 0; ) {
             int next = socket.getInputStream().read();
             assertThat(next).as("the byte after %s", text).isNotNegative();
             text.append((char) next);
@@ -277,7 +279,8 @@ class V2ProxyTest {
     @Test
     void aWatchIsRelayedAsItArrivesAndCancelledWhenItsClientLeaves() throws Exception {
         var member = rawMember();
-        var client = connect(ready(), "GET /v2/keys/k?wait=true&stream=true HTTP/1.1\r\nHost: h\r\n\r\n");
+        var client =
+                connect(startAndAwaitEndpoints(), "GET /v2/keys/k?wait=true&stream=true HTTP/1.1\r\nHost: h\r\n\r\n");
         try (var watch = member.accept()) {
             try (client) {
                 readUntil(watch, "\r\n\r\n");
@@ -291,30 +294,32 @@ class V2ProxyTest {
     }
 
     @Test
-    void aResponseThatBreaksOffIsNotCompletedAndASilentMemberTimesOut() throws Exception {
+    void truncatedResponseStaysIncompleteAndSilentMemberTimesOut() throws Exception {
         var member = rawMember();
-        try (var client = connect(ready(), "GET /k HTTP/1.1\r\nHost: h\r\n\r\n")) {
-            try (var broken = member.accept()) {
-                readUntil(broken, "\r\n\r\n");
-                broken.getOutputStream()
+        try (var client = connect(startAndAwaitEndpoints(), "GET /k HTTP/1.1\r\nHost: h\r\n\r\n")) {
+            try (var memberSocket = member.accept()) {
+                readUntil(memberSocket, "\r\n\r\n");
+                memberSocket
+                        .getOutputStream()
                         .write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\npart\r\n".getBytes(UTF_8));
             }
             assertThat(new String(client.getInputStream().readAllBytes(), UTF_8))
                     .endsWith("part\r\n");
         }
-        assertThat(send(ready("--proxy-read-timeout=50"), "GET", "/k").statusCode())
+        assertThat(send(startAndAwaitEndpoints("--proxy-read-timeout=50"), "GET", "/k")
+                        .statusCode())
                 .isEqualTo(502);
     }
 
     @Test
     void servesHttp2OverTlsAndPresentsItsCertificateToMembers() throws Exception {
-        var authority = new TestAuthority(dir, "ca");
-        var own = authority.sign("own", TestAuthority.Wish.of("own", "IP:127.0.0.1"));
+        var ca = new TestCa(dir, "ca");
+        var identity = ca.sign("own", TestCa.CertificateSpec.of("own", "IP:127.0.0.1"));
         String[] tls = {
             "--listen-client-urls=https://127.0.0.1:0",
-            "--cert-file=" + own.certificate(),
-            "--key-file=" + own.key(),
-            "--trusted-ca-file=" + authority.file(),
+            "--cert-file=" + identity.certificate(),
+            "--key-file=" + identity.key(),
+            "--trusted-ca-file=" + ca.file(),
             "--client-cert-auth"
         };
         var member = new RunningMember(dir.resolve("member"), tls);
@@ -324,38 +329,39 @@ class V2ProxyTest {
         flags.addAll(List.of("--proxy=on", "--initial-cluster=m=" + peerUrl));
         var proxy = start(flags.toArray(String[]::new));
 
-        var context = ClientTls.open(own.side(authority.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "")
+        var context = ClientTls.open(identity.tlsConfig(ca.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "")
                 .forJdk();
-        var secure = HttpClient.newBuilder().sslContext(context).build();
-        resources.push(secure::shutdownNow);
+        var httpsClient = HttpClient.newBuilder().sslContext(context).build();
+        resources.push(httpsClient::shutdownNow);
         var put = HttpRequest.newBuilder(URI.create(url(proxy).replace("http", "https") + "/v3beta/kv/put"))
                 .POST(BodyPublishers.ofString("{\"key\":\"aw==\"}"))
                 .build();
         await(
                 "endpoints",
-                DEADLINE,
-                () -> secure.send(put, BodyHandlers.ofString()).statusCode() != 503);
-        var response = secure.send(put, BodyHandlers.ofString());
+                TIMEOUT,
+                () -> httpsClient.send(put, BodyHandlers.ofString()).statusCode() != 503);
+        var response = httpsClient.send(put, BodyHandlers.ofString());
         assertThat(response.version()).isEqualTo(HttpClient.Version.HTTP_2);
         assertThat(response.body()).contains("\"revision\":\"3\"");
 
         var key = put.uri().resolve("/v2/keys/k");
-        var watch = secure.send(
+        var watch = httpsClient.send(
                 HttpRequest.newBuilder(URI.create(key + "?wait=true")).build(), BodyHandlers.ofLines());
         var set = HttpRequest.newBuilder(URI.create(key + "?value=v"))
                 .PUT(BodyPublishers.noBody())
                 .build();
-        assertThat(secure.send(set, BodyHandlers.discarding()).statusCode()).isEqualTo(201);
+        assertThat(httpsClient.send(set, BodyHandlers.discarding()).statusCode())
+                .isEqualTo(201);
         assertThat(watch.body()).singleElement().asString().contains("\"action\":\"set\"");
     }
 
     @Test
     void aFailedRefreshKeepsTheEndpoints() throws Exception {
         clientUrls.add(serve(V2ProxyTest::echo));
-        var proxy = ready();
+        var proxy = startAndAwaitEndpoints();
         clientUrls.clear();
-        int before = refreshes.get();
-        await("two more refreshes", DEADLINE, () -> refreshes.get() >= before + 2);
+        int refreshesBefore = refreshes.get();
+        await("two more refreshes", TIMEOUT, () -> refreshes.get() >= refreshesBefore + 2);
         assertThat(send(proxy, "GET", "/k").statusCode()).isEqualTo(201);
     }
 
@@ -376,8 +382,8 @@ class V2ProxyTest {
             assertThat(V2ProxyStep.isProxy(restart)).isTrue();
             assertThatThrownBy(() -> Cetera.start(config("--proxy=on", "--initial-cluster=m=" + peerUrl), _ -> {}))
                     .hasMessageContaining("cannot be embedded");
-            try (var again = awaitEndpoints(start("--discovery-srv=unknown.test"))) {
-                assertThat(send(again, "GET", "/k").statusCode()).isEqualTo(201);
+            try (var restarted = awaitEndpoints(start("--discovery-srv=unknown.test"))) {
+                assertThat(send(restarted, "GET", "/k").statusCode()).isEqualTo(201);
             }
 
             Files.writeString(file, "{\"PeerURLs\":[");
@@ -399,7 +405,7 @@ class V2ProxyTest {
     }
 
     @Test
-    void theFallbackFollowsTheFlagAndTheRelease() {
+    void discoveryFallbackToProxyDependsOnFlagAndRelease() {
         var url = "--discovery=" + peerUrl;
         var latest = "--initial-cluster-release=latest";
         assertThat(V2ProxyStep.isFallback(config(url))).isTrue();

@@ -15,7 +15,7 @@ final class ApplyQueue {
     private @Nullable Fetch fetch;
 
     /// The result of `fetch`; empty until it arrives.
-    private List<Entry> fetched = List.of();
+    private List<Entry> fetchedEntries = List.of();
 
     ApplyQueue(Log log, Outbox outbox, long batchBytes) {
         this.log = log;
@@ -37,18 +37,18 @@ final class ApplyQueue {
         }
     }
 
-    boolean awaits(Fetch request) {
+    boolean isAwaiting(Fetch request) {
         return request.equals(fetch);
     }
 
-    void fetched(List<Entry> entries) {
-        fetched = entries;
+    void onFetched(List<Entry> entries) {
+        fetchedEntries = entries;
     }
 
     /// Abandons the fetch, because a snapshot has replaced the log.
     void reset() {
         fetch = null;
-        fetched = List.of();
+        fetchedEntries = List.of();
     }
 
     /// Returns whether [#next] would return entries.
@@ -57,7 +57,7 @@ final class ApplyQueue {
             return false;
         }
         return log.applying() >= log.evicted()
-                || (!fetched.isEmpty() && fetched.getLast().index() <= limit);
+                || (!fetchedEntries.isEmpty() && fetchedEntries.getLast().index() <= limit);
     }
 
     /// Returns the next batch, which ends at or before index `limit`.
@@ -65,12 +65,12 @@ final class ApplyQueue {
         if (!hasNext(limit)) {
             return List.of();
         }
-        if (fetched.isEmpty()) {
+        if (fetchedEntries.isEmpty()) {
             return log.nextCommittedEntries(limit, batchBytes);
         }
-        var batch = fetched;
+        var batch = fetchedEntries;
         reset();
-        log.delivered(batch);
+        log.markDelivered(batch);
         return batch;
     }
 }

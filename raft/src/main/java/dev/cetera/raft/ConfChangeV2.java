@@ -25,10 +25,10 @@ public record ConfChangeV2(Transition transition, List<Single> changes, byte[] c
     public record Single(ConfChange.Type type, long nodeId) {}
 
     /// The change that leaves a joint configuration.
-    public static final ConfChangeV2 LEAVE = new ConfChangeV2(Transition.AUTO, List.of(), Entry.NO_DATA);
+    public static final ConfChangeV2 LEAVE_JOINT = new ConfChangeV2(Transition.AUTO, List.of(), Entry.NO_DATA);
 
-    /// A no-op, to be passed to [Raft#confChanged] when the state machine has rejected a change.
-    public static final ConfChangeV2 NOTHING =
+    /// A no-op, to be passed to [Raft#applyConfChange] when the state machine has rejected a change.
+    public static final ConfChangeV2 NO_OP =
             new ConfChangeV2(Transition.AUTO, List.of(new Single(ConfChange.Type.UPDATE_NODE, 0)), Entry.NO_DATA);
 
     public ConfChangeV2 {

@@ -1,7 +1,7 @@
 package dev.cetera.raft;
 
 /// A request to read evicted entries from disk. They are committed and durable, so they never change. The caller
-/// responds with [Raft#fetched] or [Raft#fetchFailed], at any later time.
+/// responds with [Raft#onFetched] or [Raft#onFetchFailed], at any later time.
 ///
 /// @param peer the member that needs the entries, or [#FOR_APPLY]
 /// @param from the index of the first entry

@@ -25,10 +25,10 @@ final class Leader implements RoleState {
 
     /// The index of the first entry of this term. Only entries from this index on are committed by counting
     /// replicas (§5.4.2). Earlier entries are committed indirectly.
-    private final long termStart;
+    private final long termStartIndex;
 
     /// Whether a peer needs entries before the first one, which the disk may still hold.
-    private boolean needsOlder;
+    private boolean needsOlderEntries;
 
     private Membership members;
     private Progress[] peers = {};
@@ -37,11 +37,11 @@ final class Leader implements RoleState {
     private final LongUnaryOperator activePeerMatchOf = this::activePeerMatch;
     private final LongUnaryOperator ackedRoundOf = this::ackedRound;
 
-    /// The index that a quorum without this member must reach before [#stepAside] transfers leadership, or 0 if no
+    /// The index that a quorum without this member must reach before [#stepDown] transfers leadership, or 0 if no
     /// such transfer is pending.
-    private long stepAsideIndex;
+    private long stepDownIndex;
 
-    private int stepAsideElapsed;
+    private int stepDownElapsed;
 
     /// The total data size of the uncommitted entries.
     private long uncommittedBytes;
@@ -60,9 +60,9 @@ final class Leader implements RoleState {
     /// The sequence number of the oldest outstanding write at the last quorum check. Used to detect a stalled disk.
     private long oldestWriteAtCheck;
 
-    enum Tick {
-        STAYS,
-        STEPS_DOWN
+    enum TickResult {
+        REMAIN_LEADER,
+        STEP_DOWN
     }
 
     Leader(RaftConfig config, long term, Log log, WriteTracker writeTracker, Outbox outbox, Membership members) {
@@ -74,13 +74,13 @@ final class Leader implements RoleState {
         this.members = members;
         pendingConfIndex = log.lastIndex();
         uncommittedBytes = log.bytesIn(log.committed() + 1, log.lastIndex());
-        termStart = log.lastIndex() + 1;
-        oldestWriteAtCheck = writeTracker.next();
+        termStartIndex = log.lastIndex() + 1;
+        oldestWriteAtCheck = writeTracker.nextSequence();
         updatePeers();
         for (var progress : peers) {
             progress.active = true;
         }
-        log.append(new Entry(term, termStart, EntryType.NORMAL, Entry.NO_DATA));
+        log.append(new Entry(term, termStartIndex, EntryType.NORMAL, Entry.NO_DATA));
         transferIfRemoved();
     }
 
@@ -89,7 +89,7 @@ final class Leader implements RoleState {
     /// Returns a member's match index. The leader's own match index is its last durable index.
     private long match(long id) {
         if (id == config.id()) {
-            return writeTracker.durable();
+            return writeTracker.durableIndex();
         }
         var progress = peer(id);
         return progress == null ? 0 : progress.match;
@@ -101,7 +101,7 @@ final class Leader implements RoleState {
 
     /// Returns the lowest match index of all members, including learners and the leader.
     long minMatch() {
-        long min = writeTracker.durable();
+        long min = writeTracker.durableIndex();
         for (var progress : peers) {
             min = Math.min(min, progress.match);
         }
@@ -125,13 +125,13 @@ final class Leader implements RoleState {
     /// Advances the commit index to the highest index of this term that a quorum has replicated.
     void maybeCommit() {
         long quorumIndex = members.quorumValue(matchOf);
-        long before = log.committed();
-        if (quorumIndex < termStart || quorumIndex <= before) {
+        long previousCommit = log.committed();
+        if (quorumIndex < termStartIndex || quorumIndex <= previousCommit) {
             return;
         }
-        uncommittedBytes -= log.bytesIn(before + 1, quorumIndex);
+        uncommittedBytes -= log.bytesIn(previousCommit + 1, quorumIndex);
         log.commitTo(quorumIndex);
-        if (before < termStart) {
+        if (previousCommit < termStartIndex) {
             readOnlyQueue.releaseDeferred(quorumIndex);
         }
     }
@@ -151,12 +151,12 @@ final class Leader implements RoleState {
 
     // Proposals
 
-    boolean takesProposals() {
+    boolean acceptsProposals() {
         return transferee == 0 && members.isVoter(config.id());
     }
 
     ProposalResult propose(EntryType type, byte[] data) {
-        if (!takesProposals()) {
+        if (!acceptsProposals()) {
             return new ProposalResult.Refused(ProposalResult.Reason.TRANSFERRING);
         }
         if (type != EntryType.NORMAL && (pendingConfIndex > log.applied() || !isConfChangeAllowed(type, data))) {
@@ -179,8 +179,8 @@ final class Leader implements RoleState {
     /// only valid change is to leave it, and that change is invalid otherwise. A forwarded change is not decoded,
     /// so only its type and length are checked here; the rest is validated at apply time.
     private boolean isConfChangeAllowed(EntryType type, byte[] data) {
-        boolean leaves = type == EntryType.CONF_CHANGE_V2 && data.length == 0;
-        return members.isJoint() ? type == EntryType.CONF_CHANGE_V2 : !leaves;
+        boolean leavesJoint = type == EntryType.CONF_CHANGE_V2 && data.length == 0;
+        return members.isJoint() ? type == EntryType.CONF_CHANGE_V2 : !leavesJoint;
     }
 
     /// Appends the entry that leaves an auto-leave joint configuration, once that configuration is applied (§6).
@@ -207,7 +207,7 @@ final class Leader implements RoleState {
             case Replication.Probe probe -> {
                 // A response from before a snapshot must not lead to another one.
                 if (canAppendFrom(progress.match + 1) || !canAppendFrom(probe.next)) {
-                    progress.mode = stream(progress.match + 1);
+                    progress.mode = newStream(progress.match + 1);
                 }
             }
             case Replication.Stream stream -> {
@@ -216,13 +216,13 @@ final class Leader implements RoleState {
             }
             case Replication.Snapshot _ -> {
                 if (canAppendFrom(progress.match + 1)) {
-                    progress.mode = stream(progress.match + 1);
+                    progress.mode = newStream(progress.match + 1);
                 }
             }
         }
         maybeCommit();
-        if (stepAsideIndex != 0 && transferee == 0 && members.quorumValue(activePeerMatchOf) >= stepAsideIndex) {
-            stepAsideIndex = 0;
+        if (stepDownIndex != 0 && transferee == 0 && members.quorumValue(activePeerMatchOf) >= stepDownIndex) {
+            stepDownIndex = 0;
             transferToMostUpToDate(activePeerMatchOf);
         }
         maybeSendTimeoutNow(progress);
@@ -235,7 +235,7 @@ final class Leader implements RoleState {
         }
     }
 
-    private Replication.Stream stream(long next) {
+    private Replication.Stream newStream(long next) {
         return new Replication.Stream(next, config.maxInflightMessages());
     }
 
@@ -269,7 +269,7 @@ final class Leader implements RoleState {
         if (reply.hintTerm() == 0 || reply.hint() < log.base()) {
             return reply.hint();
         }
-        return log.lastWithTermAtMost(reply.hint(), reply.hintTerm());
+        return log.findConflictByTerm(reply.hint(), reply.hintTerm());
     }
 
     void handleHeartbeatReply(Message.HeartbeatReply reply) {
@@ -297,21 +297,21 @@ final class Leader implements RoleState {
         maybeSendTimeoutNow(progress);
     }
 
-    void unreachable(long id) {
+    void onUnreachable(long id) {
         var progress = peer(id);
         if (progress != null && progress.mode instanceof Replication.Stream) {
             progress.mode = new Replication.Probe(progress.match + 1);
         }
     }
 
-    void snapshotSent(long id) {
+    void onSnapshotSent(long id) {
         var progress = peer(id);
         if (progress != null && progress.mode instanceof Replication.Snapshot(long index)) {
             pauseAndProbe(progress, Math.max(progress.match, index) + 1);
         }
     }
 
-    void snapshotFailed(long id) {
+    void onSnapshotFailed(long id) {
         var progress = peer(id);
         if (progress != null && progress.mode instanceof Replication.Snapshot) {
             pauseAndProbe(progress, progress.match + 1);
@@ -328,7 +328,7 @@ final class Leader implements RoleState {
     // Reads
 
     void readIndex(long from, byte[] context) {
-        if (log.committed() < termStart) {
+        if (log.committed() < termStartIndex) {
             readOnlyQueue.defer(from, context);
         } else {
             readOnlyQueue.add(from, context, log.committed());
@@ -361,14 +361,14 @@ final class Leader implements RoleState {
     }
 
     /// Accepts the next configuration change at once. A client may send it before the applied index rises.
-    void confChangeApplied(long index) {
+    void onConfChangeApplied(long index) {
         if (index == pendingConfIndex) {
             pendingConfIndex = 0;
         }
     }
 
-    void reconfigure(Membership changed) {
-        members = changed;
+    void reconfigure(Membership newMembers) {
+        members = newMembers;
         updatePeers();
         if (!members.isVoter(transferee)) {
             transferee = 0;
@@ -389,34 +389,35 @@ final class Leader implements RoleState {
     /// Appends an empty entry, and transfers leadership once a quorum without this member has replicated it. The
     /// entry shows that the others can still accept writes, which an up-to-date log alone does not. The attempt
     /// expires after an election timeout, because this member may have recovered by then.
-    void stepAside() {
-        if (takesProposals() && members.quorumValue(activePeerMatchOf) == log.lastIndex()) {
-            stepAsideIndex = log.lastIndex() + 1;
-            stepAsideElapsed = 0;
-            log.append(new Entry(term, stepAsideIndex, EntryType.NORMAL, Entry.NO_DATA));
+    void stepDown() {
+        if (acceptsProposals() && members.quorumValue(activePeerMatchOf) == log.lastIndex()) {
+            stepDownIndex = log.lastIndex() + 1;
+            stepDownElapsed = 0;
+            log.append(new Entry(term, stepDownIndex, EntryType.NORMAL, Entry.NO_DATA));
         }
     }
 
     private void transferToMostUpToDate(LongUnaryOperator matchIndexOf) {
-        long best = 0;
+        long bestId = 0;
         for (var progress : peers) {
             if (members.isVoter(progress.id)
-                    && (best == 0 || matchIndexOf.applyAsLong(progress.id) > matchIndexOf.applyAsLong(best))) {
-                best = progress.id;
+                    && (bestId == 0 || matchIndexOf.applyAsLong(progress.id) > matchIndexOf.applyAsLong(bestId))) {
+                bestId = progress.id;
             }
         }
-        if (best != 0) {
-            transferTo(best);
+        if (bestId != 0) {
+            transferTo(bestId);
         }
     }
 
     private void updatePeers() {
-        var updated = new Progress[members.isMember(config.id()) ? members.all().length - 1 : members.all().length];
+        var updated = new Progress
+                [members.isMember(config.id()) ? members.memberIds().length - 1 : members.memberIds().length];
         int n = 0;
-        for (long id : members.all()) {
+        for (long id : members.memberIds()) {
             if (id != config.id()) {
-                var known = peer(id);
-                updated[n++] = known == null ? newPeer(id) : known;
+                var existing = peer(id);
+                updated[n++] = existing == null ? newPeer(id) : existing;
             }
         }
         peers = updated;
@@ -430,25 +431,25 @@ final class Leader implements RoleState {
         return progress;
     }
 
-    Tick tick() {
+    TickResult tick() {
         if (transferee != 0 && ++transferElapsed >= config.electionTicks()) {
             transferee = 0;
             transferIfRemoved();
         }
-        if (stepAsideIndex != 0 && ++stepAsideElapsed >= config.electionTicks()) {
-            stepAsideIndex = 0;
+        if (stepDownIndex != 0 && ++stepDownElapsed >= config.electionTicks()) {
+            stepDownIndex = 0;
         }
         if (++quorumCheckElapsed >= config.electionTicks()) {
             quorumCheckElapsed = 0;
             if (config.checkQuorum() && !checkQuorumAndDisk()) {
-                return Tick.STEPS_DOWN;
+                return TickResult.STEP_DOWN;
             }
         }
         if (++heartbeatElapsed >= config.heartbeatTicks()) {
             heartbeatElapsed = 0;
             broadcastHeartbeat();
         }
-        return Tick.STAYS;
+        return TickResult.REMAIN_LEADER;
     }
 
     /// Returns whether a quorum has been active since the last check and the local disk has not stalled for that
@@ -456,8 +457,8 @@ final class Leader implements RoleState {
     /// activity flags.
     private boolean checkQuorumAndDisk() {
         boolean diskStalled =
-                !members.isOnlyVoter(config.id()) && writeTracker.oldestOutstanding() == oldestWriteAtCheck;
-        oldestWriteAtCheck = writeTracker.isIdle() ? 0 : writeTracker.oldestOutstanding();
+                !members.isOnlyVoter(config.id()) && writeTracker.oldestOutstandingSequence() == oldestWriteAtCheck;
+        oldestWriteAtCheck = writeTracker.isIdle() ? 0 : writeTracker.oldestOutstandingSequence();
         var voteResult = members.voteResult(id -> {
             var progress = peer(id);
             boolean active = progress == null ? id == config.id() : progress.active;
@@ -546,12 +547,12 @@ final class Leader implements RoleState {
         }
     }
 
-    /// Records that the entries up to `last` were sent.
-    private static void advance(Replication.Stream stream, long last) {
+    /// Records that the entries up to `lastSentIndex` were sent.
+    private static void advance(Replication.Stream stream, long lastSentIndex) {
         stream.forceAppend = false;
-        if (last >= stream.next) {
-            stream.inFlight.add(last);
-            stream.next = last + 1;
+        if (lastSentIndex >= stream.next) {
+            stream.inFlight.add(lastSentIndex);
+            stream.next = lastSentIndex + 1;
         }
     }
 
@@ -584,8 +585,8 @@ final class Leader implements RoleState {
         }
     }
 
-    boolean needsOlder() {
-        return needsOlder;
+    boolean needsOlderEntries() {
+        return needsOlderEntries;
     }
 
     /// Sends an append that starts at `next`. It is empty if that entry is evicted: the response shows where the
@@ -604,9 +605,9 @@ final class Leader implements RoleState {
     }
 
     private void sendSnapshot(Progress progress, long next) {
-        boolean awaitsOlder = log.mayHaveOlder() && next > 1;
-        needsOlder |= awaitsOlder;
-        if (!progress.active || awaitsOlder) {
+        boolean awaitsOlderEntries = log.mayHaveOlderEntries() && next > 1;
+        needsOlderEntries |= awaitsOlderEntries;
+        if (!progress.active || awaitsOlderEntries) {
             // Do not create a snapshot for a peer that is inactive or may need none. Its next heartbeat response
             // triggers a retry.
             pauseAndProbe(progress, next);

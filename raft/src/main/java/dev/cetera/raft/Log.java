@@ -37,7 +37,7 @@ final class Log {
     private long evicted;
 
     /// Whether the disk may hold entries up to `base` that [#prepend] has yet to add.
-    private boolean mayHaveOlder;
+    private boolean mayHaveOlderEntries;
 
     /// The backing array. The entry at `index` is `slots[head + index - evicted - 1]`.
     private @Nullable Entry[] slots = new @Nullable Entry[MIN_CAPACITY];
@@ -54,7 +54,7 @@ final class Log {
     private long backlogBytes;
 
     /// An upper bound on the index of the last configuration change.
-    private long lastConfChange;
+    private long lastConfChangeIndex;
 
     /// The most recent slice, cached because several peers usually need the same one.
     private List<Entry> lastSlice = List.of();
@@ -74,7 +74,7 @@ final class Log {
                 // The leader that appended this change had applied the previous one, so that one is committed, even if
                 // a crash lost the commit index. A member that is two configurations behind could otherwise be elected
                 // as a second leader.
-                knownCommitted = lastConfChange;
+                knownCommitted = lastConfChangeIndex;
             }
             append(entry);
         }
@@ -95,8 +95,9 @@ final class Log {
     private boolean endsInBootstrap() {
         return evicted == 0
                 && size > 0
-                && lastConfChange >= size
-                && LongStream.rangeClosed(1, size).allMatch(index -> at(index).type() != EntryType.NORMAL);
+                && lastConfChangeIndex >= size
+                && LongStream.rangeClosed(1, size)
+                        .allMatch(index -> entryAt(index).type() != EntryType.NORMAL);
     }
 
     long base() {
@@ -151,7 +152,7 @@ final class Log {
     }
 
     /// Returns an entry that is in memory.
-    Entry at(long index) {
+    Entry entryAt(long index) {
         if (index <= evicted || index > lastIndex()) {
             throw new IllegalStateException(
                     "no entry at " + index + ", the log has [" + (evicted + 1) + ", " + lastIndex() + "]");
@@ -160,7 +161,7 @@ final class Log {
     }
 
     long termAt(long index) {
-        return index <= evicted ? outline.termAt(index) : at(index).term();
+        return index <= evicted ? outline.termAt(index) : entryAt(index).term();
     }
 
     /// Returns whether the entry at `index`, which may be the last compacted one, has the given term.
@@ -175,7 +176,7 @@ final class Log {
 
     /// Returns the largest index up to `index` whose term is at most `term`. Returns `base` if there is none,
     /// because earlier terms are unknown.
-    long lastWithTermAtMost(long index, long term) {
+    long findConflictByTerm(long index, long term) {
         long low = base;
         long high = Math.min(index, lastIndex());
         while (low < high) {
@@ -200,7 +201,7 @@ final class Log {
         size++;
         bytes += entry.data().length;
         if (entry.type() != EntryType.NORMAL) {
-            lastConfChange = entry.index();
+            lastConfChangeIndex = entry.index();
         }
     }
 
@@ -225,11 +226,11 @@ final class Log {
                     "entry " + index + " conflicts with the committed entry, committed is " + committed);
         }
         while (lastIndex() >= index) {
-            bytes -= at(lastIndex()).data().length;
+            bytes -= entryAt(lastIndex()).data().length;
             size--;
             slots[head + size] = null;
         }
-        lastConfChange = Math.min(lastConfChange, index - 1);
+        lastConfChangeIndex = Math.min(lastConfChangeIndex, index - 1);
         lastSlice = List.of();
     }
 
@@ -239,7 +240,7 @@ final class Log {
         long to = index;
         long bytes = 0;
         while (to > evicted && index - to < keepEntries) {
-            bytes += at(to).data().length;
+            bytes += entryAt(to).data().length;
             if (bytes > keepBytes) {
                 break;
             }
@@ -259,7 +260,7 @@ final class Log {
         evict(index);
         outline.compact(index);
         base = index;
-        mayHaveOlder = false;
+        mayHaveOlderEntries = false;
     }
 
     /// Drops the data of the entries up to and including `index`, which must be committed and durable.
@@ -286,7 +287,7 @@ final class Log {
         long remaining = bytes + (long) size * ENTRY_OVERHEAD;
         long to = evicted;
         while (remaining > maxBytes && to < limit) {
-            remaining -= sizeOf(at(++to));
+            remaining -= sizeOf(entryAt(++to));
         }
         return to;
     }
@@ -302,21 +303,21 @@ final class Log {
         return !entries.isEmpty() && entries.getLast().index() <= fetch.to();
     }
 
-    void expectOlder() {
-        mayHaveOlder = true;
+    void expectOlderEntries() {
+        mayHaveOlderEntries = true;
     }
 
-    boolean mayHaveOlder() {
-        return mayHaveOlder;
+    boolean mayHaveOlderEntries() {
+        return mayHaveOlderEntries;
     }
 
     /// Adds the expected entries before the first one. Ignores them if the log was compacted in the meantime.
     void prepend(@Nullable LogOutline older) {
-        if (mayHaveOlder && older != null) {
+        if (mayHaveOlderEntries && older != null) {
             outline.prepend(older);
             base = outline.base();
         }
-        mayHaveOlder = false;
+        mayHaveOlderEntries = false;
     }
 
     private void shrink() {
@@ -335,7 +336,7 @@ final class Log {
         base = snapshot.index();
         outline = new LogOutline(base, snapshot.term());
         evicted = base;
-        mayHaveOlder = false;
+        mayHaveOlderEntries = false;
         backlogBytes = 0;
         committed = base;
         applying = base;
@@ -362,16 +363,16 @@ final class Log {
 
     /// Returns the entries starting at `from` that fit in `limit` bytes, but at least one if any exists.
     List<Entry> sliceWithin(long from, long limit) {
-        return slice(from, lastWithin(from, lastIndex(), limit));
+        return slice(from, lastIndexWithin(from, lastIndex(), limit));
     }
 
     /// Returns the last index up to `end` such that the entries starting at `from` fit in `limit` bytes. The first
     /// entry always fits.
-    private long lastWithin(long from, long end, long limit) {
+    private long lastIndexWithin(long from, long end, long limit) {
         long remaining = limit;
         long to = from - 1;
         while (to < end) {
-            remaining -= at(to + 1).data().length + ENTRY_OVERHEAD;
+            remaining -= entryAt(to + 1).data().length + ENTRY_OVERHEAD;
             if (remaining < 0 && to >= from) {
                 break;
             }
@@ -384,7 +385,7 @@ final class Log {
     long bytesIn(long from, long to) {
         long sum = 0;
         for (long index = from; index <= to; index++) {
-            sum += at(index).data().length;
+            sum += entryAt(index).data().length;
         }
         return sum;
     }
@@ -410,13 +411,13 @@ final class Log {
             return List.of();
         }
         long from = applying + 1;
-        var batch = slice(from, lastWithin(from, end, bytes));
-        delivered(batch);
+        var batch = slice(from, lastIndexWithin(from, end, bytes));
+        markDelivered(batch);
         return batch;
     }
 
     /// Advances the applying index past the next entries.
-    void delivered(List<Entry> batch) {
+    void markDelivered(List<Entry> batch) {
         for (var entry : batch) {
             backlogBytes -= sizeOf(entry);
         }
@@ -443,8 +444,8 @@ final class Log {
         if (from <= evicted && outline.hasConfChange(from, to)) {
             return true;
         }
-        for (long index = Math.max(from, evicted + 1); index <= Math.min(to, lastConfChange); index++) {
-            if (at(index).type() != EntryType.NORMAL) {
+        for (long index = Math.max(from, evicted + 1); index <= Math.min(to, lastConfChangeIndex); index++) {
+            if (entryAt(index).type() != EntryType.NORMAL) {
                 return true;
             }
         }

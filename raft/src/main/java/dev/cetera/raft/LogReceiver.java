@@ -37,7 +37,7 @@ final class LogReceiver {
                 acknowledge(append, append.lastIndex());
             }
         } else {
-            long hint = log.lastWithTermAtMost(Math.min(append.prevIndex(), log.lastIndex()), append.prevTerm());
+            long hint = log.findConflictByTerm(Math.min(append.prevIndex(), log.lastIndex()), append.prevTerm());
             outbox.send(new Message.AppendRejected(
                     append.from(), id, append.term(), append.prevIndex(), hint, log.termAt(hint)));
         }
@@ -64,7 +64,7 @@ final class LogReceiver {
                     continue;
                 }
                 log.truncateFrom(index);
-                writeTracker.truncatedFrom(index);
+                writeTracker.onTruncated(index);
             }
             log.append(entry);
         }
@@ -82,16 +82,16 @@ final class LogReceiver {
             acknowledge(install, log.committed());
             return false;
         }
-        boolean replaces = !log.matches(meta.index(), meta.term());
-        if (replaces) {
-            writeTracker.restored(meta, log.committed());
+        boolean replacesLog = !log.matches(meta.index(), meta.term());
+        if (replacesLog) {
+            writeTracker.onSnapshotRestored(meta, log.committed());
             log.restore(meta);
             pendingSnapshot = install.snapshot();
         } else {
             log.commitTo(meta.index());
         }
         acknowledge(install, meta.index());
-        return replaces;
+        return replacesLog;
     }
 
     boolean hasSnapshot() {
@@ -101,8 +101,8 @@ final class LogReceiver {
     /// Returns and clears the pending snapshot, which must be written before the entries that follow it.
     @Nullable
     Snapshot takeSnapshot() {
-        var taken = pendingSnapshot;
+        var snapshot = pendingSnapshot;
         pendingSnapshot = null;
-        return taken;
+        return snapshot;
     }
 }

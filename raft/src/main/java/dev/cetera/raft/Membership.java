@@ -13,19 +13,19 @@ final class Membership {
     private final long[] outgoing;
 
     /// All members that the log is replicated to.
-    private final long[] all;
+    private final long[] memberIds;
 
     Membership(ConfState conf) {
         this.conf = conf;
-        voters = array(conf.voters());
-        outgoing = array(conf.votersOutgoing());
+        voters = toArray(conf.voters());
+        outgoing = toArray(conf.votersOutgoing());
         var members = new LinkedHashSet<>(conf.voters());
         members.addAll(conf.votersOutgoing());
         members.addAll(conf.learners());
-        all = array(sorted(members));
+        memberIds = toArray(sorted(members));
     }
 
-    private static long[] array(List<Long> ids) {
+    private static long[] toArray(List<Long> ids) {
         return ids.stream().mapToLong(Long::longValue).toArray();
     }
 
@@ -41,8 +41,8 @@ final class Membership {
     }
 
     /// Returns the distinct IDs of all members, in ascending unsigned order.
-    long[] all() {
-        return all;
+    long[] memberIds() {
+        return memberIds;
     }
 
     boolean isVoter(long id) {
@@ -50,7 +50,7 @@ final class Membership {
     }
 
     boolean isMember(long id) {
-        return contains(all, id);
+        return contains(memberIds, id);
     }
 
     boolean hasVoters() {
@@ -73,8 +73,8 @@ final class Membership {
     }
 
     private static boolean contains(long[] ids, long id) {
-        for (long each : ids) {
-            if (each == id) {
+        for (long candidate : ids) {
+            if (candidate == id) {
                 return true;
             }
         }
@@ -90,12 +90,12 @@ final class Membership {
     }
 
     Quorum.VoteResult voteResult(Quorum.Votes votes) {
-        var one = Quorum.voteResult(voters, votes);
-        var other = Quorum.voteResult(outgoing, votes);
-        if (one == Quorum.VoteResult.LOST || other == Quorum.VoteResult.LOST) {
+        var incomingResult = Quorum.voteResult(voters, votes);
+        var outgoingResult = Quorum.voteResult(outgoing, votes);
+        if (incomingResult == Quorum.VoteResult.LOST || outgoingResult == Quorum.VoteResult.LOST) {
             return Quorum.VoteResult.LOST;
         }
-        return one == Quorum.VoteResult.WON ? other : one;
+        return incomingResult == Quorum.VoteResult.WON ? outgoingResult : incomingResult;
     }
 
     /// Returns the configuration after `change`. A joint configuration is returned unchanged, because it does not
@@ -171,6 +171,6 @@ final class Membership {
     }
 
     private static List<Long> minus(List<Long> ids, long id) {
-        return ids.stream().filter(each -> each != id).toList();
+        return ids.stream().filter(candidate -> candidate != id).toList();
     }
 }

@@ -35,7 +35,7 @@ public sealed interface Message {
 
     /// Returns whether newer etcd releases forward this message with its original sender ID. Such a message may
     /// arrive through another member, and may even return to its sender if that has become the leader.
-    default boolean isPassedOn() {
+    default boolean isForwardable() {
         return this instanceof Propose || this instanceof ReadIndex || this instanceof TransferLeader;
     }
 
@@ -93,9 +93,9 @@ public sealed interface Message {
 
     /// The response to a [VoteRequest]. `term` is the request's term if the vote is granted, and the sender's
     /// otherwise.
-    record VoteReply(long to, long from, long term, VoteKind ballot, boolean granted) implements Message {}
+    record VoteReply(long to, long from, long term, VoteKind kind, boolean granted) implements Message {}
 
-    /// Replaces the receiver's log and state. In [Ready#send] the data is empty, and the metadata gives the lowest
+    /// Replaces the receiver's log and state. In [Ready#messages] the data is empty, and the metadata gives the lowest
     /// acceptable index. The transport substitutes a snapshot at that index or later.
     record InstallSnapshot(long to, long from, long term, Snapshot snapshot) implements Message {}
 

@@ -28,26 +28,26 @@ final class MessageValidator {
     private MessageValidator() {}
 
     /// Validates a message received by the member `self`. Returns the error, or null if the message is valid.
-    static @Nullable StepError of(Message message, long self, long term, RoleState state, Log log) {
-        var reason = reason(message, self, term, state, log);
+    static @Nullable StepError validate(Message message, long self, long term, RoleState state, Log log) {
+        var reason = rejectionReason(message, self, term, state, log);
         if (reason == null) {
             return null;
         }
         String text = "member " + Long.toUnsignedString(self, 16) + " in term " + term + " with log range ["
                 + log.firstIndex() + ", " + log.lastIndex() + "], committed " + log.committed() + ", rejected "
-                + description(message);
+                + describe(message);
         return new StepError(reason, message.from(), text);
     }
 
-    private static @Nullable Reason reason(Message message, long self, long term, RoleState state, Log log) {
+    private static @Nullable Reason rejectionReason(Message message, long self, long term, RoleState state, Log log) {
         if (message.to() != self || message.from() == 0) {
             return Reason.MISDIRECTED;
         }
         if (message.from() == self && !keepsSenderWhenForwarded(message)) {
-            return Reason.OWN_IDENTITY;
+            return Reason.DUPLICATE_MEMBER_ID;
         }
-        if (message.term() < 0 || isImpossible(message, self)) {
-            return Reason.IMPOSSIBLE;
+        if (message.term() < 0 || isMalformed(message, self)) {
+            return Reason.MALFORMED;
         }
         if (message.term() < term) {
             return null;
@@ -55,7 +55,7 @@ final class MessageValidator {
         if (message.term() > term
                 && message.term() > MAX_UNCHECKED_TERM
                 && message.term() - term > MAX_TERM_INCREMENT) {
-            return Reason.TERM_OUT_OF_REACH;
+            return Reason.TERM_TOO_HIGH;
         }
         if (isFromSecondLeader(message, term, state)) {
             return Reason.SECOND_LEADER;
@@ -72,16 +72,16 @@ final class MessageValidator {
 
     // Internal consistency
 
-    private static boolean isImpossible(Message message, long self) {
+    private static boolean isMalformed(Message message, long self) {
         return switch (message) {
-            case Message.Append append -> isImpossible(append);
+            case Message.Append append -> isMalformed(append);
             case Message.Heartbeat heartbeat -> heartbeat.term() < 1 || heartbeat.commit() < 0;
             case Message.InstallSnapshot install ->
-                install.term() < 1 || isImpossible(install.snapshot().meta(), install.term(), self);
+                install.term() < 1 || isMalformed(install.snapshot().meta(), install.term(), self);
             // A candidate's term is higher than that of every entry in its log.
             case Message.VoteRequest request ->
                 request.lastIndex() < 0 || request.lastTerm() < 0 || request.lastTerm() >= request.term();
-            case Message.TimeoutNow now -> now.term() < 1;
+            case Message.TimeoutNow timeoutNow -> timeoutNow.term() < 1;
             case Message.AppendAccepted reply -> reply.index() < 0;
             case Message.AppendRejected reply -> reply.index() < 0 || reply.hint() < 0 || reply.hintTerm() < 0;
             case Message.ReadIndexReply reply -> reply.index() < 0;
@@ -90,7 +90,7 @@ final class MessageValidator {
         };
     }
 
-    private static boolean isImpossible(Message.Append append) {
+    private static boolean isMalformed(Message.Append append) {
         if (append.term() < 1 || append.prevIndex() < 0 || append.prevTerm() < 0 || append.commit() < 0) {
             return true;
         }
@@ -106,7 +106,7 @@ final class MessageValidator {
         return term > append.term();
     }
 
-    private static boolean isImpossible(SnapshotMeta meta, long leaderTerm, long self) {
+    private static boolean isMalformed(SnapshotMeta meta, long leaderTerm, long self) {
         var conf = meta.conf();
         boolean containsSelf = conf.voters().contains(self)
                 || conf.learners().contains(self)
@@ -142,13 +142,13 @@ final class MessageValidator {
             when conflicts(install.snapshot().meta(), log) -> Reason.CONFLICTS_WITH_COMMITTED;
             // This member cannot have requested votes in a future term, because it persists the term first.
             case Message.VoteReply reply
-            when reply.ballot() == VoteKind.VOTE && reply.granted() && reply.term() > term -> Reason.IMPOSSIBLE;
+            when reply.kind() == VoteKind.VOTE && reply.granted() && reply.term() > term -> Reason.MALFORMED;
             case Message.AppendAccepted reply
             when state instanceof Leader && reply.term() == term && reply.index() > log.lastIndex() ->
-                Reason.BEYOND_THE_LOG;
+                Reason.INDEX_OUT_OF_RANGE;
             case Message.AppendRejected reply
             when state instanceof Leader && reply.term() == term && reply.index() > log.lastIndex() ->
-                Reason.BEYOND_THE_LOG;
+                Reason.INDEX_OUT_OF_RANGE;
             default -> null;
         };
     }
@@ -181,8 +181,8 @@ final class MessageValidator {
     }
 
     /// Describes a message without its payload, which may be confidential or large.
-    private static String description(Message message) {
-        String what = switch (message) {
+    private static String describe(Message message) {
+        String summary = switch (message) {
             case Message.Append m ->
                 "an append of " + m.entries().size() + " entries after " + m.prevTerm() + "/" + m.prevIndex()
                         + ", committed " + m.commit();
@@ -195,7 +195,7 @@ final class MessageValidator {
             case Message.AppendRejected m -> "a rejection of index " + m.index() + " with hint " + m.hint();
             default -> "a " + message.getClass().getSimpleName();
         };
-        return what + ", sent by " + Long.toUnsignedString(message.from(), 16) + " in term "
+        return summary + ", sent by " + Long.toUnsignedString(message.from(), 16) + " in term "
                 + Long.toUnsignedString(message.term()) + " to " + Long.toUnsignedString(message.to(), 16);
     }
 }

@@ -87,12 +87,12 @@ final class Outbox {
                 && fetches.isEmpty();
     }
 
-    boolean hasWaiting() {
+    boolean hasMessagesAwaitingWrite() {
         return !awaitingWrite.isEmpty();
     }
 
     /// Releases the messages that wait for durability. To be called only when no write is pending or outstanding.
-    void releaseWaiting() {
+    void releaseMessagesAwaitingWrite() {
         immediate.addAll(awaitingWrite);
         awaitingWrite.clear();
     }
@@ -102,35 +102,35 @@ final class Outbox {
         if (immediate.isEmpty()) {
             return List.of();
         }
-        var taken = immediate;
+        var result = immediate;
         immediate = new ArrayList<>();
-        return Collections.unmodifiableList(taken);
+        return Collections.unmodifiableList(result);
     }
 
     List<Message> takeAwaitingWrite() {
         if (awaitingWrite.isEmpty()) {
             return List.of();
         }
-        var taken = awaitingWrite;
+        var result = awaitingWrite;
         awaitingWrite = new ArrayList<>();
-        return Collections.unmodifiableList(taken);
+        return Collections.unmodifiableList(result);
     }
 
     List<Fetch> takeFetches() {
         if (fetches.isEmpty()) {
             return List.of();
         }
-        var taken = List.copyOf(fetches);
+        var result = List.copyOf(fetches);
         fetches.clear();
-        return taken;
+        return result;
     }
 
     List<ReadState> takeReads() {
         if (reads.isEmpty()) {
             return List.of();
         }
-        var taken = reads;
+        var result = reads;
         reads = new ArrayList<>();
-        return Collections.unmodifiableList(taken);
+        return Collections.unmodifiableList(result);
     }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.raft;
 
-/// The completion token of a [Ready.Write]. The caller passes it to [Raft#persisted] once that write and all earlier
+/// The completion token of a [Ready.Write]. The caller passes it to [Raft#onPersisted] once that write and all earlier
 /// ones are durable.
 ///
 /// @param term the member's term when the write was issued

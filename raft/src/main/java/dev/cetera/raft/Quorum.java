@@ -10,7 +10,7 @@ final class Quorum {
     enum VoteResult {
         WON,
         LOST,
-        OPEN
+        PENDING
     }
 
     /// The vote of one voter.
@@ -55,7 +55,7 @@ final class Quorum {
         if (voters.length == 0 || yes >= majority(voters.length)) {
             return VoteResult.WON;
         }
-        return voters.length - no < majority(voters.length) ? VoteResult.LOST : VoteResult.OPEN;
+        return voters.length - no < majority(voters.length) ? VoteResult.LOST : VoteResult.PENDING;
     }
 
     private static int majority(int voters) {

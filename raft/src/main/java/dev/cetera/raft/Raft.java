@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The Raft state machine of one member. It has no I/O, clock or logger. Confined to one thread.
 ///
-/// Inputs such as [#tick], [#step], [#propose], [#readIndex], [#persisted] and [#applied] update the state immediately.
+/// Inputs such as [#tick], [#step], [#propose], [#readIndex], [#onPersisted] and [#appliedTo] update the state
+/// immediately.
 /// The caller collects the resulting work with [#ready].
 public final class Raft {
     /// The number of election timeouts by which a member with a backlog on disk delays its campaign.
@@ -42,7 +43,7 @@ public final class Raft {
     private int electionTimeout;
 
     /// Ticks for which the campaign that is due has been delayed.
-    private int campaignDelayed;
+    private int campaignDelayTicks;
 
     // Pending output
 
@@ -52,7 +53,7 @@ public final class Raft {
     private final ApplyQueue applyQueue;
 
     /// The indexes of the configuration changes that were delivered for applying but not yet reported to
-    /// [#confChanged].
+    /// [#applyConfChange].
     private final ArrayDeque<Long> pendingConfChanges = new ArrayDeque<>();
 
     /// The term of a `TimeoutNow` that is deferred until the committed configuration changes are applied, or 0 if none.
@@ -85,14 +86,14 @@ public final class Raft {
     public void tick() {
         switch (state) {
             case Leader leader -> {
-                if (leader.tick() == Leader.Tick.STEPS_DOWN) {
+                if (leader.tick() == Leader.TickResult.STEP_DOWN) {
                     becomeFollower(term, 0);
                 }
             }
             case Follower _, Candidate _ -> {
                 electionElapsed = Math.min(electionElapsed + 1, electionTimeout);
                 if (electionElapsed < electionTimeout) {
-                    campaignDelayed = 0;
+                    campaignDelayTicks = 0;
                 } else if (!delaysCampaign()) {
                     campaign();
                 }
@@ -103,7 +104,7 @@ public final class Raft {
     /// Lets other members campaign first while evicted entries are unapplied, because this member would serve no
     /// request as the leader until it has applied them. The delay is bounded: the others may lack entries.
     private boolean delaysCampaign() {
-        return log.applying() < log.evicted() && campaignDelayed++ < BACKLOG_DELAY_TIMEOUTS * config.electionTicks();
+        return log.applying() < log.evicted() && campaignDelayTicks++ < BACKLOG_DELAY_TIMEOUTS * config.electionTicks();
     }
 
     private void resetElectionTimeout() {
@@ -117,7 +118,7 @@ public final class Raft {
     ///
     /// @return the error if the message was rejected, otherwise null
     public @Nullable StepError step(Message message) {
-        var stepError = MessageValidator.of(message, config.id(), term, state, log);
+        var stepError = MessageValidator.validate(message, config.id(), term, state, log);
         if (stepError == null && !isReplyFromNonMember(message)) {
             dispatch(message);
         }
@@ -192,7 +193,7 @@ public final class Raft {
                 return false;
             }
             case Message.VoteRequest request when request.campaign() == Campaign.PRE_VOTE -> {}
-            case Message.VoteReply reply when reply.ballot() == VoteKind.PRE_VOTE && reply.granted() -> {}
+            case Message.VoteReply reply when reply.kind() == VoteKind.PRE_VOTE && reply.granted() -> {}
             case Message.Append _, Message.Heartbeat _, Message.InstallSnapshot _ ->
                 becomeFollower(message.term(), message.from());
             default -> becomeFollower(message.term(), 0);
@@ -274,7 +275,7 @@ public final class Raft {
             return;
         }
         long electionTerm = term + 1;
-        var candidate = new Candidate(campaign, writeTracker.next());
+        var candidate = new Candidate(campaign, writeTracker.nextSequence());
         state = candidate;
         resetElectionTimeout();
         if (campaign == Campaign.PRE_VOTE) {
@@ -283,7 +284,7 @@ public final class Raft {
             term = electionTerm;
             vote = config.id();
         }
-        for (long voter : members.all()) {
+        for (long voter : members.memberIds()) {
             if (voter != config.id() && members.isVoter(voter)) {
                 var request = new Message.VoteRequest(
                         voter, config.id(), electionTerm, campaign, log.lastTerm(), log.lastIndex());
@@ -299,7 +300,7 @@ public final class Raft {
 
     private void tallyVotes(Candidate candidate) {
         switch (candidate.voteResult(members)) {
-            case OPEN -> {}
+            case PENDING -> {}
             case LOST -> becomeFollower(term, 0);
             case WON -> {
                 if (candidate.campaign == Campaign.PRE_VOTE) {
@@ -342,11 +343,11 @@ public final class Raft {
     }
 
     private void handleVoteReply(Message.VoteReply reply) {
-        if (!(state instanceof Candidate candidate) || candidate.ballot() != reply.ballot()) {
+        if (!(state instanceof Candidate candidate) || candidate.voteKind() != reply.kind()) {
             return;
         }
         // etcd 3.2 grants a pre-vote with its own term instead of the requested one, so both terms are accepted.
-        boolean wrongTerm = reply.ballot() == VoteKind.PRE_VOTE && reply.granted() && reply.term() - term > 1;
+        boolean wrongTerm = reply.kind() == VoteKind.PRE_VOTE && reply.granted() && reply.term() - term > 1;
         if (wrongTerm || !members.isVoter(reply.from())) {
             return;
         }
@@ -367,9 +368,9 @@ public final class Raft {
 
     /// If this member is the leader, transfers leadership to another voter once a quorum without this member has
     /// shown that it accepts writes. The result shows only in [#status].
-    public void stepAside() {
+    public void stepDown() {
         if (state instanceof Leader leader) {
-            leader.stepAside();
+            leader.stepDown();
         }
     }
 
@@ -416,9 +417,9 @@ public final class Raft {
 
     /// Returns whether a proposal would now be appended or forwarded, ignoring size limits. Returns false if there
     /// is no leader or a leadership transfer is in progress; callers should then hold their proposals and retry.
-    public boolean takesProposals() {
+    public boolean acceptsProposals() {
         return switch (state) {
-            case Leader leader -> leader.takesProposals();
+            case Leader leader -> leader.acceptsProposals();
             case Follower(long leader) -> leader != 0;
             case Candidate _ -> false;
         };
@@ -439,7 +440,7 @@ public final class Raft {
         }
     }
 
-    /// Requests a read index. The result arrives in [Ready#reads], unless the leader changes or there is none.
+    /// Requests a read index. The result arrives in [Ready#readStates], unless the leader changes or there is none.
     /// `requestId` must not be 0 and should be unique.
     public void readIndex(long requestId) {
         handleReadIndex(new Message.ReadIndex(config.id(), config.id(), ReadOnlyQueue.encode(requestId)));
@@ -468,12 +469,12 @@ public final class Raft {
     // Feedback from the caller
 
     /// Reports that a write and all earlier ones are durable.
-    public void persisted(Persisted done) {
-        writeTracker.persisted(done);
+    public void onPersisted(Persisted token) {
+        writeTracker.onPersisted(token);
         switch (state) {
             case Leader leader -> leader.maybeCommit();
             case Candidate candidate
-            when candidate.ballot() == VoteKind.VOTE && done.sequence() >= candidate.ownVoteWrite -> {
+            when candidate.voteKind() == VoteKind.VOTE && token.sequence() >= candidate.ownVoteWriteSequence -> {
                 candidate.record(config.id(), Quorum.Vote.YES);
                 tallyVotes(candidate);
             }
@@ -482,7 +483,7 @@ public final class Raft {
     }
 
     /// Reports that all entries up to `index` are applied, including configuration changes.
-    public void applied(long index) {
+    public void appliedTo(long index) {
         if (!pendingConfChanges.isEmpty() && pendingConfChanges.getFirst() <= index) {
             throw new IllegalStateException("applied " + index + ", but the configuration change at "
                     + pendingConfChanges.getFirst() + " was not confirmed");
@@ -499,22 +500,22 @@ public final class Raft {
     /// Applies a committed configuration change. An invalid change must be passed with node ID 0.
     ///
     /// @return the new configuration
-    public ConfState confChanged(ConfChange change) {
+    public ConfState applyConfChange(ConfChange change) {
         return reconfigure(members.with(change));
     }
 
-    /// Like [#confChanged(ConfChange)], for a [ConfChangeV2]. An invalid change must be passed as
-    /// [ConfChangeV2#NOTHING].
-    public ConfState confChanged(ConfChangeV2 change) {
+    /// Like [#applyConfChange(ConfChange)], for a [ConfChangeV2]. An invalid change must be passed as
+    /// [ConfChangeV2#NO_OP].
+    public ConfState applyConfChange(ConfChangeV2 change) {
         return reconfigure(members.with(change));
     }
 
-    private ConfState reconfigure(Membership changed) {
+    private ConfState reconfigure(Membership newMembers) {
         var index = pendingConfChanges.poll();
-        members = changed;
+        members = newMembers;
         if (state instanceof Leader leader) {
             if (index != null) {
-                leader.confChangeApplied(index);
+                leader.onConfChangeApplied(index);
             }
             leader.reconfigure(members);
         }
@@ -527,23 +528,23 @@ public final class Raft {
     }
 
     /// Reports that a message to `peer` could not be sent.
-    public void unreachable(long peer) {
+    public void reportUnreachable(long peer) {
         if (state instanceof Leader leader) {
-            leader.unreachable(peer);
+            leader.onUnreachable(peer);
         }
     }
 
     /// Reports that the transport has delivered the snapshot to `peer`.
-    public void snapshotSent(long peer) {
+    public void reportSnapshotSent(long peer) {
         if (state instanceof Leader leader) {
-            leader.snapshotSent(peer);
+            leader.onSnapshotSent(peer);
         }
     }
 
     /// Reports that the transport has failed to deliver the snapshot to `peer`.
-    public void snapshotFailed(long peer) {
+    public void reportSnapshotFailed(long peer) {
         if (state instanceof Leader leader) {
-            leader.snapshotFailed(peer);
+            leader.onSnapshotFailed(peer);
         }
     }
 
@@ -588,18 +589,18 @@ public final class Raft {
 
     /// Supplies the result of a fetch. It is ignored if it is no longer needed.
     ///
-    /// @return false if the entries are not those of the log; this counts as [#fetchFailed]
+    /// @return false if the entries are not those of the log; this counts as [#onFetchFailed]
     /// @throws IllegalStateException in that case, if the entries are to be applied
-    public boolean fetched(Fetch fetch, List<Entry> entries) {
-        if (applyQueue.awaits(fetch)) {
+    public boolean onFetched(Fetch fetch, List<Entry> entries) {
+        if (applyQueue.isAwaiting(fetch)) {
             if (!log.isResultOf(fetch, entries)) {
                 throw new IllegalStateException(
                         "the entries on disk from index " + fetch.from() + " are not the log's");
             }
-            applyQueue.fetched(entries);
+            applyQueue.onFetched(entries);
         } else if (state instanceof Leader leader && leader.completeFetch(fetch)) {
             if (!log.isResultOf(fetch, entries)) {
-                giveUp(leader, fetch);
+                fallBackToSnapshot(leader, fetch);
                 return false;
             }
             leader.sendFetched(fetch.peer(), entries);
@@ -610,14 +611,14 @@ public final class Raft {
     /// Reports that entries could not be read. A peer that needs them gets a snapshot instead.
     ///
     /// @return false if this member must apply the entries, and therefore cannot continue
-    public boolean fetchFailed(Fetch fetch) {
+    public boolean onFetchFailed(Fetch fetch) {
         if (state instanceof Leader leader && leader.completeFetch(fetch)) {
-            giveUp(leader, fetch);
+            fallBackToSnapshot(leader, fetch);
         }
-        return !applyQueue.awaits(fetch);
+        return !applyQueue.isAwaiting(fetch);
     }
 
-    private void giveUp(Leader leader, Fetch fetch) {
+    private void fallBackToSnapshot(Leader leader, Fetch fetch) {
         log.compact(Math.min(fetch.from(), log.applied()));
         leader.pause(fetch.peer(), fetch.from());
     }
@@ -625,12 +626,12 @@ public final class Raft {
     /// Announces that the disk may hold entries up to the recovered snapshot. A peer that needs them then gets no
     /// snapshot until [#addOlderEntries] is called. Must precede any compaction.
     public void expectOlderEntries() {
-        log.expectOlder();
+        log.expectOlderEntries();
     }
 
     /// Returns whether a peer waits for [#addOlderEntries].
     public boolean needsOlderEntries() {
-        return log.mayHaveOlder() && state instanceof Leader leader && leader.needsOlder();
+        return log.mayHaveOlderEntries() && state instanceof Leader leader && leader.needsOlderEntries();
     }
 
     /// Extends the log backwards, unless it was compacted or replaced since [#expectOlderEntries].
@@ -640,7 +641,7 @@ public final class Raft {
         log.prepend(older);
     }
 
-    /// Stops or resumes the delivery of entries in [Ready#apply]. Undelivered entries can be evicted.
+    /// Stops or resumes the delivery of entries in [Ready#committedEntries]. Undelivered entries can be evicted.
     public void pauseApply(boolean paused) {
         applyQueue.setPaused(paused);
     }
@@ -664,25 +665,25 @@ public final class Raft {
     /// Returns the pending work. Each item is returned only once.
     public Ready ready() {
         flush();
-        if (outbox.hasWaiting() && !hasWrite() && writeTracker.isIdle()) {
-            outbox.releaseWaiting();
+        if (outbox.hasMessagesAwaitingWrite() && !hasWrite() && writeTracker.isIdle()) {
+            outbox.releaseMessagesAwaitingWrite();
         }
-        var write = hasWrite() || outbox.hasWaiting() ? takeWrite() : null;
-        var apply = applyQueue.next(maxApplicableIndex());
-        for (var entry : apply) {
+        var write = hasWrite() || outbox.hasMessagesAwaitingWrite() ? takeWrite() : null;
+        var committedEntries = applyQueue.next(maxApplicableIndex());
+        for (var entry : committedEntries) {
             if (entry.type() != EntryType.NORMAL) {
                 pendingConfChanges.add(entry.index());
             }
         }
-        return new Ready(outbox.takeImmediate(), write, apply, outbox.takeReads(), outbox.takeFetches());
+        return new Ready(outbox.takeImmediate(), write, committedEntries, outbox.takeReads(), outbox.takeFetches());
     }
 
     private long maxApplicableIndex() {
-        return Math.min(writeTracker.safeCommit(members, log), writeTracker.durable());
+        return Math.min(writeTracker.safeCommit(members, log), writeTracker.durableIndex());
     }
 
     private boolean hasWrite() {
-        return writeTracker.written() < log.lastIndex()
+        return writeTracker.writtenIndex() < log.lastIndex()
                 || logReceiver.hasSnapshot()
                 || writeTracker.hardState().commit() != log.committed()
                 || hasNewTermOrVote();
@@ -694,12 +695,12 @@ public final class Raft {
     }
 
     private Ready.Write takeWrite() {
-        var entries = log.slice(writeTracker.written() + 1, log.lastIndex());
+        var entries = log.slice(writeTracker.writtenIndex() + 1, log.lastIndex());
         var snapshot = logReceiver.takeSnapshot();
         boolean sync = !entries.isEmpty() || snapshot != null || hasNewTermOrVote() || commitsTwoVoterConfChange();
         var hardState = new HardState(term, vote, log.committed());
-        var done = writeTracker.issue(hardState, log.lastIndex());
-        return new Ready.Write(hardState, entries, snapshot, outbox.takeAwaitingWrite(), done, sync);
+        var token = writeTracker.issue(hardState, log.lastIndex());
+        return new Ready.Write(hardState, entries, snapshot, outbox.takeAwaitingWrite(), token, sync);
     }
 
     private boolean commitsTwoVoterConfChange() {
@@ -714,7 +715,7 @@ public final class Raft {
     private Role role() {
         return switch (state) {
             case Follower _ -> Role.FOLLOWER;
-            case Candidate candidate -> candidate.ballot() == VoteKind.PRE_VOTE ? Role.PRE_CANDIDATE : Role.CANDIDATE;
+            case Candidate candidate -> candidate.voteKind() == VoteKind.PRE_VOTE ? Role.PRE_CANDIDATE : Role.CANDIDATE;
             case Leader _ -> Role.LEADER;
         };
     }

@@ -56,12 +56,12 @@ public record RaftConfig(
                 seed);
     }
 
-    public RaftConfig withPreVote(boolean on) {
+    public RaftConfig withPreVote(boolean enabled) {
         return new RaftConfig(
                 id,
                 electionTicks,
                 heartbeatTicks,
-                on,
+                enabled,
                 checkQuorum,
                 maxMessageBytes,
                 maxInflightMessages,
@@ -69,13 +69,13 @@ public record RaftConfig(
                 seed);
     }
 
-    public RaftConfig withCheckQuorum(boolean on) {
+    public RaftConfig withCheckQuorum(boolean enabled) {
         return new RaftConfig(
                 id,
                 electionTicks,
                 heartbeatTicks,
                 preVote,
-                on,
+                enabled,
                 maxMessageBytes,
                 maxInflightMessages,
                 maxUncommittedBytes,

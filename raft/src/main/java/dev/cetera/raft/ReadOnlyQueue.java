@@ -52,12 +52,12 @@ final class ReadOnlyQueue {
 
     /// Starts a new round if any read needs one. If this returns true, the caller must broadcast a heartbeat.
     boolean beginRound() {
-        boolean begins = roundDue;
-        if (begins) {
+        boolean wasDue = roundDue;
+        if (wasDue) {
             round++;
             roundDue = false;
         }
-        return begins;
+        return wasDue;
     }
 
     long round() {
@@ -70,22 +70,22 @@ final class ReadOnlyQueue {
     }
 
     /// Receives the confirmed reads, in order.
-    interface Confirmed {
-        void read(long from, byte[] context, long index);
+    interface ConfirmedReadListener {
+        void onConfirmed(long from, byte[] context, long index);
     }
 
     boolean isEmpty() {
         return pending.isEmpty();
     }
 
-    void confirm(Membership members, LongUnaryOperator ackedRound, Confirmed confirmed) {
+    void confirm(Membership members, LongUnaryOperator ackedRound, ConfirmedReadListener listener) {
         if (pending.isEmpty()) {
             return;
         }
         long confirmedRound = members.quorumValue(ackedRound);
         while (!pending.isEmpty() && pending.getFirst().round <= confirmedRound) {
             var read = pending.removeFirst();
-            confirmed.read(read.from, read.context, read.index);
+            listener.onConfirmed(read.from, read.context, read.index);
         }
     }
 

@@ -9,11 +9,11 @@ import java.util.stream.Stream;
 /// @param evicted the entries after `snapshot.index` that were left on disk, all committed; must not be modified
 /// @param entries the rest of the log, without gaps; entries after `hardState.commit` are uncommitted
 /// @param applied entries up to this index (or `snapshot.index`, if higher) are not delivered again; the configuration
-///     changes among them must be passed to [Raft#confChanged] before any other call
+///     changes among them must be passed to [Raft#applyConfChange] before any other call
 public record RecoveredState(
         HardState hardState, SnapshotMeta snapshot, LogOutline evicted, List<Entry> entries, long applied) {
     /// The state of a member without data, such as one that joins an existing cluster.
-    public static final RecoveredState NOTHING = new RecoveredState(HardState.NONE, SnapshotMeta.NONE, List.of(), 0);
+    public static final RecoveredState EMPTY = new RecoveredState(HardState.NONE, SnapshotMeta.NONE, List.of(), 0);
 
     public RecoveredState {
         entries = List.copyOf(entries);

@@ -13,16 +13,16 @@ sealed interface RoleState permits RoleState.Follower, RoleState.Candidate, Lead
         final Message.Campaign campaign;
 
         /// The sequence number of the write that persists the candidate's own vote. That vote counts only once durable.
-        final long ownVoteWrite;
+        final long ownVoteWriteSequence;
 
         private final Map<Long, Quorum.Vote> votes = new HashMap<>();
 
-        Candidate(Message.Campaign campaign, long ownVoteWrite) {
+        Candidate(Message.Campaign campaign, long ownVoteWriteSequence) {
             this.campaign = campaign;
-            this.ownVoteWrite = ownVoteWrite;
+            this.ownVoteWriteSequence = ownVoteWriteSequence;
         }
 
-        Message.VoteKind ballot() {
+        Message.VoteKind voteKind() {
             return campaign == Message.Campaign.PRE_VOTE ? Message.VoteKind.PRE_VOTE : Message.VoteKind.VOTE;
         }
 

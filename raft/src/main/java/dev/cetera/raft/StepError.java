@@ -10,12 +10,12 @@ public record StepError(Reason reason, long from, String text) {
         /// The message is addressed to another member, or has no sender.
         MISDIRECTED,
         /// The sender has this member's ID, which means that two members share it.
-        OWN_IDENTITY,
+        DUPLICATE_MEMBER_ID,
         /// The message is inconsistent: for example, it has a gap in its entries, a decreasing term or a
         /// negative index.
-        IMPOSSIBLE,
+        MALFORMED,
         /// The term is so far ahead that it could overflow.
-        TERM_OUT_OF_REACH,
+        TERM_TOO_HIGH,
         /// The message conflicts with a committed entry, which means that one of the logs is corrupt.
         CONFLICTS_WITH_COMMITTED,
         /// The commit index is beyond this member's last index, which means that one of the logs was corrupted or lost.
@@ -23,6 +23,6 @@ public record StepError(Reason reason, long from, String text) {
         /// The message comes from a second leader in the same term.
         SECOND_LEADER,
         /// The message acknowledges or rejects an index beyond this leader's last index.
-        BEYOND_THE_LOG
+        INDEX_OUT_OF_RANGE
     }
 }

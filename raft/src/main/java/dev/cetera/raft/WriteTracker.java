@@ -15,26 +15,26 @@ import java.util.ArrayDeque;
 ///
 /// When write 1 completes the entry is on disk, but write 2 is about to overwrite it.
 final class WriteTracker {
-    private static final class Outstanding {
+    private static final class OutstandingWrite {
         final long sequence;
         final long commit;
         long durableIndex;
 
-        Outstanding(long sequence, long commit, long durableIndex) {
+        OutstandingWrite(long sequence, long commit, long durableIndex) {
             this.sequence = sequence;
             this.commit = commit;
             this.durableIndex = durableIndex;
         }
     }
 
-    private final ArrayDeque<Outstanding> outstanding = new ArrayDeque<>();
-    private long issued;
+    private final ArrayDeque<OutstandingWrite> outstanding = new ArrayDeque<>();
+    private long lastIssuedSequence;
 
     /// The highest index included in an issued write.
-    private long written;
+    private long writtenIndex;
 
     /// The highest index up to which the current log is known to be durable. Invariant: `durable <= written`.
-    private long durable;
+    private long durableIndex;
 
     /// The highest commit index known to be durable.
     private long durableCommit;
@@ -44,16 +44,16 @@ final class WriteTracker {
     WriteTracker(HardState hardState, long lastIndex) {
         this.hardState = hardState;
         durableCommit = hardState.commit();
-        written = lastIndex;
-        durable = lastIndex;
+        writtenIndex = lastIndex;
+        durableIndex = lastIndex;
     }
 
-    long written() {
-        return written;
+    long writtenIndex() {
+        return writtenIndex;
     }
 
-    long durable() {
-        return durable;
+    long durableIndex() {
+        return durableIndex;
     }
 
     long durableCommit() {
@@ -68,9 +68,9 @@ final class WriteTracker {
     /// Applied entries are never withheld, although the change that led to two voters did not wait for durability.
     /// Otherwise a member that is two configurations behind could be elected as a second leader.
     long safeCommit(Membership members, Log log) {
-        long safe = Math.max(durableCommit, log.applied());
-        boolean withhold = members.hasTwoVoters() && log.hasConfChange(safe + 1, log.committed());
-        return withhold ? Math.min(safe, log.committed()) : log.committed();
+        long safeIndex = Math.max(durableCommit, log.applied());
+        boolean withhold = members.hasTwoVoters() && log.hasConfChange(safeIndex + 1, log.committed());
+        return withhold ? Math.min(safeIndex, log.committed()) : log.committed();
     }
 
     /// Returns the hard state of the last issued write.
@@ -79,14 +79,14 @@ final class WriteTracker {
     }
 
     /// Returns the sequence number of the next write.
-    long next() {
-        return issued + 1;
+    long nextSequence() {
+        return lastIssuedSequence + 1;
     }
 
-    /// Returns the sequence number of the oldest write that is not durable, or [#next] if all are.
-    long oldestOutstanding() {
+    /// Returns the sequence number of the oldest write that is not durable, or [#nextSequence] if all are.
+    long oldestOutstandingSequence() {
         var oldest = outstanding.peekFirst();
-        return oldest == null ? next() : oldest.sequence;
+        return oldest == null ? nextSequence() : oldest.sequence;
     }
 
     boolean isIdle() {
@@ -94,36 +94,36 @@ final class WriteTracker {
     }
 
     /// Records that the log was truncated from `index` on.
-    void truncatedFrom(long index) {
+    void onTruncated(long index) {
         for (var write : outstanding) {
             write.durableIndex = Math.min(write.durableIndex, index - 1);
         }
-        written = Math.min(written, index - 1);
-        durable = Math.min(durable, index - 1);
+        writtenIndex = Math.min(writtenIndex, index - 1);
+        durableIndex = Math.min(durableIndex, index - 1);
     }
 
     /// Records that a snapshot has replaced the log. Only the previously committed entries still count as durable.
-    void restored(SnapshotMeta snapshot, long committedBefore) {
-        truncatedFrom(committedBefore + 1);
-        written = snapshot.index();
+    void onSnapshotRestored(SnapshotMeta snapshot, long committedBefore) {
+        onTruncated(committedBefore + 1);
+        writtenIndex = snapshot.index();
     }
 
     /// Registers a write that covers the log up to `lastIndex`, and returns its completion token.
     Persisted issue(HardState state, long lastIndex) {
-        issued++;
-        outstanding.addLast(new Outstanding(issued, state.commit(), lastIndex));
-        written = lastIndex;
+        lastIssuedSequence++;
+        outstanding.addLast(new OutstandingWrite(lastIssuedSequence, state.commit(), lastIndex));
+        writtenIndex = lastIndex;
         hardState = state;
-        return new Persisted(state.term(), lastIndex, issued);
+        return new Persisted(state.term(), lastIndex, lastIssuedSequence);
     }
 
-    void persisted(Persisted done) {
-        if (done.sequence() > issued) {
-            throw new IllegalStateException(done + " was never handed out, the last write was " + issued);
+    void onPersisted(Persisted token) {
+        if (token.sequence() > lastIssuedSequence) {
+            throw new IllegalStateException(token + " was never handed out, the last write was " + lastIssuedSequence);
         }
-        while (!outstanding.isEmpty() && outstanding.getFirst().sequence <= done.sequence()) {
+        while (!outstanding.isEmpty() && outstanding.getFirst().sequence <= token.sequence()) {
             var write = outstanding.removeFirst();
-            durable = Math.max(durable, write.durableIndex);
+            durableIndex = Math.max(durableIndex, write.durableIndex);
             durableCommit = Math.max(durableCommit, write.commit);
         }
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class CommitTest {
     private static final int SEEDS = 1500;
 
-    private static ConfState conf(Random random) {
+    private static ConfState randomConf(Random random) {
         var voters = new ArrayList<>(List.of(1L));
         var outgoing = new ArrayList<Long>();
         var learners = new ArrayList<Long>();
@@ -36,43 +36,47 @@ final class CommitTest {
         return new ConfState(voters, learners, outgoing, List.of(), false);
     }
 
-    private static boolean isOnMajority(List<Long> voters, Map<Long, Long> has, long index) {
-        return voters.stream().filter(id -> has.getOrDefault(id, 0L) >= index).count() * 2 > voters.size();
+    private static boolean isOnMajority(List<Long> voters, Map<Long, Long> matchIndexes, long index) {
+        return voters.stream()
+                                .filter(id -> matchIndexes.getOrDefault(id, 0L) >= index)
+                                .count()
+                        * 2
+                > voters.size();
     }
 
     /// The last entry of the leader's own term that is on a majority of each half.
-    private static long obviouslyCommitted(Raft leader, long before, Map<Long, Long> has) {
+    private static long referenceCommitIndex(Raft leader, long previousCommit, Map<Long, Long> matchIndexes) {
         var conf = leader.confState();
-        for (long index = leader.lastIndex(); index > before; index--) {
-            boolean ofItsTerm = leader.termAt(index) == leader.status().term();
-            boolean agreed = isOnMajority(conf.voters(), has, index)
-                    && (conf.votersOutgoing().isEmpty() || isOnMajority(conf.votersOutgoing(), has, index));
-            if (ofItsTerm && agreed) {
+        for (long index = leader.lastIndex(); index > previousCommit; index--) {
+            boolean isCurrentTerm = leader.termAt(index) == leader.status().term();
+            boolean hasQuorum = isOnMajority(conf.voters(), matchIndexes, index)
+                    && (conf.votersOutgoing().isEmpty() || isOnMajority(conf.votersOutgoing(), matchIndexes, index));
+            if (isCurrentTerm && hasQuorum) {
                 return index;
             }
         }
-        return before;
+        return previousCommit;
     }
 
     @Test
-    void aLeaderCommitsAsTheObviousVersionDoes() {
-        int moved = 0;
+    void leaderCommitIndexMatchesReferenceModel() {
+        int commitAdvances = 0;
         for (long seed : Seeds.range(0, SEEDS)) {
             var random = new Random(seed);
-            var conf = conf(random);
+            var conf = randomConf(random);
             var terms = random.longs(random.nextInt(5), 1, 4).sorted().toArray();
             var member = new IsolatedMember(RaftConfig.defaults(1, seed), IsolatedMember.recovered(conf, 0, 1, terms));
             member.raft.campaign();
             member.settle();
             for (long id = 2; id <= 7 && member.role() != Role.LEADER; id++) {
-                member.hears(IsolatedMember.vote(id, member.term()));
+                member.receive(IsolatedMember.vote(id, member.term()));
             }
             var raft = member.raft;
             assertThat(member.role()).as("seed %d: %s", seed, conf).isEqualTo(Role.LEADER);
             member.settle();
-            var has = new HashMap<Long, Long>();
-            has.put(1L, raft.lastIndex());
-            long committed = obviouslyCommitted(raft, 1, has);
+            var matchIndexes = new HashMap<Long, Long>();
+            matchIndexes.put(1L, raft.lastIndex());
+            long committed = referenceCommitIndex(raft, 1, matchIndexes);
             assertThat(raft.status().commit()).isEqualTo(committed);
             Ready.Write pending = null;
             for (int step = 0; step < 30; step++) {
@@ -81,8 +85,8 @@ final class CommitTest {
                     case 1 -> {
                         // The leader's own writes complete late.
                         if (pending != null) {
-                            raft.persisted(pending.done());
-                            has.put(1L, pending.done().index());
+                            raft.onPersisted(pending.token());
+                            matchIndexes.put(1L, pending.token().index());
                         }
                         pending = raft.ready().write();
                     }
@@ -90,17 +94,17 @@ final class CommitTest {
                         long id = 2L + random.nextInt(6);
                         long index = random.nextLong(raft.lastIndex() + 1);
                         raft.step(IsolatedMember.accepted(id, member.term(), index));
-                        has.merge(id, index, Math::max);
+                        matchIndexes.merge(id, index, Math::max);
                     }
                 }
-                long now = obviouslyCommitted(raft, committed, has);
-                moved += now > committed ? 1 : 0;
-                committed = now;
+                long expectedCommit = referenceCommitIndex(raft, committed, matchIndexes);
+                commitAdvances += expectedCommit > committed ? 1 : 0;
+                committed = expectedCommit;
                 assertThat(raft.status().commit())
-                        .as("seed %d, step %d: %s has %s", seed, step, conf, has)
+                        .as("seed %d, step %d: %s has %s", seed, step, conf, matchIndexes)
                         .isEqualTo(committed);
             }
         }
-        assertThat(moved).isGreaterThan(SEEDS);
+        assertThat(commitAdvances).isGreaterThan(SEEDS);
     }
 }

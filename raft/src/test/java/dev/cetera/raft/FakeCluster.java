@@ -14,33 +14,33 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// Members connected by an in-memory network. The test drives all ticks, deliveries, writes and applies. After each
-/// step, the [Checker] checks the affected member. Confined to the test's thread.
+/// step, the [InvariantChecker] checks the affected member. Confined to the test's thread.
 final class FakeCluster {
-    final Checker checker;
+    final InvariantChecker checker;
     final List<Message> inFlight = new ArrayList<>();
     private final TreeMap<Long, FakeMember> members = new TreeMap<>();
 
     /// Receives every event, for transcripts.
     @Nullable
-    Consumer<String> witness;
+    Consumer<String> tracer;
 
-    private final Map<Long, String> stances = new HashMap<>();
+    private final Map<Long, String> lastStatusLines = new HashMap<>();
 
     /// Whether messages from one member to another are dropped.
-    BiPredicate<Long, Long> cut = (from, to) -> false;
+    BiPredicate<Long, Long> isPartitioned = (from, to) -> false;
 
     /// Transforms a message in transit, or returns null to drop it.
     @FunctionalInterface
-    interface Fate {
+    interface MessageFilter {
         @Nullable
-        Message of(Message message);
+        Message apply(Message message);
     }
 
-    Fate fate = message -> message;
+    MessageFilter messageFilter = message -> message;
 
     /// Sees each message that a member sends, and carries out deliveries and applies.
     interface Observer {
-        default void sent(FakeMember member, Message message) {}
+        default void onSent(FakeMember member, Message message) {}
 
         default void deliver(FakeMember member, Message message) {
             member.raft().step(message);
@@ -54,23 +54,23 @@ final class FakeCluster {
     Observer observer = new Observer() {};
 
     FakeCluster() {
-        this(Checker.Trust.FULL);
+        this(InvariantChecker.Trust.FULL);
     }
 
-    FakeCluster(Checker.Trust trust) {
-        checker = new Checker(this, trust);
+    FakeCluster(InvariantChecker.Trust trust) {
+        checker = new InvariantChecker(this, trust);
     }
 
     /// Adds a member. An initial member starts with the bootstrap entries, any other with an empty log.
-    void add(RaftConfig config, long... founders) {
-        List<Entry> log = LongStream.range(0, founders.length)
+    void add(RaftConfig config, long... initialMembers) {
+        List<Entry> log = LongStream.range(0, initialMembers.length)
                 .mapToObj(i -> new Entry(
                         1,
                         i + 1,
                         EntryType.CONF_CHANGE,
-                        FakeMember.encode(ConfChange.Type.ADD_NODE, founders[(int) i])))
+                        FakeMember.encode(ConfChange.Type.ADD_NODE, initialMembers[(int) i])))
                 .toList();
-        var hardState = founders.length == 0 ? HardState.NONE : new HardState(1, 0, founders.length);
+        var hardState = initialMembers.length == 0 ? HardState.NONE : new HardState(1, 0, initialMembers.length);
         members.put(config.id(), new FakeMember(this, config, hardState, log));
     }
 
@@ -82,14 +82,14 @@ final class FakeCluster {
         return members.values();
     }
 
-    List<FakeMember> up() {
+    List<FakeMember> runningMembers() {
         return members.values().stream().filter(FakeMember::isUp).toList();
     }
 
     @Nullable
     FakeMember leader() {
         FakeMember newest = null;
-        for (var member : up()) {
+        for (var member : runningMembers()) {
             var status = member.raft().status();
             if (status.role() == Role.LEADER
                     && (newest == null || newest.raft().status().term() < status.term())) {
@@ -100,23 +100,23 @@ final class FakeCluster {
     }
 
     void send(Message message) {
-        checker.sent(message);
+        checker.onSent(message);
         inFlight.add(message);
-        tell(() -> Transcript.describe(message));
+        trace(() -> Transcript.describe(message));
     }
 
-    void tell(Supplier<String> what) {
-        if (witness != null) {
-            witness.accept(what.get());
+    void trace(Supplier<String> event) {
+        if (tracer != null) {
+            tracer.accept(event.get());
         }
     }
 
-    void touched(FakeMember member) {
+    void checkAndTrace(FakeMember member) {
         checker.check(member);
-        if (witness != null && member.isUp()) {
-            String stance = Transcript.stance(member.raft().status());
-            if (!stance.equals(stances.put(member.id, stance))) {
-                witness.accept(stance);
+        if (tracer != null && member.isUp()) {
+            String statusLine = Transcript.describeStatus(member.raft().status());
+            if (!statusLine.equals(lastStatusLines.put(member.id, statusLine))) {
+                tracer.accept(statusLine);
             }
         }
     }
@@ -125,26 +125,26 @@ final class FakeCluster {
     void deliver(int position) {
         var message = inFlight.remove(position);
         var to = members.get(message.to());
-        var arrived = cut.test(message.from(), message.to()) ? null : fate.of(message);
-        boolean arrives = arrived != null && to != null && to.isUp();
-        if (arrived != null && to != null && to.isUp()) {
-            observer.deliver(to, arrived);
-            touched(to);
+        var filtered = isPartitioned.test(message.from(), message.to()) ? null : messageFilter.apply(message);
+        boolean isDelivered = filtered != null && to != null && to.isUp();
+        if (filtered != null && to != null && to.isUp()) {
+            observer.deliver(to, filtered);
+            checkAndTrace(to);
         }
-        reportSnapshot(message, arrives);
+        reportSnapshot(message, isDelivered);
     }
 
-    void lose(int position) {
+    void drop(int position) {
         reportSnapshot(inFlight.remove(position), false);
     }
 
-    private void reportSnapshot(Message message, boolean arrived) {
+    private void reportSnapshot(Message message, boolean isDelivered) {
         var from = members.get(message.from());
         if (message instanceof Message.InstallSnapshot && from != null && from.isUp()) {
-            if (arrived) {
-                from.raft().snapshotSent(message.to());
+            if (isDelivered) {
+                from.raft().reportSnapshotSent(message.to());
             } else {
-                from.raft().snapshotFailed(message.to());
+                from.raft().reportSnapshotFailed(message.to());
             }
         }
     }
@@ -154,23 +154,23 @@ final class FakeCluster {
         boolean busy = true;
         while (busy) {
             busy = false;
-            for (var member : up()) {
-                member.work();
-                while (!member.outstanding.isEmpty()) {
+            for (var member : runningMembers()) {
+                member.processReady();
+                while (!member.pendingWrites.isEmpty()) {
                     member.persistOne();
-                    member.work();
+                    member.processReady();
                 }
-                while (member.hasWork()) {
+                while (member.hasPendingApply()) {
                     observer.apply(member);
-                    member.work();
+                    member.processReady();
                 }
-                busy |= member.scan() || !member.fetches.isEmpty();
+                busy |= member.supplyOlderEntries() || !member.fetches.isEmpty();
                 while (!member.fetches.isEmpty()) {
                     member.fetchOne();
                 }
-                busy |= !member.outstanding.isEmpty();
+                busy |= !member.pendingWrites.isEmpty();
             }
-            for (int waiting = inFlight.size(); waiting > 0; waiting--) {
+            for (int remaining = inFlight.size(); remaining > 0; remaining--) {
                 deliver(0);
                 busy = true;
             }

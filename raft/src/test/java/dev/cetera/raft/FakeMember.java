@@ -17,24 +17,24 @@ import org.jspecify.annotations.Nullable;
 /// the applied entries. Confined to the test's thread.
 final class FakeMember {
     /// A deliberate violation of the caller's contract with [Raft].
-    enum Sabotage {
+    enum InjectedBug {
         NONE,
         /// Reports writes as durable as soon as they are issued.
-        REPORTS_TOO_EARLY,
+        REPORT_BEFORE_DURABLE,
         /// Sends the messages that depend on a write before it is durable.
-        SENDS_TOO_EARLY
+        SEND_BEFORE_DURABLE
     }
 
     /// A task for the state machine. Tasks run in order.
-    private sealed interface Work {
-        record Apply(Entry entry) implements Work {}
+    private sealed interface ApplyTask {
+        record Apply(Entry entry) implements ApplyTask {}
 
-        record Restore(Snapshot snapshot) implements Work {}
+        record Restore(Snapshot snapshot) implements ApplyTask {}
     }
 
     final long id;
     final FakeCluster cluster;
-    Sabotage sabotage = Sabotage.NONE;
+    InjectedBug injectedBug = InjectedBug.NONE;
     private RaftConfig config;
     private @Nullable Raft raft;
 
@@ -42,7 +42,7 @@ final class FakeMember {
     HardState hardState;
     Snapshot snapshot = new Snapshot(SnapshotMeta.NONE, ByteBuffer.allocate(8).array());
     final List<Entry> entries = new ArrayList<>();
-    final ArrayDeque<Ready.Write> outstanding = new ArrayDeque<>();
+    final ArrayDeque<Ready.Write> pendingWrites = new ArrayDeque<>();
 
     /// The entries before `entries`, which a local snapshot covers.
     private final List<Entry> history = new ArrayList<>();
@@ -53,10 +53,10 @@ final class FakeMember {
     /// Whether a start leaves committed entries on disk, and finds the history on demand.
     boolean evicts;
 
-    private @Nullable LogOutline older;
+    private @Nullable LogOutline olderEntries;
 
     // State machine
-    private final ArrayDeque<Work> work = new ArrayDeque<>();
+    private final ArrayDeque<ApplyTask> applyQueue = new ArrayDeque<>();
     long applied;
     long digest;
 
@@ -86,19 +86,20 @@ final class FakeMember {
 
     // Lifecycle
 
-    /// Loses all volatile state. The first `kept` outstanding writes reach the disk, and so do the first `tornEntries`
+    /// Loses all volatile state. The first `keptWrites` outstanding writes reach the disk, and so do the first
+    /// `tornEntries`
     /// entries of the next one, without its hard state.
-    void crash(int kept, int tornEntries) {
-        for (int i = 0; i < kept && !outstanding.isEmpty(); i++) {
-            put(outstanding.removeFirst());
+    void crash(int keptWrites, int tornEntries) {
+        for (int i = 0; i < keptWrites && !pendingWrites.isEmpty(); i++) {
+            persist(pendingWrites.removeFirst());
         }
-        var torn = outstanding.peekFirst();
-        if (torn != null && torn.snapshot() == null) {
-            torn.entries().stream().limit(tornEntries).forEach(this::put);
+        var tornWrite = pendingWrites.peekFirst();
+        if (tornWrite != null && tornWrite.snapshot() == null) {
+            tornWrite.entries().stream().limit(tornEntries).forEach(this::persist);
         }
-        outstanding.clear();
+        pendingWrites.clear();
         fetches.clear();
-        work.clear();
+        applyQueue.clear();
         raft = null;
     }
 
@@ -116,7 +117,7 @@ final class FakeMember {
         start(applied, seed);
     }
 
-    private void start(long from, long seed) {
+    private void start(long appliedIndex, long seed) {
         config = new RaftConfig(
                 id,
                 config.electionTicks(),
@@ -134,43 +135,43 @@ final class FakeMember {
                 .filter(entry -> evicts && entry.index() <= hardState.commit())
                 .forEach(evicted::append);
         var loaded = log.subList((int) (evicted.lastIndex() - base), log.size());
-        raft = new Raft(config, new RecoveredState(hardState, snapshot.meta(), evicted, loaded, from));
-        older = null;
+        raft = new Raft(config, new RecoveredState(hardState, snapshot.meta(), evicted, loaded, appliedIndex));
+        olderEntries = null;
         if (evicts && !history.isEmpty()) {
-            older = new LogOutline(
+            olderEntries = new LogOutline(
                     history.getFirst().index(), history.getFirst().term());
-            history.stream().skip(1).forEach(older::append);
+            history.stream().skip(1).forEach(olderEntries::append);
             raft.expectOlderEntries();
         }
         log.stream()
-                .filter(entry -> entry.index() <= from && entry.type() != EntryType.NORMAL)
-                .forEach(this::confChanged);
-        cluster.touched(this);
+                .filter(entry -> entry.index() <= appliedIndex && entry.type() != EntryType.NORMAL)
+                .forEach(this::applyIfConfChange);
+        cluster.checkAndTrace(this);
     }
 
     // Processing raft's output
 
-    void work() {
+    void processReady() {
         while (raft != null && raft.hasReady()) {
             var ready = raft.ready();
-            ready.send().forEach(this::send);
+            ready.messages().forEach(this::send);
             var write = ready.write();
             if (write != null) {
-                cluster.checker.written(this, write);
-                cluster.tell(() -> Transcript.describe(id, write));
-                outstanding.add(write);
-                if (sabotage == Sabotage.SENDS_TOO_EARLY) {
-                    write.then().forEach(this::send);
+                cluster.checker.onWrite(this, write);
+                cluster.trace(() -> Transcript.describe(id, write));
+                pendingWrites.add(write);
+                if (injectedBug == InjectedBug.SEND_BEFORE_DURABLE) {
+                    write.messagesAfterWrite().forEach(this::send);
                 }
-                if (sabotage == Sabotage.REPORTS_TOO_EARLY) {
-                    raft.persisted(write.done());
+                if (injectedBug == InjectedBug.REPORT_BEFORE_DURABLE) {
+                    raft.onPersisted(write.token());
                 }
             }
-            ready.apply().forEach(entry -> work.add(new Work.Apply(entry)));
+            ready.committedEntries().forEach(entry -> applyQueue.add(new ApplyTask.Apply(entry)));
             fetches.addAll(ready.fetches());
-            for (var read : ready.reads()) {
-                cluster.tell(() -> id + " answers read " + read.requestId() + ": index " + read.index());
-                cluster.checker.answered(this, read);
+            for (var read : ready.readStates()) {
+                cluster.trace(() -> id + " answers read " + read.requestId() + ": index " + read.index());
+                cluster.checker.onReadState(this, read);
             }
         }
     }
@@ -178,33 +179,33 @@ final class FakeMember {
     /// Completes the oldest fetch, with entries from the disk.
     void fetchOne() {
         var fetch = fetches.removeFirst();
-        var found = Stream.concat(history.stream(), entries.stream())
+        var fetchedEntries = Stream.concat(history.stream(), entries.stream())
                 .filter(entry -> entry.index() >= fetch.from() && entry.index() <= fetch.to())
                 .limit(1 + fetch.maxBytes() / 50)
                 .toList();
-        if (found.isEmpty() || found.getFirst().index() != fetch.from()) {
-            assertThat(raft().fetchFailed(fetch))
+        if (fetchedEntries.isEmpty() || fetchedEntries.getFirst().index() != fetch.from()) {
+            assertThat(raft().onFetchFailed(fetch))
                     .as("%s is obsolete or for a peer", fetch)
                     .isTrue();
         } else {
-            assertThat(raft().fetched(fetch, found))
+            assertThat(raft().onFetched(fetch, fetchedEntries))
                     .as("%s matches the log", fetch)
                     .isTrue();
         }
-        cluster.touched(this);
+        cluster.checkAndTrace(this);
     }
 
     /// Supplies the history if raft waits for it, and returns whether it did.
-    boolean scan() {
+    boolean supplyOlderEntries() {
         boolean needed = raft().needsOlderEntries();
         if (needed) {
-            raft().addOlderEntries(older);
+            raft().addOlderEntries(olderEntries);
         }
         return needed;
     }
 
     private void send(Message message) {
-        cluster.observer.sent(this, message);
+        cluster.observer.onSent(this, message);
         if (message instanceof Message.InstallSnapshot install) {
             var meta = new SnapshotMeta(applied, raft().termAt(applied), raft().confState());
             cluster.send(
@@ -216,35 +217,35 @@ final class FakeMember {
 
     /// Makes the oldest outstanding write durable, and sends its messages.
     void persistOne() {
-        var write = outstanding.removeFirst();
-        put(write);
-        if (sabotage != Sabotage.SENDS_TOO_EARLY) {
-            write.then().forEach(this::send);
+        var write = pendingWrites.removeFirst();
+        persist(write);
+        if (injectedBug != InjectedBug.SEND_BEFORE_DURABLE) {
+            write.messagesAfterWrite().forEach(this::send);
         }
         if (write.snapshot() != null) {
-            work.add(new Work.Restore(write.snapshot()));
+            applyQueue.add(new ApplyTask.Restore(write.snapshot()));
         }
-        raft().persisted(write.done());
-        cluster.touched(this);
+        raft().onPersisted(write.token());
+        cluster.checkAndTrace(this);
     }
 
     void persistAll() {
-        while (!outstanding.isEmpty()) {
+        while (!pendingWrites.isEmpty()) {
             persistOne();
         }
     }
 
-    private void put(Ready.Write write) {
+    private void persist(Ready.Write write) {
         if (write.snapshot() != null) {
             snapshot = write.snapshot();
             entries.clear();
             history.clear();
         }
-        write.entries().forEach(this::put);
+        write.entries().forEach(this::persist);
         hardState = write.hardState();
     }
 
-    private void put(Entry entry) {
+    private void persist(Entry entry) {
         while (!entries.isEmpty() && entries.getLast().index() >= entry.index()) {
             entries.removeLast();
         }
@@ -259,67 +260,68 @@ final class FakeMember {
         return entries.stream().anyMatch(entry -> entry.index() == index && entry.term() == term);
     }
 
-    boolean hasWork() {
-        return !work.isEmpty();
+    boolean hasPendingApply() {
+        return !applyQueue.isEmpty();
     }
 
-    boolean hasChangeToApply() {
-        return work.stream()
-                .anyMatch(each -> each instanceof Work.Apply(var entry) && entry.type() != EntryType.NORMAL);
+    boolean hasPendingConfChange() {
+        return applyQueue.stream()
+                .anyMatch(task -> task instanceof ApplyTask.Apply(var entry) && entry.type() != EntryType.NORMAL);
     }
 
     void applyOne() {
-        switch (work.removeFirst()) {
-            case Work.Apply(var entry) -> {
+        switch (applyQueue.removeFirst()) {
+            case ApplyTask.Apply(var entry) -> {
                 if (entry.index() != applied + 1) {
                     throw new AssertionError("member " + id + " applies " + entry + " after " + applied);
                 }
-                cluster.tell(() -> id + " applies " + Transcript.describe(entry));
+                cluster.trace(() -> id + " applies " + Transcript.describe(entry));
                 digest = digest * 31 + Arrays.hashCode(entry.data()) + entry.term();
                 applied = entry.index();
-                boolean belonged = belongs();
-                confChanged(entry);
-                removed = belonged && !belongs();
-                cluster.checker.applied(this, entry);
+                boolean wasMember = isMember();
+                applyIfConfChange(entry);
+                removed = wasMember && !isMember();
+                cluster.checker.onApplied(this, entry);
             }
-            case Work.Restore(var from) -> {
-                cluster.tell(() -> id + " restores the state at " + from.meta().index());
-                applied = from.meta().index();
-                digest = ByteBuffer.wrap(from.data()).getLong();
-                cluster.checker.restored(this);
+            case ApplyTask.Restore(var restoredSnapshot) -> {
+                cluster.trace(() ->
+                        id + " restores the state at " + restoredSnapshot.meta().index());
+                applied = restoredSnapshot.meta().index();
+                digest = ByteBuffer.wrap(restoredSnapshot.data()).getLong();
+                cluster.checker.onSnapshotRestored(this);
             }
         }
-        raft().applied(applied);
-        cluster.touched(this);
+        raft().appliedTo(applied);
+        cluster.checkAndTrace(this);
     }
 
-    private void confChanged(Entry entry) {
+    private void applyIfConfChange(Entry entry) {
         switch (entry.type()) {
             case NORMAL -> {}
-            case CONF_CHANGE -> raft().confChanged(decode(entry.data()));
-            case CONF_CHANGE_V2 -> raft().confChanged(decodeV2(entry.data()));
+            case CONF_CHANGE -> raft().applyConfChange(decode(entry.data()));
+            case CONF_CHANGE_V2 -> raft().applyConfChange(decodeV2(entry.data()));
         }
     }
 
-    private boolean belongs() {
+    private boolean isMember() {
         var conf = raft().confState();
         return conf.voters().contains(id)
                 || conf.votersOutgoing().contains(id)
                 || conf.learners().contains(id);
     }
 
-    /// Takes a snapshot and compacts the log, except for `keep` entries.
-    void compact(long keep) {
+    /// Takes a snapshot and compacts the log, except for `keepEntries` entries.
+    void compact(long keepEntries) {
         boolean installing = applied < raft().firstIndex() - 1;
-        if (applied > snapshot.meta().index() && work.isEmpty() && outstanding.isEmpty() && !installing) {
+        if (applied > snapshot.meta().index() && applyQueue.isEmpty() && pendingWrites.isEmpty() && !installing) {
             var meta = new SnapshotMeta(applied, raft().termAt(applied), raft().confState());
             snapshot = new Snapshot(meta, encode(digest));
             entries.stream().filter(entry -> entry.index() <= applied).forEach(history::add);
             entries.removeIf(entry -> entry.index() <= applied);
-            if (evicts && keep > 0) {
-                raft().evictBehind(applied, keep - 1, Long.MAX_VALUE);
+            if (evicts && keepEntries > 0) {
+                raft().evictBehind(applied, keepEntries - 1, Long.MAX_VALUE);
             } else {
-                raft().compact(Math.max(0, applied - keep));
+                raft().compact(Math.max(0, applied - keepEntries));
             }
         }
     }
@@ -356,7 +358,7 @@ final class FakeMember {
     static ConfChangeV2 decodeV2(byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);
         if (text.isEmpty()) {
-            return ConfChangeV2.LEAVE;
+            return ConfChangeV2.LEAVE_JOINT;
         }
         var transition = switch (text.charAt(0)) {
             case '!' -> ConfChangeV2.Transition.JOINT_EXPLICIT;
@@ -365,9 +367,9 @@ final class FakeMember {
         };
         String list = transition == ConfChangeV2.Transition.AUTO ? text : text.substring(1);
         var singles = new ArrayList<ConfChangeV2.Single>();
-        for (String each : list.split(",", -1)) {
-            var one = decode(each.getBytes(StandardCharsets.UTF_8));
-            singles.add(new ConfChangeV2.Single(one.type(), one.nodeId()));
+        for (String part : list.split(",", -1)) {
+            var change = decode(part.getBytes(StandardCharsets.UTF_8));
+            singles.add(new ConfChangeV2.Single(change.type(), change.nodeId()));
         }
         return new ConfChangeV2(transition, singles, Entry.NO_DATA);
     }
@@ -383,6 +385,6 @@ final class FakeMember {
     }
 
     int tornEntries(RandomGenerator random) {
-        return outstanding.isEmpty() ? 0 : random.nextInt(3);
+        return pendingWrites.isEmpty() ? 0 : random.nextInt(3);
     }
 }

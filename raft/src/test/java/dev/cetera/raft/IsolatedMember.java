@@ -6,35 +6,35 @@ import java.util.List;
 /// Member 1 of a cluster in which the test plays all other members. Writes and applies complete immediately. Confined
 /// to the test thread.
 final class IsolatedMember {
-    static final ConfState THREE = ConfState.of(List.of(1L, 2L, 3L));
+    static final ConfState THREE_VOTERS = ConfState.of(List.of(1L, 2L, 3L));
     static final byte[] DATA = {7};
 
     final Raft raft;
     final List<Entry> applied = new ArrayList<>();
-    final List<Snapshot> restored = new ArrayList<>();
+    final List<Snapshot> restoredSnapshots = new ArrayList<>();
     final List<ReadState> reads = new ArrayList<>();
-    HardState remembered;
+    HardState persistedHardState;
 
     IsolatedMember(RaftConfig config, RecoveredState recovered) {
         raft = new Raft(config, recovered);
-        remembered = recovered.hardState();
+        persistedHardState = recovered.hardState();
     }
 
     /// A member of three whose log after a snapshot at 1/1 has entries of these terms.
     static IsolatedMember withLog(long... terms) {
-        return in(THREE, terms);
+        return withConf(THREE_VOTERS, terms);
     }
 
-    static IsolatedMember in(ConfState conf, long... terms) {
+    static IsolatedMember withConf(ConfState conf, long... terms) {
         return new IsolatedMember(RaftConfig.defaults(1, 1), recovered(conf, 0, 1, terms));
     }
 
     static RecoveredState recovered(ConfState conf, long vote, long commit, long... terms) {
         var log = new ArrayList<Entry>();
         long term = 1;
-        for (long each : terms) {
-            log.add(entry(each, log.size() + 2));
-            term = each;
+        for (long entryTerm : terms) {
+            log.add(entry(entryTerm, log.size() + 2));
+            term = entryTerm;
         }
         return new RecoveredState(new HardState(term, vote, commit), new SnapshotMeta(1, 1, conf), log, 1);
     }
@@ -64,7 +64,7 @@ final class IsolatedMember {
     }
 
     /// Delivers a message that must be accepted, and returns the messages sent in response.
-    List<Message> hears(Message message) {
+    List<Message> receive(Message message) {
         var stepError = raft.step(message);
         if (stepError != null) {
             throw new AssertionError(stepError.text());
@@ -77,19 +77,19 @@ final class IsolatedMember {
         var sent = new ArrayList<Message>();
         while (raft.hasReady()) {
             var ready = raft.ready();
-            sent.addAll(ready.send());
+            sent.addAll(ready.messages());
             var write = ready.write();
             if (write != null) {
-                remembered = write.hardState();
-                sent.addAll(write.then());
-                raft.persisted(write.done());
+                persistedHardState = write.hardState();
+                sent.addAll(write.messagesAfterWrite());
+                raft.onPersisted(write.token());
                 if (write.snapshot() != null) {
-                    restored.add(write.snapshot());
-                    raft.applied(write.snapshot().meta().index());
+                    restoredSnapshots.add(write.snapshot());
+                    raft.appliedTo(write.snapshot().meta().index());
                 }
             }
-            reads.addAll(ready.reads());
-            ready.apply().forEach(this::apply);
+            reads.addAll(ready.readStates());
+            ready.committedEntries().forEach(this::apply);
         }
         return sent;
     }
@@ -97,14 +97,14 @@ final class IsolatedMember {
     private void apply(Entry entry) {
         switch (entry.type()) {
             case NORMAL -> {}
-            case CONF_CHANGE -> raft.confChanged(FakeMember.decode(entry.data()));
-            case CONF_CHANGE_V2 -> raft.confChanged(FakeMember.decodeV2(entry.data()));
+            case CONF_CHANGE -> raft.applyConfChange(FakeMember.decode(entry.data()));
+            case CONF_CHANGE_V2 -> raft.applyConfChange(FakeMember.decodeV2(entry.data()));
         }
         applied.add(entry);
-        raft.applied(entry.index());
+        raft.appliedTo(entry.index());
     }
 
-    List<Message> timesOut() {
+    List<Message> tickUntilCandidate() {
         for (int tick = 0; tick < 20; tick++) {
             raft.tick();
             if (raft.status().role() == Role.CANDIDATE) {
@@ -115,12 +115,12 @@ final class IsolatedMember {
     }
 
     /// Makes this member the leader. On return it has sent its first entry to all peers.
-    IsolatedMember leads() {
+    IsolatedMember becomeLeader() {
         raft.campaign();
         settle();
         for (long voter : raft.confState().voters()) {
             if (raft.status().role() == Role.CANDIDATE && voter != 1) {
-                hears(vote(voter, term()));
+                receive(vote(voter, term()));
             }
         }
         if (raft.status().role() != Role.LEADER) {
@@ -150,11 +150,11 @@ final class IsolatedMember {
         return terms;
     }
 
-    static <T extends Message> T only(Class<T> type, List<Message> messages) {
-        var found = messages.stream().filter(type::isInstance).map(type::cast).toList();
-        if (found.size() != 1) {
+    static <T extends Message> T singleOfType(Class<T> type, List<Message> messages) {
+        var matches = messages.stream().filter(type::isInstance).map(type::cast).toList();
+        if (matches.size() != 1) {
             throw new AssertionError("one " + type.getSimpleName() + " in " + messages);
         }
-        return found.getFirst();
+        return matches.getFirst();
     }
 }

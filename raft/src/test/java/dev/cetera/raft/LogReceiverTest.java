@@ -14,18 +14,18 @@ final class LogReceiverTest {
     }
 
     @Test
-    void aCommitGetsNoResponseButARepeatedProbeDoes() {
-        assertThat(follower.hears(append(2, 2, 1, 1, 1, entry(2, 2)))).containsExactly(accepted(2, 2, 2));
+    void commitOnlyAppendGetsNoResponseButRepeatedProbeDoes() {
+        assertThat(follower.receive(append(2, 2, 1, 1, 1, entry(2, 2)))).containsExactly(accepted(2, 2, 2));
 
-        assertThat(follower.hears(append(2, 2, 2, 2, 2))).isEmpty();
+        assertThat(follower.receive(append(2, 2, 2, 2, 2))).isEmpty();
         assertThat(follower.commit()).isEqualTo(2);
-        assertThat(follower.hears(append(2, 2, 2, 2, 2))).containsExactly(accepted(2, 2, 2));
+        assertThat(follower.receive(append(2, 2, 2, 2, 2))).containsExactly(accepted(2, 2, 2));
     }
 
     @Test
-    void theCommitOfANewLeaderGetsAResponse() {
-        follower.hears(append(2, 2, 1, 1, 1, entry(2, 2)));
+    void commitOnlyAppendFromNewLeaderGetsResponse() {
+        follower.receive(append(2, 2, 1, 1, 1, entry(2, 2)));
 
-        assertThat(follower.hears(append(3, 3, 2, 2, 2))).containsExactly(accepted(3, 3, 2));
+        assertThat(follower.receive(append(3, 3, 2, 2, 2))).containsExactly(accepted(3, 3, 2));
     }
 }

@@ -44,7 +44,7 @@ final class LogTest {
     }
 
     @Test
-    void whatASnapshotMakesDispensableAgreesWithTheObviousVersion() {
+    void compactionIndexMatchesReferenceModel() {
         for (long seed : Seeds.range(0, 500)) {
             var random = new Random(seed);
             var log = logOfTerms();
@@ -60,25 +60,25 @@ final class LogTest {
             long keepEntries = random.nextInt(20);
             long keepBytes = random.nextInt(60);
             long base = log.base();
-            long obvious = Math.max(snapshot, base);
+            long expected = Math.max(snapshot, base);
             if (snapshot > base) {
-                obvious = LongStream.rangeClosed(base, snapshot)
+                expected = LongStream.rangeClosed(base, snapshot)
                         .filter(to -> snapshot - to <= keepEntries && log.bytesIn(to + 1, snapshot) <= keepBytes)
                         .findFirst()
                         .orElseThrow();
             }
             assertThat(Math.max(base, log.compactionIndex(snapshot, keepEntries, keepBytes)))
                     .as("seed " + seed)
-                    .isEqualTo(obvious);
+                    .isEqualTo(expected);
         }
     }
 
     @Test
-    void anyHistoryAgreesWithATree() {
+    void randomOperationsMatchTreeMapModel() {
         for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
             var log = logOfTerms();
-            var tree = new TreeMap<Long, Entry>();
+            var model = new TreeMap<Long, Entry>();
             long term = 1;
             for (int step = 0; step < 60; step++) {
                 long last = log.lastIndex();
@@ -88,30 +88,30 @@ final class LogTest {
                         for (int n = random.nextInt(40); n > 0; n--) {
                             var next = entry(term, log.lastIndex() + 1);
                             log.append(next);
-                            tree.put(next.index(), next);
+                            model.put(next.index(), next);
                         }
                     }
                     case 2 -> {
                         long from = last - random.nextInt(5);
                         if (from > log.committed() && from <= last) {
                             log.truncateFrom(from);
-                            tree.tailMap(from, true).clear();
+                            model.tailMap(from, true).clear();
                         }
                     }
                     default -> {
                         log.commitTo(log.committed() + (last - log.committed()) / 2);
-                        var out = log.nextCommittedEntries(last, 1 + random.nextInt(1000));
-                        out.forEach(entry -> assertThat(entry).isEqualTo(tree.get(entry.index())));
+                        var batch = log.nextCommittedEntries(last, 1 + random.nextInt(1000));
+                        batch.forEach(entry -> assertThat(entry).isEqualTo(model.get(entry.index())));
                         log.appliedTo(log.applying());
                         log.compact(Math.max(0, log.applied() - random.nextInt(50)));
-                        tree.headMap(log.base(), true).clear();
+                        model.headMap(log.base(), true).clear();
                     }
                 }
                 assertThat(log.slice(log.firstIndex(), log.lastIndex()))
                         .as("seed %d, step %d", seed, step)
-                        .containsExactlyElementsOf(tree.values());
+                        .containsExactlyElementsOf(model.values());
                 assertThat(log.bytes())
-                        .isEqualTo(tree.values().stream()
+                        .isEqualTo(model.values().stream()
                                 .mapToLong(e -> e.data().length)
                                 .sum());
             }
@@ -119,12 +119,12 @@ final class LogTest {
     }
 
     @Test
-    void theHintIsTheLastIndexWhoseTermIsNotHigher() {
+    void rejectHintIsLastIndexWhoseTermIsNotHigher() {
         var log = logOfTerms(1, 1, 2, 2, 5, 5);
-        assertThat(LongStream.rangeClosed(0, 6).map(term -> log.lastWithTermAtMost(6, term)))
+        assertThat(LongStream.rangeClosed(0, 6).map(term -> log.findConflictByTerm(6, term)))
                 .containsExactly(0L, 2L, 4L, 4L, 4L, 6L, 6L);
-        assertThat(log.lastWithTermAtMost(3, 9)).isEqualTo(3);
-        assertThat(log.lastWithTermAtMost(99, 9)).isEqualTo(6);
+        assertThat(log.findConflictByTerm(3, 9)).isEqualTo(3);
+        assertThat(log.findConflictByTerm(99, 9)).isEqualTo(6);
     }
 
     @Test
@@ -137,7 +137,7 @@ final class LogTest {
     }
 
     @Test
-    void whatWasCommittedIsNeverTakenBack() {
+    void committedEntriesAreNeverTruncatedOrUncommitted() {
         var log = logOfTerms(1, 1, 1);
         log.commitTo(2);
         assertThatThrownBy(() -> log.truncateFrom(2)).isInstanceOf(IllegalStateException.class);
@@ -149,14 +149,14 @@ final class LogTest {
     }
 
     @Test
-    void aGapOrAFallingTermIsABug() {
+    void appendThrowsOnIndexGapOrDecreasingTerm() {
         var log = logOfTerms(1, 2);
         assertThatThrownBy(() -> log.append(entry(2, 4))).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> log.append(entry(1, 3))).isInstanceOf(IllegalStateException.class);
     }
 
     @Test
-    void aListThatWasHandedOutNeverChanges() {
+    void sliceIsUnaffectedByLaterTruncation() {
         var log = logOfTerms(1, 1, 1);
         var slice = log.slice(1, 3);
         log.truncateFrom(2);

@@ -15,7 +15,7 @@ final class PaperClusterTest {
     private final FakeCluster cluster = new FakeCluster();
 
     /// Bootstraps a cluster without CheckQuorum, so that no leader lease blocks a campaign. Each append has one entry.
-    private void found(long... ids) {
+    private void bootstrap(long... ids) {
         for (long id : ids) {
             cluster.add(config(id), ids);
         }
@@ -34,7 +34,7 @@ final class PaperClusterTest {
         return member;
     }
 
-    private void heartbeats(long leader) {
+    private void sendHeartbeats(long leader) {
         for (int tick = 0; tick < 3; tick++) {
             cluster.member(leader).raft().tick();
             cluster.settle();
@@ -45,13 +45,13 @@ final class PaperClusterTest {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private void cutOff(long... ids) {
+    private void partition(long... ids) {
         var list = Arrays.stream(ids).boxed().toList();
-        cluster.cut = (from, to) -> list.contains(from) != list.contains(to);
+        cluster.isPartitioned = (from, to) -> list.contains(from) != list.contains(to);
     }
 
     private void heal() {
-        cluster.cut = (from, to) -> false;
+        cluster.isPartitioned = (from, to) -> false;
     }
 
     private static List<Long> terms(FakeMember member) {
@@ -66,39 +66,40 @@ final class PaperClusterTest {
 
     @Test
     void electionSafetyAtMostOneLeaderCanBeElectedInATerm() {
-        found(1, 2, 3, 4, 5);
+        bootstrap(1, 2, 3, 4, 5);
         cluster.member(1).raft().campaign();
         cluster.member(2).raft().campaign();
         cluster.settle();
-        var leaders = cluster.up().stream()
+        var leaders = cluster.runningMembers().stream()
                 .filter(member -> member.raft().status().role() == Role.LEADER)
                 .toList();
         assertThat(leaders).hasSizeLessThanOrEqualTo(1);
-        assertThat(cluster.up()).allMatch(member -> member.raft().status().term() == 2);
+        assertThat(cluster.runningMembers())
+                .allMatch(member -> member.raft().status().term() == 2);
     }
 
     @Test
-    void leaderAppendOnlyALeaderKeepsWhatANewerOneOverwrites() {
-        found(1, 2, 3);
-        var old = elect(1);
-        cutOff(1);
-        old.raft().propose(data("lost"));
+    void leaderAppendOnlyStaleLeaderKeepsItsLogUntilItStepsDown() {
+        bootstrap(1, 2, 3);
+        var oldLeader = elect(1);
+        partition(1);
+        oldLeader.raft().propose(data("lost"));
         cluster.settle();
-        var before = terms(old);
+        var before = terms(oldLeader);
         elect(2);
-        assertThat(old.raft().status().role()).isEqualTo(Role.LEADER);
-        assertThat(terms(old)).isEqualTo(before);
+        assertThat(oldLeader.raft().status().role()).isEqualTo(Role.LEADER);
+        assertThat(terms(oldLeader)).isEqualTo(before);
         heal();
-        heartbeats(2);
-        assertThat(old.raft().status().role()).isEqualTo(Role.FOLLOWER);
-        assertThat(terms(old)).isEqualTo(terms(cluster.member(2)));
+        sendHeartbeats(2);
+        assertThat(oldLeader.raft().status().role()).isEqualTo(Role.FOLLOWER);
+        assertThat(terms(oldLeader)).isEqualTo(terms(cluster.member(2)));
     }
 
     @Test
-    void logMatchingLogsThatAgreeSomewhereAgreeBeforeIt() {
-        found(1, 2, 3, 4, 5);
+    void logMatchingDivergedLogsConvergeAfterPartitionHeals() {
+        bootstrap(1, 2, 3, 4, 5);
         elect(1);
-        cutOff(1, 2);
+        partition(1, 2);
         cluster.member(1).raft().propose(data("a"));
         cluster.member(1).raft().propose(data("b"));
         cluster.settle();
@@ -106,15 +107,16 @@ final class PaperClusterTest {
         cluster.member(3).raft().propose(data("c"));
         cluster.settle();
         heal();
-        heartbeats(3);
-        assertThat(cluster.up()).allSatisfy(member -> assertThat(terms(member)).isEqualTo(terms(cluster.member(3))));
+        sendHeartbeats(3);
+        assertThat(cluster.runningMembers())
+                .allSatisfy(member -> assertThat(terms(member)).isEqualTo(terms(cluster.member(3))));
     }
 
     @Test
-    void leaderCompletenessWhoLacksACommittedEntryIsNotElected() {
-        found(1, 2, 3);
+    void leaderCompletenessCandidateWithoutCommittedEntryIsNotElected() {
+        bootstrap(1, 2, 3);
         elect(1);
-        cutOff(3);
+        partition(3);
         cluster.member(1).raft().propose(data("committed"));
         cluster.settle();
         cluster.member(1).crash(0, 0);
@@ -127,57 +129,63 @@ final class PaperClusterTest {
     }
 
     @Test
-    void stateMachineSafetyAllApplyTheSameAtAnIndex() {
-        found(1, 2, 3);
+    void stateMachineSafetyAllMembersApplySameEntryAtAnIndex() {
+        bootstrap(1, 2, 3);
         elect(1);
-        cutOff(1);
+        partition(1);
         cluster.member(1).raft().propose(data("never applied"));
         cluster.settle();
         elect(2);
         cluster.member(2).raft().propose(data("applied"));
         cluster.settle();
         heal();
-        heartbeats(2);
-        assertThat(cluster.up()).allMatch(member -> member.digest == cluster.member(2).digest);
-        assertThat(cluster.up()).allMatch(member -> member.applied == cluster.member(2).applied);
+        sendHeartbeats(2);
+        assertThat(cluster.runningMembers()).allMatch(member -> member.digest == cluster.member(2).digest);
+        assertThat(cluster.runningMembers()).allMatch(member -> member.applied == cluster.member(2).applied);
     }
 
     // ---- Figure 8, §5.4.2 ----
 
-    private static Message withoutEntriesOfItsTerm(Message message) {
+    private static Message withoutCurrentTermEntries(Message message) {
         if (!(message instanceof Message.Append append)) {
             return message;
         }
-        var old = append.entries().stream()
+        var olderEntries = append.entries().stream()
                 .takeWhile(entry -> entry.term() < append.term())
                 .toList();
         return new Message.Append(
-                append.to(), append.from(), append.term(), append.prevTerm(), append.prevIndex(), old, append.commit());
+                append.to(),
+                append.from(),
+                append.term(),
+                append.prevTerm(),
+                append.prevIndex(),
+                olderEntries,
+                append.commit());
     }
 
     /// Up to (c): S1 brings an entry of an older term to a majority; S5 has one of a term in between.
-    private long oldEntryOnAMajority() {
-        found(1, 2, 3, 4, 5);
+    private long replicateOldTermEntryToMajority() {
+        bootstrap(1, 2, 3, 4, 5);
         elect(1);
         long committed = cluster.checker.committed();
         // (a) S1 leads and gets its entry to S2 alone.
-        cutOff(1, 2);
+        partition(1, 2);
         cluster.member(1).raft().propose(data("of S1"));
         cluster.settle();
         cluster.member(1).crash(0, 0);
         // (b) S5 is elected by S3 and S4 and replicates its entry to no peer.
-        cluster.fate = message -> message instanceof Message.Append ? null : message;
+        cluster.messageFilter = message -> message instanceof Message.Append ? null : message;
         elect(5);
         cluster.member(5).crash(0, 0);
         // (c) S1 leads again and replicates the old entry to S3, but no entry of its new term.
         heal();
-        cluster.fate = PaperClusterTest::withoutEntriesOfItsTerm;
+        cluster.messageFilter = PaperClusterTest::withoutCurrentTermEntries;
         cluster.member(1).restart(FakeMember.StateAfterCrash.KEPT, 7);
-        cutOff(4);
+        partition(4);
         cluster.member(1).raft().campaign();
         cluster.settle();
         elect(1);
-        heartbeats(1);
+        sendHeartbeats(1);
         long index = committed + 1;
         assertThat(List.of(1L, 2L, 3L)).allMatch(id -> cluster.member(id).hasDurable(index, 2));
         assertThat(cluster.checker.committed()).isEqualTo(committed);
@@ -186,10 +194,10 @@ final class PaperClusterTest {
 
     @Test
     void figure8AnEntryOfAnOlderTermOnAMajorityMayStillBeOverwritten() {
-        long index = oldEntryOnAMajority();
+        long index = replicateOldTermEntryToMajority();
         cluster.member(1).crash(0, 0);
         heal();
-        cluster.fate = message -> message;
+        cluster.messageFilter = message -> message;
         cluster.member(5).restart(FakeMember.StateAfterCrash.KEPT, 8);
         cluster.member(5).raft().campaign();
         cluster.settle();
@@ -199,10 +207,10 @@ final class PaperClusterTest {
     }
 
     @Test
-    void figure8AnEntryOfTheLeadersOwnTermCommitsWhatIsBeforeIt() {
-        long index = oldEntryOnAMajority();
-        cluster.fate = message -> message;
-        heartbeats(1);
+    void figure8EntryOfCurrentTermCommitsEarlierEntries() {
+        long index = replicateOldTermEntryToMajority();
+        cluster.messageFilter = message -> message;
+        sendHeartbeats(1);
         assertThat(cluster.checker.committed()).isGreaterThan(index);
         cluster.member(1).crash(0, 0);
         heal();
@@ -217,21 +225,21 @@ final class PaperClusterTest {
     // ---- membership, §6 ----
 
     @Test
-    void aNewServerCatchesUpBeforeItVotes() {
-        found(1, 2, 3);
+    void learnerCatchesUpButDoesNotCountTowardQuorum() {
+        bootstrap(1, 2, 3);
         cluster.add(config(4));
         elect(1);
         cluster.member(1).propose(ConfChange.Type.ADD_LEARNER, 4);
         cluster.settle();
-        heartbeats(1);
+        sendHeartbeats(1);
         var learner = cluster.member(4);
         assertThat(learner.applied).isEqualTo(cluster.member(1).applied);
-        cutOff(3, 4);
+        partition(3, 4);
         long before = cluster.checker.committed();
         cluster.member(1).raft().propose(data("by two of three"));
         cluster.settle();
         assertThat(cluster.checker.committed()).isEqualTo(before + 1);
-        cutOff(2, 3);
+        partition(2, 3);
         cluster.member(1).raft().propose(data("the learner does not count"));
         cluster.settle();
         assertThat(cluster.checker.committed()).isEqualTo(before + 1);
@@ -239,42 +247,42 @@ final class PaperClusterTest {
 
     @Test
     void inAJointConfigurationBothMajoritiesMustAgree() {
-        found(1, 2, 3);
+        bootstrap(1, 2, 3);
         cluster.add(config(4));
         cluster.add(config(5));
         elect(1);
         assertThat(cluster.member(1).proposeV2("!+4,+5,-2,-3")).isInstanceOf(ProposalResult.Accepted.class);
         cluster.settle();
-        heartbeats(1);
+        sendHeartbeats(1);
         assertThat(cluster.member(1).raft().confState())
                 .isEqualTo(new ConfState(List.of(1L, 4L, 5L), List.of(), List.of(1L, 2L, 3L), List.of(), false));
         long before = cluster.checker.committed();
-        cutOff(4, 5);
+        partition(4, 5);
         cluster.member(1).raft().propose(data("a majority of the old ones"));
         cluster.settle();
         assertThat(cluster.checker.committed()).isEqualTo(before);
         heal();
-        heartbeats(1);
+        sendHeartbeats(1);
         assertThat(cluster.checker.committed()).isEqualTo(before + 1);
-        cutOff(2, 3);
+        partition(2, 3);
         cluster.member(1).raft().propose(data("a majority of the new ones"));
         cluster.settle();
         assertThat(cluster.checker.committed()).isEqualTo(before + 1);
-        cutOff(3, 5);
-        heartbeats(1);
+        partition(3, 5);
+        sendHeartbeats(1);
         assertThat(cluster.checker.committed()).isEqualTo(before + 2);
     }
 
     @Test
     void anElectionInAJointConfigurationNeedsBothMajorities() {
-        found(1, 2, 3);
+        bootstrap(1, 2, 3);
         cluster.add(config(4));
         cluster.add(config(5));
         elect(1);
         cluster.member(1).proposeV2("!+4,+5,-2,-3");
         cluster.settle();
-        heartbeats(1);
-        cutOff(4, 5);
+        sendHeartbeats(1);
+        partition(4, 5);
         cluster.member(2).raft().campaign();
         cluster.settle();
         assertThat(cluster.member(2).raft().status().role()).isEqualTo(Role.CANDIDATE);
@@ -292,7 +300,7 @@ final class PaperClusterTest {
         cluster.member(1).propose(ConfChange.Type.REMOVE_NODE, 1);
         assertThat(cluster.member(1).raft().status().role()).isEqualTo(Role.LEADER);
         cluster.settle();
-        heartbeats(1);
+        sendHeartbeats(1);
         assertThat(cluster.member(1).raft().status().role()).isEqualTo(Role.FOLLOWER);
         assertThat(cluster.leader()).isNotNull();
         assertThat(cluster.member(2).raft().confState()).isEqualTo(ConfState.of(List.of(2L, 3L)));
@@ -306,70 +314,70 @@ final class PaperClusterTest {
         }
         cluster.settle();
         var leader = elect(1);
-        cutOff(4);
+        partition(4);
         leader.propose(ConfChange.Type.REMOVE_NODE, 4);
         cluster.settle();
         heal();
         long term = leader.raft().status().term();
         for (int tick = 0; tick < 100; tick++) {
-            for (var member : cluster.up()) {
+            for (var member : cluster.runningMembers()) {
                 member.raft().tick();
                 cluster.settle();
             }
         }
         assertThat(cluster.member(4).raft().status().term()).isGreaterThan(term);
-        assertThat(leader.raft().status()).matches(now -> now.role() == Role.LEADER && now.term() == term);
+        assertThat(leader.raft().status()).matches(status -> status.role() == Role.LEADER && status.term() == term);
     }
 
     // ---- two voters ----
 
     @Test
-    void whoStaysOfTwoGoesOnAloneAlthoughTheOtherStopsAsSoonAsItKnows() {
-        found(1, 2);
-        var stays = elect(1);
-        stays.propose(ConfChange.Type.REMOVE_NODE, 2);
-        var goes = cluster.member(2);
-        for (int turn = 0; turn < 100 && !goes.removed; turn++) {
-            goes.work();
-            goes.persistAll();
-            while (goes.hasWork()) {
-                goes.applyOne();
+    void lastOfTwoVotersRecoversFromCrashAfterRemovedPeerStops() {
+        bootstrap(1, 2);
+        var survivor = elect(1);
+        survivor.propose(ConfChange.Type.REMOVE_NODE, 2);
+        var removedMember = cluster.member(2);
+        for (int round = 0; round < 100 && !removedMember.removed; round++) {
+            removedMember.processReady();
+            removedMember.persistAll();
+            while (removedMember.hasPendingApply()) {
+                removedMember.applyOne();
             }
             // The remaining voter persists a write only when the other one waits for it.
-            if (cluster.inFlight.isEmpty() && !goes.removed) {
-                stays.work();
-                stays.persistAll();
+            if (cluster.inFlight.isEmpty() && !removedMember.removed) {
+                survivor.processReady();
+                survivor.persistAll();
             }
-            stays.work();
+            survivor.processReady();
             while (!cluster.inFlight.isEmpty()) {
                 cluster.deliver(0);
             }
         }
-        assertThat(goes.removed).isTrue();
-        goes.crash(9, 0);
-        stays.crash(0, 0);
-        stays.restart(FakeMember.StateAfterCrash.LOST, 5);
+        assertThat(removedMember.removed).isTrue();
+        removedMember.crash(9, 0);
+        survivor.crash(0, 0);
+        survivor.restart(FakeMember.StateAfterCrash.LOST, 5);
         cluster.settle();
         elect(1);
-        assertThat(stays.raft().confState()).isEqualTo(ConfState.of(List.of(1L)));
+        assertThat(survivor.raft().confState()).isEqualTo(ConfState.of(List.of(1L)));
     }
 
     @Test
-    void whoHasTheEndOfTheLogAndDoesNotKnowThatItVotesBringsTheOtherUpToDate() {
-        found(1);
+    void nonVoterWithLongestLogUnblocksTwoVoterElection() {
+        bootstrap(1);
         cluster.add(config(2));
         elect(1);
         var first = cluster.member(1);
         var second = cluster.member(2);
         first.propose(ConfChange.Type.ADD_NODE, 2);
-        first.work();
+        first.processReady();
         first.persistAll();
-        first.work();
+        first.processReady();
         first.applyOne();
         // The new member gets the entries but not the commit index, and the leader's disk lags.
         first.raft().propose(data("ahead of its disk"));
-        for (int turn = 0; turn < 20; turn++) {
-            first.work();
+        for (int round = 0; round < 20; round++) {
+            first.processReady();
             cluster.inFlight.replaceAll(message -> message instanceof Message.Append append
                     ? new Message.Append(
                             append.to(),
@@ -383,7 +391,7 @@ final class PaperClusterTest {
             while (!cluster.inFlight.isEmpty()) {
                 cluster.deliver(0);
             }
-            second.work();
+            second.processReady();
             second.persistAll();
         }
         first.crash(0, 0);
@@ -393,7 +401,7 @@ final class PaperClusterTest {
         first.raft().campaign();
         cluster.settle();
         for (int tick = 0; tick < 60 && cluster.leader() == null; tick++) {
-            cluster.up().forEach(member -> member.raft().tick());
+            cluster.runningMembers().forEach(member -> member.raft().tick());
             cluster.settle();
         }
         assertThat(cluster.leader()).isNotNull();

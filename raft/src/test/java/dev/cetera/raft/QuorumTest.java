@@ -14,75 +14,75 @@ final class QuorumTest {
     private static final int SEEDS = 5_000;
 
     @Test
-    void reachedAgreesWithTheObviousVersion() {
+    void quorumValueMatchesReferenceModel() {
         for (long seed : Seeds.range(0, SEEDS)) {
             var random = new Random(seed);
             var members = randomMembers(random);
             Map<Long, Long> acked = new HashMap<>();
-            for (long id : members.all()) {
+            for (long id : members.memberIds()) {
                 acked.put(id, (long) random.nextInt(8));
             }
             assertThat(members.quorumValue(id -> acked.getOrDefault(id, 0L)))
                     .as("seed %d: %s %s", seed, members.conf(), acked)
-                    .isEqualTo(obviouslyReached(members.conf(), acked));
+                    .isEqualTo(referenceQuorumValue(members.conf(), acked));
         }
     }
 
     /// The largest value such that, in each set of voters, more than half have at least that.
-    private static long obviouslyReached(ConfState conf, Map<Long, Long> acked) {
+    private static long referenceQuorumValue(ConfState conf, Map<Long, Long> acked) {
         for (long value = 8; value > 0; value--) {
-            long least = value;
-            var having = acked.entrySet().stream()
-                    .filter(e -> e.getValue() >= least)
+            long threshold = value;
+            var supporters = acked.entrySet().stream()
+                    .filter(e -> e.getValue() >= threshold)
                     .map(Map.Entry::getKey)
                     .toList();
-            if (hasMajority(conf.voters(), having)
-                    && (conf.votersOutgoing().isEmpty() || hasMajority(conf.votersOutgoing(), having))) {
+            if (hasMajority(conf.voters(), supporters)
+                    && (conf.votersOutgoing().isEmpty() || hasMajority(conf.votersOutgoing(), supporters))) {
                 return value;
             }
         }
         return 0;
     }
 
-    private static boolean hasMajority(List<Long> voters, List<Long> having) {
-        return voters.stream().filter(having::contains).count() * 2 > voters.size();
+    private static boolean hasMajority(List<Long> voters, List<Long> supporters) {
+        return voters.stream().filter(supporters::contains).count() * 2 > voters.size();
     }
 
     @Test
-    void aVerdictAgreesWithTryingAllWaysToGoOn() {
+    void voteResultMatchesReferenceModel() {
         for (long seed : Seeds.range(0, SEEDS)) {
             var random = new Random(seed);
             var members = randomMembers(random);
-            Map<Long, Quorum.Vote> answers = new HashMap<>();
-            for (long id : members.all()) {
-                var possible = Quorum.Vote.values();
-                answers.put(id, possible[random.nextInt(possible.length)]);
+            Map<Long, Quorum.Vote> votes = new HashMap<>();
+            for (long id : members.memberIds()) {
+                var allVotes = Quorum.Vote.values();
+                votes.put(id, allVotes[random.nextInt(allVotes.length)]);
             }
-            assertThat(members.voteResult(id -> answers.getOrDefault(id, Quorum.Vote.NONE)))
-                    .as("seed %d: %s %s", seed, members.conf(), answers)
-                    .isEqualTo(obviousVerdict(members.conf(), answers));
+            assertThat(members.voteResult(id -> votes.getOrDefault(id, Quorum.Vote.NONE)))
+                    .as("seed %d: %s %s", seed, members.conf(), votes)
+                    .isEqualTo(referenceVoteResult(members.conf(), votes));
         }
     }
 
     /// A vote is won even if all missing votes are no, or lost even if they are all yes; otherwise it is pending.
-    private static Quorum.VoteResult obviousVerdict(ConfState conf, Map<Long, Quorum.Vote> answers) {
-        if (winsWith(conf, answers, List.of(Quorum.Vote.YES))) {
+    private static Quorum.VoteResult referenceVoteResult(ConfState conf, Map<Long, Quorum.Vote> votes) {
+        if (winsWith(conf, votes, List.of(Quorum.Vote.YES))) {
             return Quorum.VoteResult.WON;
         }
-        return winsWith(conf, answers, List.of(Quorum.Vote.YES, Quorum.Vote.NONE))
-                ? Quorum.VoteResult.OPEN
+        return winsWith(conf, votes, List.of(Quorum.Vote.YES, Quorum.Vote.NONE))
+                ? Quorum.VoteResult.PENDING
                 : Quorum.VoteResult.LOST;
     }
 
-    private static boolean winsWith(ConfState conf, Map<Long, Quorum.Vote> answers, List<Quorum.Vote> counted) {
-        var having = new ArrayList<Long>();
-        answers.forEach((id, vote) -> {
-            if (counted.contains(vote)) {
-                having.add(id);
+    private static boolean winsWith(ConfState conf, Map<Long, Quorum.Vote> votes, List<Quorum.Vote> countedAsYes) {
+        var supporters = new ArrayList<Long>();
+        votes.forEach((id, vote) -> {
+            if (countedAsYes.contains(vote)) {
+                supporters.add(id);
             }
         });
-        return (conf.voters().isEmpty() || hasMajority(conf.voters(), having))
-                && (conf.votersOutgoing().isEmpty() || hasMajority(conf.votersOutgoing(), having));
+        return (conf.voters().isEmpty() || hasMajority(conf.voters(), supporters))
+                && (conf.votersOutgoing().isEmpty() || hasMajority(conf.votersOutgoing(), supporters));
     }
 
     /// At least one voter, sometimes learners, sometimes a second set of voters.

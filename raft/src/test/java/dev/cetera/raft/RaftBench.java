@@ -22,30 +22,30 @@ public class RaftBench {
     static final int BATCH = 64;
 
     /// A log in memory as long as a member's, so that an entry lives as long as it would there.
-    private static final long KEPT = 5_000;
+    private static final long RETAINED_ENTRIES = 5_000;
 
     /// A put of an 8-byte key and a 256-byte value.
     private static final byte[] DATA = new byte[300];
 
-    private final Machine alone;
-    private final Machine leader;
-    private final Machine follower;
+    private final Driver singleVoter;
+    private final Driver leader;
+    private final Driver follower;
 
     public RaftBench() {
-        alone = Machine.leading(ConfState.of(List.of(1L)));
-        leader = Machine.leading(IsolatedMember.THREE);
-        follower = Machine.following();
+        singleVoter = Driver.newLeader(ConfState.of(List.of(1L)));
+        leader = Driver.newLeader(IsolatedMember.THREE_VOTERS);
+        follower = Driver.newFollower();
     }
 
     @Benchmark
     public void committedByOneVoter(Blackhole out) {
-        alone.propose(1, out);
+        singleVoter.propose(1, out);
     }
 
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void committedByOneVoterInBatches(Blackhole out) {
-        alone.propose(BATCH, out);
+        singleVoter.propose(BATCH, out);
     }
 
     @Benchmark
@@ -72,37 +72,37 @@ public class RaftBench {
 
     @Benchmark
     public void heartbeatAndTick(Blackhole out) {
-        follower.hear(out);
+        follower.receiveHeartbeat(out);
     }
 
     /// Member 1, with simulated peers, disk and state machine.
-    private static final class Machine {
+    private static final class Driver {
         final Raft raft;
         private final long term;
         private final long[] peers;
 
-        private Machine(Raft raft, long... peers) {
+        private Driver(Raft raft, long... peers) {
             this.raft = raft;
             this.term = raft.status().term();
             this.peers = peers;
         }
 
-        static Machine leading(ConfState conf) {
-            var raft = IsolatedMember.in(conf).leads().raft;
-            var machine = new Machine(
+        static Driver newLeader(ConfState conf) {
+            var raft = IsolatedMember.withConf(conf).becomeLeader().raft;
+            var driver = new Driver(
                     raft,
                     conf.voters().stream()
                             .mapToLong(Long::longValue)
                             .filter(id -> id != 1)
                             .toArray());
-            machine.acknowledge();
-            return machine;
+            driver.acknowledge();
+            return driver;
         }
 
-        static Machine following() {
+        static Driver newFollower() {
             var member = IsolatedMember.withLog();
-            member.hears(IsolatedMember.heartbeat(2, 1, 0));
-            return new Machine(member.raft, 2);
+            member.receive(IsolatedMember.heartbeat(2, 1, 0));
+            return new Driver(member.raft, 2);
         }
 
         void propose(int entries, Blackhole out) {
@@ -114,12 +114,12 @@ public class RaftBench {
             settle(out);
             acknowledge();
             settle(out);
-            forget();
+            compactLog();
         }
 
         private void acknowledge() {
             for (long peer : peers) {
-                accept(raft.step(IsolatedMember.accepted(peer, term, raft.lastIndex())));
+                requireNoError(raft.step(IsolatedMember.accepted(peer, term, raft.lastIndex())));
             }
         }
 
@@ -129,19 +129,19 @@ public class RaftBench {
             for (int i = 0; i < entries; i++) {
                 received[i] = new Entry(1, last + 1 + i, EntryType.NORMAL, DATA);
             }
-            accept(raft.step(IsolatedMember.append(2, 1, 1, last, last, received)));
+            requireNoError(raft.step(IsolatedMember.append(2, 1, 1, last, last, received)));
             settle(out);
-            forget();
+            compactLog();
         }
 
-        void hear(Blackhole out) {
-            accept(raft.step(IsolatedMember.heartbeat(2, 1, 0)));
+        void receiveHeartbeat(Blackhole out) {
+            requireNoError(raft.step(IsolatedMember.heartbeat(2, 1, 0)));
             raft.tick();
             settle(out);
         }
 
-        private void forget() {
-            raft.compact(raft.lastIndex() - KEPT);
+        private void compactLog() {
+            raft.compact(raft.lastIndex() - RETAINED_ENTRIES);
         }
 
         private void settle(Blackhole out) {
@@ -149,15 +149,15 @@ public class RaftBench {
                 var ready = raft.ready();
                 out.consume(ready);
                 if (ready.write() != null) {
-                    raft.persisted(ready.write().done());
+                    raft.onPersisted(ready.write().token());
                 }
-                if (!ready.apply().isEmpty()) {
-                    raft.applied(ready.apply().getLast().index());
+                if (!ready.committedEntries().isEmpty()) {
+                    raft.appliedTo(ready.committedEntries().getLast().index());
                 }
             }
         }
 
-        private static void accept(@Nullable StepError stepError) {
+        private static void requireNoError(@Nullable StepError stepError) {
             if (stepError != null) {
                 throw new IllegalStateException(stepError.text());
             }

@@ -74,10 +74,10 @@ record Scenario(String name, String text) {
 
         void play(String... words) {
             switch (words[0]) {
-                case "cluster" -> found(words);
-                case "deliver", "drop" -> network(words);
+                case "cluster" -> bootstrap(words);
+                case "deliver", "drop" -> deliverOrDrop(words);
                 case "settle" -> cluster.settle();
-                case "heal" -> cluster.cut = (from, to) -> false;
+                case "heal" -> cluster.isPartitioned = (from, to) -> false;
                 default -> play(words[0], cluster.member(Long.parseLong(words[1])), words.length > 2 ? words[2] : "");
             }
         }
@@ -90,43 +90,43 @@ record Scenario(String name, String text) {
                     }
                 }
                 case "campaign" -> member.raft().campaign();
-                case "propose" -> say(member.raft().propose(argument.getBytes(StandardCharsets.UTF_8)));
+                case "propose" -> printResult(member.raft().propose(argument.getBytes(StandardCharsets.UTF_8)));
                 case "conf" -> {
                     byte[] encoded = argument.getBytes(StandardCharsets.UTF_8);
-                    say(member.raft().proposeConfChange(FakeMember.decode(encoded), encoded));
+                    printResult(member.raft().proposeConfChange(FakeMember.decode(encoded), encoded));
                 }
-                case "joint" -> say(member.proposeV2(argument));
+                case "joint" -> printResult(member.proposeV2(argument));
                 case "read" -> {
-                    cluster.checker.asked(member, Long.parseLong(argument));
+                    cluster.checker.onReadRequested(member, Long.parseLong(argument));
                     member.raft().readIndex(Long.parseLong(argument));
                 }
                 case "transfer" -> member.raft().transferLeader(Long.parseLong(argument));
-                case "lead" -> lead(member);
+                case "lead" -> elect(member);
                 case "compact" -> member.compact(Long.parseLong(argument));
-                case "work" -> member.work();
+                case "work" -> member.processReady();
                 case "persist" -> member.persistAll();
                 case "apply" -> {
-                    while (member.hasWork()) {
+                    while (member.hasPendingApply()) {
                         member.applyOne();
                     }
                 }
-                case "cut" -> cluster.cut = (from, to) -> from == member.id || to == member.id;
+                case "cut" -> cluster.isPartitioned = (from, to) -> from == member.id || to == member.id;
                 case "crash" -> member.crash(0, 0);
                 case "restart" -> member.restart(FakeMember.StateAfterCrash.LOST, member.id);
-                case "log" -> showLog(member.raft());
+                case "log" -> printLog(member.raft());
                 default -> throw new IllegalArgumentException("unknown command " + command);
             }
-            cluster.touched(member);
+            cluster.checkAndTrace(member);
         }
 
-        private void lead(FakeMember member) {
-            cluster.witness = null;
+        private void elect(FakeMember member) {
+            cluster.tracer = null;
             member.raft().campaign();
             cluster.settle();
-            cluster.witness = out;
+            cluster.tracer = out;
         }
 
-        private void say(ProposalResult proposal) {
+        private void printResult(ProposalResult proposal) {
             out.accept(
                     switch (proposal) {
                         case ProposalResult.Accepted(long term, long index) -> "accepted as " + term + "/" + index;
@@ -135,7 +135,7 @@ record Scenario(String name, String text) {
                     });
         }
 
-        private void showLog(Raft raft) {
+        private void printLog(Raft raft) {
             var line = new StringBuilder("after " + (raft.firstIndex() - 1) + ":");
             for (long index = raft.firstIndex(); index <= raft.lastIndex(); index++) {
                 line.append(' ').append(raft.termAt(index)).append('/').append(index);
@@ -143,28 +143,28 @@ record Scenario(String name, String text) {
             out.accept(line.toString());
         }
 
-        private void found(String... words) {
+        private void bootstrap(String... words) {
             var options = Arrays.asList(words).subList(2, words.length);
             cluster = new FakeCluster();
-            long[] founders = Arrays.stream(words[1].split(","))
+            long[] initialMembers = Arrays.stream(words[1].split(","))
                     .mapToLong(Long::parseLong)
                     .toArray();
-            for (long id : founders) {
-                cluster.add(config(id, options), founders);
+            for (long id : initialMembers) {
+                cluster.add(config(id, options), initialMembers);
             }
-            number(options, "blank", blank -> cluster.add(config(blank, options)));
+            withNumericOption(options, "blank", blankId -> cluster.add(config(blankId, options)));
             cluster.settle();
-            cluster.witness = out;
+            cluster.tracer = out;
         }
 
         /// `pre-vote`, `no-check-quorum`, `heartbeat=ticks`, `inflight=n`, `message=bytes`,
         /// `uncommitted=bytes`; `blank=m` is a member that knows nothing yet.
         private static RaftConfig config(long id, List<String> options) {
             long[] limits = {512, Long.MAX_VALUE, 1 << 20, 1};
-            number(options, "inflight", value -> limits[0] = value);
-            number(options, "uncommitted", value -> limits[1] = value);
-            number(options, "message", value -> limits[2] = value);
-            number(options, "heartbeat", value -> limits[3] = value);
+            withNumericOption(options, "inflight", value -> limits[0] = value);
+            withNumericOption(options, "uncommitted", value -> limits[1] = value);
+            withNumericOption(options, "message", value -> limits[2] = value);
+            withNumericOption(options, "heartbeat", value -> limits[3] = value);
             return RaftConfig.defaults(id, id)
                     .withTicks(10, (int) limits[3])
                     .withPreVote(options.contains("pre-vote"))
@@ -172,20 +172,20 @@ record Scenario(String name, String text) {
                     .withLimits(limits[2], (int) limits[0], limits[1]);
         }
 
-        private static void number(List<String> options, String name, LongConsumer use) {
+        private static void withNumericOption(List<String> options, String name, LongConsumer action) {
             options.stream()
                     .filter(option -> option.startsWith(name + "="))
-                    .forEach(option -> use.accept(Long.parseLong(option.substring(name.length() + 1))));
+                    .forEach(option -> action.accept(Long.parseLong(option.substring(name.length() + 1))));
         }
 
-        private void network(String... words) {
-            long only = words.length > 1 ? Long.parseLong(words[1].substring("to=".length())) : 0;
+        private void deliverOrDrop(String... words) {
+            long recipient = words.length > 1 ? Long.parseLong(words[1].substring("to=".length())) : 0;
             int position = 0;
-            for (int left = cluster.inFlight.size(); left > 0; left--) {
-                if (only != 0 && cluster.inFlight.get(position).to() != only) {
+            for (int remaining = cluster.inFlight.size(); remaining > 0; remaining--) {
+                if (recipient != 0 && cluster.inFlight.get(position).to() != recipient) {
                     position++;
                 } else if (words[0].equals("drop")) {
-                    cluster.lose(position);
+                    cluster.drop(position);
                 } else {
                     cluster.deliver(position);
                 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.TestFactory;
 /// Replays the scenario scripts. A difference is either a bug or a change that the script must record.
 final class ScenarioTest {
     @TestFactory
-    Stream<DynamicTest> scenarios() {
+    Stream<DynamicTest> replayedScenariosMatchTheirTranscripts() {
         return Scenario.all().stream()
                 .map(scenario -> dynamicTest(
                         scenario.name(), () -> assertThat(scenario.replay()).isEqualTo(scenario.text())));

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 final class Transcript {
     private Transcript() {}
 
-    static String stance(Status status) {
+    static String describeStatus(Status status) {
         String role = status.role().name().toLowerCase(Locale.ROOT).replace('_', '-');
         String leader = status.role() == Role.FOLLOWER && status.leader() != 0 ? " of " + status.leader() : "";
         return status.id() + " is " + role + leader + " in term " + status.term() + ", commit " + status.commit();
@@ -38,16 +38,16 @@ final class Transcript {
         if (!write.entries().isEmpty()) {
             text.append(' ').append(describe(write.entries()));
         }
-        if (!write.then().isEmpty()) {
-            text.append(", then ").append(write.then().size()).append(" message(s)");
+        if (!write.messagesAfterWrite().isEmpty()) {
+            text.append(", then ").append(write.messagesAfterWrite().size()).append(" message(s)");
         }
         return text.toString();
     }
 
     static String describe(Message message) {
-        String way = message.from() + "->" + message.to() + " ";
+        String route = message.from() + "->" + message.to() + " ";
         String term = " of term " + message.term();
-        return way
+        return route
                 + switch (message) {
                     case Message.Propose m ->
                         "propose "
@@ -64,22 +64,23 @@ final class Transcript {
                         m.campaign().name().toLowerCase(Locale.ROOT).replace('_', '-') + " request" + term
                                 + ", log ends at " + m.lastTerm() + "/" + m.lastIndex();
                     case Message.VoteReply m ->
-                        m.ballot().name().toLowerCase(Locale.ROOT).replace('_', '-')
+                        m.kind().name().toLowerCase(Locale.ROOT).replace('_', '-')
                                 + (m.granted() ? " granted" : " refused")
                                 + term;
                     case Message.InstallSnapshot m ->
                         "snapshot" + term + " at " + m.snapshot().meta().index() + " for voters "
                                 + m.snapshot().meta().conf().voters();
-                    case Message.Heartbeat m -> "heartbeat" + term + " commit " + m.commit() + round(m.context());
-                    case Message.HeartbeatReply m -> "alive" + term + round(m.context());
+                    case Message.Heartbeat m ->
+                        "heartbeat" + term + " commit " + m.commit() + describeRound(m.context());
+                    case Message.HeartbeatReply m -> "alive" + term + describeRound(m.context());
                     case Message.TransferLeader _ -> "wants to lead" + term;
                     case Message.TimeoutNow _ -> "timeout now" + term;
-                    case Message.ReadIndex m -> "where to read" + round(m.context());
-                    case Message.ReadIndexReply m -> "read at " + m.index() + term + round(m.context());
+                    case Message.ReadIndex m -> "where to read" + describeRound(m.context());
+                    case Message.ReadIndexReply m -> "read at " + m.index() + term + describeRound(m.context());
                 };
     }
 
-    private static String round(byte[] context) {
+    private static String describeRound(byte[] context) {
         return context.length == 0 ? "" : " #" + ReadOnlyQueue.decode(context);
     }
 }

@@ -39,50 +39,50 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
 
     private static final Attributes.Key<AuditedCall<?, ?>> CALL = Attributes.Key.create("cetera-audit");
 
-    private final Consumer<String> lines;
+    private final Consumer<String> lineSink;
     private final boolean logsReads;
 
     /// Creates an interceptor.
     ///
-    /// @param lines receives each line with its newline, and must not block
-    public AuditInterceptor(Consumer<String> lines, boolean logsReads) {
-        this.lines = lines;
+    /// @param lineSink receives each line with its newline, and must not block
+    public AuditInterceptor(Consumer<String> lineSink, boolean logsReads) {
+        this.lineSink = lineSink;
         this.logsReads = logsReads;
     }
 
     @Override
     public void completed(ClientRequest request) {
         if (!request.status().isOk()) {
-            var audited = request.call().getAttributes().get(CALL);
-            if (audited != null) {
-                audited.errorLogged = true;
+            var auditedCall = request.call().getAttributes().get(CALL);
+            if (auditedCall != null) {
+                auditedCall.errorLogged = true;
             }
         } else if (!logsReads && isRead(request.call(), request.message())) {
             return;
         }
-        var line = begin(request.client(), method(request.call()));
+        var line = beginLine(request.client(), methodName(request.call()));
         if (request.message() instanceof TxnRequest txn) {
             addTxn(line, txn, request.response());
         } else {
             line.request(request.message());
         }
         addResponse(line.result(request.status()), request.response());
-        lines.accept(line.end());
+        lineSink.accept(line.end());
     }
 
     @Override
     public void v2Completed(Client client, String method, String path, int status) {
-        boolean read = path.startsWith("/v2/keys") || path.startsWith("/v2/stats/");
+        boolean isRead = path.startsWith("/v2/keys") || path.startsWith("/v2/stats/");
         boolean succeeded = status < 400 || status == 404;
-        if (logsReads || !succeeded || !read || !(method.equals("GET") || method.equals("HEAD"))) {
-            lines.accept(begin(client, "v2 " + method)
+        if (logsReads || !succeeded || !isRead || !(method.equals("GET") || method.equals("HEAD"))) {
+            lineSink.accept(beginLine(client, "v2 " + method)
                     .key("path", RawText.bytes(path))
                     .text("result", status < 400 ? "OK" : "HTTP " + status)
                     .end());
         }
     }
 
-    private static String method(ServerCall<?, ?> call) {
+    private static String methodName(ServerCall<?, ?> call) {
         return String.valueOf(call.getMethodDescriptor().getBareMethodName());
     }
 
@@ -92,7 +92,7 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
                 : MethodTraits.of(call.getMethodDescriptor()).has(Trait.READ);
     }
 
-    private static AuditLine begin(Client client, String operation) {
+    private static AuditLine beginLine(Client client, String operation) {
         return new AuditLine(Instant.now()).client(client).text("operation", operation);
     }
 
@@ -106,15 +106,15 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
             boolean _ = Operations.anyMatch(txn, operation -> !operations.add(operation));
         }
         line.open("operations", '[');
-        int listed = 0;
-        for (; listed < operations.size() && line.length() < MAX_LINE_CHARS; listed++) {
-            var operation = operations.get(listed);
+        int listedCount = 0;
+        for (; listedCount < operations.size() && line.length() < MAX_LINE_CHARS; listedCount++) {
+            var operation = operations.get(listedCount);
             var name = operation.getClass().getSimpleName().replace("Request", "");
             line.openItem().text("operation", name).request(operation).close('}');
         }
         line.close(']');
-        if (listed < operations.size()) {
-            line.literal("omitted_operations", operations.size() - listed);
+        if (listedCount < operations.size()) {
+            line.literal("omitted_operations", operations.size() - listedCount);
         }
     }
 
@@ -122,7 +122,8 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
         switch (response) {
             case DeleteRangeResponse delete -> line.literal("deleted", delete.getDeleted());
             case LeaseGrantResponse grant -> line.id("lease", grant.getID());
-            case MemberAddResponse added -> line.id("member", added.getMember().getID());
+            case MemberAddResponse memberAdd ->
+                line.id("member", memberAdd.getMember().getID());
             case null, default -> {}
         }
         long revision = header(response).getRevision();
@@ -136,9 +137,9 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
             case PutResponse put -> put.getHeader();
             case TxnResponse txn -> txn.getHeader();
             case RangeEncoder range -> range.header();
-            case Message other -> {
-                var field = other.getDescriptorForType().findFieldByName("header");
-                yield field == null ? ResponseHeader.getDefaultInstance() : (ResponseHeader) other.getField(field);
+            case Message message -> {
+                var field = message.getDescriptorForType().findFieldByName("header");
+                yield field == null ? ResponseHeader.getDefaultInstance() : (ResponseHeader) message.getField(field);
             }
             case null, default -> ResponseHeader.getDefaultInstance();
         };
@@ -176,7 +177,8 @@ public final class AuditInterceptor implements RequestInterceptor, ServerInterce
         public void close(Status status, Metadata trailers) {
             if (!status.isOk() && !errorLogged) {
                 var client = new Client("", ClientConnection.of(attributes));
-                lines.accept(begin(client, method(this)).result(status).end());
+                lineSink.accept(
+                        beginLine(client, methodName(this)).result(status).end());
             }
             super.close(status, trailers);
         }

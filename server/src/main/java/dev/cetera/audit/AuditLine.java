@@ -22,13 +22,13 @@ import java.util.Set;
 /// Builds one line of the audit log. Confined to one thread.
 final class AuditLine {
     /// The longest key or name that is written in full.
-    private static final int MAX_TEXT = 1024;
+    private static final int MAX_TEXT_LENGTH = 1024;
 
     private static final int MAX_LIST_ITEMS = 16;
 
     /// The fields of administrative requests that are written. A field that is not listed, such as a password, never
     /// is.
-    private static final Set<String> FIELDS = Set.of(
+    private static final Set<String> LOGGED_FIELDS = Set.of(
             "ID",
             "TTL",
             "action",
@@ -51,25 +51,25 @@ final class AuditLine {
 
     private static final Set<String> ID_FIELDS = Set.of("ID", "memberID", "targetID");
 
-    private static final DateTimeFormatter SECONDS =
+    private static final DateTimeFormatter SECONDS_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    private record Second(long epochSecond, String text) {}
+    private record FormattedSecond(long epochSecond, String text) {}
 
     /// Formatting a date would cost more than the rest of the line.
-    private static volatile Second lastSecond = new Second(Long.MIN_VALUE, "");
+    private static volatile FormattedSecond lastSecond = new FormattedSecond(Long.MIN_VALUE, "");
 
     private final StringBuilder out = new StringBuilder(256).append('{');
 
     AuditLine(Instant time) {
         var micros = Integer.toString(1_000_000 + time.get(ChronoField.MICRO_OF_SECOND));
-        name("time").append('"').append(second(time)).append(micros, 1, 7).append("Z\"");
+        name("time").append('"').append(formatSecond(time)).append(micros, 1, 7).append("Z\"");
     }
 
-    private static String second(Instant time) {
+    private static String formatSecond(Instant time) {
         var second = lastSecond;
         if (second.epochSecond != time.getEpochSecond()) {
-            second = new Second(time.getEpochSecond(), SECONDS.format(time));
+            second = new FormattedSecond(time.getEpochSecond(), SECONDS_FORMAT.format(time));
             lastSecond = second;
         }
         return second.text;
@@ -77,14 +77,14 @@ final class AuditLine {
 
     AuditLine client(Client client) {
         open("client", '{');
-        optional("user", client.user());
-        optional("certificate", client.connection().certificateName());
+        textIfNotEmpty("user", client.user());
+        textIfNotEmpty("certificate", client.connection().certificateName());
         return text("address", client.connection().address()).close('}');
     }
 
     AuditLine result(Status status) {
         text("result", status.getCode().name());
-        optional("error", Objects.requireNonNullElse(status.getDescription(), ""));
+        textIfNotEmpty("error", Objects.requireNonNullElse(status.getDescription(), ""));
         return this;
     }
 
@@ -108,10 +108,10 @@ final class AuditLine {
         open(name, '{');
         for (var field : message.getDescriptorForType().getFields()) {
             // The zero value of an enum has a meaning, such as the permission READ.
-            boolean present = field.isRepeated()
+            boolean isPresent = field.isRepeated()
                     ? message.getRepeatedFieldCount(field) > 0
                     : message.hasField(field) || field.getJavaType() == FieldDescriptor.JavaType.ENUM;
-            if (present && FIELDS.contains(field.getName())) {
+            if (isPresent && LOGGED_FIELDS.contains(field.getName())) {
                 field(field.getName(), message.getField(field));
             }
         }
@@ -129,7 +129,7 @@ final class AuditLine {
                         name(name),
                         items.stream()
                                 .limit(MAX_LIST_ITEMS)
-                                .map(item -> cut(item.toString()))
+                                .map(item -> truncate(item.toString()))
                                 .toList());
             default -> text(name, value.toString());
         }
@@ -140,7 +140,9 @@ final class AuditLine {
         if (key.isEmpty()) {
             return this;
         }
-        var text = key.size() > MAX_TEXT ? GoStrconv.escape(key.substring(0, MAX_TEXT)) + "..." : GoStrconv.escape(key);
+        var text = key.size() > MAX_TEXT_LENGTH
+                ? GoStrconv.escape(key.substring(0, MAX_TEXT_LENGTH)) + "..."
+                : GoStrconv.escape(key);
         GoJson.quote(name(name), text);
         return this;
     }
@@ -151,18 +153,18 @@ final class AuditLine {
     }
 
     AuditLine text(String name, String value) {
-        GoJson.quote(name(name), cut(value));
+        GoJson.quote(name(name), truncate(value));
         return this;
     }
 
-    private void optional(String name, String value) {
+    private void textIfNotEmpty(String name, String value) {
         if (!value.isEmpty()) {
             text(name, value);
         }
     }
 
-    private static String cut(String text) {
-        return text.length() > MAX_TEXT ? text.substring(0, MAX_TEXT) + "..." : text;
+    private static String truncate(String text) {
+        return text.length() > MAX_TEXT_LENGTH ? text.substring(0, MAX_TEXT_LENGTH) + "..." : text;
     }
 
     /// Adds a number or a boolean.
@@ -178,7 +180,7 @@ final class AuditLine {
 
     /// Starts an object in an array.
     AuditLine openItem() {
-        separate().append('{');
+        appendSeparator().append('{');
         return this;
     }
 
@@ -188,12 +190,12 @@ final class AuditLine {
     }
 
     private StringBuilder name(String name) {
-        return separate().append('"').append(name).append("\":");
+        return appendSeparator().append('"').append(name).append("\":");
     }
 
-    private StringBuilder separate() {
-        char last = out.charAt(out.length() - 1);
-        return last == '{' || last == '[' ? out : out.append(',');
+    private StringBuilder appendSeparator() {
+        char lastChar = out.charAt(out.length() - 1);
+        return lastChar == '{' || lastChar == '[' ? out : out.append(',');
     }
 
     int length() {

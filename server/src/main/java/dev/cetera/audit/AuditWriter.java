@@ -23,8 +23,8 @@ public final class AuditWriter implements Consumer<String>, AutoCloseable {
     private static final long BATCH_MILLIS = 50;
 
     private final LogOutput output;
-    private final AtomicLong written = new AtomicLong();
-    private final AtomicLong dropped = new AtomicLong();
+    private final AtomicLong writtenLines = new AtomicLong();
+    private final AtomicLong droppedLines = new AtomicLong();
     private final Thread thread;
 
     @GuardedBy("this")
@@ -39,25 +39,25 @@ public final class AuditWriter implements Consumer<String>, AutoCloseable {
     // Confined to the thread
 
     private long reportedDrops;
-    private boolean failing;
+    private boolean isOutputFailing;
 
     public AuditWriter(LogOutput output) {
         this.output = output;
         this.thread = Thread.ofPlatform().daemon().name("audit").start(this::run);
     }
 
-    public long written() {
-        return written.get();
+    public long writtenLines() {
+        return writtenLines.get();
     }
 
-    public long dropped() {
-        return dropped.get();
+    public long droppedLines() {
+        return droppedLines.get();
     }
 
     @Override
     public synchronized void accept(String line) {
         if (closed || bufferedChars + line.length() > MAX_BUFFERED_CHARS) {
-            dropped.incrementAndGet();
+            droppedLines.incrementAndGet();
             return;
         }
         bufferedChars += line.length();
@@ -69,11 +69,11 @@ public final class AuditWriter implements Consumer<String>, AutoCloseable {
 
     private void run() {
         try (output) {
-            for (var batch = take(); !batch.isEmpty(); batch = take()) {
+            for (var batch = takeBatch(); !batch.isEmpty(); batch = takeBatch()) {
                 write(batch);
             }
-        } catch (IOException failed) {
-            LOG.error("cannot close the audit log: " + failed.getMessage());
+        } catch (IOException e) {
+            LOG.error("cannot close the audit log: " + e.getMessage());
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
@@ -81,7 +81,7 @@ public final class AuditWriter implements Consumer<String>, AutoCloseable {
 
     /// Returns the next batch, which is empty only after [#close].
     @SuppressWarnings("WaitNotInLoop") // the second wait only lets a batch grow, and may end early
-    private synchronized List<String> take() throws InterruptedException {
+    private synchronized List<String> takeBatch() throws InterruptedException {
         while (queue.isEmpty() && !closed) {
             wait();
         }
@@ -95,38 +95,41 @@ public final class AuditWriter implements Consumer<String>, AutoCloseable {
 
     private void write(List<String> batch) {
         var chunk = new StringBuilder();
-        int lines = 0;
+        int lineCount = 0;
         for (int i = 0; i < batch.size(); i++) {
             chunk.append(batch.get(i));
-            lines++;
+            lineCount++;
             if (chunk.length() >= CHUNK_CHARS || i == batch.size() - 1) {
-                write(chunk.toString(), lines);
+                write(chunk.toString(), lineCount);
                 synchronized (this) {
                     bufferedChars -= chunk.length();
                 }
                 chunk.setLength(0);
-                lines = 0;
+                lineCount = 0;
             }
         }
     }
 
-    private void write(String chunk, int lines) {
-        long drops = dropped.get() - reportedDrops;
-        var text = drops == 0
+    private void write(String chunk, int lineCount) {
+        long unreportedDrops = droppedLines.get() - reportedDrops;
+        var text = unreportedDrops == 0
                 ? chunk
-                : new AuditLine(Instant.now()).literal("dropped_lines", drops).end() + chunk;
+                : new AuditLine(Instant.now())
+                                .literal("dropped_lines", unreportedDrops)
+                                .end()
+                        + chunk;
         try {
             // A failed write may have left a partial line.
-            output.write(List.of(new LogOutput.Line(LogLevel.INFO.priority(), failing ? "\n" + text : text)));
-            written.addAndGet(lines);
-            reportedDrops += drops;
-            failing = false;
-        } catch (IOException failed) {
-            dropped.addAndGet(lines);
-            if (!failing) {
-                LOG.error("cannot write the audit log: " + failed.getMessage() + "; lines are dropped");
+            output.write(List.of(new LogOutput.Line(LogLevel.INFO.priority(), isOutputFailing ? "\n" + text : text)));
+            writtenLines.addAndGet(lineCount);
+            reportedDrops += unreportedDrops;
+            isOutputFailing = false;
+        } catch (IOException e) {
+            droppedLines.addAndGet(lineCount);
+            if (!isOutputFailing) {
+                LOG.error("cannot write the audit log: " + e.getMessage() + "; lines are dropped");
             }
-            failing = true;
+            isOutputFailing = true;
         }
     }
 

@@ -44,27 +44,27 @@ public record Clustering(
             new Clustering(Beginning.FOUND, Restart.AS_MEMBER, Caution.STRICT, false, false, 0);
 
     /// Returns a copy with another [#beginning].
-    public Clustering withBeginning(Beginning other) {
-        return new Clustering(other, restart, caution, preVote, initialCheck, checkIntervalNanos);
+    public Clustering withBeginning(Beginning value) {
+        return new Clustering(value, restart, caution, preVote, initialCheck, checkIntervalNanos);
     }
 
     /// Returns a copy with another [#restart].
-    public Clustering withRestart(Restart other) {
-        return new Clustering(beginning, other, caution, preVote, initialCheck, checkIntervalNanos);
+    public Clustering withRestart(Restart value) {
+        return new Clustering(beginning, value, caution, preVote, initialCheck, checkIntervalNanos);
     }
 
     /// Returns a copy with another [#caution].
-    public Clustering withCaution(Caution other) {
-        return new Clustering(beginning, restart, other, preVote, initialCheck, checkIntervalNanos);
+    public Clustering withCaution(Caution value) {
+        return new Clustering(beginning, restart, value, preVote, initialCheck, checkIntervalNanos);
     }
 
     /// Returns a copy with pre-vote enabled or disabled.
-    public Clustering withPreVote(boolean on) {
-        return new Clustering(beginning, restart, caution, on, initialCheck, checkIntervalNanos);
+    public Clustering withPreVote(boolean enabled) {
+        return new Clustering(beginning, restart, caution, enabled, initialCheck, checkIntervalNanos);
     }
 
     /// Returns a copy with another [#initialCheck] and [#checkIntervalNanos].
-    public Clustering withChecks(boolean initial, long intervalNanos) {
-        return new Clustering(beginning, restart, caution, preVote, initial, intervalNanos);
+    public Clustering withChecks(boolean checkAtStartup, long intervalNanos) {
+        return new Clustering(beginning, restart, caution, preVote, checkAtStartup, intervalNanos);
     }
 }

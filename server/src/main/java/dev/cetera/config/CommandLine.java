@@ -19,8 +19,8 @@ public final class CommandLine {
 
         /// Run the gateway or the gRPC proxy.
         ///
-        /// @param listen the value of `--listen-addr`
-        record Proxy(ProxyCommand command, Url listen, Settings settings) implements Outcome {}
+        /// @param listenUrl the value of `--listen-addr`
+        record Proxy(ProxyCommand command, Url listenUrl, Settings settings) implements Outcome {}
 
         /// Run a local cluster.
         ///
@@ -32,25 +32,25 @@ public final class CommandLine {
         record Print(String out, String err) implements Outcome {}
 
         /// The arguments cannot be parsed: print the message and the usage on standard error, and exit with code 2.
-        record Unreadable(String message, String usage) implements Outcome {}
+        record UsageError(String message, String usage) implements Outcome {}
 
         /// Validation failed: log `error verifying flags, ...` and exit with code 1.
         ///
         /// @param notes lines to log first
-        record Contradiction(String message, @Nullable String hint, List<Note> notes) implements Outcome {}
+        record InvalidConfig(String message, @Nullable String hint, List<Note> notes) implements Outcome {}
 
         /// Any other error that prevents a start: log a critical line and exit.
         ///
         /// @param source the etcd package name to log under
-        /// @param code   the exit code
+        /// @param exitCode   the exit code
         /// @param notes  lines to log first
-        record Fatal(String source, String message, int code, List<Note> notes) implements Outcome {}
+        record Fatal(String source, String message, int exitCode, List<Note> notes) implements Outcome {}
     }
 
     private CommandLine() {}
 
     public static Outcome read(List<String> args, Map<String, String> environment) {
-        if (!args.isEmpty() && args.getFirst().equals(DevCommand.WORD)) {
+        if (!args.isEmpty() && args.getFirst().equals(DevCommand.NAME)) {
             return DevCommand.read(args.subList(1, args.size()));
         }
         var proxy = ProxyCommand.of(args);
@@ -60,21 +60,21 @@ public final class CommandLine {
         var reader = new FlagReader();
         try {
             return new Outcome.Run(Config.of(reader.read(args, environment)), reader.notes());
-        } catch (FlagReader.VersionRequested requested) {
-            return new Outcome.Print(version(requested.release), "");
+        } catch (FlagReader.VersionRequested e) {
+            return new Outcome.Print(version(e.release), "");
         } catch (Flags.HelpRequested _) {
             return new Outcome.Print(ServerFlags.help(), ServerFlags.USAGE);
-        } catch (Flags.BadFlag bad) {
-            return new Outcome.Unreadable(message(bad), ServerFlags.USAGE);
-        } catch (ConflictException bad) {
-            return new Outcome.Contradiction(message(bad), bad.hint, reader.notes());
-        } catch (FatalConfigException bad) {
-            return new Outcome.Fatal(bad.source, message(bad), bad.code, reader.notes());
+        } catch (Flags.BadFlag e) {
+            return new Outcome.UsageError(message(e), ServerFlags.USAGE);
+        } catch (ConflictException e) {
+            return new Outcome.InvalidConfig(message(e), e.hint, reader.notes());
+        } catch (FatalConfigException e) {
+            return new Outcome.Fatal(e.source, message(e), e.exitCode, reader.notes());
         }
     }
 
-    private static String message(Exception thrown) {
-        return String.valueOf(thrown.getMessage());
+    private static String message(Exception e) {
+        return String.valueOf(e.getMessage());
     }
 
     private static String version(String release) {
@@ -85,9 +85,9 @@ public final class CommandLine {
 
     /// Returns the platform in Go's notation, such as `linux/amd64`.
     public static String platform() {
-        var system = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
-        var machine = System.getProperty("os.arch", "");
-        return (system.startsWith("mac") ? "darwin" : system.startsWith("windows") ? "windows" : system) + "/"
-                + (machine.equals("aarch64") ? "arm64" : machine.equals("x86_64") ? "amd64" : machine);
+        var osName = System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
+        var arch = System.getProperty("os.arch", "");
+        return (osName.startsWith("mac") ? "darwin" : osName.startsWith("windows") ? "windows" : osName) + "/"
+                + (arch.equals("aarch64") ? "arm64" : arch.equals("x86_64") ? "amd64" : arch);
     }
 }

@@ -260,8 +260,8 @@ public record Config(
             return of(new FlagReader().read(List.of(flags), Map.of()));
         } catch (Flags.HelpRequested | FlagReader.VersionRequested _) {
             throw new IllegalArgumentException("--help and --version do not start a member");
-        } catch (Flags.BadFlag | ConflictException | FatalConfigException invalid) {
-            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        } catch (Flags.BadFlag | ConflictException | FatalConfigException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
     }
 
@@ -301,25 +301,25 @@ public record Config(
         private Profiling profiling;
         private Settings settings;
 
-        private Builder(Config from) {
-            name = from.name();
-            dataDir = from.dataDir();
-            walDir = from.walDir();
-            addresses = from.addresses();
-            bootstrap = from.bootstrap();
-            clustering = from.clustering();
-            raft = from.raft();
-            limits = from.limits();
-            keepAlive = from.keepAlive();
-            logging = from.logging();
-            metrics = from.metrics();
-            security = from.security();
-            web = from.web();
-            retention = from.retention();
-            freeSpace = from.freeSpace();
-            progressIntervalNanos = from.progressIntervalNanos();
-            profiling = from.profiling();
-            settings = from.settings();
+        private Builder(Config source) {
+            name = source.name();
+            dataDir = source.dataDir();
+            walDir = source.walDir();
+            addresses = source.addresses();
+            bootstrap = source.bootstrap();
+            clustering = source.clustering();
+            raft = source.raft();
+            limits = source.limits();
+            keepAlive = source.keepAlive();
+            logging = source.logging();
+            metrics = source.metrics();
+            security = source.security();
+            web = source.web();
+            retention = source.retention();
+            freeSpace = source.freeSpace();
+            progressIntervalNanos = source.progressIntervalNanos();
+            profiling = source.profiling();
+            settings = source.settings();
         }
 
         @CanIgnoreReturnValue
@@ -498,8 +498,8 @@ public record Config(
                 flags.get(MemberSetting.METRICS).equals("extensive") ? MetricsDetail.EXTENSIVE : MetricsDetail.BASIC,
                 security(flags),
                 new Web(
-                        FlagValues.set(flags.get(MemberSetting.CORS)),
-                        FlagValues.set(flags.get(MemberSetting.HOST_WHITELIST))),
+                        FlagValues.parseSet(flags.get(MemberSetting.CORS)),
+                        FlagValues.parseSet(flags.get(MemberSetting.HOST_WHITELIST))),
                 FlagValidator.retention(flags),
                 flags.get(MemberSetting.ONLINE_DEFRAG) ? FreeSpace.GIVEN_BACK : FreeSpace.KEPT,
                 progressIntervalNanos(flags),
@@ -547,7 +547,7 @@ public record Config(
                 flags.get(MemberSetting.FORCE_NEW_CLUSTER) ? Restart.ALONE : Restart.AS_MEMBER,
                 flags.get(MemberSetting.STRICT_RECONFIG_CHECK) ? Caution.STRICT : Caution.NONE,
                 flags.get(MemberSetting.PRE_VOTE),
-                FeatureGate.INITIAL_CORRUPT_CHECK.isOn(Settings.of(flags)),
+                FeatureGate.INITIAL_CORRUPT_CHECK.isEnabled(Settings.of(flags)),
                 flags.get(MemberSetting.CORRUPT_CHECK_TIME).toNanos());
     }
 }

@@ -54,7 +54,7 @@ final class ConfigFile {
             "socket-options", section("transport.SocketOpts", "socket-", Map.of(), "reuse-address", "reuse-port"),
             "discovery-config", discoverySection());
     /// The proxy keys, which etcd decodes in a second pass that accepts any scalar as a string.
-    private static final Set<String> PROXY = Set.of(
+    private static final Set<String> PROXY_KEYS = Set.of(
             "proxy",
             "discovery-fallback",
             "proxy-failure-wait",
@@ -63,52 +63,52 @@ final class ConfigFile {
             "proxy-write-timeout",
             "proxy-read-timeout");
 
-    private static final String RETENTION = "auto-compaction-retention";
+    private static final String RETENTION_KEY = "auto-compaction-retention";
     /// String keys that need no quotes. The retention is a number of hours in etcd 3.2.
-    private static final Set<String> NUMBER_OR_STRING =
-            Set.of(RETENTION, "initial-cluster-release", "auto-upgrade-release");
+    private static final Set<String> NUMBER_OR_STRING_KEYS =
+            Set.of(RETENTION_KEY, "initial-cluster-release", "auto-upgrade-release");
 
-    private static final String OUTER = "configYAML";
-    private static final String PROXY_OUTER = "configProxy";
+    private static final String CONFIG_STRUCT = "configYAML";
+    private static final String PROXY_STRUCT = "configProxy";
 
     private final Flags flags;
-    private final Map<String, FlagSpec> known = new HashMap<>();
+    private final Map<String, FlagSpec> specsByKey = new HashMap<>();
     private final List<String> unknownKeys = new ArrayList<>();
     private boolean unquotedRetention;
 
     private ConfigFile(Flags flags) {
         this.flags = flags;
-        for (var spec : flags.known()) {
-            known.put(spec.name(), spec);
+        for (var spec : flags.specs()) {
+            specsByKey.put(spec.name(), spec);
         }
         for (var prefix : List.of("", "peer-")) {
-            TLS_KEYS.forEach(key -> known.remove(prefix + key));
+            TLS_KEYS.forEach(key -> specsByKey.remove(prefix + key));
         }
-        known.put("experimental-snapshot-catch-up-entries", flags.spec("experimental-snapshot-catchup-entries"));
-        known.remove("config-file");
-        known.remove("version");
-        known.values().removeIf(spec -> spec.kind() == Kind.RETIRED);
+        specsByKey.put("experimental-snapshot-catch-up-entries", flags.spec("experimental-snapshot-catchup-entries"));
+        specsByKey.remove("config-file");
+        specsByKey.remove("version");
+        specsByKey.values().removeIf(spec -> spec.kind() == Kind.RETIRED);
     }
 
     private static Section section(String type, String prefix, Map<String, Section> sections, String... keys) {
-        var names = new HashMap<String, String>();
+        var flagsByKey = new HashMap<String, String>();
         for (var key : keys) {
-            names.put(key, prefix + key);
+            flagsByKey.put(key, prefix + key);
         }
-        return new Section(type, names, sections);
+        return new Section(type, flagsByKey, sections);
     }
 
     private static Section tlsSection(String prefix, String side) {
-        var names = new HashMap<String, String>();
-        TLS_KEYS.forEach(key -> names.put(key, prefix + key));
-        names.put("client-cert-file", prefix + "client-cert-file");
-        names.put("client-key-file", prefix + "client-key-file");
-        names.put("allowed-cn", side + "cert-allowed-cn");
-        names.put("allowed-hostname", side + "cert-allowed-hostname");
+        var flagsByKey = new HashMap<String, String>();
+        TLS_KEYS.forEach(key -> flagsByKey.put(key, prefix + key));
+        flagsByKey.put("client-cert-file", prefix + "client-cert-file");
+        flagsByKey.put("client-key-file", prefix + "client-key-file");
+        flagsByKey.put("allowed-cn", side + "cert-allowed-cn");
+        flagsByKey.put("allowed-hostname", side + "cert-allowed-hostname");
         if (!prefix.isEmpty()) {
-            names.put("skip-client-san-verification", "peer-skip-client-san-verification");
+            flagsByKey.put("skip-client-san-verification", "peer-skip-client-san-verification");
         }
-        return new Section("embed.securityConfig", names, Map.of());
+        return new Section("embed.securityConfig", flagsByKey, Map.of());
     }
 
     private static Section discoverySection() {
@@ -164,126 +164,128 @@ final class ConfigFile {
         if (document instanceof Value.Null) {
             return;
         }
-        if (!(document instanceof Value.Fields(var all))) {
+        if (!(document instanceof Value.Mapping(var fields))) {
             throw typeMismatch(document, "value of type embed.configYAML");
         }
-        var texts = new TreeMap<String, String>();
-        var proxy = new TreeMap<String, String>();
+        var flagValues = new TreeMap<String, String>();
+        var proxyValues = new TreeMap<String, String>();
         // Go's decoder visits the keys in sorted order.
-        for (var entry : new TreeMap<>(all).entrySet()) {
+        for (var entry : new TreeMap<>(fields).entrySet()) {
             var key = entry.getKey().toLowerCase(Locale.ROOT);
             var section = SECTIONS.get(key);
-            var spec = known.get(key);
+            var spec = specsByKey.get(key);
             if (entry.getValue() instanceof Value.Null && (section != null || spec != null)) {
                 continue;
             }
             if (section != null) {
-                readSection(OUTER, key, section, entry.getValue(), texts);
+                readSection(CONFIG_STRUCT, key, section, entry.getValue(), flagValues);
             } else if (spec == null) {
                 unknownKeys.add(entry.getKey());
-            } else if (!PROXY.contains(key)) {
-                texts.put(spec.name(), text(spec, OUTER, key, entry.getValue()));
-                unquotedRetention |= key.equals(RETENTION) && entry.getValue() instanceof Value.Numeric;
+            } else if (!PROXY_KEYS.contains(key)) {
+                flagValues.put(spec.name(), toFlagText(spec, CONFIG_STRUCT, key, entry.getValue()));
+                unquotedRetention |= key.equals(RETENTION_KEY) && entry.getValue() instanceof Value.Numeric;
             }
         }
-        for (var entry : new TreeMap<>(all).entrySet()) {
+        for (var entry : new TreeMap<>(fields).entrySet()) {
             var key = entry.getKey().toLowerCase(Locale.ROOT);
-            if (PROXY.contains(key) && !(entry.getValue() instanceof Value.Null)) {
+            if (PROXY_KEYS.contains(key) && !(entry.getValue() instanceof Value.Null)) {
                 var spec = flags.spec(key);
-                proxy.put(key, text(spec, PROXY_OUTER, key, entry.getValue()));
+                proxyValues.put(key, toFlagText(spec, PROXY_STRUCT, key, entry.getValue()));
             }
         }
-        if (all.get(RETENTION) instanceof Value.Numeric) {
-            texts.putIfAbsent("auto-compaction-mode", "periodic");
+        if (fields.get(RETENTION_KEY) instanceof Value.Numeric) {
+            flagValues.putIfAbsent("auto-compaction-mode", "periodic");
         }
-        setUrls(texts);
-        setGates(texts.remove(FeatureGate.FLAG));
+        setUrls(flagValues);
+        setGates(flagValues.remove(FeatureGate.FLAG));
         for (var name : List.of("initial-cluster-release", "auto-upgrade-release", "v2-deprecation")) {
-            setChoice(name, texts.remove(name), name);
+            setChoice(name, flagValues.remove(name), name);
         }
-        texts.forEach(flags::put);
-        setProxy(proxy);
+        flagValues.forEach(flags::put);
+        setProxy(proxyValues);
     }
 
-    private void readSection(String outer, String path, Section section, Value value, Map<String, String> texts)
+    private void readSection(
+            String structName, String path, Section section, Value value, Map<String, String> flagValues)
             throws BadFile {
-        if (!(value instanceof Value.Fields(var all))) {
-            throw typeMismatch(value, "struct field " + outer + "." + path + " of type " + section.type());
+        if (!(value instanceof Value.Mapping(var fields))) {
+            throw typeMismatch(value, "struct field " + structName + "." + path + " of type " + section.type());
         }
-        var inner = section.type().substring(section.type().indexOf('.') + 1);
-        for (var entry : new TreeMap<>(all).entrySet()) {
+        var sectionStructName = section.type().substring(section.type().indexOf('.') + 1);
+        for (var entry : new TreeMap<>(fields).entrySet()) {
             var key = entry.getKey().toLowerCase(Locale.ROOT);
             var flag = section.keys().get(key);
             var nested = section.sections().get(key);
-            boolean present = !(entry.getValue() instanceof Value.Null);
+            boolean isPresent = !(entry.getValue() instanceof Value.Null);
             if (flag == null && nested == null) {
                 unknownKeys.add(path + "." + entry.getKey());
-            } else if (present && flag != null) {
-                texts.put(flag, text(flags.spec(flag), inner, path + "." + key, entry.getValue()));
-            } else if (present && nested != null) {
-                readSection(inner, path + "." + key, nested, entry.getValue(), texts);
+            } else if (isPresent && flag != null) {
+                flagValues.put(
+                        flag, toFlagText(flags.spec(flag), sectionStructName, path + "." + key, entry.getValue()));
+            } else if (isPresent && nested != null) {
+                readSection(sectionStructName, path + "." + key, nested, entry.getValue(), flagValues);
             }
         }
     }
 
     /// Converts a value to the flag's text syntax.
-    private static String text(FlagSpec spec, String outer, String key, Value value) throws BadFile {
-        var where = "struct field " + outer + "." + key + " of type ";
-        boolean proxy = outer.equals(PROXY_OUTER);
-        if (NUMBER_OR_STRING.contains(key) && value instanceof Value.Numeric(var number)) {
+    private static String toFlagText(FlagSpec spec, String structName, String key, Value value) throws BadFile {
+        var target = "struct field " + structName + "." + key + " of type ";
+        boolean isProxyKey = structName.equals(PROXY_STRUCT);
+        if (NUMBER_OR_STRING_KEYS.contains(key) && value instanceof Value.Numeric(var number)) {
             return number;
         }
-        if (key.equals("log-output") && value instanceof Value.Items) {
-            return list(value, where); // a string up to etcd 3.3, a sequence in 3.4
+        if (key.equals("log-output") && value instanceof Value.Sequence) {
+            return list(value, target); // a string up to etcd 3.3, a sequence in 3.4
         }
         return switch (spec.kind()) {
-            case STRING, URLS, CHOICE, GATES, RETIRED -> string(value, where, proxy);
+            case STRING, URLS, CHOICE, GATES, RETIRED -> string(value, target, isProxyKey);
             // Top-level keys that exist only in Cetera also accept the flag's comma-separated syntax.
             case LIST ->
-                key.contains("cert-allowed-") && value instanceof Value.Text(var text) ? text : list(value, where);
+                key.contains("cert-allowed-") && value instanceof Value.Text(var text) ? text : list(value, target);
             case BOOL -> {
-                if (value instanceof Value.Bool(boolean on)) {
-                    yield String.valueOf(on);
+                if (value instanceof Value.Bool(boolean boolValue)) {
+                    yield String.valueOf(boolValue);
                 }
-                throw typeMismatch(value, where + "bool");
+                throw typeMismatch(value, target + "bool");
             }
             case UINT -> {
                 if (List.of("heartbeat-interval", "election-timeout").contains(spec.name())) {
-                    rejectUnit(value, where + "uint", TimeUnit.MILLISECONDS);
+                    rejectUnit(value, target + "uint", TimeUnit.MILLISECONDS);
                 }
-                yield number(value, where, spec.name().equals("snapshot-count") ? "uint64" : "uint");
+                yield number(value, target, spec.name().equals("snapshot-count") ? "uint64" : "uint");
             }
-            case INT64 -> number(value, where, "int64");
+            case INT64 -> number(value, target, "int64");
             case DURATION -> {
-                rejectUnit(value, where + "time.Duration", TimeUnit.NANOSECONDS);
-                yield number(value, where, "time.Duration") + "ns";
+                rejectUnit(value, target + "time.Duration", TimeUnit.NANOSECONDS);
+                yield number(value, target, "time.Duration") + "ns";
             }
         };
     }
 
     /// Rejects a duration with a unit, appending the equivalent plain number to etcd's error. Accepting the unit
     /// would allow files that etcd rejects after a rollback.
-    private static void rejectUnit(Value value, String where, TimeUnit unit) throws BadFile {
+    private static void rejectUnit(Value value, String target, TimeUnit unit) throws BadFile {
         if (!(value instanceof Value.Text(var text))) {
             return;
         }
         try {
-            long number = unit.convert(FlagValues.durationNanos(text), TimeUnit.NANOSECONDS);
-            throw new BadFile(typeMismatch(value, where).getMessage() + "; a file gives this time in "
+            long number = unit.convert(FlagValues.parseDurationNanos(text), TimeUnit.NANOSECONDS);
+            throw new BadFile(typeMismatch(value, target).getMessage() + "; a file gives this time in "
                     + unit.name().toLowerCase(Locale.ROOT) + ", without a unit: write " + number);
-        } catch (BadLiteral notADuration) {
-            throw typeMismatch(value, where);
+        } catch (BadLiteral e) {
+            throw typeMismatch(value, target);
         }
     }
 
-    private static String list(Value value, String where) throws BadFile {
-        if (!(value instanceof Value.Items(var items))) {
-            throw typeMismatch(value, where + "[]string");
+    private static String list(Value value, String target) throws BadFile {
+        if (!(value instanceof Value.Sequence(var items))) {
+            throw typeMismatch(value, target + "[]string");
         }
         var elements = new ArrayList<String>();
         for (var item : items) {
-            var element = string(item, where, false);
-            if (element.contains(",") && where.contains(".allowed-")) {
+            var element = string(item, target, false);
+            if (element.contains(",") && target.contains(".allowed-")) {
                 // Lists are joined with commas, so this name would be read as two allowed names.
                 throw new BadFile("the allowed name " + GoStrconv.quote(element) + " contains a comma, expected none");
             }
@@ -292,57 +294,57 @@ final class ConfigFile {
         return String.join(",", elements);
     }
 
-    private static String string(Value value, String where, boolean anyScalar) throws BadFile {
+    private static String string(Value value, String target, boolean allowsAnyScalar) throws BadFile {
         if (value instanceof Value.Text(var text)) {
             return text;
         }
-        if (anyScalar && value instanceof Value.Bool(boolean on)) {
-            return String.valueOf(on);
+        if (allowsAnyScalar && value instanceof Value.Bool(boolean boolValue)) {
+            return String.valueOf(boolValue);
         }
-        if (anyScalar && value instanceof Value.Numeric(var text)) {
+        if (allowsAnyScalar && value instanceof Value.Numeric(var text)) {
             return text;
         }
-        throw typeMismatch(value, where + "string");
+        throw typeMismatch(value, target + "string");
     }
 
-    private static String number(Value value, String where, String type) throws BadFile {
+    private static String number(Value value, String target, String type) throws BadFile {
         if (value instanceof Value.Numeric(var text)) {
             try {
                 if (type.startsWith("uint")) {
-                    FlagValues.unsigned(text);
+                    FlagValues.parseUnsigned(text);
                 } else {
-                    FlagValues.signed(text);
+                    FlagValues.parseSigned(text);
                 }
                 return text;
             } catch (BadLiteral _) {
-                throw unmarshalError("number " + text, where + type);
+                throw unmarshalError("number " + text, target + type);
             }
         }
-        throw typeMismatch(value, where + type);
+        throw typeMismatch(value, target + type);
     }
 
-    private static BadFile typeMismatch(Value value, String where) {
+    private static BadFile typeMismatch(Value value, String target) {
         var kind = switch (value) {
             case Value.Null() -> "null";
             case Value.Bool _ -> "bool";
             case Value.Numeric _ -> "number";
             case Value.Text _ -> "string";
-            case Value.Items _ -> "array";
-            case Value.Fields _ -> "object";
+            case Value.Sequence _ -> "array";
+            case Value.Mapping _ -> "object";
         };
-        return unmarshalError(kind, where);
+        return unmarshalError(kind, target);
     }
 
-    private static BadFile unmarshalError(String what, String where) {
-        return new BadFile(
-                "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal " + what + " into Go " + where);
+    private static BadFile unmarshalError(String actual, String target) {
+        return new BadFile("error unmarshaling JSON: while decoding JSON: json: cannot unmarshal " + actual
+                + " into Go " + target);
     }
 
     // Validation beyond types
 
     /// Validates the URL lists in etcd's order. Like etcd, the error for `advertise-client-urls` names
     /// `advertise-peer-urls`.
-    private void setUrls(Map<String, String> texts) throws BadValue {
+    private void setUrls(Map<String, String> flagValues) throws BadValue {
         for (var name : List.of(
                 "listen-peer-urls",
                 "listen-client-urls",
@@ -350,20 +352,21 @@ final class ConfigFile {
                 "initial-advertise-peer-urls",
                 "advertise-client-urls",
                 "listen-metrics-urls")) {
-            var text = texts.remove(name);
+            var text = flagValues.remove(name);
             if (text == null || text.isEmpty()) {
                 continue;
             }
             try {
-                var _ = Url.list(text);
+                var _ = Url.parseList(text);
                 flags.put(name, text);
-            } catch (BadLiteral bad) {
-                var shown = name.equals("advertise-client-urls") ? "advertise-peer-urls" : name;
-                throw new BadValue("embed", "unexpected error setting up " + shown + ": " + bad.getMessage(), false);
+            } catch (BadLiteral e) {
+                var displayName = name.equals("advertise-client-urls") ? "advertise-peer-urls" : name;
+                throw new BadValue(
+                        "embed", "unexpected error setting up " + displayName + ": " + e.getMessage(), false);
             }
         }
-        if ("".equals(texts.get("initial-cluster-state"))) {
-            texts.remove("initial-cluster-state");
+        if ("".equals(flagValues.get("initial-cluster-state"))) {
+            flagValues.remove("initial-cluster-state");
         }
     }
 
@@ -372,25 +375,25 @@ final class ConfigFile {
             if (text != null) {
                 flags.set(FeatureGate.FLAG, text);
             }
-        } catch (BadLiteral bad) {
-            throw new BadFile(String.valueOf(bad.getMessage()));
+        } catch (BadLiteral e) {
+            throw new BadFile(String.valueOf(e.getMessage()));
         }
     }
 
-    private void setProxy(Map<String, String> proxy) throws BadValue {
-        setChoice("discovery-fallback", proxy.remove("discovery-fallback"), "discovery-fallback flag");
-        setChoice("proxy", proxy.remove("proxy"), "proxyFlag");
-        proxy.forEach(flags::put);
+    private void setProxy(Map<String, String> proxyValues) throws BadValue {
+        setChoice("discovery-fallback", proxyValues.remove("discovery-fallback"), "discovery-fallback flag");
+        setChoice("proxy", proxyValues.remove("proxy"), "proxyFlag");
+        proxyValues.forEach(flags::put);
     }
 
-    private void setChoice(String name, @Nullable String text, String shown) throws BadValue {
+    private void setChoice(String name, @Nullable String text, String displayName) throws BadValue {
         if (text == null || text.isEmpty()) {
             return;
         }
         try {
             flags.set(name, text);
-        } catch (BadLiteral bad) {
-            throw new BadValue("etcdmain", "unexpected error setting up " + shown + ": " + bad.getMessage(), true);
+        } catch (BadLiteral e) {
+            throw new BadValue("etcdmain", "unexpected error setting up " + displayName + ": " + e.getMessage(), true);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.cetera.config;
 
-import dev.cetera.config.Note.Moment;
-import dev.cetera.config.Note.Weight;
+import dev.cetera.config.Note.Level;
+import dev.cetera.config.Note.Phase;
 import dev.cetera.golang.GoStrconv;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// URL advertises the host of the default route. A member with a non-default name and the default initial cluster forms
 /// a cluster of one. With `--cluster-ca`, the default URLs are `https`. Stateless.
 final class DefaultHost {
-    private static final String ANY = "0.0.0.0";
+    private static final String WILDCARD_ADDRESS = "0.0.0.0";
     /// An address outside the local networks. Connecting a datagram socket sends nothing; it only selects a route.
     private static final InetSocketAddress ROUTE_PROBE_ADDRESS =
             new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 9);
@@ -25,19 +25,21 @@ final class DefaultHost {
     static void fillIn(Flags flags, List<Note> notes) {
         var listenPeer = flags.get(MemberSetting.LISTEN_PEER_URLS);
         var listenClient = flags.get(MemberSetting.LISTEN_CLIENT_URLS);
-        boolean peer = listensEverywhere(listenPeer)
+        boolean needsPeerHost = listensOnWildcard(listenPeer)
                 && isDefault(flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS), MemberSetting.DEFAULT_PEER_URL);
-        boolean client = listensEverywhere(listenClient)
+        boolean needsClientHost = listensOnWildcard(listenClient)
                 && isDefault(flags.get(MemberSetting.ADVERTISE_CLIENT_URLS), MemberSetting.DEFAULT_CLIENT_URL);
-        var host = peer || client ? defaultRouteHost() : null;
+        var host = needsPeerHost || needsClientHost ? defaultRouteHost() : null;
         if (host != null) {
             var text = "advertising using detected default host " + GoStrconv.quote(host);
-            notes.add(new Note(Weight.INFO, "etcdmain", text, Moment.STARTING));
-            if (peer) {
-                flags.putDefault(MemberSetting.INITIAL_ADVERTISE_PEER_URLS.name(), at(host, listenPeer.getFirst()));
+            notes.add(new Note(Level.INFO, "etcdmain", text, Phase.AFTER_BANNER));
+            if (needsPeerHost) {
+                flags.putDefault(
+                        MemberSetting.INITIAL_ADVERTISE_PEER_URLS.name(), urlWithHost(host, listenPeer.getFirst()));
             }
-            if (client) {
-                flags.putDefault(MemberSetting.ADVERTISE_CLIENT_URLS.name(), at(host, listenClient.getFirst()));
+            if (needsClientHost) {
+                flags.putDefault(
+                        MemberSetting.ADVERTISE_CLIENT_URLS.name(), urlWithHost(host, listenClient.getFirst()));
             }
         }
         var name = flags.get(MemberSetting.NAME);
@@ -48,10 +50,10 @@ final class DefaultHost {
         }
         if ((!name.equals("default") || (clusterCa && !flags.isSet(MemberSetting.INITIAL_CLUSTER)))
                 && flags.get(MemberSetting.INITIAL_CLUSTER).equals(MemberSetting.DEFAULT_INITIAL_CLUSTER)) {
-            var itself = flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS).stream()
+            var singleMemberCluster = flags.get(MemberSetting.INITIAL_ADVERTISE_PEER_URLS).stream()
                     .map(url -> name + "=" + url)
                     .collect(Collectors.joining(","));
-            flags.putDefault(MemberSetting.INITIAL_CLUSTER.name(), itself);
+            flags.putDefault(MemberSetting.INITIAL_CLUSTER.name(), singleMemberCluster);
         }
     }
 
@@ -64,24 +66,24 @@ final class DefaultHost {
         }
     }
 
-    private static boolean listensEverywhere(List<Url> urls) {
-        return urls.getFirst().host().equals(ANY);
+    private static boolean listensOnWildcard(List<Url> urls) {
+        return urls.getFirst().host().equals(WILDCARD_ADDRESS);
     }
 
-    private static boolean isDefault(List<Url> urls, String only) {
-        return urls.size() == 1 && urls.getFirst().toString().equals(only);
+    private static boolean isDefault(List<Url> urls, String defaultUrl) {
+        return urls.size() == 1 && urls.getFirst().toString().equals(defaultUrl);
     }
 
-    private static String at(String host, Url listen) {
+    private static String urlWithHost(String host, Url listen) {
         return new Url(listen.scheme(), host, listen.port()).toString();
     }
 
     private static @Nullable String defaultRouteHost() {
         try (var socket = new DatagramSocket()) {
             socket.connect(ROUTE_PROBE_ADDRESS);
-            var local = socket.getLocalAddress();
-            return local.isAnyLocalAddress() ? null : local.getHostAddress();
-        } catch (IOException | java.io.UncheckedIOException noRoute) {
+            var localAddress = socket.getLocalAddress();
+            return localAddress.isAnyLocalAddress() ? null : localAddress.getHostAddress();
+        } catch (IOException | java.io.UncheckedIOException e) {
             return null; // keep the defaults, as etcd does
         }
     }

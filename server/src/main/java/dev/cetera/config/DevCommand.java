@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Parses the arguments of `cetera dev`. Stateless.
 final class DevCommand {
-    static final String WORD = "dev";
+    static final String NAME = "dev";
 
     private static final int MAX_MEMBERS = 9;
     private static final int MAX_PORT = 65_535;
@@ -30,19 +30,20 @@ final class DevCommand {
             flags.parse(args);
             long members = flags.get(MEMBERS);
             long port = flags.get(PORT);
-            if (!flags.rest().isEmpty() && !flags.rest().getFirst().startsWith("-")) {
-                throw new Flags.BadFlag(
-                        "unexpected argument " + GoStrconv.quote(flags.rest().getFirst()));
+            if (!flags.remainingArgs().isEmpty()
+                    && !flags.remainingArgs().getFirst().startsWith("-")) {
+                throw new Flags.BadFlag("unexpected argument "
+                        + GoStrconv.quote(flags.remainingArgs().getFirst()));
             }
             if (members < 1 || members > MAX_MEMBERS) {
                 throw new Flags.BadFlag("--members=" + members + " is out of range, expected 1 to " + MAX_MEMBERS);
             }
-            long highest = MAX_PORT - 2 * members + 1;
-            if (port < 1 || port > highest) {
-                throw new Flags.BadFlag("--port=" + port + " is out of range, expected 1 to " + highest);
+            long maxFirstPort = MAX_PORT - 2 * members + 1;
+            if (port < 1 || port > maxFirstPort) {
+                throw new Flags.BadFlag("--port=" + port + " is out of range, expected 1 to " + maxFirstPort);
             }
             return new Outcome.Dev(
-                    (int) members, (int) port, flags.get(DATA_DIR), flags.get(TLS), List.copyOf(flags.rest()));
+                    (int) members, (int) port, flags.get(DATA_DIR), flags.get(TLS), List.copyOf(flags.remainingArgs()));
         } catch (Flags.HelpRequested _) {
             var out = new StringBuilder("""
                     usage: cetera dev [flags] [-- flags of each member]
@@ -51,8 +52,8 @@ final class DevCommand {
                     """);
             FLAGS.flags().forEach(flag -> ServerFlags.help(flag, out));
             return new Outcome.Print(out.toString(), "");
-        } catch (Flags.BadFlag bad) {
-            return new Outcome.Fatal("etcdmain", bad.getMessage() + ". See 'cetera dev --help'.", 1, List.of());
+        } catch (Flags.BadFlag e) {
+            return new Outcome.Fatal("etcdmain", e.getMessage() + ". See 'cetera dev --help'.", 1, List.of());
         }
     }
 }

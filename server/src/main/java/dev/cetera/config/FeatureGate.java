@@ -62,7 +62,7 @@ public enum FeatureGate {
     /// The boolean flag that the gate replaces.
     private final @Nullable String oldFlag;
     /// [Support#IGNORED] if the gate tunes something that Cetera does not have.
-    final Support serving;
+    final Support support;
 
     final String help;
 
@@ -71,11 +71,11 @@ public enum FeatureGate {
         this(gateName, false, "experimental-" + oldFlag, Support.SETTING, help);
     }
 
-    FeatureGate(String gateName, boolean beta, @Nullable String oldFlag, Support serving, String help) {
+    FeatureGate(String gateName, boolean beta, @Nullable String oldFlag, Support support, String help) {
         this.gateName = gateName;
         this.beta = beta;
         this.oldFlag = oldFlag;
-        this.serving = serving;
+        this.support = support;
         this.help = help;
     }
 
@@ -102,7 +102,7 @@ public enum FeatureGate {
     }
 
     /// Returns the gate of this name, or throws [IllegalArgumentException].
-    static FeatureGate named(String name) {
+    static FeatureGate forName(String name) {
         return Stream.of(values())
                 .filter(gate -> gate.gateName.equals(name))
                 .findFirst()
@@ -112,7 +112,7 @@ public enum FeatureGate {
     /// Parses the value of `--feature-gates`, with etcd's errors.
     static Map<String, Boolean> parse(String text) throws BadLiteral {
         var gates = new TreeMap<String, Boolean>();
-        for (var pair : FlagValues.list(text)) {
+        for (var pair : FlagValues.parseList(text)) {
             if (pair.isBlank()) {
                 continue;
             }
@@ -123,7 +123,7 @@ public enum FeatureGate {
             }
             var value = parts[1].strip();
             try {
-                gates.put(name, FlagValues.bool(value));
+                gates.put(name, FlagValues.parseBool(value));
             } catch (BadLiteral _) {
                 throw new BadLiteral("invalid value of " + name + "=" + value + ", err: strconv.ParseBool: parsing "
                         + GoStrconv.quote(value) + ": invalid syntax");
@@ -154,14 +154,14 @@ public enum FeatureGate {
                                 + " at the same time, please just use " + pair,
                         null);
             }
-            if (gate.serving == Support.IGNORED && gate.isOn(settings) != gate.beta) {
+            if (gate.support == Support.IGNORED && gate.isEnabled(settings) != gate.beta) {
                 notes.add(new Note(
-                        Note.Weight.WARNING,
+                        Note.Level.WARNING,
                         "etcdmain",
                         "the feature gate " + gate.gateName + " has no effect in this version, ignoring it"));
             }
         }
-        if (LEASE_CHECKPOINT_PERSIST.isOn(settings) && !LEASE_CHECKPOINT.isOn(settings)) {
+        if (LEASE_CHECKPOINT_PERSIST.isEnabled(settings) && !LEASE_CHECKPOINT.isEnabled(settings)) {
             throw new ConflictException(
                     "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint",
                     null);
@@ -169,7 +169,7 @@ public enum FeatureGate {
     }
 
     /// Returns whether the gate is enabled, by `--feature-gates`, its old flag or its default.
-    public boolean isOn(Settings settings) {
+    public boolean isEnabled(Settings settings) {
         var gates = settings.gates();
         if (oldFlag != null
                 && settings.isSet(oldFlag)
@@ -177,6 +177,6 @@ public enum FeatureGate {
             return settings.bool(oldFlag);
         }
         var value = gates.get(gates.containsKey(gateName) ? gateName : beta ? ALL_BETA : ALL_ALPHA);
-        return value instanceof Boolean on ? on : beta;
+        return value instanceof Boolean enabled ? enabled : beta;
     }
 }

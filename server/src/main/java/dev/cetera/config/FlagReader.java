@@ -1,7 +1,7 @@
 package dev.cetera.config;
 
 import dev.cetera.config.FlagValues.BadLiteral;
-import dev.cetera.config.Note.Weight;
+import dev.cetera.config.Note.Level;
 import dev.cetera.golang.GoStrconv;
 import dev.cetera.version.Product;
 import dev.cetera.version.Releases;
@@ -44,16 +44,16 @@ final class FlagReader {
     static final class FatalConfigException extends Exception {
         private static final long serialVersionUID = 1;
         final String source;
-        final int code;
+        final int exitCode;
 
         FatalConfigException(String message) {
             this("etcdmain", message, EXIT_FATAL);
         }
 
-        FatalConfigException(String source, String message, int code) {
+        FatalConfigException(String source, String message, int exitCode) {
             super(message);
             this.source = source;
-            this.code = code;
+            this.exitCode = exitCode;
         }
     }
 
@@ -76,8 +76,8 @@ final class FlagReader {
     Flags read(List<String> args, Map<String, String> environment)
             throws Flags.BadFlag, Flags.HelpRequested, VersionRequested, ConflictException, FatalConfigException {
         flags.parse(args);
-        if (!flags.rest().isEmpty()) {
-            throw conflict("'" + flags.rest().getFirst() + "' is not a valid flag");
+        if (!flags.remainingArgs().isEmpty()) {
+            throw conflict("'" + flags.remainingArgs().getFirst() + "' is not a valid flag");
         }
         if (flags.get(MemberSetting.VERSION)) {
             throw new VersionRequested(requestedRelease(environment));
@@ -85,7 +85,7 @@ final class FlagReader {
         var file = flags.get(MemberSetting.CONFIG_FILE);
         if (file.isEmpty() && isInvokedAsEtcd(environment)) {
             file = environment.getOrDefault(
-                    flags.spec(MemberSetting.CONFIG_FILE.name()).variable(), "");
+                    flags.spec(MemberSetting.CONFIG_FILE.name()).environmentVariable(), "");
         }
         if (file.isEmpty()) {
             readEnvironment(environment);
@@ -105,9 +105,11 @@ final class FlagReader {
     /// `--version` must succeed in any environment.
     private String requestedRelease(Map<String, String> environment) {
         var spec = flags.spec(MemberSetting.INITIAL_CLUSTER_RELEASE.name());
-        var name = flags.isSet(spec.name()) ? flags.text(spec.name()) : environment.getOrDefault(spec.variable(), "");
-        var fallback = isInvokedAsEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
-        return Objects.requireNonNullElse(Releases.named(name), fallback).text();
+        var name = flags.isSet(spec.name())
+                ? flags.text(spec.name())
+                : environment.getOrDefault(spec.environmentVariable(), "");
+        var defaultRelease = isInvokedAsEtcd(environment) ? Releases.NEWEST : Releases.DEFAULT;
+        return Objects.requireNonNullElse(Releases.byName(name), defaultRelease).text();
     }
 
     /// Returns whether a package's launcher was invoked as `etcd`, in which case the default release is etcd's newest.
@@ -120,15 +122,15 @@ final class FlagReader {
         return List.copyOf(notes);
     }
 
-    private static String message(Exception thrown) {
-        return String.valueOf(thrown.getMessage());
+    private static String message(Exception e) {
+        return String.valueOf(e.getMessage());
     }
 
     // Configuration file
 
     /// Reads the configuration file, discarding all other arguments.
     private void readFile(String path) throws ConflictException, FatalConfigException {
-        notes.add(new Note(Weight.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
+        notes.add(new Note(Level.INFO, "etcdmain", "Loading server configuration from " + GoStrconv.quote(path)));
         flags = new Flags(ServerFlags.all());
         // The mode has a default on the command line, but not in a file.
         flags.putDefault(MemberSetting.AUTO_COMPACTION_MODE.name(), "");
@@ -141,14 +143,14 @@ final class FlagReader {
             var warnings = ConfigFile.read(text, flags);
             if (warnings.unquotedRetention()) {
                 notes.add(new Note(
-                        Weight.WARNING,
+                        Level.WARNING,
                         "etcdmain",
                         "auto-compaction-retention in " + path + " is a number, which etcd 3.3 and later refuse;"
                                 + " quote it and set auto-compaction-mode, so that a rollback can start"));
             }
             for (var unknownKey : warnings.unknownKeys()) {
                 notes.add(new Note(
-                        Weight.WARNING,
+                        Level.WARNING,
                         "etcdmain",
                         "unknown key " + GoStrconv.quote(unknownKey) + " in " + path + ", ignoring it"));
             }
@@ -161,13 +163,13 @@ final class FlagReader {
                     + " is neither UTF-8 nor UTF-16 with a byte order mark");
         } catch (InvalidPathException _) {
             throw conflict("open " + path + ": invalid argument");
-        } catch (IOException bad) {
+        } catch (IOException e) {
             boolean directory = Files.isDirectory(Path.of(path));
-            throw conflict("read " + path + ": " + (directory ? "is a directory" : message(bad)));
-        } catch (YamlDocument.BadFile bad) {
-            throw conflict(message(bad));
-        } catch (ConfigFile.BadValue bad) {
-            throw new FatalConfigException(bad.source, message(bad), bad.panics ? EXIT_PANIC : EXIT_FATAL);
+            throw conflict("read " + path + ": " + (directory ? "is a directory" : message(e)));
+        } catch (YamlDocument.BadFile e) {
+            throw conflict(message(e));
+        } catch (ConfigFile.BadValue e) {
+            throw new FatalConfigException(e.source, message(e), e.panics ? EXIT_PANIC : EXIT_FATAL);
         }
         fromFile = true;
     }
@@ -175,12 +177,12 @@ final class FlagReader {
     // Environment
 
     private void readEnvironment(Map<String, String> environment) throws FatalConfigException {
-        var used = new HashSet<String>();
-        var shadowed = new HashSet<String>();
-        for (var spec : flags.known()) {
-            var variable = spec.variable();
+        var usedVariables = new HashSet<String>();
+        var shadowedVariables = new HashSet<String>();
+        for (var spec : flags.specs()) {
+            var variable = spec.environmentVariable();
             if (flags.isSet(spec.name())) {
-                shadowed.add(variable);
+                shadowedVariables.add(variable);
                 continue;
             }
             var value = environment.getOrDefault(variable, "");
@@ -188,52 +190,52 @@ final class FlagReader {
             if (value.isEmpty() || spec.name().equals(MemberSetting.VERSION.name())) {
                 continue;
             }
-            used.add(variable);
+            usedVariables.add(variable);
             try {
                 flags.set(spec.name(), value);
-            } catch (BadLiteral bad) {
+            } catch (BadLiteral e) {
                 throw new FatalConfigException(
-                        "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(bad));
+                        "invalid value " + GoStrconv.quote(value) + " for " + variable + ": " + message(e));
             }
-            note(Weight.INFO, "recognized and used environment variable " + assignment(variable, value));
+            addNote(Level.INFO, "recognized and used environment variable " + formatVariable(variable, value));
             if (spec.name().equals(MemberSetting.CONFIG_FILE.name())) {
-                note(Weight.WARNING, variable + " is ignored, use --config-file to load a configuration file");
+                addNote(Level.WARNING, variable + " is ignored, use --config-file to load a configuration file");
             }
         }
         new TreeMap<>(environment).forEach((variable, value) -> {
-            if (used.contains(variable)) {
+            if (usedVariables.contains(variable)) {
                 return;
             }
-            if (shadowed.contains(variable)) {
-                note(
-                        Weight.WARNING,
+            if (shadowedVariables.contains(variable)) {
+                addNote(
+                        Level.WARNING,
                         "recognized environment variable " + variable + ", but unused: shadowed by corresponding flag");
             } else if (variable.startsWith(FlagSpec.VARIABLE_PREFIX)) {
-                note(Weight.WARNING, "unrecognized environment variable " + assignment(variable, value));
+                addNote(Level.WARNING, "unrecognized environment variable " + formatVariable(variable, value));
             }
         });
         try {
             var _ = flags.get(MemberSetting.LISTEN_METRICS_URLS).isEmpty()
                     ? List.of()
-                    : Url.list(flags.get(MemberSetting.LISTEN_METRICS_URLS));
-        } catch (BadLiteral bad) {
-            throw new FatalConfigException("unexpected error setting up listen-metrics-urls: " + message(bad));
+                    : Url.parseList(flags.get(MemberSetting.LISTEN_METRICS_URLS));
+        } catch (BadLiteral e) {
+            throw new FatalConfigException("unexpected error setting up listen-metrics-urls: " + message(e));
         }
-        for (var spec : flags.known()) {
+        for (var spec : flags.specs()) {
             if (spec.kind() == FlagSpec.Kind.RETIRED && flags.isSet(spec.name())) {
-                note(Weight.WARNING, "flag \"-" + spec.name() + "\" is no longer supported - ignoring.");
+                addNote(Level.WARNING, "flag \"-" + spec.name() + "\" is no longer supported - ignoring.");
             }
         }
     }
 
     /// Formats a variable for the log. Masks passwords, which charts and images also pass in their own `ETCD_`
     /// variables, and a PEM file that was given instead of its path.
-    private static String assignment(String variable, String value) {
+    private static String formatVariable(String variable, String value) {
         return variable + "=" + (variable.contains("PASSWORD") || value.contains(PEM_BLOCK) ? "[hidden]" : value);
     }
 
-    private void note(Weight weight, String text) {
-        notes.add(new Note(weight, "pkg/flags", text));
+    private void addNote(Level level, String text) {
+        notes.add(new Note(level, "pkg/flags", text));
     }
 
     private static ConflictException conflict(String message) {

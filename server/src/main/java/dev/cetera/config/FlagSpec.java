@@ -7,10 +7,10 @@ import java.util.Locale;
 
 /// One flag of the server program. Immutable.
 ///
-/// @param fallback the default value, as `--help` shows it
+/// @param defaultValue the default value, as `--help` shows it
 /// @param choices the allowed values of a [Kind#CHOICE] flag
-/// @param serving whether this version supports values other than the default
-record FlagSpec(String name, Kind kind, String fallback, List<String> choices, Support serving, String help) {
+/// @param support whether this version supports values other than the default
+record FlagSpec(String name, Kind kind, String defaultValue, List<String> choices, Support support, String help) {
     static final String VARIABLE_PREFIX = "ETCD_";
 
     enum Kind {
@@ -31,7 +31,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
 
     enum Support {
         /// Accepted, and stored in a dedicated component of the configuration if it has an effect.
-        SERVED,
+        CONFIG_COMPONENT,
         /// Accepted, and stored by name in the configuration's settings. Use this for new flags.
         SETTING,
         /// Accepted without effect, with a warning. Never for a flag that protects security or durability.
@@ -39,15 +39,15 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
         /// An old name of another flag; see [OldNames].
         RENAMED,
         /// Only the default is accepted.
-        REFUSED
+        UNSUPPORTED
     }
 
-    static FlagSpec flag(String name, Kind kind, String fallback, Support support, String help) {
-        return new FlagSpec(name, kind, fallback, List.of(), support, help);
+    static FlagSpec flag(String name, Kind kind, String defaultValue, Support support, String help) {
+        return new FlagSpec(name, kind, defaultValue, List.of(), support, help);
     }
 
     boolean isSupported() {
-        return serving != Support.REFUSED;
+        return support != Support.UNSUPPORTED;
     }
 
     boolean isBoolean() {
@@ -55,7 +55,7 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
     }
 
     /// Returns the environment variable that sets this flag.
-    String variable() {
+    String environmentVariable() {
         return VARIABLE_PREFIX + name.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
@@ -63,18 +63,18 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
     Object parse(String value) throws BadLiteral {
         return switch (kind) {
             case STRING, RETIRED -> value;
-            case BOOL -> Boolean.valueOf(FlagValues.bool(value));
-            case UINT -> Long.valueOf(FlagValues.unsigned(value));
-            case INT64 -> Long.valueOf(FlagValues.signed(value));
+            case BOOL -> Boolean.valueOf(FlagValues.parseBool(value));
+            case UINT -> Long.valueOf(FlagValues.parseUnsigned(value));
+            case INT64 -> Long.valueOf(FlagValues.parseSigned(value));
             case DURATION -> {
                 try {
-                    yield Duration.ofNanos(FlagValues.durationNanos(value));
+                    yield Duration.ofNanos(FlagValues.parseDurationNanos(value));
                 } catch (BadLiteral _) {
                     throw new BadLiteral("parse error"); // Go's flag package does not report the details
                 }
             }
-            case URLS -> value.isEmpty() && fallback.isEmpty() ? List.of() : Url.list(value);
-            case LIST -> FlagValues.list(value);
+            case URLS -> value.isEmpty() && defaultValue.isEmpty() ? List.of() : Url.parseList(value);
+            case LIST -> FlagValues.parseList(value);
             case GATES -> FeatureGate.parse(value);
             case CHOICE -> {
                 if (!choices.contains(value)) {
@@ -86,12 +86,12 @@ record FlagSpec(String name, Kind kind, String fallback, List<String> choices, S
     }
 
     /// Returns whether two valid values are equal after parsing.
-    boolean same(String one, String other) {
+    boolean isSameValue(String first, String second) {
         try {
             // A configuration file can set a choice that only a later check rejects.
-            return one.equals(other) || (kind != Kind.CHOICE && parse(one).equals(parse(other)));
-        } catch (BadLiteral unchecked) {
-            throw new IllegalStateException(unchecked);
+            return first.equals(second) || (kind != Kind.CHOICE && parse(first).equals(parse(second)));
+        } catch (BadLiteral e) {
+            throw new IllegalStateException(e);
         }
     }
 }

@@ -3,8 +3,8 @@ package dev.cetera.config;
 import dev.cetera.config.FlagReader.ConflictException;
 import dev.cetera.config.FlagReader.FatalConfigException;
 import dev.cetera.config.FlagValues.BadLiteral;
-import dev.cetera.config.Note.Moment;
-import dev.cetera.config.Note.Weight;
+import dev.cetera.config.Note.Level;
+import dev.cetera.config.Note.Phase;
 import dev.cetera.golang.GoStrconv;
 import java.net.InetAddress;
 import java.util.List;
@@ -41,12 +41,12 @@ final class FlagValidator {
         checkAutopilot();
         checkClusterCa();
         rejectUnsupported();
-        noteIgnored();
+        warnAboutIgnoredFlags();
 
         if (flags.get(MemberSetting.DATA_DIR).isEmpty()) {
             var dataDir = flags.get(MemberSetting.NAME) + ".etcd";
             var text = "no data-dir provided, using default data-dir ./" + dataDir;
-            notes.add(new Note(Weight.WARNING, "etcdmain", text, Moment.STARTING));
+            notes.add(new Note(Level.WARNING, "etcdmain", text, Phase.AFTER_BANNER));
             flags.putDefault(MemberSetting.DATA_DIR.name(), dataDir);
         }
         checkLogOutput(flags.get(MemberSetting.LOG_OUTPUT));
@@ -54,7 +54,7 @@ final class FlagValidator {
         if (!retentionWithoutMode(flags).equals(Retention.ALL)) {
             notes.add(
                     new Note(
-                            Weight.WARNING,
+                            Level.WARNING,
                             "etcdmain",
                             "auto-compaction-retention is set without auto-compaction-mode: nothing will be"
                                     + " compacted unless the cluster's release is 3.6 or later; add auto-compaction-mode: periodic"));
@@ -76,29 +76,29 @@ final class FlagValidator {
         for (var setting : List.of(MemberSetting.INITIAL_ADVERTISE_PEER_URLS, MemberSetting.ADVERTISE_CLIENT_URLS)) {
             for (var url : flags.urls(setting)) {
                 if (url.host().isEmpty() && !url.isSocketFile()) {
-                    var shown = setting.name().replace("initial-", ""); // matches etcd's message
-                    var text = shown + " \"" + Url.join(flags.urls(setting))
+                    var displayName = setting.name().replace("initial-", ""); // matches etcd's message
+                    var text = displayName + " \"" + Url.join(flags.urls(setting))
                             + "\" is deprecated (unexpected empty host (" + url + "))";
-                    notes.add(new Note(Weight.WARNING, "embed", text));
+                    notes.add(new Note(Level.WARNING, "embed", text));
                 }
             }
         }
-        boolean discovery = !flags.get(MemberSetting.DISCOVERY).isEmpty();
-        boolean srv = !flags.get(MemberSetting.DISCOVERY_SRV).isEmpty();
+        boolean hasDiscoveryUrl = !flags.get(MemberSetting.DISCOVERY).isEmpty();
+        boolean hasDiscoverySrv = !flags.get(MemberSetting.DISCOVERY_SRV).isEmpty();
         var state = flags.get(MemberSetting.INITIAL_CLUSTER_STATE);
         if (!List.of(NEW, EXISTING).contains(state)) {
             throw conflict("unexpected clusterState " + GoStrconv.quote(state));
         }
-        boolean given = flags.isSet(MemberSetting.INITIAL_CLUSTER)
+        boolean hasInitialCluster = flags.isSet(MemberSetting.INITIAL_CLUSTER)
                 && !flags.get(MemberSetting.INITIAL_CLUSTER).isEmpty();
-        if ((discovery && srv) || ((discovery || srv) && given)) {
+        if ((hasDiscoveryUrl && hasDiscoverySrv) || ((hasDiscoveryUrl || hasDiscoverySrv) && hasInitialCluster)) {
             throw conflict("multiple discovery or bootstrap flags are set. "
                     + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\"");
         }
-        checkV3Discovery(discovery || srv || given);
+        checkV3Discovery(hasDiscoveryUrl || hasDiscoverySrv || hasInitialCluster);
         checkTiming(flags.get(MemberSetting.HEARTBEAT_INTERVAL), flags.get(MemberSetting.ELECTION_TIMEOUT));
         boolean mayBeProxy = flags.isChanged(MemberSetting.PROXY)
-                || (discovery && !flags.isChanged(MemberSetting.DISCOVERY_FALLBACK));
+                || (hasDiscoveryUrl && !flags.isChanged(MemberSetting.DISCOVERY_FALLBACK));
         if (!fromFile
                 && !mayBeProxy
                 && flags.isSet(MemberSetting.LISTEN_CLIENT_URLS)
@@ -108,9 +108,9 @@ final class FlagValidator {
                     "When listening on specific address(es), this etcd process must advertise accessible url(s) "
                             + "to each connected client.");
         }
-        checkMode();
+        checkCompactionMode();
         if (!flags.get(MemberSetting.COMPACT_HASH_CHECK_TIME).isPositive()) {
-            throw conflict("--" + OldNames.given(flags, MemberSetting.COMPACT_HASH_CHECK_TIME.name())
+            throw conflict("--" + OldNames.nameAsGiven(flags, MemberSetting.COMPACT_HASH_CHECK_TIME.name())
                     + " must be >0 (set to " + flags.text(MemberSetting.COMPACT_HASH_CHECK_TIME) + ")");
         }
     }
@@ -141,32 +141,33 @@ final class FlagValidator {
         }
     }
 
-    private void checkV3Discovery(boolean otherBootstrap) throws ConflictException {
-        boolean endpoints = flags.isChanged(MemberSetting.DISCOVERY_ENDPOINTS);
-        if (endpoints && otherBootstrap) {
+    private void checkV3Discovery(boolean hasOtherBootstrap) throws ConflictException {
+        boolean hasEndpoints = flags.isChanged(MemberSetting.DISCOVERY_ENDPOINTS);
+        if (hasEndpoints && hasOtherBootstrap) {
             throw conflict("multiple discovery or bootstrap flags are set. Choose one of "
                     + "\"initial-cluster\", \"discovery\", \"discovery-endpoints\" or \"discovery-srv\"");
         }
-        if (endpoints != flags.isChanged(MemberSetting.DISCOVERY_TOKEN)) {
+        if (hasEndpoints != flags.isChanged(MemberSetting.DISCOVERY_TOKEN)) {
             throw conflict("both --discovery-token and --discovery-endpoints must be set");
         }
     }
 
-    private static void checkTiming(long heartbeat, long election) throws ConflictException {
-        if (heartbeat == 0) {
+    private static void checkTiming(long heartbeatMillis, long electionMillis) throws ConflictException {
+        if (heartbeatMillis == 0) {
             throw conflict("--heartbeat-interval must be >0 (set to 0ms)");
         }
-        if (election == 0) {
+        if (electionMillis == 0) {
             throw conflict("--election-timeout must be >0 (set to 0ms)");
         }
-        if (Long.compareUnsigned(heartbeat, MAX_ELECTION_MILLIS) > 0
-                || Long.compareUnsigned(5 * heartbeat, election) > 0) {
-            throw conflict("--election-timeout[" + Long.toUnsignedString(election)
-                    + "ms] should be at least as 5 times as --heartbeat-interval[" + Long.toUnsignedString(heartbeat)
+        if (Long.compareUnsigned(heartbeatMillis, MAX_ELECTION_MILLIS) > 0
+                || Long.compareUnsigned(5 * heartbeatMillis, electionMillis) > 0) {
+            throw conflict("--election-timeout[" + Long.toUnsignedString(electionMillis)
+                    + "ms] should be at least as 5 times as --heartbeat-interval["
+                    + Long.toUnsignedString(heartbeatMillis)
                     + "ms]");
         }
-        if (Long.compareUnsigned(election, MAX_ELECTION_MILLIS) > 0) {
-            throw conflict("--election-timeout[" + Long.toUnsignedString(election)
+        if (Long.compareUnsigned(electionMillis, MAX_ELECTION_MILLIS) > 0) {
+            throw conflict("--election-timeout[" + Long.toUnsignedString(electionMillis)
                     + "ms] is too long, and should be set less than 50000ms");
         }
     }
@@ -181,8 +182,8 @@ final class FlagValidator {
         }
         try {
             var _ = LogOptions.of(Settings.of(flags));
-        } catch (IllegalArgumentException invalid) {
-            throw conflict(String.valueOf(invalid.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw conflict(String.valueOf(e.getMessage()));
         }
     }
 
@@ -196,7 +197,7 @@ final class FlagValidator {
         }
     }
 
-    private void checkMode() throws ConflictException {
+    private void checkCompactionMode() throws ConflictException {
         var mode = flags.get(MemberSetting.AUTO_COMPACTION_MODE);
         if (!List.of("", PERIODIC, REVISION).contains(mode)) {
             throw conflict("unknown auto-compaction-mode " + GoStrconv.quote(mode));
@@ -209,7 +210,7 @@ final class FlagValidator {
     static Retention retention(Flags flags) throws FatalConfigException {
         var mode = flags.get(MemberSetting.AUTO_COMPACTION_MODE);
         var text = flags.get(MemberSetting.AUTO_COMPACTION_RETENTION);
-        var number = FlagValues.decimal(text);
+        var number = FlagValues.parseDecimal(text);
         long value;
         if (text.isEmpty() || (number.isPresent() && number.getAsLong() >= 0)) {
             value = text.isEmpty() || mode.isEmpty() ? 0 : number.orElse(0);
@@ -222,9 +223,9 @@ final class FlagValidator {
             }
         } else {
             try {
-                value = FlagValues.durationNanos(text);
-            } catch (BadLiteral bad) {
-                throw new FatalConfigException("error parsing CompactionRetention: " + bad.getMessage());
+                value = FlagValues.parseDurationNanos(text);
+            } catch (BadLiteral e) {
+                throw new FatalConfigException("error parsing CompactionRetention: " + e.getMessage());
             }
         }
         if (value < 0) {
@@ -240,7 +241,7 @@ final class FlagValidator {
     /// Returns the retention that etcd 3.6 and later use for a plain number without a mode. Earlier releases ignore
     /// that number.
     static Retention retentionWithoutMode(Flags flags) {
-        long hours = FlagValues.decimal(flags.get(MemberSetting.AUTO_COMPACTION_RETENTION))
+        long hours = FlagValues.parseDecimal(flags.get(MemberSetting.AUTO_COMPACTION_RETENTION))
                 .orElse(0);
         return hours > 0 && flags.get(MemberSetting.AUTO_COMPACTION_MODE).isEmpty()
                 ? new Retention.Period(TimeUnit.HOURS.toNanos(Math.min(hours, MAX_HOURS)))
@@ -248,37 +249,38 @@ final class FlagValidator {
     }
 
     private void rejectUnsupported() throws FatalConfigException {
-        for (var spec : flags.known()) {
+        for (var spec : flags.specs()) {
             if (flags.isChanged(spec.name()) && !spec.isSupported()) {
                 throw new FatalConfigException("--" + spec.name() + "=" + flags.text(spec.name())
                         + " is not supported by this version, leave it at its default "
-                        + GoStrconv.quote(spec.fallback()));
+                        + GoStrconv.quote(spec.defaultValue()));
             }
         }
         var interval = MemberSetting.CORRUPT_CHECK_TIME;
         if (flags.get(interval).isNegative()) {
-            throw new FatalConfigException("--" + OldNames.given(flags, interval.name()) + "=" + flags.text(interval)
-                    + " is negative, expected 0s (never) or more");
+            throw new FatalConfigException("--" + OldNames.nameAsGiven(flags, interval.name()) + "="
+                    + flags.text(interval) + " is negative, expected 0s (never) or more");
         }
-        for (var tuning : List.<Setting<?>>of(
+        for (var setting : List.<Setting<?>>of(
                 MemberSetting.BACKEND_BATCH_INTERVAL,
                 MemberSetting.BACKEND_BATCH_LIMIT,
                 MemberSetting.COMPACTION_BATCH_LIMIT,
                 MemberSetting.COMPACTION_SLEEP_INTERVAL)) {
-            if (flags.text(tuning).matches("-.*[1-9].*")) {
-                throw new FatalConfigException("--" + OldNames.given(flags, tuning.name()) + "=" + flags.text(tuning)
-                        + " is negative, expected 0 (the default) or more");
+            if (flags.text(setting).matches("-.*[1-9].*")) {
+                throw new FatalConfigException("--" + OldNames.nameAsGiven(flags, setting.name()) + "="
+                        + flags.text(setting) + " is negative, expected 0 (the default) or more");
             }
         }
         checkAtMost(MemberSetting.MAX_TXN_OPS, Integer.MAX_VALUE);
         checkAtMost(MemberSetting.MAX_REQUEST_BYTES, MAX_REQUEST_BYTES);
     }
 
-    private void noteIgnored() {
-        for (var spec : flags.known()) {
-            if (spec.serving() == FlagSpec.Support.IGNORED && flags.isChanged(spec.name())) {
-                var text = "--" + OldNames.given(flags, spec.name()) + " has no effect in this version, ignoring it";
-                notes.add(new Note(Weight.WARNING, "etcdmain", text));
+    private void warnAboutIgnoredFlags() {
+        for (var spec : flags.specs()) {
+            if (spec.support() == FlagSpec.Support.IGNORED && flags.isChanged(spec.name())) {
+                var text =
+                        "--" + OldNames.nameAsGiven(flags, spec.name()) + " has no effect in this version, ignoring it";
+                notes.add(new Note(Level.WARNING, "etcdmain", text));
             }
         }
     }
@@ -297,7 +299,7 @@ final class FlagValidator {
     private static boolean isAddressLiteral(String host) {
         try {
             return !host.isEmpty() && InetAddress.ofLiteral(host) != null;
-        } catch (IllegalArgumentException name) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }

@@ -19,64 +19,64 @@ final class FlagValues {
         }
     }
 
-    static boolean bool(String text) throws BadLiteral {
+    static boolean parseBool(String text) throws BadLiteral {
         try {
             return GoStrconv.parseBool(text);
-        } catch (IllegalArgumentException invalid) {
-            throw flagError(invalid);
+        } catch (IllegalArgumentException e) {
+            throw flagError(e);
         }
     }
 
-    static long unsigned(String text) throws BadLiteral {
+    static long parseUnsigned(String text) throws BadLiteral {
         try {
             return GoStrconv.parseUintLiteral(text);
-        } catch (IllegalArgumentException invalid) {
-            throw flagError(invalid);
+        } catch (IllegalArgumentException e) {
+            throw flagError(e);
         }
     }
 
-    static long signed(String text) throws BadLiteral {
+    static long parseSigned(String text) throws BadLiteral {
         try {
             return GoStrconv.parseIntLiteral(text);
-        } catch (IllegalArgumentException invalid) {
-            throw flagError(invalid);
+        } catch (IllegalArgumentException e) {
+            throw flagError(e);
         }
     }
 
-    static long durationNanos(String text) throws BadLiteral {
+    static long parseDurationNanos(String text) throws BadLiteral {
         try {
             return GoDuration.parseNanos(text);
-        } catch (IllegalArgumentException invalid) {
-            throw new BadLiteral(String.valueOf(invalid.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new BadLiteral(String.valueOf(e.getMessage()));
         }
     }
 
-    private static BadLiteral flagError(IllegalArgumentException invalid) {
-        return new BadLiteral(invalid instanceof GoStrconv.RangeException ? "value out of range" : "parse error");
+    private static BadLiteral flagError(IllegalArgumentException e) {
+        return new BadLiteral(e instanceof GoStrconv.RangeException ? "value out of range" : "parse error");
     }
 
     /// Parses a decimal integer with an optional sign. Returns empty for anything else.
-    static OptionalLong decimal(String text) {
+    static OptionalLong parseDecimal(String text) {
         if (!text.matches("[+-]?[0-9]{1,19}")) {
             return OptionalLong.empty();
         }
         try {
             return OptionalLong.of(Long.parseLong(text));
-        } catch (NumberFormatException tooBig) {
+        } catch (NumberFormatException e) {
             return OptionalLong.empty();
         }
     }
 
     /// Splits at commas. An empty text has no elements.
-    static List<String> list(String text) {
+    static List<String> parseList(String text) {
         return text.isEmpty() ? List.of() : List.of(text.split(",", -1));
     }
 
     /// Splits at commas and returns the stripped, non-empty elements, sorted and without duplicates.
-    static List<String> set(String text) {
+    static List<String> parseSet(String text) {
         return Arrays.stream(text.split(","))
                 .map(String::strip)
-                .filter(word -> !word.isEmpty())
+                .filter(element -> !element.isEmpty())
                 .distinct()
                 .sorted()
                 .toList();

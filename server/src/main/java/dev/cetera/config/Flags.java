@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class Flags {
     private final Map<String, FlagSpec> specs = new TreeMap<>();
     private final Map<String, String> values = new HashMap<>();
-    private final Set<String> set = new HashSet<>();
-    private final List<String> rest = new ArrayList<>();
+    private final Set<String> explicitlySet = new HashSet<>();
+    private final List<String> remainingArgs = new ArrayList<>();
     private boolean repeatableLists;
 
     /// The arguments cannot be parsed. The message is meant for the user.
@@ -36,10 +36,10 @@ final class Flags {
         private static final long serialVersionUID = 1;
     }
 
-    Flags(List<FlagSpec> known) {
-        for (var spec : known) {
+    Flags(List<FlagSpec> flagSpecs) {
+        for (var spec : flagSpecs) {
             specs.put(spec.name(), spec);
-            values.put(spec.name(), spec.fallback());
+            values.put(spec.name(), spec.defaultValue());
         }
     }
 
@@ -50,13 +50,13 @@ final class Flags {
     }
 
     void parse(List<String> args) throws BadFlag, HelpRequested {
-        int at = 0;
-        while (at < args.size()) {
-            var arg = args.get(at);
+        int index = 0;
+        while (index < args.size()) {
+            var arg = args.get(index);
             if (arg.length() < 2 || arg.charAt(0) != '-') {
                 break;
             }
-            at++;
+            index++;
             if (arg.equals("--")) {
                 break;
             }
@@ -64,19 +64,19 @@ final class Flags {
             if (body.startsWith("-") || body.startsWith("=")) {
                 throw new BadFlag("bad flag syntax: " + arg);
             }
-            int equals = body.indexOf('=');
-            var name = equals < 0 ? body : body.substring(0, equals);
-            var value = equals < 0 ? null : body.substring(equals + 1);
+            int equalsIndex = body.indexOf('=');
+            var name = equalsIndex < 0 ? body : body.substring(0, equalsIndex);
+            var value = equalsIndex < 0 ? null : body.substring(equalsIndex + 1);
             var spec = find(name);
             if (value == null && !spec.isBoolean()) {
-                if (at == args.size()) {
+                if (index == args.size()) {
                     throw new BadFlag("flag needs an argument: -" + name);
                 }
-                value = args.get(at++);
+                value = args.get(index++);
             }
             assign(spec, value);
         }
-        rest.addAll(args.subList(at, args.size()));
+        remainingArgs.addAll(args.subList(index, args.size()));
     }
 
     private FlagSpec find(String name) throws BadFlag, HelpRequested {
@@ -90,14 +90,14 @@ final class Flags {
         return spec;
     }
 
-    private void assign(FlagSpec spec, @Nullable String given) throws BadFlag {
-        var value = given == null ? "true" : given;
+    private void assign(FlagSpec spec, @Nullable String argument) throws BadFlag {
+        var value = argument == null ? "true" : argument;
         try {
             set(spec.name(), value);
-        } catch (BadLiteral bad) {
-            var what = spec.isBoolean() ? "invalid boolean value " : "invalid value ";
-            var where = spec.isBoolean() ? " for -" : " for flag -";
-            throw new BadFlag(what + GoStrconv.quote(value) + where + spec.name() + ": " + bad.getMessage());
+        } catch (BadLiteral e) {
+            var prefix = spec.isBoolean() ? "invalid boolean value " : "invalid value ";
+            var infix = spec.isBoolean() ? " for -" : " for flag -";
+            throw new BadFlag(prefix + GoStrconv.quote(value) + infix + spec.name() + ": " + e.getMessage());
         }
     }
 
@@ -107,13 +107,13 @@ final class Flags {
         var _ = spec.parse(value);
         boolean appends = spec.kind() == FlagSpec.Kind.GATES || (repeatableLists && spec.kind() == FlagSpec.Kind.LIST);
         values.put(name, appends && isSet(name) ? text(name) + "," + value : value);
-        set.add(name);
+        explicitlySet.add(name);
     }
 
     /// Sets a known flag to a value that is already validated.
     void put(String name, String value) {
         values.put(spec(name).name(), value);
-        set.add(name);
+        explicitlySet.add(name);
     }
 
     /// Replaces the default of a flag that was not given.
@@ -122,13 +122,13 @@ final class Flags {
     }
 
     /// Returns all known flags, sorted by name.
-    Iterable<FlagSpec> known() {
+    Iterable<FlagSpec> specs() {
         return specs.values();
     }
 
     /// Returns whether the flag was set by an argument, a variable or the configuration file.
     boolean isSet(String name) {
-        return set.contains(name);
+        return explicitlySet.contains(name);
     }
 
     boolean isSet(Setting<?> setting) {
@@ -138,7 +138,7 @@ final class Flags {
     /// Returns whether the flag is set to a non-default value.
     boolean isChanged(String name) {
         var spec = spec(name);
-        return isSet(name) && !spec.same(text(name), spec.fallback());
+        return isSet(name) && !spec.isSameValue(text(name), spec.defaultValue());
     }
 
     boolean isChanged(Setting<?> setting) {
@@ -146,8 +146,8 @@ final class Flags {
     }
 
     /// Returns the arguments after the flags.
-    List<String> rest() {
-        return rest;
+    List<String> remainingArgs() {
+        return remainingArgs;
     }
 
     FlagSpec spec(String name) {
@@ -165,8 +165,8 @@ final class Flags {
         try {
             // A configuration file can set a choice that only a later check rejects.
             return setting.cast(spec.kind() == FlagSpec.Kind.CHOICE ? text(setting) : spec.parse(text(setting)));
-        } catch (BadLiteral unchecked) {
-            throw new IllegalStateException(unchecked);
+        } catch (BadLiteral e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -185,26 +185,26 @@ final class Flags {
 
     boolean bool(String name) {
         try {
-            return FlagValues.bool(text(name));
-        } catch (BadLiteral unchecked) {
-            throw new IllegalStateException(unchecked);
+            return FlagValues.parseBool(text(name));
+        } catch (BadLiteral e) {
+            throw new IllegalStateException(e);
         }
     }
 
     long durationNanos(String name) {
         try {
-            return FlagValues.durationNanos(text(name));
-        } catch (BadLiteral unchecked) {
-            throw new IllegalStateException(unchecked);
+            return FlagValues.parseDurationNanos(text(name));
+        } catch (BadLiteral e) {
+            throw new IllegalStateException(e);
         }
     }
 
     /// Parses the value as URLs, even if the flag is a string, as `--listen-metrics-urls` is.
     List<Url> urls(Setting<?> setting) {
         try {
-            return text(setting).isEmpty() ? List.of() : Url.list(text(setting));
-        } catch (BadLiteral unchecked) {
-            throw new IllegalStateException(unchecked);
+            return text(setting).isEmpty() ? List.of() : Url.parseList(text(setting));
+        } catch (BadLiteral e) {
+            throw new IllegalStateException(e);
         }
     }
 }

@@ -49,11 +49,11 @@ public record LogOptions(
 
     /// The value of `--log-rotation-config-json`.
     ///
-    /// @param megabytes the size of a full file, in MiB
-    /// @param days      how long old files are retained; 0 means no limit
-    /// @param backups   how many old files are retained; 0 means no limit
+    /// @param maxMegabytes the size of a full file, in MiB
+    /// @param maxAgeDays      how long old files are retained; 0 means no limit
+    /// @param maxBackups   how many old files are retained; 0 means no limit
     /// @param localTime whether the names of old files have local time instead of UTC
-    public record Rotation(long megabytes, long days, long backups, boolean localTime, boolean compress) {}
+    public record Rotation(long maxMegabytes, long maxAgeDays, long maxBackups, boolean localTime, boolean compress) {}
 
     /// Reads the flags.
     ///
@@ -68,8 +68,8 @@ public record LogOptions(
         }
         Rotation rotation = null;
         if (settings.get(MemberSetting.ENABLE_LOG_ROTATION)) {
-            var names = List.of(DEFAULT, STDERR, STDOUT, JOURNAL);
-            if (outputs.stream().filter(name -> !names.contains(name)).count() != 1) {
+            var builtInOutputs = List.of(DEFAULT, STDERR, STDOUT, JOURNAL);
+            if (outputs.stream().filter(name -> !builtInOutputs.contains(name)).count() != 1) {
                 throw new IllegalArgumentException(
                         "--log-outputs requires a single file path when --log-rotate-config-json is defined");
             }
@@ -84,7 +84,7 @@ public record LogOptions(
 
     private static Format format(Settings settings) {
         var name = settings.get(MemberSetting.LOG_FORMAT);
-        var structured = switch (name) {
+        var structuredFormat = switch (name) {
             case "json", "" -> Format.JSON;
             case "console" -> Format.CONSOLE;
             default ->
@@ -92,9 +92,9 @@ public record LogOptions(
         };
         var logger = settings.get(MemberSetting.LOGGER);
         return switch (logger) {
-            case "zap" -> structured;
+            case "zap" -> structuredFormat;
             case "capnslog" -> Format.TEXT;
-            case "" -> settings.isSet(MemberSetting.LOG_FORMAT) ? structured : Format.BY_RELEASE;
+            case "" -> settings.isSet(MemberSetting.LOG_FORMAT) ? structuredFormat : Format.BY_RELEASE;
             default -> throw new IllegalArgumentException("unknown logger option " + GoStrconv.quote(logger));
         };
     }
@@ -118,29 +118,29 @@ public record LogOptions(
         JsonElement parsed;
         try {
             parsed = JsonParser.parseReader(reader);
-        } catch (JsonParseException malformed) {
+        } catch (JsonParseException e) {
             throw new IllegalArgumentException(
-                    "improperly formatted log rotation config: " + GoStrconv.quote(json) + " is not JSON", malformed);
+                    "improperly formatted log rotation config: " + GoStrconv.quote(json) + " is not JSON", e);
         }
-        if (!(parsed instanceof JsonObject given)) {
+        if (!(parsed instanceof JsonObject object)) {
             throw new IllegalArgumentException("invalid log rotation config: expected a JSON object");
         }
         var fields = new JsonObject();
-        given.asMap().forEach((key, value) -> {
+        object.asMap().forEach((key, value) -> {
             if (!value.isJsonNull()) {
                 fields.add(key.toLowerCase(Locale.ROOT), value);
             }
         });
-        long megabytes = count(fields, "maxsize");
+        long megabytes = numberField(fields, "maxsize");
         return new Rotation(
                 megabytes == 0 ? DEFAULT_MEGABYTES : megabytes,
-                count(fields, "maxage"),
-                count(fields, "maxbackups"),
-                bool(fields, "localtime"),
-                bool(fields, "compress"));
+                numberField(fields, "maxage"),
+                numberField(fields, "maxbackups"),
+                boolField(fields, "localtime"),
+                boolField(fields, "compress"));
     }
 
-    private static long count(JsonObject fields, String key) {
+    private static long numberField(JsonObject fields, String key) {
         var value = fields.get(key);
         if (value != null && !value.toString().matches("[0-9]{1,9}")) {
             throw invalidField(key, value, "a whole number from 0 to 999999999");
@@ -148,7 +148,7 @@ public record LogOptions(
         return value == null ? 0 : value.getAsLong();
     }
 
-    private static boolean bool(JsonObject fields, String key) {
+    private static boolean boolField(JsonObject fields, String key) {
         var value = fields.get(key);
         if (value != null && !(value instanceof JsonPrimitive primitive && primitive.isBoolean())) {
             throw invalidField(key, value, "true or false");

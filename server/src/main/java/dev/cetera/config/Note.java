@@ -3,22 +3,22 @@ package dev.cetera.config;
 /// A log line that is produced while the configuration is read, before logging is set up. Immutable.
 ///
 /// @param source the etcd package name to log under
-public record Note(Weight weight, String source, String text, Moment moment) {
+public record Note(Level level, String source, String text, Phase phase) {
     /// When the line is logged.
-    public enum Moment {
+    public enum Phase {
         /// Before any other line.
-        READING,
+        BEFORE_BANNER,
         /// After the version banner.
-        STARTING
+        AFTER_BANNER
     }
 
     /// The log level.
-    public enum Weight {
+    public enum Level {
         INFO,
         WARNING
     }
 
-    Note(Weight weight, String source, String text) {
-        this(weight, source, text, Moment.READING);
+    Note(Level level, String source, String text) {
+        this(level, source, text, Phase.BEFORE_BANNER);
     }
 }

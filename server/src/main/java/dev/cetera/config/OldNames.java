@@ -33,46 +33,46 @@ final class OldNames {
     private OldNames() {}
 
     /// Returns the spec of the old name for each of these flags that has one.
-    static List<FlagSpec> flags(List<FlagSpec> present) {
-        return present.stream()
+    static List<FlagSpec> flags(List<FlagSpec> currentFlags) {
+        return currentFlags.stream()
                 .filter(flag -> RENAMED.contains(flag.name()))
                 .map(flag -> FlagSpec.flag(
                         PREFIX + flag.name(),
                         flag.kind(),
-                        flag.fallback(),
+                        flag.defaultValue(),
                         Support.RENAMED,
                         "Old name of --" + flag.name() + "."))
                 .toList();
     }
 
     /// Returns the current name for an old name, and any other name unchanged.
-    static String present(String name) {
-        var bare = name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
-        return RENAMED.contains(bare) ? bare : name;
+    static String currentName(String name) {
+        var unprefixed = name.startsWith(PREFIX) ? name.substring(PREFIX.length()) : name;
+        return RENAMED.contains(unprefixed) ? unprefixed : name;
     }
 
     /// Returns the name under which the user gave a flag, for messages.
-    static String given(Flags flags, String name) {
+    static String nameAsGiven(Flags flags, String name) {
         return flags.isSet(PREFIX + name) ? PREFIX + name : name;
     }
 
     /// Copies the values of old names to the current names. Configurations written for several releases set both,
     /// so an old name with the default value does not override the current one.
     static void resolve(Flags flags, List<Note> notes) {
-        for (var old : flags.known()) {
-            if (old.serving() != Support.RENAMED || !flags.isSet(old.name())) {
+        for (var oldFlag : flags.specs()) {
+            if (oldFlag.support() != Support.RENAMED || !flags.isSet(oldFlag.name())) {
                 continue;
             }
-            var name = present(old.name());
-            if (flags.isSet(name) && !flags.isChanged(old.name())) {
+            var name = currentName(oldFlag.name());
+            if (flags.isSet(name) && !flags.isChanged(oldFlag.name())) {
                 continue;
             }
-            if (flags.isChanged(name) && !flags.text(name).equals(flags.text(old.name()))) {
-                var conflict = "--" + old.name() + " and --" + name + " differ, using the former; please use --" + name
-                        + " only";
-                notes.add(new Note(Note.Weight.WARNING, "etcdmain", conflict));
+            if (flags.isChanged(name) && !flags.text(name).equals(flags.text(oldFlag.name()))) {
+                var warning = "--" + oldFlag.name() + " and --" + name + " differ, using the former; please use --"
+                        + name + " only";
+                notes.add(new Note(Note.Level.WARNING, "etcdmain", warning));
             }
-            flags.put(name, flags.text(old.name()));
+            flags.put(name, flags.text(oldFlag.name()));
         }
     }
 }

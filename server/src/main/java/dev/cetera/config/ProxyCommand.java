@@ -14,18 +14,18 @@ public enum ProxyCommand {
 
     private static final int MAX_PORT = 65_535;
 
-    private final String word;
-    private final String purpose;
+    private final String commandName;
+    private final String description;
 
-    ProxyCommand(String word, String purpose) {
-        this.word = word;
-        this.purpose = purpose;
+    ProxyCommand(String commandName, String description) {
+        this.commandName = commandName;
+        this.description = description;
     }
 
     /// Returns the command that the first argument names, or null.
     static @Nullable ProxyCommand of(List<String> args) {
         for (var command : values()) {
-            if (!args.isEmpty() && args.getFirst().equals(command.word)) {
+            if (!args.isEmpty() && args.getFirst().equals(command.commandName)) {
                 return command;
             }
         }
@@ -43,46 +43,47 @@ public enum ProxyCommand {
         var flags = new Flags(flags()).withRepeatableLists();
         try {
             flags.parse(args);
-            if (flags.rest().isEmpty()) {
+            if (flags.remainingArgs().isEmpty()) {
                 return help();
             }
-            var words = List.copyOf(flags.rest());
-            flags.rest().clear();
-            if (!words.getFirst().equals("start")) {
-                throw unexpected(words.getFirst());
+            var positionalArgs = List.copyOf(flags.remainingArgs());
+            flags.remainingArgs().clear();
+            if (!positionalArgs.getFirst().equals("start")) {
+                throw unknownCommand(positionalArgs.getFirst());
             }
-            flags.parse(words.subList(1, words.size()));
-            if (!flags.rest().isEmpty()) {
-                throw unexpected(flags.rest().getFirst());
+            flags.parse(positionalArgs.subList(1, positionalArgs.size()));
+            if (!flags.remainingArgs().isEmpty()) {
+                throw unknownCommand(flags.remainingArgs().getFirst());
             }
             check(flags);
             return new Outcome.Proxy(this, listenAddress(flags.get(ProxySetting.LISTEN_ADDR)), Settings.of(flags));
         } catch (Flags.HelpRequested _) {
             return help();
-        } catch (Flags.BadFlag bad) {
-            var message = bad.getMessage() + ". See 'cetera " + word + " --help'.";
+        } catch (Flags.BadFlag error) {
+            var message = error.getMessage() + ". See 'cetera " + commandName + " --help'.";
             return new Outcome.Fatal("etcdmain", message, 1, List.of());
         }
     }
 
-    private Flags.BadFlag unexpected(String argument) {
-        return new Flags.BadFlag("unknown command " + GoStrconv.quote(argument) + " for \"cetera " + word + "\"");
+    private Flags.BadFlag unknownCommand(String argument) {
+        return new Flags.BadFlag(
+                "unknown command " + GoStrconv.quote(argument) + " for \"cetera " + commandName + "\"");
     }
 
     private Outcome help() {
-        var out = new StringBuilder("usage: cetera " + word + " start [flags]\n       " + purpose + "\n\n");
+        var out = new StringBuilder("usage: cetera " + commandName + " start [flags]\n       " + description + "\n\n");
         flags().forEach(flag -> ServerFlags.help(flag, out));
         return new Outcome.Print(out.toString(), "");
     }
 
     private void check(Flags flags) throws Flags.BadFlag {
-        for (var spec : flags.known()) {
-            var given = "--" + spec.name() + "=" + flags.text(spec.name());
+        for (var spec : flags.specs()) {
+            var argument = "--" + spec.name() + "=" + flags.text(spec.name());
             if (!spec.isSupported() && flags.isChanged(spec.name())) {
-                throw new Flags.BadFlag(given + " is not supported by this version");
+                throw new Flags.BadFlag(argument + " is not supported by this version");
             }
             if (spec.kind() == FlagSpec.Kind.DURATION && flags.durationNanos(spec.name()) < 0) {
-                throw new Flags.BadFlag(given + " is negative, expected 0s or more");
+                throw new Flags.BadFlag(argument + " is negative, expected 0s or more");
             }
         }
         if (this == GRPC_PROXY) {
@@ -134,15 +135,15 @@ public enum ProxyCommand {
     }
 
     private static Url listenAddress(String text) throws Flags.BadFlag {
-        var bad = new Flags.BadFlag("invalid --listen-addr " + GoStrconv.quote(text) + ", expected host:port");
+        var error = new Flags.BadFlag("invalid --listen-addr " + GoStrconv.quote(text) + ", expected host:port");
         try {
             var url = Url.parse("http://" + text);
             if (!url.port().matches("[0-9]{1,5}") || Integer.parseInt(url.port()) > MAX_PORT) {
-                throw bad;
+                throw error;
             }
             return url;
         } catch (BadLiteral _) {
-            throw bad;
+            throw error;
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.config;
 
-import static dev.cetera.config.FlagSpec.Support.REFUSED;
+import static dev.cetera.config.FlagSpec.Support.UNSUPPORTED;
 
 import java.time.Duration;
 import java.util.List;
@@ -101,7 +101,7 @@ public final class ProxySetting {
             "false",
             "Never serve a range at an older revision than an earlier response had.");
     static final Setting<String> EXPERIMENTAL_LEASING_PREFIX =
-            GRPC_PROXY.as(REFUSED).text("experimental-leasing-prefix", "", "Key prefix of the leasing protocol.");
+            GRPC_PROXY.as(UNSUPPORTED).text("experimental-leasing-prefix", "", "Key prefix of the leasing protocol.");
     public static final Setting<Boolean> EXPERIMENTAL_ENABLE_GRPC_LOGGING = GRPC_PROXY.bool(
             "experimental-enable-grpc-logging", "false", "Log the method, client and status of every call.");
     public static final Setting<Boolean> DEBUG = GRPC_PROXY.bool("debug", "false", "Log at debug level.");

@@ -1,7 +1,7 @@
 package dev.cetera.config;
 
 import static dev.cetera.config.FlagSpec.Kind.RETIRED;
-import static dev.cetera.config.FlagSpec.Support.SERVED;
+import static dev.cetera.config.FlagSpec.Support.CONFIG_COMPONENT;
 import static dev.cetera.config.FlagSpec.flag;
 
 import dev.cetera.config.FlagSpec.Support;
@@ -72,11 +72,11 @@ final class ServerFlags {
         return out.toString();
     }
 
-    static String shownDefault(FlagSpec flag) {
+    static String displayedDefault(FlagSpec flag) {
         // Other commands have a flag of that name too.
         return flag.name().equals(MemberSetting.DATA_DIR.name()) && all().contains(flag)
                 ? "${name}.etcd"
-                : flag.fallback();
+                : flag.defaultValue();
     }
 
     static boolean isDeprecated(FlagSpec flag) {
@@ -87,14 +87,14 @@ final class ServerFlags {
         out.append("\t--")
                 .append(flag.name())
                 .append(" '")
-                .append(shownDefault(flag))
+                .append(displayedDefault(flag))
                 .append('\'');
         out.append(isDeprecated(flag) ? " [DEPRECATED]\n" : "\n");
         out.append("\t\t").append(flag.help());
         if (!flag.choices().isEmpty()) {
             out.append(" ('").append(String.join("', '", flag.choices())).append("').");
         }
-        if (flag.serving() == Support.IGNORED) {
+        if (flag.support() == Support.IGNORED) {
             out.append(" Has no effect in this version.");
         }
         out.append(!flag.isSupported() ? "\n\t\tNot supported by this version.\n" : "\n");
@@ -142,7 +142,7 @@ final class ServerFlags {
                 "vv",
                 "test.coverprofile",
                 "test.outputdir")) {
-            hidden.add(flag(name, RETIRED, "", SERVED, "Obsolete. Has no effect."));
+            hidden.add(flag(name, RETIRED, "", CONFIG_COMPONENT, "Obsolete. Has no effect."));
         }
         return List.copyOf(hidden);
     }

@@ -25,28 +25,28 @@ public final class Settings {
 
     private final Map<String, Entry> entries;
     /// Whether each flag was given, including the flags that are not settings.
-    private final Map<String, Boolean> given;
+    private final Map<String, Boolean> isSetByFlag;
     /// See [FlagValidator#retentionWithoutMode].
     final Retention retentionWithoutMode;
 
-    private Settings(Map<String, Entry> entries, Map<String, Boolean> given, Retention retentionWithoutMode) {
+    private Settings(Map<String, Entry> entries, Map<String, Boolean> isSetByFlag, Retention retentionWithoutMode) {
         this.retentionWithoutMode = retentionWithoutMode;
         this.entries = entries;
-        this.given = given;
+        this.isSetByFlag = isSetByFlag;
     }
 
     static Settings of(Flags flags) {
         var entries = new TreeMap<String, Entry>();
-        var given = new TreeMap<String, Boolean>();
-        for (var spec : flags.known()) {
-            given.put(spec.name(), flags.isSet(spec.name()));
-            if (spec.serving() == FlagSpec.Support.SETTING) {
+        var isSetByFlag = new TreeMap<String, Boolean>();
+        for (var spec : flags.specs()) {
+            isSetByFlag.put(spec.name(), flags.isSet(spec.name()));
+            if (spec.support() == FlagSpec.Support.SETTING) {
                 entries.put(spec.name(), parse(spec, flags.text(spec.name())));
             }
         }
         return new Settings(
                 entries,
-                given,
+                isSetByFlag,
                 flags.isSet(MemberSetting.AUTO_COMPACTION_RETENTION)
                         ? FlagValidator.retentionWithoutMode(flags)
                         : Retention.ALL);
@@ -57,12 +57,12 @@ public final class Settings {
     /// @param value the new value in command-line syntax
     /// @throws IllegalArgumentException if the value is invalid for the flag's type
     public Settings with(String flag, String value) {
-        var changed = new TreeMap<>(entries);
+        var newEntries = new TreeMap<>(entries);
         var spec = entry(flag).spec();
-        changed.put(spec.name(), parse(spec, value));
-        var nowGiven = new TreeMap<>(given);
-        nowGiven.put(spec.name(), true);
-        return new Settings(changed, nowGiven, retentionWithoutMode);
+        newEntries.put(spec.name(), parse(spec, value));
+        var newIsSetByFlag = new TreeMap<>(isSetByFlag);
+        newIsSetByFlag.put(spec.name(), true);
+        return new Settings(newEntries, newIsSetByFlag, retentionWithoutMode);
     }
 
     /// Returns the value of a setting. Unsigned values above [Long#MAX_VALUE] are negative.
@@ -78,17 +78,17 @@ public final class Settings {
     /// Returns whether a flag was set by an argument, a variable, the configuration file or [#with], even to its
     /// default value. Unlike the other methods, this one accepts every flag.
     public boolean isSet(String flag) {
-        var set = given.get(OldNames.present(flag));
-        if (set == null) {
+        var isSet = isSetByFlag.get(OldNames.currentName(flag));
+        if (isSet == null) {
             throw new IllegalArgumentException("--" + flag + " is unknown");
         }
-        return set;
+        return isSet;
     }
 
     /// Returns whether a feature gate such as `LeaseCheckpoint` is enabled, by `--feature-gates`, its old flag or
     /// its default.
     public boolean gate(String name) {
-        return FeatureGate.named(name).isOn(this);
+        return FeatureGate.forName(name).isEnabled(this);
     }
 
     /// Returns the stage of every feature gate, `ALPHA` or `BETA`, by the gate's name.
@@ -136,7 +136,7 @@ public final class Settings {
         var spec = entry(flag).spec();
         return (value.isPositive()
                         ? value
-                        : (Duration) parse(spec, spec.fallback()).value())
+                        : (Duration) parse(spec, spec.defaultValue()).value())
                 .toNanos();
     }
 
@@ -167,7 +167,7 @@ public final class Settings {
     }
 
     private Entry entry(String flag) {
-        var entry = entries.get(OldNames.present(flag));
+        var entry = entries.get(OldNames.currentName(flag));
         if (entry == null) {
             throw new IllegalArgumentException("--" + flag + " is unknown or has its own component in Config");
         }
@@ -177,10 +177,9 @@ public final class Settings {
     private static Entry parse(FlagSpec spec, String value) {
         try {
             return new Entry(spec, spec.parse(value));
-        } catch (BadLiteral bad) {
+        } catch (BadLiteral e) {
             throw new IllegalArgumentException(
-                    "invalid value " + GoStrconv.quote(value) + " for flag -" + spec.name() + ": " + bad.getMessage(),
-                    bad);
+                    "invalid value " + GoStrconv.quote(value) + " for flag -" + spec.name() + ": " + e.getMessage(), e);
         }
     }
 
@@ -200,7 +199,7 @@ public final class Settings {
         return "Settings"
                 + entries.values().stream()
                         .filter(entry ->
-                                !entry.equals(parse(entry.spec(), entry.spec().fallback())))
+                                !entry.equals(parse(entry.spec(), entry.spec().defaultValue())))
                         .map(entry -> entry.spec().name())
                         .toList();
     }

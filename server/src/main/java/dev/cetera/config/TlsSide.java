@@ -1,6 +1,6 @@
 package dev.cetera.config;
 
-import static dev.cetera.config.FlagSpec.Support.SERVED;
+import static dev.cetera.config.FlagSpec.Support.CONFIG_COMPONENT;
 
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,7 +26,7 @@ public final class TlsSide {
     private final FlagGroup revocation = new FlagGroup();
 
     private TlsSide(String role, String prefix) {
-        var served = group.as(SERVED);
+        var served = group.as(CONFIG_COMPONENT);
         var connections = role + " connections";
         caFile = served.text(
                 prefix + "ca-file",
@@ -54,7 +54,7 @@ public final class TlsSide {
         autoTls = served.bool(
                 prefix + "auto-tls", "false", "Generate a self-signed certificate for " + connections + ".");
         crlFile = revocation
-                .as(SERVED)
+                .as(CONFIG_COMPONENT)
                 .text(role + "-crl-file", "", "Path to the revocation list for " + role + " certificates.");
     }
 

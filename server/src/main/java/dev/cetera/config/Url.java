@@ -14,47 +14,47 @@ import java.util.stream.Collectors;
 /// @param host   a host name or an IP literal without brackets, or the absolute path of a socket; may be empty
 /// @param port   the port as it was written; empty after a path
 public record Url(String scheme, String host, String port) implements Comparable<Url> {
-    private static final Pattern FORM = Pattern.compile("([a-zA-Z][a-zA-Z0-9+.-]*)://([^/?#]*)(.*)");
+    private static final Pattern URL_PATTERN = Pattern.compile("([a-zA-Z][a-zA-Z0-9+.-]*)://([^/?#]*)(.*)");
     private static final Pattern OPAQUE = Pattern.compile("[a-zA-Z][a-zA-Z0-9+.-]*:.*");
     private static final Pattern HOST_PORT = Pattern.compile("(?:\\[([^\\[\\]]*)]|([^:\\[\\]]*)):([^:\\[\\]]*)");
 
     /// Parses a comma-separated list and sorts it, as etcd does.
-    static List<Url> list(String text) throws BadLiteral {
+    static List<Url> parseList(String text) throws BadLiteral {
         var urls = new ArrayList<Url>();
-        for (var one : text.split(",", -1)) {
-            urls.add(parse(one.strip()));
+        for (var element : text.split(",", -1)) {
+            urls.add(parse(element.strip()));
         }
         urls.sort(Comparator.naturalOrder());
         return List.copyOf(urls);
     }
 
     static Url parse(String text) throws BadLiteral {
-        var form = FORM.matcher(text);
-        if (!form.matches()) {
+        var matcher = URL_PATTERN.matcher(text);
+        if (!matcher.matches()) {
             if (text.indexOf(':') > 0 && !OPAQUE.matcher(text).matches()) {
                 throw new BadLiteral(
                         "parse " + GoStrconv.quote(text) + ": first path segment in URL cannot contain colon");
             }
             throw badScheme(text);
         }
-        var scheme = form.group(1).toLowerCase(java.util.Locale.ROOT);
+        var scheme = matcher.group(1).toLowerCase(java.util.Locale.ROOT);
         if (!List.of("http", "https", "unix", "unixs").contains(scheme)) {
             throw badScheme(text);
         }
         if (scheme.startsWith("unix")
-                && form.group(2).isEmpty()
-                && form.group(3).matches("/[^?#]+")) {
-            return new Url(scheme, form.group(3), "");
+                && matcher.group(2).isEmpty()
+                && matcher.group(3).matches("/[^?#]+")) {
+            return new Url(scheme, matcher.group(3), "");
         }
-        var address = HOST_PORT.matcher(form.group(2));
+        var address = HOST_PORT.matcher(matcher.group(2));
         if (!address.matches()) {
             throw new BadLiteral("URL address does not have the form \"host:port\": " + text);
         }
-        if (form.group(3).startsWith("/")) {
+        if (matcher.group(3).startsWith("/")) {
             throw new BadLiteral("URL must not contain a path: " + text);
         }
-        var bracketed = address.group(1);
-        return new Url(scheme, bracketed != null ? bracketed : address.group(2), address.group(3));
+        var ipv6Host = address.group(1);
+        return new Url(scheme, ipv6Host != null ? ipv6Host : address.group(2), address.group(3));
     }
 
     private static BadLiteral badScheme(String text) {

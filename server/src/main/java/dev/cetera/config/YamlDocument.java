@@ -33,9 +33,9 @@ final class YamlDocument {
     private static final Set<String> FALSE =
             Set.of("n", "N", "no", "No", "NO", "false", "False", "FALSE", "off", "Off", "OFF");
     private static final Pattern FRACTION = Pattern.compile("[-+]?[0-9]*\\.?[0-9]+([eE][-+][0-9]+)?");
-    private static final Pattern LIKE_NUMBER = Pattern.compile("[-+]?[0-9][0-9a-fA-FxXoObB_]*");
+    private static final Pattern INTEGER_CANDIDATE = Pattern.compile("[-+]?[0-9][0-9a-fA-FxXoObB_]*");
     /// The magnitude from which Go formats a number with an exponent.
-    private static final BigDecimal LARGEST = new BigDecimal(BigInteger.TEN.pow(21));
+    private static final BigDecimal EXPONENT_THRESHOLD = new BigDecimal(BigInteger.TEN.pow(21));
     /// Bounds the recursion on hostile input.
     private static final int MAX_DEPTH = 20;
 
@@ -57,7 +57,7 @@ final class YamlDocument {
     sealed interface Value {
         record Null() implements Value {}
 
-        record Bool(boolean on) implements Value {}
+        record Bool(boolean value) implements Value {}
 
         /// A number.
         ///
@@ -66,16 +66,17 @@ final class YamlDocument {
 
         record Text(String text) implements Value {}
 
-        record Items(List<Value> all) implements Value {}
+        record Sequence(List<Value> items) implements Value {}
 
-        record Fields(Map<String, Value> all) implements Value {}
+        record Mapping(Map<String, Value> fields) implements Value {}
     }
 
     /// Decodes a file as YAML prescribes: as UTF-16 if it begins with that byte order mark, and otherwise as UTF-8. The
     /// mark is removed.
     static String decode(byte[] bytes) throws CharacterCodingException {
-        int mark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
-        var charset = mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
+        int byteOrderMark = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << 8 | (bytes[1] & 0xff);
+        var charset =
+                byteOrderMark == 0xfeff || byteOrderMark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
         var text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
@@ -83,35 +84,35 @@ final class YamlDocument {
     /// Parses the first document in `text`.
     static Value parse(String text) throws BadFile {
         try {
-            requireShallow(text);
+            checkDepth(text);
             for (var document : new Compose(SETTINGS).composeAllFromString(text)) {
                 return value(document, 0, new IdentityHashMap<>());
             }
             return new Value.Null();
-        } catch (MarkedYamlEngineException bad) {
-            var at = bad.getProblemMark().map(mark -> "line " + (mark.getLine() + 1) + ": ");
-            throw new BadFile("error converting YAML to JSON: yaml: " + at.orElse("") + bad.getProblem());
-        } catch (YamlEngineException bad) {
-            throw new BadFile("error converting YAML to JSON: yaml: " + bad.getMessage());
-        } catch (NumberFormatException bad) {
+        } catch (MarkedYamlEngineException e) {
+            var location = e.getProblemMark().map(mark -> "line " + (mark.getLine() + 1) + ": ");
+            throw new BadFile("error converting YAML to JSON: yaml: " + location.orElse("") + e.getProblem());
+        } catch (YamlEngineException e) {
+            throw new BadFile("error converting YAML to JSON: yaml: " + e.getMessage());
+        } catch (NumberFormatException e) {
             // The library's scanner throws this, for example when the text ends inside an escape sequence.
             throw new BadFile("error converting YAML to JSON: yaml: invalid escape sequence");
         }
     }
 
     /// Checks the nesting depth before composing, because the YAML library recurses without a limit.
-    private static void requireShallow(String text) throws BadFile {
+    private static void checkDepth(String text) throws BadFile {
         int depth = 0;
         for (var event : new Parse(SETTINGS).parseString(text)) {
             switch (event.getEventId()) {
-                case MappingStart, SequenceStart -> requireShallow(++depth);
+                case MappingStart, SequenceStart -> checkDepth(++depth);
                 case MappingEnd, SequenceEnd -> depth--;
                 default -> {}
             }
         }
     }
 
-    private static void requireShallow(int depth) throws BadFile {
+    private static void checkDepth(int depth) throws BadFile {
         if (depth > MAX_DEPTH) {
             throw new BadFile("error converting YAML to JSON: yaml: nested more than " + MAX_DEPTH + " levels deep");
         }
@@ -128,7 +129,7 @@ final class YamlDocument {
     }
 
     private static Value convert(Node node, int depth, IdentityHashMap<Node, Value> converted) throws BadFile {
-        requireShallow(depth); // ends a cycle of aliases
+        checkDepth(depth); // ends a cycle of aliases
         return switch (node) {
             case ScalarNode scalar -> scalar(scalar);
             case SequenceNode sequence -> {
@@ -136,7 +137,7 @@ final class YamlDocument {
                 for (var item : sequence.getValue()) {
                     items.add(value(item, depth + 1, converted));
                 }
-                yield new Value.Items(items);
+                yield new Value.Sequence(items);
             }
             case MappingNode mapping -> {
                 var fields = new LinkedHashMap<String, Value>();
@@ -151,7 +152,7 @@ final class YamlDocument {
                         fields.put(key.getValue(), value);
                     }
                 }
-                yield new Value.Fields(fields);
+                yield new Value.Mapping(fields);
             }
             default -> throw new BadFile("error converting YAML to JSON: yaml: an alias without its anchor");
         };
@@ -160,13 +161,13 @@ final class YamlDocument {
     /// Applies the merge key `<<` to a mapping or a sequence of mappings, in which earlier mappings take
     /// precedence. As in etcd, merged fields override the keys before `<<`, and the keys after it override them.
     private static void merge(Value value, Map<String, Value> fields) throws BadFile {
-        var mappings = value instanceof Value.Items(var several) ? several : List.of(value);
+        var mappings = value instanceof Value.Sequence(var items) ? items : List.of(value);
         for (var mapping : mappings.reversed()) {
-            if (!(mapping instanceof Value.Fields(var more))) {
+            if (!(mapping instanceof Value.Mapping(var mergedFields))) {
                 throw new BadFile("error converting YAML to JSON: yaml: map merge requires map or sequence of maps as "
                         + "the value");
             }
-            fields.putAll(more);
+            fields.putAll(mergedFields);
         }
     }
 
@@ -181,22 +182,23 @@ final class YamlDocument {
         if (TRUE.contains(text) || FALSE.contains(text)) {
             return new Value.Bool(TRUE.contains(text));
         }
-        if (LIKE_NUMBER.matcher(text).matches()) {
+        if (INTEGER_CANDIDATE.matcher(text).matches()) {
             try {
                 boolean negative = text.startsWith("-");
-                long magnitude = FlagValues.unsigned(text.replaceFirst("^[-+]", ""));
+                long magnitude = FlagValues.parseUnsigned(text.replaceFirst("^[-+]", ""));
                 return new Value.Numeric((negative ? "-" : "") + Long.toUnsignedString(magnitude));
             } catch (BadLiteral _) {
-                return text.matches("[-+]?[0-9]+") ? rounded(text) : new Value.Text(text);
+                return text.matches("[-+]?[0-9]+") ? parseFloat(text) : new Value.Text(text);
             }
         }
-        return FRACTION.matcher(text).matches() ? rounded(text) : new Value.Text(text);
+        return FRACTION.matcher(text).matches() ? parseFloat(text) : new Value.Text(text);
     }
 
     /// Parses a number that is not a 64-bit integer as a floating-point value.
-    private static Value rounded(String text) {
+    private static Value parseFloat(String text) {
         var number = new BigDecimal(Double.toString(Double.parseDouble(text)));
-        boolean whole = number.stripTrailingZeros().scale() <= 0 && number.abs().compareTo(LARGEST) < 0;
-        return new Value.Numeric(whole ? number.toBigInteger().toString() : number.toString());
+        boolean isIntegral =
+                number.stripTrailingZeros().scale() <= 0 && number.abs().compareTo(EXPONENT_THRESHOLD) < 0;
+        return new Value.Numeric(isIntegral ? number.toBigInteger().toString() : number.toString());
     }
 }

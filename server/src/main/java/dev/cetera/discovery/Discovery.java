@@ -56,7 +56,7 @@ public final class Discovery {
         var urls =
                 config.addresses().advertisePeer().stream().map(Url::toString).toList();
         var self = new Registration(
-                MemberId.text(MemberId.founding(urls, token)),
+                MemberId.text(MemberId.ofInitialMember(urls, token)),
                 urls.stream().map(url -> config.name() + "=" + url).collect(Collectors.joining(",")));
         return new Config.Bootstrap(
                 withRendezvous(config, "join", rendezvous -> rendezvous.join(config.name(), self)), token);
@@ -77,10 +77,10 @@ public final class Discovery {
     /// CAs are trusted, only the domain name proves that a forged SRV record has not redirected the member to
     /// another host.
     public static String peerServerName(Config config) {
-        var peers = config.security().peers();
-        return peers.trust().isEmpty()
-                        && peers.authority().isEmpty()
-                        && !peers.auto()
+        var peerTls = config.security().peers();
+        return peerTls.trust().isEmpty()
+                        && peerTls.authority().isEmpty()
+                        && !peerTls.auto()
                         && config.settings().get(MemberSetting.CLUSTER_CA).isEmpty()
                 ? config.settings().get(MemberSetting.DISCOVERY_SRV)
                 : "";
@@ -97,10 +97,10 @@ public final class Discovery {
                 ? new V2Registry(settings.get(MemberSetting.DISCOVERY), settings.get(MemberSetting.DISCOVERY_PROXY))
                 : new V3Registry(settings)) {
             return operation.run(new Rendezvous(registry, Thread::sleep));
-        } catch (ClusterFullException full) {
-            throw full;
-        } catch (IOException failed) {
-            throw new IOException("failed to " + verb + " discovery cluster (" + failed.getMessage() + ")", failed);
+        } catch (ClusterFullException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new IOException("failed to " + verb + " discovery cluster (" + e.getMessage() + ")", e);
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("discovery was interrupted");

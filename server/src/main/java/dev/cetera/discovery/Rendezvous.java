@@ -37,7 +37,7 @@ final class Rendezvous {
 
     private final Registry registry;
     private final Sleeper sleeper;
-    private final Set<String> logged = new HashSet<>();
+    private final Set<String> loggedIds = new HashSet<>();
 
     Rendezvous(Registry registry, Sleeper sleeper) {
         this.registry = registry;
@@ -49,22 +49,22 @@ final class Rendezvous {
     /// @throws ClusterFullException if other members have filled the cluster
     String join(String name, Registration self) throws IOException, InterruptedException {
         int size = size();
-        var first = first(size, list());
-        if (containsMember(first, self) && !registry.allowsRepeatedRegistration()) {
+        var initialMembers = firstRegistrations(size, list());
+        if (containsMember(initialMembers, self) && !registry.allowsRepeatedRegistration()) {
             throw new IOException("member \"" + name + "\" has previously registered with discovery service token ("
                     + registry.address() + "). Check the data directory if that bootstrap succeeded,"
                     + " or use a new token if it failed");
         }
-        if (!containsMember(first, self)) {
-            if (first.size() == size) {
+        if (!containsMember(initialMembers, self)) {
+            if (initialMembers.size() == size) {
                 throw new ClusterFullException();
             }
-            var _ = retrying("register member itself", () -> {
+            var _ = withRetries("register member itself", () -> {
                 registry.register(self);
                 return true;
             });
         }
-        var members = await(size, self);
+        var members = awaitMembers(size, self);
         if (!containsMember(members, self)) {
             throw new ClusterFullException();
         }
@@ -73,11 +73,11 @@ final class Rendezvous {
 
     /// Returns the initial cluster once it is complete, without registering.
     String observe() throws IOException, InterruptedException {
-        return toInitialCluster(await(size(), null));
+        return toInitialCluster(awaitMembers(size(), null));
     }
 
     private int size() throws IOException, InterruptedException {
-        var text = retrying("cluster status check", registry::size);
+        var text = withRetries("cluster status check", registry::size);
         if (!text.matches("\\+?0*[1-9][0-9]{0,8}")) {
             throw new IOException("discovery: size key is bad");
         }
@@ -85,20 +85,22 @@ final class Rendezvous {
     }
 
     private Listing list() throws IOException, InterruptedException {
-        return retrying("cluster status check", registry::list);
+        return withRetries("cluster status check", registry::list);
     }
 
-    private List<Registration> await(int size, @Nullable Registration self) throws IOException, InterruptedException {
-        var members = retrying("waiting for other nodes", () -> {
+    private List<Registration> awaitMembers(int size, @Nullable Registration self)
+            throws IOException, InterruptedException {
+        var members = withRetries("waiting for other nodes", () -> {
             while (true) {
                 var listing = list();
-                var found = first(size, listing);
-                boolean changed = logNew(found, self);
-                if (found.size() == size) {
-                    return found;
+                var registrations = firstRegistrations(size, listing);
+                boolean changed = logNewMembers(registrations, self);
+                if (registrations.size() == size) {
+                    return registrations;
                 }
                 if (changed) {
-                    LOG.notice("found " + found.size() + " peer(s), waiting for " + (size - found.size()) + " more");
+                    LOG.notice("found " + registrations.size() + " peer(s), waiting for "
+                            + (size - registrations.size()) + " more");
                 }
                 registry.awaitChange(listing.revision());
             }
@@ -107,32 +109,32 @@ final class Rendezvous {
         return members;
     }
 
-    private boolean logNew(List<Registration> found, @Nullable Registration self) {
-        int before = logged.size();
-        for (var member : found) {
-            if (logged.add(member.id())) {
-                var who = self != null && self.id().equals(member.id()) ? "self" : "peer";
-                LOG.notice("found " + who + " " + Log.shown(member.id()) + " in the cluster");
+    private boolean logNewMembers(List<Registration> registrations, @Nullable Registration self) {
+        int loggedBefore = loggedIds.size();
+        for (var member : registrations) {
+            if (loggedIds.add(member.id())) {
+                var label = self != null && self.id().equals(member.id()) ? "self" : "peer";
+                LOG.notice("found " + label + " " + Log.sanitize(member.id()) + " in the cluster");
             }
         }
-        return logged.size() > before;
+        return loggedIds.size() > loggedBefore;
     }
 
-    private <T> T retrying(String step, Call<T> call) throws IOException, InterruptedException {
+    private <T> T withRetries(String step, Call<T> call) throws IOException, InterruptedException {
         for (int doublings = 1; ; doublings = Math.min(doublings + 1, MAX_BACKOFF_DOUBLINGS)) {
             try {
                 return call.run();
-            } catch (UnavailableException failed) {
-                var pause = Duration.ofSeconds(1L << doublings);
-                LOG.error(String.valueOf(failed.getMessage()));
+            } catch (UnavailableException e) {
+                var backoff = Duration.ofSeconds(1L << doublings);
+                LOG.error(String.valueOf(e.getMessage()));
                 LOG.info(step + ": error connecting to " + registry.address() + ", retrying in "
-                        + GoDuration.text(pause));
-                sleeper.sleep(pause);
+                        + GoDuration.format(backoff));
+                sleeper.sleep(backoff);
             }
         }
     }
 
-    private static List<Registration> first(int size, Listing listing) {
+    private static List<Registration> firstRegistrations(int size, Listing listing) {
         return listing.registrations().stream().limit(size).toList();
     }
 
@@ -144,10 +146,10 @@ final class Rendezvous {
         var text = members.stream().map(Registration::urls).collect(Collectors.joining(","));
         try {
             if (InitialCluster.parse(text).names().size() != members.size()) {
-                throw new IOException("discovery: found duplicate name in " + Log.shown(text));
+                throw new IOException("discovery: found duplicate name in " + Log.sanitize(text));
             }
-        } catch (BadClusterException invalid) {
-            throw new IOException("discovery: invalid URL in " + Log.shown(text), invalid);
+        } catch (BadClusterException e) {
+            throw new IOException("discovery: invalid URL in " + Log.sanitize(text), e);
         }
         return text;
     }

@@ -54,18 +54,19 @@ final class SrvDiscovery {
         var domain = config.settings().get(MemberSetting.DISCOVERY_SRV);
         var ownSchemes = ownSchemes();
         var members = new ArrayList<String>();
-        int number = 0;
+        int nextName = 0;
         for (var record : records(domain)) {
             String ownScheme;
             try {
                 ownScheme = ownSchemes.get(new InetSocketAddress(resolver.resolve(record.host()), record.port()));
             } catch (UnknownHostException _) {
-                LOG.warning("couldn't resolve host " + Log.shown(record.url()) + " during SRV discovery, skipping it");
+                LOG.warning(
+                        "couldn't resolve host " + Log.sanitize(record.url()) + " during SRV discovery, skipping it");
                 continue;
             }
             if (ownScheme == null) {
-                number += Integer.toString(number).equals(config.name()) ? 1 : 0;
-                members.add(number++ + "=" + record.url());
+                nextName += Integer.toString(nextName).equals(config.name()) ? 1 : 0;
+                members.add(nextName++ + "=" + record.url());
             } else if (ownScheme.equals(record.scheme())) {
                 members.add(config.name() + "=" + record.url());
             } else {
@@ -77,7 +78,7 @@ final class SrvDiscovery {
             throw new IOException("error querying DNS SRV records for _etcd-server-ssl and _etcd-server in "
                     + GoStrconv.quote(domain) + ": no usable record");
         }
-        members.forEach(member -> LOG.notice("got bootstrap from DNS for etcd-server at " + Log.shown(member)));
+        members.forEach(member -> LOG.notice("got bootstrap from DNS for etcd-server at " + Log.sanitize(member)));
         return members;
     }
 
@@ -89,8 +90,8 @@ final class SrvDiscovery {
                 schemes.put(
                         new InetSocketAddress(resolver.resolve(url.host()), Integer.parseInt(url.port())),
                         url.scheme());
-            } catch (UnknownHostException | IllegalArgumentException failed) {
-                throw new IOException("couldn't resolve " + url + " during SRV discovery", failed);
+            } catch (UnknownHostException | IllegalArgumentException e) {
+                throw new IOException("couldn't resolve " + url + " during SRV discovery", e);
             }
         }
         return schemes;
@@ -102,8 +103,8 @@ final class SrvDiscovery {
         for (var scheme : List.of("https", "http")) {
             try {
                 records.addAll(SrvRecord.lookup("etcd-server", scheme, suffix, domain));
-            } catch (IOException failed) {
-                LOG.warning("couldn't resolve during SRV discovery (" + failed.getMessage() + ")");
+            } catch (IOException e) {
+                LOG.warning("couldn't resolve during SRV discovery (" + e.getMessage() + ")");
             }
         }
         return records;

@@ -165,20 +165,20 @@ final class V2Registry implements Registry {
     /// Sends a request and returns empty if it times out. The timeout includes reading the body.
     private Optional<HttpResponse<String>> send(HttpRequest.Builder request, Duration timeout)
             throws IOException, InterruptedException {
-        var pending =
+        var future =
                 client.sendAsync(request.build(), BodyHandlers.limiting(BodyHandlers.ofString(), MAX_RESPONSE_BYTES));
         try {
-            var response = pending.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            var response = future.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
             if (response.statusCode() >= 500) {
                 throw new UnavailableException("the discovery service returned status " + response.statusCode());
             }
             return Optional.of(response);
         } catch (TimeoutException _) {
             return Optional.empty();
-        } catch (ExecutionException failed) {
-            throw new UnavailableException("the request to the discovery service failed: " + failed.getCause());
+        } catch (ExecutionException e) {
+            throw new UnavailableException("the request to the discovery service failed: " + e.getCause());
         } finally {
-            pending.cancel(true);
+            future.cancel(true);
         }
     }
 
@@ -193,7 +193,7 @@ final class V2Registry implements Registry {
 
     private static Node node(Body body) throws IOException {
         if (body.errorCode() != 0) {
-            throw new IOException(Log.shown(
+            throw new IOException(Log.sanitize(
                     body.errorCode() + ": " + body.message() + " (" + body.cause() + ") [" + body.index() + "]"));
         }
         return Optional.ofNullable(body.node()).orElseThrow(V2Registry::badEndpoint);

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// request must be idempotent. Confined to one thread.
 final class V3Connection implements AutoCloseable {
     /// The errors that a new auth token may resolve. Some releases deny a watch whose token has expired.
-    private static final List<Refusal> STALE_TOKEN = List.of(
+    private static final List<Refusal> STALE_TOKEN_ERRORS = List.of(
             Refusal.INVALID_TOKEN,
             Refusal.USER_EMPTY,
             Refusal.OLD_AUTH_REVISION,
@@ -48,7 +48,7 @@ final class V3Connection implements AutoCloseable {
             Refusal.PERMISSION_DENIED);
 
     /// The errors that may pass although their code is not `UNAVAILABLE`.
-    private static final List<Refusal> TRANSIENT =
+    private static final List<Refusal> TRANSIENT_ERRORS =
             List.of(Refusal.TOO_MANY_REQUESTS, Refusal.NOT_SUPPORTED_FOR_LEARNER);
 
     /// A blocking request that fails with a [StatusRuntimeException].
@@ -68,7 +68,7 @@ final class V3Connection implements AutoCloseable {
     private final EventLoops eventLoops;
 
     /// The index in `targets` of the endpoint in use.
-    private int current;
+    private int currentTarget;
 
     /// The channel to that endpoint; null until the next request opens it.
     private @Nullable ManagedChannel channel;
@@ -88,33 +88,33 @@ final class V3Connection implements AutoCloseable {
                 var address = EndpointAddress.parse(text);
                 targets.add(new Target(address, tls(settings, address)));
             }
-        } catch (IllegalArgumentException invalid) {
-            throw new IOException(invalid.getMessage(), invalid);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
         }
         if (targets.isEmpty()) {
             throw new IOException("--discovery-endpoints names no endpoint");
         }
-        eventLoops = EventLoops.best();
+        eventLoops = EventLoops.create();
     }
 
     /// Returns null for plaintext. The schemes `http`, `https` and `unixs` decide; otherwise any TLS flag selects
     /// TLS. The files are loaded in either case, so that a wrong path is reported.
     private static @Nullable SslContext tls(Settings settings, EndpointAddress address) {
-        var authorities = path(settings.get(MemberSetting.DISCOVERY_CACERT));
+        var caFile = path(settings.get(MemberSetting.DISCOVERY_CACERT));
         var certificate = path(settings.get(MemberSetting.DISCOVERY_CERT));
-        boolean unverified = settings.get(MemberSetting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY);
-        boolean configured = authorities != null
+        boolean skipVerify = settings.get(MemberSetting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY);
+        boolean hasTlsFlags = caFile != null
                 || certificate != null
-                || unverified
+                || skipVerify
                 || !settings.get(MemberSetting.DISCOVERY_INSECURE_TRANSPORT);
-        if (!configured && !address.secure()) {
+        if (!hasTlsFlags && !address.secure()) {
             return null;
         }
         var context = TlsContexts.context(
-                authorities,
+                caFile,
                 certificate,
                 path(settings.get(MemberSetting.DISCOVERY_KEY)),
-                unverified ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL,
+                skipVerify ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL,
                 address.isSocketFile() ? address.authority() : address.host());
         if (address.cleartext()) {
             return null;
@@ -145,18 +145,18 @@ final class V3Connection implements AutoCloseable {
         var reasons = new ArrayList<String>();
         while (reasons.size() < targets.size()) {
             try {
-                return authenticated(request);
-            } catch (StatusRuntimeException failed) {
+                return sendAuthenticated(request);
+            } catch (StatusRuntimeException e) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
-                var status = failed.getStatus();
+                var status = e.getStatus();
                 if (!isTransient(status)) {
-                    throw new IOException(reason(status), failed);
+                    throw new IOException(reason(status), e);
                 }
-                reasons.add(targets.get(current).address().text() + ": " + reason(status));
+                reasons.add(targets.get(currentTarget).address().text() + ": " + reason(status));
                 disconnect();
-                current = (current + 1) % targets.size();
+                currentTarget = (currentTarget + 1) % targets.size();
             }
         }
         throw new UnavailableException(String.join("; ", reasons));
@@ -168,7 +168,7 @@ final class V3Connection implements AutoCloseable {
         return switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> true;
             case UNKNOWN -> status.getCause() instanceof IOException;
-            default -> isOneOf(status, TRANSIENT);
+            default -> isOneOf(status, TRANSIENT_ERRORS);
         };
     }
 
@@ -188,16 +188,16 @@ final class V3Connection implements AutoCloseable {
     }
 
     /// Sends a request to the current endpoint, and once more with a new token if the token has expired.
-    private <T> T authenticated(Request<T> request) throws InterruptedException {
-        var connected = connect();
+    private <T> T sendAuthenticated(Request<T> request) throws InterruptedException {
+        var connectedChannel = connect();
         try {
-            return request.send(withToken(connected), deadline());
-        } catch (StatusRuntimeException failed) {
-            if (!isOneOf(failed.getStatus(), STALE_TOKEN)) {
-                throw failed;
+            return request.send(withToken(connectedChannel), deadline());
+        } catch (StatusRuntimeException e) {
+            if (!isOneOf(e.getStatus(), STALE_TOKEN_ERRORS)) {
+                throw e;
             }
             token = null;
-            return request.send(withToken(connected), deadline());
+            return request.send(withToken(connectedChannel), deadline());
         }
     }
 
@@ -205,18 +205,18 @@ final class V3Connection implements AutoCloseable {
         return Deadline.after(settings.positiveNanos(MemberSetting.DISCOVERY_REQUEST_TIMEOUT), TimeUnit.NANOSECONDS);
     }
 
-    private Channel withToken(Channel connected) {
+    private Channel withToken(Channel connectedChannel) {
         if (token == null) {
-            token = authenticate(connected);
+            token = authenticate(connectedChannel);
         }
         var headers = new Metadata();
         if (!token.isEmpty()) {
             headers.put(MetadataKeys.TOKEN, token);
         }
-        return ClientInterceptors.intercept(connected, MetadataUtils.newAttachHeadersInterceptor(headers));
+        return ClientInterceptors.intercept(connectedChannel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    private String authenticate(Channel connected) {
+    private String authenticate(Channel connectedChannel) {
         var user = settings.get(MemberSetting.DISCOVERY_USER);
         if (user.isEmpty()) {
             return "";
@@ -226,15 +226,15 @@ final class V3Connection implements AutoCloseable {
                 .setPassword(settings.get(MemberSetting.DISCOVERY_PASSWORD))
                 .build();
         try {
-            return AuthGrpc.newBlockingStub(connected)
+            return AuthGrpc.newBlockingStub(connectedChannel)
                     .withDeadline(deadline())
                     .authenticate(request)
                     .getToken();
-        } catch (StatusRuntimeException failed) {
-            if (Refusal.AUTH_NOT_ENABLED.text().equals(failed.getStatus().getDescription())) {
+        } catch (StatusRuntimeException e) {
+            if (Refusal.AUTH_NOT_ENABLED.text().equals(e.getStatus().getDescription())) {
                 return "";
             }
-            throw failed;
+            throw e;
         }
     }
 
@@ -242,21 +242,21 @@ final class V3Connection implements AutoCloseable {
     /// the reason.
     private ManagedChannel connect() throws InterruptedException {
         if (channel == null) {
-            channel = open(targets.get(current));
+            channel = open(targets.get(currentTarget));
         }
-        var opened = channel;
+        var openChannel = channel;
         var deadline =
                 Deadline.after(settings.positiveNanos(MemberSetting.DISCOVERY_DIAL_TIMEOUT), TimeUnit.NANOSECONDS);
-        var state = opened.getState(true);
+        var state = openChannel.getState(true);
         while (state == ConnectivityState.IDLE || state == ConnectivityState.CONNECTING) {
-            var changed = new CountDownLatch(1);
-            opened.notifyWhenStateChanged(state, changed::countDown);
-            if (!changed.await(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
+            var stateChanged = new CountDownLatch(1);
+            openChannel.notifyWhenStateChanged(state, stateChanged::countDown);
+            if (!stateChanged.await(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
                 throw Status.DEADLINE_EXCEEDED.asRuntimeException();
             }
-            state = opened.getState(true);
+            state = openChannel.getState(true);
         }
-        return opened;
+        return openChannel;
     }
 
     private ManagedChannel open(Target target) {
@@ -264,7 +264,7 @@ final class V3Connection implements AutoCloseable {
         var tls = target.tls();
         return (tls == null ? builder.usePlaintext() : builder.sslContext(tls))
                 .overrideAuthority(target.address().authority())
-                .eventLoopGroup(eventLoops.members())
+                .eventLoopGroup(eventLoops.peerLoops())
                 .keepAliveTime(settings.positiveNanos(MemberSetting.DISCOVERY_KEEPALIVE_TIME), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(
                         settings.positiveNanos(MemberSetting.DISCOVERY_KEEPALIVE_TIMEOUT), TimeUnit.NANOSECONDS)
@@ -275,12 +275,12 @@ final class V3Connection implements AutoCloseable {
 
     private NettyChannelBuilder builder(EndpointAddress address) {
         if (address.isSocketFile()) {
-            return NettyChannelBuilder.forAddress(eventLoops.file(address.host()))
-                    .channelType(eventLoops.outgoingFileType());
+            return NettyChannelBuilder.forAddress(eventLoops.unixAddress(address.host()))
+                    .channelType(eventLoops.outgoingUnixChannelType());
         }
         if (URI.create("//" + address.authority()).getHost() != null) {
             return NettyChannelBuilder.forAddress(address.host(), address.port())
-                    .channelType(eventLoops.outgoingType());
+                    .channelType(eventLoops.outgoingChannelType());
         }
         // gRPC cannot resolve host names with an underscore, which Docker Compose assigns.
         var resolved = new InetSocketAddress(address.host(), address.port());
@@ -288,16 +288,16 @@ final class V3Connection implements AutoCloseable {
             throw Status.UNAVAILABLE.withDescription("no such host").asRuntimeException();
         }
         return NettyChannelBuilder.forAddress(resolved.getAddress().getHostAddress(), address.port())
-                .channelType(eventLoops.outgoingType());
+                .channelType(eventLoops.outgoingChannelType());
     }
 
     /// Waits for the channel to terminate, because gRPC logs a panic if its event loop stops first.
     private void disconnect() throws InterruptedException {
-        var old = channel;
+        var oldChannel = channel;
         channel = null;
         token = null;
-        if (old != null) {
-            var _ = old.shutdownNow().awaitTermination(1, TimeUnit.SECONDS);
+        if (oldChannel != null) {
+            var _ = oldChannel.shutdownNow().awaitTermination(1, TimeUnit.SECONDS);
         }
     }
 

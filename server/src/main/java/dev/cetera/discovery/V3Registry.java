@@ -24,7 +24,7 @@ import java.util.concurrent.TimeoutException;
 /// The service behind `--discovery-endpoints`: the keys below `/_etcd/registry/TOKEN` of any v3 cluster. Confined to
 /// one thread.
 final class V3Registry implements Registry {
-    private final V3Connection service;
+    private final V3Connection connection;
     private final String prefix;
 
     /// The range of the registrations. It ends at `members0`, because `0` is the byte after `/`.
@@ -36,7 +36,7 @@ final class V3Registry implements Registry {
         prefix = ("/_etcd/registry/" + settings.get(MemberSetting.DISCOVERY_TOKEN) + "/").replaceAll("/+", "/");
         membersStart = key("members/");
         membersEnd = key("members0");
-        service = new V3Connection(settings);
+        connection = new V3Connection(settings);
     }
 
     private ByteString key(String name) {
@@ -45,7 +45,7 @@ final class V3Registry implements Registry {
 
     @Override
     public String address() {
-        return String.join(",", service.endpoints());
+        return String.join(",", connection.endpoints());
     }
 
     @Override
@@ -79,7 +79,7 @@ final class V3Registry implements Registry {
     }
 
     private RangeResponse range(RangeRequest.Builder request) throws IOException, InterruptedException {
-        return service.call((channel, deadline) ->
+        return connection.call((channel, deadline) ->
                 KVGrpc.newBlockingStub(channel).withDeadline(deadline).range(request.build()));
     }
 
@@ -89,7 +89,7 @@ final class V3Registry implements Registry {
                 .setKey(key("members/" + registration.id()))
                 .setValue(ByteString.copyFromUtf8(registration.urls()))
                 .build();
-        var _ = service.call((channel, deadline) ->
+        var _ = connection.call((channel, deadline) ->
                 KVGrpc.newBlockingStub(channel).withDeadline(deadline).put(request));
     }
 
@@ -100,7 +100,7 @@ final class V3Registry implements Registry {
                 .setRangeEnd(membersEnd)
                 .setStartRevision(revision + 1);
         var request = WatchRequest.newBuilder().setCreateRequest(create).build();
-        var _ = service.call((channel, _) -> watch(channel, request));
+        var _ = connection.call((channel, _) -> watch(channel, request));
     }
 
     /// Returns true at the first event or if the start revision is compacted, and false after the watch timeout.
@@ -130,8 +130,8 @@ final class V3Registry implements Registry {
             }
         } catch (TimeoutException _) {
             return false;
-        } catch (StatusException failed) {
-            throw failed.getStatus().asRuntimeException();
+        } catch (StatusException e) {
+            throw e.getStatus().asRuntimeException();
         } finally {
             stream.cancel("discovery no longer waits", null);
         }
@@ -139,6 +139,6 @@ final class V3Registry implements Registry {
 
     @Override
     public void close() {
-        service.close();
+        connection.close();
     }
 }

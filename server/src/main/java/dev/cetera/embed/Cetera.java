@@ -36,22 +36,22 @@ public final class Cetera implements AutoCloseable {
     /// has admitted it, and one that has ended because of damage is repaired by its next start.
     ///
     /// @param config the member's configuration, for example from [Config#ofFlags]
-    /// @param end called once, on a dedicated thread, if the member cannot continue, or with a
+    /// @param onFatal called once, on a dedicated thread, if the member cannot continue, or with a
     ///     [dev.cetera.node.RemovedException] if it was removed from its cluster; the application should then close
     ///     the member or exit
     /// @throws IOException if the member cannot start; the message is meant for the operator
-    public static Cetera start(Config config, Consumer<Throwable> end) throws IOException {
+    public static Cetera start(Config config, Consumer<Throwable> onFatal) throws IOException {
         if (!config.settings().get(MemberSetting.PROXY).equals("off")) {
             throw new IOException("--proxy starts a v2 proxy, which cannot be embedded");
         }
-        var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, end, () -> false);
+        var cetera = start(DiscoveryStep.run(config), DiskMember::start, _ -> {}, onFatal, () -> false);
         if (cetera.server.isSingleMember()) {
             // Clients of a single member cannot fail over, and may connect as soon as this method returns.
             try {
-                cetera.server.clientPort().listen();
-            } catch (IOException failed) {
+                cetera.server.clientListener().listen();
+            } catch (IOException error) {
                 cetera.close();
-                throw failed;
+                throw error;
             }
         }
         return cetera;
@@ -63,40 +63,41 @@ public final class Cetera implements AutoCloseable {
     static Cetera start(
             Config config,
             NodeFactory factory,
-            Consumer<LogLevel> logLevel,
-            Consumer<Throwable> fatal,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal,
             BooleanSupplier cancelled)
             throws IOException {
         Interceptors.check(config.settings());
         return config.settings().get(MemberSetting.AUTOPILOT)
-                ? JoinStep.start(config, cancelled, () -> start(config, factory, logLevel, fatal))
-                : start(config, factory, logLevel, fatal);
+                ? JoinStep.start(config, cancelled, () -> start(config, factory, onLogLevelChange, onFatal))
+                : start(config, factory, onLogLevelChange, onFatal);
     }
 
     /// As [#start(Config, Consumer)], with the member created by `factory`.
     ///
-    /// @param logLevel called when an operator changes the log level over HTTP
-    static Cetera start(Config config, NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal)
+    /// @param onLogLevelChange called when an operator changes the log level over HTTP
+    static Cetera start(
+            Config config, NodeFactory factory, Consumer<LogLevel> onLogLevelChange, Consumer<Throwable> onFatal)
             throws IOException {
-        return start(config, factory, logLevel, fatal, WarmUp.Limits.defaults());
+        return start(config, factory, onLogLevelChange, onFatal, WarmUp.Limits.defaults());
     }
 
     /// As [#start(Config, NodeFactory, Consumer, Consumer)], with other bounds for the warm-up.
     static Cetera start(
             Config config,
             NodeFactory factory,
-            Consumer<LogLevel> logLevel,
-            Consumer<Throwable> fatal,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal,
             WarmUp.Limits warmUpLimits)
             throws IOException {
-        var server = new MemberServer(config, EventLoops::best);
-        server.start(factory, logLevel, fatal, warmUpLimits);
+        var server = new MemberServer(config, EventLoops::create);
+        server.start(factory, onLogLevelChange, onFatal, warmUpLimits);
         return new Cetera(server);
     }
 
     /// Starts a member of a [ScratchCluster]. If it fails, so do its requests.
     static Cetera startScratch(Config config, Path directory, NodeFactory factory) throws IOException {
-        var server = new MemberServer(config, () -> EventLoops.within(directory));
+        var server = new MemberServer(config, () -> EventLoops.withSocketDirectory(directory));
         server.start(factory, _ -> {}, _ -> {}, WarmUp.Limits.defaults());
         return new Cetera(server);
     }
@@ -118,7 +119,7 @@ public final class Cetera implements AutoCloseable {
     /// Returns the addresses on which clients are served, in the order of the listen URLs. Those of
     /// `--listen-client-http-urls` come last.
     public List<InetSocketAddress> clientAddresses() {
-        return server.clientPort().addresses();
+        return server.clientListener().addresses();
     }
 
     /// Stops the member gracefully: transfers leadership, rejects new calls, waits for calls in progress, stops the
@@ -144,10 +145,10 @@ public final class Cetera implements AutoCloseable {
     public void awaitServing(long millis) throws IOException, InterruptedException {
         try {
             serving().get(millis, TimeUnit.MILLISECONDS);
-        } catch (java.util.concurrent.ExecutionException failed) {
-            throw new IOException(failed.getCause());
-        } catch (java.util.concurrent.TimeoutException late) {
-            throw new IOException("the member is not ready to serve after " + millis + " ms", late);
+        } catch (java.util.concurrent.ExecutionException error) {
+            throw new IOException(error.getCause());
+        } catch (java.util.concurrent.TimeoutException e) {
+            throw new IOException("the member is not ready to serve after " + millis + " ms", e);
         }
     }
 }

@@ -74,13 +74,13 @@ final class ClientPort implements AutoCloseable {
         this.metrics = metrics;
         this.web = webConfig;
         this.v2 = v2Api;
-        var addresses = listeners.clients();
+        var addresses = listeners.clientAddresses();
         var memory = eventLoops.clientMemory();
         long requestMillis = ConnectionTimeouts.DEFAULT.requestMillis();
-        var gateway = new Gateway(inProcess, maxMessageBytes, requestMillis, memory).presenting(release);
-        gateway.join(eventLoops.heapPool());
+        var gateway = new Gateway(inProcess, maxMessageBytes, requestMillis, memory).withRelease(release);
+        gateway.attach(eventLoops.heapPool());
         Supplier<List<ChannelHandler>> beforeRouter = () -> {
-            var handlers = new ArrayList<>(CorsAndHostFilter.guards(webConfig.get()));
+            var handlers = new ArrayList<>(CorsAndHostFilter.handlers(webConfig.get()));
             if (config.settings().get(MemberSetting.ENABLE_GRPC_GATEWAY)) {
                 handlers.add(gateway.newHandler());
             }
@@ -100,7 +100,7 @@ final class ClientPort implements AutoCloseable {
             LOG.info("pprof is enabled under /debug/pprof");
         }
         for (var address : addresses) {
-            LOG.info("listening for client requests on " + address.shown());
+            LOG.info("listening for client requests on " + address.displayAddress());
         }
     }
 
@@ -125,7 +125,7 @@ final class ClientPort implements AutoCloseable {
         var more = new ArrayList<>(ConcurrencyServices.definitions(inProcess));
         more.add(ProtoReflectionServiceV1.newInstance().bindService());
         more.add(ProtoReflectionService.newInstance().bindService());
-        var registry = common.and(more, node, metrics);
+        var registry = common.withServices(more, node, metrics);
         inProcess.serve(registry);
         return registry;
     }
@@ -133,7 +133,8 @@ final class ClientPort implements AutoCloseable {
     /// Starts to serve requests.
     ///
     /// @param registry the result of [#register]
-    void serve(NodeFactory.Running member, HandlerRegistry registry, Consumer<LogLevel> logLevel) throws BindFailure {
+    void serve(NodeFactory.Running member, HandlerRegistry registry, Consumer<LogLevel> onLogLevelChange)
+            throws BindFailure {
         var node = member.node();
         v2.set(new V2Api(
                 node,
@@ -142,7 +143,7 @@ final class ClientPort implements AutoCloseable {
                 metrics.v2,
                 TimeSource.system(),
                 member.interceptor()));
-        var router = OpsRoutes.client(node, metrics, logLevel);
+        var router = OpsRoutes.client(node, metrics, onLogLevelChange);
         port.serve(registry, config.profiling() == Profiling.SERVED ? OpsRoutes.withPprof(router) : router);
     }
 
@@ -157,7 +158,7 @@ final class ClientPort implements AutoCloseable {
         var known = new HashMap<String, String>();
         for (var url : config.addresses().listenClient()) {
             var address = known.computeIfAbsent(
-                    url.address(), given -> url.isSocketFile() ? given : formatAddress(bound.next()));
+                    url.address(), urlAddress -> url.isSocketFile() ? urlAddress : formatAddress(bound.next()));
             if (url.isSecure()) {
                 LOG.info(
                         "serving client requests on " + address,

@@ -37,13 +37,13 @@ final class ClusterCaSettings {
         if (validity.compareTo(MIN_VALIDITY) < 0) {
             throw new IOException("--cluster-ca-cert-validity must be at least " + MIN_VALIDITY.toSeconds() + "s");
         }
-        var ofUrls = Stream.concat(urls(config), config.addresses().listenMetrics().stream())
+        var urlHosts = Stream.concat(urls(config), config.addresses().listenMetrics().stream())
                 .map(Url::host)
                 .filter(host -> !host.isEmpty()
                         && !host.startsWith("/")
                         && !List.of("0.0.0.0", "::").contains(host));
         var hosts = Stream.concat(
-                ofUrls, settings.get(MemberSetting.CLUSTER_CA_SAN).stream().map(String::strip));
+                urlHosts, settings.get(MemberSetting.CLUSTER_CA_SAN).stream().map(String::strip));
         return new MemberCertificates(file(config), config.name(), hosts.toList(), validity, InstantSource.system());
     }
 
@@ -93,16 +93,16 @@ final class ClusterCaSettings {
                 .flatMap(List::stream);
     }
 
-    private static void rejectCertificateFlags(Config config, Config.Tls side, TlsSide flags, String prefix)
+    private static void rejectCertificateFlags(Config config, Config.Tls tls, TlsSide flags, String prefix)
             throws IOException {
-        reject(prefix + "cert-file", !side.certificate().isEmpty());
-        reject(prefix + "key-file", !side.key().isEmpty());
-        reject(prefix + "ca-file", !side.authority().isEmpty());
-        reject(prefix + "trusted-ca-file", !side.trust().isEmpty());
-        reject(prefix + "auto-tls", side.auto());
+        reject(prefix + "cert-file", !tls.certificate().isEmpty());
+        reject(prefix + "key-file", !tls.key().isEmpty());
+        reject(prefix + "ca-file", !tls.authority().isEmpty());
+        reject(prefix + "trusted-ca-file", !tls.trust().isEmpty());
+        reject(prefix + "auto-tls", tls.auto());
         reject(
                 (prefix.isEmpty() ? "client-" : prefix) + "crl-file",
-                !side.revoked().isEmpty());
+                !tls.revoked().isEmpty());
         for (var setting : List.of(flags.clientCertFile, flags.clientKeyFile)) {
             reject(setting.name(), !config.settings().get(setting).isEmpty());
         }

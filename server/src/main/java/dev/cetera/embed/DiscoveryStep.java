@@ -43,9 +43,9 @@ final class DiscoveryStep {
         if (TlsSettings.hasClusterCa(config)) {
             var _ = ClusterCaSettings.open(config);
         }
-        for (var side : List.of(config.security().peers(), config.security().clients())) {
-            if (!side.isEmpty()) {
-                ServerTls.checkFiles(side.certificate(), side.key());
+        for (var tls : List.of(config.security().peers(), config.security().clients())) {
+            if (!tls.isEmpty()) {
+                ServerTls.checkFiles(tls.certificate(), tls.key());
             }
         }
         if (config.settings().get(MemberSetting.SOCKET_REUSE_PORT)) {
@@ -58,8 +58,8 @@ final class DiscoveryStep {
                     var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
                     try (var socket = new ServerSocket()) {
                         socket.bind(address);
-                    } catch (IOException failed) {
-                        throw new BindFailure("tcp", url.address(), failed);
+                    } catch (IOException e) {
+                        throw new BindFailure("tcp", url.address(), e);
                     }
                 }
             }

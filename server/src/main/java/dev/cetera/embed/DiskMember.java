@@ -65,9 +65,11 @@ final class DiskMember implements NodeFactory.Running {
         this.limits = limits;
     }
 
-    static DiskMember start(Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
+    static DiskMember start(
+            Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> onFatal)
             throws IOException {
-        return start(config, metrics, peerAccess, end, new CatchUpProgress(TimeSource.system()), WalOptions.DEFAULTS);
+        return start(
+                config, metrics, peerAccess, onFatal, new CatchUpProgress(TimeSource.system()), WalOptions.DEFAULTS);
     }
 
     /// Starts a member whose progress the caller can observe before this method returns.
@@ -75,55 +77,56 @@ final class DiskMember implements NodeFactory.Running {
             Config config,
             Metrics metrics,
             NodeFactory.PeerAccess peerAccess,
-            Consumer<Throwable> end,
+            Consumer<Throwable> onFatal,
             CatchUpProgress catchUp,
-            WalOptions wal)
+            WalOptions walOptions)
             throws IOException {
         var binder = new MetricsBinder(metrics);
         binder.bind(catchUp);
         var feed = new WatchFeed();
         var listeners = new CopyOnWriteArrayList<ChangeListener>(List.of(feed));
-        var changed = new ChangeListener() {
+        var changeListener = new ChangeListener() {
             @Override
             public void accept(Changes changes) {
-                binder.count(changes);
+                binder.countChanges(changes);
                 listeners.forEach(listener -> listener.accept(changes));
             }
 
             @Override
-            public void restart(long revision) {
-                listeners.forEach(listener -> listener.restart(revision));
+            public void onResync(long revision) {
+                listeners.forEach(listener -> listener.onResync(revision));
             }
         };
         var security = config.security();
-        var tokenProvider = TokenOptions.tokens(security.token(), security.tokenSeconds(), TimeSource.system()::nanos);
+        var tokenProvider =
+                TokenOptions.createProvider(security.token(), security.tokenSeconds(), TimeSource.system()::nanos);
         if (tokenProvider instanceof SimpleTokenProvider) {
             LOG.warning("simple token is not cryptographically signed");
         }
         long seed = ThreadLocalRandom.current().nextLong();
         var environment = NodeEnvironment.of(
-                        TimeSource.system(), peerAccess.link(), peerAccess.peers(), metrics, seed, end)
+                        TimeSource.system(), peerAccess.transport(), peerAccess.peerClient(), metrics, seed, onFatal)
                 .withRebuildThreads(Runtime.getRuntime().availableProcessors())
                 .withRelease(peerAccess.release())
                 .withTokens(tokenProvider)
                 .withCatchUp(catchUp)
-                .withWalOptions(wal)
+                .withWalOptions(walOptions)
                 .withBeforePublished(peerAccess.acceptClients())
-                .withRemoved(() -> end.accept(new RemovedException()));
-        var settings = memberConfig(config);
-        var reclaimer = new Reclaimer(
-                why -> FILE_LOG.warning("failed to reclaim the space of a deleted file (" + why.getMessage() + ")"));
+                .withOnRemoved(() -> onFatal.accept(new RemovedException()));
+        var memberConfig = memberConfig(config);
+        var reclaimer = new Reclaimer(error ->
+                FILE_LOG.warning("failed to reclaim the space of a deleted file (" + error.getMessage() + ")"));
         MemberRuntime member = null;
         boolean started = false;
         try {
             var tuning = new Tuning(config.settings());
             member = MemberRuntime.start(
-                    tuning.disk(reclaimer.disk()), settings, changed, tuning.environment(environment));
+                    tuning.disk(reclaimer.disk()), memberConfig, changeListener, tuning.environment(environment));
             var limits =
                     new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
             var interceptors = new Interceptors(
                     config.settings(), metrics, member.node(), new KeySizes(member.store()), listeners::add);
-            var watches = watches(member, feed, config, limits);
+            var watches = startWatchLoop(member, feed, config, limits);
             binder.bind(member.engine(), watches);
             started = true;
             return new DiskMember(member, watches, limits, reclaimer, interceptors);
@@ -137,10 +140,10 @@ final class DiskMember implements NodeFactory.Running {
         }
     }
 
-    private static WatchLoop watches(MemberRuntime member, WatchFeed feed, Config config, RpcLimits limits) {
+    private static WatchLoop startWatchLoop(MemberRuntime member, WatchFeed feed, Config config, RpcLimits limits) {
         var watchContext = WatchContext.of(member.node());
         var watches = new WatchLoop(
-                environment -> feed.join(
+                environment -> feed.attach(
                         member.store(),
                         EventRing::new,
                         watchContext,
@@ -213,14 +216,14 @@ final class DiskMember implements NodeFactory.Running {
     }
 
     @Override
-    public RaftReceiver inbound() {
-        return member.inbound();
+    public RaftReceiver raftReceiver() {
+        return member.raftReceiver();
     }
 
     @Override
     public List<ServerServiceDefinition> services() {
         return List.of(
-                new WatchService(watches.turns(), limits, interceptor()).definition(),
+                new WatchService(watches.dispatcher(), limits, interceptor()).definition(),
                 interceptors.usage().definition(node(), limits, interceptor()));
     }
 
@@ -230,9 +233,9 @@ final class DiskMember implements NodeFactory.Running {
     }
 
     @Override
-    public void join(HeapPool pool) {
-        member.join(pool);
-        watches.turns().memory().join(pool);
+    public void attach(HeapPool pool) {
+        member.attach(pool);
+        watches.dispatcher().memory().attach(pool);
     }
 
     @Override
@@ -246,8 +249,8 @@ final class DiskMember implements NodeFactory.Running {
     }
 
     @Override
-    public void handOver() throws InterruptedException {
-        member.handOver();
+    public void transferLeadership() throws InterruptedException {
+        member.transferLeadership();
     }
 
     @Override

@@ -58,9 +58,9 @@ final class Interceptors implements AutoCloseable {
             addTracing(); // before the limits, so that a refused request has a span
             addAudit();
             addLimits(node, sizes, subscribe);
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -72,9 +72,9 @@ final class Interceptors implements AutoCloseable {
         if (settings.get(MemberSetting.ENABLE_DISTRIBUTED_TRACING)) {
             requireRange(settings, MemberSetting.DISTRIBUTED_TRACING_SAMPLING_RATE, 0, 1_000_000);
         }
-        var limits = settings.get(MemberSetting.LIMITS_FILE);
-        if (!limits.isEmpty()) {
-            var _ = LimitsFile.load(Path.of(limits));
+        var limitsFile = settings.get(MemberSetting.LIMITS_FILE);
+        if (!limitsFile.isEmpty()) {
+            var _ = LimitsFile.load(Path.of(limitsFile));
         }
     }
 
@@ -102,7 +102,7 @@ final class Interceptors implements AutoCloseable {
             closers.add(tracing::close);
             LOG.info("distributed tracing enabled, exporting to " + address);
         } catch (IllegalArgumentException _) { // etcd also starts with an unusable address
-            LOG.error("--distributed-tracing-address=" + Log.shown(address) + " is not HOST:PORT; tracing is off");
+            LOG.error("--distributed-tracing-address=" + Log.sanitize(address) + " is not HOST:PORT; tracing is off");
         }
     }
 
@@ -114,7 +114,7 @@ final class Interceptors implements AutoCloseable {
         var writer = new AuditWriter(path.equals("-") ? LogOutput.of(System.out) : auditFile(Path.of(path)));
         closers.add(writer::close);
         chain.add(new AuditInterceptor(writer, settings.get(MemberSetting.AUDIT_LOG_READS)));
-        LimitMetrics.followAudit(metrics.registry(), writer::written, writer::dropped);
+        LimitMetrics.bindAudit(metrics.registry(), writer::writtenLines, writer::droppedLines);
     }
 
     private LogOutput auditFile(Path path) throws IOException {
@@ -128,8 +128,8 @@ final class Interceptors implements AutoCloseable {
                 false);
         try {
             return new RotatingFile(path, policy, Clock.systemUTC(), Runnable::run);
-        } catch (IOException failed) {
-            throw new IOException("--audit-log-path " + path + ": cannot open it (" + failed + ")", failed);
+        } catch (IOException e) {
+            throw new IOException("--audit-log-path " + path + ": cannot open it (" + e + ")", e);
         }
     }
 
@@ -143,7 +143,7 @@ final class Interceptors implements AutoCloseable {
         var reloader = new LimitsReloader(Path.of(path), limits);
         closers.add(reloader::close);
         chain.add(limits);
-        LimitMetrics.followLimits(metrics.registry(), limits::uses, reloader::isValid);
+        LimitMetrics.bindLimits(metrics.registry(), limits::uses, reloader::isValid);
     }
 
     RequestInterceptor chain() {

@@ -19,15 +19,14 @@ final class JoinSignatures {
 
     /// Returns the request unchanged if the member has no certificate that a CA may have issued.
     static JoinRequest sign(Config config, JoinRequest request) throws IOException {
-        var side =
-                TlsSettings.outgoing(config, TlsSide.CLIENT, config.security().clients());
-        boolean clusterCa = TlsSettings.hasClusterCa(config);
-        if (side.isEmpty() && !clusterCa) {
+        var tls = TlsSettings.outgoing(config, TlsSide.CLIENT, config.security().clients());
+        boolean hasClusterCa = TlsSettings.hasClusterCa(config);
+        if (tls.isEmpty() && !hasClusterCa) {
             return request;
         }
-        var signed = clusterCa
+        var signed = hasClusterCa
                 ? ClusterCaSettings.open(config).sign(signedBytes(request))
-                : SignedData.sign(side, signedBytes(request));
+                : SignedData.sign(tls, signedBytes(request));
         return request.toBuilder()
                 .addAllCertificates(
                         signed.chain().stream().map(ByteString::copyFrom).toList())
@@ -38,7 +37,7 @@ final class JoinSignatures {
     /// Returns why the client port would reject the sender, or an empty string.
     ///
     /// @param clientTls null if remote clients need no TLS
-    static String rejection(@Nullable ServerTls clientTls, JoinRequest request) {
+    static String rejectionReason(@Nullable ServerTls clientTls, JoinRequest request) {
         try {
             if (clientTls != null) {
                 var chain = request.getCertificatesList().stream()
@@ -47,8 +46,8 @@ final class JoinSignatures {
                 clientTls.admit(new SignedData(chain, request.getSignature().toByteArray()), signedBytes(request));
             }
             return "";
-        } catch (TlsException rejected) {
-            return String.valueOf(rejected.getMessage());
+        } catch (TlsException e) {
+            return String.valueOf(e.getMessage());
         }
     }
 

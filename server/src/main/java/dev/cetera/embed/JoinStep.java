@@ -39,7 +39,7 @@ import java.util.function.BooleanSupplier;
 /// Runs a [Joiner] before a member with `--autopilot` starts, and again if the start finds damage. Meanwhile it serves
 /// the member's report on the peer URLs, and the probes on the metrics URLs. Stateless.
 final class JoinStep {
-    private static final long PAUSE_MILLIS = 200;
+    private static final long RETRY_INTERVAL_MILLIS = 200;
     private static final Log LOG = Log.of("autopilot");
     private static final Response NOT_JOINED = Response.error(503, "the member has not joined its cluster yet");
 
@@ -63,22 +63,22 @@ final class JoinStep {
                 new SecureRandom(),
                 actions::add,
                 request -> JoinSignatures.sign(config, request));
-        var member = DiskMember.memberConfig(config);
-        var damage = "";
+        var memberConfig = DiskMember.memberConfig(config);
+        var damageReason = "";
         while (true) {
-            var joiner = Joiner.open(member, environment, damage);
+            var joiner = Joiner.open(memberConfig, environment, damageReason);
             if (joiner != null) {
                 run(joiner, config, cancelled);
             }
             try {
                 var cetera = starter.start();
-                actions.forEach(action -> cetera.metrics().cluster.autopilotActed(action.label()));
+                actions.forEach(action -> cetera.metrics().cluster.recordAutopilotAction(action.label()));
                 return cetera;
-            } catch (IOException | UncheckedIOException failed) {
-                if (joiner != null || !damage.isEmpty() || !isRepairable(config, failed)) {
-                    throw failed;
+            } catch (IOException | UncheckedIOException e) {
+                if (joiner != null || !damageReason.isEmpty() || !isRepairable(config, e)) {
+                    throw e;
                 }
-                damage = String.valueOf(failed.getMessage());
+                damageReason = String.valueOf(e.getMessage());
             }
         }
     }
@@ -87,7 +87,7 @@ final class JoinStep {
     static boolean isRepairable(Config config, Throwable failure) {
         return config.settings().get(MemberSetting.AUTOPILOT)
                 && config.clustering().restart() == Clustering.Restart.AS_MEMBER
-                && Damage.causes(failure, DiskMember.memberConfig(config));
+                && Damage.isDamage(failure, DiskMember.memberConfig(config));
     }
 
     /// Records the failure of a running member if its next start can repair it.
@@ -97,39 +97,40 @@ final class JoinStep {
                 Damage.record(
                         Disk.real(), DiskMember.memberConfig(config), String.valueOf(failure.getMessage()), members);
             }
-        } catch (IOException failed) {
-            LOG.error("cannot record the damage for the next start (" + IoErrors.of(failed) + ")");
+        } catch (IOException e) {
+            LOG.error("cannot record the damage for the next start (" + IoErrors.describe(e) + ")");
         }
     }
 
     private static void run(Joiner joiner, Config config, BooleanSupplier cancelled) throws IOException {
         // A new voter that cannot start may cost the quorum.
         DiscoveryStep.checkCanStart(config);
-        var ports = new ArrayList<HttpListener>();
-        var eventLoops = EventLoops.best();
+        var httpListeners = new ArrayList<HttpListener>();
+        var eventLoops = EventLoops.create();
         try (var _ = new StartupPorts(config)) {
             var listeners = new Listeners(config, eventLoops, () -> true);
-            var dialing = listeners.dialing();
-            var _ = listeners.clients();
-            for (var address : listeners.peers()) {
-                ports.add(HttpListener.bind(eventLoops, address, ConnectionTimeouts.DEFAULT));
-                ports.getLast().serve(peerRoutes(joiner));
+            var peerTls = listeners.peerDialTls();
+            var _ = listeners.clientAddresses();
+            for (var address : listeners.peerAddresses()) {
+                httpListeners.add(HttpListener.bind(eventLoops, address, ConnectionTimeouts.DEFAULT));
+                httpListeners.getLast().serve(peerRoutes(joiner));
             }
             for (var url : config.addresses().listenMetrics()) {
-                ports.add(HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT));
-                ports.getLast().serve(probeRoutes());
+                httpListeners.add(
+                        HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT));
+                httpListeners.getLast().serve(probeRoutes());
             }
-            for (int round = 0; !attempt(joiner, config, eventLoops, dialing, round); round++) {
+            for (int round = 0; !attempt(joiner, config, eventLoops, peerTls, round); round++) {
                 if (cancelled.getAsBoolean()) {
                     throw new InterruptedIOException("stopped while waiting to join a cluster");
                 }
-                Thread.sleep(PAUSE_MILLIS);
+                Thread.sleep(RETRY_INTERVAL_MILLIS);
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting to join a cluster");
         } finally {
-            ports.forEach(HttpListener::close);
+            httpListeners.forEach(HttpListener::close);
             eventLoops.close();
         }
     }
@@ -137,35 +138,36 @@ final class JoinStep {
     /// Each round has new connections and begins at another address of each name, so that all of them are reached.
     private static boolean attempt(Joiner joiner, Config config, EventLoops eventLoops, ClientTls tls, int round)
             throws IOException {
-        AddressResolver rotating = name -> {
+        AddressResolver rotatingResolver = name -> {
             var addresses = InetAddress.getAllByName(name);
             Arrays.sort(addresses, Comparator.comparing(InetAddress::getHostAddress));
             Collections.rotate(Arrays.asList(addresses), round);
             return addresses;
         };
-        try (var client = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), () -> 0, rotating)) {
+        try (var client =
+                new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), () -> 0, rotatingResolver)) {
             return joiner.attempt(
                             client, task -> Thread.ofVirtual().name("join").start(task))
                     .join();
-        } catch (CompletionException failed) {
-            if (failed.getCause() instanceof IOException known) {
-                throw known;
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof IOException ioError) {
+                throw ioError;
             }
-            throw failed;
+            throw e;
         }
     }
 
     private static HttpRouter peerRoutes(Joiner joiner) {
-        HttpRouter.Handler others = (request, reply) -> {
+        HttpRouter.Handler defaultHandler = (request, reply) -> {
             // Every raft request names the peer URLs of its sender.
-            var sender = request.headers().get("X-PeerURLs");
-            if (sender != null) {
-                joiner.learn(List.of(sender.split(",", -1)));
+            var senderUrls = request.headers().get("X-PeerURLs");
+            if (senderUrls != null) {
+                joiner.addKnownUrls(List.of(senderUrls.split(",", -1)));
             }
             reply.accept(NOT_JOINED);
         };
         return new HttpRouter(
-                Map.of(AutopilotEndpoints.REPORT, AutopilotEndpoints.report(joiner::report), "/", others));
+                Map.of(AutopilotEndpoints.REPORT, AutopilotEndpoints.report(joiner::report), "/", defaultHandler));
     }
 
     private static HttpRouter probeRoutes() {

@@ -13,7 +13,7 @@ import dev.cetera.listener.MuxListener;
 import dev.cetera.logs.Log;
 import dev.cetera.net.EventLoops;
 import dev.cetera.net.ListenOptions;
-import dev.cetera.net.ListenOptions.Serves;
+import dev.cetera.net.ListenOptions.ServedProtocols;
 import dev.cetera.net.ListenerSecurity;
 import dev.cetera.node.bootstrap.DirPermissionCheck;
 import dev.cetera.tls.AllowedNames;
@@ -51,10 +51,10 @@ public final class Listeners {
     private final EventLoops eventLoops;
     private final BooleanSupplier trustedCaRequiresCerts;
     private final TlsPolicy policy;
-    private final Config.Tls peers;
-    private final Config.Tls clients;
+    private final Config.Tls peerTlsConfig;
+    private final Config.Tls clientTlsConfig;
     /// Null without `--cluster-ca`. With it, `peers` and `clients` have no files.
-    private final @Nullable MemberCertificates issued;
+    private final @Nullable MemberCertificates memberCertificates;
     /// Created lazily for the first TLS URL.
     private @Nullable ServerTls clientTls;
 
@@ -67,15 +67,16 @@ public final class Listeners {
         this.eventLoops = eventLoops;
         var security = config.security();
         policy = TlsSettings.policy(config);
-        issued = TlsSettings.hasClusterCa(config) ? ClusterCaSettings.open(config) : null;
-        peers = side(security.peers(), "peer", config.addresses().listenPeer());
-        clients = side(
+        memberCertificates = TlsSettings.hasClusterCa(config) ? ClusterCaSettings.open(config) : null;
+        peerTlsConfig =
+                resolveAutoTls(security.peers(), "peer", config.addresses().listenPeer());
+        clientTlsConfig = resolveAutoTls(
                 security.clients(),
                 "client",
                 Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
                         .toList());
         // Validation only: etcd's gateway dials with this certificate, but Cetera's gateway runs in process.
-        var _ = TlsSettings.outgoing(config, TlsSide.CLIENT, clients);
+        var _ = TlsSettings.outgoing(config, TlsSide.CLIENT, clientTlsConfig);
     }
 
     /// Returns the URLs that serve only HTTP to clients. If there are any, the other client URLs serve only gRPC.
@@ -86,8 +87,8 @@ public final class Listeners {
     /// Returns the address from which peers are dialed, or null to let the system choose. With the gate
     /// `SetMemberLocalAddr` it is the first advertised IP address that is neither loopback nor unspecified.
     @Nullable
-    InetAddress source() {
-        if (!FeatureGate.SET_MEMBER_LOCAL_ADDR.isOn(config.settings())) {
+    InetAddress localDialAddress() {
+        if (!FeatureGate.SET_MEMBER_LOCAL_ADDR.isEnabled(config.settings())) {
             return null;
         }
         for (var url : config.addresses().advertisePeer()) {
@@ -101,29 +102,29 @@ public final class Listeners {
         return null;
     }
 
-    private Config.Tls side(Config.Tls given, String name, List<Url> urls) throws IOException {
-        if (!given.auto()) {
-            return given;
+    private Config.Tls resolveAutoTls(Config.Tls tlsConfig, String name, List<Url> urls) throws IOException {
+        if (!tlsConfig.auto()) {
+            return tlsConfig;
         }
-        if (!given.isEmpty()) {
+        if (!tlsConfig.isEmpty()) {
             LOG.warning("ignoring " + name + " auto TLS since certs given");
-            return given.withoutAuto();
+            return tlsConfig.withoutAuto();
         }
         var directory = Path.of(config.dataDir(), "fixtures", name);
-        DirPermissionCheck.lookFor(Disk.real(), directory);
-        return SelfSigned.in(
+        DirPermissionCheck.warnIfAccessible(Disk.real(), directory);
+        return SelfSigned.loadOrGenerate(
                 directory,
                 urls.stream().map(Url::host).distinct().toList(),
                 config.settings().get(MemberSetting.SELF_SIGNED_CERT_VALIDITY));
     }
 
     /// Returns the TLS configuration for dialing peers.
-    public ClientTls dialing() throws IOException {
-        if (issued != null) {
-            return issued.client(Port.PEER, policy, TlsSettings.peerNames(config));
+    public ClientTls peerDialTls() throws IOException {
+        if (memberCertificates != null) {
+            return memberCertificates.client(Port.PEER, policy, TlsSettings.peerNames(config));
         }
         return ClientTls.open(
-                TlsSettings.outgoing(config, TlsSide.PEER, peers),
+                TlsSettings.outgoing(config, TlsSide.PEER, peerTlsConfig),
                 policy,
                 TlsSettings.peerNames(config),
                 Discovery.peerServerName(config));
@@ -131,54 +132,55 @@ public final class Listeners {
 
     /// Returns the TLS configuration for dialing client URLs: the client settings if there are any, otherwise the
     /// peer settings.
-    public ClientTls dialingClientUrls() throws IOException {
-        if (issued != null) {
-            return issued.client(Port.CLIENT, policy, AllowedNames.ANY);
+    public ClientTls clientUrlDialTls() throws IOException {
+        if (memberCertificates != null) {
+            return memberCertificates.client(Port.CLIENT, policy, AllowedNames.ANY);
         }
-        boolean configured = !clients.isEmpty()
-                || !clients.trust().isEmpty()
-                || !clients.authority().isEmpty();
-        var side = configured
-                ? TlsSettings.outgoing(config, TlsSide.CLIENT, clients)
-                : TlsSettings.outgoing(config, TlsSide.PEER, peers);
-        return ClientTls.open(side, policy, AllowedNames.ANY, "");
+        boolean hasClientTls = !clientTlsConfig.isEmpty()
+                || !clientTlsConfig.trust().isEmpty()
+                || !clientTlsConfig.authority().isEmpty();
+        var tlsConfig = hasClientTls
+                ? TlsSettings.outgoing(config, TlsSide.CLIENT, clientTlsConfig)
+                : TlsSettings.outgoing(config, TlsSide.PEER, peerTlsConfig);
+        return ClientTls.open(tlsConfig, policy, AllowedNames.ANY, "");
     }
 
     // Peer listeners
 
     /// Returns whether every peer URL admits only callers with a verified certificate.
     boolean verifiesPeers() {
-        boolean demanded = issued != null
-                || peers.demand()
-                || !peers.authority().isEmpty()
-                || (!peers.trust().isEmpty() && trustedCaRequiresCerts.getAsBoolean());
-        return demanded && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
+        boolean requiresCertificate = memberCertificates != null
+                || peerTlsConfig.demand()
+                || !peerTlsConfig.authority().isEmpty()
+                || (!peerTlsConfig.trust().isEmpty() && trustedCaRequiresCerts.getAsBoolean());
+        return requiresCertificate && config.addresses().listenPeer().stream().allMatch(Url::isSecure);
     }
 
-    List<MuxListener.Address> peers() throws IOException {
-        if (!peers.isEmpty()) {
-            LOG.info("peerTLS: " + shown(peers));
+    List<MuxListener.Address> peerAddresses() throws IOException {
+        if (!peerTlsConfig.isEmpty()) {
+            LOG.info("peerTLS: " + describe(peerTlsConfig));
         }
         ServerTls tls = null;
         var addresses = new ArrayList<MuxListener.Address>();
         for (var url : config.addresses().listenPeer()) {
             if (url.scheme().equals("http")) {
-                warnIfTlsIgnored("peer", url, peers, "Ignored peer key/cert files.", "--peer-client-cert-auth");
+                warnIfTlsIgnored("peer", url, peerTlsConfig, "Ignored peer key/cert files.", "--peer-client-cert-auth");
             }
             if (url.isSecure() && tls == null) {
                 var names = TlsSettings.peerNames(config);
-                var side = names.hostnames().isEmpty() ? peers : TlsSettings.enforcing(peers);
-                tls = issued != null
-                        ? issued.server(Port.PEER, policy, names)
-                        : open(
-                                side,
+                var tlsConfig =
+                        names.hostnames().isEmpty() ? peerTlsConfig : TlsSettings.withClientCertAuth(peerTlsConfig);
+                tls = memberCertificates != null
+                        ? memberCertificates.server(Port.PEER, policy, names)
+                        : openServerTls(
+                                tlsConfig,
                                 url,
                                 new ServerTls.Rules(names, config.security().peerAddress()));
             }
             addresses.add(address(
                     url,
                     url.isSecure()
-                            ? new ListenerSecurity(tls, ListenerSecurity.Clear.REFUSED)
+                            ? new ListenerSecurity(tls, ListenerSecurity.Cleartext.REFUSED)
                             : ListenerSecurity.NONE));
         }
         return addresses;
@@ -188,7 +190,7 @@ public final class Listeners {
 
     /// Returns each client address once, even if it is listed both with and without TLS. Those of [#httpUrls] come
     /// last.
-    public List<MuxListener.Address> clients() throws IOException {
+    public List<MuxListener.Address> clientAddresses() throws IOException {
         var urls = config.addresses().listenClient();
         for (var url : httpUrls()) {
             boolean isAnyPort = !url.isSocketFile() && url.port().equals("0");
@@ -197,39 +199,43 @@ public final class Listeners {
                         "cannot bind both --listen-client-urls and --listen-client-http-urls on the same url " + url);
             }
         }
-        var addresses = new ArrayList<>(clients(urls, httpUrls().isEmpty() ? Serves.BOTH : Serves.GRPC));
-        addresses.addAll(clients(httpUrls(), Serves.HTTP));
+        var addresses = new ArrayList<>(
+                clientAddresses(urls, httpUrls().isEmpty() ? ServedProtocols.BOTH : ServedProtocols.GRPC));
+        addresses.addAll(clientAddresses(httpUrls(), ServedProtocols.HTTP));
         return addresses;
     }
 
-    private List<MuxListener.Address> clients(List<Url> urls, Serves serves) throws IOException {
+    private List<MuxListener.Address> clientAddresses(List<Url> urls, ServedProtocols protocols) throws IOException {
         long maxStreams = config.settings().get(MemberSetting.MAX_CONCURRENT_STREAMS);
         var options = new ListenOptions(
-                serves,
+                protocols,
                 reusesPort(),
                 maxStreams <= 0 ? Integer.MAX_VALUE : Math.clamp(maxStreams, 1, Integer.MAX_VALUE));
         var byAddress = new LinkedHashMap<String, MuxListener.Address>();
         for (var url : urls) {
             if (!url.isSecure()) {
-                warnIfTlsIgnored("client", url, clients, "Ignored key/cert files.", "--client-cert-auth");
-            } else if (clients.isEmpty() && issued == null) {
+                warnIfTlsIgnored("client", url, clientTlsConfig, "Ignored key/cert files.", "--client-cert-auth");
+            } else if (clientTlsConfig.isEmpty() && memberCertificates == null) {
                 throw new IOException("TLS key/cert (--cert-file, --key-file) must be provided for client url " + url
                         + " with HTTPs scheme");
             }
             var listenerSecurity = url.isSecure()
-                    ? new ListenerSecurity(clientTls(url), ListenerSecurity.Clear.REFUSED)
+                    ? new ListenerSecurity(clientTls(url), ListenerSecurity.Cleartext.REFUSED)
                     : ListenerSecurity.NONE;
             byAddress.merge(
                     url.address(),
-                    new MuxListener.Address(socket(url), url.address(), listenerSecurity, options),
+                    new MuxListener.Address(socketAddress(url), url.address(), listenerSecurity, options),
                     (first, second) -> new MuxListener.Address(
-                            first.socket(), first.shown(), first.guard().and(second.guard()), options));
+                            first.socket(),
+                            first.displayAddress(),
+                            first.security().merge(second.security()),
+                            options));
         }
         return List.copyOf(byAddress.values());
     }
 
     /// Returns the TLS of the client port, or null if other hosts can reach that port without TLS. Called after
-    /// [#clients].
+    /// [#clientAddresses].
     @Nullable
     ServerTls remoteClientTls() {
         var urls = Stream.concat(config.addresses().listenClient().stream(), httpUrls().stream())
@@ -245,15 +251,15 @@ public final class Listeners {
     }
 
     /// Returns the listen address for a metrics URL.
-    MuxListener.Address measuring(Url url) throws IOException {
-        if (url.isSecure() && clients.isEmpty() && issued == null) {
+    MuxListener.Address metricsAddress(Url url) throws IOException {
+        if (url.isSecure() && clientTlsConfig.isEmpty() && memberCertificates == null) {
             throw new IOException(
                     "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
         }
         return address(
                 url,
                 url.isSecure()
-                        ? new ListenerSecurity(clientTls(url), ListenerSecurity.Clear.REFUSED)
+                        ? new ListenerSecurity(clientTls(url), ListenerSecurity.Cleartext.REFUSED)
                         : ListenerSecurity.NONE);
     }
 
@@ -261,10 +267,11 @@ public final class Listeners {
         var tls = clientTls;
         if (tls == null) {
             var names = TlsSettings.clientNames(config);
-            var side = names.equals(AllowedNames.ANY) ? clients : TlsSettings.enforcing(clients);
-            tls = issued != null
-                    ? issued.server(Port.CLIENT, policy, names)
-                    : open(side, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
+            var tlsConfig =
+                    names.equals(AllowedNames.ANY) ? clientTlsConfig : TlsSettings.withClientCertAuth(clientTlsConfig);
+            tls = memberCertificates != null
+                    ? memberCertificates.server(Port.CLIENT, policy, names)
+                    : openServerTls(tlsConfig, url, new ServerTls.Rules(names, Config.PeerAddress.ANY));
             clientTls = tls;
         }
         return tls;
@@ -272,79 +279,84 @@ public final class Listeners {
 
     /// Returns the expiry of each certificate and CA file, by its path.
     Map<String, Supplier<Instant>> certificateExpiries() throws IOException {
-        if (issued != null) {
+        if (memberCertificates != null) {
             return Map.of(
                     config.settings().get(MemberSetting.CLUSTER_CA),
-                    () -> issued.ca().firstExpiry());
+                    () -> memberCertificates.ca().firstExpiry());
         }
-        return CertificateExpiry.of(List.of(clients, peers, TlsSettings.outgoing(config, TlsSide.PEER, peers)));
+        return CertificateExpiry.of(
+                List.of(clientTlsConfig, peerTlsConfig, TlsSettings.outgoing(config, TlsSide.PEER, peerTlsConfig)));
     }
 
     /// Returns the state of the cluster CA file; empty without `--cluster-ca`.
     Optional<ClusterCaStatus> clusterCa() {
-        return issued == null ? Optional.empty() : Optional.of(ClusterCaSettings.status(issued));
+        return memberCertificates == null
+                ? Optional.empty()
+                : Optional.of(ClusterCaSettings.status(memberCertificates));
     }
 
     /// Returns the TLS settings of the client URLs if one of them uses TLS, otherwise those of the peer URLs if one of
     /// them does, and otherwise null. With `--cluster-ca` they name no files.
     Config.@Nullable Tls tlsInUse() {
         if (config.addresses().listenClient().stream().anyMatch(Url::isSecure)) {
-            return clients;
+            return clientTlsConfig;
         }
-        return config.addresses().listenPeer().stream().anyMatch(Url::isSecure) ? peers : null;
+        return config.addresses().listenPeer().stream().anyMatch(Url::isSecure) ? peerTlsConfig : null;
     }
 
     /// Logs the client TLS settings. Called once the member is running.
     void logClientTls() {
-        if (issued != null) {
-            ClusterCaSettings.log(config, issued);
+        if (memberCertificates != null) {
+            ClusterCaSettings.log(config, memberCertificates);
         }
-        if (!clients.isEmpty()) {
-            LOG.info("ClientTLS: " + shown(clients));
+        if (!clientTlsConfig.isEmpty()) {
+            LOG.info("ClientTLS: " + describe(clientTlsConfig));
         }
     }
 
     // Shared helpers
 
-    private ServerTls open(Config.Tls side, Url url, ServerTls.Rules rules) throws IOException {
-        if (side.isEmpty()) {
+    private ServerTls openServerTls(Config.Tls tlsConfig, Url url, ServerTls.Rules rules) throws IOException {
+        if (tlsConfig.isEmpty()) {
             throw new IOException(
                     "cannot listen on TLS for " + url.address() + ": KeyFile and CertFile are not presented");
         }
-        var tls = ServerTls.open(side, policy, rules);
-        var strict = TlsSettings.enforcing(side);
-        return strict.equals(side) ? tls : tls.unless(trustedCaRequiresCerts, ServerTls.open(strict, policy, rules));
+        var tls = ServerTls.open(tlsConfig, policy, rules);
+        var enforcingConfig = TlsSettings.withClientCertAuth(tlsConfig);
+        return enforcingConfig.equals(tlsConfig)
+                ? tls
+                : tls.withOverride(trustedCaRequiresCerts, ServerTls.open(enforcingConfig, policy, rules));
     }
 
-    private static void warnIfTlsIgnored(String kind, Url url, Config.Tls side, String ignored, String flag) {
+    private static void warnIfTlsIgnored(String kind, Url url, Config.Tls tlsConfig, String consequence, String flag) {
         var scheme = "The scheme of " + kind + " url " + url + " is HTTP while ";
-        if (!side.isEmpty()) {
-            LOG.warning(scheme + "peer key/cert files are presented. " + ignored);
+        if (!tlsConfig.isEmpty()) {
+            LOG.warning(scheme + "peer key/cert files are presented. " + consequence);
         }
-        if (side.demand()) {
+        if (tlsConfig.demand()) {
             LOG.warning(scheme + "client cert auth (" + flag + ") is enabled. Ignored client cert auth for this url.");
         }
     }
 
     private MuxListener.Address address(Url url, ListenerSecurity listenerSecurity) {
-        var options = new ListenOptions(Serves.BOTH, reusesPort(), Integer.MAX_VALUE);
-        return new MuxListener.Address(socket(url), url.address(), listenerSecurity, options);
+        var options = new ListenOptions(ServedProtocols.BOTH, reusesPort(), Integer.MAX_VALUE);
+        return new MuxListener.Address(socketAddress(url), url.address(), listenerSecurity, options);
     }
 
     private boolean reusesPort() {
         return config.settings().get(MemberSetting.SOCKET_REUSE_PORT);
     }
 
-    private SocketAddress socket(Url url) {
+    private SocketAddress socketAddress(Url url) {
         return url.isSocketFile()
-                ? eventLoops.file(url.address())
+                ? eventLoops.unixAddress(url.address())
                 : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
     }
 
     /// Formats the settings as etcd logs them.
-    private static String shown(Config.Tls side) {
-        return "cert = " + side.certificate() + ", key = " + side.key() + ", ca = " + side.authority()
-                + ", trusted-ca = " + side.trust() + ", client-cert-auth = " + side.demand() + ", crl-file = "
-                + side.revoked();
+    private static String describe(Config.Tls tlsConfig) {
+        return "cert = " + tlsConfig.certificate() + ", key = " + tlsConfig.key() + ", ca = " + tlsConfig.authority()
+                + ", trusted-ca = " + tlsConfig.trust() + ", client-cert-auth = " + tlsConfig.demand() + ", crl-file = "
+                + tlsConfig.revoked();
     }
 }

@@ -189,23 +189,23 @@ public final class MemberBuilder {
     /// @throws IllegalArgumentException if the settings are invalid or contradict each other; the message names the
     ///     flag
     public Config config() {
-        var all = new LinkedHashMap<>(flags);
-        all.computeIfAbsent("advertise-client-urls", _ -> flags.get("listen-client-urls"));
-        all.computeIfAbsent("initial-advertise-peer-urls", _ -> flags.get("listen-peer-urls"));
-        var peerUrls = all.get("initial-advertise-peer-urls");
+        var allFlags = new LinkedHashMap<>(flags);
+        allFlags.computeIfAbsent("advertise-client-urls", _ -> flags.get("listen-client-urls"));
+        allFlags.computeIfAbsent("initial-advertise-peer-urls", _ -> flags.get("listen-peer-urls"));
+        var peerUrls = allFlags.get("initial-advertise-peer-urls");
         if (peerUrls != null) {
             // Like etcd, the command line derives this only for a member that is not named "default".
-            var member = all.getOrDefault("name", "default") + "=";
-            all.putIfAbsent("initial-cluster", member + peerUrls.replace(",", "," + member));
+            var namePrefix = allFlags.getOrDefault("name", "default") + "=";
+            allFlags.putIfAbsent("initial-cluster", namePrefix + peerUrls.replace(",", "," + namePrefix));
         }
-        return Config.ofFlags(all.entrySet().stream()
+        return Config.ofFlags(allFlags.entrySet().stream()
                 .map(flag -> "--" + flag.getKey() + "=" + flag.getValue())
                 .toArray(String[]::new));
     }
 
     /// Starts a member with [#config], as [Cetera#start(Config, Consumer)] does.
-    public Cetera start(Consumer<Throwable> end) throws IOException {
-        return Cetera.start(config(), end);
+    public Cetera start(Consumer<Throwable> onFatal) throws IOException {
+        return Cetera.start(config(), onFatal);
     }
 
     /// Rejects an empty name and one that contains `,` or `=`, the separators in `--initial-cluster`.

@@ -50,8 +50,8 @@ final class MemberServer {
     private final CompletableFuture<Void> serving = new CompletableFuture<>();
 
     // Each is null until the start has got that far.
-    private volatile @Nullable PeerPort peerPort;
-    private volatile @Nullable ClientPort clientPort;
+    private volatile @Nullable PeerPort peerListener;
+    private volatile @Nullable ClientPort clientListener;
     private volatile NodeFactory.@Nullable Running member;
 
     /// Null if the member has a WAL from an earlier start.
@@ -74,30 +74,37 @@ final class MemberServer {
     }
 
     /// Starts the member, or releases everything if that fails.
-    void start(NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal, WarmUp.Limits warmUpLimits)
+    void start(
+            NodeFactory factory,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal,
+            WarmUp.Limits warmUpLimits)
             throws IOException {
         try {
-            open(factory, logLevel, cause -> reportFatal(cause, fatal), warmUpLimits);
-        } catch (Throwable failed) { // includes Errors, such as from an incompatible gRPC on the class path
+            open(factory, onLogLevelChange, cause -> reportFatal(cause, onFatal), warmUpLimits);
+        } catch (Throwable error) { // includes Errors, such as from an incompatible gRPC on the class path
             close(true);
             undoFirstStart();
-            throw failed;
+            throw error;
         }
     }
 
     /// Removes what a first start created after [#open] has failed. No peer or client has seen this member at that
     /// point.
     private void undoFirstStart() {
-        var first = firstStart;
-        if (first != null && member != null) {
-            first.removeFiles();
-        } else if (first != null) {
-            first.removeEmptyDirectories();
+        var start = firstStart;
+        if (start != null && member != null) {
+            start.removeFiles();
+        } else if (start != null) {
+            start.removeEmptyDirectories();
         }
     }
 
     private void open(
-            NodeFactory factory, Consumer<LogLevel> logLevel, Consumer<Throwable> fatal, WarmUp.Limits warmUpLimits)
+            NodeFactory factory,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal,
+            WarmUp.Limits warmUpLimits)
             throws IOException {
         firstStart = DiskMember.firstStart(config);
         boolean isNew = DiskMember.isNew(config);
@@ -106,9 +113,9 @@ final class MemberServer {
         var limits = new RpcLimits(config.limits().maxTxnOps(), config.limits().maxRequestBytes());
         var listeners = new Listeners(config, eventLoops, this::trustedCaRequiresCerts);
         var peers = new PeerPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
-        peerPort = peers;
+        peerListener = peers;
         var clients = new ClientPort(config, release, metrics, eventLoops, listeners, limits.maxMessageBytes());
-        clientPort = clients;
+        clientListener = clients;
         if (isNew && isSingleMember()) {
             // Clients of a single member cannot fail over, and a refused connection would cost them a reconnect
             // backoff.
@@ -116,19 +123,20 @@ final class MemberServer {
         }
         SettingsLogger.logSummary(config, release.get());
         var access = new NodeFactory.PeerAccess(
-                peers.transport(), peers.client(), release, () -> listenUnlessDelayed(clients, peers));
-        var running = factory.start(config, metrics, access, fatal);
+                peers.transport(), peers.clientListener(), release, () -> listenUnlessDelayed(clients, peers));
+        var running = factory.start(config, metrics, access, onFatal);
         member = running;
         var node = running.node();
         peers.identifyAs(node);
         SettingsLogger.log(config, release.get(), !isNew); // only now is the release certain
-        running.join(eventLoops.heapPool());
+        running.attach(eventLoops.heapPool());
         new MetricsBinder(metrics).bind(node, release, config.settings(), eventLoops, peers.transport());
-        listeners.certificateExpiries().forEach(metrics.files::followCertificate);
+        listeners.certificateExpiries().forEach(metrics.files::bindCertificate);
         listeners.logClientTls();
         serveMetrics(listeners, node);
-        var services = new Services(node, limits, metrics, running.services(), certificates(), running.interceptor());
-        if (FeatureGate.STOP_GRPC_SERVICE_ON_DEFRAG.isOn(config.settings())) {
+        var services =
+                new Services(node, limits, metrics, running.services(), certificateAuth(), running.interceptor());
+        if (FeatureGate.STOP_GRPC_SERVICE_ON_DEFRAG.isEnabled(config.settings())) {
             services.reportDefragmentation();
         }
         var registry = clients.register(services, node);
@@ -137,11 +145,11 @@ final class MemberServer {
         var _ = running.diverged().thenRun(clients::disconnect);
         var _ = running.ready()
                 .thenCompose(_ -> warmUp(node, peers, listeners, warmUpLimits))
-                .thenRun(() -> serve(running, clients, registry, logLevel))
-                .whenComplete((_, failed) -> {
-                    if (failed != null) {
-                        var cause = failed instanceof CompletionException ? failed.getCause() : failed;
-                        fatal.accept(cause);
+                .thenRun(() -> serve(running, clients, registry, onLogLevelChange))
+                .whenComplete((_, error) -> {
+                    if (error != null) {
+                        var cause = error instanceof CompletionException ? error.getCause() : error;
+                        onFatal.accept(cause);
                     }
                 });
     }
@@ -162,16 +170,16 @@ final class MemberServer {
                 node.members().size() > 1,
                 !config.addresses().listenClient().stream().allMatch(Url::isSecure),
                 listeners.tlsInUse());
-        var started = new WarmUp(
+        var newWarmUp = new WarmUp(
                 limits,
                 shape,
                 () -> delaysClients && peers.hasQuorumWithout(node),
                 () -> metrics.grpc.unaryRequests() + node.revision());
-        warmUp = started;
+        warmUp = newWarmUp;
         if (closed) {
-            started.stop(STOPPING);
+            newWarmUp.stop(STOPPING);
         }
-        return started.start();
+        return newWarmUp.start();
     }
 
     /// Connections that are accepted during a warm-up would wait for it, instead of moving to another member.
@@ -184,7 +192,7 @@ final class MemberServer {
 
     /// Reports a fatal error on a new thread. The callback may wait for [#close], which joins the member's threads,
     /// possibly including this one.
-    private void reportFatal(Throwable cause, Consumer<Throwable> fatal) {
+    private void reportFatal(Throwable cause, Consumer<Throwable> onFatal) {
         try {
             Thread.ofPlatform().daemon(true).name("end").start(() -> {
                 try {
@@ -195,11 +203,11 @@ final class MemberServer {
                             running == null ? List.of() : running.node().members());
                     undoRejectedStart(cause);
                 } finally {
-                    fatal.accept(cause);
+                    onFatal.accept(cause);
                 }
             });
         } catch (OutOfMemoryError _) { // thrown when a thread cannot be created
-            fatal.accept(cause);
+            onFatal.accept(cause);
         }
         failServing(cause);
     }
@@ -207,12 +215,12 @@ final class MemberServer {
     /// Cleans up if a new member turns out not to belong to its cluster. The disk is healthy in that case, so
     /// closing is safe.
     private void undoRejectedStart(Throwable cause) {
-        var first = firstStart;
-        if (first != null && cause instanceof StartException) {
+        var start = firstStart;
+        if (start != null && cause instanceof StartException) {
             // Wait for the future to fail, so that `close` does not fail it with a different cause.
             var _ = serving.exceptionally(_ -> null).join();
             close(true);
-            first.removeFilesIfUnused();
+            start.removeFilesIfUnused();
         }
     }
 
@@ -223,14 +231,17 @@ final class MemberServer {
     }
 
     private void serve(
-            NodeFactory.Running running, ClientPort clients, HandlerRegistry registry, Consumer<LogLevel> logLevel) {
+            NodeFactory.Running running,
+            ClientPort clients,
+            HandlerRegistry registry,
+            Consumer<LogLevel> onLogLevelChange) {
         if (closed) {
             return;
         }
         try {
-            clients.serve(running, registry, logLevel);
-        } catch (BindFailure failed) {
-            throw new CompletionException(failed);
+            clients.serve(running, registry, onLogLevelChange);
+        } catch (BindFailure error) {
+            throw new CompletionException(error);
         }
         delaysClients = false;
         clients.logServing();
@@ -248,7 +259,7 @@ final class MemberServer {
     /// without a leader.
     private void serveMetrics(Listeners listeners, Node node) throws IOException {
         for (var url : config.addresses().listenMetrics()) {
-            var port = HttpListener.bind(eventLoops, listeners.measuring(url), ConnectionTimeouts.DEFAULT);
+            var port = HttpListener.bind(eventLoops, listeners.metricsAddress(url), ConnectionTimeouts.DEFAULT);
             metricsListeners.add(port);
             port.serve(OpsRoutes.metrics(node, metrics, () -> delaysClients));
             LOG.info("listening for metrics on " + url);
@@ -256,8 +267,8 @@ final class MemberServer {
     }
 
     /// Clients are identified by their certificate's common name only if client certificates are required.
-    private CertificateAuth certificates() {
-        return TlsSettings.identifiesClients(config) ? CertificateAuth.NAME : CertificateAuth.IGNORE;
+    private CertificateAuth certificateAuth() {
+        return TlsSettings.identifiesClients(config) ? CertificateAuth.COMMON_NAME : CertificateAuth.IGNORE;
     }
 
     boolean isSingleMember() {
@@ -266,8 +277,8 @@ final class MemberServer {
                         .allMatch(entry -> entry.startsWith(config.name() + "="));
     }
 
-    ClientPort clientPort() {
-        return Objects.requireNonNull(clientPort);
+    ClientPort clientListener() {
+        return Objects.requireNonNull(clientListener);
     }
 
     long memberId() {
@@ -290,22 +301,22 @@ final class MemberServer {
             return;
         }
         closed = true;
-        var warming = warmUp;
-        if (warming != null) {
-            warming.stop(STOPPING);
+        var currentWarmUp = warmUp;
+        if (currentWarmUp != null) {
+            currentWarmUp.stop(STOPPING);
         }
         // Defer any interrupt until the end. Otherwise the steps below would abort and leak ports and threads.
         boolean interrupted = false;
         try {
             if (gracefully) {
                 stopServing();
-            } else if (clientPort != null) {
-                clientPort.close();
+            } else if (clientListener != null) {
+                clientListener.close();
             }
         } catch (InterruptedException _) {
             interrupted = true;
-            if (clientPort != null) {
-                clientPort.close();
+            if (clientListener != null) {
+                clientListener.close();
             }
         }
         interrupted |= Thread.interrupted();
@@ -313,15 +324,15 @@ final class MemberServer {
             if (member != null) {
                 member.close();
             }
-        } catch (IOException failed) {
-            MEMBER_LOG.error("failed to stop gracefully (" + failed.getMessage() + ")");
+        } catch (IOException error) {
+            MEMBER_LOG.error("failed to stop gracefully (" + error.getMessage() + ")");
         } catch (InterruptedException _) {
             interrupted = true;
         } finally {
             interrupted |= Thread.interrupted();
             closeNetwork();
-            if (warming != null) {
-                warming.awaitEnd();
+            if (currentWarmUp != null) {
+                currentWarmUp.awaitEnd();
             }
             failServing(new IOException("the member was closed"));
             if (interrupted) {
@@ -332,23 +343,23 @@ final class MemberServer {
 
     private void stopServing() throws InterruptedException {
         // Transfer leadership first: disconnected clients fail over immediately, and many of them require a leader.
-        handOver();
-        if (clientPort != null) {
-            clientPort.drain();
+        transferLeadership();
+        if (clientListener != null) {
+            clientListener.drain();
         }
         // The first transfer may have failed, or this member may have been reelected since.
-        handOver();
+        transferLeadership();
     }
 
-    private void handOver() throws InterruptedException {
+    private void transferLeadership() throws InterruptedException {
         if (member != null) {
-            member.handOver();
+            member.transferLeadership();
         }
     }
 
     private void closeNetwork() {
-        if (peerPort != null) {
-            peerPort.close();
+        if (peerListener != null) {
+            peerListener.close();
         }
         metricsListeners.forEach(HttpListener::close);
         eventLoops.close();

@@ -33,7 +33,7 @@ record MetricsBinder(Metrics metrics) {
             RangeQuery.between(new byte[1], new byte[1]).countOnly();
 
     /// Counts the changes made by one entry.
-    void count(Changes changes) {
+    void countChanges(Changes changes) {
         if (changes.events().size() > 1) {
             metrics.mvcc.txns.increment();
         }
@@ -53,55 +53,59 @@ record MetricsBinder(Metrics metrics) {
         var backend = engine.machine().backend();
         var store = engine.machine().store();
         var proposer = engine.proposer();
-        metrics.server.proposalsCommitted.follow(() -> engine.state().status().commit());
-        metrics.server.proposalsApplied.follow(engine.state()::appliedIndex);
-        metrics.server.proposalsPending.follow(engine::proposalsWaiting);
-        metrics.server.quotaBytes.set((double) config.shownQuotaBytes());
-        metrics.disk.walWriteBytes.follow(engine::walBytesWritten);
-        backend.observeCommits(phases -> {
+        metrics.server.proposalsCommitted.bind(() -> engine.state().status().commit());
+        metrics.server.proposalsApplied.bind(engine.state()::appliedIndex);
+        metrics.server.proposalsPending.bind(engine::proposalsWaiting);
+        metrics.server.quotaBytes.set((double) config.reportedQuotaBytes());
+        metrics.disk.walWriteBytes.bind(engine::walBytesWritten);
+        backend.setCommitObserver(phases -> {
             metrics.disk.commitRebalance.observeNanos(phases.rebalanceNanos());
             metrics.disk.commitSpill.observeNanos(phases.spillNanos());
             metrics.disk.commitWrite.observeNanos(phases.writeNanos());
         });
-        metrics.files.followDirectory("data", config.dataDir());
+        metrics.files.bindDirectory("data", config.dataDir());
         if (config.walDir() != null) {
-            metrics.files.followDirectory("wal", config.logDir());
+            metrics.files.bindDirectory("wal", config.effectiveWalDir());
         }
-        metrics.mvcc.backendBytes.follow(backend::size);
-        metrics.mvcc.backendBytesInUse.follow(backend::sizeInUse);
-        metrics.mvcc.compactRevision.follow(() -> store.view().compactRevision());
-        metrics.mvcc.openReadTransactions.follow(backend::openReadTransactions);
-        metrics.mvcc.keys.follow(() -> keys(store));
-        metrics.mvcc.watchStreams.follow(() -> watches.turns().counters().streams());
-        metrics.mvcc.watchers.follow(() -> watches.turns().counters().watchers());
-        metrics.mvcc.events.follow(() -> watches.turns().counters().events());
-        metrics.mvcc.slowWatchers.follow(() -> watches.turns().counters().slowWatchers());
+        metrics.mvcc.backendBytes.bind(backend::size);
+        metrics.mvcc.backendBytesInUse.bind(backend::sizeInUse);
+        metrics.mvcc.compactRevision.bind(() -> store.view().compactRevision());
+        metrics.mvcc.openReadTransactions.bind(backend::openReadTransactions);
+        metrics.mvcc.keys.bind(() -> keyCount(store));
+        metrics.mvcc.watchStreams.bind(() -> watches.dispatcher().counters().streams());
+        metrics.mvcc.watchers.bind(() -> watches.dispatcher().counters().watchers());
+        metrics.mvcc.events.bind(() -> watches.dispatcher().counters().events());
+        metrics.mvcc.slowWatchers.bind(() -> watches.dispatcher().counters().slowWatchers());
         var sorts = engine.sortMemory();
-        metrics.memory.follow("sorts", sorts.limitBytes(), sorts::usedBytes, sorts::refusals);
+        metrics.memory.bindBudget("sorts", sorts.limitBytes(), sorts::usedBytes, sorts::refusals);
         var state = engine.machine().memory();
-        metrics.memory.follow("state", state.maxBytes(), state::usedBytes, proposer.growth()::refusals);
-        metrics.memory.follow(
+        metrics.memory.bindBudget("state", state.maxBytes(), state::usedBytes, proposer.growth()::refusals);
+        metrics.memory.bindBudget(
                 "proposals", PendingProposals.MAX_WAITING_BYTES, proposer.requests()::bytes, proposer::backlogRefusals);
-        var watch = watches.turns().memory();
-        metrics.memory.follow(
+        var watch = watches.dispatcher().memory();
+        metrics.memory.bindBudget(
                 "watchers",
                 watch.watcherLimitBytes(),
-                watches.turns().counters()::watcherBytes,
+                watches.dispatcher().counters()::watcherBytes,
                 watch::watcherRefusals);
-        metrics.memory.follow("events", watch.eventLimitBytes(), watch::eventBytes, watch::evictions);
+        metrics.memory.bindBudget("events", watch.eventLimitBytes(), watch::eventBytes, watch::evictions);
     }
 
     /// Exports how far the member has caught up.
     void bind(CatchUpProgress progress) {
         Supplier<Optional<CatchUpProgress.State>> state = () -> Optional.ofNullable(progress.current());
-        metrics.catchUp.progress.follow(
+        metrics.catchUp.progress.bind(
                 () -> state.get().map(CatchUpProgress.State::fraction).orElse(1.0));
-        metrics.catchUp.remainingSeconds.follow(
+        metrics.catchUp.remainingSeconds.bind(
                 () -> state.get().map(CatchUpProgress.State::secondsLeft).orElse(0L));
         for (var phase : CatchUpProgress.Phase.values()) {
-            metrics.catchUp.followPhase(
+            metrics.catchUp.bindPhase(
                     phase.label(),
-                    () -> state.get().filter(now -> now.phase() == phase).isPresent() ? 1 : 0);
+                    () -> state.get()
+                                    .filter(current -> current.phase() == phase)
+                                    .isPresent()
+                            ? 1
+                            : 0);
         }
     }
 
@@ -112,31 +116,33 @@ record MetricsBinder(Metrics metrics) {
             Settings settings,
             EventLoops eventLoops,
             PeerTransport peerTransport) {
-        metrics.server.release(release::reported);
-        metrics.server.identify(node.memberId());
+        metrics.server.bindRelease(release::reported);
+        metrics.server.setMemberId(node.memberId());
         bind("requests", eventLoops.clientMemory().requests());
         bind("streams", eventLoops.clientMemory().streams());
         bind("chunks", eventLoops.clientMemory().chunks());
         bind("waiting", eventLoops.clientMemory().waiting());
         var unsentRefusals = eventLoops.clientMemory().unsentRefusals();
-        metrics.memory.follow("unsent", ClientMemory.UNSENT_BYTES, eventLoops.unsent()::get, unsentRefusals::count);
+        metrics.memory.bindBudget(
+                "unsent", ClientMemory.UNSENT_BYTES, eventLoops.unsentBytes()::get, unsentRefusals::count);
         var connections = eventLoops.limit();
-        metrics.memory.follow("connections", connections.limitBytes(), connections::usedBytes, connections::pauses);
-        metrics.memory.followPool(eventLoops.heapPool().limitBytes(), eventLoops.heapPool()::usedBytes);
-        metrics.server.hasLeader.follow(() -> node.hasLeader() ? 1 : 0);
-        metrics.learners.isLearner.follow(() -> node.isLearner() ? 1 : 0);
-        metrics.server.isLeader.follow(() -> node.isLeader() ? 1 : 0);
-        metrics.server.clusterVersion(() -> majorMinor(node.clusterVersion()));
-        metrics.mvcc.currentRevision.follow(node::revision);
-        metrics.v2.follow(() -> node.v2().store().stats());
-        metrics.server.authRevision.follow(node::authRevision);
+        metrics.memory.bindBudget("connections", connections.limitBytes(), connections::usedBytes, connections::pauses);
+        metrics.memory.bindPool(eventLoops.heapPool().limitBytes(), eventLoops.heapPool()::usedBytes);
+        metrics.server.hasLeader.bind(() -> node.hasLeader() ? 1 : 0);
+        metrics.learners.isLearner.bind(() -> node.isLearner() ? 1 : 0);
+        metrics.server.isLeader.bind(() -> node.isLeader() ? 1 : 0);
+        metrics.server.bindClusterVersion(() -> majorMinor(node.clusterVersion()));
+        metrics.mvcc.currentRevision.bind(node::revision);
+        metrics.v2.bindStoreStats(() -> node.v2().store().stats());
+        metrics.server.authRevision.bind(node::authRevision);
         if (settings.get(MemberSetting.AUTOPILOT)) {
             for (var action : AutopilotAction.values()) {
                 var _ = metrics.cluster.autopilotActions(action.label());
             }
         }
-        Settings.gateStages().forEach((name, stage) -> metrics.cluster.featureGate(name, stage, settings.gate(name)));
-        metrics.cluster.follow(
+        Settings.gateStages()
+                .forEach((name, stage) -> metrics.cluster.setFeatureGate(name, stage, settings.gate(name)));
+        metrics.cluster.bind(
                 node.memberId(),
                 () -> node.members().stream().map(Member::id).toList(),
                 peerId -> peerTransport.activeSince(peerId).isPresent(),
@@ -147,7 +153,7 @@ record MetricsBinder(Metrics metrics) {
     }
 
     private void bind(String name, MemoryBudget budget) {
-        metrics.memory.follow(name, budget.limitBytes(), budget::usedBytes, budget::refusals);
+        metrics.memory.bindBudget(name, budget.limitBytes(), budget::usedBytes, budget::refusals);
     }
 
     /// Returns the major and minor version, such as `3.3` for `3.3.0`, or an empty string if the version is undecided.
@@ -157,13 +163,13 @@ record MetricsBinder(Metrics metrics) {
     }
 
     /// Returns the number of keys, which the index provides without a scan.
-    private static double keys(Store store) {
+    private static double keyCount(Store store) {
         try {
-            return store.range(NUMBER_OF_KEYS) instanceof Outcome.Done<RangeResult>(var found)
-                    ? found.count()
+            return store.range(NUMBER_OF_KEYS) instanceof Outcome.Success<RangeResult>(var result)
+                    ? result.count()
                     : Double.NaN;
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

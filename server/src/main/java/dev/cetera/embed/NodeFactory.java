@@ -22,14 +22,15 @@ public interface NodeFactory {
     /// A member's peer transport and client, and the release that it presents to its peers.
     ///
     /// @param acceptClients makes the client ports accept connections and hold them until the member serves
-    record PeerAccess(RaftTransport link, PeerClient peers, PresentedRelease release, Runnable acceptClients) {}
+    record PeerAccess(
+            RaftTransport transport, PeerClient peerClient, PresentedRelease release, Runnable acceptClients) {}
 
     /// A member that has been started.
     interface Running {
         Node node();
 
         /// Returns the receiver of Raft messages from peers.
-        RaftReceiver inbound();
+        RaftReceiver raftReceiver();
 
         /// Returns the gRPC services that are not backed by [Node], such as the watch service.
         List<ServerServiceDefinition> services();
@@ -40,7 +41,7 @@ public interface NodeFactory {
         }
 
         /// Makes the member's pooled memory budgets borrow from a pool.
-        default void join(HeapPool pool) {}
+        default void attach(HeapPool pool) {}
 
         /// Returns a future that completes when the member can serve clients, or fails if it never will.
         CompletableFuture<Void> ready();
@@ -52,7 +53,7 @@ public interface NodeFactory {
 
         /// Transfers leadership if this member is the leader. Called before [#close] while peers are still
         /// reachable, and again in case the member was reelected. Blocks for a bounded time.
-        void handOver() throws InterruptedException;
+        void transferLeadership() throws InterruptedException;
 
         /// Stops the member. Pending requests fail, and acknowledged writes are on disk. Idempotent.
         void close() throws IOException, InterruptedException;
@@ -60,8 +61,9 @@ public interface NodeFactory {
 
     /// Starts a member.
     ///
-    /// @param end called once, from any thread, if the member cannot continue (a failed sync, a violated
+    /// @param onFatal called once, from any thread, if the member cannot continue (a failed sync, a violated
     ///     invariant), or with a [dev.cetera.node.RemovedException] if it was removed from its cluster
     /// @throws IOException if the data directory is unusable; the message is meant for the operator
-    Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> end) throws IOException;
+    Running start(Config config, Metrics metrics, PeerAccess peerAccess, Consumer<Throwable> onFatal)
+            throws IOException;
 }

@@ -30,7 +30,7 @@ final class PeerPort implements AutoCloseable {
     private final Listeners listeners;
     private final ClientTls tls;
     private final PeerTransport transport;
-    private final HttpPeerClient client;
+    private final HttpPeerClient clientListener;
     private final MuxListener port;
 
     /// 0 until the member has started.
@@ -45,21 +45,21 @@ final class PeerPort implements AutoCloseable {
             Listeners listeners,
             int maxMessageBytes)
             throws IOException {
-        var source = listeners.source();
+        var source = listeners.localDialAddress();
         if (source != null) {
-            eventLoops.dialFrom(source);
+            eventLoops.setSourceAddress(source);
         }
         this.listeners = listeners;
-        this.tls = listeners.dialing();
+        this.tls = listeners.peerDialTls();
         var peerTransport = new PeerTransport(eventLoops, tls, options(config, release), metrics, TimeSource.system());
         this.transport = peerTransport;
-        this.client = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), clusterId::get);
-        client.dialClientUrlsWith(listeners::dialingClientUrls);
-        client.reportClusterCaWith(listeners::clusterCa);
+        this.clientListener = new HttpPeerClient(eventLoops, tls, config.raft().electionMillis(), clusterId::get);
+        clientListener.dialClientUrlsWith(listeners::clientUrlDialTls);
+        clientListener.reportClusterCaWith(listeners::clusterCa);
         try {
-            this.port = MuxListener.forMembers(
+            this.port = MuxListener.forPeers(
                     eventLoops,
-                    listeners.peers(),
+                    listeners.peerAddresses(),
                     maxMessageBytes,
                     DiskMember.isNew(config) ? MuxListener.StartupPolicy.REFUSE : MuxListener.StartupPolicy.WAIT,
                     release,
@@ -67,7 +67,7 @@ final class PeerPort implements AutoCloseable {
                     ConnectionTimeouts.DEFAULT);
         } catch (Throwable failure) {
             transport.close();
-            client.close();
+            clientListener.close();
             throw failure;
         }
         for (var url : config.addresses().listenPeer()) {
@@ -89,14 +89,14 @@ final class PeerPort implements AutoCloseable {
         return transport;
     }
 
-    HttpPeerClient client() {
-        return client;
+    HttpPeerClient clientListener() {
+        return clientListener;
     }
 
     /// Makes requests to peers carry the IDs of the member, once it has started.
     void identifyAs(Node node) {
         clusterId.set(node.clusterId());
-        client.identifyAs(node.memberId());
+        clientListener.identifyAs(node.memberId());
     }
 
     /// Serves the peers' requests and starts the exchange of raft messages.
@@ -110,24 +110,26 @@ final class PeerPort implements AutoCloseable {
                                 node,
                                 request -> new JoinCredentials(
                                         listeners.verifiesPeers(),
-                                        () -> JoinSignatures.rejection(clientTls, request)))));
-        transport.start(member.inbound());
+                                        () -> JoinSignatures.rejectionReason(clientTls, request)))));
+        transport.start(member.raftReceiver());
     }
 
     /// Returns whether another member leads, and a quorum without this member is connected.
     boolean hasQuorumWithout(Node node) {
-        var voters = node.members().stream().filter(each -> !each.learner()).toList();
-        long connected = voters.stream()
+        var voters = node.members().stream()
+                .filter(candidate -> !candidate.learner())
+                .toList();
+        long connectedVoters = voters.stream()
                 .filter(voter -> voter.id() != node.memberId()
                         && transport.activeSince(voter.id()).isPresent())
                 .count();
-        return node.hasLeader() && !node.isLeader() && connected > voters.size() / 2;
+        return node.hasLeader() && !node.isLeader() && connectedVoters > voters.size() / 2;
     }
 
     @Override
     public void close() {
         transport.close();
-        client.close();
+        clientListener.close();
         port.close();
     }
 }

@@ -29,7 +29,7 @@ final class ScratchCluster implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
 
     /// The default would preallocate 128 MB for each member.
-    private static final WalOptions WAL = new WalOptions(2 << 20);
+    private static final WalOptions WAL_OPTIONS = new WalOptions(2 << 20);
 
     /// The first member has a short timeout, so that it is elected at once. It then transfers its leadership to the
     /// second, which has a long one, so that it stays the leader on a busy machine.
@@ -52,7 +52,7 @@ final class ScratchCluster implements AutoCloseable {
     ScratchCluster(Path directory, Shape shape) {
         this.directory = directory;
         this.shape = shape;
-        this.clientLoops = EventLoops.within(directory);
+        this.clientLoops = EventLoops.withSocketDirectory(directory);
     }
 
     /// Starts the members, and returns a workload that is connected to them until [#close].
@@ -62,22 +62,27 @@ final class ScratchCluster implements AutoCloseable {
             members.add(Cetera.startScratch(
                     config(names, name),
                     directory,
-                    (config, metrics, peers, end) -> DiskMember.start(
-                            config, metrics, peers, end, new CatchUpProgress(TimeSource.system()), WAL)));
+                    (config, metrics, peerAccess, onFatal) -> DiskMember.start(
+                            config,
+                            metrics,
+                            peerAccess,
+                            onFatal,
+                            new CatchUpProgress(TimeSource.system()),
+                            WAL_OPTIONS)));
         }
         for (var member : members) {
             member.awaitServing(START_TIMEOUT.toMillis());
         }
-        var anyCertificate = new Config.Tls("", "", "", "", "", false, true);
+        var skipVerifyTls = new Config.Tls("", "", "", "", "", false, true);
         var tls = shape.tls() == null
                 ? null
-                : ClientTls.open(anyCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, "")
+                : ClientTls.open(skipVerifyTls, TlsPolicy.DEFAULT, AllowedNames.ANY, "")
                         .forGrpc();
         var urls = names.stream().flatMap(name -> clientUrls(name).stream()).toList();
         var workload = new Workload(clientLoops);
         for (int i = 0; i < CONNECTIONS; i++) {
             var url = urls.get(i % urls.size());
-            workload.connect(clientLoops.file(url.address()), url.isSecure() ? tls : null);
+            workload.connect(clientLoops.unixAddress(url.address()), url.isSecure() ? tls : null);
         }
         if (shape.replicated()) {
             workload.moveLeader(members.getLast().memberId());
@@ -86,17 +91,19 @@ final class ScratchCluster implements AutoCloseable {
     }
 
     private Config config(List<String> names, String name) {
-        var clients = clientUrls(name).stream().map(Url::toString).collect(Collectors.joining(","));
-        var peers = names.stream().map(each -> each + "=" + peerUrl(each)).collect(Collectors.joining(","));
+        var clientUrlList = clientUrls(name).stream().map(Url::toString).collect(Collectors.joining(","));
+        var initialCluster = names.stream()
+                .map(memberName -> memberName + "=" + peerUrl(memberName))
+                .collect(Collectors.joining(","));
         var tls = Objects.requireNonNullElse(shape.tls(), Config.Tls.NONE);
         return Config.ofFlags(
                 "--name=" + name,
                 "--data-dir=" + directory.resolve(name),
-                "--listen-client-urls=" + clients,
-                "--advertise-client-urls=" + clients,
+                "--listen-client-urls=" + clientUrlList,
+                "--advertise-client-urls=" + clientUrlList,
                 "--listen-peer-urls=" + peerUrl(name),
                 "--initial-advertise-peer-urls=" + peerUrl(name),
-                "--initial-cluster=" + peers,
+                "--initial-cluster=" + initialCluster,
                 "--initial-cluster-release=" + shape.release().shortText(),
                 "--heartbeat-interval=" + HEARTBEAT_MILLIS,
                 "--election-timeout=" + ELECTION_MILLIS.get(names.indexOf(name)),

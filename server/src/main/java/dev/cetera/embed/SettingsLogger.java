@@ -106,7 +106,7 @@ final class SettingsLogger {
                 .with("host-whitelist", web.hosts())
                 .with("initial-cluster", config.bootstrap().initialCluster())
                 .with("initial-cluster-state", clustering.beginning() == Clustering.Beginning.JOIN ? "existing" : "new")
-                .with("quota-backend-bytes", DiskMember.memberConfig(config).shownQuotaBytes())
+                .with("quota-backend-bytes", DiskMember.memberConfig(config).reportedQuotaBytes())
                 .with("max-request-bytes", config.limits().maxRequestBytes())
                 .with("max-concurrent-streams", settings.get(MemberSetting.MAX_CONCURRENT_STREAMS))
                 .with("pre-vote", defaults.preVote(clustering.preVote()))
@@ -121,11 +121,11 @@ final class SettingsLogger {
                 .with("initial-corrupt-check", clustering.initialCheck())
                 .withDuration("corrupt-check-time-interval", clustering.checkIntervalNanos())
                 .with("max-learners", settings.get(MemberSetting.MAX_LEARNERS))
-                .with("v2-deprecation", v2Stage(settings, release));
+                .with("v2-deprecation", v2DeprecationStage(settings, release));
     }
 
     /// Returns the stage in effect: a release without the v2 API is at `write-only`, whatever the flag says.
-    private static String v2Stage(Settings settings, Version release) {
+    private static String v2DeprecationStage(Settings settings, Version release) {
         var flag = settings.get(MemberSetting.V2_DEPRECATION);
         return Feature.V2_API.in(release) || flag.equals("write-only-skip-check") ? flag : "write-only";
     }

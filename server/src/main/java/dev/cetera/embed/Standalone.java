@@ -34,30 +34,30 @@ public final class Standalone {
 
     /// The [NodeFactory] of a member on the real file system.
     public static NodeFactory.Running openMember(
-            Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> end)
+            Config config, Metrics metrics, NodeFactory.PeerAccess peerAccess, Consumer<Throwable> onFatal)
             throws IOException {
-        return DiskMember.start(config, metrics, peerAccess, end);
+        return DiskMember.start(config, metrics, peerAccess, onFatal);
     }
 
     /// Like [#openMember], for a member that reports how far it is with a long start.
-    public static NodeFactory members(CatchUpProgress progress) {
-        return (config, metrics, peerAccess, end) ->
-                DiskMember.start(config, metrics, peerAccess, end, progress, WalOptions.DEFAULTS);
+    public static NodeFactory nodeFactory(CatchUpProgress progress) {
+        return (config, metrics, peerAccess, onFatal) ->
+                DiskMember.start(config, metrics, peerAccess, onFatal, progress, WalOptions.DEFAULTS);
     }
 
     /// Binds the ports and starts the member that `factory` creates.
     ///
-    /// @param logLevel called when an operator changes the log level over HTTP
-    /// @param end called once, on a dedicated thread, if the member cannot continue or was removed
+    /// @param onLogLevelChange called when an operator changes the log level over HTTP
+    /// @param onFatal called once, on a dedicated thread, if the member cannot continue or was removed
     /// @param cancelled polled while a member with `--autopilot` waits to join a cluster; the start then fails
     public static Cetera start(
             Config config,
             NodeFactory factory,
-            Consumer<LogLevel> logLevel,
-            Consumer<Throwable> end,
+            Consumer<LogLevel> onLogLevelChange,
+            Consumer<Throwable> onFatal,
             BooleanSupplier cancelled)
             throws IOException {
-        return Cetera.start(config, factory, logLevel, end, cancelled);
+        return Cetera.start(config, factory, onLogLevelChange, onFatal, cancelled);
     }
 
     /// Returns whether autopilot repairs a member that has ended with this failure when it is started again.

@@ -18,18 +18,18 @@ final class StartupPorts implements AutoCloseable {
     StartupPorts(Config config) throws BindFailure {
         var urls = new ArrayList<>(config.addresses().listenClient());
         urls.addAll(config.settings().get(MemberSetting.LISTEN_CLIENT_HTTP_URLS));
-        boolean shared = config.settings().get(MemberSetting.SOCKET_REUSE_PORT);
-        var seen = new HashSet<String>();
+        boolean reusePort = config.settings().get(MemberSetting.SOCKET_REUSE_PORT);
+        var boundAddresses = new HashSet<String>();
         for (var url : urls) {
-            if (url.isSocketFile() || url.port().equals("0") || !seen.add(url.address())) {
+            if (url.isSocketFile() || url.port().equals("0") || !boundAddresses.add(url.address())) {
                 continue;
             }
             try {
                 var address = new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
-                ports.add(StartupPort.open(address, shared, StartupPort.REFUSAL));
-            } catch (IOException failed) {
+                ports.add(StartupPort.open(address, reusePort, StartupPort.REFUSAL_PERIOD));
+            } catch (IOException e) {
                 close();
-                throw new BindFailure("tcp", url.address(), failed);
+                throw new BindFailure("tcp", url.address(), e);
             }
         }
     }

@@ -32,7 +32,7 @@ final class TlsSettings {
     }
 
     static AllowedNames clientNames(Config config) throws IOException {
-        return names(
+        return allowedNames(
                 config.settings().get(MemberSetting.CLIENT_CERT_ALLOWED_CN),
                 config.settings().get(TlsSide.CLIENT.allowedHostname));
     }
@@ -43,12 +43,12 @@ final class TlsSettings {
         var flag = config.security().peerName();
         var commonNames = new ArrayList<>(List.of(flag.split(",", -1)));
         commonNames.add(flag);
-        return names(
+        return allowedNames(
                 commonNames.stream().filter(name -> !name.isEmpty()).distinct().toList(),
                 config.settings().get(TlsSide.PEER.allowedHostname));
     }
 
-    private static AllowedNames names(List<String> commonNames, List<String> hostnames) throws IOException {
+    private static AllowedNames allowedNames(List<String> commonNames, List<String> hostnames) throws IOException {
         if (!commonNames.isEmpty() && !hostnames.isEmpty()) {
             throw new IOException("AllowedCNs and AllowedHostnames are mutually exclusive (cns=" + commonNames
                     + ", hostnames=" + hostnames + ")");
@@ -59,32 +59,26 @@ final class TlsSettings {
     /// Returns TLS settings that require client certificates if a trusted CA is set. The etcd releases that
     /// restrict names always require them; otherwise a client could bypass the restriction by presenting no
     /// certificate.
-    static Config.Tls enforcing(Config.Tls side) {
-        return side.trust().isEmpty()
-                ? side
+    static Config.Tls withClientCertAuth(Config.Tls tls) {
+        return tls.trust().isEmpty()
+                ? tls
                 : new Config.Tls(
-                        side.certificate(),
-                        side.key(),
-                        side.authority(),
-                        side.trust(),
-                        side.revoked(),
-                        true,
-                        side.auto());
+                        tls.certificate(), tls.key(), tls.authority(), tls.trust(), tls.revoked(), true, tls.auto());
     }
 
     /// Returns the TLS settings for outgoing connections, with the separate client certificate if one is
     /// configured.
-    static Config.Tls outgoing(Config config, TlsSide flags, Config.Tls side) throws IOException {
+    static Config.Tls outgoing(Config config, TlsSide flags, Config.Tls tls) throws IOException {
         var certificate = config.settings().get(flags.clientCertFile);
         var key = config.settings().get(flags.clientKeyFile);
-        if (side.auto() || side.isEmpty() || (certificate.isEmpty() && key.isEmpty())) {
-            return side;
+        if (tls.auto() || tls.isEmpty() || (certificate.isEmpty() && key.isEmpty())) {
+            return tls;
         }
         if (certificate.isEmpty() || key.isEmpty()) {
             throw new IOException("ClientKeyFile and ClientCertFile must both be present or both absent: key: " + key
                     + ", cert: " + certificate + "]");
         }
         ServerTls.checkFiles(certificate, key);
-        return new Config.Tls(certificate, key, side.authority(), side.trust(), side.revoked(), side.demand(), false);
+        return new Config.Tls(certificate, key, tls.authority(), tls.trust(), tls.revoked(), tls.demand(), false);
     }
 }

@@ -18,8 +18,8 @@ record Tuning(Settings settings) {
     private static final int MIN_BCRYPT_COST = 4;
     private static final int MAX_BCRYPT_COST = 31;
 
-    Disk disk(Disk real) {
-        var disk = real;
+    Disk disk(Disk realDisk) {
+        var disk = realDisk;
         if (settings.get(MemberSetting.UNSAFE_NO_FSYNC)) {
             LOG.warning("--unsafe-no-fsync is set: a power loss or kernel crash will lose or corrupt data");
             disk = new UnsyncedDisk(disk);
@@ -27,32 +27,36 @@ record Tuning(Settings settings) {
         if (settings.get(MemberSetting.MEMORY_MLOCK)) {
             disk = new MemoryLockingDisk(
                     disk,
-                    why -> LOG.warning("--memory-mlock: failed to lock the backend in memory (" + why.getMessage()
+                    error -> LOG.warning("--memory-mlock: failed to lock the backend in memory (" + error.getMessage()
                             + "); raise RLIMIT_MEMLOCK or grant CAP_IPC_LOCK"));
         }
         return disk;
     }
 
     NodeEnvironment environment(NodeEnvironment defaults) {
-        var tuned = defaults.withHashing(new Bcrypt(bcryptCost(), new SecureRandom()));
-        long catchUp = settings.get(MemberSetting.SNAPSHOT_CATCHUP_ENTRIES);
-        if (catchUp != 0) { // as in etcd, 0 selects the default; a negative number is a huge unsigned one
-            long entries = catchUp < 0 ? Integer.MAX_VALUE : Math.min(catchUp, Integer.MAX_VALUE);
+        var tuned = defaults.withPasswordHasher(new Bcrypt(bcryptCost(), new SecureRandom()));
+        long catchUpEntries = settings.get(MemberSetting.SNAPSHOT_CATCHUP_ENTRIES);
+        if (catchUpEntries != 0) { // as in etcd, 0 selects the default; a negative number is a huge unsigned one
+            long entries = catchUpEntries < 0 ? Integer.MAX_VALUE : Math.min(catchUpEntries, Integer.MAX_VALUE);
             tuned = tuned.withLogLimits(tuned.logLimits().withCatchUpEntries(entries));
         }
         long walBytes = settings.get(MemberSetting.CATCH_UP_WAL_BYTES);
         if (walBytes != 0) {
             tuned = tuned.withLogLimits(tuned.logLimits().withWalBytes(walBytes < 0 ? Long.MAX_VALUE : walBytes));
         }
-        var limits = tuned.sizes();
-        return tuned.withSizes(
-                limits.withState(limits.state().withStore(store(limits.state().store()))));
+        var limits = tuned.limits();
+        return tuned.withLimits(limits.withState(
+                limits.state().withStore(storeLimits(limits.state().store()))));
     }
 
-    private StoreLimits store(StoreLimits defaults) {
-        var store = FeatureGate.COMPACT_HASH_CHECK.isOn(settings) ? defaults.withHashedBytes(Long.MAX_VALUE) : defaults;
-        long batch = settings.get(MemberSetting.COMPACTION_BATCH_LIMIT);
-        return batch > 0 ? store.withCompactedRevisions(Math.clamp(batch, 1, Integer.MAX_VALUE)) : store;
+    private StoreLimits storeLimits(StoreLimits defaults) {
+        var limits = FeatureGate.COMPACT_HASH_CHECK.isEnabled(settings)
+                ? defaults.withMaxHashedBackendBytes(Long.MAX_VALUE)
+                : defaults;
+        long batchLimit = settings.get(MemberSetting.COMPACTION_BATCH_LIMIT);
+        return batchLimit > 0
+                ? limits.withCompactionBatchRevisions(Math.clamp(batchLimit, 1, Integer.MAX_VALUE))
+                : limits;
     }
 
     private int bcryptCost() {

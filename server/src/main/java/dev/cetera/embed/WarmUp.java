@@ -103,10 +103,10 @@ final class WarmUp {
                 // This also starts the JDK's timer thread, which must not inherit the muting.
                 var _ = stopReason.completeOnTimeout(
                         "its time limit has passed", limits.duration().toNanos(), TimeUnit.NANOSECONDS);
-                watch(Thread.ofPlatform().name("warm-up-client").daemon().start(this::run), startNanos);
+                monitor(Thread.ofPlatform().name("warm-up-client").daemon().start(this::run), startNanos);
             }
-        } catch (InterruptedException | RuntimeException | OutOfMemoryError failed) {
-            failure = failed;
+        } catch (InterruptedException | RuntimeException | OutOfMemoryError error) {
+            failure = error;
         } finally {
             logResult(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
             end();
@@ -124,14 +124,14 @@ final class WarmUp {
         }
     }
 
-    private void watch(Thread client, long startNanos) throws InterruptedException {
-        long secondNanos = startNanos;
+    private void monitor(Thread client, long startNanos) throws InterruptedException {
+        long windowStartNanos = startNanos;
         long requestsBefore = realRequests.getAsLong();
         while (!client.join(Duration.ofMillis(POLL_MILLIS))) {
             long now = System.nanoTime();
             long requests = realRequests.getAsLong();
-            if (!mayServe.isDone() || now - secondNanos >= TimeUnit.SECONDS.toNanos(1)) {
-                secondNanos = now;
+            if (!mayServe.isDone() || now - windowStartNanos >= TimeUnit.SECONDS.toNanos(1)) {
+                windowStartNanos = now;
                 requestsBefore = requests;
             } else if (requests - requestsBefore >= LOAD_REQUESTS) {
                 stop(UNDER_LOAD);
@@ -151,24 +151,24 @@ final class WarmUp {
     }
 
     private void run() {
-        try (var _ = MutedThreads.fromThisThread();
-                var directory = ScratchDirectory.in(limits.parent());
+        try (var _ = MutedThreads.muteCurrentThread();
+                var directory = ScratchDirectory.createIn(limits.parent());
                 var cluster = new ScratchCluster(directory.path(), shape);
                 var workload = cluster.start()) {
             while (workload.calls() < limits.calls() && !stopReason.isDone()) {
                 workload.cycle(() -> !stopReason.isDone());
                 calls = workload.calls();
             }
-        } catch (IOException | InterruptedException | RuntimeException | Error failed) {
-            failure = failed;
+        } catch (IOException | InterruptedException | RuntimeException | Error error) {
+            failure = error;
         }
     }
 
     private void logResult(long millis) {
         var progress = calls + " requests in " + millis + " ms";
-        var failed = failure;
-        if (failed != null) {
-            LOG.warning("the warm-up in " + limits.parent() + " failed (" + failed
+        var error = failure;
+        if (error != null) {
+            LOG.warning("the warm-up in " + limits.parent() + " failed (" + error
                     + "); the only effect is slower first requests");
         } else if (calls >= limits.calls()) {
             LOG.info("warmed up with " + progress);

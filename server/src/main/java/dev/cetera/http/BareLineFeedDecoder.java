@@ -17,11 +17,11 @@ final class BareLineFeedDecoder extends ByteToMessageDecoder {
     /// Longer request headers go to the codec unchanged.
     private static final int MAX_BYTES = 4096;
 
-    private static final Pattern END = Pattern.compile("\r?\n\r?\n");
+    private static final Pattern END_OF_HEADERS = Pattern.compile("\r?\n\r?\n");
     private static final Pattern BARE_LINE_FEED = Pattern.compile("(?<!\r)\n");
 
     /// The headers that announce further input.
-    private static final Pattern BODY =
+    private static final Pattern BODY_HEADERS =
             Pattern.compile("\n(content-length|transfer-encoding|upgrade)", Pattern.CASE_INSENSITIVE);
 
     private boolean repaired;
@@ -34,13 +34,13 @@ final class BareLineFeedDecoder extends ByteToMessageDecoder {
         }
         var text = in.toString(in.readerIndex(), Math.min(in.readableBytes(), MAX_BYTES), StandardCharsets.ISO_8859_1);
         boolean isRead = mayBeginWith(text, "GET ") || mayBeginWith(text, "HEAD ");
-        var end = END.matcher(text);
+        var end = END_OF_HEADERS.matcher(text);
         boolean complete = isRead && end.find();
         if (isRead && !complete && text.length() < MAX_BYTES) {
             return;
         }
         var head = complete ? text.substring(0, end.end()) : "";
-        if (!BARE_LINE_FEED.matcher(head).find() || BODY.matcher(head).find()) {
+        if (!BARE_LINE_FEED.matcher(head).find() || BODY_HEADERS.matcher(head).find()) {
             ctx.pipeline().remove(this); // forwards the buffered bytes
             return;
         }

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
 /// the event loop.
 public final class BodyAdmissionHandler extends ChannelInboundHandlerAdapter {
     /// The heap overhead of one chunk of a body.
-    private static final long PART_BYTES = 128;
+    private static final long CHUNK_OVERHEAD_BYTES = 128;
 
     private final MemoryBudget budget;
     private MemoryBudget.@Nullable Account account;
     private @Nullable Reservation reservation;
-    private long bytes;
-    private boolean refused;
+    private long bodyBytes;
+    private boolean rejected;
 
     public BodyAdmissionHandler(ClientMemory memory) {
         this.budget = memory.requests();
@@ -39,12 +39,12 @@ public final class BodyAdmissionHandler extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof LastHttpContent) {
             release();
-        } else if (!refused
+        } else if (!rejected
                 && message instanceof HttpContent part
                 && !admit(ctx, part.content().readableBytes())) {
-            refuse(ctx);
+            reject(ctx);
         }
-        if (refused) {
+        if (rejected) {
             ReferenceCountUtil.release(message);
         } else {
             ctx.fireChannelRead(message);
@@ -54,17 +54,17 @@ public final class BodyAdmissionHandler extends ChannelInboundHandlerAdapter {
     private boolean admit(ChannelHandlerContext ctx, int length) {
         if (reservation == null) {
             account = budget.open();
-            reservation = account.reserve(() -> ctx.executor().execute(() -> refuse(ctx)));
+            reservation = account.reserve(() -> ctx.executor().execute(() -> reject(ctx)));
         }
-        bytes += PART_BYTES + length;
-        return reservation.growTo(ClientMemory.CALL_BYTES + bytes);
+        bodyBytes += CHUNK_OVERHEAD_BYTES + length;
+        return reservation.growTo(ClientMemory.CALL_BYTES + bodyBytes);
     }
 
-    private void refuse(ChannelHandlerContext ctx) {
+    private void reject(ChannelHandlerContext ctx) {
         if (reservation == null) {
             return; // the body was completed after its eviction
         }
-        refused = true;
+        rejected = true;
         release();
         var body = Unpooled.copiedBuffer(Refusal.TOO_MANY_REQUESTS.text() + "\n", StandardCharsets.UTF_8);
         var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.TOO_MANY_REQUESTS, body);
@@ -82,7 +82,7 @@ public final class BodyAdmissionHandler extends ChannelInboundHandlerAdapter {
         }
         reservation = null;
         account = null;
-        bytes = 0;
+        bodyBytes = 0;
     }
 
     @Override

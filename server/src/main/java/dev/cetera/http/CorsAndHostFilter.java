@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// browser send. Cross-origin requests need an origin that the operator has allowed, and a host that is not on the
 /// whitelist is accepted only over TLS. Handles one request at a time. Confined to the event loop of one connection.
 public final class CorsAndHostFilter extends ChannelDuplexHandler {
-    private static final String ANY = "*";
-    private static final String METHODS = "POST, GET, OPTIONS, PUT, DELETE";
-    private static final String HEADERS = "accept, content-type, authorization";
+    private static final String WILDCARD = "*";
+    private static final String ALLOWED_METHODS = "POST, GET, OPTIONS, PUT, DELETE";
+    private static final String ALLOWED_HEADERS = "accept, content-type, authorization";
     /// The path prefixes without CORS headers or preflight support: etcd 3.3 passes them directly to the gateway.
     private static final List<String> NO_CORS_PREFIXES = List.of("/v3beta", "/v3alpha/");
 
@@ -48,7 +48,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
 
     /// Returns the handlers to install between the HTTP codec and the request handlers. They admit one request at a
     /// time.
-    public static List<ChannelHandler> guards(Web web) {
+    public static List<ChannelHandler> handlers(Web web) {
         return List.of(new HttpPipeliningHandler(), new CorsAndHostFilter(web));
     }
 
@@ -71,15 +71,15 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
             return true;
         }
         var host = host(request.headers());
-        if (!TlsState.isOn(ctx.channel()) && !isHostAllowed(host)) {
-            respond(ctx, request, Response.error(421, unrecognized(host)));
+        if (!TlsState.isEnabled(ctx.channel()) && !isHostAllowed(host)) {
+            respond(ctx, request, Response.error(421, unrecognizedHostMessage(host)));
             return false;
         }
         var path = path(request);
         var origin = request.headers().get("Origin", "");
         // A browser sends a form by POST without a preflight request.
-        boolean postsV2 = path.startsWith("/v2/") && request.method().name().equals("POST");
-        if ((postsV2 || startsWithOneOf(path, GATEWAY_PREFIXES))
+        boolean isV2Post = path.startsWith("/v2/") && request.method().name().equals("POST");
+        if ((isV2Post || startsWithOneOf(path, GATEWAY_PREFIXES))
                 && !isOriginAllowed(origin, request.headers().get("Host", ""))) {
             respond(ctx, request, Response.error(403, "403 Forbidden: origin " + origin + " is not allowed by --cors"));
             return false;
@@ -87,7 +87,8 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         if (startsWithOneOf(path, NO_CORS_PREFIXES)) {
             return true;
         }
-        allowedOrigin = web.origins().contains(ANY) ? ANY : web.origins().contains(origin) ? origin : null;
+        allowedOrigin =
+                web.origins().contains(WILDCARD) ? WILDCARD : web.origins().contains(origin) ? origin : null;
         if (request.method().name().equals("OPTIONS")) {
             respond(ctx, request, EMPTY);
             return false;
@@ -96,8 +97,8 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     }
 
     private static String path(HttpRequest request) {
-        int query = request.uri().indexOf('?');
-        return query < 0 ? request.uri() : request.uri().substring(0, query);
+        int queryStart = request.uri().indexOf('?');
+        return queryStart < 0 ? request.uri() : request.uri().substring(0, queryStart);
     }
 
     private static boolean startsWithOneOf(String path, List<String> prefixes) {
@@ -105,13 +106,15 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     }
 
     private boolean isHostAllowed(String host) {
-        return web.hosts().isEmpty() || web.hosts().contains(ANY) || web.hosts().contains(host);
+        return web.hosts().isEmpty()
+                || web.hosts().contains(WILDCARD)
+                || web.hosts().contains(host);
     }
 
     /// Returns whether the `Origin` header is absent, is allowed by `--cors`, or denotes a same-origin request.
     private boolean isOriginAllowed(String origin, String host) {
         return origin.isEmpty()
-                || web.origins().contains(ANY)
+                || web.origins().contains(WILDCARD)
                 || web.origins().contains(origin)
                 || origin.toLowerCase(Locale.ROOT)
                         .replaceFirst("^https?://", "")
@@ -126,7 +129,7 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
         return name.startsWith("[") && name.endsWith("]") ? name.substring(1, name.length() - 1) : name;
     }
 
-    private static String unrecognized(String host) {
+    private static String unrecognizedHostMessage(String host) {
         return """
 
                 etcd received your request, but the Host header was unrecognized.
@@ -151,23 +154,23 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
             headers.set("Content-Type", reply.contentType());
         }
         reply.headers().forEach(headers::set);
-        headers.set("Date", HttpPipeline.now());
+        headers.set("Date", HttpPipeline.currentHttpDate());
         headers.set("Content-Length", reply.body().size());
         boolean keepAlive = HttpUtil.isKeepAlive(request);
         if (!keepAlive) {
             headers.set("Connection", "close");
         }
-        var written = ctx.writeAndFlush(response);
+        var writeFuture = ctx.writeAndFlush(response);
         if (!keepAlive) {
-            written.addListener(ChannelFutureListener.CLOSE);
+            writeFuture.addListener(ChannelFutureListener.CLOSE);
         }
     }
 
     private void addCorsHeaders(HttpHeaders headers) {
         var origin = allowedOrigin;
         if (origin != null) {
-            headers.set("Access-Control-Allow-Headers", HEADERS);
-            headers.set("Access-Control-Allow-Methods", METHODS);
+            headers.set("Access-Control-Allow-Headers", ALLOWED_HEADERS);
+            headers.set("Access-Control-Allow-Methods", ALLOWED_METHODS);
             headers.set("Access-Control-Allow-Origin", origin);
         }
     }
@@ -175,10 +178,10 @@ public final class CorsAndHostFilter extends ChannelDuplexHandler {
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (allowedOrigin != null && message instanceof HttpResponse response && !ResponseParts.isInterim(response)) {
-            var others = response.headers().copy();
+            var otherHeaders = response.headers().copy();
             response.headers().clear();
             addCorsHeaders(response.headers());
-            response.headers().add(others);
+            response.headers().add(otherHeaders);
         }
         var _ = ctx.write(message, promise);
     }

@@ -18,7 +18,7 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
     private boolean closing;
 
     /// Closes a connection as soon as it has no request in flight. May be called from any thread.
-    public static void leave(Channel connection) {
+    public static void closeWhenIdle(Channel connection) {
         connection.pipeline().fireUserEventTriggered(CLOSE_WHEN_IDLE);
     }
 
@@ -49,17 +49,17 @@ public final class GracefulCloseHandler extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        boolean last = closing && inFlight == 1 && !ResponseParts.isInterim(message);
-        if (last && message instanceof HttpResponse head) {
+        boolean isLastResponse = closing && inFlight == 1 && !ResponseParts.isInterim(message);
+        if (isLastResponse && message instanceof HttpResponse head) {
             head.headers().set("Connection", "close");
         }
-        boolean ends = ResponseParts.isEnd(message);
-        if (ends && inFlight > 0) {
+        boolean endsResponse = ResponseParts.isEnd(message);
+        if (endsResponse && inFlight > 0) {
             inFlight--;
         }
-        var written = ctx.write(message, promise);
-        if (last && ends) {
-            written.addListener(ChannelFutureListener.CLOSE);
+        var writeFuture = ctx.write(message, promise);
+        if (isLastResponse && endsResponse) {
+            writeFuture.addListener(ChannelFutureListener.CLOSE);
         }
     }
 }

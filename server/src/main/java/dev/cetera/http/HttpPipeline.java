@@ -49,50 +49,50 @@ import org.jspecify.annotations.Nullable;
 public final class HttpPipeline {
     private static final Log LOG = Log.of("embed");
     /// v2 clients send keys and previous values in the request line.
-    private static final int MAX_LINE = 32 * 1024;
+    private static final int MAX_LINE_BYTES = 32 * 1024;
 
-    private static final int MAX_HEADERS = 16 * 1024;
-    private static final int MAX_CHUNK = 8192;
-    private static final int MAX_BODY = 64 * 1024;
+    private static final int MAX_HEADER_BYTES = 16 * 1024;
+    private static final int MAX_CHUNK_BYTES = 8192;
+    private static final int MAX_BODY_BYTES = 64 * 1024;
     private static final int MAX_PIPELINED = 16;
-    private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
+    private static final DateTimeFormatter DATE_FORMAT = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.US)
             .withZone(ZoneOffset.UTC);
 
     private HttpPipeline() {}
 
     /// Returns the current time in the format of the `Date` header.
-    static String now() {
-        return DATE.format(Instant.now());
+    static String currentHttpDate() {
+        return DATE_FORMAT.format(Instant.now());
     }
 
     /// Returns the handlers of one connection, in pipeline order.
     ///
-    /// @param pages supplies the router, or null while the port is not serving yet
-    /// @param front the handlers to install between the codec and the router
+    /// @param routerSupplier supplies the router, or null while the port is not serving yet
+    /// @param frontHandlers the handlers to install between the codec and the router
     /// @param deadlineMillis the timeout for the headers of the first request, counted from the start of the
     ///     connection, and separately for the body of a routed request; the idle timeout between requests is a
     ///     multiple of it
     public static List<ChannelHandler> handlers(
-            Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
+            Supplier<@Nullable HttpRouter> routerSupplier, List<ChannelHandler> frontHandlers, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
         handlers.add(new BareLineFeedDecoder());
-        handlers.add(new HttpServerCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK));
+        handlers.add(new HttpServerCodec(MAX_LINE_BYTES, MAX_HEADER_BYTES, MAX_CHUNK_BYTES));
         handlers.add(new GracefulCloseHandler());
-        handlers.addAll(behindTheCodec(pages, front, deadlineMillis));
+        handlers.addAll(handlersAfterCodec(routerSupplier, frontHandlers, deadlineMillis));
         return handlers;
     }
 
     /// Returns the handlers that work on decoded HTTP objects, for connections or streams that have their own codec.
-    public static List<ChannelHandler> behindTheCodec(
-            Supplier<@Nullable HttpRouter> pages, List<ChannelHandler> front, long deadlineMillis) {
+    public static List<ChannelHandler> handlersAfterCodec(
+            Supplier<@Nullable HttpRouter> routerSupplier, List<ChannelHandler> frontHandlers, long deadlineMillis) {
         var handlers = new ArrayList<ChannelHandler>();
         handlers.add(new PathNormalizer());
         handlers.add(new HeadDeadline(deadlineMillis));
-        handlers.addAll(front);
+        handlers.addAll(frontHandlers);
         handlers.add(new BodyDeadline(deadlineMillis));
-        handlers.add(new HttpObjectAggregator(MAX_BODY, true));
-        handlers.add(new RoutingHandler(pages, deadlineMillis));
+        handlers.add(new HttpObjectAggregator(MAX_BODY_BYTES, true));
+        handlers.add(new RoutingHandler(routerSupplier, deadlineMillis));
         return handlers;
     }
 
@@ -156,16 +156,16 @@ public final class HttpPipeline {
             if (!inUse && !ResponseParts.isInterim(message)) {
                 markInUse(ctx);
             }
-            boolean ends = ResponseParts.isEnd(message) && inFlight > 0;
-            if (ends) {
+            boolean endsResponse = ResponseParts.isEnd(message) && inFlight > 0;
+            if (endsResponse) {
                 inFlight--;
                 flushing = true;
                 idleDeadline.start(ctx);
             }
-            var written = ctx.write(message, promise);
-            if (ends) {
-                written.addListener(_ -> {
-                    if (written.isSuccess()) {
+            var writeFuture = ctx.write(message, promise);
+            if (endsResponse) {
+                writeFuture.addListener(_ -> {
+                    if (writeFuture.isSuccess()) {
                         onResponseFlushed();
                     }
                 });
@@ -182,7 +182,7 @@ public final class HttpPipeline {
 
         private void markInUse(ChannelHandlerContext ctx) {
             inUse = true;
-            ConnectionLimit.asked(ctx.channel());
+            ConnectionLimit.markActive(ctx.channel());
         }
     }
 
@@ -220,16 +220,16 @@ public final class HttpPipeline {
     ///
     /// Confined to the event loop.
     private static final class RoutingHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
-        private final Supplier<@Nullable HttpRouter> pages;
-        private final Queue<FullHttpRequest> waiting = new ArrayDeque<>();
+        private final Supplier<@Nullable HttpRouter> routerSupplier;
+        private final Queue<FullHttpRequest> pendingRequests = new ArrayDeque<>();
         /// The deadline for the remaining responses, which starts when the client half-closes.
         private final ConnectionDeadline halfCloseDeadline;
 
         private boolean busy;
 
-        RoutingHandler(Supplier<@Nullable HttpRouter> pages, long halfCloseMillis) {
+        RoutingHandler(Supplier<@Nullable HttpRouter> routerSupplier, long halfCloseMillis) {
             super(false);
-            this.pages = pages;
+            this.routerSupplier = routerSupplier;
             this.halfCloseDeadline = new ConnectionDeadline(halfCloseMillis);
         }
 
@@ -237,7 +237,7 @@ public final class HttpPipeline {
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof ChannelInputShutdownEvent) {
                 halfCloseDeadline.start(ctx);
-                GracefulCloseHandler.leave(ctx.channel());
+                GracefulCloseHandler.closeWhenIdle(ctx.channel());
             }
             ctx.fireUserEventTriggered(event);
         }
@@ -249,24 +249,24 @@ public final class HttpPipeline {
 
         /// Allows half-closure while a routed request is in flight. TLS connections never allow it.
         private void updateHalfClosure(ChannelHandlerContext ctx) {
-            if (!TlsState.isOn(ctx.channel())) {
+            if (!TlsState.isEnabled(ctx.channel())) {
                 var _ = ctx.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, busy);
             }
         }
 
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
-            if (waiting.size() >= MAX_PIPELINED) {
+            if (pendingRequests.size() >= MAX_PIPELINED) {
                 request.release();
                 var _ = ctx.close();
                 return;
             }
-            waiting.add(request);
+            pendingRequests.add(request);
             dispatchNext(ctx);
         }
 
         private void dispatchNext(ChannelHandlerContext ctx) {
-            var request = busy ? null : waiting.poll();
+            var request = busy ? null : pendingRequests.poll();
             if (request == null) {
                 return;
             }
@@ -274,14 +274,14 @@ public final class HttpPipeline {
             updateHalfClosure(ctx);
             var body = ByteString.copyFrom(request.content().nioBuffer());
             request.release(); // the response may be slow, or never come
-            var malformed = request.decoderResult().cause();
-            if (malformed != null) {
+            var decodeError = request.decoderResult().cause();
+            if (decodeError != null) {
                 LOG.warning("rejected connection from \"" + Connections.remoteAddress(ctx.channel()) + "\" (error \""
-                        + malformed.getMessage() + "\")");
-                write(ctx, errorResponse(malformed), HttpMethod.GET, false);
+                        + decodeError.getMessage() + "\")");
+                write(ctx, errorResponse(decodeError), HttpMethod.GET, false);
                 return;
             }
-            var router = pages.get();
+            var router = routerSupplier.get();
             if (router == null) {
                 // A connection that the client closes is read even if the port is not serving yet.
                 var _ = ctx.close();
@@ -289,11 +289,11 @@ public final class HttpPipeline {
             }
             boolean keepAlive = HttpUtil.isKeepAlive(request);
             var uri = request.uri();
-            int query = uri.indexOf('?');
+            int queryStart = uri.indexOf('?');
             var routedRequest = new Request(
                     request.method().name(),
-                    query < 0 ? uri : uri.substring(0, query),
-                    query < 0 ? "" : uri.substring(query + 1),
+                    queryStart < 0 ? uri : uri.substring(0, queryStart),
+                    queryStart < 0 ? "" : uri.substring(queryStart + 1),
                     request.headers(),
                     body);
             router.serve(
@@ -301,8 +301,8 @@ public final class HttpPipeline {
                     reply -> ctx.executor().execute(() -> write(ctx, reply, request.method(), keepAlive)));
         }
 
-        private static Response errorResponse(Throwable malformed) {
-            return switch (malformed) {
+        private static Response errorResponse(Throwable decodeError) {
+            return switch (decodeError) {
                 case TooLongHttpHeaderException _ -> Response.error(431, "431 Request Header Fields Too Large");
                 case TooLongHttpLineException _ -> Response.error(414, "414 Request URI Too Long");
                 default -> Response.error(400, "400 Bad Request");
@@ -323,20 +323,20 @@ public final class HttpPipeline {
                 sortedHeaders.put("Content-Type", reply.contentType());
             }
             sortedHeaders.forEach(headers::set);
-            headers.set("Date", now());
+            headers.set("Date", currentHttpDate());
             if (reply.status() != 204) {
                 headers.set("Content-Length", reply.body().size());
             }
             if (!keepAlive) {
                 headers.set("Connection", "close");
             }
-            var written = ctx.writeAndFlush(response);
+            var writeFuture = ctx.writeAndFlush(response);
             if (!keepAlive) {
-                written.addListener(ChannelFutureListener.CLOSE);
+                writeFuture.addListener(ChannelFutureListener.CLOSE);
                 return; // pipelined requests are dropped
             }
-            written.addListener(_ -> {
-                if (written.isSuccess()) {
+            writeFuture.addListener(_ -> {
+                if (writeFuture.isSuccess()) {
                     busy = false;
                     updateHalfClosure(ctx); // only after the write, so that a half-close does not truncate the response
                     dispatchNext(ctx);
@@ -346,8 +346,8 @@ public final class HttpPipeline {
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
-            waiting.forEach(ReferenceCountUtil::release);
-            waiting.clear();
+            pendingRequests.forEach(ReferenceCountUtil::release);
+            pendingRequests.clear();
             ctx.fireChannelInactive();
         }
 

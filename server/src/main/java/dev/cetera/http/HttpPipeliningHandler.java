@@ -35,20 +35,20 @@ final class HttpPipeliningHandler extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        var written = ctx.write(message, promise);
+        var writeFuture = ctx.write(message, promise);
         if (ResponseParts.isEnd(message)) {
-            written.addListener(_ -> {
-                if (written.isSuccess()) {
+            writeFuture.addListener(_ -> {
+                if (writeFuture.isSuccess()) {
                     responding = false;
                     if (!queued.isEmpty()) {
-                        ctx.executor().execute(() -> release(ctx));
+                        ctx.executor().execute(() -> forwardQueued(ctx));
                     }
                 }
             });
         }
     }
 
-    private void release(ChannelHandlerContext ctx) {
+    private void forwardQueued(ChannelHandlerContext ctx) {
         if (queued.isEmpty() || !ctx.channel().isActive()) {
             return;
         }

@@ -22,26 +22,26 @@ public final class HttpRouter {
 
     /// The handlers by path. A path that ends in a slash also matches every path below it that has no handler of
     /// its own.
-    private final Map<String, Handler> pages;
+    private final Map<String, Handler> routes;
 
     private final Supplier<Version> release;
 
     /// Creates a router for a program that presents no release.
-    public HttpRouter(Map<String, Handler> pages) {
-        this(() -> Releases.NEWEST, pages);
+    public HttpRouter(Map<String, Handler> routes) {
+        this(() -> Releases.NEWEST, routes);
     }
 
     /// Creates a router whose redirects follow the presented release.
-    public HttpRouter(Supplier<Version> release, Map<String, Handler> pages) {
+    public HttpRouter(Supplier<Version> release, Map<String, Handler> routes) {
         this.release = release;
-        this.pages = Map.copyOf(pages);
+        this.routes = Map.copyOf(routes);
     }
 
     /// Returns a router with these routes and the given ones.
-    public HttpRouter with(Map<String, Handler> more) {
-        var all = new HashMap<>(pages);
-        all.putAll(more);
-        return new HttpRouter(release, all);
+    public HttpRouter with(Map<String, Handler> extraRoutes) {
+        var merged = new HashMap<>(routes);
+        merged.putAll(extraRoutes);
+        return new HttpRouter(release, merged);
     }
 
     public void serve(Request request, Consumer<Response> reply) {
@@ -49,7 +49,7 @@ public final class HttpRouter {
             reply.accept(redirect(request)); // PathNormalizer marks redirects with a double slash
             return;
         }
-        var handler = pages.get(request.path());
+        var handler = routes.get(request.path());
         if (handler == null) {
             handler = longestPrefixMatch(request.path());
         }
@@ -66,7 +66,7 @@ public final class HttpRouter {
     }
 
     private @Nullable Handler longestPrefixMatch(String path) {
-        return pages.entrySet().stream()
+        return routes.entrySet().stream()
                 .filter(entry -> entry.getKey().endsWith("/") && path.startsWith(entry.getKey()))
                 .max(Comparator.comparingInt(entry -> entry.getKey().length()))
                 .map(Map.Entry::getValue)

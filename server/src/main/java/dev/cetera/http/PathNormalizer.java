@@ -25,9 +25,9 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
         if (message instanceof HttpRequest request && request.decoderResult().isSuccess()) {
             try {
                 requireOneHost(request);
-                clean(request);
-            } catch (IllegalArgumentException malformed) {
-                request.setDecoderResult(DecoderResult.failure(malformed));
+                normalize(request);
+            } catch (IllegalArgumentException e) {
+                request.setDecoderResult(DecoderResult.failure(e));
             }
         }
         ctx.fireChannelRead(message);
@@ -35,16 +35,16 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
 
     /// Rejects a missing or repeated `Host` header. With two, one could be validated while the other is used.
     private static void requireOneHost(HttpRequest request) {
-        int hosts = request.headers().getAll(HttpHeaderNames.HOST).size();
-        if (hosts > 1) {
+        int hostCount = request.headers().getAll(HttpHeaderNames.HOST).size();
+        if (hostCount > 1) {
             throw new IllegalArgumentException("too many Host headers");
         }
-        if (hosts == 0 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+        if (hostCount == 0 && request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
             throw new IllegalArgumentException("missing required Host header");
         }
     }
 
-    private static void clean(HttpRequest request) {
+    private static void normalize(HttpRequest request) {
         var target = request.uri();
         var absoluteForm = ABSOLUTE_FORM.matcher(target);
         if (absoluteForm.lookingAt()) {
@@ -52,37 +52,37 @@ final class PathNormalizer extends ChannelInboundHandlerAdapter {
             target = "/" + target.substring(absoluteForm.end());
             request.setUri(target);
         }
-        int query = target.indexOf('?');
-        var path = query < 0 ? target : target.substring(0, query);
-        boolean plain = !path.contains("%") && !path.contains("//") && !path.contains("/.");
-        if (path.startsWith("/") && !plain) {
+        int queryStart = target.indexOf('?');
+        var path = queryStart < 0 ? target : target.substring(0, queryStart);
+        boolean isNormalized = !path.contains("%") && !path.contains("//") && !path.contains("/.");
+        if (path.startsWith("/") && !isNormalized) {
             if (target.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
                 throw new IllegalArgumentException("invalid control character in URL"); // unsafe in a response header
             }
-            request.setUri(clean(path) + target.substring(path.length()));
+            request.setUri(normalize(path) + target.substring(path.length()));
         }
     }
 
     /// Returns the normalized path. Uses one character per byte, because a v2 key need not be UTF-8.
-    private static String clean(String path) {
+    private static String normalize(String path) {
         var decoded = PercentEncoding.decode(ByteString.copyFrom(path, StandardCharsets.ISO_8859_1), false)
                 .toString(StandardCharsets.ISO_8859_1);
-        var clean = withoutDots(decoded);
-        var encoded = PercentEncoding.encodePath(ByteString.copyFrom(clean, StandardCharsets.ISO_8859_1));
-        return clean.equals(decoded) ? encoded : "/" + encoded;
+        var cleanPath = withoutDots(decoded);
+        var encoded = PercentEncoding.encodePath(ByteString.copyFrom(cleanPath, StandardCharsets.ISO_8859_1));
+        return cleanPath.equals(decoded) ? encoded : "/" + encoded;
     }
 
     /// Cleans a path like Go's `path.Clean`, but keeps a trailing slash.
     private static String withoutDots(String path) {
-        var names = new ArrayDeque<String>();
-        for (var name : path.split("/", -1)) {
-            if (name.equals("..")) {
-                var _ = names.pollLast();
-            } else if (!name.isEmpty() && !name.equals(".")) {
-                names.add(name);
+        var segments = new ArrayDeque<String>();
+        for (var segment : path.split("/", -1)) {
+            if (segment.equals("..")) {
+                var _ = segments.pollLast();
+            } else if (!segment.isEmpty() && !segment.equals(".")) {
+                segments.add(segment);
             }
         }
-        var clean = "/" + String.join("/", names);
-        return path.endsWith("/") && !names.isEmpty() ? clean + "/" : clean;
+        var cleanPath = "/" + String.join("/", segments);
+        return path.endsWith("/") && !segments.isEmpty() ? cleanPath + "/" : cleanPath;
     }
 }

@@ -6,7 +6,7 @@ import java.util.HexFormat;
 
 /// Percent-encodes and decodes bytes as Go's `net/url` does. The bytes need not be UTF-8. Stateless.
 public final class PercentEncoding {
-    private static final String PLAIN_IN_PATH = "-_.~$&+,/:;=@";
+    private static final String UNESCAPED_IN_PATH = "-_.~$&+,/:;=@";
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
     private PercentEncoding() {}
@@ -18,21 +18,21 @@ public final class PercentEncoding {
     public static ByteString decode(ByteString text, boolean plusIsSpace) {
         var bytes = text.toByteArray();
         int length = 0;
-        int at = 0;
-        while (at < bytes.length) {
-            byte next = bytes[at];
-            if (next != '%') {
-                bytes[length++] = plusIsSpace && next == '+' ? (byte) ' ' : next;
-                at++;
-            } else if (at + 2 < bytes.length
-                    && HexFormat.isHexDigit(bytes[at + 1])
-                    && HexFormat.isHexDigit(bytes[at + 2])) {
-                bytes[length++] =
-                        (byte) (HexFormat.fromHexDigit(bytes[at + 1]) << 4 | HexFormat.fromHexDigit(bytes[at + 2]));
-                at += 3;
+        int index = 0;
+        while (index < bytes.length) {
+            byte b = bytes[index];
+            if (b != '%') {
+                bytes[length++] = plusIsSpace && b == '+' ? (byte) ' ' : b;
+                index++;
+            } else if (index + 2 < bytes.length
+                    && HexFormat.isHexDigit(bytes[index + 1])
+                    && HexFormat.isHexDigit(bytes[index + 2])) {
+                bytes[length++] = (byte)
+                        (HexFormat.fromHexDigit(bytes[index + 1]) << 4 | HexFormat.fromHexDigit(bytes[index + 2]));
+                index += 3;
             } else {
-                throw new IllegalArgumentException(
-                        "invalid URL escape " + GoStrconv.quote(text.substring(at, Math.min(at + 3, bytes.length))));
+                throw new IllegalArgumentException("invalid URL escape "
+                        + GoStrconv.quote(text.substring(index, Math.min(index + 3, bytes.length))));
             }
         }
         return ByteString.copyFrom(bytes, 0, length);
@@ -40,11 +40,11 @@ public final class PercentEncoding {
 
     static String encodePath(ByteString path) {
         var text = new StringBuilder(path.size());
-        for (byte next : path.toByteArray()) {
-            if (next > 0 && (Character.isLetterOrDigit(next) || PLAIN_IN_PATH.indexOf(next) >= 0)) {
-                text.append((char) next);
+        for (byte b : path.toByteArray()) {
+            if (b > 0 && (Character.isLetterOrDigit(b) || UNESCAPED_IN_PATH.indexOf(b) >= 0)) {
+                text.append((char) b);
             } else {
-                text.append('%').append(HEX.toHexDigits(next));
+                text.append('%').append(HEX.toHexDigits(b));
             }
         }
         return text.toString();

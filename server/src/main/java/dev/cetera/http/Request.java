@@ -19,7 +19,7 @@ public record Request(String method, String path, String query, HttpHeaders head
     public List<String> parameters(String name) {
         try {
             return new QueryStringDecoder(query, false).parameters().getOrDefault(name, List.of());
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             return List.of();
         }
     }

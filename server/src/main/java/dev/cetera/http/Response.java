@@ -32,11 +32,11 @@ public record Response(int status, String contentType, ByteString body, Map<Stri
 
     /// Returns a one-line plain text error, with MIME sniffing disabled.
     public static Response error(int status, String line) {
-        return text(status, line + "\n").with("X-Content-Type-Options", "nosniff");
+        return text(status, line + "\n").withHeader("X-Content-Type-Options", "nosniff");
     }
 
-    public static Response notAllowed(String allowed) {
-        return error(405, "Method Not Allowed").with("Allow", allowed);
+    public static Response methodNotAllowed(String allowedMethods) {
+        return error(405, "Method Not Allowed").withHeader("Allow", allowedMethods);
     }
 
     /// Returns a redirect with the status and body of the Go server in an etcd release.
@@ -50,12 +50,12 @@ public record Response(int status, String contentType, ByteString body, Map<Stri
         var body = "<a href=\"" + link + "\">" + (temporary ? "Temporary Redirect" : "Moved Permanently") + "</a>.\n\n";
         boolean isGet = method.equals("GET");
         var type = isGet || method.equals("HEAD") ? "text/html; charset=utf-8" : "";
-        return of(temporary ? 307 : 301, type, isGet ? body : "").with("Location", location);
+        return of(temporary ? 307 : 301, type, isGet ? body : "").withHeader("Location", location);
     }
 
-    public Response with(String name, String value) {
-        var more = new HashMap<>(headers);
-        more.put(name, value);
-        return new Response(status, contentType, body, more);
+    public Response withHeader(String name, String value) {
+        var newHeaders = new HashMap<>(headers);
+        newHeaders.put(name, value);
+        return new Response(status, contentType, body, newHeaders);
     }
 }

@@ -28,12 +28,12 @@ import org.jspecify.annotations.Nullable;
 /// @param <Q> the request type
 /// @param <A> the response type
 final class DirectCall<Q, A> extends ServerCall<Q, A> {
-    final int stream;
+    final int streamId;
 
-    /// The deadline, by [System#nanoTime]. Valid only if [#isTimed] is true.
+    /// The deadline, by [System#nanoTime]. Valid only if [#hasDeadline] is true.
     final long deadlineNanos;
 
-    final boolean isTimed;
+    final boolean hasDeadline;
 
     private final DirectCalls calls;
     private final ServerMethodDefinition<Q, A> method;
@@ -47,7 +47,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     private ServerCall.@Nullable Listener<Q> listener;
     private boolean requested;
-    private boolean answered;
+    private boolean responded;
 
     // State owned by the service until it closes the call, then by the event loop
     private @Nullable InputStream message;
@@ -57,13 +57,13 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     private @Nullable Status status;
 
-    DirectCall(DirectCalls calls, int stream, ServerMethodDefinition<Q, A> method, GrpcRequestHeaders headers) {
+    DirectCall(DirectCalls calls, int streamId, ServerMethodDefinition<Q, A> method, GrpcRequestHeaders headers) {
         this.calls = calls;
-        this.stream = stream;
+        this.streamId = streamId;
         this.method = method;
         this.headers = headers;
-        this.isTimed = headers.timeoutNanos() != GrpcRequestHeaders.NO_TIMEOUT;
-        this.deadlineNanos = isTimed ? System.nanoTime() + headers.timeoutNanos() : 0;
+        this.hasDeadline = headers.timeoutNanos() != GrpcRequestHeaders.NO_TIMEOUT;
+        this.deadlineNanos = hasDeadline ? System.nanoTime() + headers.timeoutNanos() : 0;
     }
 
     // Methods for the connection
@@ -75,28 +75,28 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     }
 
     /// Starts the call on the service, and delivers the request when the service asks for it.
-    void start(byte[] whole) {
+    void start(byte[] requestBytes) {
         var metadata = Objects.requireNonNull(headers).metadata();
         headers = null;
-        request = whole;
+        request = requestBytes;
         try {
             listener = method.getServerCallHandler().startCall(this, metadata);
         } catch (RuntimeException failure) {
-            calls.failed(stream, failure);
+            calls.onServiceFailure(streamId, failure);
         }
         deliver();
     }
 
     private void deliver() {
-        var whole = request;
-        var service = listener;
-        if (requested && whole != null && service != null) {
+        var requestBytes = request;
+        var callListener = listener;
+        if (requested && requestBytes != null && callListener != null) {
             request = null;
             try {
-                service.onMessage(method.getMethodDescriptor().parseRequest(new ByteArrayMessage(whole)));
-                service.onHalfClose();
+                callListener.onMessage(method.getMethodDescriptor().parseRequest(new ByteArrayMessage(requestBytes)));
+                callListener.onHalfClose();
             } catch (RuntimeException failure) {
-                calls.failed(stream, failure);
+                calls.onServiceFailure(streamId, failure);
             }
         }
     }
@@ -112,19 +112,19 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
     }
 
     /// Returns whether the call succeeded with a small response that has not been serialized yet.
-    boolean isShort() {
+    boolean hasSmallResponse() {
         return message != null && status().isOk();
     }
 
     /// Writes the response message with its prefix. May be called only once.
-    void writeData(ByteBufOutputStream to) {
-        var whole = (Drainable) Objects.requireNonNull(message);
+    void writeData(ByteBufOutputStream out) {
+        var drainable = (Drainable) Objects.requireNonNull(message);
         message = null;
-        to.buffer().writeByte(0).writeInt(messageBytes);
+        out.buffer().writeByte(0).writeInt(messageBytes);
         try {
-            int _ = whole.drainTo(to);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
+            int _ = drainable.drainTo(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write to an in-memory buffer", e);
         }
     }
 
@@ -149,33 +149,34 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
         }
     }
 
-    boolean isAnswered() {
-        return answered;
+    boolean hasResponded() {
+        return responded;
     }
 
     /// Records that the whole response has been passed to the connection.
-    void answered() {
-        answered = true;
+    void markResponded() {
+        responded = true;
     }
 
     /// Notifies the service that the stream is closed or about to close.
-    void ended() {
-        var service = listener;
+    void onStreamClosed() {
+        var callListener = listener;
         request = null;
-        cancelled = !answered;
-        if (service == null) {
+        cancelled = !responded;
+        if (callListener == null) {
             return;
         }
-        if (answered) {
-            service.onComplete();
-        } else if (isTimed) {
+        if (responded) {
+            callListener.onComplete();
+        } else if (hasDeadline) {
             // As in grpc-java, the context shows the service whether the deadline has expired.
             long remainingNanos = deadlineNanos - System.nanoTime();
-            try (var timed = Context.ROOT.withDeadlineAfter(remainingNanos, TimeUnit.NANOSECONDS, calls.loop())) {
-                timed.run(service::onCancel);
+            try (var deadlineContext =
+                    Context.ROOT.withDeadlineAfter(remainingNanos, TimeUnit.NANOSECONDS, calls.loop())) {
+                deadlineContext.run(callListener::onCancel);
             }
         } else {
-            service.onCancel();
+            callListener.onCancel();
         }
     }
 
@@ -183,7 +184,7 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void request(int messages) {
-        calls.onLoop(() -> {
+        calls.runOnLoop(() -> {
             requested = true;
             deliver();
         });
@@ -191,32 +192,32 @@ final class DirectCall<Q, A> extends ServerCall<Q, A> {
 
     /// Does nothing, because the headers are sent with the message.
     @Override
-    public void sendHeaders(Metadata none) {}
+    public void sendHeaders(Metadata metadata) {}
 
     @Override
     public void sendMessage(A response) {
         if (dataBytes() != 0) {
             throw new IllegalStateException("more than one response to " + method.getMethodDescriptor());
         }
-        var whole = method.getMethodDescriptor().streamResponse(response);
+        var responseStream = method.getMethodDescriptor().streamResponse(response);
         try {
-            messageBytes = whole.available();
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("cannot determine the size of an in-memory buffer", impossible);
+            messageBytes = responseStream.available();
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot determine the size of an in-memory buffer", e);
         }
-        message = whole;
+        message = responseStream;
     }
 
     @Override
-    public void close(Status end, Metadata none) {
+    public void close(Status closeStatus, Metadata metadata) {
         if (status != null) {
             throw new IllegalStateException("call already closed");
         }
-        status = end;
-        if (messageBytes > DirectResponseWriter.SHORT_BYTES) {
+        status = closeStatus;
+        if (messageBytes > DirectResponseWriter.MAX_SMALL_RESPONSE_BYTES) {
             serialized = takeData(); // serialize on the calling thread, to spare the event loop
         }
-        calls.closed(this);
+        calls.onCallClosed(this);
     }
 
     @Override

@@ -27,7 +27,8 @@ final class DirectCalls {
     /// The minimum interval between deadline checks, each of which scans all calls.
     private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private static final Status EXPIRED = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+    private static final Status DEADLINE_EXCEEDED =
+            Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     private final ChannelHandlerContext ctx;
     private final DirectServices directServices;
@@ -56,94 +57,94 @@ final class DirectCalls {
         this.directServices = directServices;
         this.attributes = attributes;
         this.http2StreamWriter = http2StreamWriter;
-        this.responseWriter = new DirectResponseWriter(ctx, connection, directServices.answered());
+        this.responseWriter = new DirectResponseWriter(ctx, connection, directServices.responseBytesCounter());
         ctx.pipeline().addBefore(ctx.name(), null, responseWriter);
         ctx.channel().closeFuture().addListener(_ -> cancelDeadlineTimer());
     }
 
     /// Claims a new stream if it is eligible for the fast path, and returns whether it did.
-    boolean claim(int stream, Http2Headers request) {
+    boolean claim(int streamId, Http2Headers request) {
         var headers = GrpcRequestHeaders.of(request);
         var method = headers == null ? null : directServices.services().lookupMethod(headers.method());
         if (headers == null || method == null) {
             return false;
         }
-        var call = new DirectCall<>(this, stream, method, headers);
-        calls.put(stream, call);
-        if (call.isTimed) {
+        var call = new DirectCall<>(this, streamId, method, headers);
+        calls.put(streamId, call);
+        if (call.hasDeadline) {
             scheduleCheckBy(call.deadlineNanos);
         }
         return true;
     }
 
     /// Serves a claimed call if its final frame holds exactly one uncompressed message, and returns whether it did.
-    boolean serve(int stream, ByteBuf last) {
-        var call = calls.get(stream);
-        int at = last.readerIndex();
-        int length = last.readableBytes() - Frames.PREFIX_BYTES;
-        if (call == null || length < 0 || last.getByte(at) != 0 || last.getInt(at + 1) != length) {
+    boolean serve(int streamId, ByteBuf finalFrame) {
+        var call = calls.get(streamId);
+        int offset = finalFrame.readerIndex();
+        int length = finalFrame.readableBytes() - Frames.PREFIX_BYTES;
+        if (call == null || length < 0 || finalFrame.getByte(offset) != 0 || finalFrame.getInt(offset + 1) != length) {
             return false;
         }
-        if (call.isTimed && System.nanoTime() - call.deadlineNanos >= 0) {
-            calls.remove(stream);
-            expire(stream);
+        if (call.hasDeadline && System.nanoTime() - call.deadlineNanos >= 0) {
+            calls.remove(streamId);
+            expire(streamId);
             return true;
         }
         var request = new byte[length];
-        last.getBytes(at + Frames.PREFIX_BYTES, request);
-        directServices.received().accept(length);
-        http2StreamWriter.begin(ctx, stream);
+        finalFrame.getBytes(offset + Frames.PREFIX_BYTES, request);
+        directServices.requestBytesCounter().accept(length);
+        http2StreamWriter.begin(ctx, streamId);
         call.start(request);
-        http2StreamWriter.begun();
+        http2StreamWriter.callStarted();
         return true;
     }
 
     /// Releases a stream that was claimed but not served. Returns its headers, or null if the stream was not claimed.
     @Nullable
-    Http2Headers unclaim(int stream) {
-        var call = calls.get(stream);
+    Http2Headers unclaim(int streamId) {
+        var call = calls.get(streamId);
         return call == null
                 ? null
-                : Objects.requireNonNull(calls.remove(stream).headers())
+                : Objects.requireNonNull(calls.remove(streamId).headers())
                         .toHttp2Headers(call.deadlineNanos - System.nanoTime());
     }
 
     /// Sends the response headers of a direct call whose message is about to be sent in chunks.
-    void beginAnswer(int stream) {
-        if (calls.containsKey(stream)) {
-            responseWriter.begin(stream);
+    void beginResponse(int streamId) {
+        if (calls.containsKey(streamId)) {
+            responseWriter.begin(streamId);
         }
     }
 
     /// Ends a call whose deadline passed before its request was complete. Its service never sees the request.
-    void expire(int stream) {
-        responseWriter.refuse(stream, EXPIRED);
+    void expire(int streamId) {
+        responseWriter.reject(streamId, DEADLINE_EXCEEDED);
     }
 
     /// Ends the call of a stream that either side has closed or is closing.
     ///
     /// @return whether it was a direct call
     @CanIgnoreReturnValue
-    boolean ended(int stream) {
-        var call = calls.remove(stream);
+    boolean endCall(int streamId) {
+        var call = calls.remove(streamId);
         if (call != null) {
-            call.ended();
+            call.onStreamClosed();
         }
         return call != null;
     }
 
     /// Fails a stream whose service threw an exception.
-    void failed(int stream, RuntimeException failure) {
-        responseWriter.fail(stream, failure);
+    void onServiceFailure(int streamId, RuntimeException failure) {
+        responseWriter.fail(streamId, failure);
     }
 
     private void scheduleCheckBy(long nanos) {
         if (deadlineTimer == null || nextCheckNanos - nanos > MIN_CHECK_INTERVAL_NANOS) {
             cancelDeadlineTimer();
             long now = System.nanoTime();
-            long wait = Math.max(nanos - now, MIN_CHECK_INTERVAL_NANOS);
-            nextCheckNanos = now + wait;
-            deadlineTimer = loop().schedule(this::cancelExpiredCalls, wait, TimeUnit.NANOSECONDS);
+            long delayNanos = Math.max(nanos - now, MIN_CHECK_INTERVAL_NANOS);
+            nextCheckNanos = now + delayNanos;
+            deadlineTimer = loop().schedule(this::cancelExpiredCalls, delayNanos, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -158,12 +159,12 @@ final class DirectCalls {
         deadlineTimer = null;
         long now = System.nanoTime();
         for (var call : List.copyOf(calls.values())) {
-            if (!call.isTimed || call.isAnswered() || !calls.containsKey(call.stream)) {
+            if (!call.hasDeadline || call.hasResponded() || !calls.containsKey(call.streamId)) {
                 continue;
             }
             if (now - call.deadlineNanos >= 0) {
-                ended(call.stream); // end it now; the reset is delayed if the client is not reading
-                responseWriter.reset(call.stream, Http2Error.CANCEL);
+                endCall(call.streamId); // end it now; the reset is delayed if the client is not reading
+                responseWriter.reset(call.streamId, Http2Error.CANCEL);
             } else {
                 scheduleCheckBy(call.deadlineNanos);
             }
@@ -184,12 +185,12 @@ final class DirectCalls {
         return ctx.alloc().ioBuffer(bytes);
     }
 
-    void onLoop(Runnable task) {
-        http2StreamWriter.together(task);
+    void runOnLoop(Runnable task) {
+        http2StreamWriter.runBatched(task);
     }
 
     /// Schedules the response of a call that its service has closed.
-    void closed(DirectCall<?, ?> call) {
-        onLoop(() -> responseWriter.add(call));
+    void onCallClosed(DirectCall<?, ?> call) {
+        runOnLoop(() -> responseWriter.add(call));
     }
 }

@@ -30,7 +30,7 @@ import java.util.function.LongConsumer;
 final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     /// The maximum size of a message that is framed here. With its prefix it fits into the smallest maximum frame
     /// size that a client may set.
-    static final int SHORT_BYTES = 4 * 1024;
+    static final int MAX_SMALL_RESPONSE_BYTES = 4 * 1024;
 
     /// The framing overhead of a response whose headers are in the HPACK table. Otherwise the buffer grows.
     private static final int FRAMING_BYTES = 3 * Http2CodecUtil.FRAME_HEADER_LENGTH + 4;
@@ -38,37 +38,37 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler connection;
     private final Http2HeadersEncoder headersEncoder;
-    private final LongConsumer counter;
-    private final Runnable send = this::send;
-    private List<DirectCall<?, ?>> ready = new ArrayList<>();
-    private boolean sending;
+    private final LongConsumer sentBytesCounter;
+    private final Runnable sendTask = this::send;
+    private List<DirectCall<?, ?>> readyCalls = new ArrayList<>();
+    private boolean sendScheduled;
 
     /// Creates the writer of one connection.
     ///
     /// @param ctx the context of `connection`
-    /// @param counter counts the bytes of response messages
-    DirectResponseWriter(ChannelHandlerContext ctx, Http2ConnectionHandler connection, LongConsumer counter) {
+    /// @param sentBytesCounter counts the bytes of response messages
+    DirectResponseWriter(ChannelHandlerContext ctx, Http2ConnectionHandler connection, LongConsumer sentBytesCounter) {
         this.ctx = ctx;
         this.connection = connection;
         // Netty's headers encoder is its own configuration object; there is no other way to obtain it.
         this.headersEncoder =
                 (Http2HeadersEncoder) connection.encoder().configuration().headersConfiguration();
-        this.counter = counter;
+        this.sentBytesCounter = sentBytesCounter;
     }
 
     /// Queues the response of a closed call. Responses queued before the event loop runs the send task are written
     /// together.
     void add(DirectCall<?, ?> call) {
-        ready.add(call);
-        if (!sending) {
-            sending = true;
-            ctx.executor().execute(send);
+        readyCalls.add(call);
+        if (!sendScheduled) {
+            sendScheduled = true;
+            ctx.executor().execute(sendTask);
         }
     }
 
     /// Ends a call with a status before it has reached its service.
-    void refuse(int stream, Status status) {
-        write(stream, GrpcResponseHeaders.only(status), true);
+    void reject(int stream, Status status) {
+        write(stream, GrpcResponseHeaders.trailersOnly(status), true);
     }
 
     /// Sends the headers of a response whose message is written elsewhere.
@@ -96,19 +96,19 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     }
 
     private void send() {
-        sending = false;
-        if (!ready.isEmpty()) {
+        sendScheduled = false;
+        if (!readyCalls.isEmpty()) {
             writeReady();
             connection.flush(ctx);
         }
     }
 
     private void writeReady() {
-        if (ready.isEmpty()) {
+        if (readyCalls.isEmpty()) {
             return;
         }
-        var calls = ready;
-        ready = new ArrayList<>();
+        var calls = readyCalls;
+        readyCalls = new ArrayList<>();
         try {
             write(calls);
         } catch (Http2Exception | RuntimeException | OutOfMemoryError failure) {
@@ -120,29 +120,29 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     }
 
     private void write(List<DirectCall<?, ?>> calls) throws Http2Exception {
-        var flow = connection.encoder().flowController();
+        var flowController = connection.encoder().flowController();
         int window = ctx.channel().isWritable()
-                ? flow.windowSize(connection.connection().connectionStream())
+                ? flowController.windowSize(connection.connection().connectionStream())
                 : 0;
         var framed = new ArrayList<DirectCall<?, ?>>(calls.size());
         int bytes = 0;
         for (var call : calls) {
-            var stream = connection.connection().stream(call.stream);
+            var stream = connection.connection().stream(call.streamId);
             int size = call.dataBytes();
             if (stream != null
-                    && call.isShort()
-                    && size <= Math.min(window - bytes, flow.windowSize(stream))
+                    && call.hasSmallResponse()
+                    && size <= Math.min(window - bytes, flowController.windowSize(stream))
                     && !stream.isResetSent()) {
                 framed.add(call);
                 bytes += size;
             }
         }
         if (!framed.isEmpty()) {
-            frame(framed, bytes);
+            writeFramed(framed, bytes);
         }
-        for (int i = 0, next = 0; i < calls.size(); i++) {
-            if (next < framed.size() && framed.get(next).equals(calls.get(i))) {
-                next++;
+        for (int i = 0, nextFramed = 0; i < calls.size(); i++) {
+            if (nextFramed < framed.size() && framed.get(nextFramed).equals(calls.get(i))) {
+                nextFramed++;
             } else {
                 encode(calls.get(i));
             }
@@ -152,77 +152,79 @@ final class DirectResponseWriter extends ChannelInboundHandlerAdapter {
     /// Frames the responses into one buffer and writes it.
     ///
     /// @param bytes the total size of their DATA payloads
-    private void frame(List<DirectCall<?, ?>> calls, int bytes) throws Http2Exception {
+    private void writeFramed(List<DirectCall<?, ?>> calls, int bytes) throws Http2Exception {
         var frames = ctx.alloc().ioBuffer(bytes + calls.size() * FRAMING_BYTES);
         try {
             var data = new ByteBufOutputStream(frames);
             for (var call : calls) {
-                headers(frames, call.stream, GrpcResponseHeaders.INITIAL_HEADERS, Http2Flags.END_HEADERS);
-                frameHeader(frames, call.dataBytes(), Http2FrameTypes.DATA, 0, call.stream);
+                writeHeadersFrame(frames, call.streamId, GrpcResponseHeaders.INITIAL_HEADERS, Http2Flags.END_HEADERS);
+                writeFrameHeader(frames, call.dataBytes(), Http2FrameTypes.DATA, 0, call.streamId);
                 call.writeData(data);
-                headers(
+                writeHeadersFrame(
                         frames,
-                        call.stream,
+                        call.streamId,
                         GrpcResponseHeaders.OK_TRAILERS,
                         Http2Flags.END_HEADERS | Http2Flags.END_STREAM);
-                call.answered();
+                call.markResponded();
             }
-            counter.accept(bytes - (long) calls.size() * Frames.PREFIX_BYTES);
-            var written = ctx.write(frames.retain());
+            sentBytesCounter.accept(bytes - (long) calls.size() * Frames.PREFIX_BYTES);
+            var writeFuture = ctx.write(frames.retain());
             connection
                     .encoder()
                     .flowController()
                     .incrementWindowSize(connection.connection().connectionStream(), -bytes);
-            written.addListener(_ -> close(calls, written));
+            writeFuture.addListener(_ -> closeStreams(calls, writeFuture));
         } finally {
             frames.release();
         }
     }
 
-    private void headers(ByteBuf frames, int stream, Http2Headers headers, int flags) throws Http2Exception {
+    private void writeHeadersFrame(ByteBuf frames, int stream, Http2Headers headers, int flags) throws Http2Exception {
         int start = frames.writerIndex();
-        frameHeader(frames, 0, Http2FrameTypes.HEADERS, flags, stream);
+        writeFrameHeader(frames, 0, Http2FrameTypes.HEADERS, flags, stream);
         headersEncoder.encodeHeaders(stream, headers, frames);
         frames.setMedium(start, frames.writerIndex() - start - Http2CodecUtil.FRAME_HEADER_LENGTH);
     }
 
-    private static void frameHeader(ByteBuf frames, int length, byte type, int flags, int stream) {
+    private static void writeFrameHeader(ByteBuf frames, int length, byte type, int flags, int stream) {
         frames.writeInt(length << Byte.SIZE | type).writeByte(flags).writeInt(stream);
     }
 
     /// Closes the streams after their responses are written. Until then they count toward the stream limit, which
     /// throttles a client that does not read.
-    private void close(List<DirectCall<?, ?>> calls, ChannelFuture written) {
+    private void closeStreams(List<DirectCall<?, ?>> calls, ChannelFuture writeFuture) {
         for (var call : calls) {
-            var stream = connection.connection().stream(call.stream);
+            var stream = connection.connection().stream(call.streamId);
             if (stream != null) {
-                connection.closeStream(stream, written);
+                connection.closeStream(stream, writeFuture);
             }
         }
     }
 
     private void encode(DirectCall<?, ?> call) {
-        var stream = connection.connection().stream(call.stream);
+        var stream = connection.connection().stream(call.streamId);
         if (stream == null || stream.isResetSent()) {
             call.dropData();
             return;
         }
         var data = call.takeData();
-        call.answered();
+        call.markResponded();
         if (data != null) {
-            counter.accept(data.readableBytes() - Frames.PREFIX_BYTES);
-            write(call.stream, GrpcResponseHeaders.INITIAL_HEADERS, false);
-            var _ = connection.encoder().writeData(ctx, call.stream, data, 0, false, ctx.newPromise());
+            sentBytesCounter.accept(data.readableBytes() - Frames.PREFIX_BYTES);
+            write(call.streamId, GrpcResponseHeaders.INITIAL_HEADERS, false);
+            var _ = connection.encoder().writeData(ctx, call.streamId, data, 0, false, ctx.newPromise());
         }
         var status = call.status();
         write(
-                call.stream,
-                stream.isHeadersSent() ? GrpcResponseHeaders.end(status) : GrpcResponseHeaders.only(status),
+                call.streamId,
+                stream.isHeadersSent()
+                        ? GrpcResponseHeaders.trailers(status)
+                        : GrpcResponseHeaders.trailersOnly(status),
                 true);
     }
 
     /// Writes a HEADERS frame. If that fails, Netty closes the stream or the connection.
-    private void write(int stream, Http2Headers headers, boolean last) {
-        var _ = connection.encoder().writeHeaders(ctx, stream, headers, 0, last, ctx.newPromise());
+    private void write(int stream, Http2Headers headers, boolean endStream) {
+        var _ = connection.encoder().writeHeaders(ctx, stream, headers, 0, endStream, ctx.newPromise());
     }
 }

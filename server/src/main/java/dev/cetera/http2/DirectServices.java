@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The gRPC services of a listener, as needed by calls that bypass grpc-java. Immutable.
 ///
-/// @param received counts the bytes of requests
-/// @param answered counts the bytes of responses
-public record DirectServices(HandlerRegistry services, LongConsumer received, LongConsumer answered) {
+/// @param requestBytesCounter counts the bytes of requests
+/// @param responseBytesCounter counts the bytes of responses
+public record DirectServices(
+        HandlerRegistry services, LongConsumer requestBytesCounter, LongConsumer responseBytesCounter) {
     public static final DirectServices NONE = uncounted(new HandlerRegistry() {
         @Override
         public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {

@@ -6,7 +6,7 @@ import io.netty.handler.codec.http2.Http2RemoteFlowController.FlowControlled;
 /// A zero-size marker in a stream's flow-control queue. Netty merges adjacent data into one frame; the marker cannot be
 /// merged, so it forces a frame boundary. Immutable.
 final class FrameBoundary implements FlowControlled {
-    static final FrameBoundary HERE = new FrameBoundary();
+    static final FrameBoundary INSTANCE = new FrameBoundary();
 
     private FrameBoundary() {}
 

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param method the full method name
 /// @param timeoutNanos the client's timeout, or [#NO_TIMEOUT]
-/// @param heeded the metadata values in the order of [MetadataKeys#ALL]; the first value if a name is repeated
+/// @param metadataValues the metadata values in the order of [MetadataKeys#ALL]; the first value if a name is repeated
 record GrpcRequestHeaders(
-        String method, long timeoutNanos, @Nullable CharSequence[] heeded) {
+        String method, long timeoutNanos, @Nullable CharSequence[] metadataValues) {
     /// The timeout of a call without a deadline.
     static final long NO_TIMEOUT = Long.MAX_VALUE;
 
@@ -56,11 +56,11 @@ record GrpcRequestHeaders(
         if (timeoutNanos == INVALID_TIMEOUT) {
             return null;
         }
-        var heeded = new @Nullable CharSequence[RETAINED_NAMES.length];
-        for (int i = 0; i < heeded.length; i++) {
-            heeded[i] = request.get(RETAINED_NAMES[i]);
+        var metadataValues = new @Nullable CharSequence[RETAINED_NAMES.length];
+        for (int i = 0; i < metadataValues.length; i++) {
+            metadataValues[i] = request.get(RETAINED_NAMES[i]);
         }
-        return new GrpcRequestHeaders(method, timeoutNanos, heeded);
+        return new GrpcRequestHeaders(method, timeoutNanos, metadataValues);
     }
 
     /// Returns the timeout of any call, or [#NO_TIMEOUT] if it is absent or invalid.
@@ -110,8 +110,8 @@ record GrpcRequestHeaders(
     /// Returns the metadata to pass to the service.
     Metadata metadata() {
         var metadata = new Metadata();
-        for (int i = 0; i < heeded.length; i++) {
-            var value = heeded[i];
+        for (int i = 0; i < metadataValues.length; i++) {
+            var value = metadataValues[i];
             if (value != null) {
                 metadata.put(MetadataKeys.ALL.get(i), value.toString());
             }
@@ -132,8 +132,8 @@ record GrpcRequestHeaders(
             long millis = Math.ceilDiv(Math.max(0, remainingNanos), TimeUnit.MILLISECONDS.toNanos(1));
             request.add(TIMEOUT, new AsciiString(millis + "m"));
         }
-        for (int i = 0; i < heeded.length; i++) {
-            var value = heeded[i];
+        for (int i = 0; i < metadataValues.length; i++) {
+            var value = metadataValues[i];
             if (value != null) {
                 request.add(RETAINED_NAMES[i], value);
             }

@@ -28,12 +28,12 @@ final class GrpcResponseHeaders {
     private GrpcResponseHeaders() {}
 
     /// Returns the trailers of a response whose headers have been sent.
-    static Http2Headers end(Status status) {
+    static Http2Headers trailers(Status status) {
         return status.isOk() ? OK_TRAILERS : withStatus(new DefaultHttp2Headers(false), status);
     }
 
     /// Returns a Trailers-Only response.
-    static Http2Headers only(Status status) {
+    static Http2Headers trailersOnly(Status status) {
         return withStatus(new DefaultHttp2Headers(false).add(INITIAL_HEADERS), status);
     }
 

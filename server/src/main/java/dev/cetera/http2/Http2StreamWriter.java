@@ -35,7 +35,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Responses that grpc-java buffers whole are throttled by a [ResponseBacklog].
 ///
-/// Confined to the connection's event loop, except for [#send], [#pass], [#after], [#whenRoom] and [#unsent].
+/// Confined to the connection's event loop, except for [#send], [#sendFrames], [#runAfterWrites], [#startWhenWritable]
+/// and [#adjustUnsentBytes].
 final class Http2StreamWriter implements DirectConnection {
     /// The maximum chunk size. Apart from the socket buffer, a connection holds about this much in memory.
     private static final int MAX_CHUNK_BYTES = 64 * 1024;
@@ -71,7 +72,7 @@ final class Http2StreamWriter implements DirectConnection {
 
     private final GrpcHttp2ConnectionHandler connection;
     private final ConnectionTimeouts timeouts;
-    private final LongConsumer counter;
+    private final LongConsumer sentBytesCounter;
     private final Calls calls;
     private final ResponseBacklog responseBacklog;
     private final MemoryBudget chunkBudget;
@@ -80,15 +81,15 @@ final class Http2StreamWriter implements DirectConnection {
     private MemoryBudget.@Nullable Account chunkAccount;
 
     /// The responses that wait until fewer chunks are being produced.
-    private final SequencedSet<Flow> deferred = new LinkedHashSet<>();
+    private final SequencedSet<ChunkedResponse> deferredResponses = new LinkedHashSet<>();
 
-    private int producing;
+    private int producingCount;
     /// The chunked responses by stream ID, with the most recently served one last.
-    private final Map<Integer, Flow> flows = new LinkedHashMap<>();
+    private final Map<Integer, ChunkedResponse> chunkedResponses = new LinkedHashMap<>();
     private final Map<Integer, EventStream> eventStreams = new HashMap<>();
     /// Null until the first call starts.
     private volatile @Nullable ChannelHandlerContext ctx;
-    private volatile int beginning;
+    private volatile int startingStreamId;
     /// Assigned before `ctx`, whose volatile write publishes it.
     private @Nullable ResponseBatcher responseBatcher;
 
@@ -99,56 +100,56 @@ final class Http2StreamWriter implements DirectConnection {
     private long eventChunksWritten;
 
     private boolean listening;
-    private boolean flushing;
+    private boolean flushScheduled;
 
     /// The owner of the calls whose responses are written here.
     interface Calls {
         /// Sends any response headers that are being held back, because the message is about to be sent in chunks.
-        void beginAnswer(int stream);
+        void beginResponse(int stream);
 
         /// See [DirectConnection#reservation].
         @Nullable
         Reservation reservation(int stream);
 
         /// Notifies the service that a call has been cancelled.
-        void forget(ChannelHandlerContext ctx, int stream) throws Http2Exception;
+        void cancelCall(ChannelHandlerContext ctx, int stream) throws Http2Exception;
     }
 
     Http2StreamWriter(GrpcHttp2ConnectionHandler connection, ListenerContext listenerContext, Calls calls) {
         this.connection = connection;
-        this.timeouts = listenerContext.times();
-        this.counter = listenerContext.served().answered();
+        this.timeouts = listenerContext.timeouts();
+        this.sentBytesCounter = listenerContext.directServices().responseBytesCounter();
         this.responseBacklog = new ResponseBacklog(
-                listenerContext.unsent(), listenerContext.memory().unsentRefusals());
+                listenerContext.unsentBytes(), listenerContext.memory().unsentRefusals());
         this.chunkBudget = listenerContext.memory().chunks();
         this.calls = calls;
     }
 
-    /// Marks a stream's call as starting, until [#begun] is called.
+    /// Marks a stream's call as starting, until [#callStarted] is called.
     void begin(ChannelHandlerContext context, int stream) {
         if (responseBatcher == null) {
             responseBatcher = ResponseBatcher.of(context.executor());
         }
         ctx = context;
-        beginning = stream;
+        startingStreamId = stream;
     }
 
-    void begun() {
-        beginning = 0;
+    void callStarted() {
+        startingStreamId = 0;
     }
 
     /// Drops the pending response of a stream that either side has closed.
-    void ended(int stream) {
-        var flow = flows.remove(stream);
-        if (flow != null) {
-            flow.drop();
+    void onStreamClosed(int stream) {
+        var response = chunkedResponses.remove(stream);
+        if (response != null) {
+            response.drop();
         }
     }
 
     @Override
-    public int beginning() {
+    public int startingStreamId() {
         var context = ctx;
-        return context != null && context.executor().inEventLoop() ? beginning : 0;
+        return context != null && context.executor().inEventLoop() ? startingStreamId : 0;
     }
 
     private ChannelHandlerContext requireContext() {
@@ -160,92 +161,92 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     @Override
-    public void together(Runnable answer) {
+    public void runBatched(Runnable task) {
         if (requireContext().executor().inEventLoop()) {
-            answer.run();
+            task.run();
         } else {
-            add(answer);
+            add(task);
         }
     }
 
-    private void add(Runnable sending) {
-        Objects.requireNonNull(responseBatcher).add(sending);
+    private void add(Runnable task) {
+        Objects.requireNonNull(responseBatcher).add(task);
     }
 
     @Override
     public void send(int stream, int size, Source source) {
         var context = requireContext();
         context.executor().execute(() -> {
-            listen();
-            counter.accept(size);
-            calls.beginAnswer(stream);
-            var flow = new Flow(context, stream, size, source, chunkAccount(context));
-            flows.put(stream, flow);
-            flow.begin();
+            registerFlowListener();
+            sentBytesCounter.accept(size);
+            calls.beginResponse(stream);
+            var response = new ChunkedResponse(context, stream, size, source, chunkAccount(context));
+            chunkedResponses.put(stream, response);
+            response.start();
         });
     }
 
     /// Writes framed messages to a stream. Its headers have already been sent: messages only follow the client's
     /// first request, which the service requests after sending them.
     @Override
-    public void pass(int stream, Frames messages, Runnable gone) {
+    public void sendFrames(int stream, Frames messages, Runnable onWritten) {
         var context = requireContext();
         add(() -> {
-            counter.accept(messages.contentBytes());
+            sentBytesCounter.accept(messages.contentBytes());
             var data = data(messages);
             Function<ByteBuf, ChannelFuture> writer = data.readableBytes() < LARGE_BATCH_BYTES
                     ? part -> write(context, stream, part)
                     : eventStreams.computeIfAbsent(stream, _ -> new EventStream(context, stream))::write;
-            int separatelyFramed = messages.number() <= MAX_SEPARATELY_FRAMED ? messages.number() - 1 : 0;
+            int separatelyFramed = messages.messageCount() <= MAX_SEPARATELY_FRAMED ? messages.messageCount() - 1 : 0;
             for (int i = 0; i < separatelyFramed; i++) {
                 int length = data.getInt(data.readerIndex() + 1);
                 var _ = writer.apply(data.readRetainedSlice(Frames.PREFIX_BYTES + length));
             }
-            writer.apply(data).addListener(_ -> gone.run());
+            writer.apply(data).addListener(_ -> onWritten.run());
             flushSoon(context);
         });
     }
 
     /// Writes data and marks a frame boundary, so that later writes on the stream are not merged into its frames.
     private ChannelFuture write(ChannelHandlerContext context, int stream, ByteBuf data) {
-        var written = connection.encoder().writeData(context, stream, data, 0, false, context.newPromise());
-        if (!written.isDone()) { // if it is done, the stream may be gone
+        var writeFuture = connection.encoder().writeData(context, stream, data, 0, false, context.newPromise());
+        if (!writeFuture.isDone()) { // if it is done, the stream may be gone
             connection
                     .encoder()
                     .flowController()
-                    .addFlowControlled(connection.connection().stream(stream), FrameBoundary.HERE);
+                    .addFlowControlled(connection.connection().stream(stream), FrameBoundary.INSTANCE);
         }
-        return written;
+        return writeFuture;
     }
 
     private static ByteBuf data(Frames messages) {
-        var last = Unpooled.wrappedBuffer(messages.bytes(), 0, messages.length());
-        if (messages.before().isEmpty()) {
-            return last;
+        var lastBuffer = Unpooled.wrappedBuffer(messages.bytes(), 0, messages.length());
+        if (messages.leadingArrays().isEmpty()) {
+            return lastBuffer;
         }
-        var all = new ArrayList<ByteBuf>();
-        for (var array : messages.before()) {
-            all.add(Unpooled.wrappedBuffer(array));
+        var buffers = new ArrayList<ByteBuf>();
+        for (var array : messages.leadingArrays()) {
+            buffers.add(Unpooled.wrappedBuffer(array));
         }
-        all.add(last);
+        buffers.add(lastBuffer);
         // Netty copies the components into one above this limit, and it may append more later.
-        return Unpooled.wrappedBuffer(Integer.MAX_VALUE, all.toArray(ByteBuf[]::new));
+        return Unpooled.wrappedBuffer(Integer.MAX_VALUE, buffers.toArray(ByteBuf[]::new));
     }
 
     /// Schedules one flush for everything that is written to this connection until it runs.
     private void flushSoon(ChannelHandlerContext context) {
-        if (!flushing) {
-            flushing = true;
+        if (!flushScheduled) {
+            flushScheduled = true;
             context.executor().execute(() -> {
-                flushing = false;
+                flushScheduled = false;
                 connection.flush(context);
             });
         }
     }
 
     @Override
-    public void after(Runnable what) {
-        add(what);
+    public void runAfterWrites(Runnable task) {
+        add(task);
     }
 
     @Override
@@ -259,10 +260,10 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     private void abort(int stream, Http2Error error) {
-        var open = connection.connection().stream(stream);
-        if (open != null) {
+        var http2Stream = connection.connection().stream(stream);
+        if (http2Stream != null) {
             reset(requireContext(), stream, error);
-            open.close(); // Netty would keep the queued data until the client has read the reset
+            http2Stream.close(); // Netty would keep the queued data until the client has read the reset
         }
     }
 
@@ -272,13 +273,13 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     @Override
-    public void unsent(int change) {
-        if (change == 0) {
+    public void adjustUnsentBytes(int deltaBytes) {
+        if (deltaBytes == 0) {
             return;
         }
-        responseBacklog.changed(change);
+        responseBacklog.addUnsent(deltaBytes);
         var context = ctx;
-        if (change < 0 && context != null) {
+        if (deltaBytes < 0 && context != null) {
             if (context.executor().inEventLoop()) {
                 responseBacklog.drain();
             } else {
@@ -288,7 +289,7 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     @Override
-    public void whenRoom(ScheduledCall call) {
+    public void startWhenWritable(ScheduledCall call) {
         var context = requireContext();
         if (context.executor().inEventLoop()) {
             responseBacklog.add(call);
@@ -299,14 +300,15 @@ final class Http2StreamWriter implements DirectConnection {
 
     /// Handles a chunk that was written or will not be produced, which may free capacity for any response. If there
     /// is capacity for only one chunk, the responses are served round-robin.
-    private void onChunkDone(Flow owner) {
+    private void onChunkDone(ChunkedResponse owner) {
         pendingChunks--;
         if (pendingChunks == 0) {
-            if (flows.remove(owner.id, owner)) {
-                flows.put(owner.id, owner);
+            if (chunkedResponses.remove(owner.id, owner)) {
+                chunkedResponses.put(owner.id, owner);
             }
-            for (var next = List.copyOf(flows.values()).iterator(); pendingChunks == 0 && next.hasNext(); ) {
-                next.next().requestNextChunk();
+            for (var iterator = List.copyOf(chunkedResponses.values()).iterator();
+                    pendingChunks == 0 && iterator.hasNext(); ) {
+                iterator.next().requestNextChunk();
             }
         }
         owner.requestNextChunk();
@@ -322,22 +324,22 @@ final class Http2StreamWriter implements DirectConnection {
     }
 
     /// Lets deferred responses produce their chunks.
-    private void produced() {
-        producing--;
-        while (producing < MAX_PRODUCING && !deferred.isEmpty()) {
-            deferred.removeFirst().requestNextChunk();
+    private void onChunkProduced() {
+        producingCount--;
+        while (producingCount < MAX_PRODUCING && !deferredResponses.isEmpty()) {
+            deferredResponses.removeFirst().requestNextChunk();
         }
     }
 
     /// Registers the flow-control listener. This is deferred until the first chunked response, because it slows the
     /// connection's other calls slightly.
-    private void listen() {
+    private void registerFlowListener() {
         if (!listening) {
             listening = true;
             connection.encoder().flowController().listener(stream -> {
-                var flow = flows.get(stream.id());
-                if (flow != null) {
-                    flow.requestNextChunk();
+                var response = chunkedResponses.get(stream.id());
+                if (response != null) {
+                    response.requestNextChunk();
                 }
             });
         }
@@ -346,7 +348,7 @@ final class Http2StreamWriter implements DirectConnection {
     /// Cancels a stream's call and resets the stream.
     private void reset(ChannelHandlerContext context, int stream, Http2Error errorCode) {
         try {
-            calls.forget(context, stream);
+            calls.cancelCall(context, stream);
         } catch (Http2Exception failure) {
             connection.onError(context, true, failure);
         }
@@ -386,9 +388,9 @@ final class Http2StreamWriter implements DirectConnection {
             return writeChunk(data);
         }
 
-        private ChannelFuture writeChunk(ByteBuf piece) {
+        private ChannelFuture writeChunk(ByteBuf chunk) {
             pendingChunks++;
-            return Http2StreamWriter.this.write(context, stream, piece).addListener(_ -> onChunkWritten());
+            return Http2StreamWriter.this.write(context, stream, chunk).addListener(_ -> onChunkWritten());
         }
 
         private void onChunkWritten() {
@@ -410,7 +412,7 @@ final class Http2StreamWriter implements DirectConnection {
         /// the reset cannot be written either, closes the connection, which is the only way to free the queued
         /// data.
         private void checkProgress() {
-            if (isHeldUpByOthers()) {
+            if (isBlockedByOtherStreams()) {
                 idleChecks = 0;
             } else if (++idleChecks == CHECKS_PER_TIMEOUT + 1) {
                 reset(context, stream, Http2Error.INTERNAL_ERROR);
@@ -421,18 +423,18 @@ final class Http2StreamWriter implements DirectConnection {
         }
 
         /// Returns whether this stream has window available and the client is reading other streams.
-        private boolean isHeldUpByOthers() {
+        private boolean isBlockedByOtherStreams() {
             boolean progressed = eventChunksWritten != writtenAtLastCheck;
             writtenAtLastCheck = eventChunksWritten;
-            var own = connection.connection().stream(stream);
+            var http2Stream = connection.connection().stream(stream);
             return progressed
-                    && own != null
-                    && connection.encoder().flowController().windowSize(own) > 0;
+                    && http2Stream != null
+                    && connection.encoder().flowController().windowSize(http2Stream) > 0;
         }
     }
 
     /// One response that is sent in chunks.
-    private final class Flow implements ChunkConsumer {
+    private final class ChunkedResponse implements ChunkConsumer {
         private final ChannelHandlerContext context;
         private final int id;
         private final Source source;
@@ -448,21 +450,21 @@ final class Http2StreamWriter implements DirectConnection {
         private @Nullable Reservation waitingReservation;
 
         private boolean finished;
-        private int checksLeft;
+        private int remainingChecks;
         private int idleChecks;
         private @Nullable Future<?> checkTimer;
 
-        Flow(ChannelHandlerContext context, int id, int size, Source source, MemoryBudget.Account account) {
+        ChunkedResponse(ChannelHandlerContext context, int id, int size, Source source, MemoryBudget.Account account) {
             this.account = account;
             this.context = context;
             this.id = id;
             this.source = source;
             this.remainingBytes = size;
-            this.checksLeft = MAX_CHECKS + size / BYTES_PER_CHECK;
+            this.remainingChecks = MAX_CHECKS + size / BYTES_PER_CHECK;
             this.prefix = Unpooled.buffer(Frames.PREFIX_BYTES).writeByte(0).writeInt(size);
         }
 
-        void begin() {
+        void start() {
             checkTimer = scheduleChecks(context, this::checkProgress);
             requestNextChunk();
         }
@@ -474,17 +476,17 @@ final class Http2StreamWriter implements DirectConnection {
             }
             var stream = connection.connection().stream(id);
             if (stream == null || stream.isResetSent()) {
-                ended(id);
+                onStreamClosed(id);
             } else if (!stream.isHeadersSent()) {
                 context.executor().execute(this::requestNextChunk); // grpc-java has yet to write the headers
             } else if (pendingChunks == 0
                     || connection.encoder().flowController().isWritable(stream)) {
                 // Unread data on other streams makes every stream unwritable, so one chunk is always allowed.
-                if (producing == MAX_PRODUCING) {
-                    deferred.add(this);
+                if (producingCount == MAX_PRODUCING) {
+                    deferredResponses.add(this);
                     return;
                 }
-                producing++;
+                producingCount++;
                 awaitingChunk = true;
                 pendingChunks++;
                 idleChecks = 0;
@@ -499,76 +501,76 @@ final class Http2StreamWriter implements DirectConnection {
             chunkReservation = reservation;
             long bytes = chunkBudget.capped(HeapSize.ofArray(Math.min(remainingBytes, EXPECTED_CHUNK_BYTES)));
             if (remainingBytes <= OVERSIZED_BYTES || (reservation.pin() && reservation.admit(bytes))) {
-                source.next(size, this);
+                source.dependent(size, this);
                 return;
             }
             waitingReservation = reservation;
             reservation.await(bytes, context.executor(), admitted -> {
                 waitingReservation = null;
                 if (admitted && !finished) {
-                    source.next(size, this);
+                    source.dependent(size, this);
                 } else {
-                    none();
+                    onFailure();
                 }
             });
         }
 
         private int chunkSize(Http2Stream stream) {
-            var flow = connection.encoder().flowController();
+            var flowController = connection.encoder().flowController();
             int window = Math.min(
-                    flow.windowSize(stream),
-                    flow.windowSize(connection.connection().connectionStream()));
+                    flowController.windowSize(stream),
+                    flowController.windowSize(connection.connection().connectionStream()));
             return Math.clamp(window, MIN_CHUNK_BYTES, MAX_CHUNK_BYTES);
         }
 
         @Override
-        public void piece(byte[] piece, int length, boolean last) {
+        public void onChunk(byte[] chunk, int length, boolean isLast) {
             var reservation = Objects.requireNonNull(chunkReservation);
-            long bytes = length > OVERSIZED_BYTES ? HeapSize.ofArray(piece.length) : 0;
+            long bytes = length > OVERSIZED_BYTES ? HeapSize.ofArray(chunk.length) : 0;
             if (bytes > 0 && !reservation.growTo(bytes)) {
-                none();
+                onFailure();
                 return;
             }
             reservation.shrinkTo(bytes);
             reservation.unpin();
             context.executor().execute(() -> {
                 try {
-                    write(Unpooled.wrappedBuffer(piece, 0, length), last, reservation);
+                    write(Unpooled.wrappedBuffer(chunk, 0, length), isLast, reservation);
                 } finally {
-                    produced();
+                    onChunkProduced();
                 }
             });
         }
 
         @Override
-        public void none() {
+        public void onFailure() {
             Objects.requireNonNull(chunkReservation).release();
             context.executor().execute(() -> {
                 abortResponse();
                 onChunkDone(this);
-                produced();
+                onChunkProduced();
             });
         }
 
-        private void write(ByteBuf piece, boolean last, Reservation reservation) {
+        private void write(ByteBuf chunk, boolean isLast, Reservation reservation) {
             if (finished) {
                 reservation.release();
                 onChunkDone(this);
                 return;
             }
             awaitingChunk = false;
-            remainingBytes -= piece.readableBytes();
-            if (remainingBytes < 0 || last != (remainingBytes == 0)) {
+            remainingBytes -= chunk.readableBytes();
+            if (remainingBytes < 0 || isLast != (remainingBytes == 0)) {
                 reservation.release();
                 abortResponse();
                 onChunkDone(this);
                 throw new IllegalStateException("the message length differs from the declared length");
             }
-            var before = prefix;
+            var messagePrefix = prefix;
             prefix = null;
-            var data = before == null ? piece : Unpooled.wrappedBuffer(before, piece);
-            if (last) {
-                flows.remove(id);
+            var data = messagePrefix == null ? chunk : Unpooled.wrappedBuffer(messagePrefix, chunk);
+            if (isLast) {
+                chunkedResponses.remove(id);
                 end();
             }
             Http2StreamWriter.this.write(context, id, data).addListener(_ -> {
@@ -576,8 +578,8 @@ final class Http2StreamWriter implements DirectConnection {
                 onChunkDone(this);
             });
             connection.flush(context);
-            if (last) {
-                source.sent();
+            if (isLast) {
+                source.onSent();
             } else {
                 requestNextChunk();
             }
@@ -586,7 +588,7 @@ final class Http2StreamWriter implements DirectConnection {
         /// Aborts the response if the client has stalled or is too slow overall, because the response pins a
         /// read view of the backend or heap memory.
         private void checkProgress() {
-            if (checksLeft-- == 0 || (++idleChecks > CHECKS_PER_TIMEOUT && !awaitingChunk)) {
+            if (remainingChecks-- == 0 || (++idleChecks > CHECKS_PER_TIMEOUT && !awaitingChunk)) {
                 abortResponse();
             }
             requestNextChunk();
@@ -597,19 +599,19 @@ final class Http2StreamWriter implements DirectConnection {
                 return;
             }
             reset(context, id, Http2Error.ENHANCE_YOUR_CALM);
-            ended(id);
+            onStreamClosed(id);
         }
 
         void drop() {
             if (!finished) {
                 end();
-                source.dropped();
+                source.onDropped();
             }
         }
 
         private void end() {
             finished = true;
-            deferred.remove(this);
+            deferredResponses.remove(this);
             if (waitingReservation != null) {
                 waitingReservation.release();
             }

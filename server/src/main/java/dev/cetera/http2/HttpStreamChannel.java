@@ -74,22 +74,22 @@ final class HttpStreamChannel extends AbstractChannel {
         this.ctx = ctx;
         this.connection = connection;
         this.id = id;
-        TlsState.begin(this, session);
+        TlsState.setSession(this, session);
         handlers.forEach(pipeline()::addLast);
     }
 
     // Inbound events from the connection
 
-    void begin(Http2Headers headers, boolean last) throws Http2Exception {
-        var request = request(headers);
+    void begin(Http2Headers headers, boolean endStream) throws Http2Exception {
+        var request = toHttpRequest(headers);
         var _ = ctx.channel().eventLoop().register(this);
         enqueue(request);
-        if (last) {
+        if (endStream) {
             enqueue(LastHttpContent.EMPTY_LAST_CONTENT);
         }
     }
 
-    private HttpRequest request(Http2Headers headers) throws Http2Exception {
+    private HttpRequest toHttpRequest(Http2Headers headers) throws Http2Exception {
         var method = headers.method();
         var path = headers.path();
         if (method == null || path == null) {
@@ -107,32 +107,32 @@ final class HttpStreamChannel extends AbstractChannel {
             var host = headers.authority() != null ? headers.authority() : headers.get(HttpHeaderNames.HOST);
             request.headers().set(HttpHeaderNames.HOST, host == null ? "" : host.toString());
             return request;
-        } catch (IllegalArgumentException forbidden) {
-            throw malformed(String.valueOf(forbidden.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw malformed(String.valueOf(e.getMessage()));
         }
     }
 
-    private Http2Exception malformed(String why) {
-        return Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, why);
+    private Http2Exception malformed(String reason) {
+        return Http2Exception.streamError(id, Http2Error.PROTOCOL_ERROR, reason);
     }
 
     /// Queues a DATA frame. Returns 0 as the number of bytes processed, because they are returned to flow control
     /// on delivery.
-    int data(ByteBuf data, boolean last) {
+    int onData(ByteBuf data, boolean endStream) {
         var content = data.readRetainedSlice(data.readableBytes());
-        enqueue(last ? new DefaultLastHttpContent(content) : new DefaultHttpContent(content));
+        enqueue(endStream ? new DefaultLastHttpContent(content) : new DefaultHttpContent(content));
         return 0;
     }
 
     /// Handles trailers, whose contents are ignored.
-    void trailers(boolean last) {
-        if (last) {
+    void onTrailers(boolean endStream) {
+        if (endStream) {
             enqueue(LastHttpContent.EMPTY_LAST_CONTENT);
         }
     }
 
     /// Closes the channel after its stream has ended.
-    void ended() {
+    void onStreamClosed() {
         unsafe().close(voidPromise());
     }
 
@@ -173,7 +173,7 @@ final class HttpStreamChannel extends AbstractChannel {
                     && connection.decoder().flowController().consumeBytes(stream, bytes)) {
                 flushAll();
             }
-        } catch (Http2Exception broken) {
+        } catch (Http2Exception e) {
             unsafe().close(voidPromise());
         }
     }
@@ -193,15 +193,15 @@ final class HttpStreamChannel extends AbstractChannel {
             if (message == null) {
                 return;
             }
-            var written = write0(message);
-            if (written.isDone()) {
-                remove(buffer, written);
+            var writeFuture = write0(message);
+            if (writeFuture.isDone()) {
+                remove(buffer, writeFuture);
             } else {
                 writing = true;
-                var _ = written.addListener(_ -> {
+                var _ = writeFuture.addListener(_ -> {
                     writing = false;
                     if (buffer == unsafe().outboundBuffer()) {
-                        remove(buffer, written);
+                        remove(buffer, writeFuture);
                         unsafe().flush();
                     }
                 });
@@ -209,34 +209,34 @@ final class HttpStreamChannel extends AbstractChannel {
         }
     }
 
-    private static void remove(ChannelOutboundBuffer buffer, ChannelFuture written) {
-        if (written.isSuccess()) {
+    private static void remove(ChannelOutboundBuffer buffer, ChannelFuture writeFuture) {
+        if (writeFuture.isSuccess()) {
             buffer.remove();
         } else {
-            buffer.remove(written.cause());
+            buffer.remove(writeFuture.cause());
         }
     }
 
     private ChannelFuture write0(Object message) {
-        ChannelFuture written;
+        ChannelFuture writeFuture;
         if (message instanceof HttpResponse head) {
             boolean interim = ResponseParts.isInterim(head);
             var body = message instanceof HttpContent content ? content.content() : null;
             boolean empty = body != null && !body.isReadable() && !interim;
-            written = connection.encoder().writeHeaders(ctx, id, headers(head), 0, empty, ctx.newPromise());
+            writeFuture = connection.encoder().writeHeaders(ctx, id, toHttp2Headers(head), 0, empty, ctx.newPromise());
             if (body != null && body.isReadable()) {
-                written = connection.encoder().writeData(ctx, id, body.retainedSlice(), 0, true, ctx.newPromise());
+                writeFuture = connection.encoder().writeData(ctx, id, body.retainedSlice(), 0, true, ctx.newPromise());
             }
         } else if (message instanceof HttpContent content) {
-            boolean last = message instanceof LastHttpContent;
-            written = connection
+            boolean endStream = message instanceof LastHttpContent;
+            writeFuture = connection
                     .encoder()
-                    .writeData(ctx, id, content.content().retainedSlice(), 0, last, ctx.newPromise());
+                    .writeData(ctx, id, content.content().retainedSlice(), 0, endStream, ctx.newPromise());
         } else {
             return ctx.newFailedFuture(new UnsupportedMessageTypeException(message, HttpResponse.class));
         }
         flushAll();
-        return written;
+        return writeFuture;
     }
 
     /// Flushes through the connection handler, which also writes the data that flow control has queued.
@@ -244,7 +244,7 @@ final class HttpStreamChannel extends AbstractChannel {
         connection.flush(ctx);
     }
 
-    private static Http2Headers headers(HttpResponse head) {
+    private static Http2Headers toHttp2Headers(HttpResponse head) {
         var headers = new DefaultHttp2Headers();
         headers.status(head.status().codeAsText());
         for (var header : head.headers()) {
@@ -267,8 +267,9 @@ final class HttpStreamChannel extends AbstractChannel {
                 && stream.state() != Http2Stream.State.CLOSED
                 && ctx.channel().isActive()) {
             // After a complete response, NO_ERROR lets a client that is still sending read it (RFC 9113, 8.1).
-            var why = stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL ? Http2Error.NO_ERROR : Http2Error.CANCEL;
-            var _ = connection.encoder().writeRstStream(ctx, id, why.code(), ctx.newPromise());
+            var errorCode =
+                    stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL ? Http2Error.NO_ERROR : Http2Error.CANCEL;
+            var _ = connection.encoder().writeRstStream(ctx, id, errorCode.code(), ctx.newPromise());
             flushAll();
             // Netty would keep the queued data until the client has read the reset, which may never happen.
             stream.close();

@@ -21,11 +21,11 @@ public final class IdleStreamFilter extends ChannelInboundHandlerAdapter {
     private static final int UNASSIGNED_TYPE = 0xef;
 
     /// The start of a frame header that continues in the next read. It is held back because its type may change.
-    private final ByteBuf partial =
+    private final ByteBuf partialHeader =
             Unpooled.wrappedBuffer(new byte[FRAME_HEADER_LENGTH]).clear();
 
     private int bytesToNextHeader = Http2CodecUtil.connectionPrefaceBuf().readableBytes();
-    private int highestOpened;
+    private int highestOpenedStreamId;
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -33,43 +33,43 @@ public final class IdleStreamFilter extends ChannelInboundHandlerAdapter {
             ctx.fireChannelRead(message);
             return;
         }
-        if (partial.isReadable()) {
-            partial.writeBytes(in, Math.min(partial.writableBytes(), in.readableBytes()));
-            if (partial.isWritable()) {
+        if (partialHeader.isReadable()) {
+            partialHeader.writeBytes(in, Math.min(partialHeader.writableBytes(), in.readableBytes()));
+            if (partialHeader.isWritable()) {
                 in.release();
                 return;
             }
-            inspect(partial, 0);
-            ctx.fireChannelRead(ctx.alloc().buffer(FRAME_HEADER_LENGTH).writeBytes(partial));
-            partial.clear();
+            inspect(partialHeader, 0);
+            ctx.fireChannelRead(ctx.alloc().buffer(FRAME_HEADER_LENGTH).writeBytes(partialHeader));
+            partialHeader.clear();
         }
-        int at = in.readerIndex();
+        int offset = in.readerIndex();
         int end = in.writerIndex();
-        while (end - at - bytesToNextHeader >= FRAME_HEADER_LENGTH) {
-            at += bytesToNextHeader;
-            inspect(in, at);
-            at += FRAME_HEADER_LENGTH;
+        while (end - offset - bytesToNextHeader >= FRAME_HEADER_LENGTH) {
+            offset += bytesToNextHeader;
+            inspect(in, offset);
+            offset += FRAME_HEADER_LENGTH;
         }
-        int payload = Math.min(bytesToNextHeader, end - at);
-        bytesToNextHeader -= payload;
-        at += payload;
-        partial.writeBytes(in, at, end - at);
-        ctx.fireChannelRead(in.writerIndex(at));
+        int payloadBytes = Math.min(bytesToNextHeader, end - offset);
+        bytesToNextHeader -= payloadBytes;
+        offset += payloadBytes;
+        partialHeader.writeBytes(in, offset, end - offset);
+        ctx.fireChannelRead(in.writerIndex(offset));
     }
 
-    private void inspect(ByteBuf bytes, int header) {
-        bytesToNextHeader = bytes.getUnsignedMedium(header);
-        byte type = bytes.getByte(header + TYPE_OFFSET);
-        int stream = bytes.getInt(header + STREAM_OFFSET) & Integer.MAX_VALUE;
+    private void inspect(ByteBuf bytes, int headerOffset) {
+        bytesToNextHeader = bytes.getUnsignedMedium(headerOffset);
+        byte type = bytes.getByte(headerOffset + TYPE_OFFSET);
+        int stream = bytes.getInt(headerOffset + STREAM_OFFSET) & Integer.MAX_VALUE;
         if (type == Http2FrameTypes.HEADERS) {
-            highestOpened = Math.max(highestOpened, stream);
+            highestOpenedStreamId = Math.max(highestOpenedStreamId, stream);
         } else if ((type == Http2FrameTypes.RST_STREAM || type == Http2FrameTypes.WINDOW_UPDATE) && isIdle(stream)) {
-            bytes.setByte(header + TYPE_OFFSET, UNASSIGNED_TYPE);
+            bytes.setByte(headerOffset + TYPE_OFFSET, UNASSIGNED_TYPE);
         }
     }
 
     /// Returns whether a stream was never opened. Even-numbered IDs belong to the server, which opens no streams.
     private boolean isIdle(int stream) {
-        return stream > highestOpened || (stream != 0 && stream % 2 == 0);
+        return stream > highestOpenedStreamId || (stream != 0 && stream % 2 == 0);
     }
 }

@@ -16,29 +16,29 @@ import org.jspecify.annotations.Nullable;
 /// The state that all connections of one listener share. Thread-safe.
 ///
 /// @param endpoint   `client` or `peer`, for the log
-/// @param heard      opens when connections may be read
-/// @param pages      the router for plain HTTP; null until `heard` opens
-/// @param calls      opens when gRPC is served
-/// @param front      creates the handlers in front of the router
-/// @param times      the timeouts of a connection
-/// @param plain      the connections that speak plain HTTP
-/// @param grpc       the connections that speak gRPC
-/// @param limit      bounds the number of connections
-/// @param handshakes runs the computations of TLS handshakes
-/// @param served     the services for calls that bypass grpc-java
-/// @param unsent     response bytes that grpc-java buffers for its clients
+/// @param readGate      opens when connections may be read
+/// @param router      the router for plain HTTP; null until `readGate` opens
+/// @param grpcGate      opens when gRPC is served
+/// @param handlers      creates the handlers in front of the router
+/// @param timeouts      the timeouts of a connection
+/// @param httpConnections      the connections that speak plain HTTP
+/// @param grpcConnections       the connections that speak gRPC
+/// @param connectionLimit      bounds the number of connections
+/// @param handshakeExecutor runs the computations of TLS handshakes
+/// @param directServices     the services for calls that bypass grpc-java
+/// @param unsentBytes     response bytes that grpc-java buffers for its clients
 /// @param memory     the budgets for requests and open streams
 public record ListenerContext(
         String endpoint,
-        ConnectionGate heard,
-        Supplier<@Nullable HttpRouter> pages,
-        ConnectionGate calls,
-        Supplier<List<ChannelHandler>> front,
-        ConnectionTimeouts times,
-        ChannelGroup plain,
-        ChannelGroup grpc,
-        ConnectionLimit limit,
-        Executor handshakes,
-        DirectServices served,
-        AtomicLong unsent,
+        ConnectionGate readGate,
+        Supplier<@Nullable HttpRouter> router,
+        ConnectionGate grpcGate,
+        Supplier<List<ChannelHandler>> handlers,
+        ConnectionTimeouts timeouts,
+        ChannelGroup httpConnections,
+        ChannelGroup grpcConnections,
+        ConnectionLimit connectionLimit,
+        Executor handshakeExecutor,
+        DirectServices directServices,
+        AtomicLong unsentBytes,
         ClientMemory memory) {}

@@ -27,11 +27,11 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
     private static final long IDLE_INTERVAL_NANOS = TimeUnit.HOURS.toNanos(2);
 
     private final long minIntervalNanos;
-    private boolean watching;
+    private boolean installed;
     /// The number of pings since the last response, capped at [#FREE_PINGS].
     private int pings;
 
-    private long acceptedNanos;
+    private long lastAcceptedNanos;
     private int strikes;
     private int bytesToNextHeader;
 
@@ -44,15 +44,15 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
     /// @param ctx the context of the HTTP/2 handler
     /// @throws Http2Exception if the client has sent too many pings
     void onPing(ChannelHandlerContext ctx, boolean hasCalls) throws Http2Exception {
-        if (!watching) {
-            watching = true;
+        if (!installed) {
+            installed = true;
             ctx.pipeline().addBefore(ctx.name(), null, this);
         }
         long now = System.nanoTime();
         if (pings < (hasCalls ? FREE_PINGS : 1)
-                || now - acceptedNanos >= (hasCalls ? minIntervalNanos : IDLE_INTERVAL_NANOS)) {
+                || now - lastAcceptedNanos >= (hasCalls ? minIntervalNanos : IDLE_INTERVAL_NANOS)) {
             pings = Math.min(FREE_PINGS, pings + 1);
-            acceptedNanos = now;
+            lastAcceptedNanos = now;
         } else if (++strikes > MAX_STRIKES) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too_many_pings");
         }
@@ -62,16 +62,16 @@ final class PingPolicy extends ChannelOutboundHandlerAdapter {
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         if (message instanceof ByteBuf out) {
-            int at = out.readerIndex() + bytesToNextHeader;
-            while (at + FRAME_HEADER_LENGTH <= out.writerIndex()) {
-                byte type = out.getByte(at + TYPE_OFFSET);
+            int offset = out.readerIndex() + bytesToNextHeader;
+            while (offset + FRAME_HEADER_LENGTH <= out.writerIndex()) {
+                byte type = out.getByte(offset + TYPE_OFFSET);
                 if (type == Http2FrameTypes.DATA || type == Http2FrameTypes.HEADERS) {
                     pings = 0;
                     strikes = 0;
                 }
-                at += FRAME_HEADER_LENGTH + out.getUnsignedMedium(at);
+                offset += FRAME_HEADER_LENGTH + out.getUnsignedMedium(offset);
             }
-            bytesToNextHeader = Math.max(0, at - out.writerIndex());
+            bytesToNextHeader = Math.max(0, offset - out.writerIndex());
         }
         var _ = ctx.write(message, promise);
     }

@@ -58,11 +58,11 @@ final class RequestAdmission {
     private static final int WIDE_WINDOW_BYTES = 8 << 20;
 
     /// What becomes of a DATA frame.
-    enum Verdict {
+    enum Decision {
         ADMITTED,
         /// A copy is kept, and is passed to the [Receiver] when the call is admitted.
         HELD,
-        REFUSED
+        REJECTED
     }
 
     /// Takes admitted data, and returns the number of bytes to return to flow control.
@@ -75,35 +75,35 @@ final class RequestAdmission {
 
     private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler connection;
-    private final Http2StreamWriter.Calls services;
+    private final Http2StreamWriter.Calls callOwner;
     private final Receiver receiver;
     private final ClientMemory memory;
-    private final MemoryBudget.Account requests;
-    private final MemoryBudget.Account streams;
+    private final MemoryBudget.Account requestAccount;
+    private final MemoryBudget.Account streamAccount;
     private final IntObjectMap<Call> calls = new IntObjectHashMap<>();
-    private final SequencedSet<Integer> draining = new LinkedHashSet<>();
-    private boolean flushing;
+    private final SequencedSet<Integer> drainingStreams = new LinkedHashSet<>();
+    private boolean flushScheduled;
 
     /// Null until a call has to wait.
-    private MemoryBudget.@Nullable Account waiting;
+    private MemoryBudget.@Nullable Account waitingAccount;
 
     RequestAdmission(
             ChannelHandlerContext ctx,
             Http2ConnectionHandler connection,
-            Http2StreamWriter.Calls services,
+            Http2StreamWriter.Calls callOwner,
             Receiver receiver,
             ClientMemory memory)
             throws Http2Exception {
         this.ctx = ctx;
         this.connection = connection;
-        this.services = services;
+        this.callOwner = callOwner;
         this.receiver = receiver;
         this.memory = memory;
-        this.requests = memory.requests().open();
-        this.streams = memory.streams().open();
+        this.requestAccount = memory.requests().open();
+        this.streamAccount = memory.streams().open();
         ctx.channel().closeFuture().addListener(_ -> {
-            requests.close();
-            streams.close();
+            requestAccount.close();
+            streamAccount.close();
         });
         widenWindow(Http2CodecUtil.CONNECTION_STREAM_ID, WIDE_WINDOW_BYTES);
     }
@@ -113,12 +113,12 @@ final class RequestAdmission {
         if (isDraining(stream)) {
             return false;
         }
-        var known = calls.get(stream);
-        if (known != null) {
-            if (known.held == null) {
+        var existing = calls.get(stream);
+        if (existing != null) {
+            if (existing.heldFrames == null) {
                 return true;
             }
-            refuse(stream); // trailers, which no gRPC client sends, must not pass the held frames
+            reject(stream); // trailers, which no gRPC client sends, must not pass the held frames
             return false;
         }
         if (ctx.channel().bytesBeforeWritable() > MAX_UNWRITTEN_BYTES) {
@@ -130,31 +130,31 @@ final class RequestAdmission {
             return true;
         }
         call.close();
-        draining.add(stream);
-        ctx.executor().execute(() -> sendRefusal(stream, false));
+        drainingStreams.add(stream);
+        ctx.executor().execute(() -> sendRejection(stream, false));
         return false;
     }
 
     /// Accounts for a DATA frame, which the caller must drop unless it is admitted.
-    Verdict admit(int stream, ByteBuf data, boolean endStream) throws Http2Exception {
+    Decision admit(int stream, ByteBuf data, boolean endStream) throws Http2Exception {
         var call = calls.get(stream);
         if (call == null) {
-            return isDraining(stream) ? Verdict.REFUSED : Verdict.ADMITTED;
+            return isDraining(stream) ? Decision.REJECTED : Decision.ADMITTED;
         }
         if (!call.receive(data, endStream)) {
-            refuse(stream);
-            return Verdict.REFUSED;
+            reject(stream);
+            return Decision.REJECTED;
         }
-        return call.held == null ? Verdict.ADMITTED : Verdict.HELD;
+        return call.heldFrames == null ? Decision.ADMITTED : Decision.HELD;
     }
 
-    private MemoryBudget.Account waiting() {
-        if (waiting == null) {
+    private MemoryBudget.Account waitingAccount() {
+        if (waitingAccount == null) {
             var account = memory.waiting().open();
             ctx.channel().closeFuture().addListener(_ -> account.close());
-            waiting = account;
+            waitingAccount = account;
         }
-        return waiting;
+        return waitingAccount;
     }
 
     /// Lets the client send `length` bytes without waiting for further window updates.
@@ -167,7 +167,7 @@ final class RequestAdmission {
     }
 
     /// Records that grpc-java has been given the call.
-    void delegated(int stream) {
+    void markDelegated(int stream) {
         var call = calls.get(stream);
         if (call != null) {
             call.delegated = true;
@@ -175,7 +175,7 @@ final class RequestAdmission {
     }
 
     private boolean isDraining(int stream) {
-        return !draining.isEmpty() && draining.contains(stream);
+        return !drainingStreams.isEmpty() && drainingStreams.contains(stream);
     }
 
     /// Returns a heap copy of admitted data, which the caller must release.
@@ -192,28 +192,28 @@ final class RequestAdmission {
         return call == null || call.kind == CallKind.STREAMING ? null : call.callReservation;
     }
 
-    void closed(int stream) {
+    void onStreamClosed(int stream) {
         var call = calls.remove(stream);
         if (call != null) {
             call.close();
         } else {
-            draining.remove(stream);
+            drainingStreams.remove(stream);
         }
     }
 
-    private void refuse(int stream) {
+    private void reject(int stream) {
         var call = calls.remove(stream);
         if (call == null) {
             return;
         }
         call.close();
         try {
-            services.forget(ctx, stream);
-        } catch (Http2Exception broken) {
-            connection.onError(ctx, true, broken);
+            callOwner.cancelCall(ctx, stream);
+        } catch (Http2Exception e) {
+            connection.onError(ctx, true, e);
         }
-        draining.add(stream);
-        ctx.executor().execute(() -> sendRefusal(stream, call.delegated));
+        drainingStreams.add(stream);
+        ctx.executor().execute(() -> sendRejection(stream, call.delegated));
     }
 
     /// Sends the error for a refused call. Runs as a separate task, so that it follows the writes that grpc-java
@@ -221,32 +221,32 @@ final class RequestAdmission {
     ///
     /// @param delegated whether grpc-java has the call. If so, the stream is also reset, because a later write by
     ///     grpc-java to a half-closed stream would be a connection error
-    private void sendRefusal(int id, boolean delegated) {
+    private void sendRejection(int id, boolean delegated) {
         var stream = connection.connection().stream(id);
         if (stream == null) {
-            draining.remove(id);
+            drainingStreams.remove(id);
             return;
         }
         if (stream.isHeadersSent()) {
             reset(id, Http2Error.ENHANCE_YOUR_CALM); // trailers would wait behind unread data
         } else {
-            var trailers = GrpcResponseHeaders.only(Refusal.TOO_MANY_REQUESTS.status());
+            var trailers = GrpcResponseHeaders.trailersOnly(Refusal.TOO_MANY_REQUESTS.status());
             var _ = connection.encoder().writeHeaders(ctx, id, trailers, 0, true, ctx.newPromise());
             if (delegated) {
                 reset(id, Http2Error.NO_ERROR);
             }
         }
-        if (draining.size() > MAX_DRAINING && hasResponded(draining.getFirst())) {
-            reset(draining.removeFirst(), Http2Error.NO_ERROR);
+        if (drainingStreams.size() > MAX_DRAINING && hasResponded(drainingStreams.getFirst())) {
+            reset(drainingStreams.removeFirst(), Http2Error.NO_ERROR);
         }
         flushSoon();
     }
 
     private void flushSoon() {
-        if (!flushing) {
-            flushing = true;
+        if (!flushScheduled) {
+            flushScheduled = true;
             ctx.executor().execute(() -> {
-                flushing = false;
+                flushScheduled = false;
                 connection.flush(ctx);
             });
         }
@@ -265,7 +265,7 @@ final class RequestAdmission {
         }
     }
 
-    /// The accounting of one call. Confined to the event loop, except for [#evicted].
+    /// The accounting of one call. Confined to the event loop, except for [#onEvicted].
     private final class Call {
         private final int stream;
         private final CallKind kind;
@@ -275,19 +275,19 @@ final class RequestAdmission {
         private final Reservation callReservation;
 
         /// Covers the data that grpc-java buffers; the same as `callReservation` unless the call is streaming.
-        private final Reservation messages;
+        private final Reservation messageReservation;
 
         private long bufferedBytes;
         private boolean delegated;
 
         /// The length that the request's prefix declares.
-        private long announcedBytes;
+        private long declaredBytes;
 
         /// Covers a short call and its held frames while `callReservation` cannot.
         private @Nullable Reservation waitingReservation;
 
         /// The frames that have arrived; null unless the call is waiting for its turn.
-        private @Nullable List<HeldFrame> held;
+        private @Nullable List<HeldFrame> heldFrames;
 
         Call(int stream, Http2Headers headers) {
             var path = headers.path();
@@ -302,8 +302,9 @@ final class RequestAdmission {
                         + header.getValue().length();
             }
             this.baseBytes = bytes;
-            this.callReservation = (kind == CallKind.SHORT ? requests : streams).reserve(this::evicted);
-            this.messages = kind == CallKind.STREAMING ? requests.reserve(this::evicted) : callReservation;
+            this.callReservation = (kind == CallKind.SHORT ? requestAccount : streamAccount).reserve(this::onEvicted);
+            this.messageReservation =
+                    kind == CallKind.STREAMING ? requestAccount.reserve(this::onEvicted) : callReservation;
         }
 
         boolean open(boolean endStream) {
@@ -319,131 +320,132 @@ final class RequestAdmission {
 
         private Reservation waitingReservation() {
             if (waitingReservation == null) {
-                waitingReservation = waiting().reserve(this::evicted);
+                waitingReservation = waitingAccount().reserve(this::onEvicted);
             }
             return waitingReservation;
         }
 
         boolean receive(ByteBuf data, boolean endStream) throws Http2Exception {
             int length = data.readableBytes();
-            boolean first = bufferedBytes == 0;
+            boolean isFirstFrame = bufferedBytes == 0;
             bufferedBytes += FRAME_OVERHEAD_BYTES + length;
-            messages.received(length);
+            messageReservation.onBytesReceived(length);
             if (kind == CallKind.STREAMING) {
-                return messages.growTo(bufferedBytes - FREE_STREAM_BYTES);
+                return messageReservation.growTo(bufferedBytes - FREE_STREAM_BYTES);
             }
-            long needed = baseBytes + bufferedBytes;
-            if (first && length >= Frames.PREFIX_BYTES) {
-                announcedBytes = data.getUnsignedInt(data.readerIndex() + 1);
+            long neededBytes = baseBytes + bufferedBytes;
+            if (isFirstFrame && length >= Frames.PREFIX_BYTES) {
+                declaredBytes = data.getUnsignedInt(data.readerIndex() + 1);
                 var budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
                 // A frame holds up to 16 KiB, and its heap overhead is less than 1/64 of that.
-                needed = Math.max(
-                        needed, baseBytes + budget.advance(HeapSize.ofArray(announcedBytes) + announcedBytes / 64));
+                neededBytes = Math.max(
+                        neededBytes,
+                        baseBytes + budget.upfrontBytes(HeapSize.ofArray(declaredBytes) + declaredBytes / 64));
             }
             if (kind == CallKind.LONG_LIVED) {
-                return callReservation.growTo(needed) && (!endStream || callReservation.pin());
+                return callReservation.growTo(neededBytes) && (!endStream || callReservation.pin());
             }
-            if (!first) {
-                return held == null ? callReservation.growTo(needed) : hold(held, data, endStream);
+            if (!isFirstFrame) {
+                return heldFrames == null ? callReservation.growTo(neededBytes) : hold(heldFrames, data, endStream);
             }
-            if (!callReservation.admit(needed)) {
+            if (!callReservation.admit(neededBytes)) {
                 var frames = new ArrayList<HeldFrame>();
                 if (waitingReservation().pin() && hold(frames, data, endStream)) {
-                    held = frames;
+                    heldFrames = frames;
                     callReservation.shrinkTo(0);
-                    callReservation.await(needed, ctx.executor(), this::waited);
+                    callReservation.await(neededBytes, ctx.executor(), this::onWaitEnded);
                     return true;
                 }
-                if (!callReservation.growTo(needed)) { // it cannot wait, so stalled calls give way at once
+                if (!callReservation.growTo(neededBytes)) { // it cannot wait, so stalled calls give way at once
                     return false;
                 }
             }
-            admitted();
+            onAdmitted();
             return true;
         }
 
         private boolean hold(List<HeldFrame> frames, ByteBuf data, boolean endStream) {
             // Reserving the whole window at once refuses a call at its start, not after it has waited.
-            long expected = Math.min(announcedBytes, ClientMemory.WINDOW_BYTES) + 8 * FRAME_OVERHEAD_BYTES;
-            if (!waitingReservation().growTo(baseBytes + Math.max(bufferedBytes, expected))) {
+            long expectedBytes = Math.min(declaredBytes, ClientMemory.WINDOW_BYTES) + 8 * FRAME_OVERHEAD_BYTES;
+            if (!waitingReservation().growTo(baseBytes + Math.max(bufferedBytes, expectedBytes))) {
                 return false;
             }
             frames.add(new HeldFrame(ByteBufUtil.getBytes(data), endStream));
             return true;
         }
 
-        private void admitted() throws Http2Exception {
+        private void onAdmitted() throws Http2Exception {
             if (waitingReservation != null) {
                 waitingReservation.release();
             }
-            if (announcedBytes > ClientMemory.WINDOW_BYTES) {
-                widenWindow(stream, announcedBytes);
+            if (declaredBytes > ClientMemory.WINDOW_BYTES) {
+                widenWindow(stream, declaredBytes);
             }
         }
 
-        private void waited(boolean admitted) {
-            var frames = held;
+        private void onWaitEnded(boolean admitted) {
+            var frames = heldFrames;
             if (frames == null) {
                 return; // the call has ended
             }
-            held = null;
+            heldFrames = null;
             if (!admitted || !callReservation.growTo(baseBytes + bufferedBytes)) {
-                refuse(stream);
+                reject(stream);
                 return;
             }
             try {
-                admitted();
+                onAdmitted();
                 for (var frame : frames) {
                     deliver(frame);
                 }
-            } catch (Http2Exception | RuntimeException broken) {
-                connection.onError(ctx, false, broken);
+            } catch (Http2Exception | RuntimeException e) {
+                connection.onError(ctx, false, e);
             }
             flushSoon();
         }
 
         private void deliver(HeldFrame frame) throws Http2Exception {
-            var open = connection.connection().stream(stream);
-            if (open != null && !open.isResetSent() && calls.containsKey(stream)) {
+            var http2Stream = connection.connection().stream(stream);
+            if (http2Stream != null && !http2Stream.isResetSent() && calls.containsKey(stream)) {
                 int bytes = receiver.receive(ctx, stream, Unpooled.wrappedBuffer(frame.data()), 0, frame.endStream());
-                boolean _ = connection.decoder().flowController().consumeBytes(open, bytes);
+                boolean _ = connection.decoder().flowController().consumeBytes(http2Stream, bytes);
             }
         }
 
-        void consumed(int length) {
+        void onConsumed(int length) {
             bufferedBytes -= FRAME_OVERHEAD_BYTES + length;
-            messages.shrinkTo(Math.max(0, bufferedBytes - FREE_STREAM_BYTES));
+            messageReservation.shrinkTo(Math.max(0, bufferedBytes - FREE_STREAM_BYTES));
         }
 
-        private void evicted() {
-            ctx.executor().execute(() -> refuse(stream));
+        private void onEvicted() {
+            ctx.executor().execute(() -> reject(stream));
         }
 
         void close() {
-            held = null;
+            heldFrames = null;
             if (waitingReservation != null) {
                 waitingReservation.release();
             }
             callReservation.close();
             if (kind == CallKind.STREAMING) {
-                messages.close();
+                messageReservation.close();
             }
         }
     }
 
     /// The data of one frame. Notifies a streaming call when grpc-java has consumed it. Confined to the event loop.
     private static final class FrameCopy extends UnpooledHeapByteBuf {
-        private final @Nullable Call streaming;
+        private final @Nullable Call streamingCall;
 
-        FrameCopy(int length, @Nullable Call streaming) {
+        FrameCopy(int length, @Nullable Call streamingCall) {
             super(UnpooledByteBufAllocator.DEFAULT, length, length);
-            this.streaming = streaming;
+            this.streamingCall = streamingCall;
         }
 
         @Override
         protected void deallocate() {
-            if (streaming != null) {
-                streaming.consumed(maxCapacity());
+            if (streamingCall != null) {
+                streamingCall.onConsumed(maxCapacity());
             }
             super.deallocate();
         }

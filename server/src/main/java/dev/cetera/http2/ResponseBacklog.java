@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// in flight; further calls are queued, up to a byte limit, so that a client that sends requests without reading cannot
 /// exhaust memory.
 ///
-/// Confined to the connection's event loop, except for [#changed].
+/// Confined to the connection's event loop, except for [#addUnsent].
 final class ResponseBacklog {
     /// The unsent bytes of one connection at which its calls are queued. The lower limit below applies once the
     /// total of all connections reaches [#TOTAL_UNSENT_THRESHOLD].
@@ -33,57 +33,58 @@ final class ResponseBacklog {
     private static final long TOTAL_UNSENT_THRESHOLD = ClientMemory.UNSENT_BYTES;
 
     private final RefusalLog refusals;
-    private final AtomicLong allUnsent;
-    private final AtomicLong unsent = new AtomicLong();
-    private final Queue<QueuedCall> waiting = new ArrayDeque<>();
-    private long waitingBytes;
+    private final AtomicLong totalUnsentBytes;
+    private final AtomicLong unsentBytes = new AtomicLong();
+    private final Queue<QueuedCall> queue = new ArrayDeque<>();
+    private long queuedBytes;
 
     /// A call that waits until there is capacity for its response.
     private record QueuedCall(ChunkedResponseSink.ScheduledCall call, long bytes) {}
 
     /// Creates the backlog of one connection.
     ///
-    /// @param allUnsent the response bytes that grpc-java buffers for all connections
-    ResponseBacklog(AtomicLong allUnsent, RefusalLog refusals) {
+    /// @param totalUnsentBytes the response bytes that grpc-java buffers for all connections
+    ResponseBacklog(AtomicLong totalUnsentBytes, RefusalLog refusals) {
         this.refusals = refusals;
-        this.allUnsent = allUnsent;
+        this.totalUnsentBytes = totalUnsentBytes;
     }
 
     /// Adjusts the number of unsent bytes. After a decrease, the caller must call [#drain].
-    void changed(int change) {
-        long now = unsent.addAndGet(change);
+    void addUnsent(int deltaBytes) {
+        long newUnsentBytes = unsentBytes.addAndGet(deltaBytes);
         // Only bytes above the per-connection allowance are added to the total. Most responses are sent immediately,
         // and counting them would make all event loops contend on one counter.
-        long delta = Math.max(0, now - UNSENT_ALLOWANCE_BYTES) - Math.max(0, now - change - UNSENT_ALLOWANCE_BYTES);
-        if (delta != 0) {
-            allUnsent.addAndGet(delta);
+        long totalDelta = Math.max(0, newUnsentBytes - UNSENT_ALLOWANCE_BYTES)
+                - Math.max(0, newUnsentBytes - deltaBytes - UNSENT_ALLOWANCE_BYTES);
+        if (totalDelta != 0) {
+            totalUnsentBytes.addAndGet(totalDelta);
         }
     }
 
     /// Returns whether the unsent bytes are far above the level at which calls are queued. That level is twice as high
     /// for a connection that has few itself. The caller then refuses a call, which this counts.
     boolean isOverloaded() {
-        int halves = unsent.get() < UNSENT_ALLOWANCE_BYTES ? 6 : 3;
-        if (allUnsent.get() <= TOTAL_UNSENT_THRESHOLD / 2 * halves) {
+        int thresholdHalves = unsentBytes.get() < UNSENT_ALLOWANCE_BYTES ? 6 : 3;
+        if (totalUnsentBytes.get() <= TOTAL_UNSENT_THRESHOLD / 2 * thresholdHalves) {
             return false;
         }
-        refusals.refused(allUnsent.get(), TOTAL_UNSENT_THRESHOLD);
+        refusals.recordRefusal(totalUnsentBytes.get(), TOTAL_UNSENT_THRESHOLD);
         return true;
     }
 
     /// Starts queued calls while there is capacity.
     void drain() {
-        while (!waiting.isEmpty() && hasCapacity()) {
-            var next = waiting.remove();
-            waitingBytes -= next.bytes();
-            allUnsent.addAndGet(-next.bytes());
+        while (!queue.isEmpty() && hasCapacity()) {
+            var next = queue.remove();
+            queuedBytes -= next.bytes();
+            totalUnsentBytes.addAndGet(-next.bytes());
             next.call().begin();
         }
     }
 
     /// Starts a call, or queues it if there is no capacity.
     void add(ChunkedResponseSink.ScheduledCall call) {
-        if (waiting.isEmpty() && hasCapacity()) {
+        if (queue.isEmpty() && hasCapacity()) {
             call.begin();
         } else {
             enqueue(call);
@@ -94,22 +95,22 @@ final class ResponseBacklog {
     /// toward the total of all connections. An empty queue accepts a call of any size.
     private void enqueue(ChunkedResponseSink.ScheduledCall call) {
         long bytes = CALL_BYTES + call.bytes();
-        long limit = allUnsent.get() < TOTAL_UNSENT_THRESHOLD ? MAX_QUEUED_BYTES : REDUCED_MAX_QUEUED_BYTES;
-        if (!waiting.isEmpty() && waitingBytes + bytes > limit) {
-            refusals.refused(waitingBytes, limit);
-            call.refuse();
+        long limit = totalUnsentBytes.get() < TOTAL_UNSENT_THRESHOLD ? MAX_QUEUED_BYTES : REDUCED_MAX_QUEUED_BYTES;
+        if (!queue.isEmpty() && queuedBytes + bytes > limit) {
+            refusals.recordRefusal(queuedBytes, limit);
+            call.reject();
             return;
         }
-        waitingBytes += bytes;
-        allUnsent.addAndGet(bytes);
-        waiting.add(new QueuedCall(call, bytes));
+        queuedBytes += bytes;
+        totalUnsentBytes.addAndGet(bytes);
+        queue.add(new QueuedCall(call, bytes));
     }
 
     /// Returns whether a call may start. This is always true for a connection with no unsent bytes, so queued calls
     /// cannot starve.
     private boolean hasCapacity() {
-        long connectionBytes = unsent.get();
+        long connectionBytes = unsentBytes.get();
         return connectionBytes < UNSENT_ALLOWANCE_BYTES
-                || (connectionBytes < MAX_UNSENT_BYTES && allUnsent.get() < TOTAL_UNSENT_THRESHOLD);
+                || (connectionBytes < MAX_UNSENT_BYTES && totalUnsentBytes.get() < TOTAL_UNSENT_THRESHOLD);
     }
 }

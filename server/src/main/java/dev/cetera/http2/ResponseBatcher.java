@@ -14,9 +14,9 @@ final class ResponseBatcher {
     private static final FastThreadLocal<ResponseBatcher> CURRENT = new FastThreadLocal<>();
 
     private final EventExecutor loop;
-    private final Queue<Runnable> ready = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     /// A single instance, so that a [BatchScope] can deduplicate it.
-    private final Runnable handOver = this::handOver;
+    private final Runnable scheduleSendTask = this::scheduleSend;
 
     private ResponseBatcher(EventExecutor loop) {
         this.loop = loop;
@@ -33,15 +33,15 @@ final class ResponseBatcher {
 
     /// Runs a send task on the event loop when the caller's batch ends. Tasks from one thread run in order.
     void add(Runnable task) {
-        ready.add(task);
+        tasks.add(task);
         if (Thread.currentThread() instanceof BatchScope batchScope) {
-            batchScope.atItsEnd(handOver);
+            batchScope.deferToBatchEnd(scheduleSendTask);
         } else {
-            handOver();
+            scheduleSend();
         }
     }
 
-    private void handOver() {
+    private void scheduleSend() {
         if (!loop.isShuttingDown()) {
             loop.execute(this::sendAll);
         }
@@ -49,12 +49,12 @@ final class ResponseBatcher {
 
     private void sendAll() {
         try {
-            for (var next = ready.poll(); next != null; next = ready.poll()) {
-                next.run();
+            for (var task = tasks.poll(); task != null; task = tasks.poll()) {
+                task.run();
             }
         } finally {
-            if (!ready.isEmpty()) {
-                handOver(); // a task threw; the remaining ones must still run
+            if (!tasks.isEmpty()) {
+                scheduleSend(); // a task threw; the remaining ones must still run
             }
         }
     }

@@ -1,11 +1,11 @@
 package dev.cetera.http2;
 
 import dev.cetera.http.HttpPipeline;
-import dev.cetera.http2.RequestAdmission.Verdict;
+import dev.cetera.http2.RequestAdmission.Decision;
 import dev.cetera.memory.Reservation;
 import dev.cetera.net.ConnectionDeadline;
 import dev.cetera.net.ConnectionLimit;
-import dev.cetera.net.ListenOptions.Serves;
+import dev.cetera.net.ListenOptions.ServedProtocols;
 import dev.cetera.rpc.ChunkedResponseSink;
 import dev.cetera.rpc.ClientConnection;
 import io.grpc.Attributes;
@@ -41,22 +41,22 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     private static final int MAX_SETTINGS = 10_000;
 
     private final GrpcHttp2ConnectionHandler connection;
-    private final ListenerContext lines;
+    private final ListenerContext listenerContext;
     private final @Nullable SSLSession session;
     private final Http2StreamWriter http2StreamWriter;
     private final Attributes attributes;
     private final IntObjectMap<HttpStreamChannel> httpStreams = new IntObjectHashMap<>();
-    private final ConnectionDeadline settings;
-    private final Serves serves;
-    private final PingPolicy pings;
+    private final ConnectionDeadline settingsDeadline;
+    private final ServedProtocols protocols;
+    private final PingPolicy pingPolicy;
 
     /// The deadlines of the calls that grpc-java handles, by [System#nanoTime]. grpc-java cancels an expired call
     /// asynchronously, and would still deliver requests until then.
     private final IntObjectMap<Long> deadlines = new IntObjectHashMap<>();
 
-    private int settingsRead;
+    private int settingsFrameCount;
     /// Null until the first request.
-    private @Nullable DirectCalls direct;
+    private @Nullable DirectCalls directCalls;
 
     /// Null until the first request.
     private @Nullable RequestAdmission admission;
@@ -64,33 +64,34 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     public StreamDemultiplexer(
             Channel channel,
             GrpcHttp2ConnectionHandler connection,
-            ListenerContext lines,
+            ListenerContext listenerContext,
             @Nullable SSLSession session,
-            Serves serves,
+            ServedProtocols protocols,
             long minPingNanos) {
         super(connection.decoder().frameListener());
-        this.http2StreamWriter = new Http2StreamWriter(connection, lines, this);
+        this.http2StreamWriter = new Http2StreamWriter(connection, listenerContext, this);
         this.attributes = attributes(channel, http2StreamWriter, session);
         this.connection = connection;
-        this.lines = lines;
-        this.serves = serves;
-        this.pings = new PingPolicy(minPingNanos);
+        this.listenerContext = listenerContext;
+        this.protocols = protocols;
+        this.pingPolicy = new PingPolicy(minPingNanos);
         this.session = session;
-        this.settings = new ConnectionDeadline(lines.times().firstBytesMillis());
+        this.settingsDeadline =
+                new ConnectionDeadline(listenerContext.timeouts().firstBytesMillis());
         connection.connection().addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
                 deadlines.remove(stream.id());
                 var httpStream = httpStreams.remove(stream.id());
                 if (httpStream != null) {
-                    httpStream.ended();
+                    httpStream.onStreamClosed();
                 }
-                http2StreamWriter.ended(stream.id());
-                if (direct != null) {
-                    direct.ended(stream.id());
+                http2StreamWriter.onStreamClosed(stream.id());
+                if (directCalls != null) {
+                    directCalls.endCall(stream.id());
                 }
                 if (admission != null) {
-                    admission.closed(stream.id());
+                    admission.onStreamClosed(stream.id());
                 }
             }
         });
@@ -114,17 +115,17 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     }
 
     /// Starts the timeout for the client's SETTINGS frame, which must follow the preface.
-    public void await(ChannelHandlerContext ctx) {
-        settings.start(ctx);
+    public void startSettingsDeadline(ChannelHandlerContext ctx) {
+        settingsDeadline.start(ctx);
     }
 
     @Override
-    public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings read) throws Http2Exception {
-        settings.stop();
-        if (++settingsRead > MAX_SETTINGS) {
+    public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings) throws Http2Exception {
+        settingsDeadline.stop();
+        if (++settingsFrameCount > MAX_SETTINGS) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS changes");
         }
-        super.onSettingsRead(ctx, read);
+        super.onSettingsRead(ctx, settings);
     }
 
     @Override
@@ -138,29 +139,34 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             int padding,
             boolean endStream)
             throws Http2Exception {
-        if (direct == null) {
-            direct = new DirectCalls(ctx, connection, lines.served(), attributes, http2StreamWriter);
-            admission = new RequestAdmission(ctx, connection, this, this::deliver, lines.memory());
-            ConnectionLimit.asked(ctx.channel());
+        if (directCalls == null) {
+            directCalls =
+                    new DirectCalls(ctx, connection, listenerContext.directServices(), attributes, http2StreamWriter);
+            admission = new RequestAdmission(ctx, connection, this, this::deliver, listenerContext.memory());
+            ConnectionLimit.markActive(ctx.channel());
         }
         var existing = httpStreams.get(streamId);
         if (existing != null) {
-            existing.trailers(endStream);
+            existing.onTrailers(endStream);
         } else if (isExpired(streamId)) {
             return; // trailers of an expired call
-        } else if (session == null || serves == Serves.GRPC || (serves == Serves.BOTH && isGrpc(headers))) {
+        } else if (session == null
+                || protocols == ServedProtocols.GRPC
+                || (protocols == ServedProtocols.BOTH && isGrpc(headers))) {
             if (admission != null && !admission.admit(streamId, headers, endStream)) {
                 return;
             }
             fallBackToGrpc(ctx, streamId);
-            if (endStream || !direct.claim(streamId, headers)) {
+            if (endStream || !directCalls.claim(streamId, headers)) {
                 delegateToGrpc(ctx, streamId, headers, endStream);
             }
         } else if (httpStreams.size() >= MAX_HTTP_STREAMS) {
             throw Http2Exception.streamError(streamId, Http2Error.REFUSED_STREAM, "too many concurrent requests");
         } else {
-            var handlers = HttpPipeline.behindTheCodec(
-                    lines.pages(), lines.front().get(), lines.times().requestMillis());
+            var handlers = HttpPipeline.handlersAfterCodec(
+                    listenerContext.router(),
+                    listenerContext.handlers().get(),
+                    listenerContext.timeouts().requestMillis());
             var httpStream = new HttpStreamChannel(ctx, connection, streamId, session, handlers);
             httpStreams.put(streamId, httpStream);
             httpStream.begin(headers, endStream);
@@ -169,7 +175,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
 
     /// Hands a stream over to grpc-java if the fast path had claimed it but cannot serve it.
     private void fallBackToGrpc(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
-        var headers = direct == null ? null : direct.unclaim(streamId);
+        var headers = directCalls == null ? null : directCalls.unclaim(streamId);
         if (headers != null) {
             delegateToGrpc(ctx, streamId, headers, false);
         }
@@ -183,13 +189,13 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
             deadlines.put(streamId, Long.valueOf(System.nanoTime() + timeoutNanos));
         }
         if (isExpired(streamId)) {
-            Objects.requireNonNull(direct).expire(streamId);
+            Objects.requireNonNull(directCalls).expire(streamId);
             return;
         }
-        Objects.requireNonNull(admission).delegated(streamId);
+        Objects.requireNonNull(admission).markDelegated(streamId);
         http2StreamWriter.begin(ctx, streamId);
         super.onHeadersRead(ctx, streamId, headers, 0, Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT, false, 0, endStream);
-        http2StreamWriter.begun();
+        http2StreamWriter.callStarted();
     }
 
     private boolean isExpired(int streamId) {
@@ -212,17 +218,17 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
-        var verdict = admission == null ? Verdict.ADMITTED : admission.admit(streamId, data, endOfStream);
-        return switch (verdict) {
+        var decision = admission == null ? Decision.ADMITTED : admission.admit(streamId, data, endOfStream);
+        return switch (decision) {
             case ADMITTED -> deliver(ctx, streamId, data, padding, endOfStream);
             case HELD -> padding;
-            case REFUSED -> data.readableBytes() + padding;
+            case REJECTED -> data.readableBytes() + padding;
         };
     }
 
     private int deliver(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
-        if (endOfStream && direct != null && direct.serve(streamId, data)) {
+        if (endOfStream && directCalls != null && directCalls.serve(streamId, data)) {
             return data.readableBytes() + padding;
         }
         if (!endOfStream && !data.isReadable()) {
@@ -230,7 +236,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
         }
         var httpStream = httpStreams.get(streamId);
         if (httpStream != null) {
-            return httpStream.data(data, endOfStream) + padding;
+            return httpStream.onData(data, endOfStream) + padding;
         }
         fallBackToGrpc(ctx, streamId);
         if (isExpired(streamId)) {
@@ -253,7 +259,7 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long errorCode) throws Http2Exception {
         var httpStream = httpStreams.remove(streamId);
         if (httpStream != null) {
-            httpStream.ended();
+            httpStream.onStreamClosed();
         }
         super.onRstStreamRead(ctx, streamId, errorCode);
     }
@@ -263,22 +269,22 @@ public final class StreamDemultiplexer extends Http2FrameListenerDecorator imple
     @Override
     public void onPingRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
         if (session == null) {
-            pings.onPing(ctx, connection.connection().numActiveStreams() > 0);
+            pingPolicy.onPing(ctx, connection.connection().numActiveStreams() > 0);
         }
         super.onPingRead(ctx, data);
     }
 
     @Override
-    public void beginAnswer(int stream) {
-        if (direct != null) {
-            direct.beginAnswer(stream);
+    public void beginResponse(int stream) {
+        if (directCalls != null) {
+            directCalls.beginResponse(stream);
         }
     }
 
     /// Cancels a call as if its client had reset the stream.
     @Override
-    public void forget(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
-        if (direct != null && direct.ended(streamId)) {
+    public void cancelCall(ChannelHandlerContext ctx, int streamId) throws Http2Exception {
+        if (directCalls != null && directCalls.endCall(streamId)) {
             return; // grpc-java does not know the call, and would only count the reset against the client
         }
         super.onRstStreamRead(ctx, streamId, Http2Error.CANCEL.code());

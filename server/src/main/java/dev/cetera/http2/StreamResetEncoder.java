@@ -23,7 +23,7 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
 
     /// Installs the encoder. Must be called after the handler is added to its pipeline, because the handler then
     /// installs itself as the lifecycle manager.
-    public static void takeOver(Http2ConnectionHandler handler) {
+    public static void install(Http2ConnectionHandler handler) {
         handler.encoder().lifecycleManager(new StreamResetEncoder(handler));
     }
 
@@ -36,7 +36,7 @@ public final class StreamResetEncoder implements Http2LifecycleManager {
                 // The limit of concurrent streams may be the very reason for the reset.
                 connection.remote().maxActiveStreams(Integer.MAX_VALUE);
                 var _ = connection.remote().createStream(streamId, false);
-            } catch (Http2Exception ending) {
+            } catch (Http2Exception e) {
                 // The connection accepts no more streams, and ignores frames on them.
             } finally {
                 connection.remote().maxActiveStreams(limit);

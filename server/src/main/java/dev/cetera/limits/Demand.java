@@ -26,7 +26,7 @@ final class Demand {
 
     private final Message request;
     private final Sizes sizes;
-    private int lookups;
+    private int lookupCount;
 
     Demand(Message request, Sizes sizes) {
         this.request = request;
@@ -79,7 +79,7 @@ final class Demand {
 
     private long currentSize(PutRequest put) {
         try {
-            return ++lookups > MAX_LOOKUPS ? KeySizes.ABSENT : sizes.current(put.getKey());
+            return ++lookupCount > MAX_LOOKUPS ? KeySizes.ABSENT : sizes.current(put.getKey());
         } catch (IOException _) {
             return KeySizes.ABSENT; // the store is closed or damaged, which stops the member
         }

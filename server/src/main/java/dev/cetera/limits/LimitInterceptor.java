@@ -31,54 +31,56 @@ import org.jspecify.annotations.Nullable;
 public final class LimitInterceptor implements RequestInterceptor, ChangeListener {
     private final Node node;
     private final KeySizes sizes;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private volatile List<Rule> rules = List.of();
     private volatile Map<ByteString, PrefixSize> prefixSizes = Map.of();
     private volatile Map<ByteString, V2PrefixSize> v2Sizes = Map.of();
 
     /// Creates an interceptor without limits. It must receive the store's changes before it is given any.
-    public LimitInterceptor(Node node, KeySizes sizes, LongSupplier nanos) {
+    public LimitInterceptor(Node node, KeySizes sizes, LongSupplier nanoClock) {
         this.node = node;
         this.sizes = sizes;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
     }
 
     /// Replaces the limits. Those that stay keep their state. A new prefix counts as empty until [#refresh].
-    void set(List<Limit> limits) {
-        var tracked = new HashMap<ByteString, PrefixSize>();
-        var trackedV2 = new HashMap<ByteString, V2PrefixSize>();
+    void setLimits(List<Limit> limits) {
+        var newPrefixSizes = new HashMap<ByteString, PrefixSize>();
+        var newV2Sizes = new HashMap<ByteString, V2PrefixSize>();
         for (var limit : limits) {
             if (limit.kind().isQuota()) {
-                tracked.computeIfAbsent(
+                newPrefixSizes.computeIfAbsent(
                         limit.scope().prefix(),
                         prefix -> prefixSizes.getOrDefault(prefix, new PrefixSize(prefix, sizes)));
-                trackedV2.computeIfAbsent(
+                newV2Sizes.computeIfAbsent(
                         limit.scope().prefix(), prefix -> v2Sizes.getOrDefault(prefix, new V2PrefixSize(prefix)));
             }
         }
-        var updated = new ArrayList<Rule>();
+        var newRules = new ArrayList<Rule>();
         for (var limit : limits) {
-            updated.add(rules.stream()
+            newRules.add(rules.stream()
                     .filter(rule -> rule.limit().equals(limit))
                     .findFirst()
-                    .orElseGet(() -> newRule(limit, tracked, trackedV2)));
+                    .orElseGet(() -> newRule(limit, newPrefixSizes, newV2Sizes)));
         }
-        prefixSizes = Map.copyOf(tracked);
-        v2Sizes = Map.copyOf(trackedV2);
-        rules = List.copyOf(updated);
+        prefixSizes = Map.copyOf(newPrefixSizes);
+        v2Sizes = Map.copyOf(newV2Sizes);
+        rules = List.copyOf(newRules);
     }
 
-    private Rule newRule(Limit limit, Map<ByteString, PrefixSize> tracked, Map<ByteString, V2PrefixSize> trackedV2) {
+    private Rule newRule(
+            Limit limit, Map<ByteString, PrefixSize> newPrefixSizes, Map<ByteString, V2PrefixSize> newV2Sizes) {
         return switch (limit.kind()) {
             case MAX_BYTES, MAX_KEYS ->
                 new Rule.Quota(
                         limit,
                         new LongAdder(),
-                        Objects.requireNonNull(tracked.get(limit.scope().prefix())),
-                        Objects.requireNonNull(trackedV2.get(limit.scope().prefix())));
-            case WRITES -> new Rule.WriteRate(limit, new LongAdder(), new TokenBucket(limit.max(), nanos.getAsLong()));
+                        Objects.requireNonNull(newPrefixSizes.get(limit.scope().prefix())),
+                        Objects.requireNonNull(newV2Sizes.get(limit.scope().prefix())));
+            case WRITES ->
+                new Rule.WriteRate(limit, new LongAdder(), new TokenBucket(limit.max(), nanoClock.getAsLong()));
             case READ_BYTES ->
-                new Rule.ReadRate(limit, new LongAdder(), new TokenBucket(limit.max(), nanos.getAsLong()));
+                new Rule.ReadRate(limit, new LongAdder(), new TokenBucket(limit.max(), nanoClock.getAsLong()));
         };
     }
 
@@ -92,12 +94,13 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
 
     @Override
     public @Nullable Status admit(ClientRequest request) {
-        var current = rules;
+        var currentRules = rules;
         // A caller without permission gets that error: it must neither learn about keys nor use up a rate.
-        if (current.isEmpty() || (node.asksWho() && !node.as(request.caller()).permits(request.message()))) {
+        if (currentRules.isEmpty()
+                || (node.isAuthEnabled() && !node.asCaller(request.caller()).permits(request.message()))) {
             return null;
         }
-        return admit(current, request.client(), demand(request));
+        return admit(currentRules, request.client(), demand(request));
     }
 
     @Override
@@ -105,24 +108,24 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
         return admit(
                 rules,
                 request.client(),
-                new Demand(request.equivalent(), node.v2().store().sizes()::current));
+                new Demand(request.equivalent(), node.v2().store().sizes()::sizeOf));
     }
 
     private Demand demand(ClientRequest request) {
-        return new Demand(request.message(), key -> sizes.current(key.toByteArray()));
+        return new Demand(request.message(), key -> sizes.currentSize(key.toByteArray()));
     }
 
-    private @Nullable Status admit(List<Rule> current, Client client, Demand demand) {
-        long now = nanos.getAsLong();
-        for (var rule : current) {
-            if (rule.limit().scope().includes(client) && rule.refuses(demand, now)) {
+    private @Nullable Status admit(List<Rule> currentRules, Client client, Demand demand) {
+        long now = nanoClock.getAsLong();
+        for (var rule : currentRules) {
+            if (rule.limit().scope().includes(client) && rule.rejects(demand, now)) {
                 rule.refusals().increment();
                 return Status.RESOURCE_EXHAUSTED.withDescription(Refusal.LIMIT_EXCEEDED + rule.limit());
             }
         }
-        for (var rule : current) {
+        for (var rule : currentRules) {
             if (rule.limit().scope().includes(client)) {
-                rule.admitted(demand, now);
+                rule.onAdmitted(demand, now);
             }
         }
         return null;
@@ -134,7 +137,7 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
             if (rule instanceof Rule.ReadRate rate
                     && rate.limit().scope().includes(request.client())
                     && demand(request).reads(rate.limit().scope())) {
-                rate.charge(request, nanos);
+                rate.charge(request, nanoClock);
             }
         }
     }
@@ -147,12 +150,12 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
     }
 
     @Override
-    public void v2NodeSent(Client client, V2Node sent) {
+    public void v2NodeSent(Client client, V2Node sentNode) {
         for (var rule : rules) {
             if (rule instanceof Rule.ReadRate(var limit, var _, var bucket)
                     && limit.scope().includes(client)
-                    && V2Sizes.key(sent.key()).startsWith(limit.scope().prefix())) {
-                bucket.take(V2Sizes.of(sent), nanos.getAsLong());
+                    && V2Sizes.key(sentNode.key()).startsWith(limit.scope().prefix())) {
+                bucket.take(V2Sizes.of(sentNode), nanoClock.getAsLong());
             }
         }
     }
@@ -163,14 +166,14 @@ public final class LimitInterceptor implements RequestInterceptor, ChangeListene
     }
 
     @Override
-    public void restart(long revision) {
-        prefixSizes.values().forEach(size -> size.restart(revision));
+    public void onResync(long revision) {
+        prefixSizes.values().forEach(size -> size.onResync(revision));
     }
 
-    public List<LimitMetrics.Use> uses() {
-        long now = nanos.getAsLong();
+    public List<LimitMetrics.Usage> uses() {
+        long now = nanoClock.getAsLong();
         return rules.stream()
-                .map(rule -> new LimitMetrics.Use(
+                .map(rule -> new LimitMetrics.Usage(
                         rule.limit().kind().field,
                         GoStrconv.escape(rule.limit().scope().prefix()),
                         rule.limit().scope().user(),

@@ -34,7 +34,7 @@ public final class LimitsFile {
     private static final int MAX_FILE_BYTES = 1 << 20;
     private static final int MAX_LIMITS = 256;
     private static final List<String> SELECTORS = List.of("prefix", "user", "address");
-    private static final List<String> MAXIMA =
+    private static final List<String> LIMIT_FIELDS =
             Stream.of(Limit.Kind.values()).map(kind -> kind.field).toList();
     private static final Pattern COUNT = Pattern.compile("[0-9]{1,18}");
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?) ?(?:([kKMGT])(i?))?B?");
@@ -76,14 +76,14 @@ public final class LimitsFile {
 
     static List<Limit> parse(Path path, String text) throws IOException {
         try {
-            return new LimitsFile(text).document();
-        } catch (MarkedYamlEngineException bad) {
-            var line = bad.getProblemMark().map(mark -> "line " + (mark.getLine() + 1) + ": ");
-            throw invalid(path, line.orElse("") + Log.shown(bad.getProblem()));
-        } catch (YamlEngineException | NumberFormatException bad) { // the latter for a truncated escape sequence
-            throw invalid(path, Log.shown(String.valueOf(bad.getMessage())));
-        } catch (InvalidException bad) {
-            throw invalid(path, String.valueOf(bad.getMessage()));
+            return new LimitsFile(text).parseDocument();
+        } catch (MarkedYamlEngineException e) {
+            var line = e.getProblemMark().map(mark -> "line " + (mark.getLine() + 1) + ": ");
+            throw invalid(path, line.orElse("") + Log.sanitize(e.getProblem()));
+        } catch (YamlEngineException | NumberFormatException e) { // the latter for a truncated escape sequence
+            throw invalid(path, Log.sanitize(String.valueOf(e.getMessage())));
+        } catch (InvalidException e) {
+            throw invalid(path, String.valueOf(e.getMessage()));
         }
     }
 
@@ -94,25 +94,25 @@ public final class LimitsFile {
     private static final class InvalidException extends Exception {
         private static final long serialVersionUID = 1;
 
-        InvalidException(Event at, String reason) {
-            super("line " + at.getStartMark().map(mark -> mark.getLine() + 1).orElse(1) + ": " + reason);
+        InvalidException(Event event, String reason) {
+            super("line " + event.getStartMark().map(mark -> mark.getLine() + 1).orElse(1) + ": " + reason);
         }
     }
 
     /// An empty file is invalid, because an editor may have truncated it just before it writes the new contents.
-    private List<Limit> document() throws InvalidException {
-        var top = "expected 'limits:' and a list; 'limits: []' sets no limits";
+    private List<Limit> parseDocument() throws InvalidException {
+        var topLevelError = "expected 'limits:' and a list; 'limits: []' sets no limits";
         for (var id : List.of(Event.ID.StreamStart, Event.ID.DocumentStart, Event.ID.MappingStart)) {
-            require(events.next(), id, top);
+            require(events.next(), id, topLevelError);
         }
         var key = events.next();
         if (!(key instanceof ScalarEvent scalar && scalar.getValue().equals("limits"))) {
-            throw new InvalidException(key, top);
+            throw new InvalidException(key, topLevelError);
         }
-        require(events.next(), Event.ID.SequenceStart, top);
+        require(events.next(), Event.ID.SequenceStart, topLevelError);
         for (var item = events.next(); item.getEventId() != Event.ID.SequenceEnd; item = events.next()) {
             require(item, Event.ID.MappingStart, "expected an entry such as '- prefix: /a/'");
-            addEntry(item, fields());
+            addEntry(item, parseFields());
         }
         for (var id : List.of(Event.ID.MappingEnd, Event.ID.DocumentEnd, Event.ID.StreamEnd)) {
             require(events.next(), id, "expected nothing after the list of limits");
@@ -126,15 +126,15 @@ public final class LimitsFile {
         }
     }
 
-    private Map<String, ScalarEvent> fields() throws InvalidException {
+    private Map<String, ScalarEvent> parseFields() throws InvalidException {
         var fields = new LinkedHashMap<String, ScalarEvent>();
         for (var key = events.next(); key.getEventId() != Event.ID.MappingEnd; key = events.next()) {
             var name = key instanceof ScalarEvent scalar ? scalar.getValue() : "";
-            if (!SELECTORS.contains(name) && !MAXIMA.contains(name)) {
+            if (!SELECTORS.contains(name) && !LIMIT_FIELDS.contains(name)) {
                 throw new InvalidException(
                         key,
                         "unknown field " + quote(name) + ", expected one of " + String.join(", ", SELECTORS) + ", "
-                                + String.join(", ", MAXIMA));
+                                + String.join(", ", LIMIT_FIELDS));
             }
             if (!(events.next() instanceof ScalarEvent value)
                     || (value.getValue().isEmpty() && (value.isPlain() || !name.equals("prefix")))) {
@@ -151,34 +151,34 @@ public final class LimitsFile {
         if (SELECTORS.stream().noneMatch(fields::containsKey)) {
             throw new InvalidException(entry, "the entry needs one of " + String.join(", ", SELECTORS));
         }
-        if (MAXIMA.stream().noneMatch(fields::containsKey)) {
-            throw new InvalidException(entry, "the entry needs one of " + String.join(", ", MAXIMA));
+        if (LIMIT_FIELDS.stream().noneMatch(fields::containsKey)) {
+            throw new InvalidException(entry, "the entry needs one of " + String.join(", ", LIMIT_FIELDS));
         }
         var scope = new Limit.Scope(
                 ByteString.copyFromUtf8(text(fields.get("prefix"))),
                 text(fields.get("user")),
-                address(fields.get("address")));
+                parseAddress(fields.get("address")));
         for (var kind : Limit.Kind.values()) {
             var value = fields.get(kind.field);
             if (value != null) {
-                add(value, new Limit(scope, kind, maximum(kind, value), value.getValue()));
+                add(value, new Limit(scope, kind, parseMaximum(kind, value), value.getValue()));
             }
         }
     }
 
-    private void add(Event at, Limit limit) throws InvalidException {
+    private void add(Event event, Limit limit) throws InvalidException {
         var scope = limit.scope();
         if (limit.kind().isQuota()
                 && !(scope.user().isEmpty() && scope.address().isEmpty())) {
             throw new InvalidException(
-                    at, limit.kind().field + " applies only to a prefix, because keys have no owner");
+                    event, limit.kind().field + " applies only to a prefix, because keys have no owner");
         }
         if (limits.stream()
                 .anyMatch(other -> other.kind() == limit.kind() && other.scope().equals(scope))) {
-            throw new InvalidException(at, "an earlier entry already sets this " + limit.kind().field);
+            throw new InvalidException(event, "an earlier entry already sets this " + limit.kind().field);
         }
         if (limits.size() == MAX_LIMITS) {
-            throw new InvalidException(at, "more than " + MAX_LIMITS + " limits");
+            throw new InvalidException(event, "more than " + MAX_LIMITS + " limits");
         }
         limits.add(limit);
     }
@@ -187,7 +187,7 @@ public final class LimitsFile {
         return value == null ? "" : value.getValue();
     }
 
-    private static String address(@Nullable ScalarEvent value) throws InvalidException {
+    private static String parseAddress(@Nullable ScalarEvent value) throws InvalidException {
         if (value == null) {
             return "";
         }
@@ -198,7 +198,7 @@ public final class LimitsFile {
         }
     }
 
-    private static long maximum(Limit.Kind kind, ScalarEvent value) throws InvalidException {
+    private static long parseMaximum(Limit.Kind kind, ScalarEvent value) throws InvalidException {
         var text = value.getValue();
         var size = SIZE.matcher(text);
         if (COUNT.matcher(text).matches()) {
@@ -224,6 +224,6 @@ public final class LimitsFile {
     }
 
     private static String quote(String text) {
-        return GoStrconv.quote(Log.shown(text));
+        return GoStrconv.quote(Log.sanitize(text));
     }
 }

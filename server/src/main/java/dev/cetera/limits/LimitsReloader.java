@@ -19,12 +19,12 @@ public final class LimitsReloader implements AutoCloseable {
     private final Thread thread;
 
     /// Why the last reload failed, or empty.
-    private volatile String failure = "";
+    private volatile String lastError = "";
 
     // Confined to the thread
 
-    private String applied;
-    private String lastRead;
+    private String appliedText;
+    private String lastReadText;
 
     /// Loads the limits and starts to watch the file.
     ///
@@ -32,15 +32,15 @@ public final class LimitsReloader implements AutoCloseable {
     public LimitsReloader(Path path, LimitInterceptor interceptor) throws IOException {
         this.path = path;
         this.interceptor = interceptor;
-        this.applied = LimitsFile.read(path);
-        this.lastRead = applied;
-        apply(applied);
+        this.appliedText = LimitsFile.read(path);
+        this.lastReadText = appliedText;
+        apply(appliedText);
         this.thread = Thread.ofPlatform().daemon().name("limits").start(this::run);
     }
 
     /// Returns false while the file differs from the limits in force because it is invalid.
     public boolean isValid() {
-        return failure.isEmpty();
+        return lastError.isEmpty();
     }
 
     private void run() {
@@ -58,35 +58,35 @@ public final class LimitsReloader implements AutoCloseable {
     private void reload() {
         try {
             var text = LimitsFile.read(path);
-            if (!text.equals(lastRead)) {
-                lastRead = text;
+            if (!text.equals(lastReadText)) {
+                lastReadText = text;
                 return;
             }
-            if (!text.equals(applied)) {
+            if (!text.equals(appliedText)) {
                 apply(text);
-                applied = text;
+                appliedText = text;
             }
-            failure = "";
-        } catch (IOException invalid) {
-            var reason = String.valueOf(invalid.getMessage());
-            if (!reason.equals(failure)) {
+            lastError = "";
+        } catch (IOException e) {
+            var reason = String.valueOf(e.getMessage());
+            if (!reason.equals(lastError)) {
                 LOG.error("cannot reload " + reason + "; keeping the previous limits");
             }
-            failure = reason;
+            lastError = reason;
         }
     }
 
     private void apply(String text) throws IOException {
         var limits = LimitsFile.parse(path, text);
-        interceptor.set(limits);
+        interceptor.setLimits(limits);
         LOG.info("loaded " + limits.size() + (limits.size() == 1 ? " limit" : " limits") + " from " + path);
     }
 
     private void refresh() {
         try {
             interceptor.refresh(() -> closed.getCount() == 0);
-        } catch (IOException failed) {
-            LOG.warning("cannot measure the prefixes that have a quota: " + failed.getMessage());
+        } catch (IOException e) {
+            LOG.warning("cannot measure the prefixes that have a quota: " + e.getMessage());
         }
     }
 

@@ -18,8 +18,8 @@ final class PrefixSize implements ChangeListener {
     record Size(long keys, long bytes) {
         static final Size ZERO = new Size(0, 0);
 
-        Size plus(long moreKeys, long moreBytes) {
-            return new Size(keys + moreKeys, bytes + moreBytes);
+        Size plus(long deltaKeys, long deltaBytes) {
+            return new Size(keys + deltaKeys, bytes + deltaBytes);
         }
     }
 
@@ -34,7 +34,7 @@ final class PrefixSize implements ChangeListener {
     private long baseRevision;
 
     @GuardedBy("this")
-    private Size change = Size.ZERO;
+    private Size delta = Size.ZERO;
 
     /// Whether changes were missed, so that a scan is needed.
     private volatile boolean stale = true;
@@ -45,7 +45,7 @@ final class PrefixSize implements ChangeListener {
     }
 
     synchronized Size get() {
-        return base.plus(change.keys, change.bytes);
+        return base.plus(delta.keys, delta.bytes);
     }
 
     /// Scans the prefix if that is needed. This object must already receive the changes.
@@ -61,9 +61,9 @@ final class PrefixSize implements ChangeListener {
                 keys++;
                 bytes += scan.size();
             }
-        } catch (IOException failed) {
+        } catch (IOException e) {
             stale = true;
-            throw failed;
+            throw e;
         }
         synchronized (this) {
             base = new Size(keys, bytes);
@@ -76,7 +76,7 @@ final class PrefixSize implements ChangeListener {
         var scan = sizes.scan(prefix.toByteArray());
         base = get();
         baseRevision = scan.revision();
-        change = Size.ZERO;
+        delta = Size.ZERO;
         return scan;
     }
 
@@ -88,8 +88,8 @@ final class PrefixSize implements ChangeListener {
                 var kv = events.get(sub).kv();
                 var key = kv.key();
                 if (UnsafeByteOperations.unsafeWrap(key).startsWith(prefix)) {
-                    long after = events.get(sub).type() == Event.Type.PUT ? kv.contentBytes() : KeySizes.ABSENT;
-                    add(changes.revision(), sizes.before(key, changes.revision(), sub), after);
+                    long newBytes = events.get(sub).type() == Event.Type.PUT ? kv.contentBytes() : KeySizes.ABSENT;
+                    add(changes.revision(), sizes.sizeBefore(key, changes.revision(), sub), newBytes);
                 }
             }
         } catch (IOException _) {
@@ -97,14 +97,14 @@ final class PrefixSize implements ChangeListener {
         }
     }
 
-    private synchronized void add(long revision, long before, long after) {
+    private synchronized void add(long revision, long oldBytes, long newBytes) {
         if (revision > baseRevision) {
-            change = change.plus(Long.signum(after) - Long.signum(before), after - before);
+            delta = delta.plus(Long.signum(newBytes) - Long.signum(oldBytes), newBytes - oldBytes);
         }
     }
 
     @Override
-    public void restart(long revision) {
+    public void onResync(long revision) {
         stale = true;
     }
 }

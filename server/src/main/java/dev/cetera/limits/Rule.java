@@ -21,10 +21,10 @@ sealed interface Rule {
     /// Returns the stored amount, or the amount of the last second.
     long used(long nowNanos);
 
-    boolean refuses(Demand demand, long nowNanos);
+    boolean rejects(Demand demand, long nowNanos);
 
     /// Charges a request that all rules have admitted.
-    default void admitted(Demand demand, long nowNanos) {}
+    default void onAdmitted(Demand demand, long nowNanos) {}
 
     /// `max-bytes` or `max-keys`. A request that adds nothing passes, even above the maximum.
     record Quota(Limit limit, LongAdder refusals, PrefixSize size, V2PrefixSize v2Size) implements Rule {
@@ -36,12 +36,12 @@ sealed interface Rule {
         }
 
         @Override
-        public boolean refuses(Demand demand, long nowNanos) {
+        public boolean rejects(Demand demand, long nowNanos) {
             var prefix = limit.scope().prefix();
-            long free = Math.max(0, limit.max() - used(nowNanos));
+            long remaining = Math.max(0, limit.max() - used(nowNanos));
             return limit.kind().countsBytes()
-                    ? demand.putBytes(prefix) > free && demand.newBytes(prefix) > free
-                    : demand.writes(prefix) > free && demand.newKeys(prefix) > free;
+                    ? demand.putBytes(prefix) > remaining && demand.newBytes(prefix) > remaining
+                    : demand.writes(prefix) > remaining && demand.newKeys(prefix) > remaining;
         }
     }
 
@@ -53,13 +53,13 @@ sealed interface Rule {
         }
 
         @Override
-        public boolean refuses(Demand demand, long nowNanos) {
+        public boolean rejects(Demand demand, long nowNanos) {
             var prefix = limit.scope().prefix();
             return demand.writes(prefix) > 0 && !bucket.hasToken(nowNanos) && !demand.onlyShrinks(prefix);
         }
 
         @Override
-        public void admitted(Demand demand, long nowNanos) {
+        public void onAdmitted(Demand demand, long nowNanos) {
             long writes = demand.writes(limit.scope().prefix());
             if (writes > 0 && bucket.hasToken(nowNanos)) { // writes that always pass must not build up a debt
                 bucket.take(writes, nowNanos);
@@ -75,27 +75,27 @@ sealed interface Rule {
         }
 
         @Override
-        public boolean refuses(Demand demand, long nowNanos) {
+        public boolean rejects(Demand demand, long nowNanos) {
             return demand.reads(limit.scope()) && !bucket.hasToken(nowNanos) && demand.isReadOnly();
         }
 
         /// Charges the key-values of a response that have the prefix, or all of it if the limit has no prefix.
-        void charge(ClientRequest request, LongSupplier nanos) {
+        void charge(ClientRequest request, LongSupplier nanoClock) {
             var prefix = limit.scope().prefix();
             if (prefix.isEmpty()) {
-                bucket.take(request.responseBytes(), nanos.getAsLong());
+                bucket.take(request.responseBytes(), nanoClock.getAsLong());
                 return;
             }
-            Consumer<List<KeyValue>> stored = kvs -> bucket.take(
+            Consumer<List<KeyValue>> chargeKvs = kvs -> bucket.take(
                     kvs.stream()
                             .filter(kv ->
                                     UnsafeByteOperations.unsafeWrap(kv.key()).startsWith(prefix))
-                            .mapToLong(KeyValue::listedBytes)
+                            .mapToLong(KeyValue::repeatedFieldBytes)
                             .sum(),
-                    nanos.getAsLong());
-            request.observeStreamed(stored);
+                    nanoClock.getAsLong());
+            request.observeStreamed(chargeKvs);
             if (request.response() instanceof RangeEncoder range) {
-                stored.accept(range.answer().kvs());
+                chargeKvs.accept(range.response().kvs());
             } else if (request.message() instanceof TxnRequest txn
                     && request.response() instanceof TxnResponse result) {
                 Operations.forEachExecuted(
@@ -104,9 +104,9 @@ sealed interface Rule {
                         (_, response) -> bucket.take(
                                 response.getResponseRange().getKvsList().stream()
                                         .filter(kv -> kv.getKey().startsWith(prefix))
-                                        .mapToLong(kv -> KeyValue.listedBytes(kv.getSerializedSize()))
+                                        .mapToLong(kv -> KeyValue.repeatedFieldBytes(kv.getSerializedSize()))
                                         .sum(),
-                                nanos.getAsLong()));
+                                nanoClock.getAsLong()));
             }
         }
     }

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 /// Limits a rate, with a burst of one second. A request passes while any token is left and may then incur a debt,
 /// because the size of a response is unknown at admission. Guarded by its own lock.
 final class TokenBucket {
-    private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+    private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final long perSecond;
 
@@ -14,7 +14,7 @@ final class TokenBucket {
     private double tokens;
 
     @GuardedBy("this")
-    private long refilledNanos;
+    private long lastRefillNanos;
 
     @GuardedBy("this")
     private long secondStartNanos;
@@ -28,7 +28,7 @@ final class TokenBucket {
     TokenBucket(long perSecond, long nowNanos) {
         this.perSecond = perSecond;
         this.tokens = (double) perSecond;
-        this.refilledNanos = nowNanos;
+        this.lastRefillNanos = nowNanos;
         this.secondStartNanos = nowNanos;
     }
 
@@ -51,16 +51,17 @@ final class TokenBucket {
 
     @GuardedBy("this")
     private void advance(long nowNanos) {
-        if (nowNanos - refilledNanos > 0) {
+        if (nowNanos - lastRefillNanos > 0) {
             tokens = Math.min(
-                    (double) perSecond, tokens + (double) (nowNanos - refilledNanos) * (double) perSecond / SECOND);
-            refilledNanos = nowNanos;
+                    (double) perSecond,
+                    tokens + (double) (nowNanos - lastRefillNanos) * (double) perSecond / NANOS_PER_SECOND);
+            lastRefillNanos = nowNanos;
         }
-        long seconds = (nowNanos - secondStartNanos) / SECOND;
+        long seconds = (nowNanos - secondStartNanos) / NANOS_PER_SECOND;
         if (seconds > 0) {
             takenLastSecond = seconds == 1 ? takenThisSecond : 0;
             takenThisSecond = 0;
-            secondStartNanos += seconds * SECOND;
+            secondStartNanos += seconds * NANOS_PER_SECOND;
         }
     }
 }

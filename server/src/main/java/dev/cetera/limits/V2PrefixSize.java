@@ -22,14 +22,14 @@ final class V2PrefixSize {
     private long baseIndex = -1;
 
     @GuardedBy("this")
-    private Size change = Size.ZERO;
+    private Size delta = Size.ZERO;
 
     V2PrefixSize(ByteString prefix) {
         this.prefix = prefix;
     }
 
     synchronized Size get() {
-        return base.plus(change.keys(), change.bytes());
+        return base.plus(delta.keys(), delta.bytes());
     }
 
     /// Scans the prefix if the store has changed.
@@ -42,21 +42,21 @@ final class V2PrefixSize {
             }
             base = get();
             baseIndex = sizes.index();
-            change = Size.ZERO;
+            delta = Size.ZERO;
         }
-        var found = new LongSummaryStatistics();
-        sizes.scan(prefix, found);
+        var totals = new LongSummaryStatistics();
+        sizes.scan(prefix, totals);
         synchronized (this) {
-            base = new Size(found.getCount(), found.getSum());
+            base = new Size(totals.getCount(), totals.getSum());
         }
     }
 
     synchronized void accept(V2Event event) {
         if (event.index() > baseIndex && V2Sizes.key(event.node().key()).startsWith(prefix)) {
             boolean deleted = event.action() == V2Action.DELETE || event.action() == V2Action.COMPARE_AND_DELETE;
-            long before = event.previous() == null ? 0 : V2Sizes.of(event.previous());
-            long after = deleted ? 0 : V2Sizes.of(event.node());
-            change = change.plus(Long.signum(after) - Long.signum(before), after - before);
+            long oldBytes = event.previous() == null ? 0 : V2Sizes.of(event.previous());
+            long newBytes = deleted ? 0 : V2Sizes.of(event.node());
+            delta = delta.plus(Long.signum(newBytes) - Long.signum(oldBytes), newBytes - oldBytes);
         }
     }
 }

@@ -21,8 +21,8 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
     private final String endpoint;
     private final String serverName;
     private final TlsDetector.HandlerFactory handlerFactory;
-    private final Queue<Object> pending = new ArrayDeque<>();
-    private boolean done;
+    private final Queue<Object> pendingMessages = new ArrayDeque<>();
+    private boolean decided;
 
     ClientCertVerifier(ServerTls tls, String endpoint, String serverName, TlsDetector.HandlerFactory handlerFactory) {
         this.tls = tls;
@@ -69,42 +69,42 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
         try {
             tls.admit(session, ctx.channel().remoteAddress());
             return null;
-        } catch (TlsException refused) {
-            return refused;
+        } catch (TlsException e) {
+            return e;
         }
     }
 
     private void decide(ChannelHandlerContext ctx, SSLSession session, @Nullable TlsException rejection) {
-        if (done || ctx.isRemoved()) {
+        if (decided || ctx.isRemoved()) {
             return;
         }
         if (rejection != null) {
             reject(ctx, rejection, session);
             return;
         }
-        done = true;
-        TlsState.begin(ctx.channel(), session);
+        decided = true;
+        TlsState.setSession(ctx.channel(), session);
         ctx.pipeline().addAfter(ctx.name(), null, handlerFactory.handler(session));
-        for (var message = pending.poll(); message != null; message = pending.poll()) {
+        for (var message = pendingMessages.poll(); message != null; message = pendingMessages.poll()) {
             ctx.fireChannelRead(message);
         }
         ctx.fireChannelReadComplete();
         ctx.pipeline().remove(this);
     }
 
-    private void reject(ChannelHandlerContext ctx, Throwable why, SSLSession session) {
-        if (!done) {
-            done = true;
-            TlsDetector.reject(ctx.channel(), endpoint, why, serverName, session);
+    private void reject(ChannelHandlerContext ctx, Throwable cause, SSLSession session) {
+        if (!decided) {
+            decided = true;
+            TlsDetector.reject(ctx.channel(), endpoint, cause, serverName, session);
         }
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (done) {
+        if (decided) {
             ReferenceCountUtil.release(message);
         } else {
-            pending.add(message);
+            pendingMessages.add(message);
         }
     }
 
@@ -116,8 +116,8 @@ final class ClientCertVerifier extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
-        pending.forEach(ReferenceCountUtil::release);
-        pending.clear();
+        pendingMessages.forEach(ReferenceCountUtil::release);
+        pendingMessages.clear();
     }
 
     @Override

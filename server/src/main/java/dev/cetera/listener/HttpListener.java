@@ -30,59 +30,59 @@ import java.util.concurrent.CompletableFuture;
 
 /// A listener that serves HTTP/1.1 only, used for metrics. Thread-safe.
 public final class HttpListener implements AutoCloseable {
-    private final Channel listening;
-    private final SocketAddress bound;
+    private final Channel serverChannel;
+    private final SocketAddress socketAddress;
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-    private final CompletableFuture<HttpRouter> opened = new CompletableFuture<>();
+    private final CompletableFuture<HttpRouter> routerFuture = new CompletableFuture<>();
 
-    private HttpListener(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts times)
+    private HttpListener(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts timeouts)
             throws BindFailure {
-        bound = address.socket();
-        var gate = new ConnectionGate(opened);
+        socketAddress = address.socket();
+        var gate = new ConnectionGate(routerFuture);
         var context = new ListenerContext(
                 "client",
                 gate,
-                () -> opened.getNow(null),
+                () -> routerFuture.getNow(null),
                 gate,
                 List::of,
-                times,
+                timeouts,
                 connections,
                 Connections.newGroup(),
                 eventLoops.limit(),
-                eventLoops.handshakes(),
+                eventLoops.handshakeExecutor(),
                 DirectServices.NONE,
-                eventLoops.unsent(),
+                eventLoops.unsentBytes(),
                 eventLoops.clientMemory());
         try {
-            SocketFiles.prepare(bound);
-        } catch (IOException failed) {
-            throw new BindFailure(SocketFiles.network(bound), address.shown(), failed);
+            SocketFiles.prepare(socketAddress);
+        } catch (IOException e) {
+            throw new BindFailure(SocketFiles.network(socketAddress), address.displayAddress(), e);
         }
         var bootstrap = new ServerBootstrap()
-                .group(eventLoops.acceptors(), eventLoops.workers())
-                .channel(eventLoops.channelType(bound))
-                .handler(context.limit())
+                .group(eventLoops.acceptors(), eventLoops.clientLoops())
+                .channel(eventLoops.channelType(socketAddress))
+                .handler(context.connectionLimit())
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
                         connections.add(channel);
                         channel.pipeline()
                                 .addLast(TlsDetector.of(
-                                        address.guard(), context, Protocols.HTTP_1, _ -> httpInitializer(context)));
+                                        address.security(), context, Protocols.HTTP_1, _ -> httpInitializer(context)));
                     }
                 });
-        if (bound instanceof InetSocketAddress) {
+        if (socketAddress instanceof InetSocketAddress) {
             bootstrap.option(ChannelOption.SO_REUSEADDR, true);
             if (address.options().reusePort()) {
-                bootstrap.option(EventLoops.reusePort(), true);
+                bootstrap.option(EventLoops.reusePortOption(), true);
             }
         }
-        var binding = bootstrap.bind(bound).awaitUninterruptibly();
-        var failure = binding.cause();
+        var bindFuture = bootstrap.bind(socketAddress).awaitUninterruptibly();
+        var failure = bindFuture.cause();
         if (failure != null) {
-            throw new BindFailure(SocketFiles.network(bound), address.shown(), failure);
+            throw new BindFailure(SocketFiles.network(socketAddress), address.displayAddress(), failure);
         }
-        listening = binding.channel();
+        serverChannel = bindFuture.channel();
     }
 
     /// Returns a handler that replaces itself with the HTTP pipeline.
@@ -90,9 +90,9 @@ public final class HttpListener implements AutoCloseable {
         return new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerAdded(ChannelHandlerContext ctx) {
-                context.heard().hold(ctx.channel());
+                context.readGate().hold(ctx.channel());
                 var handlers = HttpPipeline.handlers(
-                        context.pages(), List.of(), context.times().requestMillis());
+                        context.router(), List.of(), context.timeouts().requestMillis());
                 ctx.pipeline().addLast(new FirstByteTimeout(context));
                 for (var handler : handlers) {
                     ctx.pipeline().addLast(handler);
@@ -109,12 +109,12 @@ public final class HttpListener implements AutoCloseable {
 
         FirstByteTimeout(ListenerContext context) {
             this.context = context;
-            this.deadline = new ConnectionDeadline(context.times().firstBytesMillis());
+            this.deadline = new ConnectionDeadline(context.timeouts().firstBytesMillis());
         }
 
         @Override
         public void handlerAdded(ChannelHandlerContext ctx) {
-            deadline.startWhenOpen(context.heard(), ctx);
+            deadline.startWhenOpen(context.readGate(), ctx);
         }
 
         @Override
@@ -130,24 +130,24 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /// Binds an address; connections wait until [#serve].
-    public static HttpListener bind(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts times)
+    public static HttpListener bind(EventLoops eventLoops, MuxListener.Address address, ConnectionTimeouts timeouts)
             throws BindFailure {
-        return new HttpListener(eventLoops, address, times);
+        return new HttpListener(eventLoops, address, timeouts);
     }
 
     public void serve(HttpRouter router) {
-        opened.complete(router);
+        routerFuture.complete(router);
     }
 
     /// Returns the bound address.
     public SocketAddress address() {
-        return listening.localAddress();
+        return serverChannel.localAddress();
     }
 
     @Override
     public void close() {
-        listening.close().awaitUninterruptibly();
+        serverChannel.close().awaitUninterruptibly();
         connections.close().awaitUninterruptibly();
-        SocketFiles.remove(bound);
+        SocketFiles.remove(socketAddress);
     }
 }

@@ -18,7 +18,7 @@ final class LazyGzip implements Decompressor {
     @Override
     public InputStream decompress(InputStream compressed) {
         return new FilterInputStream(compressed) {
-            private InputStream opened() throws IOException {
+            private InputStream gzipStream() throws IOException {
                 if (!(in instanceof GZIPInputStream)) {
                     in = new GZIPInputStream(in);
                 }
@@ -27,17 +27,17 @@ final class LazyGzip implements Decompressor {
 
             @Override
             public int read() throws IOException {
-                return opened().read();
+                return gzipStream().read();
             }
 
             @Override
-            public int read(byte[] into, int offset, int length) throws IOException {
-                return opened().read(into, offset, length);
+            public int read(byte[] buffer, int offset, int length) throws IOException {
+                return gzipStream().read(buffer, offset, length);
             }
 
             @Override
             public long skip(long count) throws IOException {
-                return opened().skip(count);
+                return gzipStream().skip(count);
             }
         };
     }

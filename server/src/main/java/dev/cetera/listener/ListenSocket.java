@@ -36,11 +36,11 @@ final class ListenSocket {
     /// Occupies a fixed TCP port with a [StartupPort]. Port 0, which no client knows in advance, and a Unix socket
     /// listen at once.
     synchronized void reserve() throws BindFailure {
-        if (address.socket() instanceof InetSocketAddress fixed && fixed.getPort() != 0) {
+        if (address.socket() instanceof InetSocketAddress inetAddress && inetAddress.getPort() != 0) {
             try {
-                reservation = StartupPort.open(fixed, address.options().reusePort(), StartupPort.REFUSAL);
-            } catch (IOException failed) {
-                throw failure(failed);
+                reservation = StartupPort.open(inetAddress, address.options().reusePort(), StartupPort.REFUSAL_PERIOD);
+            } catch (IOException e) {
+                throw bindFailure(e);
             }
         } else {
             listen();
@@ -57,8 +57,8 @@ final class ListenSocket {
             SocketFiles.prepare(address.socket());
             var _ = server.start();
             listening = true;
-        } catch (IOException failed) {
-            throw failure(failed);
+        } catch (IOException e) {
+            throw bindFailure(e);
         }
     }
 
@@ -80,7 +80,7 @@ final class ListenSocket {
         }
     }
 
-    private BindFailure failure(IOException cause) {
-        return new BindFailure(SocketFiles.network(address.socket()), address.shown(), cause);
+    private BindFailure bindFailure(IOException cause) {
+        return new BindFailure(SocketFiles.network(address.socket()), address.displayAddress(), cause);
     }
 }

@@ -81,29 +81,30 @@ public final class MuxListener implements AutoCloseable {
     private static final long RESPONSE_FLUSH_MILLIS = 1000;
 
     /// The default minimum ping interval of etcd's gRPC library.
-    private static final long LIBRARY_MIN_TIME_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final long DEFAULT_MIN_PING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private static final KeepAlive NO_PINGS = new KeepAlive(0, 0, 0);
 
     private final List<ListenSocket> sockets;
     private final List<Server> servers;
-    private final List<SocketAddress> files;
-    private final CompletableFuture<HttpRouter> opened;
+    private final List<SocketAddress> socketFiles;
+    private final CompletableFuture<HttpRouter> routerFuture;
     private final DeferredRegistry services;
     /// The HTTP/1.1 connections, which gRPC does not track or close.
-    private final ChannelGroup plain;
-    private final ChannelGroup grpc;
+    private final ChannelGroup httpConnections;
+    private final ChannelGroup grpcConnections;
 
     /// An address to bind, together with its configured text.
-    public record Address(SocketAddress socket, String shown, ListenerSecurity guard, ListenOptions options) {
+    public record Address(
+            SocketAddress socket, String displayAddress, ListenerSecurity security, ListenOptions options) {
         /// Creates an address with the default options.
-        public Address(SocketAddress socket, String shown, ListenerSecurity guard) {
-            this(socket, shown, guard, ListenOptions.DEFAULT);
+        public Address(SocketAddress socket, String displayAddress, ListenerSecurity security) {
+            this(socket, displayAddress, security, ListenOptions.DEFAULT);
         }
 
         /// Creates an address without TLS.
-        public Address(SocketAddress socket, String shown) {
-            this(socket, shown, ListenerSecurity.NONE);
+        public Address(SocketAddress socket, String displayAddress) {
+            this(socket, displayAddress, ListenerSecurity.NONE);
         }
     }
 
@@ -119,16 +120,16 @@ public final class MuxListener implements AutoCloseable {
 
         private static final Response NOT_JOINED = Response.error(503, "the member has not joined its cluster yet");
 
-        /// Returns the router that serves the peer port until `later` completes.
-        public HttpRouter router(CompletableFuture<HttpRouter> later, Supplier<Version> release) {
-            HttpRouter.Handler others = switch (this) {
+        /// Returns the router that serves the peer port until `routerFuture` completes.
+        public HttpRouter router(CompletableFuture<HttpRouter> routerFuture, Supplier<Version> release) {
+            HttpRouter.Handler defaultHandler = switch (this) {
                 case REFUSE -> (_, reply) -> reply.accept(NOT_JOINED);
                 case WAIT ->
                     (request, reply) -> {
-                        var _ = later.thenAccept(router -> router.serve(request, reply));
+                        var _ = routerFuture.thenAccept(router -> router.serve(request, reply));
                     };
             };
-            return new HttpRouter(Map.of("/version", VersionEndpoint.undecided(release), "/", others));
+            return new HttpRouter(Map.of("/version", VersionEndpoint.undecided(release), "/", defaultHandler));
         }
     }
 
@@ -136,35 +137,35 @@ public final class MuxListener implements AutoCloseable {
             List<Address> addresses,
             List<ListenSocket> sockets,
             ListenerContext context,
-            CompletableFuture<HttpRouter> opened,
+            CompletableFuture<HttpRouter> routerFuture,
             DeferredRegistry services) {
         this.sockets = sockets;
         this.servers = sockets.stream().map(ListenSocket::server).toList();
-        this.files = addresses.stream()
+        this.socketFiles = addresses.stream()
                 .map(Address::socket)
                 .filter(address -> !(address instanceof InetSocketAddress))
                 .toList();
-        this.plain = context.plain();
-        this.grpc = context.grpc();
-        this.opened = opened;
+        this.httpConnections = context.httpConnections();
+        this.grpcConnections = context.grpcConnections();
+        this.routerFuture = routerFuture;
         this.services = services;
     }
 
     /// Binds all client addresses. Until [#listen] or [#serve], a fixed TCP port is a [dev.cetera.net.StartupPort].
     ///
     /// @param maxMessageBytes the maximum request size; the services reject larger requests
-    /// @param front see [#forMembers]
+    /// @param frontHandlers see [#forPeers]
     public static MuxListener forClients(
             EventLoops eventLoops,
             List<Address> addresses,
             int maxMessageBytes,
             KeepAlive keepAlive,
             Metrics metrics,
-            Supplier<List<ChannelHandler>> front,
-            ConnectionTimeouts times)
+            Supplier<List<ChannelHandler>> frontHandlers,
+            ConnectionTimeouts timeouts)
             throws BindFailure {
         var traffic = new Traffic(metrics.server.clientReceivedBytes, metrics.server.clientSentBytes);
-        return forClients(eventLoops, addresses, maxMessageBytes, keepAlive, traffic, front, times);
+        return forClients(eventLoops, addresses, maxMessageBytes, keepAlive, traffic, frontHandlers, timeouts);
     }
 
     /// Byte counters for gRPC messages.
@@ -177,34 +178,34 @@ public final class MuxListener implements AutoCloseable {
             int maxMessageBytes,
             KeepAlive keepAlive,
             Traffic traffic,
-            Supplier<List<ChannelHandler>> front,
-            ConnectionTimeouts times)
+            Supplier<List<ChannelHandler>> frontHandlers,
+            ConnectionTimeouts timeouts)
             throws BindFailure {
-        var opened = new CompletableFuture<HttpRouter>();
+        var routerFuture = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
-        var gate = new ConnectionGate(opened);
+        var gate = new ConnectionGate(routerFuture);
         var context = new ListenerContext(
                 "client",
                 gate,
-                () -> opened.getNow(null),
+                () -> routerFuture.getNow(null),
                 gate,
-                front,
-                times,
+                frontHandlers,
+                timeouts,
                 Connections.newGroup(),
                 Connections.newGroup(),
                 eventLoops.limit(),
-                eventLoops.handshakes(),
+                eventLoops.handshakeExecutor(),
                 new DirectServices(services, traffic.received()::add, traffic.sent()::add),
-                eventLoops.unsent(),
+                eventLoops.unsentBytes(),
                 eventLoops.clientMemory());
-        var bytes = new Bytes(traffic);
+        var tracerFactory = new ByteCountingTracerFactory(traffic);
         var sockets = bind(
                 addresses,
                 ListenSocket::reserve,
                 address -> builder(eventLoops, address, maxMessageBytes, keepAlive, context, services)
-                        .workerEventLoopGroup(eventLoops.workers())
-                        .addStreamTracerFactory(bytes));
-        return new MuxListener(addresses, sockets, context, opened, services);
+                        .workerEventLoopGroup(eventLoops.clientLoops())
+                        .addStreamTracerFactory(tracerFactory));
+        return new MuxListener(addresses, sockets, context, routerFuture, services);
     }
 
     /// Binds all peer addresses. Until [#serve], gRPC connections wait and HTTP/1.1 requests follow
@@ -212,40 +213,40 @@ public final class MuxListener implements AutoCloseable {
     ///
     /// @param maxMessageBytes the maximum gRPC request size; the services reject larger requests
     /// @param startupPolicy how HTTP/1.1 requests are handled before the member has started
-    /// @param front creates each connection's handlers between the HTTP codec and the router; they see every
-    ///     request as it arrives, and either handle it, without a time limit, or pass it on
-    public static MuxListener forMembers(
+    /// @param frontHandlers creates each connection's handlers between the HTTP codec and the router; they see
+    ///     every request as it arrives, and either handle it, without a time limit, or pass it on
+    public static MuxListener forPeers(
             EventLoops eventLoops,
             List<Address> addresses,
             int maxMessageBytes,
             StartupPolicy startupPolicy,
             Supplier<Version> release,
-            Supplier<List<ChannelHandler>> front,
-            ConnectionTimeouts times)
+            Supplier<List<ChannelHandler>> frontHandlers,
+            ConnectionTimeouts timeouts)
             throws BindFailure {
-        var opened = new CompletableFuture<HttpRouter>();
+        var routerFuture = new CompletableFuture<HttpRouter>();
         var services = new DeferredRegistry();
-        var first = startupPolicy.router(opened, release);
+        var startupRouter = startupPolicy.router(routerFuture, release);
         var context = new ListenerContext(
                 "peer",
-                new ConnectionGate(CompletableFuture.completedFuture(first)),
-                () -> opened.getNow(first),
-                new ConnectionGate(opened),
-                front,
-                times,
+                new ConnectionGate(CompletableFuture.completedFuture(startupRouter)),
+                () -> routerFuture.getNow(startupRouter),
+                new ConnectionGate(routerFuture),
+                frontHandlers,
+                timeouts,
                 Connections.newGroup(),
                 Connections.newGroup(),
-                eventLoops.membersLimit(),
-                eventLoops.membersHandshakes(),
+                eventLoops.peerLimit(),
+                eventLoops.peerHandshakeExecutor(),
                 DirectServices.uncounted(services),
-                eventLoops.unsent(),
+                eventLoops.unsentBytes(),
                 eventLoops.peerMemory());
         var sockets = bind(
                 addresses,
                 ListenSocket::listen,
                 address -> builder(eventLoops, address, maxMessageBytes, NO_PINGS, context, services)
-                        .workerEventLoopGroup(eventLoops.members()));
-        return new MuxListener(addresses, sockets, context, opened, services);
+                        .workerEventLoopGroup(eventLoops.peerLoops()));
+        return new MuxListener(addresses, sockets, context, routerFuture, services);
     }
 
     /// Returns a server builder with everything configured except the worker event loops.
@@ -256,16 +257,16 @@ public final class MuxListener implements AutoCloseable {
             KeepAlive keepAlive,
             ListenerContext context,
             DeferredRegistry services) {
-        long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : LIBRARY_MIN_TIME_NANOS;
+        long minPingNanos = keepAlive.minTimeNanos() > 0 ? keepAlive.minTimeNanos() : DEFAULT_MIN_PING_INTERVAL_NANOS;
         var credentials =
                 InternalNettyServerCredentials.create(ProtocolDetector.negotiator(context, address, minPingNanos));
-        var channels = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
+        var channelFactory = new ReflectiveChannelFactory<ServerChannel>(eventLoops.channelType(address.socket()));
         var builder = NettyServerBuilder.forAddress(address.socket(), credentials)
                 .bossEventLoopGroup(eventLoops.acceptors())
                 .channelFactory(() -> {
-                    var listening = channels.newChannel();
-                    listening.pipeline().addLast(context.limit());
-                    return listening;
+                    var serverChannel = channelFactory.newChannel();
+                    serverChannel.pipeline().addLast(context.connectionLimit());
+                    return serverChannel;
                 })
                 .withOption(ChannelOption.SO_BACKLOG, BACKLOG)
                 .directExecutor()
@@ -280,9 +281,9 @@ public final class MuxListener implements AutoCloseable {
         if (address.socket() instanceof InetSocketAddress) {
             builder.withOption(ChannelOption.SO_REUSEADDR, true);
             if (address.options().reusePort()) {
-                builder.withOption(EventLoops.reusePort(), true);
+                builder.withOption(EventLoops.reusePortOption(), true);
             }
-            EventLoops.probing().forEach(option -> builder.withChildOption(option, TCP_KEEPALIVE_SECONDS));
+            EventLoops.keepAliveOptions().forEach(option -> builder.withChildOption(option, TCP_KEEPALIVE_SECONDS));
         } else {
             builder.withChildOption(ChannelOption.SO_KEEPALIVE, null); // Netty would warn of it for each connection
         }
@@ -306,10 +307,10 @@ public final class MuxListener implements AutoCloseable {
                 sockets.add(socket); // before binding, because gRPC retains every built server until it is shut down
                 binding.bind(socket);
             }
-        } catch (BindFailure failed) {
+        } catch (BindFailure e) {
             sockets.forEach(ListenSocket::shutdown);
             sockets.forEach(socket -> socket.server().shutdownNow());
-            throw failed;
+            throw e;
         }
         return List.copyOf(sockets);
     }
@@ -335,7 +336,7 @@ public final class MuxListener implements AutoCloseable {
     /// Serves the waiting connections and all later ones.
     public void serve(HandlerRegistry registry, HttpRouter router) throws BindFailure {
         services.registry = registry;
-        opened.complete(router);
+        routerFuture.complete(router);
         listen();
     }
 
@@ -350,7 +351,7 @@ public final class MuxListener implements AutoCloseable {
 
     /// Aborts the current connections, and with them their streams, without waiting. Clients may connect again.
     public void disconnect() {
-        for (var connections : List.of(grpc, plain)) {
+        for (var connections : List.of(grpcConnections, httpConnections)) {
             connections.forEach(connection -> connection.eventLoop().execute(() -> Connections.abort(connection)));
         }
     }
@@ -358,19 +359,19 @@ public final class MuxListener implements AutoCloseable {
     /// Stops accepting connections and calls, waits for in-flight unary calls, and then aborts the rest. Streams
     /// are not awaited because they may never end.
     ///
-    /// @param ending supplies the number of in-flight unary calls
-    public void drain(long graceMillis, LongSupplier ending) throws InterruptedException {
+    /// @param callsInFlight supplies the number of in-flight unary calls
+    public void drain(long graceMillis, LongSupplier callsInFlight) throws InterruptedException {
         sockets.forEach(ListenSocket::shutdown);
-        plain.forEach(GracefulCloseHandler::leave);
-        var plainEnded = plain.newCloseFuture();
+        httpConnections.forEach(GracefulCloseHandler::closeWhenIdle);
+        var httpClosed = httpConnections.newCloseFuture();
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(graceMillis);
         for (var server : servers) {
-            while (ending.getAsLong() > 0
+            while (callsInFlight.getAsLong() > 0
                     && System.nanoTime() < deadline
                     && !server.awaitTermination(POLL_MILLIS, TimeUnit.MILLISECONDS)) {}
         }
-        while (ending.getAsLong() > 0 && System.nanoTime() < deadline && !plainEnded.await(POLL_MILLIS)) {}
-        var _ = plainEnded.await(RESPONSE_FLUSH_MILLIS);
+        while (callsInFlight.getAsLong() > 0 && System.nanoTime() < deadline && !httpClosed.await(POLL_MILLIS)) {}
+        var _ = httpClosed.await(RESPONSE_FLUSH_MILLIS);
         close();
     }
 
@@ -379,10 +380,10 @@ public final class MuxListener implements AutoCloseable {
         sockets.forEach(ListenSocket::shutdown); // first, so that aborted clients cannot reconnect
         // Abort the connections, because gRPC would end each stream with a code that clients take for their own
         // cancellation.
-        Connections.abortAll(grpc);
+        Connections.abortAll(grpcConnections);
         servers.forEach(Server::shutdownNow);
-        plain.close().awaitUninterruptibly();
-        files.forEach(SocketFiles::remove);
+        httpConnections.close().awaitUninterruptibly();
+        socketFiles.forEach(SocketFiles::remove);
     }
 
     /// A registry for services that are created only after the port is bound. Thread-safe.
@@ -391,22 +392,22 @@ public final class MuxListener implements AutoCloseable {
 
         @Override
         public List<ServerServiceDefinition> getServices() {
-            var known = registry;
-            return known == null ? List.of() : known.getServices();
+            var delegate = registry;
+            return delegate == null ? List.of() : delegate.getServices();
         }
 
         @Override
         public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
-            var known = registry;
-            return known == null ? null : known.lookupMethod(methodName, authority);
+            var delegate = registry;
+            return delegate == null ? null : delegate.lookupMethod(methodName, authority);
         }
     }
 
     /// Counts message bytes. The tracer is stateless, so one instance serves all calls.
-    private static final class Bytes extends ServerStreamTracer.Factory {
+    private static final class ByteCountingTracerFactory extends ServerStreamTracer.Factory {
         private final ServerStreamTracer tracer;
 
-        Bytes(Traffic traffic) {
+        ByteCountingTracerFactory(Traffic traffic) {
             tracer = new ServerStreamTracer() {
                 @Override
                 public void inboundUncompressedSize(long bytes) {

@@ -6,7 +6,7 @@ import dev.cetera.http2.ListenerContext;
 import dev.cetera.http2.StreamDemultiplexer;
 import dev.cetera.http2.StreamResetEncoder;
 import dev.cetera.net.ConnectionDeadline;
-import dev.cetera.net.ListenOptions.Serves;
+import dev.cetera.net.ListenOptions.ServedProtocols;
 import dev.cetera.tls.ServerTls.Protocols;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -33,26 +33,26 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private static final Class<?> NEGOTIATION_EVENT =
             InternalProtocolNegotiationEvent.getDefault().getClass();
 
-    private final GrpcHttp2ConnectionHandler grpc;
+    private final GrpcHttp2ConnectionHandler grpcHandler;
     private final ListenerContext context;
     private final @Nullable SSLSession session;
-    private final Serves serves;
+    private final ServedProtocols protocols;
     private final long minPingNanos;
     private final ConnectionDeadline deadline;
     private boolean decided;
 
     private ProtocolDetector(
-            GrpcHttp2ConnectionHandler grpc,
+            GrpcHttp2ConnectionHandler grpcHandler,
             ListenerContext context,
             @Nullable SSLSession session,
-            Serves serves,
+            ServedProtocols protocols,
             long minPingNanos) {
-        this.serves = serves;
+        this.protocols = protocols;
         this.minPingNanos = minPingNanos;
-        this.grpc = grpc;
+        this.grpcHandler = grpcHandler;
         this.context = context;
         this.session = session;
-        this.deadline = new ConnectionDeadline(context.times().firstBytesMillis());
+        this.deadline = new ConnectionDeadline(context.timeouts().firstBytesMillis());
     }
 
     /// Returns a replacement for gRPC's protocol negotiator.
@@ -65,13 +65,13 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             }
 
             @Override
-            public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+            public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpcHandler) {
                 return TlsDetector.of(
-                        address.guard(),
+                        address.security(),
                         context,
                         Protocols.HTTP_1_AND_2,
                         session -> new ProtocolDetector(
-                                grpc, context, session, address.options().serves(), minPingNanos));
+                                grpcHandler, context, session, address.options().protocols(), minPingNanos));
             }
 
             @Override
@@ -88,8 +88,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        context.heard().hold(ctx.channel());
-        deadline.startWhenOpen(context.heard(), ctx);
+        context.readGate().hold(ctx.channel());
+        deadline.startWhenOpen(context.readGate(), ctx);
     }
 
     @Override
@@ -104,62 +104,63 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (decided) {
             return;
         }
-        int seen = Math.min(in.readableBytes(), PREFACE.length);
-        for (int i = 0; i < seen; i++) {
+        int prefixLength = Math.min(in.readableBytes(), PREFACE.length);
+        for (int i = 0; i < prefixLength; i++) {
             if (in.getByte(in.readerIndex() + i) != PREFACE[i]) {
-                decide();
-                becomeHttp(ctx);
+                markDecided();
+                switchToHttp(ctx);
                 return;
             }
         }
-        if (seen == PREFACE.length) {
-            decide();
-            if (serves == Serves.HTTP && session == null) {
+        if (prefixLength == PREFACE.length) {
+            markDecided();
+            if (protocols == ServedProtocols.HTTP && session == null) {
                 var _ = ctx.close(); // cleartext HTTP/2 is for gRPC only
-            } else if (context.calls().isOpen()) {
-                becomeGrpc(ctx);
+            } else if (context.grpcGate().isOpen()) {
+                switchToGrpc(ctx);
             } else {
-                context.calls().hold(ctx.channel());
-                context.calls().whenOpen(ctx.channel(), () -> becomeGrpc(ctx));
+                context.grpcGate().hold(ctx.channel());
+                context.grpcGate().whenOpen(ctx.channel(), () -> switchToGrpc(ctx));
             }
         }
     }
 
-    private void decide() {
+    private void markDecided() {
         decided = true;
         deadline.stop();
     }
 
-    private void becomeGrpc(ChannelHandlerContext ctx) {
+    private void switchToGrpc(ChannelHandlerContext ctx) {
         if (ctx.isRemoved()) {
             return; // the connection closed while waiting
         }
-        context.grpc().add(ctx.channel());
-        var streamDemultiplexer = new StreamDemultiplexer(ctx.channel(), grpc, context, session, serves, minPingNanos);
-        grpc.decoder().frameListener(streamDemultiplexer);
-        streamDemultiplexer.await(ctx);
-        ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
+        context.grpcConnections().add(ctx.channel());
+        var streamDemultiplexer =
+                new StreamDemultiplexer(ctx.channel(), grpcHandler, context, session, protocols, minPingNanos);
+        grpcHandler.decoder().frameListener(streamDemultiplexer);
+        streamDemultiplexer.startSettingsDeadline(ctx);
+        ctx.pipeline().addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpcHandler));
         ctx.fireUserEventTriggered(InternalProtocolNegotiationEvent.withAttributes(
                 InternalProtocolNegotiationEvent.getDefault(), streamDemultiplexer.attributes()));
-        StreamResetEncoder.takeOver(grpc);
+        StreamResetEncoder.install(grpcHandler);
         ctx.pipeline().addAfter(ctx.name(), null, new IdleStreamFilter());
         ctx.pipeline().remove(this); // forwards the buffered bytes
     }
 
-    private void becomeHttp(ChannelHandlerContext ctx) {
-        if (serves == Serves.GRPC) {
+    private void switchToHttp(ChannelHandlerContext ctx) {
+        if (protocols == ServedProtocols.GRPC) {
             var _ = ctx.close();
             return;
         }
-        context.plain().add(ctx.channel());
-        grpc.notifyUnused(); // otherwise gRPC would close it on shutdown, possibly mid-response
+        context.httpConnections().add(ctx.channel());
+        grpcHandler.notifyUnused(); // otherwise gRPC would close it on shutdown, possibly mid-response
         var pipeline = ctx.pipeline();
         // Remove gRPC's handlers, which would buffer all writes until negotiation completes.
         while (!ctx.equals(pipeline.lastContext())) {
             pipeline.removeLast();
         }
         var handlers = HttpPipeline.handlers(
-                context.pages(), context.front().get(), context.times().requestMillis());
+                context.router(), context.handlers().get(), context.timeouts().requestMillis());
         for (var handler : handlers.reversed()) {
             pipeline.addAfter(ctx.name(), null, handler);
         }

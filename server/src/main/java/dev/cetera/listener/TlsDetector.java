@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 final class TlsDetector extends ByteToMessageDecoder {
     private static final Log LOG = Log.of("embed");
     /// The TLS record type of a handshake.
-    private static final int HANDSHAKE = 22;
+    private static final int HANDSHAKE_RECORD_TYPE = 22;
 
     private final ServerTls tls;
-    private final ListenerSecurity.Clear clear;
+    private final ListenerSecurity.Cleartext plaintextPolicy;
     private final ListenerContext context;
     private final Protocols protocols;
     private final HandlerFactory handlerFactory;
@@ -48,16 +48,16 @@ final class TlsDetector extends ByteToMessageDecoder {
 
     private TlsDetector(
             ServerTls tls,
-            ListenerSecurity.Clear clear,
+            ListenerSecurity.Cleartext plaintextPolicy,
             ListenerContext context,
             Protocols protocols,
             HandlerFactory handlerFactory) {
         this.tls = tls;
         this.protocols = protocols;
-        this.clear = clear;
+        this.plaintextPolicy = plaintextPolicy;
         this.context = context;
         this.handlerFactory = handlerFactory;
-        this.deadline = new ConnectionDeadline(context.times().firstBytesMillis());
+        this.deadline = new ConnectionDeadline(context.timeouts().firstBytesMillis());
     }
 
     /// Returns the first handler for a new connection.
@@ -69,13 +69,13 @@ final class TlsDetector extends ByteToMessageDecoder {
         var tls = listenerSecurity.tls();
         return tls == null
                 ? handlerFactory.handler(null)
-                : new TlsDetector(tls, listenerSecurity.clear(), context, protocols, handlerFactory);
+                : new TlsDetector(tls, listenerSecurity.cleartext(), context, protocols, handlerFactory);
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        context.heard().hold(ctx.channel());
-        deadline.startWhenOpen(context.heard(), ctx);
+        context.readGate().hold(ctx.channel());
+        deadline.startWhenOpen(context.readGate(), ctx);
     }
 
     @Override
@@ -93,21 +93,25 @@ final class TlsDetector extends ByteToMessageDecoder {
         decided = true;
         deadline.stop();
         var pipeline = ctx.pipeline();
-        if (in.getByte(in.readerIndex()) == HANDSHAKE) {
+        if (in.getByte(in.readerIndex()) == HANDSHAKE_RECORD_TYPE) {
             // Skip the handshake tasks of connections that closed while queued, so that they do not delay others.
-            Executor whileOpen = task -> context.handshakes().execute(() -> {
+            Executor handshakeExecutor = task -> context.handshakeExecutor().execute(() -> {
                 if (ctx.channel().isOpen()) {
                     task.run();
                 }
             });
-            ConnectionLimit.secured(ctx.channel());
+            ConnectionLimit.markTls(ctx.channel());
             var handler = tls.newHandler(
-                    ctx.alloc(), protocols, whileOpen, context.times().firstBytesMillis());
-            var verifier = new ClientCertVerifier(tls, context.endpoint(), ServerNames.requested(in), handlerFactory);
+                    ctx.alloc(),
+                    protocols,
+                    handshakeExecutor,
+                    context.timeouts().firstBytesMillis());
+            var verifier =
+                    new ClientCertVerifier(tls, context.endpoint(), ServerNames.requestedName(in), handlerFactory);
             pipeline.addAfter(ctx.name(), null, verifier);
             pipeline.addAfter(ctx.name(), null, handler);
             pipeline.remove(this); // forwards the buffered bytes
-        } else if (clear == ListenerSecurity.Clear.SERVED) {
+        } else if (plaintextPolicy == ListenerSecurity.Cleartext.SERVED) {
             pipeline.addAfter(ctx.name(), null, handlerFactory.handler(null));
             pipeline.remove(this);
         } else {
@@ -117,14 +121,14 @@ final class TlsDetector extends ByteToMessageDecoder {
     }
 
     static void reject(
-            Channel channel, String endpoint, Throwable why, String serverName, @Nullable SSLSession session) {
-        var remote = Connections.remoteAddress(channel);
+            Channel channel, String endpoint, Throwable cause, String serverName, @Nullable SSLSession session) {
+        var remoteAddress = Connections.remoteAddress(channel);
         LOG.info(
-                HandshakeErrors.line(remote, why, serverName, session),
+                HandshakeErrors.rejectionLogLine(remoteAddress, cause, serverName, session),
                 LogEvent.of("rejected connection on " + endpoint + " endpoint")
-                        .with("remote-addr", remote)
+                        .with("remote-addr", remoteAddress)
                         .with("server-name", serverName)
-                        .with("error", HandshakeErrors.of(why)));
+                        .with("error", HandshakeErrors.of(cause)));
         var _ = channel.close();
     }
 

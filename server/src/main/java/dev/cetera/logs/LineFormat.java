@@ -27,11 +27,12 @@ final class LineFormat extends Formatter {
         this.linePrefix = linePrefix;
     }
 
-    static LineFormat withTimes(ZoneId zone) {
-        var time = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS").withZone(zone);
+    static LineFormat withTimestamps(ZoneId zone) {
+        var timeFormat =
+                DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS").withZone(zone);
         return new LineFormat(
                 /* journal= */ false,
-                record -> time.format(record.getInstant()) + " "
+                record -> timeFormat.format(record.getInstant()) + " "
                         + LogLevel.of(record.getLevel().intValue()).letter() + " | ");
     }
 

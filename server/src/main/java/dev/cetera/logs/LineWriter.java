@@ -21,7 +21,7 @@ import java.util.logging.LogRecord;
 final class LineWriter extends Handler {
     /// The queue capacity. It absorbs the burst of a startup or an election, and takes under a megabyte at 100
     /// bytes a line.
-    private static final int QUEUE = 8192;
+    private static final int QUEUE_CAPACITY = 8192;
 
     /// A placeholder origin for records whose format does not show the caller.
     private final Throwable noOrigin = new Throwable();
@@ -29,48 +29,48 @@ final class LineWriter extends Handler {
     private sealed interface Item {
         record Line(LogRecord record, Throwable origin) implements Item {}
 
-        record Flush(CountDownLatch done) implements Item {}
+        record Flush(CountDownLatch flushed) implements Item {}
     }
 
     private final List<LogOutput> outputs;
-    private final LineFormat text;
-    private final StructuredFormat structured = new StructuredFormat(ZoneId.systemDefault());
-    private final BlockingQueue<Item> queue = new ArrayBlockingQueue<>(QUEUE);
-    private final LongAdder dropped = new LongAdder();
-    private final CountDownLatch released = new CountDownLatch(1);
+    private final LineFormat textFormat;
+    private final StructuredFormat structuredFormat = new StructuredFormat(ZoneId.systemDefault());
+    private final BlockingQueue<Item> queue = new ArrayBlockingQueue<>(QUEUE_CAPACITY);
+    private final LongAdder droppedLines = new LongAdder();
+    private final CountDownLatch formatDecided = new CountDownLatch(1);
     /// The outputs whose last write failed. Confined to the "log" thread.
-    private final Set<LogOutput> failing = new HashSet<>();
+    private final Set<LogOutput> failingOutputs = new HashSet<>();
     private final Thread thread;
     private volatile Format format;
 
     /// Starts the thread.
     ///
-    /// @param hold how long lines wait for the first call of [#format] or [#flush]
-    LineWriter(List<LogOutput> outputs, LineFormat text, Format format, Duration hold) {
+    /// @param maxHold how long lines wait for the first call of [#setFormat] or [#flush]
+    LineWriter(List<LogOutput> outputs, LineFormat textFormat, Format format, Duration maxHold) {
         noOrigin.setStackTrace(new StackTraceElement[0]);
         this.outputs = List.copyOf(outputs);
-        this.text = text;
+        this.textFormat = textFormat;
         this.format = format;
-        this.thread = Thread.ofPlatform().name("log").daemon(true).start(() -> work(hold));
+        this.thread = Thread.ofPlatform().name("log").daemon(true).start(() -> run(maxHold));
     }
 
     /// Sets the format of all lines that have not been written yet.
-    void format(Format next) {
-        format = next;
-        released.countDown();
+    void setFormat(Format newFormat) {
+        format = newFormat;
+        formatDecided.countDown();
     }
 
     @Override
     public void publish(LogRecord record) {
-        if (MutedThreads.includeThisThread()) {
+        if (MutedThreads.isCurrentThreadMuted()) {
             return; // a library's line
         }
         if (!isLoggable(record)) {
             return;
         }
-        var origin = format == Format.TEXT && released.getCount() == 0 ? noOrigin : new Throwable();
+        var origin = format == Format.TEXT && formatDecided.getCount() == 0 ? noOrigin : new Throwable();
         if (!queue.offer(new Item.Line(record, origin))) {
-            dropped.increment();
+            droppedLines.increment();
         }
     }
 
@@ -80,13 +80,13 @@ final class LineWriter extends Handler {
         if (Thread.currentThread() == thread) {
             return;
         }
-        released.countDown();
-        var done = new CountDownLatch(1);
+        formatDecided.countDown();
+        var flushed = new CountDownLatch(1);
         try {
-            if (queue.offer(new Item.Flush(done), 1, TimeUnit.SECONDS)) {
-                boolean _ = done.await(1, TimeUnit.SECONDS);
+            if (queue.offer(new Item.Flush(flushed), 1, TimeUnit.SECONDS)) {
+                boolean _ = flushed.await(1, TimeUnit.SECONDS);
             }
-        } catch (InterruptedException stopped) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -96,10 +96,10 @@ final class LineWriter extends Handler {
         flush();
     }
 
-    private void work(Duration hold) {
+    private void run(Duration maxHold) {
         try {
-            boolean _ = released.await(hold.toNanos(), TimeUnit.NANOSECONDS);
-            released.countDown();
+            boolean _ = formatDecided.await(maxHold.toNanos(), TimeUnit.NANOSECONDS);
+            formatDecided.countDown();
             while (true) {
                 var batch = new ArrayList<Item>();
                 batch.add(queue.take());
@@ -117,12 +117,12 @@ final class LineWriter extends Handler {
         for (var item : batch) {
             switch (item) {
                 case Item.Line(var record, var origin) -> lines.add(line(record, origin));
-                case Item.Flush(var done) -> flushes.add(done);
+                case Item.Flush(var flushed) -> flushes.add(flushed);
             }
         }
-        long lost = dropped.sumThenReset();
-        if (lost > 0) {
-            lines.add(warning(lost + " log lines were dropped because the output is too slow"));
+        long droppedCount = droppedLines.sumThenReset();
+        if (droppedCount > 0) {
+            lines.add(warning(droppedCount + " log lines were dropped because the output is too slow"));
         }
         if (!lines.isEmpty()) {
             outputs.forEach(output -> write(output, lines));
@@ -135,10 +135,10 @@ final class LineWriter extends Handler {
     private void write(LogOutput output, List<LogOutput.Line> lines) {
         try {
             output.write(lines);
-            failing.remove(output);
-        } catch (IOException failed) {
-            if (failing.add(output)) {
-                System.err.print(warning("failed to write the log (" + failed.getMessage() + ")")
+            failingOutputs.remove(output);
+        } catch (IOException e) {
+            if (failingOutputs.add(output)) {
+                System.err.print(warning("failed to write the log (" + e.getMessage() + ")")
                         .text());
             }
         }
@@ -155,9 +155,9 @@ final class LineWriter extends Handler {
         return new LogOutput.Line(
                 priority,
                 switch (format) {
-                    case TEXT -> text.format(record);
-                    case JSON -> text.withPriority(priority, structured.json(record, origin));
-                    case CONSOLE -> text.withPriority(priority, structured.console(record, origin));
+                    case TEXT -> textFormat.format(record);
+                    case JSON -> textFormat.withPriority(priority, structuredFormat.json(record, origin));
+                    case CONSOLE -> textFormat.withPriority(priority, structuredFormat.console(record, origin));
                 });
     }
 }

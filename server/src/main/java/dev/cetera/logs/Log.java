@@ -30,8 +30,8 @@ public final class Log {
     }
 
     /// Sanitizes a client-supplied name or key for logging by truncating it and replacing control characters.
-    public static String shown(String chosen) {
-        var truncated = chosen.length() <= MAX_NAME_CHARS ? chosen : chosen.substring(0, MAX_NAME_CHARS) + "...";
+    public static String sanitize(String text) {
+        var truncated = text.length() <= MAX_NAME_CHARS ? text : text.substring(0, MAX_NAME_CHARS) + "...";
         return truncated.replaceAll("\\p{Cc}", "?");
     }
 
@@ -40,11 +40,11 @@ public final class Log {
     }
 
     /// Logs a bug, with its stack trace.
-    public void critical(String text, Throwable bug) {
+    public void critical(String text, Throwable error) {
         var record = new EventRecord(LogLevel.CRITICAL.level(), text, null);
         record.setLoggerName(logger.getName());
-        record.setThrown(bug);
-        if (!MutedThreads.includeThisThread()) {
+        record.setThrown(error);
+        if (!MutedThreads.isCurrentThreadMuted()) {
             logger.log(record);
         }
     }
@@ -67,9 +67,9 @@ public final class Log {
 
     /// Logs `text` in the text format, or `event` in the structured formats.
     public void log(LogLevel level, String text, @Nullable LogEvent event) {
-        Level known = level.level();
-        if (logger.isLoggable(known) && !MutedThreads.includeThisThread()) {
-            var record = new EventRecord(known, text, event);
+        Level julLevel = level.level();
+        if (logger.isLoggable(julLevel) && !MutedThreads.isCurrentThreadMuted()) {
+            var record = new EventRecord(julLevel, text, event);
             record.setLoggerName(logger.getName());
             logger.log(record);
         }

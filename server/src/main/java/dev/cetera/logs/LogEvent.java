@@ -51,7 +51,7 @@ public final class LogEvent {
     }
 
     public LogEvent withDuration(String name, long nanos) {
-        return with(name, GoDuration.text(nanos));
+        return with(name, GoDuration.format(nanos));
     }
 
     private LogEvent withJson(String name, String json) {

@@ -51,9 +51,9 @@ public enum LogLevel {
 
     /// Returns the level for a numeric value, which is the same in `java.util.logging` and [System.Logger].
     static LogLevel of(int number) {
-        for (var known : values()) {
-            if (number >= known.level.intValue()) {
-                return known;
+        for (var candidate : values()) {
+            if (number >= candidate.level.intValue()) {
+                return candidate;
             }
         }
         return TRACE;

@@ -23,7 +23,7 @@ public final class Logs {
     private final LineWriter writer;
     /// Strong references to the configured loggers. The log manager holds loggers weakly, so their levels would
     /// otherwise be lost.
-    final Set<Logger> kept = new HashSet<>();
+    final Set<Logger> retainedLoggers = new HashSet<>();
 
     private Logs(LineWriter writer) {
         this.writer = writer;
@@ -31,7 +31,7 @@ public final class Logs {
 
     /// The consumer of the log output.
     public enum Reader {
-        ANYBODY,
+        PLAIN,
         /// systemd's journal.
         JOURNAL
     }
@@ -55,65 +55,65 @@ public final class Logs {
 
     /// Replaces the root logger's handlers with one that writes to all of `outputs`.
     ///
-    /// @param hold how long lines are held for the first call of [#format], if the format is only a guess
-    public static Logs install(List<LogOutput> outputs, Reader reader, Format format, Duration hold) {
+    /// @param maxHold how long lines are held for the first call of [#setFormat], if the format is only a guess
+    public static Logs install(List<LogOutput> outputs, Reader reader, Format format, Duration maxHold) {
         LogManager.getLogManager().reset();
-        var text = switch (reader) {
-            case ANYBODY -> LineFormat.withTimes(ZoneId.systemDefault());
+        var textFormat = switch (reader) {
+            case PLAIN -> LineFormat.withTimestamps(ZoneId.systemDefault());
             case JOURNAL -> LineFormat.forJournal();
         };
-        var logs = new Logs(new LineWriter(outputs, text, format, hold));
+        var logs = new Logs(new LineWriter(outputs, textFormat, format, maxHold));
         var root = Logger.getLogger("");
         root.addHandler(logs.writer);
-        logs.level(LogLevel.INFO);
+        logs.setLevel(LogLevel.INFO);
         return logs;
     }
 
     /// Sets the format, including for buffered lines.
-    public void format(Format format) {
-        writer.format(format);
+    public void setFormat(Format format) {
+        writer.setFormat(format);
     }
 
     /// Sets the level of all loggers without a level of their own.
-    public synchronized void level(LogLevel level) {
+    public synchronized void setLevel(LogLevel level) {
         Logger.getLogger("").setLevel(level.level());
         boolean debug = level.level().intValue() <= LogLevel.DEBUG.level().intValue();
-        JDK.forEach(name -> keep(name).setLevel(debug ? Level.INFO : level.level()));
+        JDK.forEach(name -> retainLogger(name).setLevel(debug ? Level.INFO : level.level()));
         for (var name : LIBRARIES) {
-            keep(name).setLevel(debug ? Level.INFO : Level.SEVERE);
+            retainLogger(name).setLevel(debug ? Level.INFO : Level.SEVERE);
         }
     }
 
     /// Sets levels by package, such as `etcdserver=WARNING,raft=DEBUG`; `*` sets the default level.
     ///
     /// @return an error message if the text is invalid, in which case nothing is set, or null
-    public synchronized @Nullable String packageLevels(String text) {
+    public synchronized @Nullable String setPackageLevels(String text) {
         record Setting(String name, LogLevel level) {}
         var settings = new ArrayList<Setting>();
         for (var part : text.split(",", -1)) {
-            int equals = part.indexOf('=');
-            if (equals < 0 || part.indexOf('=', equals + 1) >= 0) {
+            int equalsIndex = part.indexOf('=');
+            if (equalsIndex < 0 || part.indexOf('=', equalsIndex + 1) >= 0) {
                 return "oddly structured `pkg=level` option: " + part;
             }
-            var level = LogLevel.parse(part.substring(equals + 1));
+            var level = LogLevel.parse(part.substring(equalsIndex + 1));
             if (level == null) {
-                return "couldn't parse log level " + part.substring(equals + 1);
+                return "couldn't parse log level " + part.substring(equalsIndex + 1);
             }
-            settings.add(new Setting(part.substring(0, equals), level));
+            settings.add(new Setting(part.substring(0, equalsIndex), level));
         }
         for (var setting : settings) {
             if (setting.name.equals("*")) {
-                level(setting.level);
+                setLevel(setting.level);
             } else {
-                keep(setting.name).setLevel(setting.level.level());
+                retainLogger(setting.name).setLevel(setting.level.level());
             }
         }
         return null;
     }
 
-    private Logger keep(String name) {
+    private Logger retainLogger(String name) {
         var logger = Logger.getLogger(name);
-        kept.add(logger);
+        retainedLoggers.add(logger);
         return logger;
     }
 

@@ -7,24 +7,24 @@ package dev.cetera.logs;
 public final class MutedThreads implements AutoCloseable {
     private static final InheritableThreadLocal<MutedThreads> CURRENT = new InheritableThreadLocal<>();
 
-    private volatile boolean open = true;
+    private volatile boolean active = true;
 
     private MutedThreads() {}
 
     /// Mutes the calling thread and its future descendants.
-    public static MutedThreads fromThisThread() {
+    public static MutedThreads muteCurrentThread() {
         var muted = new MutedThreads();
         CURRENT.set(muted);
         return muted;
     }
 
-    static boolean includeThisThread() {
+    static boolean isCurrentThreadMuted() {
         var muted = CURRENT.get();
-        return muted != null && muted.open;
+        return muted != null && muted.active;
     }
 
     @Override
     public void close() {
-        open = false;
+        active = false;
     }
 }

@@ -46,7 +46,7 @@ public final class RotatingFile implements LogOutput {
     private final String extension;
     private final Policy policy;
     private final Clock clock;
-    private final DateTimeFormatter stamp;
+    private final DateTimeFormatter timestampFormat;
     private final Executor cleaner;
     private @Nullable OutputStream out;
     private long size;
@@ -67,11 +67,11 @@ public final class RotatingFile implements LogOutput {
         this.extension = dot < 0 ? "" : name.substring(dot);
         this.policy = policy;
         this.clock = clock;
-        this.stamp = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT)
+        this.timestampFormat = DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT)
                 .withZone(clock.getZone());
         this.cleaner = cleaner;
         var _ = open();
-        cleaner.execute(this::clean);
+        cleaner.execute(this::cleanUpBackups);
     }
 
     private OutputStream open() throws IOException {
@@ -91,15 +91,15 @@ public final class RotatingFile implements LogOutput {
     }
 
     /// Closes the file if another program, such as logrotate, has renamed or deleted it, and notices a truncation.
-    private void followPath() throws IOException {
+    private void checkExternalRotation() throws IOException {
         var file = out;
         if (file == null) {
             return;
         }
         try {
-            var named = Files.readAttributes(path, BasicFileAttributes.class);
-            if (Objects.equals(named.fileKey(), fileKey)) {
-                size = named.size();
+            var attributes = Files.readAttributes(path, BasicFileAttributes.class);
+            if (Objects.equals(attributes.fileKey(), fileKey)) {
+                size = attributes.size();
                 return;
             }
         } catch (NoSuchFileException _) {
@@ -115,7 +115,7 @@ public final class RotatingFile implements LogOutput {
 
     @Override
     public void write(List<Line> lines) throws IOException {
-        followPath();
+        checkExternalRotation();
         for (var line : lines) {
             var bytes = line.text().getBytes(StandardCharsets.UTF_8);
             var file = open();
@@ -141,12 +141,12 @@ public final class RotatingFile implements LogOutput {
         // Keep the names distinct if two rotations fall in the same millisecond.
         lastRotation = Instant.ofEpochMilli(Math.max(clock.millis(), lastRotation.toEpochMilli() + 1));
         if (Files.exists(path)) {
-            Files.move(path, path.resolveSibling(stem + stamp.format(lastRotation) + extension));
+            Files.move(path, path.resolveSibling(stem + timestampFormat.format(lastRotation) + extension));
         }
-        cleaner.execute(this::clean);
+        cleaner.execute(this::cleanUpBackups);
     }
 
-    private synchronized void clean() {
+    private synchronized void cleanUpBackups() {
         try {
             int retained = 0;
             for (var backup : backupsNewestFirst()) {
@@ -158,8 +158,8 @@ public final class RotatingFile implements LogOutput {
                     compress(backup.path());
                 }
             }
-        } catch (IOException failed) {
-            LOG.warning("failed to clean up old log files (" + failed.getMessage() + ")");
+        } catch (IOException e) {
+            LOG.warning("failed to clean up old log files (" + e.getMessage() + ")");
         }
     }
 
@@ -184,7 +184,7 @@ public final class RotatingFile implements LogOutput {
             return null;
         }
         try {
-            return stamp.parse(name.substring(stem.length(), name.length() - suffix.length()), Instant::from);
+            return timestampFormat.parse(name.substring(stem.length(), name.length() - suffix.length()), Instant::from);
         } catch (DateTimeParseException _) {
             return null;
         }
@@ -192,16 +192,16 @@ public final class RotatingFile implements LogOutput {
 
     /// Compresses a file, keeping the original until the archive is complete.
     private static void compress(Path file) throws IOException {
-        var partial = Path.of(file + GZIP + ".tmp");
-        Files.deleteIfExists(partial);
-        createPrivate(partial);
+        var tempFile = Path.of(file + GZIP + ".tmp");
+        Files.deleteIfExists(tempFile);
+        createPrivate(tempFile);
         try {
-            try (var archive = new GZIPOutputStream(Files.newOutputStream(partial))) {
+            try (var archive = new GZIPOutputStream(Files.newOutputStream(tempFile))) {
                 Files.copy(file, archive);
             }
-            Files.move(partial, Path.of(file + GZIP), StandardCopyOption.REPLACE_EXISTING);
+            Files.move(tempFile, Path.of(file + GZIP), StandardCopyOption.REPLACE_EXISTING);
         } finally {
-            Files.deleteIfExists(partial);
+            Files.deleteIfExists(tempFile);
         }
         Files.delete(file);
     }

@@ -19,10 +19,10 @@ final class StructuredFormat {
     private static final String RAFT = "raft";
     private static final List<String> LOGGING_CLASSES = List.of(Log.class.getName(), LineWriter.class.getName());
 
-    private final DateTimeFormatter time;
+    private final DateTimeFormatter timeFormat;
 
     StructuredFormat(ZoneId zone) {
-        this.time = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT)
+        this.timeFormat = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX", Locale.ROOT)
                 .withZone(zone);
     }
 
@@ -31,7 +31,7 @@ final class StructuredFormat {
     /// @param origin a throwable created at the logging call site
     String json(LogRecord record, Throwable origin) {
         var event = event(record);
-        return "{\"level\":\"" + level(record) + "\",\"ts\":\"" + time.format(record.getInstant()) + '"'
+        return "{\"level\":\"" + level(record) + "\",\"ts\":\"" + timeFormat.format(record.getInstant()) + '"'
                 + (RAFT.equals(record.getLoggerName()) ? ",\"logger\":\"raft\"" : "")
                 + ",\"caller\":" + quote(caller(origin), MAX_CHARS)
                 + ",\"msg\":" + quote(event.message(), MAX_CHARS)
@@ -41,7 +41,7 @@ final class StructuredFormat {
     String console(LogRecord record, Throwable origin) {
         var event = event(record);
         var fields = event.fields() + stackTrace(record, origin);
-        return time.format(record.getInstant())
+        return timeFormat.format(record.getInstant())
                 + '\t'
                 + level(record)
                 + '\t'
@@ -54,7 +54,7 @@ final class StructuredFormat {
     }
 
     private static LogEvent event(LogRecord record) {
-        var event = record instanceof EventRecord ours ? ours.event : null;
+        var event = record instanceof EventRecord eventRecord ? eventRecord.event : null;
         return event != null ? event : LogEvent.of(String.valueOf(new SimpleFormatter().formatMessage(record)));
     }
 
@@ -111,10 +111,10 @@ final class StructuredFormat {
     /// Quotes a string as zap does. Unlike Go's JSON encoder, it does not escape `<`, `>` and `&`, so they remain
     /// searchable.
     static String quote(String text, int maxChars) {
-        var shown = truncate(text, maxChars);
+        var truncated = truncate(text, maxChars);
         var out = new StringBuilder("\"");
-        for (int i = 0; i < shown.length(); i++) {
-            char c = shown.charAt(i);
+        for (int i = 0; i < truncated.length(); i++) {
+            char c = truncated.charAt(i);
             switch (c) {
                 case '"', '\\' -> out.append('\\').append(c);
                 case '\n' -> out.append("\\n");

@@ -6,7 +6,7 @@ package dev.cetera.loop;
 public interface BatchScope {
     /// Defers an action to the end of the current batch; it may run earlier if the batch takes long. Must be called
     /// on the thread that this scope represents.
-    void atItsEnd(Runnable what);
+    void deferToBatchEnd(Runnable action);
 
     /// Returns whether the thread is between two batches. A deferred action that runs then is not nested in other work,
     /// and the thread holds no lock. Must be called on the thread that this scope represents.

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 public final class BatchingThread extends Thread implements BatchScope {
     private static final long MAX_DEFER_NANOS = 1_000_000;
 
-    private final Consumer<BatchingThread> work;
+    private final Consumer<BatchingThread> body;
 
-    @GuardedBy("putOff")
-    private final List<Runnable> putOff = new ArrayList<>();
+    @GuardedBy("deferred")
+    private final List<Runnable> deferred = new ArrayList<>();
 
-    @GuardedBy("putOff")
+    @GuardedBy("deferred")
     private long firstDeferredNanos;
 
     /// Confined to this thread.
@@ -25,33 +25,33 @@ public final class BatchingThread extends Thread implements BatchScope {
 
     /// Creates a thread that is not yet started.
     ///
-    /// @param work the thread's body, which receives this thread; its last batch ends when it returns
-    public BatchingThread(String name, Consumer<BatchingThread> work) {
+    /// @param body the thread's body, which receives this thread; its last batch ends when it returns
+    public BatchingThread(String name, Consumer<BatchingThread> body) {
         super(name);
-        this.work = work;
+        this.body = body;
         setDaemon(true);
     }
 
     @Override
     public void run() {
         try {
-            work.accept(this);
+            body.accept(this);
         } finally {
-            endRound();
+            endBatch();
         }
     }
 
     @Override
-    public void atItsEnd(Runnable what) {
-        synchronized (putOff) {
-            if (putOff.isEmpty()) {
+    public void deferToBatchEnd(Runnable action) {
+        synchronized (deferred) {
+            if (deferred.isEmpty()) {
                 firstDeferredNanos = System.nanoTime();
             }
-            if (!putOff.contains(what)) {
-                putOff.add(what);
+            if (!deferred.contains(action)) {
+                deferred.add(action);
             }
         }
-        endLateRound();
+        runOverdueActions();
     }
 
     @Override
@@ -60,7 +60,7 @@ public final class BatchingThread extends Thread implements BatchScope {
     }
 
     /// Ends the current batch and runs the deferred actions, and those that they defer. Called from this thread's body.
-    public void endRound() {
+    public void endBatch() {
         betweenBatches = true;
         try {
             for (var actions = drainDeferred(0); !actions.isEmpty(); actions = drainDeferred(0)) {
@@ -73,17 +73,17 @@ public final class BatchingThread extends Thread implements BatchScope {
 
     /// Runs the deferred actions if the oldest is overdue. Other threads call this periodically, because one item
     /// can occupy this thread for seconds and must not delay the actions deferred before it.
-    void endLateRound() {
+    void runOverdueActions() {
         drainDeferred(MAX_DEFER_NANOS).forEach(Runnable::run);
     }
 
     private List<Runnable> drainDeferred(long minAgeNanos) {
-        synchronized (putOff) {
-            if (putOff.isEmpty() || System.nanoTime() - firstDeferredNanos < minAgeNanos) {
+        synchronized (deferred) {
+            if (deferred.isEmpty() || System.nanoTime() - firstDeferredNanos < minAgeNanos) {
                 return List.of();
             }
-            var actions = List.copyOf(putOff);
-            putOff.clear();
+            var actions = List.copyOf(deferred);
+            deferred.clear();
             return actions;
         }
     }

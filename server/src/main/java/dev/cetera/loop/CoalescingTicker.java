@@ -8,7 +8,7 @@ public final class CoalescingTicker implements Runnable {
     private final Runnable task;
     private final TimeSource time;
     private final long minIntervalNanos;
-    private long lastNanos;
+    private long lastRunNanos;
 
     /// Wraps a periodic task.
     ///
@@ -17,14 +17,14 @@ public final class CoalescingTicker implements Runnable {
         this.task = task;
         this.time = time;
         this.minIntervalNanos = periodMillis * 1_000_000 / 2;
-        this.lastNanos = time.nanos() - minIntervalNanos;
+        this.lastRunNanos = time.nanos() - minIntervalNanos;
     }
 
     @Override
     public void run() {
         long now = time.nanos();
-        if (now - lastNanos >= minIntervalNanos) {
-            lastNanos = now;
+        if (now - lastRunNanos >= minIntervalNanos) {
+            lastRunNanos = now;
             task.run();
         }
     }

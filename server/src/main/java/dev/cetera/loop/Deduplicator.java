@@ -10,29 +10,29 @@ import java.util.Set;
 ///
 /// Thread-safe: uses one synchronized set.
 public final class Deduplicator {
-    private static final class Bounded extends LinkedHashMap<String, Boolean> {
+    private static final class BoundedMap extends LinkedHashMap<String, Boolean> {
         private static final long serialVersionUID = 1;
 
-        private final int most;
+        private final int maxSize;
 
-        Bounded(int most) {
-            this.most = most;
+        BoundedMap(int maxSize) {
+            this.maxSize = maxSize;
         }
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
-            return size() > most;
+            return size() > maxSize;
         }
     }
 
     private final Set<String> reported;
 
-    public Deduplicator(int most) {
-        reported = Collections.synchronizedSet(Collections.newSetFromMap(new Bounded(most)));
+    public Deduplicator(int maxSize) {
+        reported = Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap(maxSize)));
     }
 
     /// Records an event and returns true if it has not been reported before.
-    public boolean first(String what) {
-        return reported.add(what);
+    public boolean isFirstReport(String event) {
+        return reported.add(event);
     }
 }

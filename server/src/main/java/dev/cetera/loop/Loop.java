@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// small batch itself, once its own batch has ended.
 ///
 /// Thread-safe: any thread may call [#offer]. The handler runs on one thread at a time, and each batch happens before
-/// the next. A simulation calls [#turn] instead of [#start].
+/// the next. A simulation calls [#runBatch] instead of [#start].
 public final class Loop<T> {
     /// The maximum batch size. Bounds the delay of the items queued behind a batch.
     private static final int MAX_BATCH = 8192;
@@ -29,21 +29,21 @@ public final class Loop<T> {
 
     /// Processes one batch. An exception is fatal to the member: the loop stops and reports it.
     @FunctionalInterface
-    public interface Work<T> {
-        void on(List<T> batch) throws Exception;
+    public interface BatchHandler<T> {
+        void handle(List<T> batch) throws Exception;
     }
 
     private final String name;
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatal;
 
     /// The batch handler. Set once, before the loop runs.
-    private Work<T> work;
+    private BatchHandler<T> handler;
 
-    private final Queue<T> inbox = new ConcurrentLinkedQueue<>();
+    private final Queue<T> queue = new ConcurrentLinkedQueue<>();
     private final Parker parker = new Parker();
 
     /// Held while a started loop processes a batch.
-    private final ReentrantLock running = new ReentrantLock();
+    private final ReentrantLock batchLock = new ReentrantLock();
 
     /// What a producer does at the end of its batch if the thread is parked. A single instance, so that a [BatchScope]
     /// can deduplicate it.
@@ -53,109 +53,109 @@ public final class Loop<T> {
     private @Nullable BatchingThread thread;
 
     /// Creates a loop whose handler may block, and so runs only on the loop's thread.
-    public Loop(String name, Consumer<Throwable> fatal) {
-        this(name, fatal, false);
+    public Loop(String name, Consumer<Throwable> onFatal) {
+        this(name, onFatal, false);
     }
 
     /// Creates a loop whose handler never blocks, and so may also run on the threads of its producers.
-    public static <T> Loop<T> nonBlocking(String name, Consumer<Throwable> fatal) {
-        return new Loop<>(name, fatal, true);
+    public static <T> Loop<T> nonBlocking(String name, Consumer<Throwable> onFatal) {
+        return new Loop<>(name, onFatal, true);
     }
 
-    private Loop(String name, Consumer<Throwable> fatal, boolean nonBlocking) {
+    private Loop(String name, Consumer<Throwable> onFatal, boolean nonBlocking) {
         this.name = name;
-        this.fatal = fatal;
-        this.dispatch = nonBlocking ? this::runInlineOrWake : parker::end;
-        this.work = _ -> {
+        this.onFatal = onFatal;
+        this.dispatch = nonBlocking ? this::runInlineOrWake : parker::unpark;
+        this.handler = _ -> {
             throw new IllegalStateException("no handler is set for loop " + name);
         };
     }
 
     /// Sets the batch handler. Handlers refer to other loops, so all loops are created before any handler.
-    public void does(Work<T> what) {
-        work = what;
+    public void setHandler(BatchHandler<T> batchHandler) {
+        handler = batchHandler;
     }
 
     /// Enqueues an item without blocking. After [#stop] the item is dropped, as it would be in a crash.
     public void offer(T item) {
         if (!stopped) {
-            inbox.add(item);
-            parker.endSoon(dispatch);
+            queue.add(item);
+            parker.unparkAfterBatch(dispatch);
         }
     }
 
     /// Enqueues an item like [#offer], but does not wake the thread. For items that can wait until other work arrives.
-    public void mention(T item) {
+    public void offerWithoutWakeup(T item) {
         if (!stopped) {
-            inbox.add(item);
+            queue.add(item);
         }
     }
 
     /// Processes one batch of queued items without waiting for more.
     ///
     /// @return false if the queue was empty
-    public boolean turn() throws Exception {
-        var first = inbox.poll();
+    public boolean runBatch() throws Exception {
+        var first = queue.poll();
         if (first == null) {
             return false;
         }
         var batch = new ArrayList<T>();
-        for (var item = first; item != null; item = batch.size() < MAX_BATCH ? inbox.poll() : null) {
+        for (var item = first; item != null; item = batch.size() < MAX_BATCH ? queue.poll() : null) {
             batch.add(item);
         }
-        work.on(batch);
+        handler.handle(batch);
         return true;
     }
 
     public void start() {
-        var started = new BatchingThread(name, this::run);
-        thread = started;
-        started.start();
+        var loopThread = new BatchingThread(name, this::run);
+        thread = loopThread;
+        loopThread.start();
     }
 
-    /// Runs overdue deferred actions. Called by the scheduler; see [BatchingThread#endLateRound].
-    public void endLateRound() {
-        var started = thread;
-        if (started != null) {
-            started.endLateRound();
+    /// Runs overdue deferred actions. Called by the scheduler; see [BatchingThread#runOverdueActions].
+    public void runOverdueActions() {
+        var loopThread = thread;
+        if (loopThread != null) {
+            loopThread.runOverdueActions();
         }
     }
 
     /// Finishes the current batch, drops the remaining items and joins the thread. The thread is not interrupted,
     /// because that would close the file channels it is using.
     public void stop() throws InterruptedException {
-        abandon();
-        var started = thread;
-        if (started == null || started == Thread.currentThread() || running.isHeldByCurrentThread()) {
+        requestStop();
+        var loopThread = thread;
+        if (loopThread == null || loopThread == Thread.currentThread() || batchLock.isHeldByCurrentThread()) {
             return;
         }
-        started.join();
-        running.lockInterruptibly(); // a producer may be processing a batch
-        running.unlock();
+        loopThread.join();
+        batchLock.lockInterruptibly(); // a producer may be processing a batch
+        batchLock.unlock();
     }
 
     /// Stops the loop without waiting. The thread exits after the current batch.
-    public void abandon() {
+    public void requestStop() {
         stopped = true;
-        parker.end();
+        parker.unpark();
     }
 
     private boolean isIdle() {
-        return inbox.isEmpty() && !stopped;
+        return queue.isEmpty() && !stopped;
     }
 
     private void runInlineOrWake() {
         if (Thread.currentThread() instanceof BatchScope scope && scope.isBetweenBatches() && hasSmallBatch()) {
             runInline();
         }
-        if (!inbox.isEmpty()) {
-            parker.end();
+        if (!queue.isEmpty()) {
+            parker.unpark();
         }
     }
 
     private boolean hasSmallBatch() {
         int count = 0;
-        for (var _ : inbox) {
+        for (var _ : queue) {
             if (++count > MAX_INLINE_BATCH) {
                 return false;
             }
@@ -165,16 +165,16 @@ public final class Loop<T> {
 
     /// Processes one batch on the calling thread, unless a batch is in progress.
     private void runInline() {
-        if (running.isHeldByCurrentThread() || !running.tryLock()) {
+        if (batchLock.isHeldByCurrentThread() || !batchLock.tryLock()) {
             return;
         }
         try {
-            var _ = !stopped && turn();
+            var _ = !stopped && runBatch();
         } catch (Throwable failure) {
-            abandon();
-            fatal.accept(failure);
+            requestStop();
+            onFatal.accept(failure);
         } finally {
-            running.unlock();
+            batchLock.unlock();
         }
     }
 
@@ -182,27 +182,27 @@ public final class Loop<T> {
     private void run(BatchingThread worker) {
         try {
             while (!stopped) {
-                boolean worked;
-                running.lock();
+                boolean ranBatch;
+                batchLock.lock();
                 try {
-                    worked = !stopped && turn();
+                    ranBatch = !stopped && runBatch();
                 } catch (Throwable failure) {
                     stopped = true; // before a producer can take the lock
                     throw failure;
                 } finally {
-                    running.unlock();
+                    batchLock.unlock();
                 }
-                worker.endRound();
-                if (!worked) {
-                    parker.take(this::isIdle, Long.MAX_VALUE);
+                worker.endBatch();
+                if (!ranBatch) {
+                    parker.park(this::isIdle, Long.MAX_VALUE);
                 }
             }
         } catch (Throwable failure) {
             stopped = true;
             try {
-                worker.endRound();
+                worker.endBatch();
             } finally {
-                fatal.accept(failure); // reported even if a deferred action throws
+                onFatal.accept(failure); // reported even if a deferred action throws
             }
         }
     }

@@ -11,10 +11,10 @@ public final class RetryGuard {
     private final AtomicLong deadlineNanos = new AtomicLong(NONE);
 
     /// Starts an attempt. Returns false until the previous attempt has called [#end] or has timed out.
-    public boolean begin(long nowNanos, long lastsNanos) {
+    public boolean tryBegin(long nowNanos, long timeoutNanos) {
         long current = deadlineNanos.get();
-        boolean free = current == NONE || nowNanos - current >= 0;
-        return free && deadlineNanos.compareAndSet(current, nowNanos + lastsNanos);
+        boolean isFree = current == NONE || nowNanos - current >= 0;
+        return isFree && deadlineNanos.compareAndSet(current, nowNanos + timeoutNanos);
     }
 
     public void end() {

@@ -62,14 +62,14 @@ public record ClientMemory(
     }
 
     /// Returns budgets of fixed sizes. The one for waiting requests is as large as the one for requests.
-    public static ClientMemory of(long requestBytes, long streamBytes, long chunkBytes, LongSupplier nanos) {
+    public static ClientMemory of(long requestBytes, long streamBytes, long chunkBytes, LongSupplier nanoClock) {
         return of(
                 HeapShare.fixed(requestBytes),
                 Long.MAX_VALUE,
                 HeapShare.fixed(streamBytes),
                 HeapShare.fixed(chunkBytes),
                 HeapShare.fixed(requestBytes),
-                nanos);
+                nanoClock);
     }
 
     private static ClientMemory of(
@@ -78,25 +78,25 @@ public record ClientMemory(
             HeapShare streams,
             HeapShare chunks,
             HeapShare waiting,
-            LongSupplier nanos) {
-        var refusedRequests = new RefusalLog("requests in progress", "send fewer at once", nanos);
+            LongSupplier nanoClock) {
+        var requestRefusals = new RefusalLog("requests in progress", "send fewer at once", nanoClock);
         return new ClientMemory(
-                new MemoryBudget(requests, payloadBytes, nanos, refusedRequests),
-                budget(streams, "open streams", "open fewer", nanos),
-                budget(chunks, "unsent large values", "read fewer at once", nanos),
-                budget(waiting, "requests that wait for memory", "send fewer at once", nanos),
-                new RefusalLog("unread responses", "find the clients that do not read", nanos));
+                new MemoryBudget(requests, payloadBytes, nanoClock, requestRefusals),
+                budget(streams, "open streams", "open fewer", nanoClock),
+                budget(chunks, "unsent large values", "read fewer at once", nanoClock),
+                budget(waiting, "requests that wait for memory", "send fewer at once", nanoClock),
+                new RefusalLog("unread responses", "find the clients that do not read", nanoClock));
     }
 
-    private static MemoryBudget budget(HeapShare share, String subject, String remedy, LongSupplier nanos) {
-        return new MemoryBudget(share, Long.MAX_VALUE, nanos, new RefusalLog(subject, remedy, nanos));
+    private static MemoryBudget budget(HeapShare share, String subject, String remedy, LongSupplier nanoClock) {
+        return new MemoryBudget(share, Long.MAX_VALUE, nanoClock, new RefusalLog(subject, remedy, nanoClock));
     }
 
     /// Makes the budgets borrow from a pool.
-    public void join(HeapPool pool) {
-        requests.join(pool);
-        streams.join(pool);
-        chunks.join(pool);
-        waiting.join(pool);
+    public void attach(HeapPool pool) {
+        requests.attach(pool);
+        streams.attach(pool);
+        chunks.attach(pool);
+        waiting.attach(pool);
     }
 }

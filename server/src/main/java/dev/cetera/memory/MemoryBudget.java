@@ -36,9 +36,9 @@ public final class MemoryBudget {
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final HeapShare share;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final RefusalLog refusals;
-    private final AtomicLong used = new AtomicLong();
+    private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicLong nextSearchNanos;
     private final WaitQueue queue = new WaitQueue(this);
 
@@ -46,19 +46,19 @@ public final class MemoryBudget {
     /// queue behind the budget would refuse.
     private final long payloadLimitBytes;
 
-    private final AtomicLong payload = new AtomicLong();
+    private final AtomicLong payloadBytes = new AtomicLong();
     private final Set<Account> accounts = ConcurrentHashMap.newKeySet();
 
-    MemoryBudget(HeapShare share, long payloadLimitBytes, LongSupplier nanos, RefusalLog refusals) {
+    MemoryBudget(HeapShare share, long payloadLimitBytes, LongSupplier nanoClock, RefusalLog refusals) {
         this.share = share;
         this.payloadLimitBytes = payloadLimitBytes;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
         this.refusals = refusals;
-        this.nextSearchNanos = new AtomicLong(nanos.getAsLong());
+        this.nextSearchNanos = new AtomicLong(nanoClock.getAsLong());
     }
 
-    void join(HeapPool pool) {
-        pool.add(share, used::get);
+    void attach(HeapPool pool) {
+        pool.add(share, usedBytes::get);
     }
 
     /// Returns the size that the budget has while no other one borrows from its pool.
@@ -67,7 +67,7 @@ public final class MemoryBudget {
     }
 
     public long usedBytes() {
-        return used.get();
+        return usedBytes.get();
     }
 
     /// Returns the number of refused and evicted reservations.
@@ -77,8 +77,8 @@ public final class MemoryBudget {
 
     /// Returns how much to reserve for a message whose length is declared but whose body has not arrived. Reserving
     /// in advance lets an admitted request complete; the cap keeps a false length from taking the whole budget.
-    public long advance(long announcedBytes) {
-        return capped(4 * announcedBytes) / 4;
+    public long upfrontBytes(long declaredBytes) {
+        return capped(4 * declaredBytes) / 4;
     }
 
     /// Returns `bytes`, or the most that one reservation can have now.
@@ -94,7 +94,7 @@ public final class MemoryBudget {
     }
 
     long now() {
-        return nanos.getAsLong();
+        return nanoClock.getAsLong();
     }
 
     WaitQueue queue() {
@@ -103,55 +103,57 @@ public final class MemoryBudget {
 
     /// Returns whether a reservation of this size waits for other connections than its own, and will fit when they
     /// have released enough.
-    boolean waitsForAll(long size) {
+    boolean waitsForOtherConnections(long size) {
         long limit = share.limitBytes();
         return size <= limit
-                && !(fits(size, 0, used.get() + size, limit, true) && fitsPayload(size, payload.get() + size));
+                && !(fits(size, 0, usedBytes.get() + size, limit, true)
+                        && fitsPayload(size, payloadBytes.get() + size));
     }
 
-    /// @param admission whether to leave part of the limits to the growth of reservations that are already admitted
-    private static boolean fits(long reservation, long account, long total, long limitBytes, boolean admission) {
+    /// @param isAdmission whether to leave part of the limits to the growth of reservations that are already admitted
+    private static boolean fits(
+            long reservationBytes, long accountBytes, long totalBytes, long limitBytes, boolean isAdmission) {
         long quarter = limitBytes / 4;
-        if (total > limitBytes) {
+        if (totalBytes > limitBytes) {
             return false;
         }
-        if (total - reservation < quarter) {
+        if (totalBytes - reservationBytes < quarter) {
             return true;
         }
-        if (reservation <= SMALL_BYTES) {
-            return account <= 2 * quarter;
+        if (reservationBytes <= SMALL_BYTES) {
+            return accountBytes <= 2 * quarter;
         }
-        long spare = admission ? quarter / 4 : 0;
-        return account <= 2 * quarter - spare && total <= 3 * quarter - spare;
+        long headroom = isAdmission ? quarter / 4 : 0;
+        return accountBytes <= 2 * quarter - headroom && totalBytes <= 3 * quarter - headroom;
     }
 
-    private boolean fitsPayload(long size, long total) {
+    private boolean fitsPayload(long size, long totalBytes) {
         return size <= OVERHEAD_BYTES
-                || total == size
-                || total <= payloadLimitBytes / 8 * (size <= SMALL_BYTES ? 7 : 6);
+                || totalBytes == size
+                || totalBytes <= payloadLimitBytes / 8 * (size <= SMALL_BYTES ? 7 : 6);
     }
 
     /// Raises the payload of a reservation that is being admitted. Returns false if it does not fit.
-    boolean addPayload(long from, long size) {
-        if (fitsPayload(size, payload.addAndGet(size - from))) {
+    boolean addPayload(long oldBytes, long size) {
+        if (fitsPayload(size, payloadBytes.addAndGet(size - oldBytes))) {
             return true;
         }
-        removePayload(size - from);
+        removePayload(size - oldBytes);
         return false;
     }
 
     void removePayload(long bytes) {
-        payload.addAndGet(-bytes);
+        payloadBytes.addAndGet(-bytes);
     }
 
-    void refused() {
-        refusals.refused(used.get(), share.limitBytes());
+    void recordRefusal() {
+        refusals.recordRefusal(usedBytes.get(), share.limitBytes());
     }
 
     void evictStalled() {
         long now = now();
-        long next = nextSearchNanos.get();
-        if (now - next >= 0 && nextSearchNanos.compareAndSet(next, now + SEARCH_INTERVAL_NANOS)) {
+        long searchNanos = nextSearchNanos.get();
+        if (now - searchNanos >= 0 && nextSearchNanos.compareAndSet(searchNanos, now + SEARCH_INTERVAL_NANOS)) {
             accounts.forEach(account -> account.evictStalled(now));
         }
     }
@@ -174,18 +176,18 @@ public final class MemoryBudget {
         }
 
         /// Changes the size of a reservation, and returns false if the new size does not fit.
-        synchronized boolean resize(long from, long to, boolean admission) {
-            long change = to - from;
-            long total = used.addAndGet(change);
+        synchronized boolean resize(long oldBytes, long newBytes, boolean isAdmission) {
+            long deltaBytes = newBytes - oldBytes;
+            long totalBytes = usedBytes.addAndGet(deltaBytes);
             // The first check usually succeeds, and does not read the pool.
-            if (change > 0
-                    && !fits(to, bytes + change, total, share.guaranteedBytes(), admission)
-                    && !fits(to, bytes + change, total, share.limitBytes(), admission)) {
-                used.addAndGet(-change);
+            if (deltaBytes > 0
+                    && !fits(newBytes, bytes + deltaBytes, totalBytes, share.guaranteedBytes(), isAdmission)
+                    && !fits(newBytes, bytes + deltaBytes, totalBytes, share.limitBytes(), isAdmission)) {
+                usedBytes.addAndGet(-deltaBytes);
                 return false;
             }
-            bytes += change;
-            if (change < 0) {
+            bytes += deltaBytes;
+            if (deltaBytes < 0) {
                 queue.wake();
             }
             return true;
@@ -202,17 +204,17 @@ public final class MemoryBudget {
         private void evictStalled(long now) {
             var evicted = new ArrayList<Reservation>();
             synchronized (this) {
-                for (var all = evictable.iterator(); all.hasNext(); ) {
-                    var reservation = all.next();
+                for (var iterator = evictable.iterator(); iterator.hasNext(); ) {
+                    var reservation = iterator.next();
                     if (reservation.evictIfStalled(now)) {
-                        all.remove();
+                        iterator.remove();
                         evicted.add(reservation);
                     }
                 }
             }
             for (var reservation : evicted) {
-                queue.evicted(now);
-                refused();
+                queue.onEviction(now);
+                recordRefusal();
                 reservation.notifyEviction();
             }
         }

@@ -13,24 +13,24 @@ public final class RefusalLog {
 
     private final String subject;
     private final String remedy;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final AtomicLong count = new AtomicLong();
     private final AtomicLong nextLineNanos;
 
     /// @param subject what uses the memory
     /// @param remedy what an operator can do besides enlarging the heap
-    public RefusalLog(String subject, String remedy, LongSupplier nanos) {
+    public RefusalLog(String subject, String remedy, LongSupplier nanoClock) {
         this.subject = subject;
         this.remedy = remedy;
-        this.nanos = nanos;
-        this.nextLineNanos = new AtomicLong(nanos.getAsLong());
+        this.nanoClock = nanoClock;
+        this.nextLineNanos = new AtomicLong(nanoClock.getAsLong());
     }
 
-    public void refused(long usedBytes, long limitBytes) {
+    public void recordRefusal(long usedBytes, long limitBytes) {
         long total = count.incrementAndGet();
-        long now = nanos.getAsLong();
-        long next = nextLineNanos.get();
-        if (now - next >= 0 && nextLineNanos.compareAndSet(next, now + INTERVAL_NANOS)) {
+        long now = nanoClock.getAsLong();
+        long lineNanos = nextLineNanos.get();
+        if (now - lineNanos >= 0 && nextLineNanos.compareAndSet(lineNanos, now + INTERVAL_NANOS)) {
             LOG.warning("refused a request for lack of memory: " + subject + " use " + usedBytes + " of " + limitBytes
                     + " bytes (" + total + " refused since the start); " + remedy + ", or raise -Xmx");
         }

@@ -25,7 +25,7 @@ public final class Reservation {
         /// Called once, when the wait has ended.
         ///
         /// @param admitted false if the reservation was released meanwhile, or the budget has given up
-        void done(boolean admitted);
+        void onWaitEnded(boolean admitted);
     }
 
     private final MemoryBudget budget;
@@ -37,7 +37,7 @@ public final class Reservation {
     /// The part of `bytes` that the budget counts as payload.
     private long payloadBytes;
 
-    private long progressNanos;
+    private long lastProgressNanos;
     private long bytesSinceProgress;
 
     Reservation(MemoryBudget budget, MemoryBudget.Account account, Runnable onEviction) {
@@ -59,7 +59,7 @@ public final class Reservation {
         if (tryGrowTo(size, false)) {
             return true;
         }
-        budget.refused();
+        budget.recordRefusal();
         return false;
     }
 
@@ -98,7 +98,7 @@ public final class Reservation {
         }
     }
 
-    private boolean tryGrowTo(long size, boolean admission) {
+    private boolean tryGrowTo(long size, boolean isAdmission) {
         synchronized (account) {
             if (state == State.RELEASED) {
                 return false;
@@ -106,11 +106,11 @@ public final class Reservation {
             if (size <= bytes) {
                 return true;
             }
-            if (!account.resize(bytes, size, admission)) {
+            if (!account.resize(bytes, size, isAdmission)) {
                 return false;
             }
             if (bytes == 0 && state == State.EVICTABLE) {
-                progress();
+                markProgress();
                 account.track(this);
             }
             bytes = size;
@@ -122,7 +122,7 @@ public final class Reservation {
     public void shrinkTo(long size) {
         synchronized (account) {
             if (size < bytes) {
-                progress();
+                markProgress();
                 shrink(size);
                 if (size == 0) {
                     account.untrack(this);
@@ -141,17 +141,17 @@ public final class Reservation {
     }
 
     /// Records that more of the request has arrived.
-    public void received(long count) {
+    public void onBytesReceived(long count) {
         synchronized (account) {
             bytesSinceProgress += count;
             if (bytesSinceProgress >= PROGRESS_BYTES) {
-                progress();
+                markProgress();
             }
         }
     }
 
-    private void progress() {
-        progressNanos = budget.now();
+    private void markProgress() {
+        lastProgressNanos = budget.now();
         bytesSinceProgress = 0;
     }
 
@@ -165,7 +165,7 @@ public final class Reservation {
         synchronized (account) {
             if (state == State.PINNED) {
                 state = State.EVICTABLE;
-                progress();
+                markProgress();
                 if (bytes > 0) {
                     account.track(this);
                 }
@@ -178,13 +178,13 @@ public final class Reservation {
         return advanceTo(State.DETACHED);
     }
 
-    private boolean advanceTo(State next) {
+    private boolean advanceTo(State nextState) {
         synchronized (account) {
             if (state == State.RELEASED) {
                 return false;
             }
             if (state != State.DETACHED) {
-                state = next;
+                state = nextState;
                 account.untrack(this);
             }
             return true;
@@ -213,7 +213,7 @@ public final class Reservation {
 
     /// Called by the account, under its lock.
     boolean evictIfStalled(long nowNanos) {
-        if (nowNanos - progressNanos < MemoryBudget.STALL_NANOS) {
+        if (nowNanos - lastProgressNanos < MemoryBudget.STALL_NANOS) {
             return false;
         }
         state = State.RELEASED;

@@ -33,36 +33,36 @@ final class WaitQueue {
             Reservation reservation, long bytes, ScheduledExecutorService loop, Reservation.WaitListener listener) {}
 
     private final MemoryBudget budget;
-    private final AtomicBoolean woken = new AtomicBoolean();
+    private final AtomicBoolean serveScheduled = new AtomicBoolean();
 
     @GuardedBy("this")
     private ArrayDeque<Waiter> waiters = new ArrayDeque<>();
 
     @GuardedBy("this")
-    private long progressNanos;
+    private long lastProgressNanos;
 
     @GuardedBy("this")
     private boolean polling;
 
     /// The time of the last eviction, or null.
-    private volatile @Nullable Long evictionNanos;
+    private volatile @Nullable Long lastEvictionNanos;
 
     /// The event loop that serves the queue; null while the queue is empty.
-    private volatile @Nullable ScheduledExecutorService server;
+    private volatile @Nullable ScheduledExecutorService servingLoop;
 
     WaitQueue(MemoryBudget budget) {
         this.budget = budget;
     }
 
     boolean isEmpty() {
-        return server == null;
+        return servingLoop == null;
     }
 
     synchronized void add(
             Reservation reservation, long bytes, ScheduledExecutorService loop, Reservation.WaitListener listener) {
         if (waiters.isEmpty()) {
-            progressNanos = budget.now();
-            server = loop;
+            lastProgressNanos = budget.now();
+            servingLoop = loop;
         }
         waiters.add(new Waiter(reservation, bytes, loop, listener));
         if (!polling) {
@@ -72,14 +72,14 @@ final class WaitQueue {
         wake();
     }
 
-    void evicted(long nowNanos) {
-        evictionNanos = nowNanos;
+    void onEviction(long nowNanos) {
+        lastEvictionNanos = nowNanos;
     }
 
     /// Has the queue served soon. Takes no lock, so an account may call it.
     void wake() {
-        var loop = server;
-        if (loop != null && woken.compareAndSet(false, true)) {
+        var loop = servingLoop;
+        if (loop != null && serveScheduled.compareAndSet(false, true)) {
             execute(loop, this::serve);
         }
     }
@@ -93,52 +93,52 @@ final class WaitQueue {
     }
 
     private synchronized void serve() {
-        woken.set(false);
+        serveScheduled.set(false);
         var remaining = new ArrayDeque<Waiter>();
-        long blockedFrom = Long.MAX_VALUE;
-        var evicted = evictionNanos;
-        boolean newestFirst = evicted != null && budget.now() - evicted < NEWEST_FIRST_NANOS;
-        var kept = newestFirst ? remaining.reversed() : remaining;
+        long minBlockedBytes = Long.MAX_VALUE;
+        var evictedAtNanos = lastEvictionNanos;
+        boolean newestFirst = evictedAtNanos != null && budget.now() - evictedAtNanos < NEWEST_FIRST_NANOS;
+        var stillWaiting = newestFirst ? remaining.reversed() : remaining;
         for (var waiter : newestFirst ? waiters.reversed() : waiters) {
             if (waiter.reservation().isReleased()) {
                 finish(waiter, false);
-            } else if (waiter.bytes() >= blockedFrom) {
-                kept.addLast(waiter);
+            } else if (waiter.bytes() >= minBlockedBytes) {
+                stillWaiting.addLast(waiter);
             } else if (waiter.reservation().tryAdmit(waiter.bytes())) {
-                progressNanos = budget.now();
+                lastProgressNanos = budget.now();
                 finish(waiter, true);
             } else {
-                kept.addLast(waiter);
-                if (budget.waitsForAll(waiter.bytes())) {
-                    blockedFrom = Math.min(waiter.bytes(), MemoryBudget.SMALL_BYTES + 1);
+                stillWaiting.addLast(waiter);
+                if (budget.waitsForOtherConnections(waiter.bytes())) {
+                    minBlockedBytes = Math.min(waiter.bytes(), MemoryBudget.SMALL_BYTES + 1);
                 }
             }
         }
         waiters = remaining;
         if (remaining.isEmpty()) {
-            server = null;
+            servingLoop = null;
         }
     }
 
     /// A waiter whose client has given up counts as refused too.
     private void finish(Waiter waiter, boolean admitted) {
         if (!admitted) {
-            budget.refused();
+            budget.recordRefusal();
         }
-        execute(waiter.loop(), () -> waiter.listener().done(admitted));
+        execute(waiter.loop(), () -> waiter.listener().onWaitEnded(admitted));
     }
 
     private synchronized void poll() {
         serve();
-        long stuckNanos = waiters.isEmpty() ? 0 : budget.now() - progressNanos;
+        long stuckNanos = waiters.isEmpty() ? 0 : budget.now() - lastProgressNanos;
         if (stuckNanos >= GIVE_UP_NANOS) {
             waiters.forEach(waiter -> finish(waiter, false));
             waiters.clear();
-            server = null;
+            servingLoop = null;
         } else if (stuckNanos >= STUCK_NANOS) {
             budget.evictStalled();
         }
-        var loop = server;
+        var loop = servingLoop;
         polling = loop != null;
         if (loop != null) {
             var _ = loop.schedule(this::poll, POLL_MILLIS, TimeUnit.MILLISECONDS);

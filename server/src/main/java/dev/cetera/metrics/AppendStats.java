@@ -15,7 +15,13 @@ public final class AppendStats {
 
     /// The appends sent to one follower, with their send latencies in milliseconds.
     public record Follower(
-            long successes, long failures, double current, double sum, double squares, double minimum, double maximum) {
+            long successes,
+            long failures,
+            double current,
+            double sum,
+            double sumOfSquares,
+            double minimum,
+            double maximum) {
         /// The initial statistics, with the minimum that etcd reports before the first sample.
         private static final Follower NONE = new Follower(0, 0, 0, 0, 0, 0x1p63, 0);
 
@@ -24,22 +30,22 @@ public final class AppendStats {
         }
 
         public double standardDeviation() {
-            return successes == 0 ? 0 : Math.sqrt(Math.max(0, squares / successes - average() * average()));
+            return successes == 0 ? 0 : Math.sqrt(Math.max(0, sumOfSquares / successes - average() * average()));
         }
 
-        private Follower sent(int count, double millis) {
+        private Follower withSuccess(int count, double millis) {
             return new Follower(
                     successes + count,
                     failures,
                     millis,
                     sum + count * millis,
-                    squares + count * millis * millis,
+                    sumOfSquares + count * millis * millis,
                     Math.min(minimum, millis),
                     Math.max(maximum, millis));
         }
 
-        private Follower failed() {
-            return new Follower(successes, failures + 1, current, sum, squares, minimum, maximum);
+        private Follower withFailure() {
+            return new Follower(successes, failures + 1, current, sum, sumOfSquares, minimum, maximum);
         }
     }
 
@@ -74,15 +80,15 @@ public final class AppendStats {
         }
     }
 
-    private final LongSupplier nanos;
+    private final LongSupplier clock;
     private final Instant startTime = Instant.now();
     private final Window sent = new Window();
     private final Window received = new Window();
     private final Map<Long, Follower> followers = new ConcurrentHashMap<>();
     private volatile Instant leaderSince = startTime;
 
-    AppendStats(LongSupplier nanos) {
-        this.nanos = nanos;
+    AppendStats(LongSupplier clock) {
+        this.clock = clock;
     }
 
     public void leaderChanged() {
@@ -90,17 +96,18 @@ public final class AppendStats {
     }
 
     /// Records appends that were sent together.
-    public void appendsSent(long to, int count, long bytes, long tookNanos) {
-        sent.add(nanos.getAsLong(), count, bytes);
-        followers.compute(to, (_, stats) -> (stats == null ? Follower.NONE : stats).sent(count, tookNanos / 1e6));
+    public void appendsSent(long to, int count, long bytes, long elapsedNanos) {
+        sent.add(clock.getAsLong(), count, bytes);
+        followers.compute(
+                to, (_, stats) -> (stats == null ? Follower.NONE : stats).withSuccess(count, elapsedNanos / 1e6));
     }
 
     public void sendFailed(long to) {
-        followers.compute(to, (_, stats) -> (stats == null ? Follower.NONE : stats).failed());
+        followers.compute(to, (_, stats) -> (stats == null ? Follower.NONE : stats).withFailure());
     }
 
     public void appendReceived(long bytes) {
-        received.add(nanos.getAsLong(), 1, bytes);
+        received.add(clock.getAsLong(), 1, bytes);
     }
 
     public Instant startTime() {
@@ -112,11 +119,11 @@ public final class AppendStats {
     }
 
     public Traffic sent() {
-        return sent.traffic(nanos.getAsLong());
+        return sent.traffic(clock.getAsLong());
     }
 
     public Traffic received() {
-        return received.traffic(nanos.getAsLong());
+        return received.traffic(clock.getAsLong());
     }
 
     public Follower follower(long id) {

@@ -18,8 +18,8 @@ public final class CatchUpMetrics {
     }
 
     /// Exports whether the member is in a phase.
-    public void followPhase(String phase, DoubleSupplier active) {
+    public void bindPhase(String phase, DoubleSupplier active) {
         registry.gauge("cetera_catch_up_phase", "Whether the member is in this phase: 1, else 0.", "phase", phase)
-                .follow(active);
+                .bind(active);
     }
 }

@@ -15,7 +15,7 @@ public final class ClusterMetrics {
     private final Registry registry;
     private final Map<Long, Counter> disconnects = new ConcurrentHashMap<>();
     private final Map<String, Counter> autopilotActions = new ConcurrentHashMap<>();
-    private volatile String local = "";
+    private volatile String localId = "";
 
     ClusterMetrics(Registry registry) {
         this.registry = registry;
@@ -24,35 +24,35 @@ public final class ClusterMetrics {
     /// Registers the gauges, which are read at each scrape.
     ///
     /// @param members the IDs of all members, including `self`
-    public void follow(long self, Supplier<List<Long>> members, LongPredicate connected, Supplier<List<Alarm>> alarms) {
-        local = Long.toHexString(self);
-        registry.collected(
+    public void bind(long self, Supplier<List<Long>> members, LongPredicate connected, Supplier<List<Alarm>> alarms) {
+        localId = Long.toHexString(self);
+        registry.collectedGauge(
                 "etcd_network_known_peers",
                 "1 for each member of the cluster.",
-                () -> members.get().stream().map(id -> peer(id, true)).toList());
-        registry.collected(
+                () -> members.get().stream().map(id -> peerSample(id, true)).toList());
+        registry.collectedGauge(
                 "etcd_network_active_peers",
                 "Whether the peer is connected: 1, else 0.",
                 () -> members.get().stream()
                         .filter(id -> id != self)
-                        .map(id -> peer(id, connected.test(id)))
+                        .map(id -> peerSample(id, connected.test(id)))
                         .toList());
-        registry.collected(
+        registry.collectedGauge(
                 "etcd_debugging_server_alarms",
                 "1 for each active alarm.",
-                () -> alarms.get().stream().map(ClusterMetrics::alarm).toList());
+                () -> alarms.get().stream().map(ClusterMetrics::alarmSample).toList());
     }
 
-    private Sample peer(long id, boolean set) {
-        return new Sample(set ? 1 : 0, List.of("Local", local, "Remote", Long.toHexString(id)));
+    private Sample peerSample(long id, boolean isSet) {
+        return new Sample(isSet ? 1 : 0, List.of("Local", localId, "Remote", Long.toHexString(id)));
     }
 
-    private static Sample alarm(Alarm alarm) {
+    private static Sample alarmSample(Alarm alarm) {
         return new Sample(1, List.of("alarm_type", alarm.type(), "server_id", Long.toHexString(alarm.member())));
     }
 
     /// Records that a connected peer became inactive.
-    public void disconnected(long peer) {
+    public void recordDisconnect(long peer) {
         disconnects
                 .computeIfAbsent(
                         peer,
@@ -60,7 +60,7 @@ public final class ClusterMetrics {
                                 "etcd_network_disconnected_peers_total",
                                 "Connections to the peer that were lost.",
                                 "Local",
-                                local,
+                                localId,
                                 "Remote",
                                 Long.toHexString(peer)))
                 .increment();
@@ -74,14 +74,14 @@ public final class ClusterMetrics {
                         "cetera_autopilot_actions_total", "Actions that autopilot has taken.", "action", action));
     }
 
-    public void autopilotActed(String action) {
+    public void recordAutopilotAction(String action) {
         autopilotActions(action).increment();
     }
 
     /// Reports a feature gate.
     ///
     /// @param stage `ALPHA` or `BETA`
-    public void featureGate(String name, String stage, boolean enabled) {
+    public void setFeatureGate(String name, String stage, boolean enabled) {
         registry.gauge(
                         "etcd_server_feature_enabled",
                         "Whether the feature gate is on: 1, else 0.",

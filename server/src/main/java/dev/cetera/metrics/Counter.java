@@ -10,8 +10,8 @@ public final class Counter {
         count.increment();
     }
 
-    public void add(long more) {
-        count.add(more);
+    public void add(long amount) {
+        count.add(amount);
     }
 
     public long value() {

@@ -15,20 +15,20 @@ public final class FileMetrics {
     /// Exports the size and the available space of a directory's file system. Both are 0 if it cannot be read.
     ///
     /// @param name `data` or `wal`
-    public void followDirectory(String name, Path directory) {
+    public void bindDirectory(String name, Path directory) {
         var file = directory.toFile();
         registry.gauge("cetera_disk_size_bytes", "Size of the directory's file system.", "dir", name)
-                .follow(file::getTotalSpace);
+                .bind(file::getTotalSpace);
         registry.gauge("cetera_disk_available_bytes", "Space that the member can still use there.", "dir", name)
-                .follow(file::getUsableSpace);
+                .bind(file::getUsableSpace);
     }
 
-    public void followCertificate(String file, Supplier<Instant> expiry) {
+    public void bindCertificate(String file, Supplier<Instant> expiry) {
         registry.gauge(
                         "cetera_certificate_expiry_timestamp_seconds",
                         "Unix time at which the certificates in use from the file expire.",
                         "file",
                         file)
-                .follow(() -> expiry.get().getEpochSecond());
+                .bind(() -> expiry.get().getEpochSecond());
     }
 }

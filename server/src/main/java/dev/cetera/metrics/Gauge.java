@@ -11,7 +11,7 @@ public final class Gauge {
     }
 
     /// Computes the value from a source at each read. The source must be cheap and thread-safe.
-    public void follow(DoubleSupplier newSource) {
+    public void bind(DoubleSupplier newSource) {
         source = newSource;
     }
 

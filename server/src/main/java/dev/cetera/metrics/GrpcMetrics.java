@@ -57,14 +57,14 @@ public final class GrpcMetrics {
         public final Counter sent;
         private final Counter[] handled = new Counter[CODES.length];
         /// Null if the method is not timed.
-        private final @Nullable Histogram handling;
+        private final @Nullable Histogram handlingSeconds;
 
         private final @Nullable Counter receiveFailures;
 
         private Method(Registry registry, MethodDescriptor<?, ?> method, boolean timed, @Nullable String api) {
-            var bare = String.valueOf(method.getBareMethodName());
+            var methodName = String.valueOf(method.getBareMethodName());
             var service = String.valueOf(method.getServiceName());
-            String[] labels = {"grpc_method", bare, "grpc_service", service, "grpc_type", type(method)};
+            String[] labels = {"grpc_method", methodName, "grpc_service", service, "grpc_type", type(method)};
             started = registry.counter("grpc_server_started_total", "RPCs started.", labels);
             received = registry.counter("grpc_server_msg_received_total", "Messages received.", labels);
             sent = registry.counter("grpc_server_msg_sent_total", "Messages sent.", labels);
@@ -75,16 +75,19 @@ public final class GrpcMetrics {
                         "grpc_code",
                         CODES[code],
                         "grpc_method",
-                        bare,
+                        methodName,
                         "grpc_service",
                         service,
                         "grpc_type",
                         type(method));
             }
-            handling = !timed
+            handlingSeconds = !timed
                     ? null
                     : registry.histogram(
-                            "grpc_server_handling_seconds", "Durations of RPCs.", Histogram.ofRequests(), labels);
+                            "grpc_server_handling_seconds",
+                            "Durations of RPCs.",
+                            Histogram.withDefaultBuckets(),
+                            labels);
             receiveFailures = api == null
                     ? null
                     : registry.counter(
@@ -97,19 +100,19 @@ public final class GrpcMetrics {
         }
 
         /// Records a completed RPC.
-        public void handled(Status.Code code, long startNanos) {
+        public void recordHandled(Status.Code code, long startNanos) {
             handled[code.value()].increment();
             if (receiveFailures != null && (code == Status.Code.INTERNAL || code == Status.Code.RESOURCE_EXHAUSTED)) {
                 receiveFailures.increment();
             }
-            if (handling != null) {
-                handling.observeNanos(System.nanoTime() - startNanos);
+            if (handlingSeconds != null) {
+                handlingSeconds.observeNanos(System.nanoTime() - startNanos);
             }
         }
 
-        /// Returns the start time to pass to [#handled], or 0 if the method is not timed.
-        public long now() {
-            return handling == null ? 0 : System.nanoTime();
+        /// Returns the start time to pass to [#recordHandled], or 0 if the method is not timed.
+        public long startTimer() {
+            return handlingSeconds == null ? 0 : System.nanoTime();
         }
 
         private static String type(MethodDescriptor<?, ?> method) {
@@ -134,11 +137,11 @@ public final class GrpcMetrics {
 
     /// Returns the counters of a registered method.
     public synchronized Method of(MethodDescriptor<?, ?> method) {
-        var known = methods.get(method.getFullMethodName());
-        if (known == null) {
+        var counters = methods.get(method.getFullMethodName());
+        if (counters == null) {
             throw new IllegalArgumentException(method.getFullMethodName() + " is not registered");
         }
-        return known;
+        return counters;
     }
 
     /// Returns the number of unary requests so far.
@@ -147,15 +150,15 @@ public final class GrpcMetrics {
     }
 
     /// Counts a request by the API version that its client reports, which is null if it reports none.
-    public void request(MethodDescriptor.MethodType type, @Nullable String clientVersion) {
+    public void recordRequest(MethodDescriptor.MethodType type, @Nullable String clientVersion) {
         boolean unary = type == MethodDescriptor.MethodType.UNARY;
         var counters = unary ? unaryClients : streamClients;
         var version = clientVersion == null ? UNKNOWN : clientVersion;
         var counter = counters.get(version);
         if (counter == null) {
-            boolean plausible = version.length() <= 16 && counters.size() < MAX_CLIENT_VERSIONS;
+            boolean hasOwnLabel = version.length() <= 16 && counters.size() < MAX_CLIENT_VERSIONS;
             counter = counters.computeIfAbsent(
-                    plausible ? version : UNKNOWN,
+                    hasOwnLabel ? version : UNKNOWN,
                     label -> registry.counter(
                             "etcd_server_client_requests_total",
                             "Requests, by the API version of the client.",

@@ -11,9 +11,9 @@ public final class GrpcProxyMetrics {
     public final Counter sentBytes =
             registry.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes sent to gRPC clients.");
     public final Counter cacheHits =
-            registry.countingGauge(PREFIX + "cache_hits_total", "Ranges served from the cache.");
+            registry.gaugeTypedCounter(PREFIX + "cache_hits_total", "Ranges served from the cache.");
     public final Counter cacheMisses =
-            registry.countingGauge(PREFIX + "cache_misses_total", "Serializable ranges sent to a member.");
+            registry.gaugeTypedCounter(PREFIX + "cache_misses_total", "Serializable ranges sent to a member.");
     public final Gauge cacheKeys = registry.gauge(PREFIX + "cache_keys_total", "Responses in the cache.");
     public final Gauge watchersCoalescing =
             registry.gauge(PREFIX + "watchers_coalescing_total", "Watchers that need no upstream watch of their own.");

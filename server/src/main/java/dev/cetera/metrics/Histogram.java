@@ -27,22 +27,22 @@ public final class Histogram {
         this.unitsPerNano = unitsPerNano;
     }
 
-    private static double[] doubling(double first, int count) {
+    private static double[] exponentialBounds(double first, int count) {
         return DoubleStream.iterate(first, bound -> bound * 2).limit(count).toArray();
     }
 
     /// Returns a histogram with bucket bounds of `first`, `2 * first`, ... seconds.
     static Histogram seconds(double first, int count) {
-        return new Histogram(doubling(first, count), 1e-9);
+        return new Histogram(exponentialBounds(first, count), 1e-9);
     }
 
     /// Returns a histogram with bucket bounds of `first`, `2 * first`, ... milliseconds.
     static Histogram milliseconds(double first, int count) {
-        return new Histogram(doubling(first, count), 1e-6);
+        return new Histogram(exponentialBounds(first, count), 1e-6);
     }
 
     /// Returns a histogram with the default buckets of the Prometheus client libraries, in seconds.
-    static Histogram ofRequests() {
+    static Histogram withDefaultBuckets() {
         return new Histogram(new double[] {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10}, 1e-9);
     }
 
@@ -79,29 +79,29 @@ public final class Histogram {
         long cumulative = 0;
         for (int i = 0; i < bounds.length; i++) {
             cumulative += buckets[i].sum();
-            bucket(out, name, labels, label(bounds[i]), cumulative);
+            writeBucket(out, name, labels, formatBound(bounds[i]), cumulative);
         }
         cumulative += buckets[bounds.length].sum();
-        bucket(out, name, labels, "+Inf", cumulative);
-        var braces = labels.isEmpty() ? "" : "{" + labels.substring(0, labels.length() - 1) + "}";
-        out.append(name).append("_sum").append(braces).append(' ');
-        out.append(Registry.number(sumNanos.sum() * unitsPerNano)).append('\n');
+        writeBucket(out, name, labels, "+Inf", cumulative);
+        var labelSet = labels.isEmpty() ? "" : "{" + labels.substring(0, labels.length() - 1) + "}";
+        out.append(name).append("_sum").append(labelSet).append(' ');
+        out.append(Registry.formatNumber(sumNanos.sum() * unitsPerNano)).append('\n');
         out.append(name)
                 .append("_count")
-                .append(braces)
+                .append(labelSet)
                 .append(' ')
                 .append(cumulative)
                 .append('\n');
     }
 
     /// Formats a bound as Go does, with an exponent from a million on, because queries match the label as text.
-    private static String label(double bound) {
+    private static String formatBound(double bound) {
         return bound < 1e6
-                ? Registry.number(bound)
+                ? Registry.formatNumber(bound)
                 : String.format(Locale.ROOT, "%.14e", bound).replaceFirst("\\.?0*e", "e");
     }
 
-    private static void bucket(StringBuilder out, String name, String labels, String bound, long count) {
+    private static void writeBucket(StringBuilder out, String name, String labels, String bound, long count) {
         out.append(name)
                 .append("_bucket{")
                 .append(labels)

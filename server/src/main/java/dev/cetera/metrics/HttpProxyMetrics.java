@@ -19,13 +19,13 @@ public final class HttpProxyMetrics {
         ProcessMetrics.register(registry);
     }
 
-    public void received(String method) {
-        count("requests_total", "Requests received.", "method", label(method));
+    public void recordReceived(String method) {
+        increment("requests_total", "Requests received.", "method", label(method));
     }
 
     /// Records that a member's response has begun.
-    public void handled(String method, int status, long nanos) {
-        count(
+    public void recordHandled(String method, int status, long nanos) {
+        increment(
                 "handled_total",
                 "Requests that a member responded to.",
                 "code",
@@ -47,8 +47,8 @@ public final class HttpProxyMetrics {
     /// Records a failed attempt or request.
     ///
     /// @param error `zero_endpoints`, `failed_sending_request` or `failed_getting_response`
-    public void dropped(String method, String error) {
-        count(
+    public void recordDropped(String method, String error) {
+        increment(
                 "dropped_total",
                 "Requests that no member responded to.",
                 "method",
@@ -61,7 +61,7 @@ public final class HttpProxyMetrics {
         return METHODS.contains(method) ? method : "OTHER";
     }
 
-    private void count(String name, String help, String... labels) {
+    private void increment(String name, String help, String... labels) {
         counters.computeIfAbsent(
                         List.of(name, String.join(",", labels)),
                         _ -> registry.counter("etcd_proxy_" + name, help, labels))

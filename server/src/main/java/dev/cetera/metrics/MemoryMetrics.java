@@ -13,19 +13,19 @@ public final class MemoryMetrics {
     }
 
     /// Exports the pool from which the budgets borrow.
-    public void followPool(long limitBytes, LongSupplier usedBytes) {
+    public void bindPool(long limitBytes, LongSupplier usedBytes) {
         registry.gauge("cetera_memory_pool_limit_bytes", "Size of the pool that the memory budgets share.")
                 .set((double) limitBytes);
         registry.gauge("cetera_memory_pool_used_bytes", "Memory that the budgets have borrowed from the pool.")
-                .follow(() -> (double) usedBytes.getAsLong());
+                .bind(() -> (double) usedBytes.getAsLong());
     }
 
     /// Exports one budget. The suppliers must be cheap and thread-safe.
-    public void follow(String budget, long limitBytes, LongSupplier usedBytes, LongSupplier refusals) {
+    public void bindBudget(String budget, long limitBytes, LongSupplier usedBytes, LongSupplier refusals) {
         registry.gauge("cetera_memory_budget_limit_bytes", "Size of a memory budget.", LABEL, budget)
                 .set((double) limitBytes);
         registry.gauge("cetera_memory_budget_used_bytes", "Estimated usage of a memory budget.", LABEL, budget)
-                .follow(() -> (double) usedBytes.getAsLong());
+                .bind(() -> (double) usedBytes.getAsLong());
         registry.counter(
                 "cetera_memory_budget_refusals_total",
                 "Requests that a memory budget refused or evicted.",

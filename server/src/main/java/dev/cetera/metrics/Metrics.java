@@ -106,20 +106,20 @@ public final class Metrics {
         }
 
         /// Exports the member ID, once it is known.
-        public void identify(long memberId) {
+        public void setMemberId(long memberId) {
             registry.gauge("etcd_server_id", "This member's id, as a label.", "server_id", Long.toHexString(memberId))
                     .set(1);
         }
 
         /// Exports the cluster version, such as `3.3`. The supplier returns an empty string until the version
         /// is decided.
-        public void clusterVersion(Supplier<String> version) {
+        public void bindClusterVersion(Supplier<String> version) {
             registry.info(
                     "etcd_cluster_version", "The version the cluster runs at, as a label.", "cluster_version", version);
         }
 
-        public void release(Supplier<Version> presented) {
-            release = presented;
+        public void bindRelease(Supplier<Version> presentedRelease) {
+            release = presentedRelease;
         }
     }
 
@@ -193,26 +193,27 @@ public final class Metrics {
                 "etcd_mvcc_hash_duration_seconds", "Durations of Hash.", Histogram.seconds(0.01, 15));
         public final Histogram hashRevision = registry.histogram(
                 "etcd_mvcc_hash_rev_duration_seconds", "Durations of HashKV.", Histogram.seconds(0.01, 15));
-        public final Gauge currentRevision = debugging("current_revision", "Current revision of the store.");
-        public final Gauge compactRevision = debugging("compact_revision", "Last compacted revision.");
-        public final Gauge keys = debugging("keys_total", "Keys in the store.");
-        public final Gauge watchStreams = debugging("watch_stream_total", "Watch streams.");
-        public final Gauge watchers = debugging("watcher_total", "Watchers.");
-        public final Gauge slowWatchers = debugging("slow_watcher_total", "Watchers that read history.");
-        public final Gauge pendingEvents = debugging("pending_events_total", "Events waiting to be sent.");
-        public final Counter putBytes =
-                registry.countingGauge("etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put.");
-        public final Counter puts = counting("put_total", "Puts.");
-        public final Counter deletes = counting("delete_total", "Deletions.");
-        public final Counter ranges = counting("range_total", "Ranges.");
-        public final Counter txns = counting("txn_total", "Transactions.");
+        public final Gauge currentRevision = debugGauge("current_revision", "Current revision of the store.");
+        public final Gauge compactRevision = debugGauge("compact_revision", "Last compacted revision.");
+        public final Gauge keys = debugGauge("keys_total", "Keys in the store.");
+        public final Gauge watchStreams = debugGauge("watch_stream_total", "Watch streams.");
+        public final Gauge watchers = debugGauge("watcher_total", "Watchers.");
+        public final Gauge slowWatchers = debugGauge("slow_watcher_total", "Watchers that read history.");
+        public final Gauge pendingEvents = debugGauge("pending_events_total", "Events waiting to be sent.");
+        public final Counter putBytes = registry.gaugeTypedCounter(
+                "etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes of keys and values put.");
+        public final Counter puts = debugCounter("put_total", "Puts.");
+        public final Counter deletes = debugCounter("delete_total", "Deletions.");
+        public final Counter ranges = debugCounter("range_total", "Ranges.");
+        public final Counter txns = debugCounter("txn_total", "Transactions.");
         public final Gauge openReadTransactions =
                 registry.gauge("etcd_mvcc_db_open_read_transactions", "Open read transactions of the backend.");
         public final Gauge lastCompaction =
-                debugging("db_compaction_last", "Unix time at which the last compaction ended; 0 if none has.");
+                debugGauge("db_compaction_last", "Unix time at which the last compaction ended; 0 if none has.");
         public final Gauge events =
-                registry.followingCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
-        public final Counter compactedKeys = counting("db_compaction_keys_total", "Key-values removed by compactions.");
+                registry.gaugeBackedCounter("etcd_debugging_mvcc_events_total", "Events sent to watchers.");
+        public final Counter compactedKeys =
+                debugCounter("db_compaction_keys_total", "Key-values removed by compactions.");
         public final Histogram compactionPause = registry.histogram(
                 "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
                 "Pauses that compactions of the backend made.",
@@ -229,18 +230,18 @@ public final class Metrics {
         Mvcc(Registry registry) {
             super(registry);
             registry.gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "Size of the backend file.")
-                    .follow(backendBytes::value);
+                    .bind(backendBytes::value);
             registry.counter("etcd_mvcc_put_total", "Puts.", puts::value);
             registry.counter("etcd_mvcc_delete_total", "Deletions.", deletes::value);
             registry.counter("etcd_mvcc_range_total", "Ranges.", ranges::value);
             registry.counter("etcd_mvcc_txn_total", "Transactions.", txns::value);
         }
 
-        private Gauge debugging(String name, String help) {
+        private Gauge debugGauge(String name, String help) {
             return registry.gauge("etcd_debugging_mvcc_" + name, help);
         }
 
-        private Counter counting(String name, String help) {
+        private Counter debugCounter(String name, String help) {
             return registry.counter("etcd_debugging_mvcc_" + name, help);
         }
     }

@@ -13,8 +13,8 @@ public final class PeerMetrics {
 
     private final Registry registry;
     private final AppendStats appends;
-    private final ConcurrentHashMap<Long, Sending> sending = new ConcurrentHashMap<>();
-    private final ConcurrentHashMap<Long, Receiving> receiving = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, SendMetrics> sendMetrics = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, ReceiveMetrics> receiveMetrics = new ConcurrentHashMap<>();
 
     PeerMetrics(Registry registry, AppendStats appends) {
         this.appends = appends;
@@ -23,77 +23,77 @@ public final class PeerMetrics {
 
     /// Records the bytes of messages and link heartbeats written to a member's connection.
     public void sent(long to, long bytes) {
-        to(to).bytes.add(bytes);
+        sendMetricsFor(to).bytes.add(bytes);
     }
 
     /// Records that a message to a member was dropped.
     public void sendFailed(long to) {
-        to(to).failures.increment();
+        sendMetricsFor(to).failures.increment();
         appends.sendFailed(to);
     }
 
     /// Records the bytes of received messages; `from` is 0 if the sender is unknown.
     public void received(long from, long bytes) {
-        from(from).bytes.add(bytes);
+        receiveMetricsFor(from).bytes.add(bytes);
     }
 
     /// Records that a message from a member was malformed or rejected.
     public void receiveFailed(long from) {
-        from(from).failures.increment();
+        receiveMetricsFor(from).failures.increment();
     }
 
     /// Records the round-trip time of a probe.
-    public void roundTrip(long to, long nanos) {
-        to(to).roundTrips.observeNanos(nanos);
+    public void recordRoundTrip(long to, long nanos) {
+        sendMetricsFor(to).roundTrips.observeNanos(nanos);
     }
 
-    public void snapshotSendBegan(long to) {
-        to(to).snapshots.began();
+    public void snapshotSendStarted(long to) {
+        sendMetricsFor(to).snapshots.started();
     }
 
-    /// Records the end of a transfer started with [#snapshotSendBegan].
+    /// Records the end of a transfer started with [#snapshotSendStarted].
     public void snapshotSent(long to, boolean succeeded, long nanos) {
-        to(to).snapshots.ended(succeeded, nanos);
+        sendMetricsFor(to).snapshots.ended(succeeded, nanos);
     }
 
-    public void snapshotReceiveBegan(long from) {
-        from(from).snapshots.began();
+    public void snapshotReceiveStarted(long from) {
+        receiveMetricsFor(from).snapshots.started();
     }
 
-    /// Records the end of a transfer started with [#snapshotReceiveBegan].
+    /// Records the end of a transfer started with [#snapshotReceiveStarted].
     public void snapshotReceived(long from, boolean succeeded, long nanos) {
-        from(from).snapshots.ended(succeeded, nanos);
+        receiveMetricsFor(from).snapshots.ended(succeeded, nanos);
     }
 
-    private Sending to(long member) {
-        var known = sending.get(member);
-        if (known != null) {
-            return known;
+    private SendMetrics sendMetricsFor(long member) {
+        var existing = sendMetrics.get(member);
+        if (existing != null) {
+            return existing;
         }
-        boolean hasOwnLabel = member != 0 && sending.size() < MAX_MEMBERS;
-        return sending.computeIfAbsent(hasOwnLabel ? member : 0, id -> new Sending(registry, label(id)));
+        boolean hasOwnLabel = member != 0 && sendMetrics.size() < MAX_MEMBERS;
+        return sendMetrics.computeIfAbsent(hasOwnLabel ? member : 0, id -> new SendMetrics(registry, label(id)));
     }
 
-    private Receiving from(long member) {
-        var known = receiving.get(member);
-        if (known != null) {
-            return known;
+    private ReceiveMetrics receiveMetricsFor(long member) {
+        var existing = receiveMetrics.get(member);
+        if (existing != null) {
+            return existing;
         }
-        boolean hasOwnLabel = member != 0 && receiving.size() < MAX_MEMBERS;
-        return receiving.computeIfAbsent(hasOwnLabel ? member : 0, id -> new Receiving(registry, label(id)));
+        boolean hasOwnLabel = member != 0 && receiveMetrics.size() < MAX_MEMBERS;
+        return receiveMetrics.computeIfAbsent(hasOwnLabel ? member : 0, id -> new ReceiveMetrics(registry, label(id)));
     }
 
     private static String label(long member) {
         return member == 0 ? OTHERS : Long.toHexString(member);
     }
 
-    private static final class Sending {
+    private static final class SendMetrics {
         final Counter bytes;
         final Counter failures;
         final Histogram roundTrips;
-        final Snapshots snapshots;
+        final SnapshotMetrics snapshots;
 
-        Sending(Registry registry, String member) {
+        SendMetrics(Registry registry, String member) {
             bytes = registry.counter("etcd_network_peer_sent_bytes_total", "Bytes sent to members.", "To", member);
             failures = registry.counter(
                     "etcd_network_peer_sent_failures_total", "Messages to members that were lost.", "To", member);
@@ -103,16 +103,16 @@ public final class PeerMetrics {
                     Histogram.seconds(0.0001, 16),
                     "To",
                     member);
-            snapshots = new Snapshots(registry, "send", "To", member);
+            snapshots = new SnapshotMetrics(registry, "send", "To", member);
         }
     }
 
-    private static final class Receiving {
+    private static final class ReceiveMetrics {
         final Counter bytes;
         final Counter failures;
-        final Snapshots snapshots;
+        final SnapshotMetrics snapshots;
 
-        Receiving(Registry registry, String member) {
+        ReceiveMetrics(Registry registry, String member) {
             bytes = registry.counter(
                     "etcd_network_peer_received_bytes_total", "Bytes received from members.", "From", member);
             failures = registry.counter(
@@ -120,23 +120,23 @@ public final class PeerMetrics {
                     "Messages of members that were broken or refused.",
                     "From",
                     member);
-            snapshots = new Snapshots(registry, "receive", "From", member);
+            snapshots = new SnapshotMetrics(registry, "receive", "From", member);
         }
     }
 
     /// The metrics of snapshot transfers in one direction.
-    private static final class Snapshots {
+    private static final class SnapshotMetrics {
         private final Counter successes;
         private final Counter failures;
         private final Histogram durations;
         private final AtomicLong inFlight = new AtomicLong();
 
-        Snapshots(Registry registry, String verb, String label, String member) {
-            var family = "etcd_network_snapshot_" + verb;
+        SnapshotMetrics(Registry registry, String direction, String label, String member) {
+            var family = "etcd_network_snapshot_" + direction;
             successes = registry.counter(family + "_success", "Snapshots that went through.", label, member);
             failures = registry.counter(family + "_failures", "Snapshots that did not.", label, member);
             registry.gauge(family + "_inflights_total", "Snapshots under way.", label, member)
-                    .follow(inFlight::get);
+                    .bind(inFlight::get);
             durations = registry.histogram(
                     family + "_total_duration_seconds",
                     "Durations of snapshots that went through.",
@@ -145,7 +145,7 @@ public final class PeerMetrics {
                     member);
         }
 
-        void began() {
+        void started() {
             inFlight.incrementAndGet();
         }
 

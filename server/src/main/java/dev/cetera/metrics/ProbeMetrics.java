@@ -17,7 +17,7 @@ public final class ProbeMetrics {
     /// Records the result of one check.
     ///
     /// @param type `livez` or `readyz`
-    public void checked(String type, String name, boolean passed) {
+    public void recordCheck(String type, String name, boolean passed) {
         var status = passed ? "success" : "error";
         results.computeIfAbsent(
                         List.of(type, name),

@@ -23,10 +23,10 @@ final class ProcessMetrics {
         var threads = ManagementFactory.getThreadMXBean();
         registry.gauge("process_start_time_seconds", "When the process started, in seconds since the epoch.")
                 .set(runtime.getStartTime() / 1000.0);
-        registry.gauge("process_resident_memory_bytes", "Resident memory.").follow(() -> memory("VmRSS"));
-        registry.gauge("process_virtual_memory_bytes", "Virtual memory.").follow(() -> memory("VmSize"));
+        registry.gauge("process_resident_memory_bytes", "Resident memory.").bind(() -> statusBytes("VmRSS"));
+        registry.gauge("process_virtual_memory_bytes", "Virtual memory.").bind(() -> statusBytes("VmSize"));
         registry.gauge("process_virtual_memory_max_bytes", "Limit of virtual memory.")
-                .follow(() -> addressSpaceLimit(read(LIMITS)));
+                .bind(() -> addressSpaceLimit(read(LIMITS)));
         registry.counter(
                 "process_network_receive_bytes_total",
                 "Bytes received in the process's network namespace.",
@@ -38,19 +38,19 @@ final class ProcessMetrics {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             registry.counter("process_cpu_seconds_total", "CPU time used.", () -> system.getProcessCpuTime() / 1e9);
             for (var name : new String[] {"process_open_fds", "os_fd_used"}) {
-                registry.gauge(name, "Open file descriptors.").follow(system::getOpenFileDescriptorCount);
+                registry.gauge(name, "Open file descriptors.").bind(system::getOpenFileDescriptorCount);
             }
             for (var name : new String[] {"process_max_fds", "os_fd_limit"}) {
-                registry.gauge(name, "Limit of open file descriptors.").follow(system::getMaxFileDescriptorCount);
+                registry.gauge(name, "Limit of open file descriptors.").bind(system::getMaxFileDescriptorCount);
             }
         }
         registry.gauge("jvm_memory_used_bytes", "Memory of the JVM in use.", "area", "heap")
-                .follow(() -> heap.getHeapMemoryUsage().getUsed());
+                .bind(() -> heap.getHeapMemoryUsage().getUsed());
         registry.gauge("jvm_memory_used_bytes", "Memory of the JVM in use.", "area", "nonheap")
-                .follow(() -> heap.getNonHeapMemoryUsage().getUsed());
+                .bind(() -> heap.getNonHeapMemoryUsage().getUsed());
         registry.gauge("jvm_memory_max_bytes", "Most memory the JVM may use.", "area", "heap")
-                .follow(() -> heap.getHeapMemoryUsage().getMax());
-        registry.gauge("jvm_threads_current", "Platform threads.").follow(threads::getThreadCount);
+                .bind(() -> heap.getHeapMemoryUsage().getMax());
+        registry.gauge("jvm_threads_current", "Platform threads.").bind(threads::getThreadCount);
         for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             var name = collector.getName();
             registry.counter("jvm_gc_collections_total", "Collections.", collector::getCollectionCount, "gc", name);
@@ -69,52 +69,52 @@ final class ProcessMetrics {
         var threads = ManagementFactory.getThreadMXBean();
         registry.gauge("go_info", "The runtime, as a label.", "version", "java" + Runtime.version())
                 .set(1);
-        registry.gauge("go_goroutines", "Platform threads.").follow(threads::getThreadCount);
-        registry.gauge("go_threads", "Platform threads.").follow(threads::getThreadCount);
+        registry.gauge("go_goroutines", "Platform threads.").bind(threads::getThreadCount);
+        registry.gauge("go_threads", "Platform threads.").bind(threads::getThreadCount);
         registry.gauge("go_sched_gomaxprocs_threads", "Processors that the JVM may use.")
-                .follow(Runtime.getRuntime()::availableProcessors);
-        registry.gauge("go_gc_gomemlimit_bytes", "Maximum size of the heap.").follow(Runtime.getRuntime()::maxMemory);
+                .bind(Runtime.getRuntime()::availableProcessors);
+        registry.gauge("go_gc_gomemlimit_bytes", "Maximum size of the heap.").bind(Runtime.getRuntime()::maxMemory);
         for (var name : List.of("alloc_bytes", "heap_alloc_bytes", "heap_inuse_bytes")) {
             registry.gauge("go_memstats_" + name, "Heap in use.")
-                    .follow(() -> memory.getHeapMemoryUsage().getUsed());
+                    .bind(() -> memory.getHeapMemoryUsage().getUsed());
         }
         registry.gauge("go_memstats_heap_sys_bytes", "Heap taken from the system.")
-                .follow(() -> memory.getHeapMemoryUsage().getCommitted());
+                .bind(() -> memory.getHeapMemoryUsage().getCommitted());
         registry.gauge("go_memstats_heap_idle_bytes", "Heap taken from the system and not in use.")
-                .follow(() -> {
+                .bind(() -> {
                     var heap = memory.getHeapMemoryUsage();
                     return heap.getCommitted() - heap.getUsed();
                 });
         registry.gauge("go_memstats_sys_bytes", "Memory that the JVM has taken from the system.")
-                .follow(() -> memory.getHeapMemoryUsage().getCommitted()
+                .bind(() -> memory.getHeapMemoryUsage().getCommitted()
                         + memory.getNonHeapMemoryUsage().getCommitted());
-        if (threads instanceof com.sun.management.ThreadMXBean counting) {
+        if (threads instanceof com.sun.management.ThreadMXBean allocationBean) {
             registry.counter(
                     "go_memstats_alloc_bytes_total",
                     "Bytes allocated since the start.",
-                    counting::getTotalThreadAllocatedBytes);
+                    allocationBean::getTotalThreadAllocatedBytes);
         }
         var collectors = ManagementFactory.getGarbageCollectorMXBeans();
         registry.summary(
                 "go_gc_duration_seconds",
                 "Collections of garbage.",
                 () -> collectors.stream()
-                                .mapToLong(one -> one.getCollectionTime())
+                                .mapToLong(collector -> collector.getCollectionTime())
                                 .sum()
                         / 1000.0,
                 () -> collectors.stream()
-                        .mapToLong(one -> one.getCollectionCount())
+                        .mapToLong(collector -> collector.getCollectionCount())
                         .sum());
     }
 
-    private static double memory(String name) {
-        return bytes(name, read(STATUS));
+    private static double statusBytes(String name) {
+        return parseStatusBytes(name, read(STATUS));
     }
 
     private static String read(Path file) {
         try {
             return Files.readString(file);
-        } catch (IOException notLinux) {
+        } catch (IOException e) {
             return "";
         }
     }
@@ -143,7 +143,7 @@ final class ProcessMetrics {
 
     /// Returns a size from `/proc/self/status`, in bytes. That file reports kilobytes and not pages, whose size
     /// depends on the kernel.
-    static double bytes(String name, String status) {
+    static double parseStatusBytes(String name, String status) {
         return status.lines()
                 .filter(line -> line.startsWith(name + ":"))
                 .mapToDouble(line -> 1024.0 * Long.parseLong(line.replaceAll("\\D", "")))

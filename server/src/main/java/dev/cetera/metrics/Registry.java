@@ -42,23 +42,23 @@ public final class Registry {
 
     /// Exports the counts of [#scrape], under the names that Go's client library uses.
     void registerScrapes() {
-        var requests = "promhttp_metric_handler_requests_";
-        gauge(requests + "in_flight", "Scrapes in flight.").follow(scrapesInFlight::get);
-        counter(requests + "total", "Scrapes, by HTTP status.", scrapes::value, "code", "200");
-        counter(requests + "total", "Scrapes, by HTTP status.", failedScrapes::value, "code", "500");
+        var prefix = "promhttp_metric_handler_requests_";
+        gauge(prefix + "in_flight", "Scrapes in flight.").bind(scrapesInFlight::get);
+        counter(prefix + "total", "Scrapes, by HTTP status.", scrapes::value, "code", "200");
+        counter(prefix + "total", "Scrapes, by HTTP status.", failedScrapes::value, "code", "500");
     }
 
     /// Returns [#text], and counts the call as a scrape.
     public String scrape() {
-        var outcome = failedScrapes;
+        var outcomeCounter = failedScrapes;
         scrapesInFlight.incrementAndGet();
         try {
             var text = text();
-            outcome = scrapes;
+            outcomeCounter = scrapes;
             return text;
         } finally {
             scrapesInFlight.decrementAndGet();
-            outcome.increment();
+            outcomeCounter.increment();
         }
     }
 
@@ -71,16 +71,16 @@ public final class Registry {
 
     /// Registers a counter whose value is read from `source`.
     void counter(String name, String help, DoubleSupplier source, String... labels) {
-        add(Type.COUNTER, name, help, new Gauge(), labels).follow(source);
+        add(Type.COUNTER, name, help, new Gauge(), labels).bind(source);
     }
 
     /// Registers a counter whose value is supplied through the returned gauge.
-    Gauge followingCounter(String name, String help) {
+    Gauge gaugeBackedCounter(String name, String help) {
         return add(Type.COUNTER, name, help, new Gauge());
     }
 
     /// Registers a counter that etcd exports with the gauge type.
-    Counter countingGauge(String name, String help) {
+    Counter gaugeTypedCounter(String name, String help) {
         return add(Type.GAUGE, name, help, new Counter());
     }
 
@@ -99,11 +99,11 @@ public final class Registry {
     }
 
     /// Registers a gauge whose samples are collected at each scrape.
-    void collected(String name, String help, Supplier<List<Sample>> source) {
+    void collectedGauge(String name, String help, Supplier<List<Sample>> source) {
         var _ = add(Type.GAUGE, name, help, new Samples(source));
     }
 
-    /// Like [#collected], for a counter.
+    /// Like [#collectedGauge], for a counter.
     void collectedCounter(String name, String help, Supplier<List<Sample>> source) {
         var _ = add(Type.COUNTER, name, help, new Samples(source));
     }
@@ -188,11 +188,11 @@ public final class Registry {
         if (child.metric instanceof Totals totals) {
             out.append(name)
                     .append("_sum ")
-                    .append(number(totals.sum.getAsDouble()))
+                    .append(formatNumber(totals.sum.getAsDouble()))
                     .append('\n');
             out.append(name)
                     .append("_count ")
-                    .append(number(totals.count.getAsDouble()))
+                    .append(formatNumber(totals.count.getAsDouble()))
                     .append('\n');
             return;
         }
@@ -204,13 +204,13 @@ public final class Registry {
         if (child.metric instanceof Counter counter) {
             out.append(counter.value());
         } else if (child.metric instanceof Gauge gauge) {
-            out.append(number(gauge.value()));
+            out.append(formatNumber(gauge.value()));
         }
         out.append('\n');
     }
 
     /// Formats a number without an exponent or an unnecessary decimal point.
-    static String number(double value) {
+    static String formatNumber(double value) {
         if (Double.isNaN(value)) {
             return "NaN";
         }

@@ -22,17 +22,18 @@ public final class RequestMetrics {
     private static final class Durations {
         private final Map<String, Histogram> succeeded = new ConcurrentHashMap<>();
         private final Map<String, Histogram> failed = new ConcurrentHashMap<>();
-        private final BiFunction<String, String, Histogram> register;
+        private final BiFunction<String, String, Histogram> histogramFactory;
 
-        Durations(BiFunction<String, String, Histogram> register) {
-            this.register = register;
+        Durations(BiFunction<String, String, Histogram> histogramFactory) {
+            this.histogramFactory = histogramFactory;
         }
 
         void observe(String operation, boolean success, long nanos) {
             var series = success ? succeeded : failed;
             var histogram = series.get(operation);
             if (histogram == null) {
-                histogram = series.computeIfAbsent(operation, _ -> register.apply(operation, String.valueOf(success)));
+                histogram = series.computeIfAbsent(
+                        operation, _ -> histogramFactory.apply(operation, String.valueOf(success)));
             }
             histogram.observeNanos(nanos);
         }
@@ -71,15 +72,15 @@ public final class RequestMetrics {
                 success));
     }
 
-    public void applied(String operation, boolean success, long nanos) {
+    public void recordApply(String operation, boolean success, long nanos) {
         applies.observe(operation, success, nanos);
     }
 
-    public void completed(String operation, boolean success, long nanos) {
+    public void recordRequest(String operation, boolean success, long nanos) {
         requests.observe(operation, success, nanos);
     }
 
-    public void rangeRead(boolean success, long nanos) {
+    public void recordRange(boolean success, long nanos) {
         ranges.observe("", success, nanos);
     }
 }

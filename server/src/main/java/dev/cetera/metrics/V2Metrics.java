@@ -15,13 +15,13 @@ public final class V2Metrics {
     private final Map<String, Counter> received = new ConcurrentHashMap<>();
     private final Map<String, Counter> failed = new ConcurrentHashMap<>();
     private final Map<String, Histogram> durations = new ConcurrentHashMap<>();
-    private volatile Supplier<Map<String, Long>> store = Map::of;
+    private volatile Supplier<Map<String, Long>> storeStats = Map::of;
 
     V2Metrics(Registry registry) {
         this.registry = registry;
         var prefix = "etcd_debugging_store_";
         watchRequests = registry.counter(prefix + "watch_requests_total", "Watch requests to the v2 store.");
-        registry.gauge(prefix + "watchers", "Watchers of the v2 store.").follow(sum("watchers"));
+        registry.gauge(prefix + "watchers", "Watchers of the v2 store.").bind(sum("watchers"));
         registry.counter(prefix + "expires_total", "Expired keys of the v2 store.", sum("expireCount"));
         registry.counter(
                 prefix + "reads_total",
@@ -42,7 +42,7 @@ public final class V2Metrics {
 
     private DoubleSupplier sum(String... names) {
         return () -> {
-            var stats = store.get();
+            var stats = storeStats.get();
             return List.of(names).stream()
                     .mapToDouble(name -> stats.getOrDefault(name, 0L))
                     .sum();
@@ -50,12 +50,12 @@ public final class V2Metrics {
     }
 
     /// Sets the source of the counts of `/v2/stats/store`.
-    public void follow(Supplier<Map<String, Long>> stats) {
-        store = stats;
+    public void bindStoreStats(Supplier<Map<String, Long>> stats) {
+        storeStats = stats;
     }
 
     /// Counts a request by one of the five HTTP methods of `/v2/keys`, or `QGET`.
-    public void received(String method) {
+    public void recordReceived(String method) {
         received.computeIfAbsent(
                         method,
                         _ -> registry.counter(
@@ -66,7 +66,7 @@ public final class V2Metrics {
                 .increment();
     }
 
-    public void completed(String method, int status, long nanos) {
+    public void recordCompleted(String method, int status, long nanos) {
         if (status >= 400) {
             failed.computeIfAbsent(
                             method + status,

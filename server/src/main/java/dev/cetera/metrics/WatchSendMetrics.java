@@ -50,7 +50,7 @@ public final class WatchSendMetrics {
         }
 
         /// Records the age of the batch for each of its responses.
-        public void written() {
+        public void recordWritten() {
             long nanos = System.nanoTime() - startNanos;
             if (eventResponses > 0) {
                 events.observeNanos(nanos, eventResponses);

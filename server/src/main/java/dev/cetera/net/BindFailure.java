@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class BindFailure extends IOException {
     private static final long serialVersionUID = 1;
     /// Matches the native transport's message, such as `bind(..) failed with error(-98): Address already in use`.
-    private static final Pattern NATIVE = Pattern.compile(".*error\\(-?\\d+\\): (.*)");
+    private static final Pattern NATIVE_MESSAGE = Pattern.compile(".*error\\(-?\\d+\\): (.*)");
 
     /// Creates the exception for an address.
     ///
@@ -19,14 +19,14 @@ public final class BindFailure extends IOException {
         super("listen " + network + " " + address + ": bind: " + reason(cause), cause);
     }
 
-    private static String reason(Throwable thrown) {
+    private static String reason(Throwable error) {
         var text = "failed";
-        for (@Nullable Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+        for (@Nullable Throwable cause = error; cause != null; cause = cause.getCause()) {
             if (cause.getMessage() != null) {
                 text = cause.getMessage();
             }
         }
-        var form = NATIVE.matcher(text);
-        return (form.matches() ? form.group(1) : text).toLowerCase(Locale.ROOT);
+        var matcher = NATIVE_MESSAGE.matcher(text);
+        return (matcher.matches() ? matcher.group(1) : text).toLowerCase(Locale.ROOT);
     }
 }

@@ -14,13 +14,13 @@ import java.util.concurrent.ThreadFactory;
 ///
 /// Thread-safe.
 final class ClosingEventLoopGroup extends MultiThreadIoEventLoopGroup {
-    ClosingEventLoopGroup(int threads, ThreadFactory threadFactory, IoHandlerFactory io) {
-        super(threads, threadFactory, io);
+    ClosingEventLoopGroup(int threads, ThreadFactory threadFactory, IoHandlerFactory ioHandlerFactory) {
+        super(threads, threadFactory, ioHandlerFactory);
     }
 
     @Override
-    protected IoEventLoop newChild(Executor executor, IoHandlerFactory io, Object... arguments) {
-        return new SingleThreadIoEventLoop(this, executor, io) {
+    protected IoEventLoop newChild(Executor executor, IoHandlerFactory ioHandlerFactory, Object... arguments) {
+        return new SingleThreadIoEventLoop(this, executor, ioHandlerFactory) {
             @Override
             protected void run() {
                 super.run();

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Closes a connection when its deadline expires. Confined to the event loop.
 public final class ConnectionDeadline {
-    private final long millis;
+    private final long timeoutMillis;
     private @Nullable Future<?> timer;
     private boolean stopped;
 
-    public ConnectionDeadline(long millis) {
-        this.millis = millis;
+    public ConnectionDeadline(long timeoutMillis) {
+        this.timeoutMillis = timeoutMillis;
     }
 
     /// Starts or restarts the timer.
@@ -24,7 +24,7 @@ public final class ConnectionDeadline {
                         () -> {
                             var _ = ctx.close();
                         },
-                        millis,
+                        timeoutMillis,
                         TimeUnit.MILLISECONDS);
     }
 

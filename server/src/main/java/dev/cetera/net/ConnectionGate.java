@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 public final class ConnectionGate {
     /// The tasks to run for each connection when the gate opens.
     @GuardedBy("this")
-    private final Map<Channel, List<Runnable>> waiting = new HashMap<>();
+    private final Map<Channel, List<Runnable>> pendingTasks = new HashMap<>();
 
     @GuardedBy("this")
     private boolean open;
@@ -27,13 +27,13 @@ public final class ConnectionGate {
     }
 
     private void open() {
-        Map<Channel, List<Runnable>> all;
+        Map<Channel, List<Runnable>> pending;
         synchronized (this) {
             open = true;
-            all = Map.copyOf(waiting);
-            waiting.clear();
+            pending = Map.copyOf(pendingTasks);
+            pendingTasks.clear();
         }
-        all.forEach((connection, tasks) -> tasks.forEach(connection.eventLoop()::execute));
+        pending.forEach((connection, tasks) -> tasks.forEach(connection.eventLoop()::execute));
     }
 
     /// Suspends reading until the gate opens. Called on the channel's event loop while its pipeline is built.
@@ -45,27 +45,27 @@ public final class ConnectionGate {
     }
 
     /// Runs a task on the connection's event loop once the gate is open, unless the connection closes while waiting.
-    public void whenOpen(Channel connection, Runnable what) {
-        if (!enqueueIfClosed(connection, what)) {
-            connection.eventLoop().execute(what);
+    public void whenOpen(Channel connection, Runnable task) {
+        if (!enqueueIfClosed(connection, task)) {
+            connection.eventLoop().execute(task);
         }
     }
 
-    private synchronized boolean enqueueIfClosed(Channel connection, Runnable what) {
+    private synchronized boolean enqueueIfClosed(Channel connection, Runnable task) {
         if (open) {
             return false;
         }
-        var tasks = waiting.get(connection);
+        var tasks = pendingTasks.get(connection);
         if (tasks == null) {
             tasks = new ArrayList<>();
-            waiting.put(connection, tasks);
-            connection.closeFuture().addListener(_ -> forget(connection));
+            pendingTasks.put(connection, tasks);
+            connection.closeFuture().addListener(_ -> removeConnection(connection));
         }
-        tasks.add(what);
+        tasks.add(task);
         return true;
     }
 
-    private synchronized void forget(Channel connection) {
-        waiting.remove(connection);
+    private synchronized void removeConnection(Channel connection) {
+        pendingTasks.remove(connection);
     }
 }

@@ -39,13 +39,13 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final Log LOG = Log.of("embed");
 
     /// The number of file descriptors that etcd reserves.
-    private static final long RESERVED = 150;
+    private static final long RESERVED_FDS = 150;
 
     /// The number of reserved descriptors that inbound peer connections may use.
-    private static final long PEER_RESERVE = 50;
+    private static final long PEER_RESERVED_FDS = 50;
 
     /// The number of file descriptors that each event loop uses on Linux.
-    private static final long FILES_PER_LOOP = 3;
+    private static final long FDS_PER_LOOP = 3;
 
     /// The estimated heap usage of an idle connection. Its calls count against other budgets.
     private static final long CONNECTION_BYTES = 9 << 10;
@@ -62,21 +62,22 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final int EVICTION_DIVISOR = 8;
 
     /// The counter that tracks a connection.
-    private static final AttributeKey<Count> COUNTED = AttributeKey.valueOf(ConnectionLimit.class, "counted");
+    private static final AttributeKey<ConnectionCounter> COUNTER_KEY =
+            AttributeKey.valueOf(ConnectionLimit.class, "counted");
 
     /// The current limit, which falls while other budgets borrow from the [HeapPool].
-    private final LongSupplier most;
+    private final LongSupplier maxConnections;
 
     /// The limit while no other budget borrows.
     private final long ceiling;
 
     private final HeapShare share;
     private final long connectionBytes;
-    private final Count count;
+    private final ConnectionCounter counter;
     private final AtomicBoolean warned = new AtomicBoolean();
 
     /// The connection count shared by the limits of one process.
-    private static final class Count {
+    private static final class ConnectionCounter {
         /// Changed under the lock; the pool reads it without.
         private final AtomicLong open = new AtomicLong();
 
@@ -99,102 +100,107 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         private final Map<Channel, Long> awaitingRequest = new LinkedHashMap<>();
 
         /// Counts a new connection. Returns false if the limit is reached and its listening channel is paused.
-        boolean enter(Channel connection, LongSupplier most) {
-            var listening = connection.parent();
+        boolean register(Channel connection, LongSupplier maxConnections) {
+            var serverChannel = connection.parent();
             synchronized (this) {
-                awaitingRequest.put(connection, now(listening));
-                if (open.incrementAndGet() < most.getAsLong()) {
+                awaitingRequest.put(connection, now(serverChannel));
+                if (open.incrementAndGet() < maxConnections.getAsLong()) {
                     return true;
                 }
-                if (paused.put(listening, most) == null) {
+                if (paused.put(serverChannel, maxConnections) == null) {
                     pauses.incrementAndGet();
-                    listening.config().setAutoRead(false);
+                    serverChannel.config().setAutoRead(false);
                 }
-                if (!evicting.add(listening)) {
+                if (!evicting.add(serverChannel)) {
                     return false;
                 }
             }
-            evictIdle(listening);
+            evictIdle(serverChannel);
             return false;
         }
 
-        private static long now(Channel listening) {
-            return listening.eventLoop().ticker().nanoTime();
+        private static long now(Channel serverChannel) {
+            return serverChannel.eventLoop().ticker().nanoTime();
         }
 
         /// Closes the oldest connections that have not sent a request, and reschedules itself until the channel
         /// resumes accepting.
-        private void evictIdle(Channel listening) {
+        private void evictIdle(Channel serverChannel) {
             var oldest = new ArrayList<Channel>();
             synchronized (this) {
                 resume(); // the limit may have risen
-                if (!paused.containsKey(listening)) {
-                    evicting.remove(listening);
+                if (!paused.containsKey(serverChannel)) {
+                    evicting.remove(serverChannel);
                     return;
                 }
-                long now = now(listening);
-                for (var all = awaitingRequest.entrySet().iterator(); all.hasNext(); ) {
-                    var each = all.next();
-                    if (now - each.getValue() < GRACE_NANOS || oldest.size() > open.get() / EVICTION_DIVISOR) {
+                long now = now(serverChannel);
+                for (var iterator = awaitingRequest.entrySet().iterator(); iterator.hasNext(); ) {
+                    var entry = iterator.next();
+                    if (now - entry.getValue() < GRACE_NANOS || oldest.size() > open.get() / EVICTION_DIVISOR) {
                         break;
                     }
-                    all.remove();
-                    oldest.add(each.getKey());
+                    iterator.remove();
+                    oldest.add(entry.getKey());
                 }
             }
             for (var connection : oldest) {
                 var _ = connection.close();
             }
-            var _ = listening
+            var _ = serverChannel
                     .eventLoop()
-                    .schedule(() -> evictIdle(listening), EVICTION_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+                    .schedule(() -> evictIdle(serverChannel), EVICTION_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         }
 
-        synchronized void asked(Channel connection) {
+        synchronized void markActive(Channel connection) {
             awaitingRequest.remove(connection);
         }
 
-        synchronized void leave(Channel connection) {
+        synchronized void unregister(Channel connection) {
             open.decrementAndGet();
             awaitingRequest.remove(connection);
             resume();
         }
 
         private synchronized void resume() {
-            for (var all = paused.entrySet().iterator(); all.hasNext(); ) {
-                var each = all.next();
-                if (open.get() < each.getValue().getAsLong()) {
-                    all.remove();
-                    each.getKey().config().setAutoRead(true);
+            for (var iterator = paused.entrySet().iterator(); iterator.hasNext(); ) {
+                var entry = iterator.next();
+                if (open.get() < entry.getValue().getAsLong()) {
+                    iterator.remove();
+                    entry.getKey().config().setAutoRead(true);
                 }
             }
         }
     }
 
-    private ConnectionLimit(LongSupplier most, long ceiling, HeapShare share, long connectionBytes, Count count) {
+    private ConnectionLimit(
+            LongSupplier maxConnections,
+            long ceiling,
+            HeapShare share,
+            long connectionBytes,
+            ConnectionCounter counter) {
         this.ceiling = ceiling;
-        this.most = most;
+        this.maxConnections = maxConnections;
         this.share = share;
         this.connectionBytes = connectionBytes;
-        this.count = count;
+        this.counter = counter;
     }
 
-    public ConnectionLimit(long most) {
-        this(most, HeapShare.fixed(Long.MAX_VALUE), CONNECTION_BYTES);
+    public ConnectionLimit(long maxConnections) {
+        this(maxConnections, HeapShare.fixed(Long.MAX_VALUE), CONNECTION_BYTES);
     }
 
-    /// Creates a limit of at most `most` connections, of which each takes `connectionBytes` of a share.
-    ConnectionLimit(long most, HeapShare share, long connectionBytes) {
-        this(most, share, connectionBytes, new Count());
+    /// Creates a limit of at most `maxConnections` connections, of which each takes `connectionBytes` of a share.
+    ConnectionLimit(long maxConnections, HeapShare share, long connectionBytes) {
+        this(maxConnections, share, connectionBytes, new ConnectionCounter());
     }
 
-    private ConnectionLimit(long most, HeapShare share, long connectionBytes, Count count) {
+    private ConnectionLimit(long maxConnections, HeapShare share, long connectionBytes, ConnectionCounter counter) {
         this(
-                () -> Math.min(most, (share.limitBytes() - count.tlsBytes.get()) / connectionBytes),
-                Math.min(most, share.maxBytes() / connectionBytes),
+                () -> Math.min(maxConnections, (share.limitBytes() - counter.tlsBytes.get()) / connectionBytes),
+                Math.min(maxConnections, share.maxBytes() / connectionBytes),
                 share,
                 connectionBytes,
-                count);
+                counter);
     }
 
     /// Returns the limit that the process's open-file limit and heap size allow.
@@ -202,25 +208,26 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
         return ofProcess(1);
     }
 
-    /// As [#ofProcess()], for a process that uses `sockets` sockets for each connection that it accepts.
-    static ConnectionLimit ofProcess(int sockets) {
+    /// As [#ofProcess()], for a process that uses `socketsPerConnection` sockets for each connection that it accepts.
+    static ConnectionLimit ofProcess(int socketsPerConnection) {
         var system = ManagementFactory.getOperatingSystemMXBean();
-        long reserved = reserved(Runtime.getRuntime().availableProcessors());
-        long byFiles = system instanceof com.sun.management.UnixOperatingSystemMXBean unix
-                ? Math.max(1, unix.getMaxFileDescriptorCount() - reserved)
+        long reservedCount = reservedFds(Runtime.getRuntime().availableProcessors());
+        long fdLimit = system instanceof com.sun.management.UnixOperatingSystemMXBean unix
+                ? Math.max(1, unix.getMaxFileDescriptorCount() - reservedCount)
                 : Long.MAX_VALUE;
         var share = HeapPlan.CURRENT.newShare(Budget.CONNECTIONS);
-        return new ConnectionLimit(Math.max(1, byFiles / sockets), share, sockets * CONNECTION_BYTES);
+        return new ConnectionLimit(
+                Math.max(1, fdLimit / socketsPerConnection), share, socketsPerConnection * CONNECTION_BYTES);
     }
 
     /// Makes the connections borrow from a pool.
-    void join(HeapPool pool) {
+    void attach(HeapPool pool) {
         pool.add(share, this::usedBytes);
     }
 
     /// Returns the estimated heap usage of all connections.
     public long usedBytes() {
-        return count.open.get() * connectionBytes + count.tlsBytes.get();
+        return counter.open.get() * connectionBytes + counter.tlsBytes.get();
     }
 
     /// Returns the most heap that connections may use.
@@ -230,52 +237,52 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
 
     /// Returns how often new connections have had to wait.
     public long pauses() {
-        return count.pauses.get();
+        return counter.pauses.get();
     }
 
     /// Returns the number of descriptors that are unavailable to client connections. There is one event loop per
     /// processor, one for peers and one acceptor.
-    static long reserved(int processors) {
-        return RESERVED + FILES_PER_LOOP * (processors + 2L);
+    static long reservedFds(int processors) {
+        return RESERVED_FDS + FDS_PER_LOOP * (processors + 2L);
     }
 
     /// Returns the higher limit for peers, which shares this limit's count. It does not fall with the pool, so
     /// that memory pressure cannot lock peers out.
-    ConnectionLimit higher() {
-        long forPeers = ceiling + PEER_RESERVE;
-        return new ConnectionLimit(() -> forPeers, forPeers, share, connectionBytes, count);
+    ConnectionLimit forPeers() {
+        long peerLimit = ceiling + PEER_RESERVED_FDS;
+        return new ConnectionLimit(() -> peerLimit, peerLimit, share, connectionBytes, counter);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object accepted) {
-        enter((Channel) accepted);
+        register((Channel) accepted);
         ctx.fireChannelRead(accepted);
     }
 
     /// Counts a connection until it closes. If it reaches the limit, its listening channel stops accepting.
-    void enter(Channel connection) {
-        connection.attr(COUNTED).set(count);
-        if (!count.enter(connection, most) && warned.compareAndSet(false, true)) {
-            LOG.warning(count.open.get()
+    void register(Channel connection) {
+        connection.attr(COUNTER_KEY).set(counter);
+        if (!counter.register(connection, maxConnections) && warned.compareAndSet(false, true)) {
+            LOG.warning(counter.open.get()
                     + " connections are open, which is the maximum; raise the open-file limit or -Xmx");
         }
-        var _ = connection.closeFuture().addListener(_ -> count.leave(connection));
+        var _ = connection.closeFuture().addListener(_ -> counter.unregister(connection));
     }
 
     /// Counts the memory for TLS until the connection closes.
-    public static void secured(Channel connection) {
-        var counted = connection.attr(COUNTED).get();
-        if (counted != null) {
-            counted.tlsBytes.addAndGet(TLS_BYTES);
-            var _ = connection.closeFuture().addListener(_ -> counted.tlsBytes.addAndGet(-TLS_BYTES));
+    public static void markTls(Channel connection) {
+        var connectionCounter = connection.attr(COUNTER_KEY).get();
+        if (connectionCounter != null) {
+            connectionCounter.tlsBytes.addAndGet(TLS_BYTES);
+            var _ = connection.closeFuture().addListener(_ -> connectionCounter.tlsBytes.addAndGet(-TLS_BYTES));
         }
     }
 
     /// Records that a connection has sent a complete request, which exempts it from eviction.
-    public static void asked(Channel connection) {
-        var counted = connection.attr(COUNTED).get();
-        if (counted != null) {
-            counted.asked(connection);
+    public static void markActive(Channel connection) {
+        var connectionCounter = connection.attr(COUNTER_KEY).get();
+        if (connectionCounter != null) {
+            connectionCounter.markActive(connection);
         }
     }
 }

@@ -9,5 +9,6 @@ import dev.cetera.rpc.RpcLimits;
 ///     of a response and sending the next request
 /// @param readMillis the time that a client may go without reading any part of a large response
 public record ConnectionTimeouts(long firstBytesMillis, long requestMillis, long readMillis) {
-    public static final ConnectionTimeouts DEFAULT = new ConnectionTimeouts(10_000, 60_000, RpcLimits.READ_MILLIS);
+    public static final ConnectionTimeouts DEFAULT =
+            new ConnectionTimeouts(10_000, 60_000, RpcLimits.DEFAULT_READ_TIMEOUT_MILLIS);
 }

@@ -29,9 +29,9 @@ public final class Connections {
 
     /// Closes the socket directly, bypassing handlers that would shut down gracefully or wait.
     public static void abort(Channel connection) {
-        var first = connection.pipeline().firstContext();
-        if (first != null) {
-            var _ = first.close();
+        var firstContext = connection.pipeline().firstContext();
+        if (firstContext != null) {
+            var _ = firstContext.close();
         }
     }
 

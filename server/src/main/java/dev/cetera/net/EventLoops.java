@@ -53,58 +53,58 @@ public final class EventLoops implements AutoCloseable {
     private static final int MAX_EVENTS = 128;
 
     private final EventLoopGroup acceptors;
-    private final EventLoopGroup workers;
-    private final EventLoopGroup members;
+    private final EventLoopGroup clientLoops;
+    private final EventLoopGroup peerLoops;
     private final Class<? extends ServerChannel> channelType;
-    private final Class<? extends Channel> outgoingType;
-    private final Class<? extends ServerChannel> fileChannelType;
-    private final Class<? extends Channel> outgoingFileType;
-    private final ThreadPoolExecutor handshakes;
-    private final ThreadPoolExecutor membersHandshakes;
+    private final Class<? extends Channel> outgoingChannelType;
+    private final Class<? extends ServerChannel> unixChannelType;
+    private final Class<? extends Channel> outgoingUnixChannelType;
+    private final ThreadPoolExecutor handshakeExecutor;
+    private final ThreadPoolExecutor peerHandshakeExecutor;
     private final ConnectionLimit limit;
-    private final ConnectionLimit membersLimit;
-    private final AtomicLong unsent = new AtomicLong();
+    private final ConnectionLimit peerLimit;
+    private final AtomicLong unsentBytes = new AtomicLong();
     private final ClientMemory clientMemory = ClientMemory.ofHeap();
     private final ClientMemory peerMemory = ClientMemory.forPeers();
     private final HeapPool heapPool;
-    private volatile @Nullable InetSocketAddress source;
+    private volatile @Nullable InetSocketAddress sourceAddress;
     private volatile @Nullable Path socketDirectory;
 
     EventLoops(
-            IoHandlerFactory io,
+            IoHandlerFactory ioHandlerFactory,
             Class<? extends ServerChannel> channelType,
-            Class<? extends Channel> outgoingType,
-            Class<? extends ServerChannel> fileChannelType,
-            Class<? extends Channel> outgoingFileType,
+            Class<? extends Channel> outgoingChannelType,
+            Class<? extends ServerChannel> unixChannelType,
+            Class<? extends Channel> outgoingUnixChannelType,
             int threads,
             ConnectionLimit limit,
             HeapPool heapPool) {
-        this.acceptors = new ClosingEventLoopGroup(1, new DefaultThreadFactory("accept", true), io);
-        this.workers = loops("client", threads, io);
-        this.members = loops("member", 1, io);
+        this.acceptors = new ClosingEventLoopGroup(1, new DefaultThreadFactory("accept", true), ioHandlerFactory);
+        this.clientLoops = newLoopGroup("client", threads, ioHandlerFactory);
+        this.peerLoops = newLoopGroup("member", 1, ioHandlerFactory);
         this.channelType = channelType;
-        this.outgoingType = outgoingType;
-        this.fileChannelType = fileChannelType;
-        this.outgoingFileType = outgoingFileType;
-        this.handshakes = threads("tls", threads);
-        this.membersHandshakes = threads("tls-member", 1);
+        this.outgoingChannelType = outgoingChannelType;
+        this.unixChannelType = unixChannelType;
+        this.outgoingUnixChannelType = outgoingUnixChannelType;
+        this.handshakeExecutor = newHandshakePool("tls", threads);
+        this.peerHandshakeExecutor = newHandshakePool("tls-member", 1);
         this.limit = limit;
-        this.membersLimit = limit.higher();
+        this.peerLimit = limit.forPeers();
         this.heapPool = heapPool;
-        limit.join(heapPool);
-        clientMemory.join(heapPool);
-        peerMemory.join(heapPool);
+        limit.attach(heapPool);
+        clientMemory.attach(heapPool);
+        peerMemory.attach(heapPool);
     }
 
-    private static EventLoopGroup loops(String name, int threads, IoHandlerFactory io) {
-        var loops = new ClosingEventLoopGroup(threads, new Workers(name), io);
-        loops.forEach(loop -> loop.execute(() -> Worker.ofThisThread().bindTo(loop)));
+    private static EventLoopGroup newLoopGroup(String name, int threads, IoHandlerFactory ioHandlerFactory) {
+        var loops = new ClosingEventLoopGroup(threads, new LoopThreadFactory(name), ioHandlerFactory);
+        loops.forEach(loop -> loop.execute(() -> LoopThread.current().bindTo(loop)));
         return loops;
     }
 
     /// Creates a pool for TLS handshake tasks. Each connection has at most one task queued, so the connection limit
     /// bounds the queue.
-    private static ThreadPoolExecutor threads(String name, int threads) {
+    private static ThreadPoolExecutor newHandshakePool(String name, int threads) {
         var pool = new ThreadPoolExecutor(
                 threads,
                 threads,
@@ -118,32 +118,32 @@ public final class EventLoops implements AutoCloseable {
 
     /// Creates event loops on the best available transport, with one client loop per processor. They never block,
     /// so more would only add context switches.
-    public static EventLoops best() {
-        return best(ConnectionLimit.ofProcess());
+    public static EventLoops create() {
+        return create(ConnectionLimit.ofProcess());
     }
 
-    /// As [#best()], for a proxy that opens one outgoing connection for each one that it accepts.
+    /// As [#create()], for a proxy that opens one outgoing connection for each one that it accepts.
     public static EventLoops forProxy() {
-        return best(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool(), processors());
+        return create(ConnectionLimit.ofProcess(2), HeapPlan.CURRENT.newProxyPool(), processors());
     }
 
-    /// As [#best()], with one client loop, and with the names of Unix sockets relative to a directory.
-    public static EventLoops within(Path socketDirectory) {
-        var loops = best(ConnectionLimit.ofProcess(), HeapPlan.CURRENT.newPool(), 1);
+    /// As [#create()], with one client loop, and with the names of Unix sockets relative to a directory.
+    public static EventLoops withSocketDirectory(Path socketDirectory) {
+        var loops = create(ConnectionLimit.ofProcess(), HeapPlan.CURRENT.newPool(), 1);
         loops.socketDirectory = socketDirectory;
         return loops;
     }
 
-    /// As [#best()], with the given connection limit.
-    static EventLoops best(ConnectionLimit limit) {
-        return best(limit, HeapPlan.CURRENT.newPool(), processors());
+    /// As [#create()], with the given connection limit.
+    static EventLoops create(ConnectionLimit limit) {
+        return create(limit, HeapPlan.CURRENT.newPool(), processors());
     }
 
     private static int processors() {
         return Runtime.getRuntime().availableProcessors();
     }
 
-    private static EventLoops best(ConnectionLimit limit, HeapPool pool, int threads) {
+    private static EventLoops create(ConnectionLimit limit, HeapPool pool, int threads) {
         return Epoll.isAvailable()
                 ? new EventLoops(
                         EpollIoHandler.newFactory(MAX_EVENTS, DefaultSelectStrategyFactory.INSTANCE),
@@ -170,57 +170,57 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /// Returns the event loops for client connections.
-    public EventLoopGroup workers() {
-        return workers;
+    public EventLoopGroup clientLoops() {
+        return clientLoops;
     }
 
     /// Returns the event loop for peer connections. It is separate so that heartbeats do not queue behind thousands
     /// of clients, which would make this member appear down.
-    public EventLoopGroup members() {
-        return members;
+    public EventLoopGroup peerLoops() {
+        return peerLoops;
     }
 
     /// Returns the server channel type for a TCP or Unix socket address.
     public Class<? extends ServerChannel> channelType(SocketAddress address) {
-        return address instanceof InetSocketAddress ? channelType : fileChannelType;
+        return address instanceof InetSocketAddress ? channelType : unixChannelType;
     }
 
     /// Returns the channel type for outgoing TCP connections.
-    public Class<? extends Channel> outgoingType() {
-        return outgoingType;
+    public Class<? extends Channel> outgoingChannelType() {
+        return outgoingChannelType;
     }
 
     /// Makes the member's TCP connections to peers originate from an address. Call it before the first one is opened.
-    public void dialFrom(InetAddress address) {
-        source = new InetSocketAddress(address, 0);
+    public void setSourceAddress(InetAddress address) {
+        sourceAddress = new InetSocketAddress(address, 0);
     }
 
     /// Returns the local address of outgoing connections, or null to let the system choose.
-    public @Nullable InetSocketAddress source() {
-        return source;
+    public @Nullable InetSocketAddress sourceAddress() {
+        return sourceAddress;
     }
 
     /// Returns this transport's `SO_REUSEPORT` option.
-    public static ChannelOption<Boolean> reusePort() {
+    public static ChannelOption<Boolean> reusePortOption() {
         return Epoll.isAvailable()
                 ? UnixChannelOption.SO_REUSEPORT
                 : NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT);
     }
 
     /// Returns the channel type for outgoing Unix socket connections.
-    public Class<? extends Channel> outgoingFileType() {
-        return outgoingFileType;
+    public Class<? extends Channel> outgoingUnixChannelType() {
+        return outgoingUnixChannelType;
     }
 
     /// Returns this transport's address for a Unix socket path.
-    public SocketAddress file(String name) {
+    public SocketAddress unixAddress(String name) {
         var directory = socketDirectory;
         var path = directory == null ? name : directory.resolve(name).toString();
         return Epoll.isAvailable() ? new DomainSocketAddress(path) : UnixDomainSocketAddress.of(path);
     }
 
     /// Returns this transport's options for the TCP keepalive idle time and probe interval, both in seconds.
-    public static List<ChannelOption<Integer>> probing() {
+    public static List<ChannelOption<Integer>> keepAliveOptions() {
         return Epoll.isAvailable()
                 ? List.of(EpollChannelOption.TCP_KEEPIDLE, EpollChannelOption.TCP_KEEPINTVL)
                 : List.of(
@@ -230,14 +230,14 @@ public final class EventLoops implements AutoCloseable {
 
     /// Returns the executor for TLS handshake tasks, which take a millisecond or more each and would stall an event
     /// loop.
-    public Executor handshakes() {
-        return handshakes;
+    public Executor handshakeExecutor() {
+        return handshakeExecutor;
     }
 
     /// Returns the executor for the TLS handshake tasks of peer connections. It is separate so that a client
     /// reconnect storm cannot delay the peer connections that serving those clients requires.
-    public Executor membersHandshakes() {
-        return membersHandshakes;
+    public Executor peerHandshakeExecutor() {
+        return peerHandshakeExecutor;
     }
 
     /// Returns the limit for non-peer ports, which counts the connections of all ports.
@@ -246,13 +246,13 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /// Returns the limit for peer ports, which is higher so that peers can connect when clients cannot.
-    public ConnectionLimit membersLimit() {
-        return membersLimit;
+    public ConnectionLimit peerLimit() {
+        return peerLimit;
     }
 
     /// Returns the number of response bytes that gRPC has buffered, across all ports.
-    public AtomicLong unsent() {
-        return unsent;
+    public AtomicLong unsentBytes() {
+        return unsentBytes;
     }
 
     /// Returns the pool from which the connections and calls borrow. A member adds its other pooled budgets.
@@ -271,28 +271,28 @@ public final class EventLoops implements AutoCloseable {
         return peerMemory;
     }
 
-    private static final class Workers extends DefaultThreadFactory {
-        Workers(String name) {
+    private static final class LoopThreadFactory extends DefaultThreadFactory {
+        LoopThreadFactory(String name) {
             super(name, true);
         }
 
         @Override
-        protected Thread newThread(Runnable work, String name) {
-            return new Worker(threadGroup, work, name);
+        protected Thread newThread(Runnable task, String name) {
+            return new LoopThread(threadGroup, task, name);
         }
     }
 
     /// An event loop thread. A batch is one pass over all readable connections.
-    private static final class Worker extends FastThreadLocalThread implements BatchScope {
+    private static final class LoopThread extends FastThreadLocalThread implements BatchScope {
         /// Null until its first task has run.
         private @Nullable EventExecutor loop;
 
-        Worker(@Nullable ThreadGroup group, Runnable work, String name) {
-            super(group, work, name);
+        LoopThread(@Nullable ThreadGroup group, Runnable task, String name) {
+            super(group, task, name);
         }
 
-        static Worker ofThisThread() {
-            return (Worker) Thread.currentThread();
+        static LoopThread current() {
+            return (LoopThread) Thread.currentThread();
         }
 
         void bindTo(EventExecutor executor) {
@@ -300,11 +300,11 @@ public final class EventLoops implements AutoCloseable {
         }
 
         @Override
-        public void atItsEnd(Runnable what) {
+        public void deferToBatchEnd(Runnable action) {
             if (loop == null || loop.isShuttingDown()) {
-                what.run();
+                action.run();
             } else {
-                loop.execute(what); // tasks run after the current pass over the connections
+                loop.execute(action); // tasks run after the current pass over the connections
             }
         }
 
@@ -317,10 +317,10 @@ public final class EventLoops implements AutoCloseable {
     @Override
     public void close() {
         var _ = acceptors.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        var membersEnd = members.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        workers.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
-        membersEnd.awaitUninterruptibly(2, TimeUnit.SECONDS);
-        handshakes.shutdown();
-        membersHandshakes.shutdown();
+        var peerTermination = peerLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        clientLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+        peerTermination.awaitUninterruptibly(2, TimeUnit.SECONDS);
+        handshakeExecutor.shutdown();
+        peerHandshakeExecutor.shutdown();
     }
 }

@@ -2,14 +2,14 @@ package dev.cetera.net;
 
 /// The settings of one listening socket, other than its security. Immutable.
 ///
-/// @param serves     the kinds of request that it serves
+/// @param protocols     the kinds of request that it serves
 /// @param reusePort  whether other sockets may listen on the same port (`SO_REUSEPORT`)
 /// @param maxStreams the number of concurrent HTTP/2 streams on one connection
-public record ListenOptions(Serves serves, boolean reusePort, int maxStreams) {
-    public static final ListenOptions DEFAULT = new ListenOptions(Serves.BOTH, false, Integer.MAX_VALUE);
+public record ListenOptions(ServedProtocols protocols, boolean reusePort, int maxStreams) {
+    public static final ListenOptions DEFAULT = new ListenOptions(ServedProtocols.BOTH, false, Integer.MAX_VALUE);
 
     /// A kind of request.
-    public enum Serves {
+    public enum ServedProtocols {
         GRPC,
         HTTP,
         BOTH

@@ -7,20 +7,22 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 ///
 /// @param tls the TLS configuration, or null for cleartext only
-public record ListenerSecurity(@Nullable ServerTls tls, Clear clear) {
+public record ListenerSecurity(@Nullable ServerTls tls, Cleartext cleartext) {
     /// How cleartext connections are handled.
-    public enum Clear {
+    public enum Cleartext {
         SERVED,
         REFUSED
     }
 
     /// Cleartext only.
-    public static final ListenerSecurity NONE = new ListenerSecurity(null, Clear.SERVED);
+    public static final ListenerSecurity NONE = new ListenerSecurity(null, Cleartext.SERVED);
 
     /// Combines two settings: serves TLS if either has it, and plaintext if either allows it.
-    public ListenerSecurity and(ListenerSecurity other) {
+    public ListenerSecurity merge(ListenerSecurity other) {
         return new ListenerSecurity(
                 tls != null ? tls : other.tls,
-                clear == Clear.SERVED || other.clear == Clear.SERVED ? Clear.SERVED : Clear.REFUSED);
+                cleartext == Cleartext.SERVED || other.cleartext == Cleartext.SERVED
+                        ? Cleartext.SERVED
+                        : Cleartext.REFUSED);
     }
 }

@@ -35,9 +35,9 @@ final class PortReservation implements Closeable {
                     .bind(address)
                     .setOption(StandardSocketOptions.SO_REUSEADDR, false);
             return new PortReservation(socket);
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             try (socket) {
-                throw failed;
+                throw e;
             }
         }
     }

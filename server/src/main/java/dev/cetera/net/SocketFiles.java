@@ -35,7 +35,7 @@ public final class SocketFiles {
         if (file == null || !Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             return;
         }
-        if (!isSocket(file) || isServed(file)) {
+        if (!isSocket(file) || hasListener(file)) {
             throw new BindException("Address already in use");
         }
         Files.deleteIfExists(file);
@@ -48,8 +48,8 @@ public final class SocketFiles {
             if (file != null && isSocket(file)) {
                 Files.deleteIfExists(file);
             }
-        } catch (IOException failed) {
-            LOG.warning("cannot remove socket file " + address + " (" + failed.getMessage() + ")");
+        } catch (IOException e) {
+            LOG.warning("cannot remove socket file " + address + " (" + e.getMessage() + ")");
         }
     }
 
@@ -65,15 +65,15 @@ public final class SocketFiles {
         try {
             return Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS)
                     .isOther();
-        } catch (IOException absent) {
+        } catch (IOException e) {
             return false;
         }
     }
 
-    private static boolean isServed(Path file) {
+    private static boolean hasListener(Path file) {
         try (var _ = SocketChannel.open(UnixDomainSocketAddress.of(file))) {
             return true;
-        } catch (IOException refused) {
+        } catch (IOException e) {
             return false;
         }
     }

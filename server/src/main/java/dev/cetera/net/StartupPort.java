@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public final class StartupPort implements Closeable {
     /// How long connections are refused. It covers a restart and an election at the default timeouts.
-    public static final Duration REFUSAL = Duration.ofSeconds(3);
+    public static final Duration REFUSAL_PERIOD = Duration.ofSeconds(3);
 
     private static final Log LOG = Log.of("embed");
 
@@ -39,7 +39,7 @@ public final class StartupPort implements Closeable {
     private final InetSocketAddress address;
     private final boolean shared;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final Semaphore connections = new Semaphore(MAX_CONNECTIONS);
+    private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
     /// The reservation, and later the listening socket.
@@ -55,23 +55,24 @@ public final class StartupPort implements Closeable {
     /// Occupies an address.
     ///
     /// @param shared whether other processes may listen on the port too; it is left alone if one does
-    /// @param refusal how long connections are refused
+    /// @param refusalPeriod how long connections are refused
     /// @throws IOException if the port is not shared and a server could not listen on it
-    public static StartupPort open(InetSocketAddress address, boolean shared, Duration refusal) throws IOException {
+    public static StartupPort open(InetSocketAddress address, boolean shared, Duration refusalPeriod)
+            throws IOException {
         var port = new StartupPort(address, shared);
-        Thread.ofPlatform().name("startup-port").daemon().start(() -> port.run(refusal));
+        Thread.ofPlatform().name("startup-port").daemon().start(() -> port.run(refusalPeriod));
         return port;
     }
 
-    private void run(Duration refusal) {
+    private void run(Duration refusalPeriod) {
         try {
-            var server = closed.await(refusal.toNanos(), TimeUnit.NANOSECONDS) ? null : listen();
+            var server = closed.await(refusalPeriod.toNanos(), TimeUnit.NANOSECONDS) ? null : listen();
             while (server != null && !server.isClosed()) {
                 accept(server);
             }
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (!shared) {
-                LOG.warning("cannot listen on " + address + " while the member starts (" + failed.getMessage() + ")");
+                LOG.warning("cannot listen on " + address + " while the member starts (" + e.getMessage() + ")");
             }
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
@@ -100,7 +101,7 @@ public final class StartupPort implements Closeable {
     private void accept(ServerSocket server) throws InterruptedException {
         try {
             var connection = server.accept();
-            if (connections.tryAcquire()) {
+            if (connectionPermits.tryAcquire()) {
                 Thread.ofVirtual().name("startup-response").start(() -> respond(connection));
             } else {
                 connection.close();
@@ -115,9 +116,9 @@ public final class StartupPort implements Closeable {
         try (connection) {
             connection.setSoTimeout(TIMEOUT_MILLIS);
             var in = connection.getInputStream();
-            var start = in.readNBytes(StartupResponse.REQUEST_BYTES);
-            if (start.length > 0 && !StartupResponse.isOmittedFor(start)) {
-                connection.getOutputStream().write(StartupResponse.encode(/* withBody= */ start[0] != 'H'));
+            var prefix = in.readNBytes(StartupResponse.REQUEST_BYTES);
+            if (prefix.length > 0 && !StartupResponse.isOmittedFor(prefix)) {
+                connection.getOutputStream().write(StartupResponse.encode(/* withBody= */ prefix[0] != 'H'));
             }
             connection.shutdownOutput();
             // Closing with unread input would reset the connection, and the client could lose the response.
@@ -127,7 +128,7 @@ public final class StartupPort implements Closeable {
         } catch (IOException _) {
             // The client is silent or gone.
         } finally {
-            connections.release();
+            connectionPermits.release();
         }
     }
 
@@ -138,8 +139,8 @@ public final class StartupPort implements Closeable {
             closed.countDown();
             try (var _ = socket) {
                 socket = null;
-            } catch (IOException failed) {
-                LOG.warning("cannot release " + address + " (" + failed.getMessage() + ")");
+            } catch (IOException e) {
+                LOG.warning("cannot release " + address + " (" + e.getMessage() + ")");
             }
         }
         // The kernel keeps the socket until the thread has returned from accept(2).

@@ -13,7 +13,7 @@ public final class TlsState {
     private TlsState() {}
 
     /// Returns whether the connection uses TLS. The handshake is complete before any request is served.
-    public static boolean isOn(Channel channel) {
+    public static boolean isEnabled(Channel channel) {
         return session(channel) != null;
     }
 
@@ -22,7 +22,7 @@ public final class TlsState {
         return channel.attr(SESSION).get();
     }
 
-    public static void begin(Channel channel, @Nullable SSLSession session) {
+    public static void setSession(Channel channel, @Nullable SSLSession session) {
         channel.attr(SESSION).set(session);
     }
 }

@@ -18,39 +18,39 @@ public final class BlockingExecutor {
     }
 
     private final Executor executor;
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatalError;
     private volatile boolean closed;
 
-    /// @param fatal called with an error after which the member cannot safely continue
-    public BlockingExecutor(Executor executor, Consumer<Throwable> fatal) {
+    /// @param onFatalError called with an error after which the member cannot safely continue
+    public BlockingExecutor(Executor executor, Consumer<Throwable> onFatalError) {
         this.executor = executor;
-        this.fatal = fatal;
+        this.onFatalError = onFatalError;
     }
 
     /// Runs the job on the executor, or fails the callback if the executor rejects it.
-    public void later(Callback<?> callback, Job job) {
+    public void submit(Callback<?> callback, Job job) {
         try {
-            executor.execute(() -> now(callback, job));
+            executor.execute(() -> runInline(callback, job));
         } catch (RejectedExecutionException _) {
-            callback.refused(closed ? Refusal.STOPPED : Refusal.TOO_MANY_REQUESTS);
+            callback.onError(closed ? Refusal.STOPPED : Refusal.TOO_MANY_REQUESTS);
         }
     }
 
     /// Runs the job on the calling thread. An unreadable file or a bug is fatal to the member, because later
     /// responses could be wrong. The callback may already have completed by then; the client's call must handle
     /// that case.
-    public void now(Callback<?> callback, Job job) {
+    public void runInline(Callback<?> callback, Job job) {
         if (closed) {
-            callback.refused(Refusal.STOPPED);
+            callback.onError(Refusal.STOPPED);
             return;
         }
         try {
             job.run();
         } catch (IOException | RuntimeException | Error failure) {
             if (!closed) {
-                fatal.accept(failure);
+                onFatalError.accept(failure);
             }
-            callback.refused(Refusal.STOPPED);
+            callback.onError(Refusal.STOPPED);
         }
     }
 

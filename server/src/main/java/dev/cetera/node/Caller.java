@@ -24,18 +24,19 @@ public sealed interface Caller {
 
     /// Returns the same caller at the current auth revision, for a resource that it acquired before the permissions
     /// changed.
-    default Caller ofNow() {
+    default Caller atCurrentRevision() {
         return this instanceof UserAtRevision(var user, long _) ? new User(user) : this;
     }
 
     /// Returns this caller's identity for a log entry under the given auth state. The member's own requests are
     /// never stale: if a lease expires while users or roles change, etcd 3.4.27 and later delete its keys at once,
     /// and other releases only when the revocation is retried.
-    default AuthInfo under(AuthSnapshot authSnapshot) {
+    default AuthInfo toAuthInfo(AuthSnapshot authSnapshot) {
         return switch (this) {
-            case Member() -> authSnapshot.enabled() ? new AuthInfo(AuthInfo.ROOT, Long.MAX_VALUE) : AuthInfo.NOBODY;
-            case Anonymous() -> AuthInfo.NOBODY;
-            case Unknown() -> AuthInfo.NOBODY;
+            case Member() ->
+                authSnapshot.isEnabled() ? new AuthInfo(AuthInfo.ROOT, Long.MAX_VALUE) : AuthInfo.ANONYMOUS;
+            case Anonymous() -> AuthInfo.ANONYMOUS;
+            case Unknown() -> AuthInfo.ANONYMOUS;
             case User(var user) -> new AuthInfo(user, authSnapshot.revision());
             case UserAtRevision(var user, long revision) -> new AuthInfo(user, revision);
         };

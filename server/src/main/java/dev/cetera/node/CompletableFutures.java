@@ -19,9 +19,9 @@ public final class CompletableFutures {
     private CompletableFutures() {}
 
     /// Returns the future of all results, in order.
-    public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> pending) {
-        return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
-                .thenApply(_ -> pending.stream().map(CompletableFuture::join).toList());
+    public static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+        return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+                .thenApply(_ -> futures.stream().map(CompletableFuture::join).toList());
     }
 
     /// Starts an operation and returns its result. A refusal becomes an [IOException] with the refusal's text.
@@ -29,13 +29,13 @@ public final class CompletableFutures {
         var result = new CompletableFuture<T>();
         operation.accept(new Callback<>() {
             @Override
-            public void done(T value) {
+            public void onSuccess(T value) {
                 result.complete(value);
             }
 
             @Override
-            public void refused(Refusal why) {
-                result.completeExceptionally(new IOException(why.text()));
+            public void onError(Refusal refusal) {
+                result.completeExceptionally(new IOException(refusal.text()));
             }
         });
         return result;
@@ -43,17 +43,17 @@ public final class CompletableFutures {
 
     /// Runs a blocking operation on an executor, and returns its result like [#of].
     public static <T> CompletableFuture<T> on(BlockingExecutor executor, Operation<T> operation) {
-        return of(callback -> executor.later(callback, () -> {
+        return of(callback -> executor.submit(callback, () -> {
             switch (operation.run()) {
-                case Outcome.Done<T>(var value) -> callback.done(value);
-                case Outcome.Refused<T>(var refusal) -> callback.refused(refusal);
+                case Outcome.Success<T>(var value) -> callback.onSuccess(value);
+                case Outcome.Refused<T>(var refusal) -> callback.onError(refusal);
             }
         }));
     }
 
     /// Returns the exception with which a future has failed, without the wrapper of a dependent stage.
-    public static Throwable cause(Throwable failed) {
-        var cause = failed.getCause();
-        return failed instanceof CompletionException && cause != null ? cause : failed;
+    public static Throwable unwrap(Throwable error) {
+        var cause = error.getCause();
+        return error instanceof CompletionException && cause != null ? cause : error;
     }
 }

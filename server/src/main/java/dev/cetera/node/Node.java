@@ -69,10 +69,10 @@ public interface Node extends PeerRequestHandler {
     /// Returns a view of this member restricted to the caller's permissions. While authentication is disabled,
     /// every caller may do everything. The node that a member exposes acts as the member itself and checks no
     /// permissions, so a service must call this before it serves a client.
-    Node as(Caller caller);
+    Node asCaller(Caller caller);
 
     /// Returns whether authentication is enabled.
-    boolean asksWho();
+    boolean isAuthEnabled();
 
     /// Returns the auth revision, which increases with every change to users, roles or permissions.
     long authRevision();
@@ -81,7 +81,7 @@ public interface Node extends PeerRequestHandler {
     ///
     /// @param callback fails with `INVALID_TOKEN` if the token is not valid. From release 3.4 on, the caller is
     ///     anonymous instead while authentication is disabled.
-    void identify(String token, Callback<Caller> callback);
+    void resolveToken(String token, Callback<Caller> callback);
 
     /// Checks a password and issues a token.
     void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback);
@@ -89,17 +89,17 @@ public interface Node extends PeerRequestHandler {
     /// Executes a user or role request, given as one of the `auth_...` fields.
     ///
     /// @param type the response type
-    <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback);
+    <T extends Message> void authRequest(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback);
 
     /// Returns why this caller may not watch the range, or null if it may. The range is encoded as in a request.
     @Nullable
-    Refusal mayWatch(byte[] key, byte[] rangeEnd);
+    Refusal checkWatchPermission(byte[] key, byte[] rangeEnd);
 
     /// Returns whether this caller has the permissions for a range, put or transaction. Other requests yield true.
     boolean permits(Message request);
 
-    /// Runs `then` if this caller has the root role, and fails the callback otherwise.
-    void ifRoot(Callback<?> callback, Runnable then);
+    /// Runs `action` if this caller has the root role, and fails the callback otherwise.
+    void requireRoot(Callback<?> callback, Runnable action);
 
     // Member state, read from memory
 
@@ -117,10 +117,10 @@ public interface Node extends PeerRequestHandler {
     boolean hasLeader();
 
     /// Registers a listener that runs once, after a prolonged period without a known leader. It must not block.
-    void whenLeaderless(Runnable then);
+    void addNoLeaderListener(Runnable listener);
 
-    /// Removes a listener registered with [#whenLeaderless].
-    void notWhenLeaderless(Runnable then);
+    /// Removes a listener registered with [#addNoLeaderListener].
+    void removeNoLeaderListener(Runnable listener);
 
     /// Returns whether this member is the leader.
     boolean isLeader();
@@ -170,7 +170,7 @@ public interface Node extends PeerRequestHandler {
         return Long.MAX_VALUE;
     }
 
-    /// Returns the operations behind the v2 API, to which the permissions of [#as] do not apply.
+    /// Returns the operations behind the v2 API, to which the permissions of [#asCaller] do not apply.
     V2Backend v2();
 
     // Key-value operations

@@ -34,7 +34,7 @@ public interface PeerRequestHandler {
     /// Completes once everything committed before the call is applied.
     ///
     /// @param callback fails with `TIMED_OUT` after one second
-    void caughtUp(Callback<Long> callback);
+    void awaitApplied(Callback<Long> callback);
 
     /// Renews a lease if this member is the primary, the one that tracks lease expiry. For an expired lease,
     /// completes only after the revocation.
@@ -42,19 +42,19 @@ public interface PeerRequestHandler {
     /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist; fails with
     ///     `NOT_LEADER` if another member is the primary, or with `TIMED_OUT` if this member cannot determine that
     ///     in time
-    void renewAsPrimary(long lease, Callback<Long> callback);
+    void renewAsPrimary(long leaseId, Callback<Long> callback);
 
     /// Reports this member's local view of a lease, whether or not it is the primary. The TTL is -1 if the lease
     /// does not exist.
     ///
     /// @param callback fails with `ANSWER_TOO_LARGE` if the requested keys do not fit in memory
-    void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
+    void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback);
 
     /// Promotes a learner if this member is the leader.
     ///
     /// @param token the client's token, which must be root's while authentication is enabled; null if it has none
     /// @param callback receives the members after the promotion; fails with `NOT_LEADER` on a follower
-    void promoteAsLeader(long learner, @Nullable String token, Callback<List<Member>> callback);
+    void promoteAsLeader(long learnerId, @Nullable String token, Callback<List<Member>> callback);
 
     /// Hashes the keys up to a revision, or the current revision if it is 0. Fails with `COMPACTED` or
     /// `FUTURE_REVISION` if the revision is unavailable.

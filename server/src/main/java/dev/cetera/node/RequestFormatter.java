@@ -19,8 +19,8 @@ public final class RequestFormatter {
     private RequestFormatter() {}
 
     /// Formats a key-value request. Returns an empty string for any other request.
-    public static String shown(Message request) {
-        return cut(
+    public static String formatKvRequest(Message request) {
+        return truncate(
                 switch (request) {
                     case RangeRequest range -> of(range);
                     case PutRequest put -> of(put);
@@ -31,15 +31,15 @@ public final class RequestFormatter {
     }
 
     public static String of(InternalRaftRequest request) {
-        var head = "header:<ID:" + Long.toUnsignedString(request.getHeader().getID()) + " > ";
+        var header = "header:<ID:" + Long.toUnsignedString(request.getHeader().getID()) + " > ";
         if (request.hasPut()) {
-            return head + "put:<" + of(request.getPut()) + ">";
+            return header + "put:<" + of(request.getPut()) + ">";
         }
         if (request.hasTxn()) {
-            return head + "txn:<" + of(request.getTxn()) + ">";
+            return header + "txn:<" + of(request.getTxn()) + ">";
         }
         // Everything else carries no values.
-        return head + oneLine(withoutSecrets(request.toBuilder().clearHeader()));
+        return header + oneLine(withoutSecrets(request.toBuilder().clearHeader()));
     }
 
     @SuppressWarnings({"deprecation", "InlineMeInliner"}) // an embedded member may run on protobuf 3.25
@@ -61,19 +61,19 @@ public final class RequestFormatter {
     }
 
     private static String of(PutRequest put) {
-        return text("key", put.getKey()) + "value_size:" + put.getValue().size() + " "
+        return formatField("key", put.getKey()) + "value_size:" + put.getValue().size() + " "
                 + (put.getLease() == 0 ? "" : "lease:" + put.getLease() + " ");
     }
 
     public static String of(RangeRequest range) {
-        return text("key", range.getKey())
-                + text("range_end", range.getRangeEnd())
+        return formatField("key", range.getKey())
+                + formatField("range_end", range.getRangeEnd())
                 + (range.getLimit() == 0 ? "" : "limit:" + range.getLimit() + " ")
                 + (range.getRevision() == 0 ? "" : "revision:" + range.getRevision() + " ");
     }
 
     private static String of(DeleteRangeRequest delete) {
-        return text("key", delete.getKey()) + text("range_end", delete.getRangeEnd());
+        return formatField("key", delete.getKey()) + formatField("range_end", delete.getRangeEnd());
     }
 
     public static String of(TxnRequest txn) {
@@ -82,15 +82,15 @@ public final class RequestFormatter {
             text.append("compare:<target:")
                     .append(compare.getTarget())
                     .append(' ')
-                    .append(text("key", compare.getKey()))
+                    .append(formatField("key", compare.getKey()))
                     .append("> ");
         }
-        append("success", txn.getSuccessList(), text);
-        append("failure", txn.getFailureList(), text);
+        appendOps("success", txn.getSuccessList(), text);
+        appendOps("failure", txn.getFailureList(), text);
         return text.toString();
     }
 
-    private static void append(String branch, List<RequestOp> ops, StringBuilder text) {
+    private static void appendOps(String branch, List<RequestOp> ops, StringBuilder text) {
         for (var op : ops) {
             text.append(branch).append(":<");
             switch (op.getRequestCase()) {
@@ -112,12 +112,12 @@ public final class RequestFormatter {
         }
     }
 
-    private static String text(String name, ByteString bytes) {
+    private static String formatField(String name, ByteString bytes) {
         return bytes.isEmpty() ? "" : name + ":\"" + TextFormat.escapeBytes(bytes) + "\" ";
     }
 
     /// Truncates text that is too long for the log.
-    public static String cut(String text) {
+    public static String truncate(String text) {
         return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "...";
     }
 }

@@ -10,9 +10,9 @@ public interface SnapshotSource extends Closeable {
     /// Returns the size of the image in bytes, which never changes.
     long size();
 
-    /// Reads bytes and returns their number, or -1 at the end. Reads at least one byte if any remain and `into` has
+    /// Reads bytes and returns their number, or -1 at the end. Reads at least one byte if any remain and `buffer` has
     /// space.
-    int read(ByteBuffer into) throws IOException;
+    int read(ByteBuffer buffer) throws IOException;
 
     /// Returns the storage version that the image holds; empty if it has none.
     default String storageVersion() throws IOException {

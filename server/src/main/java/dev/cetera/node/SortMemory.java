@@ -15,14 +15,14 @@ public final class SortMemory {
     private static final int SHARE_DIVISOR = 4;
 
     /// A sort within this fraction of a small response needs no reservation.
-    private static final int FREE_DIVISOR = 16;
+    private static final int UNRESERVED_DIVISOR = 16;
 
     /// The memory of one sort.
     ///
     /// @param release must be run once, when the memory is no longer used
     public record Grant(long bytes, Runnable release) {}
 
-    private record Waiter(long wantedBytes, long deadlineNanos, Callback<Grant> callback) {}
+    private record Waiter(long requestedBytes, long deadlineNanos, Callback<Grant> callback) {}
 
     private final ResponseMemoryBudget budget;
     private final long maxBytes;
@@ -35,7 +35,7 @@ public final class SortMemory {
 
     /// Whether a thread is completing waiters. Their callbacks may release memory, which must not recurse.
     @GuardedBy("this")
-    private boolean serving;
+    private boolean completing;
 
     @GuardedBy("this")
     private boolean closed;
@@ -53,57 +53,57 @@ public final class SortMemory {
     }
 
     /// Returns a grant if that needs no wait, and otherwise null.
-    public @Nullable Grant tryAcquire(long wantedBytes) {
-        if (wantedBytes <= budget.freeBytes() / FREE_DIVISOR) {
-            return new Grant(wantedBytes, () -> {});
+    public @Nullable Grant tryAcquire(long requestedBytes) {
+        if (requestedBytes <= budget.unreservedBytes() / UNRESERVED_DIVISOR) {
+            return new Grant(requestedBytes, () -> {});
         }
         synchronized (this) {
-            return waiters.isEmpty() ? take(wantedBytes) : null;
+            return waiters.isEmpty() ? reserveCapped(requestedBytes) : null;
         }
     }
 
     /// Returns a grant for a response that must be built whole, or counts a refusal and returns null.
     public @Nullable Grant tryAcquireAll(long bytes) {
-        if (bytes <= budget.freeBytes()) {
+        if (bytes <= budget.unreservedBytes()) {
             return new Grant(bytes, () -> {});
         }
         var grant = reserve(bytes);
         if (grant == null) {
-            refusals.refused(budget.taken() + bytes, budget.limitBytes());
+            refusals.recordRefusal(budget.reservedBytes() + bytes, budget.limitBytes());
         }
         return grant;
     }
 
-    private @Nullable Grant take(long wantedBytes) {
-        return reserve(Math.min(wantedBytes, Math.min(maxBytes, budget.limitBytes() / SHARE_DIVISOR)));
+    private @Nullable Grant reserveCapped(long requestedBytes) {
+        return reserve(Math.min(requestedBytes, Math.min(maxBytes, budget.limitBytes() / SHARE_DIVISOR)));
     }
 
     private @Nullable Grant reserve(long bytes) {
-        if (!budget.tryTake(bytes)) {
+        if (!budget.tryReserve(bytes)) {
             return null;
         }
         return new Grant(bytes, () -> {
-            budget.giveBack(bytes);
-            serve();
+            budget.release(bytes);
+            completeWaiters();
         });
     }
 
     /// Completes the callback with a grant, or with [Refusal#ANSWER_TOO_LARGE] after the timeout.
-    public void acquire(long wantedBytes, Callback<Grant> callback) {
+    public void acquire(long requestedBytes, Callback<Grant> callback) {
         synchronized (this) {
-            waiters.add(new Waiter(wantedBytes, time.nanos() + timeoutNanos, callback));
+            waiters.add(new Waiter(requestedBytes, time.nanos() + timeoutNanos, callback));
         }
-        serve();
+        completeWaiters();
     }
 
     /// Completes the waiters that get memory or have timed out. Must also be called periodically, because other
     /// budgets return memory to the pool without notice.
-    public void serve() {
+    public void completeWaiters() {
         synchronized (this) {
-            if (serving) {
+            if (completing) {
                 return;
             }
-            serving = true;
+            completing = true;
         }
         for (var completion = nextCompletion(); completion != null; completion = nextCompletion()) {
             completion.run();
@@ -115,7 +115,7 @@ public final class SortMemory {
         var first = waiters.peek();
         var completion = first == null ? null : completion(first);
         if (completion == null) {
-            serving = false;
+            completing = false;
         } else {
             waiters.remove();
         }
@@ -125,18 +125,18 @@ public final class SortMemory {
     @GuardedBy("this")
     private @Nullable Runnable completion(Waiter waiter) {
         if (closed) {
-            return () -> waiter.callback.refused(Refusal.STOPPED);
+            return () -> waiter.callback.onError(Refusal.STOPPED);
         }
-        var grant = take(waiter.wantedBytes);
+        var grant = reserveCapped(waiter.requestedBytes);
         if (grant != null) {
-            return () -> waiter.callback.done(grant);
+            return () -> waiter.callback.onSuccess(grant);
         }
         if (time.nanos() - waiter.deadlineNanos < 0) {
             return null;
         }
         return () -> {
-            refusals.refused(budget.taken(), budget.limitBytes());
-            waiter.callback.refused(Refusal.ANSWER_TOO_LARGE);
+            refusals.recordRefusal(budget.reservedBytes(), budget.limitBytes());
+            waiter.callback.onError(Refusal.ANSWER_TOO_LARGE);
         };
     }
 
@@ -145,7 +145,7 @@ public final class SortMemory {
         synchronized (this) {
             closed = true;
         }
-        serve();
+        completeWaiters();
     }
 
     public long limitBytes() {
@@ -153,7 +153,7 @@ public final class SortMemory {
     }
 
     public long usedBytes() {
-        return budget.taken();
+        return budget.reservedBytes();
     }
 
     public long refusals() {

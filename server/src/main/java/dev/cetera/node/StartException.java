@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class StartException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final boolean damage;
+    private final boolean dataDamaged;
 
     public StartException(String message) {
         this(message, null, false);
@@ -18,9 +18,9 @@ public final class StartException extends IOException {
         this(message, cause, false);
     }
 
-    private StartException(String message, @Nullable Throwable cause, boolean damage) {
+    private StartException(String message, @Nullable Throwable cause, boolean dataDamaged) {
         super(message, cause);
-        this.damage = damage;
+        this.dataDamaged = dataDamaged;
     }
 
     /// Creates the exception for files that are incomplete or contradict each other or the cluster.
@@ -33,7 +33,7 @@ public final class StartException extends IOException {
     }
 
     /// Returns whether a new data directory would repair the member.
-    public boolean isDamage() {
-        return damage;
+    public boolean isDataDamaged() {
+        return dataDamaged;
     }
 }

@@ -9,17 +9,17 @@ import java.util.List;
 /// Thread-safe, but chunks must be requested one at a time.
 public interface StreamedRange extends AutoCloseable {
     /// Returns the total number of key-values.
-    long number();
+    long kvCount();
 
-    /// Returns the sum of [KeyValue#listedBytes] over all key-values.
+    /// Returns the sum of [KeyValue#repeatedFieldBytes] over all key-values.
     long bytes();
 
     /// Reads the next chunk on a worker: enough key-values to reach `bytes`, and at least one. The chunk is empty
     /// at the end, after [#close], and once the total read time has exceeded its limit.
-    void next(long bytes, Callback<List<KeyValue>> callback);
+    void readNext(long bytes, Callback<List<KeyValue>> callback);
 
     /// Reads all key-values at once on the calling thread.
-    void all(Callback<List<KeyValue>> callback);
+    void readAll(Callback<List<KeyValue>> callback);
 
     /// Discards the unread key-values.
     @Override

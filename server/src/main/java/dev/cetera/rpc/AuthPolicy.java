@@ -23,7 +23,7 @@ public enum AuthPolicy {
     NEVER;
 
     /// Returns the effective policy at the presented release.
-    public AuthPolicy at(Version release) {
+    public AuthPolicy atRelease(Version release) {
         return switch (this) {
             case RAW_IN_3_3 -> Feature.CODED_AUTH_ERRORS.in(release) ? ALWAYS : RAW;
             case OPEN_IN_3_3 -> Feature.STATUS_NEEDS_USER.in(release) ? WHEN_ENABLED : NEVER;

@@ -5,17 +5,17 @@ import java.io.ByteArrayInputStream;
 
 /// A message that exposes its backing byte array, so that a reader can avoid a copy.
 public final class ByteArrayMessage extends ByteArrayInputStream implements KnownLength {
-    private final byte[] all;
+    private final byte[] bytes;
 
     /// Wraps an encoded message.
     ///
-    /// @param all the message bytes, which must not be modified afterward
-    public ByteArrayMessage(byte[] all) {
-        super(all);
-        this.all = all;
+    /// @param bytes the message bytes, which must not be modified afterward
+    public ByteArrayMessage(byte[] bytes) {
+        super(bytes);
+        this.bytes = bytes;
     }
 
-    byte[] all() {
-        return all;
+    byte[] bytes() {
+        return bytes;
     }
 }

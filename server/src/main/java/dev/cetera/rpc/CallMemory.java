@@ -26,7 +26,7 @@ public final class CallMemory {
     public static CallMemory of(ServerCall<?, ?> call) {
         return new CallMemory(
                 ChunkedResponseSink.of(call) instanceof DirectConnection connection
-                        ? connection.reservation(ChunkedResponseSink.stream(call))
+                        ? connection.reservation(ChunkedResponseSink.streamId(call))
                         : call.getAttributes().get(ATTRIBUTE));
     }
 

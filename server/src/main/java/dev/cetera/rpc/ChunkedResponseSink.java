@@ -22,49 +22,50 @@ public interface ChunkedResponseSink {
         ///
         /// @param bytes the preferred maximum size; an indivisible chunk may be larger
         /// @param chunkConsumer called exactly once
-        void next(int bytes, ChunkConsumer chunkConsumer);
+        void dependent(int bytes, ChunkConsumer chunkConsumer);
 
         /// Called when the whole message has been passed to the connection, so that the call may be closed.
-        void sent();
+        void onSent();
 
         /// Called when the client has disconnected or stalled, so that no more chunks are needed. Never called
-        /// after [#sent].
-        void dropped();
+        /// after [#onSent].
+        void onDropped();
     }
 
     /// Receives one chunk.
     interface ChunkConsumer {
         /// Receives the next chunk.
         ///
-        /// @param piece the chunk, which is never empty and must not be modified afterward
+        /// @param chunk the chunk, which is never empty and must not be modified afterward
         /// @param last whether it is the last chunk of the message
-        void piece(byte[] piece, int length, boolean last);
+        void onChunk(byte[] chunk, int length, boolean last);
 
         /// Reports that the rest of the message cannot be produced, which aborts the call.
-        void none();
+        void onFailure();
     }
 
     /// Returns the stream ID of the call that is starting on this thread, or 0 if there is none. For use within
     /// [io.grpc.ServerCallHandler#startCall].
-    int beginning();
+    int startingStreamId();
 
     /// Sends a message on a stream, after the headers that grpc-java has sent or is about to send. grpc-java must
-    /// send nothing else on the stream until [Source#sent] is called.
+    /// send nothing else on the stream until [Source#onSent] is called.
     ///
     /// @param size the size of the message, which must equal the total size of the chunks
-    void send(int stream, int size, Source source);
+    void send(int streamId, int size, Source source);
 
     /// Runs a task that sends a small response: immediately, or on the event loop together with the other responses
     /// of the caller's [dev.cetera.loop.BatchScope].
-    default void together(Runnable answer) {
-        answer.run();
+    default void runBatched(Runnable task) {
+        task.run();
     }
 
-    /// Adjusts the number of response bytes that grpc-java has buffered but not sent; `change` may be negative.
-    /// These bytes delay the calls passed to [#whenRoom].
-    void unsent(int change);
+    /// Adjusts the number of response bytes that grpc-java has buffered but not sent; `deltaBytes` may be negative.
+    /// These bytes delay the calls passed to [#startWhenWritable].
+    void adjustUnsentBytes(int deltaBytes);
 
-    /// Returns whether so many response bytes are unsent that reads must be refused. [#whenRoom] alone does not
+    /// Returns whether so many response bytes are unsent that reads must be refused. [#startWhenWritable] alone does
+    /// not
     /// bound them, because any number of linearizable reads can start before the first one completes.
     default boolean isOverloaded() {
         return false;
@@ -78,12 +79,12 @@ public interface ChunkedResponseSink {
         void begin();
 
         /// Rejects the call without starting it, because the queue is full.
-        void refuse();
+        void reject();
     }
 
     /// Starts a call on the event loop: immediately, or once the connection has drained enough of its earlier
     /// responses.
-    void whenRoom(ScheduledCall call);
+    void startWhenWritable(ScheduledCall call);
 
     /// Returns the sink of a call, or null for an in-process call that needs whole responses.
     static @Nullable ChunkedResponseSink of(ServerCall<?, ?> call) {
@@ -91,9 +92,9 @@ public interface ChunkedResponseSink {
     }
 
     /// Returns the stream ID of a call that is being passed to its service, or 0 if it has none.
-    static int stream(ServerCall<?, ?> call) {
-        var known = call.getAttributes().get(STREAM);
+    static int streamId(ServerCall<?, ?> call) {
+        var streamId = call.getAttributes().get(STREAM);
         var sink = of(call);
-        return known != null ? known : sink != null ? sink.beginning() : 0;
+        return streamId != null ? streamId : sink != null ? sink.startingStreamId() : 0;
     }
 }

@@ -10,19 +10,19 @@ public interface DirectConnection extends ChunkedResponseSink {
     /// Messages in gRPC wire format, in arrays that must not be modified afterward. The last message may be
     /// incomplete; the following instances then hold the rest of it and nothing else.
     ///
-    /// @param before the leading arrays; empty unless there are large messages, which may be shared with other
-    ///     streams
+    /// @param leadingArrays the leading arrays; empty unless there are large messages, which may be shared with
+    ///     other streams
     /// @param bytes the last array, which may have unused space at its end
     /// @param length the number of bytes used in the last array
-    /// @param number the number of messages that begin here
-    record Frames(List<byte[]> before, byte[] bytes, int length, int number) {
+    /// @param messageCount the number of messages that begin here
+    record Frames(List<byte[]> leadingArrays, byte[] bytes, int length, int messageCount) {
         /// The size of the prefix of each message: the compressed flag, always 0 here, and a four-byte length.
         public static final int PREFIX_BYTES = 5;
 
         /// Returns the total size of the messages without their prefixes.
         public int contentBytes() {
-            int sum = length - number * PREFIX_BYTES;
-            for (var array : before) {
+            int sum = length - messageCount * PREFIX_BYTES;
+            for (var array : leadingArrays) {
                 sum += array.length;
             }
             return sum;
@@ -32,17 +32,17 @@ public interface DirectConnection extends ChunkedResponseSink {
     /// Sends messages on a stream, in call order. grpc-java has sent the stream's headers or is about to, and must
     /// send nothing else before the trailers.
     ///
-    /// @param gone run on the event loop when the messages have been written or the write has failed
-    void pass(int stream, Frames messages, Runnable gone);
+    /// @param onComplete run on the event loop when the messages have been written or the write has failed
+    void sendFrames(int streamId, Frames messages, Runnable onComplete);
 
     /// Returns the reservation of a call with a single request, or null if there is none. Event loop only.
-    default @Nullable Reservation reservation(int stream) {
+    default @Nullable Reservation reservation(int streamId) {
         return null;
     }
 
     /// Resets a stream and discards its unsent messages. The client sees an error after which it resumes a watch.
-    void abort(int stream);
+    void abort(int streamId);
 
-    /// Runs a task on the event loop, after all earlier calls to [#pass].
-    void after(Runnable what);
+    /// Runs a task on the event loop, after all earlier calls to [#sendFrames].
+    void runAfterWrites(Runnable task);
 }

@@ -39,10 +39,10 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     private final @Nullable HandlerRegistry services;
     private final Metadata identity;
     private final Attributes attributes;
-    /// Serializes the calls to the client's listener. `toService` does the same for the service's.
-    private final SynchronizationContext toCaller = new SynchronizationContext(this::failed);
+    /// Serializes the calls to the client's listener. `serverContext` does the same for the service's.
+    private final SynchronizationContext clientContext = new SynchronizationContext(this::onUncaughtException);
 
-    private final SynchronizationContext toService = new SynchronizationContext(this::failed);
+    private final SynchronizationContext serverContext = new SynchronizationContext(this::onUncaughtException);
     private volatile @Nullable ServerSide<?, ?> serverSide;
 
     // State confined to the client's context
@@ -72,86 +72,86 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
     }
 
     /// Ends both sides of the call after a listener has thrown, so that neither waits forever.
-    private void failed(Thread thread, Throwable thrown) {
-        end(Status.UNKNOWN.withDescription("in-process call failed").withCause(thrown), new Metadata());
-        var to = serverSide;
-        if (to != null) {
-            to.cancel();
+    private void onUncaughtException(Thread thread, Throwable thrown) {
+        closeClient(Status.UNKNOWN.withDescription("in-process call failed").withCause(thrown), new Metadata());
+        var server = serverSide;
+        if (server != null) {
+            server.cancel();
         }
     }
 
     // Client methods, on any thread
 
     @Override
-    public void start(ClientCall.Listener<A> responses, Metadata headers) {
-        var all = new Metadata();
-        all.merge(headers);
-        all.merge(identity);
-        toCaller.execute(() -> listener = responses);
+    public void start(ClientCall.Listener<A> responseListener, Metadata headers) {
+        var mergedHeaders = new Metadata();
+        mergedHeaders.merge(headers);
+        mergedHeaders.merge(identity);
+        clientContext.execute(() -> listener = responseListener);
         var definition = services == null ? null : services.lookupMethod(method.getFullMethodName(), null);
         if (definition != null) {
-            begin(definition, all);
+            begin(definition, mergedHeaders);
             return;
         }
         var error = services == null
                 ? Refusal.STOPPED.status()
                 : Status.UNIMPLEMENTED.withDescription("Method not found: " + method.getFullMethodName());
-        end(error, new Metadata());
+        closeClient(error, new Metadata());
     }
 
     private <R, S> void begin(ServerMethodDefinition<R, S> definition, Metadata headers) {
-        var side = new ServerSide<R, S>(definition.getMethodDescriptor());
-        serverSide = side;
-        toService.execute(() -> side.begin(definition, headers));
+        var server = new ServerSide<R, S>(definition.getMethodDescriptor());
+        serverSide = server;
+        serverContext.execute(() -> server.begin(definition, headers));
     }
 
     @Override
     public void request(int messages) {
-        toCaller.execute(() -> {
+        clientContext.execute(() -> {
             requestedResponses = saturatedAdd(requestedResponses, messages);
             deliver();
         });
-        var from = serverSide;
-        if (from != null) {
-            from.onResponsesRequested(messages);
+        var server = serverSide;
+        if (server != null) {
+            server.onResponsesRequested(messages);
         }
     }
 
     @Override
     public void sendMessage(Q message) {
-        var to = serverSide;
-        if (to != null) {
-            var bytes = bytes(method.streamRequest(message));
-            to.waiting.incrementAndGet();
-            toService.execute(() -> to.receive(bytes));
+        var server = serverSide;
+        if (server != null) {
+            var bytes = readBytes(method.streamRequest(message));
+            server.undeliveredRequests.incrementAndGet();
+            serverContext.execute(() -> server.receive(bytes));
         }
     }
 
     @Override
     public void halfClose() {
-        var to = serverSide;
-        if (to != null) {
-            toService.execute(to::receiveEnd);
+        var server = serverSide;
+        if (server != null) {
+            serverContext.execute(server::receiveHalfClose);
         }
     }
 
     @Override
     public void cancel(@Nullable String message, @Nullable Throwable cause) {
-        var to = serverSide;
-        if (to != null) {
-            to.cancel();
+        var server = serverSide;
+        if (server != null) {
+            server.cancel();
         }
-        toCaller.execute(() -> {
+        clientContext.execute(() -> {
             responseQueue.clear();
-            drop();
+            dropChunkSource();
         });
-        end(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
+        closeClient(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
     }
 
     @Override
     public boolean isReady() {
-        var to = serverSide;
-        return to != null && to.waiting.get() == 0;
+        var server = serverSide;
+        return server != null && server.undeliveredRequests.get() == 0;
     }
 
     // Methods in the client's context
@@ -168,72 +168,72 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
         if (requestedResponses > 0 && chunkSource != null && !awaitingChunk) {
             awaitingChunk = true;
-            if (listener instanceof InProcessChannel.PartListener paced) {
-                paced.beforeChunk(remainingChunkBytes, () -> toCaller.execute(this::produceChunk));
+            if (listener instanceof InProcessChannel.PartListener partListener) {
+                partListener.beforeChunk(remainingChunkBytes, () -> clientContext.execute(this::produceChunk));
             } else {
                 produceChunk();
             }
         }
-        var end = status;
-        if (end != null && responseQueue.isEmpty() && !closeDelivered) {
+        var finalStatus = status;
+        if (finalStatus != null && responseQueue.isEmpty() && !closeDelivered) {
             closeDelivered = true;
-            listener.onClose(end, trailers);
+            listener.onClose(finalStatus, trailers);
         }
     }
 
     private void produceChunk() {
         if (chunkSource != null) {
-            chunkSource.next(CHUNK_BYTES, new ChunkReceiver());
+            chunkSource.dependent(CHUNK_BYTES, new ChunkReceiver());
         }
     }
 
-    private void end(Status endStatus, Metadata with) {
-        toCaller.execute(() -> {
+    private void closeClient(Status endStatus, Metadata endTrailers) {
+        clientContext.execute(() -> {
             if (status == null) {
                 status = endStatus;
-                trailers = with;
+                trailers = endTrailers;
                 if (!endStatus.isOk()) {
-                    drop();
+                    dropChunkSource();
                 }
             }
             deliver();
         });
     }
 
-    private void drop() {
-        var unread = chunkSource;
+    private void dropChunkSource() {
+        var source = chunkSource;
         chunkSource = null;
-        if (unread != null) {
-            unread.dropped();
+        if (source != null) {
+            source.onDropped();
         }
     }
 
     /// Receives the chunks of a large range response. Thread-safe.
     private final class ChunkReceiver implements ChunkedResponseSink.ChunkConsumer {
         @Override
-        public void piece(byte[] piece, int length, boolean last) {
-            toCaller.execute(() -> {
+        public void onChunk(byte[] chunk, int length, boolean last) {
+            clientContext.execute(() -> {
                 awaitingChunk = false;
-                var from = chunkSource;
-                if (from == null) {
+                var source = chunkSource;
+                if (source == null) {
                     return; // the response was dropped in the meantime
                 }
                 remainingChunkBytes -= length;
-                responseQueue.add(new Response(length == piece.length ? piece : Arrays.copyOf(piece, length), false));
+                responseQueue.add(new Response(length == chunk.length ? chunk : Arrays.copyOf(chunk, length), false));
                 if (last) {
                     chunkSource = null;
-                    from.sent();
+                    source.onSent();
                 }
                 deliver();
             });
         }
 
         @Override
-        public void none() {
-            end(Refusal.TOO_MANY_REQUESTS.status(), new Metadata());
-            var from = serverSide;
-            if (from != null) {
-                from.cancel();
+        public void onFailure() {
+            closeClient(Refusal.TOO_MANY_REQUESTS.status(), new Metadata());
+            var server = serverSide;
+            if (server != null) {
+                server.cancel();
             }
         }
     }
@@ -246,38 +246,38 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
 
         @Override
-        public int beginning() {
+        public int startingStreamId() {
             return 1;
         }
 
         @Override
-        public void send(int stream, int size, Source source) {
-            toCaller.execute(() -> {
+        public void send(int streamId, int size, Source source) {
+            clientContext.execute(() -> {
                 chunkSource = source;
                 remainingChunkBytes = size;
                 if (status == null) {
                     deliver();
                 } else {
-                    drop();
+                    dropChunkSource();
                 }
             });
         }
 
         /// Does nothing, because the client accounts for its own buffers.
         @Override
-        public void unsent(int change) {}
+        public void adjustUnsentBytes(int deltaBytes) {}
 
         @Override
-        public void whenRoom(ScheduledCall call) {
+        public void startWhenWritable(ScheduledCall call) {
             call.begin();
         }
     }
 
-    private static int saturatedAdd(int current, int more) {
-        return current > Integer.MAX_VALUE - more ? Integer.MAX_VALUE : current + more;
+    private static int saturatedAdd(int current, int delta) {
+        return current > Integer.MAX_VALUE - delta ? Integer.MAX_VALUE : current + delta;
     }
 
-    private static byte[] bytes(InputStream message) {
+    private static byte[] readBytes(InputStream message) {
         try (message) {
             if (message instanceof Drainable drainable) {
                 var out = new ByteArrayOutputStream(Math.max(32, message.available()));
@@ -285,8 +285,8 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
                 return out.toByteArray();
             }
             return message.readAllBytes();
-        } catch (IOException unwritable) {
-            throw new UncheckedIOException("cannot serialize the message", unwritable);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot serialize the message", e);
         }
     }
 
@@ -298,7 +298,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         private final MethodDescriptor<R, S> serverMethod;
         private final Attributes callAttributes;
         /// The number of requests that have not been delivered to the service.
-        final AtomicInteger waiting = new AtomicInteger();
+        final AtomicInteger undeliveredRequests = new AtomicInteger();
         /// The number of responses that the client has requested but not been sent; negative if it was sent
         /// more. The call is ready only while this is positive, because responses queued here may be large and
         /// count against no budget.
@@ -308,7 +308,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         private volatile boolean closed;
 
         // State confined to the service's context
-        private ServerCall.Listener<R> target = new ServerCall.Listener<>() {};
+        private ServerCall.Listener<R> serviceListener = new ServerCall.Listener<>() {};
         private final Queue<byte[]> requests = new ArrayDeque<>();
         private int requestedMessages;
         private boolean halfClosed;
@@ -325,7 +325,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
 
         void begin(ServerMethodDefinition<R, S> definition, Metadata headers) {
-            target = definition.getServerCallHandler().startCall(this, headers);
+            serviceListener = definition.getServerCallHandler().startCall(this, headers);
         }
 
         void receive(byte[] request) {
@@ -333,7 +333,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
             deliverRequests();
         }
 
-        void receiveEnd() {
+        void receiveHalfClose() {
             halfClosed = true;
             deliverRequests();
         }
@@ -341,24 +341,24 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         private void deliverRequests() {
             while (!finished && requestedMessages > 0 && !requests.isEmpty()) {
                 requestedMessages--;
-                target.onMessage(serverMethod.parseRequest(new ByteArrayMessage(requests.remove())));
-                if (waiting.decrementAndGet() == 0) {
-                    toCaller.execute(() -> listener.onReady());
+                serviceListener.onMessage(serverMethod.parseRequest(new ByteArrayMessage(requests.remove())));
+                if (undeliveredRequests.decrementAndGet() == 0) {
+                    clientContext.execute(() -> listener.onReady());
                 }
             }
             if (!finished && halfClosed && requests.isEmpty() && !halfCloseDelivered) {
                 halfCloseDelivered = true;
-                target.onHalfClose();
+                serviceListener.onHalfClose();
             }
         }
 
         /// Records that the client has requested more responses.
         void onResponsesRequested(int count) {
-            long before = demand.getAndAdd(count);
-            if (before <= 0 && before + count > 0) {
-                toService.execute(() -> {
+            long previousDemand = demand.getAndAdd(count);
+            if (previousDemand <= 0 && previousDemand + count > 0) {
+                serverContext.execute(() -> {
                     if (!finished) {
-                        target.onReady();
+                        serviceListener.onReady();
                     }
                 });
             }
@@ -369,11 +369,11 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
                 return;
             }
             cancelled = true;
-            toService.execute(() -> {
+            serverContext.execute(() -> {
                 if (!finished) {
                     finished = true;
                     requests.clear();
-                    target.onCancel();
+                    serviceListener.onCancel();
                 }
             });
         }
@@ -382,7 +382,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         @Override
         public void request(int messages) {
-            toService.execute(() -> {
+            serverContext.execute(() -> {
                 requestedMessages = saturatedAdd(requestedMessages, messages);
                 deliverRequests();
             });
@@ -390,7 +390,7 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
 
         @Override
         public void sendHeaders(Metadata headers) {
-            toCaller.execute(() -> {
+            clientContext.execute(() -> {
                 if (status == null) {
                     listener.onHeaders(headers);
                 }
@@ -400,13 +400,13 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         @Override
         public void sendMessage(S message) {
             if (!cancelled) {
-                respond(new Response(bytes(serverMethod.streamResponse(message)), false));
+                respond(new Response(readBytes(serverMethod.streamResponse(message)), false));
             }
         }
 
         void respond(Response response) {
             demand.decrementAndGet();
-            toCaller.execute(() -> {
+            clientContext.execute(() -> {
                 if (status == null) {
                     responseQueue.add(response);
                     deliver();
@@ -415,14 +415,14 @@ final class InProcessCall<Q, A> extends ClientCall<Q, A> {
         }
 
         @Override
-        public void close(Status end, Metadata with) {
+        public void close(Status finalStatus, Metadata endTrailers) {
             closed = true;
-            InProcessCall.this.end(end, with);
-            toService.execute(() -> {
+            InProcessCall.this.closeClient(finalStatus, endTrailers);
+            serverContext.execute(() -> {
                 if (!finished) {
                     finished = true;
                     requests.clear();
-                    target.onComplete();
+                    serviceListener.onComplete();
                 }
             });
         }

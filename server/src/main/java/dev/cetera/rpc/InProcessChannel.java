@@ -27,7 +27,7 @@ public final class InProcessChannel {
         @Override
         public byte[] parse(InputStream stream) {
             if (stream instanceof ByteArrayMessage bytes) {
-                return bytes.all();
+                return bytes.bytes();
             }
             throw new IllegalStateException("supported only for in-process calls");
         }
@@ -55,16 +55,16 @@ public final class InProcessChannel {
 
     /// Returns a channel whose calls are authenticated by their own metadata alone.
     public Channel channel() {
-        return as(new Metadata(), Attributes.EMPTY);
+        return onBehalfOf(new Metadata(), Attributes.EMPTY);
     }
 
     /// Returns a channel that makes calls on behalf of another call.
     ///
     /// @param identity the metadata to add to each call
     /// @param attributes the attributes of the original call, which include its client certificate
-    public Channel as(Metadata identity, Attributes attributes) {
+    public Channel onBehalfOf(Metadata identity, Attributes attributes) {
         // These calls run on any thread, and must not use the original call's sink or reservation.
-        var inherited = attributes.toBuilder()
+        var inheritedAttributes = attributes.toBuilder()
                 .discard(ChunkedResponseSink.KEY)
                 .discard(CallMemory.ATTRIBUTE)
                 .build();
@@ -72,12 +72,12 @@ public final class InProcessChannel {
             @Override
             public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
                 var reservation = options.getOption(CallMemory.OPTION);
-                var all = reservation == null
-                        ? inherited
-                        : inherited.toBuilder()
+                var callAttributes = reservation == null
+                        ? inheritedAttributes
+                        : inheritedAttributes.toBuilder()
                                 .set(CallMemory.ATTRIBUTE, reservation)
                                 .build();
-                return new InProcessCall<>(method, services, identity, all);
+                return new InProcessCall<>(method, services, identity, callAttributes);
             }
 
             @Override

@@ -39,8 +39,8 @@ public final class ReleaseErrors {
 
     /// Returns the `cancel_reason` of a watch that fails authentication or authorization: Go's text of the gRPC
     /// error. Clients match on it, and refresh their token for all but `PermissionDenied`.
-    public static String watchCancelReason(Refusal why, Version release) {
-        return switch (Feature.CODED_AUTH_ERRORS.in(release) ? why : Refusal.PERMISSION_DENIED) {
+    public static String watchCancelReason(Refusal error, Version release) {
+        return switch (Feature.CODED_AUTH_ERRORS.in(release) ? error : Refusal.PERMISSION_DENIED) {
             case INVALID_TOKEN -> goError("Unauthenticated", Refusal.INVALID_TOKEN);
             case OLD_AUTH_REVISION -> goError("InvalidArgument", Refusal.AUTH_STORE_REVISION_OLD);
             case USER_EMPTY -> goError("InvalidArgument", Refusal.USER_EMPTY);

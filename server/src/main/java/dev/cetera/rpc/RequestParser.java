@@ -41,9 +41,9 @@ public final class RequestParser {
 
     /// Reads one message and parses it.
     ///
-    /// @param limit the maximum size in bytes
-    public static <T extends Message> T parse(InputStream in, Parser<T> parser, int limit) throws StatusException {
-        return parse(read(in, limit), parser);
+    /// @param maxBytes the maximum size in bytes
+    public static <T extends Message> T parse(InputStream in, Parser<T> parser, int maxBytes) throws StatusException {
+        return parse(read(in, maxBytes), parser);
     }
 
     /// Parses one message. Its bytes fields alias the array instead of copying it. Unknown fields are dropped,
@@ -59,8 +59,8 @@ public final class RequestParser {
                     DiscardUnknownFieldsParser.wrap(parser).parseFrom(coded, ExtensionRegistryLite.getEmptyRegistry());
             coded.checkLastTagWas(0);
             return message;
-        } catch (InvalidProtocolBufferException malformed) {
-            throw malformed(malformed).asException();
+        } catch (InvalidProtocolBufferException e) {
+            throw malformed(e).asException();
         }
     }
 
@@ -86,9 +86,9 @@ public final class RequestParser {
                     && field.getType() == FieldDescriptor.Type.MESSAGE
                     && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
                 count[0]++;
-                int outer = in.pushLimit(in.readRawVarint32());
+                int outerLimit = in.pushLimit(in.readRawVarint32());
                 countMessages(in, field.getMessageType(), depth - 1, count);
-                in.popLimit(outer);
+                in.popLimit(outerLimit);
             } else if (!in.skipField(tag)) {
                 return;
             }
@@ -96,50 +96,48 @@ public final class RequestParser {
     }
 
     /// Returns the status for a request that cannot be parsed.
-    public static Status malformed(Throwable why) {
-        return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + why.getMessage());
+    public static Status malformed(Throwable cause) {
+        return Status.INTERNAL.withDescription("grpc: error unmarshalling request: " + cause.getMessage());
     }
 
     /// Reads all bytes of a message.
     ///
-    /// @param limit the maximum size in bytes
-    public static byte[] read(InputStream in, int limit) throws StatusException {
+    /// @param maxBytes the maximum size in bytes
+    public static byte[] read(InputStream in, int maxBytes) throws StatusException {
         try {
             if (!(in instanceof KnownLength)) {
-                return decompress(in, limit);
+                return decompress(in, maxBytes);
             }
             int size = in.available(); // grpc-java has buffered the whole message
-            if (size > limit) {
-                return tooLarge(size, limit);
+            if (size > maxBytes) {
+                return tooLarge(size, maxBytes);
             }
-            return in instanceof ByteArrayMessage whole ? whole.all() : in.readNBytes(size);
-        } catch (IOException broken) {
-            throw Status.INTERNAL
-                    .withDescription("grpc: " + broken.getMessage())
-                    .asException();
+            return in instanceof ByteArrayMessage byteArrayMessage ? byteArrayMessage.bytes() : in.readNBytes(size);
+        } catch (IOException e) {
+            throw Status.INTERNAL.withDescription("grpc: " + e.getMessage()).asException();
         }
     }
 
     /// Reads a compressed message. Stops at the limit, because compressed data can expand a thousandfold.
-    private static byte[] decompress(InputStream in, int limit) throws StatusException {
+    private static byte[] decompress(InputStream in, int maxBytes) throws StatusException {
         try {
-            var bytes = in.readNBytes(limit);
+            var bytes = in.readNBytes(maxBytes);
             if (in.read() < 0) {
                 return bytes;
             }
-        } catch (IOException damaged) {
+        } catch (IOException e) {
             throw Status.INTERNAL
-                    .withDescription("grpc: failed to decompress the received message: " + damaged.getMessage())
+                    .withDescription("grpc: failed to decompress the received message: " + e.getMessage())
                     .asException();
         }
         throw Status.RESOURCE_EXHAUSTED
-                .withDescription("grpc: received message after decompression larger than max " + limit)
+                .withDescription("grpc: received message after decompression larger than max " + maxBytes)
                 .asException();
     }
 
-    private static byte[] tooLarge(int size, int limit) throws StatusException {
+    private static byte[] tooLarge(int size, int maxBytes) throws StatusException {
         throw Status.RESOURCE_EXHAUSTED
-                .withDescription("grpc: received message larger than max (" + size + " vs. " + limit + ")")
+                .withDescription("grpc: received message larger than max (" + size + " vs. " + maxBytes + ")")
                 .asException();
     }
 }

@@ -20,55 +20,57 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     private final @Nullable CertificateVerifier verifier;
 
     /// The CAs listed in the TLS certificate request.
-    private final List<X509Certificate> advertised;
+    private final List<X509Certificate> acceptedIssuers;
 
-    private final AllowedNames names;
+    private final AllowedNames allowedNames;
 
     private CaTrustManager(
-            @Nullable CertificateVerifier verifier, List<X509Certificate> advertised, AllowedNames names) {
+            @Nullable CertificateVerifier verifier, List<X509Certificate> acceptedIssuers, AllowedNames allowedNames) {
         this.verifier = verifier;
-        this.advertised = advertised;
-        this.names = names;
+        this.acceptedIssuers = acceptedIssuers;
+        this.allowedNames = allowedNames;
     }
 
     /// Trusts the CAs in these files, or the system's if there is no file.
-    static CaTrustManager of(List<String> files, AllowedNames names) throws TlsException {
+    static CaTrustManager of(List<String> files, AllowedNames allowedNames) throws TlsException {
         if (!files.isEmpty()) {
-            return trusting(read(files), names);
+            return trusting(read(files), allowedNames);
         }
-        var system = SystemRoots.of(System.getenv());
+        var systemRoots = SystemRoots.of(System.getenv());
         try {
-            var verifier = system.isEmpty() ? CertificateVerifier.ofJdkTrustStore() : new CertificateVerifier(system);
-            return new CaTrustManager(verifier, List.of(), names);
-        } catch (GeneralSecurityException failed) {
-            throw new TlsException("cannot use the JDK's trust store (" + failed.getMessage() + ")", failed);
+            var verifier = systemRoots.isEmpty()
+                    ? CertificateVerifier.ofJdkTrustStore()
+                    : new CertificateVerifier(systemRoots);
+            return new CaTrustManager(verifier, List.of(), allowedNames);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException("cannot use the JDK's trust store (" + e.getMessage() + ")", e);
         }
     }
 
-    static CaTrustManager trusting(List<X509Certificate> cas, AllowedNames names) {
+    static CaTrustManager trusting(List<X509Certificate> cas, AllowedNames allowedNames) {
         var verifier = new CertificateVerifier(cas);
-        return new CaTrustManager(verifier, verifier.roots(), names);
+        return new CaTrustManager(verifier, verifier.roots(), allowedNames);
     }
 
     private static List<X509Certificate> read(List<String> files) throws TlsException {
-        var all = new ArrayList<X509Certificate>();
+        var cas = new ArrayList<X509Certificate>();
         for (var file : files) {
             var certificates = PemFiles.certificates(file, Pem.blocks(PemFiles.read(file)));
             if (certificates.isEmpty()) {
                 throw new TlsException("no certificates in " + file);
             }
-            all.addAll(certificates);
+            cas.addAll(certificates);
         }
-        return all;
+        return cas;
     }
 
     /// Returns a trust manager that accepts every certificate, for members with self-signed certificates.
-    static CaTrustManager anybody() {
+    static CaTrustManager trustAll() {
         return new CaTrustManager(null, List.of(), AllowedNames.ANY);
     }
 
     private void checkName(X509Certificate certificate) throws CertificateException {
-        var rejection = names.rejection(certificate);
+        var rejection = allowedNames.rejection(certificate);
         if (rejection != null) {
             throw new CertificateException(rejection);
         }
@@ -94,8 +96,8 @@ final class CaTrustManager extends X509ExtendedTrustManager {
             try {
                 verifier.verifyServer(List.of(chain), engine.getPeerHost());
                 checkName(chain[0]);
-            } catch (CertificateException refused) {
-                throw badCertificate(refused);
+            } catch (CertificateException e) {
+                throw badCertificate(e);
             }
         }
     }
@@ -103,10 +105,10 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     /// Wraps a failure so that the JDK sends the `bad certificate` alert, which etcd members send for every
     /// verification failure and which the server logs. The JDK sends it only for an invalid signature. This works
     /// only on the client side.
-    private static CertificateException badCertificate(CertificateException refused) {
+    private static CertificateException badCertificate(CertificateException e) {
         var cause = new CertPathValidatorException(
-                refused.getMessage(), refused, null, -1, CertPathValidatorException.BasicReason.INVALID_SIGNATURE);
-        return new CertificateException(refused.getMessage(), cause);
+                e.getMessage(), e, null, -1, CertPathValidatorException.BasicReason.INVALID_SIGNATURE);
+        return new CertificateException(e.getMessage(), cause);
     }
 
     // Only the SSLEngine overloads are used.
@@ -137,6 +139,6 @@ final class CaTrustManager extends X509ExtendedTrustManager {
     /// listed.
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return advertised.toArray(X509Certificate[]::new);
+        return acceptedIssuers.toArray(X509Certificate[]::new);
     }
 }

@@ -19,13 +19,13 @@ public final class CertificateExpiry {
 
     /// Returns the expiry of each certificate and CA file, by its path. A chain expires with its first certificate
     /// to expire, and a CA file with its last, because it may keep a retired CA.
-    public static Map<String, Supplier<Instant>> of(List<Config.Tls> sides) {
+    public static Map<String, Supplier<Instant>> of(List<Config.Tls> tlsConfigs) {
         var expiries = new TreeMap<String, Supplier<Instant>>();
-        for (var side : sides) {
-            if (!side.isEmpty()) {
-                add(expiries, List.of(side.certificate(), side.key()), () -> ofChain(side));
-                for (var file : SslContexts.authorities(side)) {
-                    add(expiries, List.of(file), () -> ofAuthorities(file));
+        for (var tlsConfig : tlsConfigs) {
+            if (!tlsConfig.isEmpty()) {
+                add(expiries, List.of(tlsConfig.certificate(), tlsConfig.key()), () -> ofChain(tlsConfig));
+                for (var file : SslContexts.caFiles(tlsConfig)) {
+                    add(expiries, List.of(file), () -> ofCaFile(file));
                 }
             }
         }
@@ -45,19 +45,21 @@ public final class CertificateExpiry {
         }
     }
 
-    private static Instant ofChain(Config.Tls side) throws TlsException {
-        return expiries(CertifiedKey.read(side.certificate(), side.key()).chain())
+    private static Instant ofChain(Config.Tls tlsConfig) throws TlsException {
+        return expiries(CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key())
+                        .chain())
                 .min(Comparator.naturalOrder())
                 .orElseThrow();
     }
 
-    private static Instant ofAuthorities(String file) throws TlsException {
+    private static Instant ofCaFile(String file) throws TlsException {
         return expiries(PemFiles.certificates(file, Pem.blocks(PemFiles.read(file))))
                 .max(Comparator.naturalOrder())
                 .orElseThrow(() -> new TlsException(file + ": no certificate found"));
     }
 
     private static Stream<Instant> expiries(List<X509Certificate> certificates) {
-        return certificates.stream().map(each -> each.getNotAfter().toInstant());
+        return certificates.stream()
+                .map(certificate -> certificate.getNotAfter().toInstant());
     }
 }

@@ -38,7 +38,8 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
                     + " (" + certificateFile + ")");
         }
         var block = keys.stream()
-                .filter(one -> one.type().equals("PRIVATE KEY") || one.type().endsWith(" PRIVATE KEY"))
+                .filter(candidate -> candidate.type().equals("PRIVATE KEY")
+                        || candidate.type().endsWith(" PRIVATE KEY"))
                 .findFirst();
         if (block.isEmpty()) {
             throw new TlsException("tls: failed to find any PEM data in key input (" + keyFile + ")");
@@ -46,8 +47,8 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
         PrivateKey key;
         try {
             key = block.get().privateKey();
-        } catch (GeneralSecurityException malformed) {
-            throw new TlsException("tls: failed to parse private key (" + keyFile + ")", malformed);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException("tls: failed to parse private key (" + keyFile + ")", e);
         }
         if (!isKeyPair(key, chain.getFirst().getPublicKey())) {
             throw new TlsException(
@@ -72,11 +73,11 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
             var signer = signature(publicKey);
             signer.initSign(key);
             signer.update(sample);
-            var signed = signer.sign();
+            var signatureBytes = signer.sign();
             signer.initVerify(publicKey);
             signer.update(sample);
-            return signer.verify(signed);
-        } catch (GeneralSecurityException mismatch) {
+            return signer.verify(signatureBytes);
+        } catch (GeneralSecurityException e) {
             return false;
         }
     }

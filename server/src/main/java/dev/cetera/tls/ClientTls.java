@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// TLS for a member's outgoing connections. Each connection uses the contents of the files at the time it is opened.
 /// Thread-safe.
 public final class ClientTls {
-    private final Config.Tls side;
+    private final Config.Tls tlsConfig;
     private final TlsPolicy policy;
-    private final AllowedNames names;
+    private final AllowedNames allowedNames;
     private final String serverName;
 
     /// Loaded on first use if no files are configured, because loading the system's CAs is slow.
@@ -29,12 +29,12 @@ public final class ClientTls {
             SslContext http,
             SslContext grpc,
             CaTrustManager trust,
-            @Nullable CertifiedKey own) {}
+            @Nullable CertifiedKey certifiedKey) {}
 
-    private ClientTls(Config.Tls side, TlsPolicy policy, AllowedNames names, String serverName) {
-        this.side = side;
+    private ClientTls(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, String serverName) {
+        this.tlsConfig = tlsConfig;
         this.policy = policy;
-        this.names = names;
+        this.allowedNames = allowedNames;
         this.serverName = serverName;
     }
 
@@ -47,15 +47,15 @@ public final class ClientTls {
     /// Loads the TLS files. Without a certificate none is presented, and without CA files the system's CAs are
     /// trusted.
     ///
-    /// @param side the certificate to present and the CAs to trust; with auto TLS every certificate is trusted,
-    ///     because self-signed certificates have no CA
-    /// @param names the allowed names, one of which the server's certificate must have
+    /// @param tlsConfig the certificate to present and the CAs to trust; with auto TLS every certificate is
+    ///     trusted, because self-signed certificates have no CA
+    /// @param allowedNames the allowed names, one of which the server's certificate must have
     /// @param serverName the host name to verify instead of the URL's host, or empty to use that host
-    public static ClientTls open(Config.Tls side, TlsPolicy policy, AllowedNames names, String serverName)
+    public static ClientTls open(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames, String serverName)
             throws TlsException {
-        var tls = new ClientTls(side, policy, names, serverName);
-        if (!SslContexts.files(side).isEmpty()) {
-            var _ = tls.now();
+        var tls = new ClientTls(tlsConfig, policy, allowedNames, serverName);
+        if (!SslContexts.files(tlsConfig).isEmpty()) {
+            var _ = tls.currentMaterial();
         }
         return tls;
     }
@@ -65,53 +65,56 @@ public final class ClientTls {
         return new ClientTls(Config.Tls.NONE, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
 
-    private synchronized Material now() throws TlsException {
-        var known = material;
-        if (known == null) {
-            known = PemFiles.reloading(SslContexts.files(side), () -> read(side, policy, names))::now;
-            material = known;
+    private synchronized Material currentMaterial() throws TlsException {
+        var supplier = material;
+        if (supplier == null) {
+            supplier =
+                    PemFiles.reloading(SslContexts.files(tlsConfig), () -> read(tlsConfig, policy, allowedNames))::now;
+            material = supplier;
         }
-        return known.get();
+        return supplier.get();
     }
 
-    private static Material read(Config.Tls side, TlsPolicy policy, AllowedNames names) throws TlsException {
-        var caTrustManager =
-                side.auto() ? CaTrustManager.anybody() : CaTrustManager.of(SslContexts.authorities(side), names);
-        var own = side.isEmpty() ? null : CertifiedKey.read(side.certificate(), side.key());
-        return material(own, caTrustManager, policy);
+    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, AllowedNames allowedNames)
+            throws TlsException {
+        var caTrustManager = tlsConfig.auto()
+                ? CaTrustManager.trustAll()
+                : CaTrustManager.of(SslContexts.caFiles(tlsConfig), allowedNames);
+        var certifiedKey = tlsConfig.isEmpty() ? null : CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
+        return material(certifiedKey, caTrustManager, policy);
     }
 
-    static Material material(@Nullable CertifiedKey own, CaTrustManager caTrustManager, TlsPolicy policy)
+    static Material material(@Nullable CertifiedKey certifiedKey, CaTrustManager caTrustManager, TlsPolicy policy)
             throws TlsException {
         return new Material(
-                SslContexts.client(builder(own, caTrustManager), policy),
-                SslContexts.grpcClient(builder(own, caTrustManager), policy),
+                SslContexts.client(builder(certifiedKey, caTrustManager), policy),
+                SslContexts.grpcClient(builder(certifiedKey, caTrustManager), policy),
                 caTrustManager,
-                own);
+                certifiedKey);
     }
 
-    private static SslContextBuilder builder(@Nullable CertifiedKey own, CaTrustManager caTrustManager) {
+    private static SslContextBuilder builder(@Nullable CertifiedKey certifiedKey, CaTrustManager caTrustManager) {
         // The trust manager verifies the host name.
         var builder = SslContextBuilder.forClient().trustManager(caTrustManager).endpointIdentificationAlgorithm(null);
-        return own == null ? builder : builder.keyManager(new SingleCertKeyManager(own));
+        return certifiedKey == null ? builder : builder.keyManager(new SingleCertKeyManager(certifiedKey));
     }
 
     /// Returns why a server that requires a certificate from this side's trusted CAs would reject this side. Empty
     /// if it would not, or if this side has no trusted CA file.
     public String certificateRejection() {
-        if (side.trust().isEmpty()) {
+        if (tlsConfig.trust().isEmpty()) {
             return "";
         }
         try {
-            var current = now();
-            var own = current.own();
-            if (own == null) {
+            var current = currentMaterial();
+            var certifiedKey = current.certifiedKey();
+            if (certifiedKey == null) {
                 return "it has no certificate";
             }
-            current.trust().checkClient(own.chain());
+            current.trust().checkClient(certifiedKey.chain());
             return "";
-        } catch (TlsException | CertificateException rejected) {
-            return side.certificate() + ": " + rejected.getMessage();
+        } catch (TlsException | CertificateException e) {
+            return tlsConfig.certificate() + ": " + e.getMessage();
         }
     }
 
@@ -119,26 +122,26 @@ public final class ClientTls {
     ///
     /// @throws TlsException if the files cannot be read
     public SslHandler newHandler(
-            ByteBufAllocator allocator, Executor handshakes, String host, int port, long timeoutMillis)
+            ByteBufAllocator allocator, Executor handshakeExecutor, String host, int port, long timeoutMillis)
             throws TlsException {
         var name = serverName.isEmpty() ? host : serverName;
-        var handler = now().http().newHandler(allocator, name, port, handshakes);
+        var handler = currentMaterial().http().newHandler(allocator, name, port, handshakeExecutor);
         handler.setHandshakeTimeoutMillis(timeoutMillis);
         return handler;
     }
 
     /// Returns the context for gRPC channels.
     public SslContext forGrpc() throws TlsException {
-        return now().grpc();
+        return currentMaterial().grpc();
     }
 
     /// Returns the context for the JDK's HTTP client.
     public SSLContext forJdk() throws TlsException {
-        return ((JdkSslContext) now().http()).context();
+        return ((JdkSslContext) currentMaterial().http()).context();
     }
 
     /// Returns the name that a gRPC channel to `host` must find in the server's certificate.
-    public String nameOf(String host) {
+    public String serverNameFor(String host) {
         return serverName.isEmpty() ? host : serverName;
     }
 }

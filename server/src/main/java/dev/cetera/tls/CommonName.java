@@ -20,15 +20,15 @@ public final class CommonName {
     public static String of(X509Certificate certificate) {
         var name = "";
         try {
-            for (var part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
-                var attribute = part.toAttributes().get("CN");
+            for (var rdn : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+                var attribute = rdn.toAttributes().get("CN");
                 if (attribute != null && attribute.get() instanceof String text) {
                     name = text;
                 }
             }
-        } catch (InvalidNameException malformed) {
+        } catch (InvalidNameException e) {
             return "";
-        } catch (NamingException unreadable) {
+        } catch (NamingException e) {
             return "";
         }
         return name;

@@ -10,7 +10,7 @@ final class GoCiphers {
     static final List<String> TLS_13 =
             List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-    private static final List<String> KNOWN = List.of(
+    private static final List<String> KNOWN_SUITES = List.of(
             "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
             "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
             "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
@@ -39,9 +39,9 @@ final class GoCiphers {
     /// Validates cipher suite names.
     ///
     /// @throws TlsException for the first name that etcd does not accept
-    static void check(List<String> wanted) throws TlsException {
-        for (var name : wanted) {
-            if (!KNOWN.contains(name.replace("CHACHA20_POLY1305_SHA256", "CHACHA20_POLY1305"))
+    static void check(List<String> configuredSuites) throws TlsException {
+        for (var name : configuredSuites) {
+            if (!KNOWN_SUITES.contains(name.replace("CHACHA20_POLY1305_SHA256", "CHACHA20_POLY1305"))
                     && !TLS_13.contains(name)) {
                 throw new TlsException("unexpected TLS cipher suite " + quoted(name));
             }
@@ -52,23 +52,25 @@ final class GoCiphers {
         return '"' + name.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
-    /// Returns the JDK's names of the suites in the given order, or the defaults if `wanted` is empty. Suites that
+    /// Returns the JDK's names of the suites in the given order, or the defaults if `configuredSuites` is empty. Suites
+    /// that
     /// the runtime lacks or has disabled are omitted.
-    static List<String> toOffer(List<String> wanted, Set<String> supported) throws TlsException {
-        check(wanted);
-        var names = new ArrayList<String>(wanted);
-        if (wanted.isEmpty()) {
+    static List<String> enabledSuites(List<String> configuredSuites, Set<String> supported) throws TlsException {
+        check(configuredSuites);
+        var names = new ArrayList<String>(configuredSuites);
+        if (configuredSuites.isEmpty()) {
             names.addAll(TLS_13);
-            names.addAll(KNOWN);
+            names.addAll(KNOWN_SUITES);
         }
-        var offered = names.stream()
+        var enabled = names.stream()
                 .map(name -> name.endsWith("CHACHA20_POLY1305") ? name + "_SHA256" : name)
                 .filter(supported::contains)
                 .distinct()
                 .toList();
-        if (offered.isEmpty()) {
-            throw new TlsException("none of the TLS cipher suites " + wanted + " is offered by this Java runtime");
+        if (enabled.isEmpty()) {
+            throw new TlsException(
+                    "none of the TLS cipher suites " + configuredSuites + " is offered by this Java runtime");
         }
-        return offered;
+        return enabled;
     }
 }

@@ -30,17 +30,17 @@ public final class HandshakeErrors {
 
     private HandshakeErrors() {}
 
-    public static String of(Throwable failed) {
-        if (failed instanceof TlsException own) {
-            return String.valueOf(own.getMessage());
+    public static String of(Throwable error) {
+        if (error instanceof TlsException tlsError) {
+            return String.valueOf(tlsError.getMessage());
         }
-        for (@Nullable Throwable cause = failed; cause != null; cause = cause.getCause()) {
-            var known = goMessage(cause);
-            if (known != null) {
-                return known;
+        for (@Nullable Throwable cause = error; cause != null; cause = cause.getCause()) {
+            var goText = goMessage(cause);
+            if (goText != null) {
+                return goText;
             }
         }
-        return "tls: " + failed.getMessage();
+        return "tls: " + error.getMessage();
     }
 
     private static @Nullable String goMessage(Throwable cause) {
@@ -56,9 +56,9 @@ public final class HandshakeErrors {
             case NotSslRecordException _ -> "tls: first record does not look like a TLS handshake";
             case VerificationException _ -> "tls: failed to verify certificate: " + text;
             default -> {
-                for (var own : List.of(AllowedNames.COMMON_NAME_REFUSED, AllowedNames.HOSTNAME_REFUSED)) {
-                    if (text.contains(own)) {
-                        yield own;
+                for (var nameError : List.of(AllowedNames.COMMON_NAME_REFUSED, AllowedNames.HOSTNAME_REFUSED)) {
+                    if (text.contains(nameError)) {
+                        yield nameError;
                     }
                 }
                 if (isEmptySubject(cause)) {
@@ -80,19 +80,21 @@ public final class HandshakeErrors {
     /// Returns etcd's log line for a rejected connection.
     ///
     /// @param session the possibly incomplete TLS session, or null
-    public static String line(String remote, Throwable failed, String serverName, @Nullable SSLSession session) {
+    public static String rejectionLogLine(
+            String remote, Throwable error, String serverName, @Nullable SSLSession session) {
         var line = new StringBuilder("rejected connection from \"")
                 .append(remote)
                 .append("\" (error ")
-                .append(quoted(of(failed)))
+                .append(quoted(of(error)))
                 .append(", ServerName ")
                 .append(quoted(serverName));
-        var shown = session == null ? List.<java.security.cert.X509Certificate>of() : ServerTls.shown(session);
-        if (!shown.isEmpty()) {
+        var peerCertificates =
+                session == null ? List.<java.security.cert.X509Certificate>of() : ServerTls.peerCertificates(session);
+        if (!peerCertificates.isEmpty()) {
             line.append(", IPAddresses ")
-                    .append(PeerAddressVerifier.quoted(PeerAddressVerifier.addresses(shown.getFirst())))
+                    .append(PeerAddressVerifier.quoted(PeerAddressVerifier.addresses(peerCertificates.getFirst())))
                     .append(", DNSNames ")
-                    .append(PeerAddressVerifier.quoted(PeerAddressVerifier.hosts(shown.getFirst())));
+                    .append(PeerAddressVerifier.quoted(PeerAddressVerifier.hosts(peerCertificates.getFirst())));
         }
         return line.append(')').toString();
     }

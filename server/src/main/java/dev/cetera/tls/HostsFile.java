@@ -29,11 +29,11 @@ final class HostsFile {
         try {
             return Files.readAllLines(file, StandardCharsets.ISO_8859_1).stream()
                     .map(line -> line.replaceFirst("#.*", "").strip().split("\\s+", -1))
-                    .filter(fields -> PeerAddressVerifier.is(fields[0], address))
+                    .filter(fields -> PeerAddressVerifier.isSameAddress(fields[0], address))
                     .flatMap(fields -> Arrays.stream(fields).skip(1))
                     .map(name -> name.replaceFirst("\\.$", ""))
                     .toList();
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             return List.of();
         }
     }

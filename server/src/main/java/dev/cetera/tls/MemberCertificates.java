@@ -30,15 +30,15 @@ public final class MemberCertificates {
     private final List<String> hosts;
     private final Duration lifetime;
     private final InstantSource clock;
-    private final ReloadingFiles<ClusterCa> current;
+    private final ReloadingFiles<ClusterCa> caFile;
 
     @GuardedBy("this")
-    private final Map<Port, Issued> issued = new EnumMap<>(Port.class);
+    private final Map<Port, IssuedCertificate> issuedByPort = new EnumMap<>(Port.class);
 
-    private record Issued(ClusterCa ca, Instant time, CertifiedKey own) {}
+    private record IssuedCertificate(ClusterCa ca, Instant time, CertifiedKey certifiedKey) {}
 
     private interface Factory<T> {
-        T create(CertifiedKey own, CaTrustManager trust) throws TlsException;
+        T create(CertifiedKey certifiedKey, CaTrustManager trust) throws TlsException;
     }
 
     /// Loads the file.
@@ -51,98 +51,102 @@ public final class MemberCertificates {
         this.hosts = List.copyOf(hosts);
         this.lifetime = lifetime;
         this.clock = clock;
-        current = PemFiles.reloading(List.of(file.toString()), () -> load(file, clock.instant()));
+        caFile = PemFiles.reloading(List.of(file.toString()), () -> load(file, clock.instant()));
         try {
-            var _ = issued(Port.PEER);
-        } catch (IllegalArgumentException badHost) {
-            throw new TlsException("cannot issue the member's certificate: " + badHost.getMessage(), badHost);
+            var _ = currentCertificate(Port.PEER);
+        } catch (IllegalArgumentException e) {
+            throw new TlsException("cannot issue the member's certificate: " + e.getMessage(), e);
         }
     }
 
     private static ClusterCa load(Path file, Instant now) throws TlsException {
         try {
             return ClusterCaFile.readUnexpired(file, now);
-        } catch (IOException unusable) {
-            throw new TlsException(String.valueOf(unusable.getMessage()), unusable);
+        } catch (IOException e) {
+            throw new TlsException(String.valueOf(e.getMessage()), e);
         }
     }
 
     /// Returns the CAs in use, after reloading the file if it has changed.
     public ClusterCa ca() {
-        return current.now();
+        return caFile.now();
     }
 
     /// Returns why the last reload failed, or an empty string.
     public String reloadError() {
-        return current.lastError();
+        return caFile.lastError();
     }
 
     /// Returns the TLS of a listener, which requires a certificate of that port's CA.
-    public ServerTls server(Port port, TlsPolicy policy, AllowedNames names) throws TlsException {
+    public ServerTls server(Port port, TlsPolicy policy, AllowedNames allowedNames) throws TlsException {
         return new ServerTls(
-                new Derived<>(port, names, (own, trust) -> ServerTls.mutual(own, trust, policy)),
-                new ServerTls.Rules(names, Config.PeerAddress.ANY));
+                new RenewingContext<>(
+                        port, allowedNames, (certifiedKey, trust) -> ServerTls.mutual(certifiedKey, trust, policy)),
+                new ServerTls.Rules(allowedNames, Config.PeerAddress.ANY));
     }
 
     /// Returns the TLS for dialing that port of other members.
-    public ClientTls client(Port port, TlsPolicy policy, AllowedNames names) throws TlsException {
-        return new ClientTls(new Derived<>(port, names, (own, trust) -> ClientTls.material(own, trust, policy)));
+    public ClientTls client(Port port, TlsPolicy policy, AllowedNames allowedNames) throws TlsException {
+        return new ClientTls(new RenewingContext<>(
+                port, allowedNames, (certifiedKey, trust) -> ClientTls.material(certifiedKey, trust, policy)));
     }
 
     /// Signs data with the certificate for client ports.
     public SignedData sign(byte[] data) throws TlsException {
-        return SignedData.sign(issued(Port.CLIENT).own(), file.toString(), data);
+        return SignedData.sign(currentCertificate(Port.CLIENT).certifiedKey(), file.toString(), data);
     }
 
-    private synchronized Issued issued(Port port) {
-        var ca = current.now();
+    private synchronized IssuedCertificate currentCertificate(Port port) {
+        var ca = caFile.now();
         var now = clock.instant();
-        var last = issued.get(port);
-        if (last != null && last.ca().equals(ca) && !isDue(last, now)) {
-            return last;
+        var previous = issuedByPort.get(port);
+        if (previous != null && previous.ca().equals(ca) && !needsRenewal(previous, now)) {
+            return previous;
         }
         var identity = ca.issueMember(port, name, hosts, now, now.plus(lifetime));
-        var next = new Issued(ca, now, new CertifiedKey(identity.key(), identity.chain()));
-        issued.put(port, next);
+        var renewed = new IssuedCertificate(ca, now, new CertifiedKey(identity.key(), identity.chain()));
+        issuedByPort.put(port, renewed);
         LOG.debug("issued a " + port.name().toLowerCase(Locale.ROOT) + " certificate with cluster CA " + ca.activeId());
-        return next;
+        return renewed;
     }
 
     /// A certificate is also replaced if the clock has been set back.
-    private boolean isDue(Issued last, Instant now) {
-        return now.isBefore(last.time()) || !now.isBefore(last.time().plus(lifetime.dividedBy(2)));
+    private boolean needsRenewal(IssuedCertificate previous, Instant now) {
+        return now.isBefore(previous.time()) || !now.isBefore(previous.time().plus(lifetime.dividedBy(2)));
     }
 
     /// TLS contexts that follow the certificate. New contexts resume no session of the old ones.
-    private final class Derived<T> implements Supplier<T> {
+    private final class RenewingContext<T> implements Supplier<T> {
         private final Port port;
-        private final AllowedNames names;
+        private final AllowedNames allowedNames;
         private final Factory<T> factory;
 
         // Guarded by this.
-        private Issued source;
+        private IssuedCertificate source;
         private T value;
 
-        Derived(Port port, AllowedNames names, Factory<T> factory) throws TlsException {
+        RenewingContext(Port port, AllowedNames allowedNames, Factory<T> factory) throws TlsException {
             this.port = port;
-            this.names = names;
+            this.allowedNames = allowedNames;
             this.factory = factory;
-            source = issued(port);
+            source = currentCertificate(port);
             value = create(source);
         }
 
-        private T create(Issued from) throws TlsException {
-            return factory.create(from.own(), CaTrustManager.trusting(from.ca().trusted(port), names));
+        private T create(IssuedCertificate certificate) throws TlsException {
+            return factory.create(
+                    certificate.certifiedKey(),
+                    CaTrustManager.trusting(certificate.ca().trusted(port), allowedNames));
         }
 
         @Override
         public synchronized T get() {
-            var latest = issued(port);
+            var latest = currentCertificate(port);
             if (!latest.equals(source)) {
                 try {
                     value = create(latest);
-                } catch (TlsException failed) {
-                    throw new IllegalStateException("the TLS settings were usable at the start", failed);
+                } catch (TlsException e) {
+                    throw new IllegalStateException("the TLS settings were usable at the start", e);
                 }
                 source = latest;
             }

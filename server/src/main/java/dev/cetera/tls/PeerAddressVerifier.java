@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// names matches any address. Otherwise one of its IP addresses must equal the remote address, or one of its DNS names
 /// must resolve to it. A wildcard name (`*.`) is compared with the reverse DNS names of the address. Lookups may block.
 final class PeerAddressVerifier {
-    private static final int HOST = 2;
-    private static final int ADDRESS = 7;
+    private static final int SAN_DNS_NAME = 2;
+    private static final int SAN_IP_ADDRESS = 7;
 
     private PeerAddressVerifier() {}
 
@@ -34,53 +34,54 @@ final class PeerAddressVerifier {
     /// @param lookup returns all reverse DNS names of an address
     static void check(X509Certificate certificate, InetAddress remote, Function<InetAddress, List<String>> lookup)
             throws TlsException {
-        var addresses = names(certificate, ADDRESS);
-        var hosts = names(certificate, HOST);
-        var shown = remote.getHostAddress();
-        if (addresses.stream().anyMatch(address -> is(address, remote))) {
+        var addresses = names(certificate, SAN_IP_ADDRESS);
+        var hosts = names(certificate, SAN_DNS_NAME);
+        var remoteIp = remote.getHostAddress();
+        if (addresses.stream().anyMatch(address -> isSameAddress(address, remote))) {
             return;
         }
         if (hosts.isEmpty()) {
             if (!addresses.isEmpty()) {
                 throw new TlsException(
-                        "x509: certificate is valid for " + String.join(", ", addresses) + ", not " + shown);
+                        "x509: certificate is valid for " + String.join(", ", addresses) + ", not " + remoteIp);
             }
             return;
         }
         var reason = mismatchReason(hosts, remote);
         if (reason != null && !matchesWildcard(hosts, remote, lookup)) {
-            throw new TlsException("tls: \"" + shown + "\" does not match any of DNSNames " + quoted(hosts) + reason);
+            throw new TlsException(
+                    "tls: \"" + remoteIp + "\" does not match any of DNSNames " + quoted(hosts) + reason);
         }
     }
 
     /// Returns the subject alternative names of one type.
-    static List<String> names(X509Certificate certificate, int kind) {
+    static List<String> names(X509Certificate certificate, int sanType) {
         var names = new ArrayList<String>();
         try {
-            var all = certificate.getSubjectAlternativeNames();
-            for (var name : all == null ? List.<List<?>>of() : all) {
-                if (Integer.valueOf(kind).equals(name.get(0)) && name.get(1) instanceof String text) {
+            var altNames = certificate.getSubjectAlternativeNames();
+            for (var name : altNames == null ? List.<List<?>>of() : altNames) {
+                if (Integer.valueOf(sanType).equals(name.get(0)) && name.get(1) instanceof String text) {
                     names.add(text);
                 }
             }
-        } catch (CertificateParsingException malformed) {
+        } catch (CertificateParsingException e) {
             return List.of("malformed names"); // matches no address
         }
         return names;
     }
 
     static List<String> addresses(X509Certificate certificate) {
-        return names(certificate, ADDRESS);
+        return names(certificate, SAN_IP_ADDRESS);
     }
 
     static List<String> hosts(X509Certificate certificate) {
-        return names(certificate, HOST);
+        return names(certificate, SAN_DNS_NAME);
     }
 
-    static boolean is(String literal, InetAddress remote) {
+    static boolean isSameAddress(String literal, InetAddress remote) {
         try {
             return InetAddress.ofLiteral(literal).equals(remote);
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }
@@ -88,10 +89,10 @@ final class PeerAddressVerifier {
     /// Returns null if one of the names matches the address, and otherwise a possibly empty suffix for the error
     /// message.
     private static @Nullable String mismatchReason(List<String> hosts, InetAddress remote) {
-        var own = remote.getCanonicalHostName();
+        var canonicalName = remote.getCanonicalHostName();
         var reason = "";
         for (var host : hosts) {
-            if (host.startsWith("*.") ? own.endsWith(host.substring(1)) : own.equals(host)) {
+            if (host.startsWith("*.") ? canonicalName.endsWith(host.substring(1)) : canonicalName.equals(host)) {
                 return null;
             }
         }
@@ -103,7 +104,7 @@ final class PeerAddressVerifier {
                 if (Arrays.asList(InetAddress.getAllByName(host)).contains(remote)) {
                     return null;
                 }
-            } catch (UnknownHostException unknown) {
+            } catch (UnknownHostException e) {
                 reason = " (lookup " + host + ": no such host)";
             }
         }

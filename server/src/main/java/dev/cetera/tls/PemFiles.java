@@ -18,7 +18,7 @@ final class PemFiles {
     private static final Log LOG = Log.of("pkg/transport");
 
     /// The file size limit, which exceeds the largest CA bundle in use.
-    private static final long MAX_FILE = 16 << 20;
+    private static final long MAX_FILE_BYTES = 16 << 20;
 
     private PemFiles() {}
 
@@ -32,7 +32,7 @@ final class PemFiles {
             }
 
             @Override
-            public void failed(Exception error) {
+            public void e(Exception error) {
                 LOG.warning("failed to reload the changed TLS files; keeping the previous ones (" + error.getMessage()
                         + ")");
             }
@@ -54,11 +54,11 @@ final class PemFiles {
     private static X509Certificate certificate(String file, Pem block) throws TlsException {
         try {
             return block.certificate();
-        } catch (CertificateException malformed) {
-            if (HandshakeErrors.isEmptySubject(malformed)) {
-                throw new TlsException(file + ": " + HandshakeErrors.EMPTY_SUBJECT, malformed);
+        } catch (CertificateException e) {
+            if (HandshakeErrors.isEmptySubject(e)) {
+                throw new TlsException(file + ": " + HandshakeErrors.EMPTY_SUBJECT, e);
             }
-            throw new TlsException(file + ": x509: malformed certificate (" + malformed.getMessage() + ")", malformed);
+            throw new TlsException(file + ": x509: malformed certificate (" + e.getMessage() + ")", e);
         }
     }
 
@@ -68,18 +68,18 @@ final class PemFiles {
     static byte[] read(String file) throws TlsException {
         try {
             var path = Path.of(file);
-            if (Files.size(path) > MAX_FILE) {
-                throw new TlsException(file + ": larger than " + MAX_FILE + " bytes");
+            if (Files.size(path) > MAX_FILE_BYTES) {
+                throw new TlsException(file + ": larger than " + MAX_FILE_BYTES + " bytes");
             }
             return Files.readAllBytes(path);
-        } catch (NoSuchFileException absent) {
-            throw new TlsException("open " + file + ": no such file or directory", absent);
-        } catch (AccessDeniedException denied) {
-            throw new TlsException("open " + file + ": permission denied", denied);
-        } catch (TlsException known) {
-            throw known;
-        } catch (IOException failed) {
-            throw new TlsException("read " + file + ": " + failed.getMessage(), failed);
+        } catch (NoSuchFileException e) {
+            throw new TlsException("open " + file + ": no such file or directory", e);
+        } catch (AccessDeniedException e) {
+            throw new TlsException("open " + file + ": permission denied", e);
+        } catch (TlsException e) {
+            throw e;
+        } catch (IOException e) {
+            throw new TlsException("read " + file + ": " + e.getMessage(), e);
         }
     }
 }

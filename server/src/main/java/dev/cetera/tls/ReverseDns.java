@@ -24,7 +24,7 @@ final class ReverseDns {
     private static boolean resolvesTo(String name, InetAddress address) {
         try {
             return Arrays.asList(InetAddress.getAllByName(name)).contains(address);
-        } catch (UnknownHostException unknown) {
+        } catch (UnknownHostException e) {
             return false;
         }
     }
@@ -39,14 +39,14 @@ final class ReverseDns {
         try {
             var context = new InitialDirContext(settings);
             try {
-                var records = context.getAttributes(question(address.getAddress()), new String[] {"PTR"})
+                var records = context.getAttributes(ptrQueryName(address.getAddress()), new String[] {"PTR"})
                         .get("PTR");
-                var found = new ArrayList<String>();
+                var names = new ArrayList<String>();
                 for (int i = 0; records != null && i < records.size(); i++) {
                     var name = String.valueOf(records.get(i));
-                    found.add(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
+                    names.add(name.endsWith(".") ? name.substring(0, name.length() - 1) : name);
                 }
-                return found;
+                return names;
             } finally {
                 context.close();
             }
@@ -56,18 +56,18 @@ final class ReverseDns {
     }
 
     /// Returns the PTR query name, such as `1.0.0.127.in-addr.arpa`. An IPv6 address has one label per nibble.
-    static String question(byte[] address) {
-        boolean v4 = address.length == 4;
+    static String ptrQueryName(byte[] address) {
+        boolean isIpv4 = address.length == 4;
         var name = new StringBuilder();
         for (int i = address.length - 1; i >= 0; i--) {
             int part = address[i] & 0xff;
-            if (v4) {
+            if (isIpv4) {
                 name.append(part).append('.');
             } else {
                 name.append(Character.forDigit(part & 0xf, 16)).append('.');
                 name.append(Character.forDigit(part >> 4, 16)).append('.');
             }
         }
-        return name.append(v4 ? "in-addr.arpa" : "ip6.arpa").toString();
+        return name.append(isIpv4 ? "in-addr.arpa" : "ip6.arpa").toString();
     }
 }

@@ -36,9 +36,8 @@ record RevocationList(Set<BigInteger> serials) {
                 if (revoked != null) {
                     revoked.forEach(entry -> serials.add(entry.getSerialNumber()));
                 }
-            } catch (CRLException | CertificateException malformed) {
-                throw new TlsException(
-                        file + ": malformed certificate revocation list (" + malformed.getMessage() + ")", malformed);
+            } catch (CRLException | CertificateException e) {
+                throw new TlsException(file + ": malformed certificate revocation list (" + e.getMessage() + ")", e);
             }
         }
         return new RevocationList(serials);

@@ -52,7 +52,7 @@ public final class SelfSigned {
     ///
     /// @param hosts the host names or IP addresses that the certificate covers
     /// @param years the validity of a new certificate in years, as an unsigned number
-    public static Config.Tls in(Path directory, List<String> hosts, long years) throws TlsException {
+    public static Config.Tls loadOrGenerate(Path directory, List<String> hosts, long years) throws TlsException {
         if (years == 0) {
             throw new TlsException("selfSignedCertValidity is invalid,it should be greater than 0");
         }
@@ -62,9 +62,8 @@ public final class SelfSigned {
         if (!Files.exists(certificate) || !Files.exists(key)) {
             try {
                 generate(directory, certificate, key, hosts, validity);
-            } catch (IOException | GeneralSecurityException | OperatorCreationException failed) {
-                throw new TlsException(
-                        "failed to generate a certificate in " + directory + " (" + failed + ")", failed);
+            } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
+                throw new TlsException("failed to generate a certificate in " + directory + " (" + e + ")", e);
             }
         }
         return new Config.Tls(certificate.toString(), key.toString(), "", "", "", false, true);
@@ -72,16 +71,16 @@ public final class SelfSigned {
 
     private static void generate(Path directory, Path certificate, Path key, List<String> hosts, Duration validity)
             throws IOException, GeneralSecurityException, OperatorCreationException {
-        directories(directory);
+        createPrivateDirectories(directory);
         var generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp521r1"));
         var pair = generator.generateKeyPair();
         write(key, "EC PRIVATE KEY", sec1(pair));
-        write(certificate, "CERTIFICATE", signed(pair, hosts, validity));
+        write(certificate, "CERTIFICATE", createCertificate(pair, hosts, validity));
     }
 
-    private static void directories(Path directory) throws IOException {
-        if (Files.getFileStore(existing(directory)).supportsFileAttributeView("posix")) {
+    private static void createPrivateDirectories(Path directory) throws IOException {
+        if (Files.getFileStore(nearestExistingPath(directory)).supportsFileAttributeView("posix")) {
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         } else {
@@ -89,7 +88,7 @@ public final class SelfSigned {
         }
     }
 
-    private static Path existing(Path directory) {
+    private static Path nearestExistingPath(Path directory) {
         var path = directory.toAbsolutePath();
         while (!Files.exists(path) && path.getParent() != null) {
             path = path.getParent();
@@ -97,7 +96,7 @@ public final class SelfSigned {
         return path;
     }
 
-    private static byte[] signed(KeyPair pair, List<String> hosts, Duration validity)
+    private static byte[] createCertificate(KeyPair pair, List<String> hosts, Duration validity)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         var names = new ArrayList<GeneralName>();
         for (var host : hosts) {
@@ -129,7 +128,7 @@ public final class SelfSigned {
     private static boolean isAddress(String host) {
         try {
             return !host.isEmpty() && InetAddress.ofLiteral(host) != null;
-        } catch (IllegalArgumentException name) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }
@@ -150,7 +149,7 @@ public final class SelfSigned {
     private static void write(Path file, String type, byte[] der) throws IOException {
         var temporary = file.resolveSibling(file.getFileName() + ".tmp");
         Files.deleteIfExists(temporary);
-        if (Files.getFileStore(existing(file)).supportsFileAttributeView("posix")) {
+        if (Files.getFileStore(nearestExistingPath(file)).supportsFileAttributeView("posix")) {
             Files.createFile(
                     temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         }

@@ -25,9 +25,9 @@ public final class ServerNames {
 
     /// Returns the server name in the first bytes of a connection, or an empty string if they hold none. Does not
     /// consume them.
-    public static String requested(ByteBuf first) {
+    public static String requestedName(ByteBuf initialBytes) {
         try {
-            var hello = first.slice().skipBytes(FIXED_BYTES);
+            var hello = initialBytes.slice().skipBytes(FIXED_BYTES);
             hello.skipBytes(hello.readUnsignedByte()); // session ID
             hello.skipBytes(hello.readUnsignedShort()); // cipher suites
             hello.skipBytes(hello.readUnsignedByte()); // compression methods
@@ -37,7 +37,7 @@ public final class ServerNames {
             }
             hello.skipBytes(2 * Short.BYTES + 1); // lengths of the extension and of its list, type of the name
             return hello.readString(Math.min(hello.readUnsignedShort(), MAX_LOGGED_BYTES), StandardCharsets.UTF_8);
-        } catch (IndexOutOfBoundsException absent) {
+        } catch (IndexOutOfBoundsException e) {
             return "";
         }
     }

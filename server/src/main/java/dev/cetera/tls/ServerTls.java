@@ -25,7 +25,7 @@ public final class ServerTls {
     private final Rules rules;
 
     /// The material for the next connection.
-    private final Supplier<Material> current;
+    private final Supplier<Material> materialSupplier;
 
     /// The requirements for a client certificate in addition to a trusted chain. Immutable.
     ///
@@ -42,42 +42,51 @@ public final class ServerTls {
     }
 
     record Material(
-            SslContext http1, SslContext both, CaTrustManager trust, RevocationList revocations, ClientAuth auth) {}
+            SslContext http1,
+            SslContext http1And2,
+            CaTrustManager trust,
+            RevocationList revocations,
+            ClientAuth auth) {}
 
-    ServerTls(Supplier<Material> current, Rules rules) {
-        this.current = current;
+    ServerTls(Supplier<Material> materialSupplier, Rules rules) {
+        this.materialSupplier = materialSupplier;
         this.rules = rules;
     }
 
     /// Loads the TLS files.
-    public static ServerTls open(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
-        var files = SslContexts.files(side);
-        return new ServerTls(PemFiles.reloading(files, () -> read(side, policy, rules))::now, rules);
+    public static ServerTls open(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
+        var files = SslContexts.files(tlsConfig);
+        return new ServerTls(PemFiles.reloading(files, () -> read(tlsConfig, policy, rules))::now, rules);
     }
 
-    /// Returns a variant that uses `other`'s certificate requirements for new connections while `condition` holds.
-    public ServerTls unless(BooleanSupplier condition, ServerTls other) {
-        return new ServerTls(() -> (condition.getAsBoolean() ? other.current : current).get(), rules);
+    /// Returns a variant that uses `override`'s certificate requirements for new connections while `condition` holds.
+    public ServerTls withOverride(BooleanSupplier condition, ServerTls override) {
+        return new ServerTls(
+                () -> (condition.getAsBoolean() ? override.materialSupplier : materialSupplier).get(), rules);
     }
 
-    private static Material read(Config.Tls side, TlsPolicy policy, Rules rules) throws TlsException {
-        var certifiedKey = CertifiedKey.read(side.certificate(), side.key());
-        var caTrustManager = CaTrustManager.of(SslContexts.authorities(side), rules.names());
-        var auth = SslContexts.demandsCertificates(side) ? ClientAuth.REQUIRE : ClientAuth.NONE;
-        return material(certifiedKey, caTrustManager, SslContexts.revocations(side), auth, policy);
+    private static Material read(Config.Tls tlsConfig, TlsPolicy policy, Rules rules) throws TlsException {
+        var certifiedKey = CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key());
+        var caTrustManager = CaTrustManager.of(SslContexts.caFiles(tlsConfig), rules.names());
+        var auth = SslContexts.requiresClientCertificate(tlsConfig) ? ClientAuth.REQUIRE : ClientAuth.NONE;
+        return material(certifiedKey, caTrustManager, SslContexts.revocations(tlsConfig), auth, policy);
     }
 
     /// Returns material that requires a certificate from every client.
-    static Material mutual(CertifiedKey own, CaTrustManager trust, TlsPolicy policy) throws TlsException {
-        return material(own, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy);
+    static Material mutual(CertifiedKey certifiedKey, CaTrustManager trust, TlsPolicy policy) throws TlsException {
+        return material(certifiedKey, trust, RevocationList.NONE, ClientAuth.REQUIRE, policy);
     }
 
     private static Material material(
-            CertifiedKey own, CaTrustManager trust, RevocationList revocations, ClientAuth auth, TlsPolicy policy)
+            CertifiedKey certifiedKey,
+            CaTrustManager trust,
+            RevocationList revocations,
+            ClientAuth auth,
+            TlsPolicy policy)
             throws TlsException {
         return new Material(
-                SslContexts.http1Server(own, trust, auth, policy),
-                SslContexts.server(own, trust, auth, policy),
+                SslContexts.http1Server(certifiedKey, trust, auth, policy),
+                SslContexts.server(certifiedKey, trust, auth, policy),
                 trust,
                 revocations,
                 auth);
@@ -88,12 +97,12 @@ public final class ServerTls {
         var _ = CertifiedKey.read(certificate, key);
     }
 
-    /// Returns a handler for a new connection. Its handshake tasks run on `handshakes`, off the event loop.
+    /// Returns a handler for a new connection. Its handshake tasks run on `handshakeExecutor`, off the event loop.
     public SslHandler newHandler(
-            ByteBufAllocator allocator, Protocols protocols, Executor handshakes, long timeoutMillis) {
-        var now = current.get();
-        var context = protocols == Protocols.HTTP_1 ? now.http1() : now.both();
-        var handler = context.newHandler(allocator, handshakes);
+            ByteBufAllocator allocator, Protocols protocols, Executor handshakeExecutor, long timeoutMillis) {
+        var material = materialSupplier.get();
+        var context = protocols == Protocols.HTTP_1 ? material.http1() : material.http1And2();
+        var handler = context.newHandler(allocator, handshakeExecutor);
         handler.setHandshakeTimeoutMillis(timeoutMillis);
         return handler;
     }
@@ -107,13 +116,13 @@ public final class ServerTls {
     ///
     /// @throws TlsException if the connection must be rejected
     public void admit(SSLSession session, SocketAddress remote) throws TlsException {
-        var shown = shown(session);
-        if (shown.isEmpty()) {
+        var chain = peerCertificates(session);
+        if (chain.isEmpty()) {
             return;
         }
-        checkChain(shown);
+        checkChain(chain);
         if (looksUpNames() && remote instanceof InetSocketAddress address) {
-            PeerAddressVerifier.check(shown.getFirst(), address.getAddress());
+            PeerAddressVerifier.check(chain.getFirst(), address.getAddress());
         }
     }
 
@@ -121,29 +130,29 @@ public final class ServerTls {
     ///
     /// @throws TlsException if it would be rejected
     public void admit(SignedData signed, byte[] data) throws TlsException {
-        if (current.get().auth() == ClientAuth.REQUIRE) {
-            checkChain(signed.signer(data));
+        if (materialSupplier.get().auth() == ClientAuth.REQUIRE) {
+            checkChain(signed.verifySignature(data));
         }
     }
 
     /// Verifies the chain again, because a resumed session skips the trust manager and a certificate may have
     /// expired since.
     private void checkChain(List<X509Certificate> chain) throws TlsException {
-        var material = current.get();
+        var material = materialSupplier.get();
         try {
             material.trust().checkClient(chain);
-        } catch (CertificateException rejected) {
-            throw new TlsException(HandshakeErrors.of(rejected), rejected);
+        } catch (CertificateException e) {
+            throw new TlsException(HandshakeErrors.of(e), e);
         }
         material.revocations().check(chain);
     }
 
     /// Returns the remote certificate chain, leaf first, or an empty list if none was presented.
-    static List<X509Certificate> shown(SSLSession session) {
+    static List<X509Certificate> peerCertificates(SSLSession session) {
         try {
             Certificate[] certificates = session.getPeerCertificates();
             return Arrays.stream(certificates).map(X509Certificate.class::cast).toList();
-        } catch (SSLPeerUnverifiedException none) {
+        } catch (SSLPeerUnverifiedException e) {
             return List.of();
         }
     }

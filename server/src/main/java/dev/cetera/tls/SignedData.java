@@ -15,8 +15,8 @@ import java.util.List;
 /// @param chain in DER, leaf first
 public record SignedData(List<byte[]> chain, byte[] signature) {
     /// Signs data with the key of one side's settings.
-    public static SignedData sign(Config.Tls side, byte[] data) throws TlsException {
-        return sign(CertifiedKey.read(side.certificate(), side.key()), side.key(), data);
+    public static SignedData sign(Config.Tls tlsConfig, byte[] data) throws TlsException {
+        return sign(CertifiedKey.read(tlsConfig.certificate(), tlsConfig.key()), tlsConfig.key(), data);
     }
 
     static SignedData sign(CertifiedKey certifiedKey, String keyFile, byte[] data) throws TlsException {
@@ -29,13 +29,13 @@ public record SignedData(List<byte[]> chain, byte[] signature) {
             signer.initSign(certifiedKey.key());
             signer.update(data);
             return new SignedData(chain, signer.sign());
-        } catch (GeneralSecurityException failed) {
-            throw new TlsException("cannot sign with " + keyFile + ": " + failed.getMessage(), failed);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException("cannot sign with " + keyFile + ": " + e.getMessage(), e);
         }
     }
 
     /// Checks the signature, and returns the chain, which is not verified.
-    List<X509Certificate> signer(byte[] data) throws TlsException {
+    List<X509Certificate> verifySignature(byte[] data) throws TlsException {
         if (chain.isEmpty()) {
             throw new TlsException("no certificate was sent");
         }
@@ -52,8 +52,8 @@ public record SignedData(List<byte[]> chain, byte[] signature) {
                 throw new TlsException("the signature does not match the certificate");
             }
             return certificates;
-        } catch (GeneralSecurityException malformed) {
-            throw new TlsException("malformed certificate or signature: " + malformed.getMessage(), malformed);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException("malformed certificate or signature: " + e.getMessage(), e);
         }
     }
 }

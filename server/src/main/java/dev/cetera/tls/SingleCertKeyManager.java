@@ -20,10 +20,12 @@ final class SingleCertKeyManager extends X509ExtendedKeyManager {
     }
 
     private @Nullable String aliasFor(String @Nullable ... types) {
-        var own = certifiedKey.key().getAlgorithm();
+        var keyAlgorithm = certifiedKey.key().getAlgorithm();
         for (var type : types == null ? new String[0] : types) {
             if (type != null
-                    && (type.equals(own) || type.startsWith(own + "_") || (isEdwards(type) && isEdwards(own)))) {
+                    && (type.equals(keyAlgorithm)
+                            || type.startsWith(keyAlgorithm + "_")
+                            || (isEdwards(type) && isEdwards(keyAlgorithm)))) {
                 return ALIAS;
             }
         }

@@ -22,45 +22,45 @@ import javax.net.ssl.TrustManager;
 
 /// Builds Netty's `SslContext` objects, always on the JDK's TLS provider. Stateless.
 final class SslContexts {
-    private static final ApplicationProtocolConfig BOTH = offering("h2", "http/1.1");
-    private static final ApplicationProtocolConfig HTTP_1 = offering("http/1.1");
-    private static final ApplicationProtocolConfig HTTP_2 = offering("h2");
+    private static final ApplicationProtocolConfig HTTP_1_AND_2 = alpnConfig("h2", "http/1.1");
+    private static final ApplicationProtocolConfig HTTP_1 = alpnConfig("http/1.1");
+    private static final ApplicationProtocolConfig HTTP_2 = alpnConfig("h2");
 
     private SslContexts() {}
 
-    private static ApplicationProtocolConfig offering(String... protocols) {
+    private static ApplicationProtocolConfig alpnConfig(String... protocols) {
         return new ApplicationProtocolConfig(
                 Protocol.ALPN, SelectorFailureBehavior.NO_ADVERTISE, SelectedListenerFailureBehavior.ACCEPT, protocols);
     }
 
     /// Returns whether clients must present a certificate.
-    static boolean demandsCertificates(Config.Tls side) {
-        return side.demand() || !side.authority().isEmpty();
+    static boolean requiresClientCertificate(Config.Tls tlsConfig) {
+        return tlsConfig.demand() || !tlsConfig.authority().isEmpty();
     }
 
-    static List<String> authorities(Config.Tls side) {
-        return Stream.of(side.authority(), side.trust())
+    static List<String> caFiles(Config.Tls tlsConfig) {
+        return Stream.of(tlsConfig.authority(), tlsConfig.trust())
                 .filter(file -> !file.isEmpty())
                 .toList();
     }
 
     /// Returns all files that the settings refer to.
-    static List<String> files(Config.Tls side) {
-        var files = new ArrayList<>(authorities(side));
-        Stream.of(side.certificate(), side.key(), side.revoked())
+    static List<String> files(Config.Tls tlsConfig) {
+        var files = new ArrayList<>(caFiles(tlsConfig));
+        Stream.of(tlsConfig.certificate(), tlsConfig.key(), tlsConfig.revoked())
                 .filter(file -> !file.isEmpty())
                 .forEach(files::add);
         return files;
     }
 
-    static RevocationList revocations(Config.Tls side) throws TlsException {
-        return side.revoked().isEmpty() ? RevocationList.NONE : RevocationList.read(side.revoked());
+    static RevocationList revocations(Config.Tls tlsConfig) throws TlsException {
+        return tlsConfig.revoked().isEmpty() ? RevocationList.NONE : RevocationList.read(tlsConfig.revoked());
     }
 
     static SslContext server(
             CertifiedKey certifiedKey, CaTrustManager caTrustManager, ClientAuth auth, TlsPolicy policy)
             throws TlsException {
-        return server(certifiedKey, caTrustManager, auth, policy, BOTH);
+        return server(certifiedKey, caTrustManager, auth, policy, HTTP_1_AND_2);
     }
 
     static SslContext http1Server(
@@ -75,7 +75,7 @@ final class SslContexts {
             CaTrustManager caTrustManager,
             ClientAuth auth,
             TlsPolicy policy,
-            ApplicationProtocolConfig applications)
+            ApplicationProtocolConfig alpn)
             throws TlsException {
         return build(policy, filter -> {
             var context = SSLContext.getInstance("TLS");
@@ -84,7 +84,7 @@ final class SslContexts {
                     new TrustManager[] {caTrustManager},
                     null);
             var protocols = policy.protocols().toArray(String[]::new);
-            return new JdkSslContext(context, false, policy.suites(), filter, applications, auth, protocols, false);
+            return new JdkSslContext(context, false, policy.suites(), filter, alpn, auth, protocols, false);
         });
     }
 
@@ -111,22 +111,22 @@ final class SslContexts {
     }
 
     private static SslContext build(TlsPolicy policy, Factory factory) throws TlsException {
-        var refused = new ArrayList<TlsException>();
+        var errors = new ArrayList<TlsException>();
         try {
             var context = factory.create((_, _, supported) -> {
                 try {
-                    return GoCiphers.toOffer(policy.suites(), supported).toArray(String[]::new);
-                } catch (TlsException none) {
-                    refused.add(none);
+                    return GoCiphers.enabledSuites(policy.suites(), supported).toArray(String[]::new);
+                } catch (TlsException e) {
+                    errors.add(e);
                     return supported.toArray(String[]::new);
                 }
             });
-            if (!refused.isEmpty()) {
-                throw refused.getFirst();
+            if (!errors.isEmpty()) {
+                throw errors.getFirst();
             }
             return context;
-        } catch (SSLException | GeneralSecurityException failed) {
-            throw new TlsException("cannot use TLS (" + failed.getMessage() + ")", failed);
+        } catch (SSLException | GeneralSecurityException e) {
+            throw new TlsException("cannot use TLS (" + e.getMessage() + ")", e);
         }
     }
 }

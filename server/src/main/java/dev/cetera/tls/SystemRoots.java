@@ -19,7 +19,7 @@ final class SystemRoots {
         for (var bundle : GoCaBundles.candidates(environment)) {
             try {
                 return certificates(bundle, Pem.blocks(PemFiles.read(bundle)));
-            } catch (TlsException absent) {
+            } catch (TlsException e) {
                 // Try the next bundle.
             }
         }
@@ -31,7 +31,7 @@ final class SystemRoots {
         for (var block : blocks) {
             try {
                 certificates.addAll(PemFiles.certificates(bundle, List.of(block)));
-            } catch (TlsException malformed) {
+            } catch (TlsException e) {
                 // Skip the malformed certificate and keep the rest.
             }
         }

@@ -30,26 +30,26 @@ public final class TlsPolicy {
     public static TlsPolicy of(List<String> suites, String minVersion, String maxVersion) throws TlsException {
         GoCiphers.check(suites);
         boolean allows12 = !isTls13(minVersion);
-        boolean demands13 = isTls13(maxVersion);
-        boolean allows13 = demands13 || maxVersion.isEmpty();
+        boolean maxIsTls13 = isTls13(maxVersion);
+        boolean allows13 = maxIsTls13 || maxVersion.isEmpty();
         if (!allows12 && !allows13) {
             throw new TlsException("min version (" + minVersion + ") is greater than max version (" + maxVersion + ")");
         }
         if (!allows12 && !suites.isEmpty()) {
             throw new TlsException("cipher suites cannot be configured when only TLS1.3 is enabled");
         }
-        boolean names13 = suites.stream().anyMatch(GoCiphers.TLS_13::contains);
+        boolean hasTls13Suite = suites.stream().anyMatch(GoCiphers.TLS_13::contains);
         boolean uses12 = allows12 && (suites.isEmpty() || !GoCiphers.TLS_13.containsAll(suites));
-        boolean uses13 = allows13 && (suites.isEmpty() || names13 || demands13);
+        boolean uses13 = allows13 && (suites.isEmpty() || hasTls13Suite || maxIsTls13);
         if (!uses12 && !uses13) {
             throw new TlsException("--cipher-suites names only suites of TLS1.3, which --tls-max-version excludes");
         }
-        var offered = new ArrayList<>(suites);
-        if (uses13 && !names13 && !suites.isEmpty()) {
-            offered.addAll(0, GoCiphers.TLS_13);
+        var enabledSuites = new ArrayList<>(suites);
+        if (uses13 && !hasTls13Suite && !suites.isEmpty()) {
+            enabledSuites.addAll(0, GoCiphers.TLS_13);
         }
         return new TlsPolicy(
-                uses12 && uses13 ? DEFAULT.protocols : List.of(uses13 ? TLS_13 : TLS_12), List.copyOf(offered));
+                uses12 && uses13 ? DEFAULT.protocols : List.of(uses13 ? TLS_13 : TLS_12), List.copyOf(enabledSuites));
     }
 
     private static boolean isTls13(String version) throws TlsException {

@@ -31,26 +31,26 @@ final class Ed25519Signatures extends BaseJWSProvider implements JWSSigner, JWSV
     }
 
     @Override
-    public Base64URL sign(JWSHeader header, byte[] signed) throws JOSEException {
+    public Base64URL sign(JWSHeader header, byte[] signingInput) throws JOSEException {
         try {
             var signer = Signature.getInstance(ALGORITHM);
             signer.initSign(privateKey);
-            signer.update(signed);
+            signer.update(signingInput);
             return Base64URL.encode(signer.sign());
-        } catch (GeneralSecurityException unfit) {
-            throw new JOSEException(unfit.getMessage(), unfit);
+        } catch (GeneralSecurityException e) {
+            throw new JOSEException(e.getMessage(), e);
         }
     }
 
     @Override
-    public boolean verify(JWSHeader header, byte[] signed, Base64URL signature) throws JOSEException {
+    public boolean verify(JWSHeader header, byte[] signingInput, Base64URL signature) throws JOSEException {
         try {
             var verifier = Signature.getInstance(ALGORITHM);
             verifier.initVerify(publicKey);
-            verifier.update(signed);
+            verifier.update(signingInput);
             return header.getCriticalParams() == null && verifier.verify(signature.decode());
-        } catch (GeneralSecurityException unfit) {
-            throw new JOSEException(unfit.getMessage(), unfit);
+        } catch (GeneralSecurityException e) {
+            throw new JOSEException(e.getMessage(), e);
         }
     }
 }

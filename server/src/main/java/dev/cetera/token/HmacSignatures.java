@@ -27,19 +27,19 @@ final class HmacSignatures extends BaseJWSProvider implements JWSSigner, JWSVeri
     }
 
     @Override
-    public Base64URL sign(JWSHeader header, byte[] signed) throws JOSEException {
+    public Base64URL sign(JWSHeader header, byte[] signingInput) throws JOSEException {
         try {
             var mac = Mac.getInstance(key.getAlgorithm());
             mac.init(key);
-            return Base64URL.encode(mac.doFinal(signed));
-        } catch (GeneralSecurityException unavailable) {
-            throw new JOSEException(unavailable.getMessage(), unavailable);
+            return Base64URL.encode(mac.doFinal(signingInput));
+        } catch (GeneralSecurityException e) {
+            throw new JOSEException(e.getMessage(), e);
         }
     }
 
     @Override
-    public boolean verify(JWSHeader header, byte[] signed, Base64URL signature) throws JOSEException {
+    public boolean verify(JWSHeader header, byte[] signingInput, Base64URL signature) throws JOSEException {
         return header.getCriticalParams() == null
-                && MessageDigest.isEqual(sign(header, signed).decode(), signature.decode());
+                && MessageDigest.isEqual(sign(header, signingInput).decode(), signature.decode());
     }
 }

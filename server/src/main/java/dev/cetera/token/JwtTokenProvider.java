@@ -48,12 +48,12 @@ public final class JwtTokenProvider implements TokenProvider {
     }
 
     @Override
-    public long knownFrom(String token) {
+    public long requiredIndex(String token) {
         return 0;
     }
 
     @Override
-    public @Nullable Claim read(String token) {
+    public @Nullable Claim verify(String token) {
         if (token.length() > MAX_LENGTH) {
             return null;
         }
@@ -83,13 +83,14 @@ public final class JwtTokenProvider implements TokenProvider {
     /// token with a TTL of one second must not expire immediately.
     private boolean isCurrentlyValid(Map<String, Object> payload) {
         long now = clock.instant().getEpochSecond();
-        return (!payload.containsKey("exp") || (payload.get("exp") instanceof Number end && now <= end.longValue()))
+        return (!payload.containsKey("exp")
+                        || (payload.get("exp") instanceof Number expiry && now <= expiry.longValue()))
                 && (!payload.containsKey("nbf")
-                        || (payload.get("nbf") instanceof Number begin && now >= begin.longValue()));
+                        || (payload.get("nbf") instanceof Number notBefore && now >= notBefore.longValue()));
     }
 
     @Override
-    public Refusal refusal() {
+    public Refusal issueError() {
         return Refusal.VERIFY_ONLY;
     }
 
@@ -106,8 +107,8 @@ public final class JwtTokenProvider implements TokenProvider {
                 new JWSHeader.Builder(algorithm).type(JOSEObjectType.JWT).build(), claims.build());
         try {
             jwt.sign(signer);
-        } catch (JOSEException broken) {
-            throw new IllegalStateException("signing failed with a key that was verified at startup", broken);
+        } catch (JOSEException e) {
+            throw new IllegalStateException("signing failed with a key that was verified at startup", e);
         }
         return new NewToken("", jwt.serialize());
     }
@@ -116,17 +117,17 @@ public final class JwtTokenProvider implements TokenProvider {
     public void sweep() {}
 
     @Override
-    public void enabled() {}
+    public void onAuthEnabled() {}
 
     @Override
-    public void disabled() {}
+    public void onAuthDisabled() {}
 
     @Override
-    public void opened(String token, String user) {}
+    public void onTokenIssued(String token, String user) {}
 
     @Override
-    public void ended(String user) {}
+    public void invalidateUser(String user) {}
 
     @Override
-    public void restart(boolean enabled) {}
+    public void reset(boolean enabled) {}
 }

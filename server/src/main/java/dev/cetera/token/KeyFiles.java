@@ -15,7 +15,7 @@ import java.util.List;
 /// PKCS#8, PKCS#1 (RSA) or SEC 1 (EC). Stateless.
 final class KeyFiles {
     /// The block that `openssl ecparam` writes before a key. It is skipped, because the key names its own curve.
-    private static final String CURVE = "EC PARAMETERS";
+    private static final String EC_PARAMETERS = "EC PARAMETERS";
 
     private KeyFiles() {}
 
@@ -27,16 +27,16 @@ final class KeyFiles {
                 case "PUBLIC KEY" -> parsePublic(block.der());
                 default -> throw new GeneralSecurityException("unexpected PEM block " + block.type());
             };
-        } catch (GeneralSecurityException unreadable) {
-            throw new IOException("failed to parse public key (" + path + "): " + unreadable.getMessage(), unreadable);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("failed to parse public key (" + path + "): " + e.getMessage(), e);
         }
     }
 
     static PrivateKey privateKey(String path) throws IOException {
         try {
             return block(path, "private").privateKey();
-        } catch (GeneralSecurityException unreadable) {
-            throw new IOException("failed to parse private key (" + path + "): " + unreadable.getMessage(), unreadable);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("failed to parse private key (" + path + "): " + e.getMessage(), e);
         }
     }
 
@@ -44,34 +44,34 @@ final class KeyFiles {
     static byte[] secret(String path) throws IOException {
         try {
             return Files.readAllBytes(Path.of(path));
-        } catch (IOException unreadable) {
-            throw new IOException("failed to read private key (" + path + ") for jwt: " + unreadable, unreadable);
+        } catch (IOException e) {
+            throw new IOException("failed to read private key (" + path + ") for jwt: " + e, e);
         }
     }
 
-    private static Pem block(String path, String which) throws IOException, GeneralSecurityException {
+    private static Pem block(String path, String keyKind) throws IOException, GeneralSecurityException {
         byte[] pem;
         try {
             pem = Files.readAllBytes(Path.of(path));
-        } catch (IOException unreadable) {
-            throw new IOException("failed to read " + which + " key (" + path + ") for jwt: " + unreadable, unreadable);
+        } catch (IOException e) {
+            throw new IOException("failed to read " + keyKind + " key (" + path + ") for jwt: " + e, e);
         }
         return Pem.blocks(pem).stream()
-                .filter(block -> !block.type().equals(CURVE))
+                .filter(block -> !block.type().equals(EC_PARAMETERS))
                 .findFirst()
                 .orElseThrow(() -> new GeneralSecurityException("the file contains no PEM-encoded key"));
     }
 
     /// Parses a public key by trying each algorithm, because the JDK needs the algorithm in advance.
     private static PublicKey parsePublic(byte[] der) throws GeneralSecurityException {
-        GeneralSecurityException last = new GeneralSecurityException("unknown key algorithm");
-        for (var kind : List.of("RSA", "EC", "Ed25519")) {
+        GeneralSecurityException lastError = new GeneralSecurityException("unknown key algorithm");
+        for (var algorithm : List.of("RSA", "EC", "Ed25519")) {
             try {
-                return KeyFactory.getInstance(kind).generatePublic(new X509EncodedKeySpec(der));
-            } catch (GeneralSecurityException other) {
-                last = other;
+                return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(der));
+            } catch (GeneralSecurityException e) {
+                lastError = e;
             }
         }
-        throw last;
+        throw lastError;
     }
 }

@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 /// Issues no tokens, so users can authenticate only with client certificates. Immutable.
 final class NopTokenProvider implements TokenProvider {
     @Override
-    public long knownFrom(String token) {
+    public long requiredIndex(String token) {
         return -1;
     }
 
     @Override
-    public @Nullable Claim read(String token) {
+    public @Nullable Claim verify(String token) {
         return null;
     }
 
@@ -23,17 +23,17 @@ final class NopTokenProvider implements TokenProvider {
     public void sweep() {}
 
     @Override
-    public void enabled() {}
+    public void onAuthEnabled() {}
 
     @Override
-    public void disabled() {}
+    public void onAuthDisabled() {}
 
     @Override
-    public void opened(String token, String user) {}
+    public void onTokenIssued(String token, String user) {}
 
     @Override
-    public void ended(String user) {}
+    public void invalidateUser(String user) {}
 
     @Override
-    public void restart(boolean enabled) {}
+    public void reset(boolean enabled) {}
 }

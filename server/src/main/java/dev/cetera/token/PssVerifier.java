@@ -17,35 +17,37 @@ import java.security.spec.PSSParameterSpec;
 /// the maximum that the key allows, which etcd signs with. Thread-safe.
 final class PssVerifier extends BaseJWSProvider implements JWSVerifier {
     private final RSAPublicKey key;
-    private final RSASSAVerifier standard;
+    private final RSASSAVerifier standardVerifier;
 
     PssVerifier(RSAPublicKey key) {
         super(JWSAlgorithm.Family.RSA);
         this.key = key;
-        this.standard = new RSASSAVerifier(key);
+        this.standardVerifier = new RSASSAVerifier(key);
     }
 
     @Override
-    public boolean verify(JWSHeader header, byte[] signed, Base64URL signature) throws JOSEException {
-        return standard.verify(header, signed, signature)
-                || (header.getCriticalParams() == null && withLongSalt(header.getAlgorithm(), signed, signature));
+    public boolean verify(JWSHeader header, byte[] signingInput, Base64URL signature) throws JOSEException {
+        return standardVerifier.verify(header, signingInput, signature)
+                || (header.getCriticalParams() == null
+                        && verifyWithMaxSalt(header.getAlgorithm(), signingInput, signature));
     }
 
-    private boolean withLongSalt(JWSAlgorithm algorithm, byte[] signed, Base64URL signature) throws JOSEException {
+    private boolean verifyWithMaxSalt(JWSAlgorithm algorithm, byte[] signingInput, Base64URL signature)
+            throws JOSEException {
         int bits = Integer.parseInt(algorithm.getName().substring(2));
-        int salt = (key.getModulus().bitLength() + 6) / 8 - bits / 8 - 2;
-        if (salt < 0) {
+        int saltBytes = (key.getModulus().bitLength() + 6) / 8 - bits / 8 - 2;
+        if (saltBytes < 0) {
             return false;
         }
         var hash = "SHA-" + bits;
         try {
             var verifier = Signature.getInstance("RSASSA-PSS");
-            verifier.setParameter(new PSSParameterSpec(hash, "MGF1", new MGF1ParameterSpec(hash), salt, 1));
+            verifier.setParameter(new PSSParameterSpec(hash, "MGF1", new MGF1ParameterSpec(hash), saltBytes, 1));
             verifier.initVerify(key);
-            verifier.update(signed);
+            verifier.update(signingInput);
             return verifier.verify(signature.decode());
-        } catch (GeneralSecurityException unfit) {
-            throw new JOSEException(unfit.getMessage(), unfit);
+        } catch (GeneralSecurityException e) {
+            throw new JOSEException(e.getMessage(), e);
         }
     }
 }

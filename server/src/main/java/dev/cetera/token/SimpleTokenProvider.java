@@ -33,7 +33,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     }
 
     private final long ttlNanos;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final RandomGenerator random;
     private final ConcurrentHashMap<String, Session> sessions = new ConcurrentHashMap<>();
     private final long limitBytes;
@@ -45,21 +45,21 @@ public final class SimpleTokenProvider implements TokenProvider {
     /// Creates a provider with no tokens.
     ///
     /// @param ttlNanos how long an unused token stays valid
-    /// @param nanos the clock
+    /// @param nanoClock the clock
     /// @param random the source of tokens, which must be unpredictable
-    public SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random) {
-        this(ttlNanos, nanos, random, HeapPlan.CURRENT.bytes(Budget.SIMPLE_TOKENS));
+    public SimpleTokenProvider(long ttlNanos, LongSupplier nanoClock, RandomGenerator random) {
+        this(ttlNanos, nanoClock, random, HeapPlan.CURRENT.bytes(Budget.SIMPLE_TOKENS));
     }
 
-    SimpleTokenProvider(long ttlNanos, LongSupplier nanos, RandomGenerator random, long limitBytes) {
+    SimpleTokenProvider(long ttlNanos, LongSupplier nanoClock, RandomGenerator random, long limitBytes) {
         this.limitBytes = limitBytes;
         this.ttlNanos = ttlNanos;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
         this.random = random;
     }
 
     @Override
-    public long knownFrom(String token) {
+    public long requiredIndex(String token) {
         int dot = token.indexOf('.');
         if (dot < 0 || dot != token.lastIndexOf('.')) {
             return -1;
@@ -79,7 +79,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     /// Looks up a token's session. Also accepts a token that ends with the index before its entry.
     private @Nullable Session session(String token) {
         var session = sessions.get(token);
-        return session != null || knownFrom(token) < 0 ? session : sessions.get(withIndexOffset(token, 1));
+        return session != null || requiredIndex(token) < 0 ? session : sessions.get(withIndexOffset(token, 1));
     }
 
     /// Adds an offset to the index at the end of a well-formed token.
@@ -89,12 +89,12 @@ public final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
-    public @Nullable Claim read(String token) {
+    public @Nullable Claim verify(String token) {
         var session = session(token);
         if (session == null) {
             return null;
         }
-        session.deadlineNanos = nanos.getAsLong() + ttlNanos;
+        session.deadlineNanos = nanoClock.getAsLong() + ttlNanos;
         return new Claim(session.user, ANY_REVISION);
     }
 
@@ -109,30 +109,30 @@ public final class SimpleTokenProvider implements TokenProvider {
 
     @Override
     public void sweep() {
-        long now = nanos.getAsLong();
+        long now = nanoClock.getAsLong();
         sessions.values().removeIf(session -> now - session.deadlineNanos > 0);
     }
 
     // Methods for the applier
 
     @Override
-    public void enabled() {
+    public void onAuthEnabled() {
         enabled = true;
     }
 
     @Override
-    public void disabled() {
+    public void onAuthDisabled() {
         enabled = false;
         sessions.clear();
     }
 
     @Override
-    public void opened(String token, String user) {
+    public void onTokenIssued(String token, String user) {
         if (enabled) {
             if (usedBytes > limitBytes) {
                 evict();
             }
-            sessions.put(token, new Session(user, nanos.getAsLong() + ttlNanos));
+            sessions.put(token, new Session(user, nanoClock.getAsLong() + ttlNanos));
             usedBytes += size(token, user);
         }
     }
@@ -144,7 +144,7 @@ public final class SimpleTokenProvider implements TokenProvider {
     /// Keeps the most recently used tokens that fit three quarters of the limit, so that the sort is amortized.
     private void evict() {
         record Candidate(String token, String user, long remainingNanos) {}
-        long now = nanos.getAsLong();
+        long now = nanoClock.getAsLong();
         var candidates = new ArrayList<Candidate>();
         sessions.forEach(
                 (token, session) -> candidates.add(new Candidate(token, session.user, session.deadlineNanos - now)));
@@ -161,13 +161,13 @@ public final class SimpleTokenProvider implements TokenProvider {
     }
 
     @Override
-    public void ended(String user) {
+    public void invalidateUser(String user) {
         sessions.values().removeIf(session -> session.user.equals(user));
     }
 
     /// Invalidates all tokens, because users may have been deleted or their passwords changed.
     @Override
-    public void restart(boolean nowEnabled) {
+    public void reset(boolean nowEnabled) {
         enabled = nowEnabled;
         sessions.clear();
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// come from later releases. Stateless.
 public final class TokenOptions {
     private static final String INVALID = "auth: invalid auth options";
-    private static final Set<String> KNOWN = Set.of("sign-method", "pub-key", "priv-key", "ttl");
+    private static final Set<String> KNOWN_OPTIONS = Set.of("sign-method", "pub-key", "priv-key", "ttl");
     private static final List<String> METHODS = List.of(
             "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA", "HS256", "HS384",
             "HS512");
@@ -44,25 +44,26 @@ public final class TokenOptions {
     ///
     /// @param flag the value of `--auth-token`
     /// @param ttlSeconds how long an unused simple token stays valid; 0 for the default
-    /// @param nanos the clock for that TTL
+    /// @param nanoClock the clock for that TTL
     /// @throws IOException if the flag or a key file is invalid, with a message for the operator
-    public static TokenProvider tokens(String flag, long ttlSeconds, LongSupplier nanos) throws IOException {
+    public static TokenProvider createProvider(String flag, long ttlSeconds, LongSupplier nanoClock)
+            throws IOException {
         int comma = flag.indexOf(',');
         var kind = comma < 0 ? flag : flag.substring(0, comma);
-        var options = options(comma < 0 ? "" : flag.substring(comma + 1));
+        var options = parseOptions(comma < 0 ? "" : flag.substring(comma + 1));
         return switch (kind) {
             case "simple" ->
                 new SimpleTokenProvider(
                         TimeUnit.SECONDS.toNanos(ttlSeconds > 0 ? ttlSeconds : DEFAULT_TTL_SECONDS),
-                        nanos,
+                        nanoClock,
                         new SecureRandom());
-            case "jwt" -> signed(options);
+            case "jwt" -> jwtProvider(options);
             case "" -> TokenProvider.none();
             default -> throw invalid("unknown token type " + kind);
         };
     }
 
-    private static Map<String, String> options(String text) throws IOException {
+    private static Map<String, String> parseOptions(String text) throws IOException {
         var options = new HashMap<String, String>();
         if (text.isEmpty()) {
             return options;
@@ -79,13 +80,13 @@ public final class TokenOptions {
         return options;
     }
 
-    private static IOException invalid(String what) {
-        return new IOException(INVALID + ": --auth-token: " + what);
+    private static IOException invalid(String reason) {
+        return new IOException(INVALID + ": --auth-token: " + reason);
     }
 
-    private static TokenProvider signed(Map<String, String> options) throws IOException {
+    private static TokenProvider jwtProvider(Map<String, String> options) throws IOException {
         for (var name : options.keySet()) {
-            if (!KNOWN.contains(name)) {
+            if (!KNOWN_OPTIONS.contains(name)) {
                 throw invalid("unknown option " + name);
             }
         }
@@ -98,13 +99,13 @@ public final class TokenOptions {
             signatures = JWSAlgorithm.Family.HMAC_SHA.contains(method)
                     ? symmetric(method, required(options, "priv-key"))
                     : asymmetric(method, options.getOrDefault("pub-key", ""), options.getOrDefault("priv-key", ""));
-        } catch (JOSEException | GeneralSecurityException | ClassCastException | IllegalArgumentException unfit) {
-            throw new IOException(INVALID + ": --auth-token: the keys do not match " + method, unfit);
+        } catch (JOSEException | GeneralSecurityException | ClassCastException | IllegalArgumentException e) {
+            throw new IOException(INVALID + ": --auth-token: the keys do not match " + method, e);
         }
-        var tokens = new JwtTokenProvider(
+        var provider = new JwtTokenProvider(
                 method, signatures.signer(), signatures.verifier(), ttlSeconds(options), InstantSource.system());
-        verifyKeys(tokens);
-        return tokens;
+        verifyKeys(provider);
+        return provider;
     }
 
     /// A signer and its verifier.
@@ -159,17 +160,16 @@ public final class TokenOptions {
 
     /// Issues and verifies a test token, so that an unusable or mismatched key fails at startup and not at the
     /// first login.
-    private static void verifyKeys(JwtTokenProvider tokens) throws IOException {
+    private static void verifyKeys(JwtTokenProvider provider) throws IOException {
         TokenProvider.NewToken issued;
         try {
-            issued = tokens.issue("root", 1);
-        } catch (IllegalStateException unfit) {
+            issued = provider.issue("root", 1);
+        } catch (IllegalStateException e) {
             throw new IOException(
-                    INVALID + ": --auth-token: the private key cannot sign with the sign-method (" + unfit.getCause()
-                            + ")",
-                    unfit);
+                    INVALID + ": --auth-token: the private key cannot sign with the sign-method (" + e.getCause() + ")",
+                    e);
         }
-        if (issued != null && tokens.read(issued.signed()) == null) {
+        if (issued != null && provider.verify(issued.signedToken()) == null) {
             throw invalid("the public key does not match the private key");
         }
     }

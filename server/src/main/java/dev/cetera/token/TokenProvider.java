@@ -16,18 +16,18 @@ public interface TokenProvider extends TokenListener {
 
     /// A token that is about to be issued.
     ///
-    /// @param logged the part that is replicated through the raft log, so that all members know the token;
+    /// @param replicatedPart the part that is replicated through the raft log, so that all members know the token;
     ///     empty if the token needs no server state
-    /// @param signed the finished token, if it is self-contained; empty otherwise
-    record NewToken(String logged, String signed) {}
+    /// @param signedToken the finished token, if it is self-contained; empty otherwise
+    record NewToken(String replicatedPart, String signedToken) {}
 
     /// Returns the raft index that must be applied before a token can be verified.
     ///
     /// @return the index of the entry that registered the token, 0 if it needs none, or a negative value if the
     ///     token is malformed
-    long knownFrom(String token);
+    long requiredIndex(String token);
 
-    /// Returns whether [#read] may fail for a token only because the entry after [#knownFrom] is not applied yet.
+    /// Returns whether [#verify] may fail for a token only because the entry after [#requiredIndex] is not applied yet.
     /// etcd 3.5 and later end a simple token with the index before its entry.
     default boolean mayNeedNextEntry(String token) {
         return false;
@@ -35,7 +35,7 @@ public interface TokenProvider extends TokenListener {
 
     /// Returns a token's claim, or null if the token is invalid or has expired.
     @Nullable
-    Claim read(String token);
+    Claim verify(String token);
 
     /// Issues a token, or returns null if this member cannot issue any. May take a few milliseconds.
     ///
@@ -44,7 +44,7 @@ public interface TokenProvider extends TokenListener {
     NewToken issue(String user, long revision);
 
     /// Returns the error for a login with the correct password when [#issue] returns null.
-    default Refusal refusal() {
+    default Refusal issueError() {
         return Refusal.AUTH_FAILED;
     }
 

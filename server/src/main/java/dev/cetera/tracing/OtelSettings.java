@@ -26,19 +26,20 @@ record OtelSettings(Map<String, String> environment) {
     }
 
     Map<String, String> resourceAttributes() {
-        return pairs("OTEL_RESOURCE_ATTRIBUTES", ".+", "(?s).*");
+        return parsePairs("OTEL_RESOURCE_ATTRIBUTES", ".+", "(?s).*");
     }
 
     /// Returns the headers of an export. The variable for traces replaces the general one.
     Map<String, String> headers() {
-        var specific = "OTEL_EXPORTER_OTLP_TRACES_HEADERS";
-        var name = environment.getOrDefault(specific, "").isBlank() ? "OTEL_EXPORTER_OTLP_HEADERS" : specific;
-        return pairs(name, "[\\w.-]+(?<!-bin)", "[ -~]*");
+        var tracesVariable = "OTEL_EXPORTER_OTLP_TRACES_HEADERS";
+        var name =
+                environment.getOrDefault(tracesVariable, "").isBlank() ? "OTEL_EXPORTER_OTLP_HEADERS" : tracesVariable;
+        return parsePairs(name, "[\\w.-]+(?<!-bin)", "[ -~]*");
     }
 
     /// Parses `key=value,...` with percent-encoded values. An invalid entry is logged by its position, because it may
     /// hold a token.
-    private Map<String, String> pairs(String variable, String keyPattern, String valuePattern) {
+    private Map<String, String> parsePairs(String variable, String keyPattern, String valuePattern) {
         var pairs = new LinkedHashMap<String, String>();
         var entries = environment.getOrDefault(variable, "").split(",", -1);
         for (int i = 0; i < entries.length; i++) {

@@ -96,8 +96,10 @@ public final class TracingInterceptor implements RequestInterceptor, AutoCloseab
     }
 
     private static @Nullable String header(@Nullable Metadata headers, String name) {
-        boolean parent = name.equals(MetadataKeys.TRACE_PARENT.name());
-        return headers == null ? null : headers.get(parent ? MetadataKeys.TRACE_PARENT : MetadataKeys.TRACE_STATE);
+        boolean isTraceParent = name.equals(MetadataKeys.TRACE_PARENT.name());
+        return headers == null
+                ? null
+                : headers.get(isTraceParent ? MetadataKeys.TRACE_PARENT : MetadataKeys.TRACE_STATE);
     }
 
     @Override

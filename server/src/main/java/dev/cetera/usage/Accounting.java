@@ -40,15 +40,15 @@ public final class Accounting implements RequestInterceptor {
         var prefix = key == null ? null : prefixes.of(key);
         if (request.message() instanceof TxnRequest txn && request.response() instanceof TxnResponse result) {
             window.addRequest(now, client, prefix, request.elapsedNanos(), 0, 0);
-            var number = new AtomicInteger();
+            var operationIndex = new AtomicInteger();
             Operations.forEachExecuted(txn, result, (operation, response) -> {
                 var operationPrefix = prefixes.of(Operations.key(operation));
-                long read = response.getSerializedSize() + request.streamedBytes(number.getAndIncrement());
-                window.addOperation(now, client, operationPrefix, read, writtenBytes(operation));
+                long readBytes = response.getSerializedSize() + request.streamedBytes(operationIndex.getAndIncrement());
+                window.addOperation(now, client, operationPrefix, readBytes, writtenBytes(operation));
             });
         } else {
-            long written = request.status().isOk() ? writtenBytes(request.message()) : 0;
-            window.addRequest(now, client, prefix, request.elapsedNanos(), request.responseBytes(), written);
+            long bytesWritten = request.status().isOk() ? writtenBytes(request.message()) : 0;
+            window.addRequest(now, client, prefix, request.elapsedNanos(), request.responseBytes(), bytesWritten);
         }
     }
 
@@ -77,8 +77,9 @@ public final class Accounting implements RequestInterceptor {
 
     @Override
     public void v2KeyCompleted(V2KeyRequest request, long elapsedNanos, @Nullable V2Event change) {
-        long written = change == null ? 0 : writtenBytes(request.equivalent());
-        window.addRequest(System.nanoTime(), request.client(), prefixes.of(request.key()), elapsedNanos, 0, written);
+        long bytesWritten = change == null ? 0 : writtenBytes(request.equivalent());
+        window.addRequest(
+                System.nanoTime(), request.client(), prefixes.of(request.key()), elapsedNanos, 0, bytesWritten);
     }
 
     @Override

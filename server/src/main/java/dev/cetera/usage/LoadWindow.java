@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// slot when it is full and when the slot ends. There is no timer: each call brings the time.
 final class LoadWindow {
     /// The number of entries that a report has for each measure.
-    static final int REPORTED = 100;
+    static final int REPORTED_ENTRIES = 100;
 
     private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int SLOTS = 6;
@@ -128,12 +128,12 @@ final class LoadWindow {
     synchronized TopResponse.Builder report(long nowNanos) {
         advance(nowNanos);
         flush();
-        long covered = Math.min(nowNanos - createdNanos, nowNanos - slotStartNanos + (SLOTS - 1) * SLOT_NANOS);
-        var report = TopResponse.newBuilder().setWindowMillis(Math.max(1, TimeUnit.NANOSECONDS.toMillis(covered)));
-        HeavyHitters.top(slots.stream().map(Slot::prefixes).toList(), REPORTED)
+        long coveredNanos = Math.min(nowNanos - createdNanos, nowNanos - slotStartNanos + (SLOTS - 1) * SLOT_NANOS);
+        var report = TopResponse.newBuilder().setWindowMillis(Math.max(1, TimeUnit.NANOSECONDS.toMillis(coveredNanos)));
+        HeavyHitters.top(slots.stream().map(Slot::prefixes).toList(), REPORTED_ENTRIES)
                 .forEach((prefix, values) -> report.addPrefixes(
                         PrefixLoad.newBuilder().setPrefix(prefix).setLoad(Totals.toLoad(values))));
-        HeavyHitters.top(slots.stream().map(Slot::clients).toList(), REPORTED)
+        HeavyHitters.top(slots.stream().map(Slot::clients).toList(), REPORTED_ENTRIES)
                 .forEach((name, values) -> report.addClients(ClientLoad.newBuilder()
                         .setKind(ClientLoad.Kind.valueOf(name.kind.name()))
                         .setName(name.text)

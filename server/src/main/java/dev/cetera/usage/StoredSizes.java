@@ -50,7 +50,7 @@ public final class StoredSizes implements AutoCloseable {
         long startNanos = System.nanoTime();
         try (var keys = sizes.scan(new byte[0])) {
             var report = TopResponse.newBuilder().setStoredRevision(keys.revision());
-            HeavyHitters.top(List.of(sum(keys)), LoadWindow.REPORTED)
+            HeavyHitters.top(List.of(sum(keys)), LoadWindow.REPORTED_ENTRIES)
                     .forEach((prefix, values) -> report.addStored(StoredPrefix.newBuilder()
                             .setPrefix(prefix)
                             .setKeys(values[0])
@@ -58,8 +58,8 @@ public final class StoredSizes implements AutoCloseable {
             if (!closed) {
                 latest = report.build();
             }
-        } catch (IOException failed) {
-            LOG.warning("cannot measure the stored prefixes: " + failed.getMessage());
+        } catch (IOException e) {
+            LOG.warning("cannot measure the stored prefixes: " + e.getMessage());
         }
         long endNanos = System.nanoTime();
         nextScanNanos = endNanos + PAUSE_FACTOR * (endNanos - startNanos);

@@ -19,14 +19,14 @@ public record UsageService(Accounting accounting, StoredSizes stored) {
     }
 
     private void top(Node node, TopRequest request, Callback<TopResponse> callback) {
-        node.ifRoot(callback, () -> {
+        node.requireRoot(callback, () -> {
             var report = accounting.report().setMemberID(node.memberId());
             if (request.getStored()) {
                 var _ = stored.report()
-                        .thenAccept(
-                                sizes -> callback.done(report.mergeFrom(sizes).build()));
+                        .thenAccept(sizes ->
+                                callback.onSuccess(report.mergeFrom(sizes).build()));
             } else {
-                callback.done(report.build());
+                callback.onSuccess(report.build());
             }
         });
     }

@@ -76,9 +76,12 @@ final class Connection implements AutoCloseable {
     static Connection open(EventLoops loops, SocketAddress address, @Nullable SslContext tls)
             throws IOException, InterruptedException {
         var reader = new FrameReader();
-        var connecting = new Bootstrap()
-                .group(loops.members())
-                .channel(address instanceof InetSocketAddress ? loops.outgoingType() : loops.outgoingFileType())
+        var connectFuture = new Bootstrap()
+                .group(loops.peerLoops())
+                .channel(
+                        address instanceof InetSocketAddress
+                                ? loops.outgoingChannelType()
+                                : loops.outgoingUnixChannelType())
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -91,15 +94,15 @@ final class Connection implements AutoCloseable {
                     }
                 })
                 .connect(address);
-        var _ = await(connecting);
-        return new Connection(connecting.channel(), reader);
+        var _ = await(connectFuture);
+        return new Connection(connectFuture.channel(), reader);
     }
 
     static <T> T await(Future<T> result) throws IOException, InterruptedException {
         try {
             return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        } catch (ExecutionException failed) {
-            throw new IOException(failed.getCause());
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
         } catch (TimeoutException _) {
             throw timedOut();
         }
@@ -125,8 +128,8 @@ final class Connection implements AutoCloseable {
         }
         try {
             encoder.encodeHeaders(call.stream(), headers, headerBlock.clear());
-        } catch (Http2Exception failed) {
-            throw new IOException(failed);
+        } catch (Http2Exception e) {
+            throw new IOException(e);
         }
         writeFrameHeader(
                 unsent,

@@ -19,7 +19,7 @@ public record ScratchDirectory(Path path) implements Closeable {
     private static final Duration ABANDONED_AFTER = Duration.ofMinutes(1);
 
     /// Creates a directory, and deletes this user's abandoned ones beside it.
-    public static ScratchDirectory in(Path parent) throws IOException {
+    public static ScratchDirectory createIn(Path parent) throws IOException {
         var created = Files.createTempDirectory(parent, PREFIX);
         try (var siblings = Files.newDirectoryStream(parent, PREFIX + "[0-9]*")) {
             siblings.forEach(sibling -> deleteIfAbandoned(sibling, created));
@@ -29,12 +29,12 @@ public record ScratchDirectory(Path path) implements Closeable {
         return new ScratchDirectory(created);
     }
 
-    private static void deleteIfAbandoned(Path other, Path own) {
+    private static void deleteIfAbandoned(Path sibling, Path ownDirectory) {
         try {
-            var changed = Files.getLastModifiedTime(other, LinkOption.NOFOLLOW_LINKS);
-            if (changed.toInstant().plus(ABANDONED_AFTER).isBefore(Instant.now())
-                    && Files.getOwner(other, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(own))) {
-                new ScratchDirectory(other).close();
+            var modifiedTime = Files.getLastModifiedTime(sibling, LinkOption.NOFOLLOW_LINKS);
+            if (modifiedTime.toInstant().plus(ABANDONED_AFTER).isBefore(Instant.now())
+                    && Files.getOwner(sibling, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(ownDirectory))) {
+                new ScratchDirectory(sibling).close();
             }
         } catch (IOException _) {
             // Another member is deleting it.
@@ -47,8 +47,8 @@ public record ScratchDirectory(Path path) implements Closeable {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
                 Files.deleteIfExists(file);
             }
-        } catch (UncheckedIOException failed) {
-            throw failed.getCause();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 }

@@ -148,13 +148,13 @@ public final class Workload implements AutoCloseable {
     }
 
     private void burst(int size, long lease) throws IOException, InterruptedException {
-        var started = new ArrayList<Call>();
+        var startedCalls = new ArrayList<Call>();
         int first = random.nextInt(connections.size());
         for (int i = 0; i < size; i++) {
-            started.add(start(connections.get((first + i) % connections.size()), lease));
+            startedCalls.add(start(connections.get((first + i) % connections.size()), lease));
         }
         connections.forEach(Connection::flush);
-        for (var call : started) {
+        for (var call : startedCalls) {
             await(call);
         }
     }

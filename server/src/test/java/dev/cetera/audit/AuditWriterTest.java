@@ -10,30 +10,30 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class AuditWriterTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /// Read only after the writer's thread has ended.
     private final StringBuilder output = new StringBuilder();
 
     @Test
-    void aHungOutputDropsAndCountsWhatDoesNotFit() {
-        var disk = new Semaphore(0);
+    void blockedOutputDropsAndCountsLinesBeyondTheBuffer() {
+        var writePermits = new Semaphore(0);
         var line = "x".repeat(1023) + "\n";
-        int fitting = AuditWriter.MAX_BUFFERED_CHARS / line.length();
+        int bufferCapacityLines = AuditWriter.MAX_BUFFERED_CHARS / line.length();
         try (var writer = new AuditWriter(lines -> {
-            disk.acquireUninterruptibly();
+            writePermits.acquireUninterruptibly();
             output.append(lines.getFirst().text());
         })) {
-            for (int i = 0; i < fitting + 100; i++) {
+            for (int i = 0; i < bufferCapacityLines + 100; i++) {
                 writer.accept(line);
             }
-            assertThat(writer.dropped()).isEqualTo(100);
+            assertThat(writer.droppedLines()).isEqualTo(100);
 
-            disk.release(Integer.MAX_VALUE);
-            Await.await("the lines are written", SOON, () -> writer.written() == fitting);
+            writePermits.release(Integer.MAX_VALUE);
+            Await.await("the lines are written", TIMEOUT, () -> writer.writtenLines() == bufferCapacityLines);
         }
 
-        assertThat(output.toString().lines().filter(each -> !each.startsWith("x")))
+        assertThat(output.toString().lines().filter(outputLine -> !outputLine.startsWith("x")))
                 .singleElement()
                 .asString()
                 .endsWith("\"dropped_lines\":100}");
@@ -41,17 +41,17 @@ class AuditWriterTest {
 
     @Test
     void writingResumesOnANewLineAfterAFailure() {
-        var full = new AtomicBoolean(true);
+        var isDiskFull = new AtomicBoolean(true);
         try (var writer = new AuditWriter(lines -> {
-            if (full.get()) {
+            if (isDiskFull.get()) {
                 output.append("{\"torn");
                 throw new IOException("No space left on device");
             }
             output.append(lines.getFirst().text());
         })) {
             writer.accept("lost\n");
-            Await.await("the line is dropped", SOON, () -> writer.dropped() == 1);
-            full.set(false);
+            Await.await("the line is dropped", TIMEOUT, () -> writer.droppedLines() == 1);
+            isDiskFull.set(false);
             writer.accept("kept\n");
         }
 

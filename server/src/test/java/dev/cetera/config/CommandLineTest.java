@@ -7,7 +7,7 @@ import dev.cetera.config.CommandLine.Outcome;
 import dev.cetera.config.Config.MetricsDetail;
 import dev.cetera.config.Config.Output;
 import dev.cetera.config.Config.Verbosity;
-import dev.cetera.config.Note.Weight;
+import dev.cetera.config.Note.Level;
 import dev.cetera.version.Releases;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ final class CommandLineTest {
     }
 
     @Test
-    void withoutArgumentsEverythingIsEtcdsDefault() {
+    void defaultsMatchEtcd() {
         var config = config();
         assertThat(config.name()).isEqualTo("default");
         assertThat(config.dataDir()).isEqualTo("default.etcd");
@@ -49,7 +49,7 @@ final class CommandLineTest {
     }
 
     @Test
-    void anApplicationIsToldWhyItsFlagsStartNoMember() {
+    void ofFlagsThrowsWithTheReasonForInvalidFlags() {
         assertThat(Config.ofFlags("--name=a").name()).isEqualTo("a");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Config.ofFlags("--nosuch"))
@@ -60,7 +60,7 @@ final class CommandLineTest {
     }
 
     @Test
-    void oneDashOrTwoAndAValueBehindOrInside() {
+    void acceptsGoFlagSyntax() {
         assertThat(config("-name", "a").name()).isEqualTo("a");
         assertThat(config("--name", "a").name()).isEqualTo("a");
         assertThat(config("-name=a").name()).isEqualTo("a");
@@ -105,10 +105,10 @@ final class CommandLineTest {
                 "--listen-client-urls=http://127.0.0.1:1/path | invalid value \"http://127.0.0.1:1/path\" for flag "
                         + "-listen-client-urls: URL must not contain a path: http://127.0.0.1:1/path"
             })
-    void anUnreadableFlagIsNamedAsGoNamesIt(String argument, String message) {
-        assertThat(read(argument)).isInstanceOfSatisfying(Outcome.Unreadable.class, unreadable -> {
-            assertThat(unreadable.message()).isEqualTo(message);
-            assertThat(unreadable.usage()).startsWith("usage: ");
+    void unparsableFlagGetsGoErrorText(String argument, String message) {
+        assertThat(read(argument)).isInstanceOfSatisfying(Outcome.UsageError.class, usageError -> {
+            assertThat(usageError.message()).isEqualTo(message);
+            assertThat(usageError.usage()).startsWith("usage: ");
         });
     }
 
@@ -128,11 +128,11 @@ final class CommandLineTest {
                 "--election-timeout=60000 | --election-timeout[60000ms] is too long, and should be set less than 50000ms",
                 "--auto-compaction-mode=foo | unknown auto-compaction-mode \"foo\""
             })
-    void flagsThatContradictEachOtherAreExplained(String argument, String message) {
+    void failedValidationGetsEtcdErrorText(String argument, String message) {
         assertThat(read(argument))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        contradiction -> assertThat(contradiction.message()).isEqualTo(message));
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message()).isEqualTo(message));
     }
 
     @ParameterizedTest
@@ -143,11 +143,11 @@ final class CommandLineTest {
                 "--join-user=root|--name=a|--join-user requires --autopilot",
                 "--autopilot|--discovery=http://x|--autopilot cannot be used with a discovery service"
             })
-    void theFlagsOfAutopilotAreChecked(String one, String other, String message) {
-        assertThat(read(one, other))
+    void invalidAutopilotFlagCombinationsAreRejected(String firstFlag, String secondFlag, String message) {
+        assertThat(read(firstFlag, secondFlag))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        contradiction -> assertThat(contradiction.message()).startsWith(message));
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message()).startsWith(message));
     }
 
     @Test
@@ -173,11 +173,11 @@ final class CommandLineTest {
     }
 
     @Test
-    void severalWaysToBootstrapAreOneTooMany() {
+    void multipleBootstrapFlagsAreRejected() {
         assertThat(read("--discovery=http://x", "--initial-cluster=a=http://127.0.0.1:1"))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        contradiction -> assertThat(contradiction.message())
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message())
                                 .isEqualTo("multiple discovery or bootstrap flags are set. "
                                         + "Choose one of \"initial-cluster\", \"discovery\" or \"discovery-srv\""));
     }
@@ -200,7 +200,7 @@ final class CommandLineTest {
                 "--log-output=x | unknown log-output \"x\" (only supports \"default\", \"stdout\", \"stderr\")",
                 "--max-request-bytes=4000000000 | --max-request-bytes=4000000000 is too large, expected at most 1000000000"
             })
-    void whatIsNotServedIsRefusedByName(String argument, String message) {
+    void invalidFlagValueIsFatalAndNamesTheFlag(String argument, String message) {
         assertThat(read(argument))
                 .isInstanceOfSatisfying(
                         Outcome.Fatal.class,
@@ -208,23 +208,23 @@ final class CommandLineTest {
     }
 
     @Test
-    void freeSpaceIsGivenBackUnlessToldOtherwise() {
+    void onlineDefragIsOnByDefault() {
         assertThat(config().freeSpace()).isEqualTo(Config.FreeSpace.GIVEN_BACK);
         assertThat(config("--online-defrag=false").freeSpace()).isEqualTo(Config.FreeSpace.KEPT);
     }
 
     @Test
-    void aMemberFoundsACarefulClusterUnlessToldOtherwise() {
-        var plain = (Outcome.Run) read();
-        assertThat(plain.config().clustering()).isEqualTo(Clustering.DEFAULTS);
-        var told = (Outcome.Run) read(
+    void clusteringFlagsOverrideNewClusterAndStrictReconfigDefaults() {
+        var defaults = (Outcome.Run) read();
+        assertThat(defaults.config().clustering()).isEqualTo(Clustering.DEFAULTS);
+        var overridden = (Outcome.Run) read(
                 "--initial-cluster-state=existing",
                 "--force-new-cluster",
                 "--strict-reconfig-check=false",
                 "--pre-vote",
                 "--experimental-initial-corrupt-check",
                 "--experimental-corrupt-check-time=3s");
-        assertThat(told.config().clustering())
+        assertThat(overridden.config().clustering())
                 .isEqualTo(new Clustering(
                         Clustering.Beginning.JOIN,
                         Clustering.Restart.ALONE,
@@ -240,15 +240,15 @@ final class CommandLineTest {
         "--experimental-initial-corrupt-check=true, --experimental-watch-progress-notify-interval=5s",
         "--feature-gates=InitialCorruptCheck=true, --watch-progress-notify-interval=5s"
     })
-    void whatKubeadmPassesIsTaken(String check, String interval) {
-        var config = config(check, interval);
+    void kubeadmFlagsAreAccepted(String corruptCheckFlag, String interval) {
+        var config = config(corruptCheckFlag, interval);
         assertThat(config.clustering().initialCheck()).isTrue();
         assertThat(config.progressIntervalNanos()).isEqualTo(5_000_000_000L);
     }
 
     @ParameterizedTest
     @CsvSource({"0s, 600000000000", "-1s, 600000000000", "1ms, 100000000", "20m, 1200000000000"})
-    void quietWatchesAreToldOfProgressAtMostTenTimesASecond(String interval, long nanos) {
+    void progressNotifyIntervalIsAtLeast100MsAndDefaultsTo10Minutes(String interval, long nanos) {
         assertThat(config("--watch-progress-notify-interval=" + interval).progressIntervalNanos())
                 .isEqualTo(nanos);
     }
@@ -265,13 +265,13 @@ final class CommandLineTest {
         "--proxy-read-timeout=7",
         "--peer-heartbeat-interval"
     })
-    void whatChangesNothingIsAccepted(String argument) {
+    void flagsWithoutEffectAreAccepted(String argument) {
         assertThat(read(argument)).isInstanceOf(Outcome.Run.class);
     }
 
     /// CVE-2018-1099.
     @Test
-    void theNamesByWhichAMemberIsCalledMayBeListed() {
+    void hostWhitelistIsParsedAndAllowsAnyHostByDefault() {
         assertThat(((Outcome.Run) read()).config().web().hosts()).containsExactly("*");
         assertThat(((Outcome.Run) read("--host-whitelist=b.example, a.example"))
                         .config()
@@ -294,29 +294,30 @@ final class CommandLineTest {
 
     @Test
     void versionIsThatOfTheRequestedRelease() {
-        var variable = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6");
-        assertThat(version(variable, "--version")).isEqualTo("etcd Version: 3.6.18");
+        var environment = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6");
+        assertThat(version(environment, "--version")).isEqualTo("etcd Version: 3.6.18");
         assertThat(version(Map.of(), "--version", "--initial-cluster-release=3.5"))
                 .isEqualTo("etcd Version: 3.5.37");
-        assertThat(version(variable, "--initial-cluster-release=3.4", "--version"))
+        assertThat(version(environment, "--initial-cluster-release=3.4", "--version"))
                 .isEqualTo("etcd Version: 3.4.45");
     }
 
     @Test
     void versionIsPrintedDespiteInvalidVariables() {
-        var invalid = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.9", "ETCD_SNAPSHOT_COUNT", "many");
-        assertThat(version(invalid, "--version")).isEqualTo("etcd Version: 3.3.27");
+        var environment = Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.9", "ETCD_SNAPSHOT_COUNT", "many");
+        assertThat(version(environment, "--version")).isEqualTo("etcd Version: 3.3.27");
     }
 
     @Test
-    void underTheNameEtcdTheNewestReleaseIsTheDefault(@TempDir Path directory) throws IOException {
-        var etcd = Map.of("CETERA_PROGRAM", "etcd");
+    void invokedAsEtcdDefaultsToTheNewestRelease(@TempDir Path directory) throws IOException {
+        var etcdEnvironment = Map.of("CETERA_PROGRAM", "etcd");
         var file = Files.writeString(directory.resolve("etcd.yml"), "name: from-file\n")
                 .toString();
-        assertThat(version(etcd, "--version")).isEqualTo("etcd Version: " + Releases.NEWEST.text());
-        assertThat(initialRelease(etcd)).isEqualTo("latest");
-        assertThat(initialRelease(etcd, "--config-file", file)).isEqualTo("latest");
-        assertThat(initialRelease(etcd, "--initial-cluster-release=3.5")).isEqualTo("3.5");
+        assertThat(version(etcdEnvironment, "--version")).isEqualTo("etcd Version: " + Releases.NEWEST.text());
+        assertThat(initialRelease(etcdEnvironment)).isEqualTo("latest");
+        assertThat(initialRelease(etcdEnvironment, "--config-file", file)).isEqualTo("latest");
+        assertThat(initialRelease(etcdEnvironment, "--initial-cluster-release=3.5"))
+                .isEqualTo("3.5");
         assertThat(initialRelease(Map.of("CETERA_PROGRAM", "cetera"))).isEqualTo("3.3");
 
         Files.writeString(Path.of(file), "initial-cluster-release: '3.6'\n");
@@ -336,7 +337,7 @@ final class CommandLineTest {
     }
 
     @Test
-    void aFlagBeatsAVariableBeatsADefault() {
+    void flagOverridesEnvironmentWhichOverridesDefault() {
         var environment = Map.of(
                 "ETCD_NAME", "env", "ETCD_SNAPSHOT_COUNT", "7", "ETCD_FOO", "bar", "ETCD_MAX_WALS", "", "HOME", "/");
         var run = (Outcome.Run) CommandLine.read(List.of("--name=flag", "--data-dir=d"), environment);
@@ -345,29 +346,29 @@ final class CommandLineTest {
         assertThat(run.notes())
                 .containsExactly(
                         new Note(
-                                Weight.INFO,
+                                Level.INFO,
                                 "pkg/flags",
                                 "recognized and used environment variable ETCD_SNAPSHOT_COUNT=7"),
-                        new Note(Weight.WARNING, "pkg/flags", "unrecognized environment variable ETCD_FOO=bar"),
-                        new Note(Weight.WARNING, "pkg/flags", "unrecognized environment variable ETCD_MAX_WALS="),
+                        new Note(Level.WARNING, "pkg/flags", "unrecognized environment variable ETCD_FOO=bar"),
+                        new Note(Level.WARNING, "pkg/flags", "unrecognized environment variable ETCD_MAX_WALS="),
                         new Note(
-                                Weight.WARNING,
+                                Level.WARNING,
                                 "pkg/flags",
                                 "recognized environment variable ETCD_NAME, but unused: shadowed by corresponding flag"));
     }
 
     @Test
-    void anAdvertisedUrlWithoutAHostIsNamedInEtcdsWords() {
+    void advertiseUrlWithoutHostGetsEtcdWarning() {
         var run = (Outcome.Run) read("--data-dir=d", "--initial-advertise-peer-urls=http://:2380");
         assertThat(run.notes())
                 .contains(new Note(
-                        Weight.WARNING,
+                        Level.WARNING,
                         "embed",
                         "advertise-peer-urls \"http://:2380\" is deprecated (unexpected empty host (http://:2380))"));
     }
 
     @Test
-    void aBadVariableIsFatal() {
+    void invalidEnvironmentVariableIsFatal() {
         assertThat(CommandLine.read(List.of(), Map.of("ETCD_HEARTBEAT_INTERVAL", "x")))
                 .isEqualTo(new Outcome.Fatal(
                         "etcdmain", "invalid value \"x\" for ETCD_HEARTBEAT_INTERVAL: parse error", 1, List.of()));
@@ -383,22 +384,22 @@ final class CommandLineTest {
         "periodic, 90m, 5400000000000",
         "periodic, 1h30m, 5400000000000"
     })
-    void historyIsKeptForHoursOrATime(String mode, String retention, long nanos) {
-        var kept = config("--auto-compaction-mode=" + mode, "--auto-compaction-retention=" + retention)
+    void periodicRetentionAcceptsHoursOrADuration(String mode, String retention, long nanos) {
+        var parsedRetention = config("--auto-compaction-mode=" + mode, "--auto-compaction-retention=" + retention)
                 .retention();
-        assertThat(kept).isEqualTo(nanos == 0 ? Retention.ALL : new Retention.Period(nanos));
+        assertThat(parsedRetention).isEqualTo(nanos == 0 ? Retention.ALL : new Retention.Period(nanos));
     }
 
     @ParameterizedTest
     @CsvSource({"1000, 1000", "5us, 5000"})
-    void orForANumberOfRevisions(String retention, long count) {
+    void revisionRetentionIsARevisionCount(String retention, long count) {
         assertThat(config("--auto-compaction-mode=revision", "--auto-compaction-retention=" + retention)
                         .retention())
                 .isEqualTo(new Retention.Revisions(count));
     }
 
     @Test
-    void helpIsGroupedAsEtcdsIs() {
+    void helpHasEtcdFlagGroups() {
         var help = ((Outcome.Print) read("--help")).out();
         assertThat(help.lines().filter(line -> line.endsWith(" flags:")))
                 .containsSubsequence(
@@ -419,23 +420,23 @@ final class CommandLineTest {
     }
 
     @Test
-    void profilesAreServedWhenAskedForOrWhenDebugging() {
+    void pprofIsEnabledByItsFlagOrByDebug() {
         assertThat(config().profiling()).isEqualTo(Config.Profiling.NONE);
         assertThat(config("--enable-pprof").profiling()).isEqualTo(Config.Profiling.SERVED);
         assertThat(config("--debug").profiling()).isEqualTo(Config.Profiling.SERVED);
     }
 
     @Test
-    void aVariableDoesNotNameTheFile() {
+    void configFileEnvironmentVariableIsIgnoredWithAWarning() {
         var run = (Outcome.Run) CommandLine.read(List.of("--data-dir=d"), Map.of("ETCD_CONFIG_FILE", "nosuch.yml"));
         assertThat(run.notes())
                 .containsExactly(
                         new Note(
-                                Weight.INFO,
+                                Level.INFO,
                                 "pkg/flags",
                                 "recognized and used environment variable ETCD_CONFIG_FILE=nosuch.yml"),
                         new Note(
-                                Weight.WARNING,
+                                Level.WARNING,
                                 "pkg/flags",
                                 "ETCD_CONFIG_FILE is ignored, use --config-file to load a configuration file"));
     }

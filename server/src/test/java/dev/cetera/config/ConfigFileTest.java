@@ -3,7 +3,7 @@ package dev.cetera.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.CommandLine.Outcome;
-import dev.cetera.config.Note.Weight;
+import dev.cetera.config.Note.Level;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,20 +19,20 @@ final class ConfigFileTest {
     @TempDir
     private Path dir;
 
-    private Outcome read(String text, String... more) throws IOException {
+    private Outcome read(String text, String... extraArgs) throws IOException {
         var file = Files.writeString(dir.resolve("c.yml"), text);
         var args = new java.util.ArrayList<>(List.of("--config-file", file.toString()));
-        args.addAll(List.of(more));
+        args.addAll(List.of(extraArgs));
         return CommandLine.read(args, Map.of("ETCD_NAME", "from-the-environment"));
     }
 
-    private Config config(String text, String... more) throws IOException {
-        var outcome = read(text, more);
+    private Config config(String text, String... extraArgs) throws IOException {
+        var outcome = read(text, extraArgs);
         assertThat(outcome).isInstanceOf(Outcome.Run.class);
         return ((Outcome.Run) outcome).config();
     }
 
-    private static Path sample() {
+    private static Path sampleFile() {
         var root = Path.of("").toAbsolutePath();
         while (!Files.isRegularFile(root.resolve("cetera.conf.yml"))) {
             root = Objects.requireNonNull(root.getParent(), "not in the repository");
@@ -46,32 +46,33 @@ final class ConfigFileTest {
     }
 
     @Test
-    void theSampleSaysWhatTheDefaultsAre() {
-        var file = (Outcome.Run) CommandLine.read(List.of("--config-file", sample().toString()), Map.of());
+    void sampleFileHasTheDefaultValues() {
+        var file = (Outcome.Run)
+                CommandLine.read(List.of("--config-file", sampleFile().toString()), Map.of());
         var flags = (Outcome.Run) CommandLine.read(List.of(), Map.of());
         assertThat(file.config()).isEqualTo(flags.config());
         assertThat(file.notes())
-                .extracting(Note::weight, Note::text)
+                .extracting(Note::level, Note::text)
                 .containsExactly(
                         org.assertj.core.groups.Tuple.tuple(
-                                Weight.INFO, "Loading server configuration from \"" + sample() + "\""),
+                                Level.INFO, "Loading server configuration from \"" + sampleFile() + "\""),
                         org.assertj.core.groups.Tuple.tuple(
-                                Weight.WARNING, "no data-dir provided, using default data-dir ./default.etcd"));
+                                Level.WARNING, "no data-dir provided, using default data-dir ./default.etcd"));
     }
 
     @Test
-    void theSampleHasEveryKey() throws IOException {
-        var lines = Files.readAllLines(sample());
+    void sampleFileHasEveryKey() throws IOException {
+        var lines = Files.readAllLines(sampleFile());
         for (var spec : ServerFlags.all()) {
             if (spec.kind() == FlagSpec.Kind.RETIRED
                     || List.of(FlagSpec.Support.RENAMED, FlagSpec.Support.IGNORED)
-                            .contains(spec.serving())
+                            .contains(spec.support())
                     || spec.help().startsWith("Old name of")
                     || List.of("version", "config-file").contains(spec.name())) {
                 continue;
             }
             var key = spec.name() + ":";
-            var inSection = spec.name()
+            var sectionKey = spec.name()
                             .replace("discovery-user", "username")
                             .replaceFirst("^((client|peer)-cert-(?=allowed)|peer-|socket-|discovery-)", "")
                     + ":";
@@ -79,19 +80,19 @@ final class ConfigFileTest {
                     .as(spec.name())
                     .anyMatch(line -> line.startsWith(key)
                             || line.startsWith("# " + key)
-                            || line.matches(" +" + inSection + ".*"));
+                            || line.matches(" +" + sectionKey + ".*"));
         }
     }
 
     @Test
-    void aFileBeatsFlagsAndVariables() throws IOException {
+    void configFileOverridesFlagsAndEnvironment() throws IOException {
         var config = config("data-dir: d\n", "--name=flag", "--debug");
         assertThat(config.name()).isEqualTo("default");
         assertThat(config.logging().verbosity()).isEqualTo(Config.Verbosity.INFO);
     }
 
     @Test
-    void jsonIsReadToo() throws IOException {
+    void jsonConfigFileIsAccepted() throws IOException {
         var config = config("{\"name\": \"s1\", \"debug\": true, \"snapshot-count\": 7}");
         assertThat(config.name()).isEqualTo("s1");
         assertThat(config.logging().verbosity()).isEqualTo(Config.Verbosity.DEBUG);
@@ -100,7 +101,7 @@ final class ConfigFileTest {
     }
 
     @Test
-    void wordsMeanWhatTheyDoInOldYaml() throws IOException {
+    void plainScalarsFollowYaml11() throws IOException {
         var config = config("debug: yes\nstrict-reconfig-check: off\nmax-wals: 0x10\nmax-snapshots: 010\nname: ~\n");
         assertThat(config.profiling()).isEqualTo(Config.Profiling.SERVED);
         assertThat(config.clustering().caution()).isEqualTo(Clustering.Caution.NONE);
@@ -110,14 +111,14 @@ final class ConfigFileTest {
     }
 
     @Test
-    void theLastOfTwoEqualKeysCountsInAnyCase() throws IOException {
+    void lastDuplicateKeyWinsAndKeysAreCaseInsensitive() throws IOException {
         assertThat(config("name: a\nname: b\n").name()).isEqualTo("b");
         assertThat(config("Name: a\n").name()).isEqualTo("a");
         assertThat(config("").name()).isEqualTo("default");
     }
 
     @Test
-    void spansAreNanosecondsAndUrlsOneString() throws IOException {
+    void durationsAreNanosecondsAndUrlListsAreOneString() throws IOException {
         var config = config("""
                 grpc-keepalive-min-time: 1000
                 experimental-corrupt-check-time: 5000000000
@@ -133,9 +134,9 @@ final class ConfigFileTest {
     }
 
     @Test
-    void connectionsAreGuardedByTwoSections() throws Exception {
+    void tlsFlagsComeFromTheTransportSecuritySections() throws Exception {
         var flags = new Flags(ServerFlags.all());
-        var strange = ConfigFile.read("""
+        var warnings = ConfigFile.read("""
                         client-transport-security:
                           cert-file: c.pem
                           client-cert-auth: true
@@ -154,13 +155,13 @@ final class ConfigFileTest {
         assertThat(flags.text("peer-cert-file")).isEmpty();
         assertThat(flags.text("peer-crl-file")).isEqualTo("r.pem");
         assertThat(flags.text("cipher-suites")).isEqualTo("A,B");
-        assertThat(strange.unknownKeys()).containsExactly("cert-file", "client-transport-security.crl");
+        assertThat(warnings.unknownKeys()).containsExactly("cert-file", "client-transport-security.crl");
     }
 
     @Test
-    void aMergeKeyPutsInWhatItPointsTo() throws Exception {
+    void yamlMergeKeyInsertsTheReferencedMappings() throws Exception {
         var flags = new Flags(ServerFlags.all());
-        var strange = ConfigFile.read("""
+        var warnings = ConfigFile.read("""
                         x-tls: &tls {trusted-ca-file: ca.pem, client-cert-auth: true}
                         x-key: &key {key-file: s.key, trusted-ca-file: other.pem}
                         client-transport-security: {client-cert-auth: false, <<: [*tls, *key], cert-file: s.pem}
@@ -172,11 +173,11 @@ final class ConfigFileTest {
         assertThat(flags.text("peer-trusted-ca-file")).isEqualTo("peers.pem");
         // As in etcd, a merged field overrides a key before `<<`.
         assertThat(flags.bool("client-cert-auth")).isTrue();
-        assertThat(strange.unknownKeys()).containsExactly("x-key", "x-tls");
+        assertThat(warnings.unknownKeys()).containsExactly("x-key", "x-tls");
         assertThat(read("<<: 1"))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        bad -> assertThat(bad.message())
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message())
                                 .endsWith("yaml: map merge requires map or sequence of maps as the value"));
     }
 
@@ -185,13 +186,13 @@ final class ConfigFileTest {
         var mode = "data-dir: d\nauto-compaction-mode: periodic\n";
         assertThat(((Outcome.Run) read(mode + "auto-compaction-retention: 24")).notes())
                 .anyMatch(note ->
-                        note.weight() == Note.Weight.WARNING && note.text().contains("quote it"));
+                        note.level() == Note.Level.WARNING && note.text().contains("quote it"));
         assertThat(((Outcome.Run) read(mode + "auto-compaction-retention: '24'")).notes())
                 .noneMatch(note -> note.text().contains("quote it"));
     }
 
     @Test
-    void unknownKeysAreSaidAndIgnored() throws IOException {
+    void unknownKeysAreLoggedAndIgnored() throws IOException {
         var run = (Outcome.Run) read("data-dir: d\nnosuch: 1\n");
         assertThat(run.notes()).extracting(Note::text).anyMatch(text -> text.startsWith("unknown key \"nosuch\" in "));
     }
@@ -229,23 +230,25 @@ final class ConfigFileTest {
                 "- a | array into Go value of type embed.configYAML",
                 "foo | string into Go value of type embed.configYAML"
             })
-    void aWrongTypeIsWordedAsByGo(String text, String what) throws IOException {
-        assertThat(read(text.replace("\\n", "\n"))).isInstanceOfSatisfying(Outcome.Contradiction.class, bad -> {
-            assertThat(bad.message())
-                    .isEqualTo("error unmarshaling JSON: while decoding JSON: json: cannot unmarshal " + what);
-            assertThat(bad.notes()).hasSize(1);
-        });
+    void typeMismatchGetsGoErrorText(String text, String expectedDetail) throws IOException {
+        assertThat(read(text.replace("\\n", "\n")))
+                .isInstanceOfSatisfying(Outcome.InvalidConfig.class, invalidConfig -> {
+                    assertThat(invalidConfig.message())
+                            .isEqualTo("error unmarshaling JSON: while decoding JSON: json: cannot unmarshal "
+                                    + expectedDetail);
+                    assertThat(invalidConfig.notes()).hasSize(1);
+                });
     }
 
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             value = {"a: [ | line 2", "name: \"x | line 2", "a: b\\n c: d | line 2", "a: b: c | line 1"})
-    void whatIsNoYamlIsRefusedWithItsLine(String text, String line) throws IOException {
+    void malformedYamlIsRejectedWithItsLineNumber(String text, String line) throws IOException {
         assertThat(read(text.replace("\\n", "\n") + "\n"))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        bad -> assertThat(bad.message())
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message())
                                 .startsWith("error converting YAML to JSON: yaml: " + line + ": "));
     }
 
@@ -266,11 +269,12 @@ final class ConfigFileTest {
                 "auto-compaction-retention: \"-1h\" | etcdmain | --auto-compaction-retention=-1h is negative, "
                         + "expected 0 (keep all) or more | 1"
             })
-    void someValuesEndTheProgramOnTheSpot(String text, String source, String message, int code) throws IOException {
+    void fatalValuesGetEtcdMessageAndExitCode(String text, String source, String message, int exitCode)
+            throws IOException {
         assertThat(read(text)).isInstanceOfSatisfying(Outcome.Fatal.class, fatal -> {
             assertThat(fatal.source()).isEqualTo(source);
             assertThat(fatal.message().strip()).isEqualTo(message);
-            assertThat(fatal.code()).isEqualTo(code);
+            assertThat(fatal.exitCode()).isEqualTo(exitCode);
         });
     }
 
@@ -285,15 +289,15 @@ final class ConfigFileTest {
                 "listen-peer-urls: http://a:1 | expected IP in URL for binding (http://a:1)",
                 "heartbeat-interval: 0 | --heartbeat-interval must be >0 (set to 0ms)"
             })
-    void theChecksAreThoseOfTheFlags(String text, String message) throws IOException {
+    void configFileIsValidatedLikeFlags(String text, String message) throws IOException {
         assertThat(read(text.replace("\\n", "\n")))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        bad -> assertThat(bad.message()).isEqualTo(message));
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message()).isEqualTo(message));
     }
 
     @Test
-    void aNumberWithoutAModeKeepsAllHistory() throws IOException {
+    void numericRetentionWithoutModeDisablesCompaction() throws IOException {
         assertThat(config("auto-compaction-retention: \"24\"\n").retention()).isEqualTo(Retention.ALL);
         assertThat(config("auto-compaction-retention: \"24\"\nauto-compaction-mode: revision\n")
                         .retention())
@@ -301,16 +305,18 @@ final class ConfigFileTest {
     }
 
     @Test
-    void aFileThatIsNotThereIsNamed() {
+    void unreadableConfigFileErrorHasThePath() {
         assertThat(CommandLine.read(List.of("--config-file", "nosuch.yml"), Map.of()))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        bad -> assertThat(bad.message()).isEqualTo("open nosuch.yml: no such file or directory"));
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message())
+                                .isEqualTo("open nosuch.yml: no such file or directory"));
         assertThat(CommandLine.read(List.of("--config-file", "a\0b"), Map.of()))
-                .isInstanceOf(Outcome.Contradiction.class);
+                .isInstanceOf(Outcome.InvalidConfig.class);
         assertThat(CommandLine.read(List.of("--config-file", dir.toString()), Map.of()))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        bad -> assertThat(bad.message()).isEqualTo("read " + dir + ": is a directory"));
+                        Outcome.InvalidConfig.class,
+                        invalidConfig ->
+                                assertThat(invalidConfig.message()).isEqualTo("read " + dir + ": is a directory"));
     }
 }

@@ -10,20 +10,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class ConfigTest {
-    private static final List<FlagSpec> TABLE = List.of(
+    private static final List<FlagSpec> FLAG_SPECS = List.of(
             setting("text", Kind.STRING, "a"),
             setting("bool", Kind.BOOL, "false"),
             setting("number", Kind.UINT, "1"),
             setting("duration", Kind.DURATION, "1m"),
             setting("urls", Kind.URLS, ""),
-            new FlagSpec("component", Kind.STRING, "", List.of(), Support.SERVED, ""));
+            new FlagSpec("component", Kind.STRING, "", List.of(), Support.CONFIG_COMPONENT, ""));
 
-    private static FlagSpec setting(String name, Kind kind, String fallback) {
-        return new FlagSpec(name, kind, fallback, List.of(), Support.SETTING, "");
+    private static FlagSpec setting(String name, Kind kind, String defaultValue) {
+        return new FlagSpec(name, kind, defaultValue, List.of(), Support.SETTING, "");
     }
 
     private static Settings settings(String... args) throws Exception {
-        var flags = new Flags(TABLE);
+        var flags = new Flags(FLAG_SPECS);
         flags.parse(List.of(args));
         return Settings.of(flags);
     }
@@ -116,7 +116,7 @@ final class ConfigTest {
     }
 
     @Test
-    void flagsThatStartNoMemberAreRejected() {
+    void ofFlagsRejectsHelpVersionAndInvalidFlags() {
         for (var flag : List.of("--help", "--version", "--unknown", "--heartbeat-interval=0", "--log-output=x")) {
             assertThatIllegalArgumentException().as(flag).isThrownBy(() -> Config.ofFlags(flag));
         }

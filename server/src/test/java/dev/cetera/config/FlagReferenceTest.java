@@ -13,18 +13,20 @@ import org.junit.jupiter.api.Test;
 /// Generates `docs/flags.md` from the flag table and checks that the committed page is current.
 final class FlagReferenceTest {
     private static final Path PAGE = Path.of("../docs/flags.md");
-    private static final String REGENERATE =
+    private static final String REGENERATE_COMMAND =
             "mvn -pl server -am package -Dtest=FlagReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dregenerate";
 
     @Test
-    void thePageIsCurrent() throws IOException {
+    void flagsPageMatchesTheFlagTable() throws IOException {
         if (Boolean.getBoolean("regenerate")) {
-            Files.writeString(PAGE, page());
+            Files.writeString(PAGE, renderPage());
         }
-        assertThat(Files.readString(PAGE)).as("regenerate with: %s", REGENERATE).isEqualTo(page());
+        assertThat(Files.readString(PAGE))
+                .as("regenerate with: %s", REGENERATE_COMMAND)
+                .isEqualTo(renderPage());
     }
 
-    private static String page() {
+    private static String renderPage() {
         var out = new StringBuilder("""
                 # Flags
 
@@ -33,7 +35,7 @@ final class FlagReferenceTest {
                 """);
         var hidden = ServerFlags.GROUPS.getOrDefault("", List.of());
         out.append("\n## General\n");
-        table(
+        appendTable(
                 out,
                 hidden.stream()
                         .filter(flag -> flag.kind() != FlagSpec.Kind.RETIRED)
@@ -45,15 +47,15 @@ final class FlagReferenceTest {
                 if (ServerFlags.REMARKS.containsKey(title)) {
                     out.append('\n').append(ServerFlags.REMARKS.get(title));
                 }
-                table(out, flags, true);
+                appendTable(out, flags, true);
             }
         });
         out.append(
                 "\n## Feature gates\n\n`AllAlpha` sets the gates that are off by default, and `AllBeta` the others.\n");
         out.append("\n| Gate | Default | Description |\n|---|---|---|\n");
         for (var gate : FeatureGate.values()) {
-            var ignored = gate.serving == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
-            out.append("| `" + gate.gateName + "` | `" + gate.beta + "` | " + gate.help + ignored + " |\n");
+            var ignoredNote = gate.support == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "";
+            out.append("| `" + gate.gateName + "` | `" + gate.beta + "` | " + gate.help + ignoredNote + " |\n");
         }
         out.append("\n## Obsolete\n\nThese flags of old etcd releases are ignored with a warning:\n\n");
         hidden.stream()
@@ -69,16 +71,16 @@ final class FlagReferenceTest {
                 ```sh
                 %s
                 ```
-                """.formatted(REGENERATE);
+                """.formatted(REGENERATE_COMMAND);
     }
 
-    private static void table(StringBuilder out, List<FlagSpec> flags, boolean variables) {
+    private static void appendTable(StringBuilder out, List<FlagSpec> flags, boolean showVariables) {
         out.append("\n| Flag | Variable | Default | Description |\n|---|---|---|---|\n");
         for (var flag : flags) {
             var cells = List.of(
                     code("--" + flag.name()),
-                    variables ? code(flag.variable()) : "",
-                    code(ServerFlags.shownDefault(flag)),
+                    showVariables ? code(flag.environmentVariable()) : "",
+                    code(ServerFlags.displayedDefault(flag)),
                     description(flag));
             out.append("| ").append(String.join(" | ", cells)).append(" |\n");
         }
@@ -91,7 +93,7 @@ final class FlagReferenceTest {
         }
         return (ServerFlags.isDeprecated(flag) ? "**Deprecated.** " : "")
                 + text
-                + (flag.serving() == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "")
+                + (flag.support() == FlagSpec.Support.IGNORED ? " Has no effect in this version." : "")
                 + (flag.isSupported() ? "" : " **Not supported by this version.**");
     }
 

@@ -29,21 +29,21 @@ final class LaterReleasesTest {
         return Config.ofFlags(flags.isEmpty() ? new String[0] : flags.split(" ", -1));
     }
 
-    private Outcome file(String text, Charset charset) throws IOException {
+    private Outcome readFile(String text, Charset charset) throws IOException {
         return CommandLine.read(
                 List.of("--config-file=" + Files.writeString(dir.resolve("c"), text, charset)), Map.of());
     }
 
-    private Outcome.Run file(String text) throws IOException {
-        return (Outcome.Run) file(text, StandardCharsets.UTF_8);
+    private Outcome.Run readFile(String text) throws IOException {
+        return (Outcome.Run) readFile(text, StandardCharsets.UTF_8);
     }
 
-    private static ReleaseDefaults at(String release, Config config) {
+    private static ReleaseDefaults defaultsAt(String release, Config config) {
         return new ReleaseDefaults(config.settings(), Objects.requireNonNull(Version.parse(release)));
     }
 
     @Test
-    void anOldNameSetsThePresentFlag() {
+    void experimentalNameSetsTheCurrentFlag() {
         var settings = config("--experimental-compaction-batch-limit=7").settings();
         assertThat(settings.number("compaction-batch-limit")).isEqualTo(7);
         assertThat(settings.isSet("compaction-batch-limit")).isTrue();
@@ -72,8 +72,8 @@ final class LaterReleasesTest {
                 "--feature-gates=AllAlpha=true,CompactHashCheck=false | CompactHashCheck | false",
                 "--experimental-initial-corrupt-check=false --feature-gates=InitialCorruptCheck=true | InitialCorruptCheck | true"
             })
-    void aGateIsSetByNameByGroupOrByItsOldFlag(String flags, String gate, boolean on) {
-        assertThat(config(flags).settings().gate(gate)).isEqualTo(on);
+    void featureGateIsSetByNameByStageOrByItsOldFlag(String flags, String gate, boolean enabled) {
+        assertThat(config(flags).settings().gate(gate)).isEqualTo(enabled);
     }
 
     @ParameterizedTest
@@ -112,8 +112,8 @@ final class LaterReleasesTest {
     }
 
     @Test
-    void theSectionsAndSequencesOfAFileAreRead() throws IOException {
-        var config = file("""
+    void configFileSectionsAndSequencesAreRead() throws IOException {
+        var config = readFile("""
                 experimental-snapshot-catch-up-entries: 9
                 backend-batch-interval: 5000000
                 log-outputs: [stderr, a.log]
@@ -137,38 +137,40 @@ final class LaterReleasesTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     void aByteOrderMarkSelectsTheEncoding(String charset) throws IOException {
-        var run = (Outcome.Run) file("\uFEFFname: dépôt\r\n", Charset.forName(charset));
+        var run = (Outcome.Run) readFile("\uFEFFname: dépôt\r\n", Charset.forName(charset));
         assertThat(run.config().name()).isEqualTo("dépôt");
     }
 
     @Test
     void aRetentionAndAReleaseNeedNoQuotes() throws IOException {
-        var config = file("auto-compaction-retention: 1\ninitial-cluster-release: 3.6")
+        var config = readFile("auto-compaction-retention: 1\ninitial-cluster-release: 3.6")
                 .config();
         assertThat(config.retention())
                 .isEqualTo(new Retention.Period(Duration.ofHours(1).toNanos()));
         assertThat(config.settings().text("initial-cluster-release")).isEqualTo("3.6");
-        assertThat(file("initial-cluster-release: 3.9", StandardCharsets.UTF_8)).isInstanceOf(Outcome.Fatal.class);
+        assertThat(readFile("initial-cluster-release: 3.9", StandardCharsets.UTF_8))
+                .isInstanceOf(Outcome.Fatal.class);
     }
 
     @Test
-    void aFileOfVariablesIsRecognized() throws IOException {
-        assertThat(file("# [member]\n\nETCD_NAME=\"a\"\n", StandardCharsets.UTF_8))
+    void environmentFileIsRejectedAsConfigFile() throws IOException {
+        assertThat(readFile("# [member]\n\nETCD_NAME=\"a\"\n", StandardCharsets.UTF_8))
                 .isInstanceOfSatisfying(
-                        Outcome.Contradiction.class,
-                        refused ->
-                                assertThat(refused.message()).contains("is a file of environment variables, not YAML"));
+                        Outcome.InvalidConfig.class,
+                        invalidConfig -> assertThat(invalidConfig.message())
+                                .contains("is a file of environment variables, not YAML"));
     }
 
     @Test
-    void aRetentionWithoutAModeCountsFrom36AndIsWarnedAbout() throws IOException {
-        var run = file("auto-compaction-retention: '6'");
+    void retentionWithoutModeWarnsAndAppliesFromRelease36() throws IOException {
+        var run = readFile("auto-compaction-retention: '6'");
         var config = run.config();
         var sixHours = new Retention.Period(Duration.ofHours(6).toNanos());
         assertThat(run.notes()).extracting(Note::text).anyMatch(text -> text.contains("nothing will be compacted"));
-        assertThat(at("3.5.0", config).retention(config.retention())).isEqualTo(Retention.ALL);
-        assertThat(at("3.6.0", config).retention(config.retention())).isEqualTo(sixHours);
-        assertThat(file("auto-compaction-retention: 6h").config().retention()).isEqualTo(sixHours);
+        assertThat(defaultsAt("3.5.0", config).retention(config.retention())).isEqualTo(Retention.ALL);
+        assertThat(defaultsAt("3.6.0", config).retention(config.retention())).isEqualTo(sixHours);
+        assertThat(readFile("auto-compaction-retention: 6h").config().retention())
+                .isEqualTo(sixHours);
     }
 
     @ParameterizedTest
@@ -181,7 +183,7 @@ final class LaterReleasesTest {
     })
     void defaultsFollowTheReleaseUnlessSet(String release, String flags, boolean preVote, long count, String origins) {
         var config = config(flags);
-        var defaults = at(release, config);
+        var defaults = defaultsAt(release, config);
         assertThat(defaults.preVote(config.clustering().preVote())).isEqualTo(preVote);
         assertThat(defaults.snapshotCount(config.raft().snapshotCount())).isEqualTo(count);
         assertThat(defaults.web(config.web()).origins()).hasToString(origins);
@@ -189,13 +191,14 @@ final class LaterReleasesTest {
 
     @ParameterizedTest
     @CsvSource({"500, 500, 500", "0, 700, 700", "500, 700, 500"})
-    void aSettingMayHaveBothNames(long old, long present, long used) {
-        var config = config("--experimental-compaction-batch-limit=" + old + " --compaction-batch-limit=" + present);
-        assertThat(config.settings().number("compaction-batch-limit")).isEqualTo(used);
+    void experimentalNameWinsUnlessItHasTheDefaultValue(long oldNameValue, long currentNameValue, long expected) {
+        var config = config("--experimental-compaction-batch-limit=" + oldNameValue + " --compaction-batch-limit="
+                + currentNameValue);
+        assertThat(config.settings().number("compaction-batch-limit")).isEqualTo(expected);
     }
 
     @Test
-    void aGateMayBeSetInBothForms() {
+    void featureGateAndItsOldFlagMayBothBeSet() {
         var config = config("--experimental-enable-lease-checkpoint --feature-gates=LeaseCheckpoint=true");
         assertThat(config.settings().gate("LeaseCheckpoint")).isTrue();
     }
@@ -205,8 +208,8 @@ final class LaterReleasesTest {
         "election-timeout: 5s, milliseconds, 5000",
         "watch-progress-notify-interval: 1m, nanoseconds, 60000000000"
     })
-    void theErrorForATimeWithAUnitNamesTheNumber(String line, String unit, long number) throws IOException {
-        assertThat(file(line, StandardCharsets.UTF_8).toString())
+    void durationWithUnitErrorSuggestsThePlainNumber(String line, String unit, long number) throws IOException {
+        assertThat(readFile(line, StandardCharsets.UTF_8).toString())
                 .contains("in " + unit + ", without a unit: write " + number);
     }
 }

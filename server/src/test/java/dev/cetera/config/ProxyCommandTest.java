@@ -20,10 +20,10 @@ class ProxyCommandTest {
     }
 
     @Test
-    void flagsStandOnBothSidesOfStartListsAccumulateAndVariablesAreIgnored() {
+    void flagsMaySurroundStartListsAccumulateAndEnvironmentIsIgnored() {
         var proxy = (Outcome.Proxy) read("gateway --endpoints a:1,b:2 start --endpoints=c:3 --listen-addr=[::1]:5");
         assertThat(proxy.command()).isEqualTo(ProxyCommand.GATEWAY);
-        assertThat(proxy.listen().address()).isEqualTo("[::1]:5");
+        assertThat(proxy.listenUrl().address()).isEqualTo("[::1]:5");
         assertThat(proxy.settings().list("endpoints")).containsExactly("a:1", "b:2", "c:3");
         assertThat(proxy.settings().duration("retry-delay")).isEqualTo(Duration.ofMinutes(1));
     }
@@ -63,7 +63,7 @@ class ProxyCommandTest {
     void rejectsBadArguments(String line, String message) {
         assertThat(read(line)).isInstanceOfSatisfying(Outcome.Fatal.class, fatal -> {
             assertThat(fatal.message()).startsWith(message);
-            assertThat(fatal.code()).isOne();
+            assertThat(fatal.exitCode()).isOne();
         });
     }
 

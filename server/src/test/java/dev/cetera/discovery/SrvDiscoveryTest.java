@@ -15,8 +15,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class SrvDiscoveryTest {
-    private static final String PLAIN = "_etcd-server._tcp.example.test";
-    private static final String SECURE = "_etcd-server-ssl._tcp.example.test";
+    private static final String HTTP_SERVICE = "_etcd-server._tcp.example.test";
+    private static final String HTTPS_SERVICE = "_etcd-server-ssl._tcp.example.test";
     private static final Map<String, String> HOSTS =
             Map.of("A.example.test", "127.0.0.11", "b.example.test", "127.0.0.12", "127.0.0.12", "127.0.0.12");
 
@@ -26,10 +26,10 @@ class SrvDiscoveryTest {
     SrvDiscoveryTest() throws IOException {}
 
     private static Config config(String... flags) {
-        var all = new ArrayList<>(List.of(
+        var allFlags = new ArrayList<>(List.of(
                 "--name=b", "--discovery-srv=example.test", "--initial-advertise-peer-urls=http://127.0.0.12:2380"));
-        all.addAll(List.of(flags));
-        return Config.ofFlags(all.toArray(String[]::new));
+        allFlags.addAll(List.of(flags));
+        return Config.ofFlags(allFlags.toArray(String[]::new));
     }
 
     private static SrvDiscovery discovery(String... flags) {
@@ -43,11 +43,11 @@ class SrvDiscoveryTest {
     }
 
     @Test
-    void ownRecordGetsTheNameAndOthersGetNumbers() throws IOException {
-        dns.add(SECURE, "A.example.test", 2380);
-        dns.add(PLAIN, "b.example.test", 2380);
-        dns.add(PLAIN, "gone.example.test", 2380);
-        dns.add(PLAIN, "b.example.test", 2381);
+    void ownSrvRecordGetsTheMemberNameAndOthersGetNumbers() throws IOException {
+        dns.add(HTTPS_SERVICE, "A.example.test", 2380);
+        dns.add(HTTP_SERVICE, "b.example.test", 2380);
+        dns.add(HTTP_SERVICE, "gone.example.test", 2380);
+        dns.add(HTTP_SERVICE, "b.example.test", 2381);
 
         assertThat(discovery().join())
                 .isEqualTo("0=https://A.example.test:2380,b=http://b.example.test:2380,1=http://b.example.test:2381");
@@ -56,8 +56,8 @@ class SrvDiscoveryTest {
     }
 
     @Test
-    void suffixSelectsTheServiceAndOneLookupMayFail() throws IOException {
-        dns.add(PLAIN, "A.example.test", 2380);
+    void srvNameSelectsTheServiceAndOneLookupMayFail() throws IOException {
+        dns.add(HTTP_SERVICE, "A.example.test", 2380);
         dns.add("_etcd-server-x._tcp.example.test", "b.example.test", 2380);
         dns.fail("_etcd-server-ssl-x._tcp.example.test");
 
@@ -65,17 +65,17 @@ class SrvDiscoveryTest {
     }
 
     @Test
-    void aMemberNeedsARecordWithItsScheme() throws IOException {
+    void joinRequiresAnSrvRecordWithTheAdvertisedScheme() throws IOException {
         assertThatThrownBy(discovery()::join).hasMessageStartingWith("error querying DNS SRV records");
-        dns.add(PLAIN, "A.example.test", 2380);
-        dns.add(SECURE, "b.example.test", 2380);
+        dns.add(HTTP_SERVICE, "A.example.test", 2380);
+        dns.add(HTTPS_SERVICE, "b.example.test", 2380);
 
         assertThatThrownBy(discovery()::join).hasMessage("cannot find local etcd member \"b\" in SRV records");
         assertThat(discovery().observe()).isEqualTo("0=http://A.example.test:2380");
     }
 
     @Test
-    void peersMustNameTheDomainUnlessACaIsGiven() {
+    void peerServerNameIsTheSrvDomainUnlessACaIsSet() {
         assertThat(Discovery.peerServerName(config())).isEqualTo("example.test");
         assertThat(Discovery.peerServerName(config("--peer-trusted-ca-file=ca.pem")))
                 .isEmpty();

@@ -26,13 +26,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The v2 protocol against scripted responses. `DiscoveryInteropTest` uses a real etcd.
 class V2RegistryTest {
     private static final Registration SELF = new Registration("a1", "a=http://127.0.0.1:1");
-    private static final String A = "{'key':'/t/a1','value':'a=http://127.0.0.1:1','createdIndex':6}";
-    private static final String B = "{'key':'/t/b2','value':'b=http://127.0.0.1:2','createdIndex':5}";
-    private static final String C = "{'key':'/t/c3','value':'c=http://127.0.0.1:3','createdIndex':4}";
+    private static final String NODE_A = "{'key':'/t/a1','value':'a=http://127.0.0.1:1','createdIndex':6}";
+    private static final String NODE_B = "{'key':'/t/b2','value':'b=http://127.0.0.1:2','createdIndex':5}";
+    private static final String NODE_C = "{'key':'/t/c3','value':'c=http://127.0.0.1:3','createdIndex':4}";
 
     private final Queue<String> responses = new ConcurrentLinkedQueue<>();
     private final Queue<String> requests = new ConcurrentLinkedQueue<>();
-    private final List<Long> pauses = new ArrayList<>();
+    private final List<Long> backoffSeconds = new ArrayList<>();
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     private final String address = "127.0.0.1:" + server.getAddress().getPort();
 
@@ -55,30 +55,36 @@ class V2RegistryTest {
         server.stop(0);
     }
 
-    private static String size(String value) {
+    private static String sizeResponse(String value) {
         return "200 {'node':{'value':'" + value + "'}}";
     }
 
-    private static String listing(String... nodes) {
+    private static String listingResponse(String... nodes) {
         return Stream.of(nodes).collect(Collectors.joining(",", "200 {'node':{'nodes':[", "]}}"));
     }
 
-    private void pause(Duration duration) {
-        pauses.add(duration.toSeconds());
+    private void recordBackoff(Duration duration) {
+        backoffSeconds.add(duration.toSeconds());
     }
 
     private String join(String... script) throws Exception {
         responses.addAll(List.of(script));
         try (var registry = new V2Registry("http://" + address + "/t/", "")) {
-            return new Rendezvous(registry, this::pause).join("a", SELF);
+            return new Rendezvous(registry, this::recordBackoff).join("a", SELF);
         }
     }
 
     @Test
-    void registersAndWaitsForTheOthers() throws Exception {
-        var cleared = "400 {'errorCode':401}";
+    void registersAndWaitsForTheOtherMembers() throws Exception {
+        var historyCleared = "400 {'errorCode':401}";
 
-        assertThat(join(size("2"), "200 {'node':{}}", "201 {'node':{}}", listing(A), cleared, listing(A, B)))
+        assertThat(join(
+                        sizeResponse("2"),
+                        "200 {'node':{}}",
+                        "201 {'node':{}}",
+                        listingResponse(NODE_A),
+                        historyCleared,
+                        listingResponse(NODE_A, NODE_B)))
                 .isEqualTo("b=http://127.0.0.1:2,a=http://127.0.0.1:1");
         assertThat(requests)
                 .containsExactly(
@@ -91,38 +97,58 @@ class V2RegistryTest {
     }
 
     @Test
-    void retriesWithGrowingPausesAndAcceptsItsOwnLateRegistration() throws Exception {
+    void retriesWithBackoffAndAcceptsItsOwnTimedOutRegistration() throws Exception {
         Stream.generate(() -> "503").limit(9).forEach(responses::add);
 
-        assertThat(join(size("1"), listing(), "500", "412 {'errorCode':105}", listing(), "200", listing(A)))
+        assertThat(join(
+                        sizeResponse("1"),
+                        listingResponse(),
+                        "500",
+                        "412 {'errorCode':105}",
+                        listingResponse(),
+                        "200",
+                        listingResponse(NODE_A)))
                 .isEqualTo(SELF.urls());
-        assertThat(pauses).containsExactly(2L, 4L, 8L, 16L, 32L, 64L, 128L, 256L, 256L, 2L, 2L);
+        assertThat(backoffSeconds).containsExactly(2L, 4L, 8L, 16L, 32L, 64L, 128L, 256L, 256L, 2L, 2L);
     }
 
     @Test
     void doesNotRegisterInAFullCluster() {
-        assertThatThrownBy(() -> join(size("2"), listing(B, C))).isInstanceOf(ClusterFullException.class);
+        assertThatThrownBy(() -> join(sizeResponse("2"), listingResponse(NODE_B, NODE_C)))
+                .isInstanceOf(ClusterFullException.class);
         assertThat(requests).noneMatch(request -> request.startsWith("PUT"));
     }
 
     @Test
-    void losesTheRaceForTheLastPlace() {
-        assertThatThrownBy(() -> join(size("2"), listing(C), "201 {'node':{}}", listing(A, B, C)))
+    void losingTheRaceForTheLastSlotReportsClusterFull() {
+        assertThatThrownBy(() -> join(
+                        sizeResponse("2"),
+                        listingResponse(NODE_C),
+                        "201 {'node':{}}",
+                        listingResponse(NODE_A, NODE_B, NODE_C)))
                 .isInstanceOf(ClusterFullException.class);
     }
 
     @Test
-    void refusesASecondRegistration() {
-        assertThatThrownBy(() -> join(size("2"), listing(A)))
+    void rejectsARepeatedRegistration() {
+        assertThatThrownBy(() -> join(sizeResponse("2"), listingResponse(NODE_A)))
                 .hasMessageStartingWith("member \"a\" has previously registered with discovery service token (http://");
     }
 
     @Test
-    void refusesBadRegistrationsOfOthers() {
+    void rejectsDuplicateNamesAndInvalidUrlsOfOtherMembers() {
         var created = "201 {'node':{}}";
-        assertThatThrownBy(() -> join(size("2"), listing(), created, listing(A, B.replace("b=", "a="))))
+        assertThatThrownBy(() -> join(
+                        sizeResponse("2"),
+                        listingResponse(),
+                        created,
+                        listingResponse(NODE_A, NODE_B.replace("b=", "a="))))
                 .hasMessageStartingWith("discovery: found duplicate name");
-        assertThatThrownBy(() -> join(size("2"), listing(), created, listing(A, B.replace("http", "ftp"))))
+        assertThatThrownBy(() -> join(
+                        sizeResponse("2"),
+                        listingResponse(),
+                        created,
+                        listingResponse(NODE_A, NODE_B.replace("http", "ftp"))))
                 .hasMessageStartingWith("discovery: invalid URL");
     }
 
@@ -139,22 +165,22 @@ class V2RegistryTest {
                 "404 | discovery: bad discovery endpoint",
                 "404 {'errorCode':100,'message':'Key not found','cause':'/t','index':7} | 100: Key not found (/t) [7]"
             })
-    void reportsABadService(String response, String message) {
+    void reportsInvalidServiceResponses(String response, String message) {
         assertThatThrownBy(() -> join(response)).isInstanceOf(IOException.class).hasMessage(message);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"token", "ftp://127.0.0.1/t", "http://127.0.0.1/a b", "http://127.0.0.1:99999/t"})
-    void refusesABadUrl(String url) {
+    void rejectsAnInvalidDiscoveryUrl(String url) {
         assertThatThrownBy(() -> new V2Registry(url, "").close()).hasMessageStartingWith("invalid discovery URL");
     }
 
     @Test
     void observesAFullClusterThroughAProxy() throws Exception {
-        responses.addAll(List.of(size("2"), listing(A, B, C)));
+        responses.addAll(List.of(sizeResponse("2"), listingResponse(NODE_A, NODE_B, NODE_C)));
 
         try (var registry = new V2Registry("http://" + address + "/t", address)) {
-            assertThat(new Rendezvous(registry, this::pause).observe())
+            assertThat(new Rendezvous(registry, this::recordBackoff).observe())
                     .isEqualTo("c=http://127.0.0.1:3,b=http://127.0.0.1:2");
         }
         // Only a request to a proxy has an absolute URL.

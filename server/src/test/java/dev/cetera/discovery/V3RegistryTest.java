@@ -18,7 +18,7 @@ import dev.cetera.discovery.Registry.Registration;
 import dev.cetera.discovery.Registry.UnavailableException;
 import dev.cetera.embed.RunningMember;
 import dev.cetera.rpc.MetadataKeys;
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
@@ -41,7 +41,7 @@ class V3RegistryTest {
     @TempDir
     Path dir;
 
-    private RunningMember service(String... flags) throws Exception {
+    private RunningMember startService(String... flags) throws Exception {
         return new RunningMember(dir.resolve("service"), flags);
     }
 
@@ -49,13 +49,13 @@ class V3RegistryTest {
         return "127.0.0.1:" + member.address().getPort();
     }
 
-    private static V3Registry registry(String endpoints, String... more) throws IOException {
+    private static V3Registry registry(String endpoints, String... extraFlags) throws IOException {
         var flags = new ArrayList<>(List.of("--discovery-token=t", "--discovery-endpoints=" + endpoints));
-        flags.addAll(List.of(more));
+        flags.addAll(List.of(extraFlags));
         return new V3Registry(Config.ofFlags(flags.toArray(String[]::new)).settings());
     }
 
-    private static ServerSocket silent() throws IOException {
+    private static ServerSocket silentSocket() throws IOException {
         return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     }
 
@@ -69,7 +69,7 @@ class V3RegistryTest {
 
     @Test
     void registrationsOfTheTokenAreListedInTheOrderOfCreation() throws Exception {
-        try (var service = service();
+        try (var service = startService();
                 var registry = registry(endpoint(service))) {
             registry.register(B);
             registry.register(A);
@@ -83,26 +83,26 @@ class V3RegistryTest {
 
     @Test
     void aWatchEndsAtAChangeAndAtACompactedRevision() throws Exception {
-        try (var service = service();
+        try (var service = startService();
                 var registry = registry(endpoint(service))) {
-            long before = registry.list().revision();
+            long startRevision = registry.list().revision();
             registry.register(A);
-            registry.awaitChange(before);
+            registry.awaitChange(startRevision);
 
             var _ = put(service, "other", "1");
             var compaction = CompactionRequest.newBuilder().setRevision(put(service, "other", "2"));
             var _ = KVGrpc.newBlockingStub(service.channel()).compact(compaction.build());
-            registry.awaitChange(before);
+            registry.awaitChange(startRevision);
         }
     }
 
     @Test
     void unavailableEndpointsAreSkipped() throws Exception {
-        var missing = "unix://" + dir.resolve("missing");
-        try (var service = service();
-                var silent = silent();
-                var registry = registry(
-                        missing + ",http://127.0.0.1:" + silent.getLocalPort() + ",http://" + endpoint(service))) {
+        var missingSocket = "unix://" + dir.resolve("missing");
+        try (var service = startService();
+                var silentServer = silentSocket();
+                var registry = registry(missingSocket + ",http://127.0.0.1:" + silentServer.getLocalPort() + ",http://"
+                        + endpoint(service))) {
             var _ = put(service, "/_etcd/registry/t/_config/size", "3");
 
             assertThat(registry.size()).isEqualTo("3");
@@ -111,18 +111,18 @@ class V3RegistryTest {
 
     @Test
     void anUnreachableServiceMayBeRetried() throws Exception {
-        try (var silent = silent();
-                var registry = registry("127.0.0.1:" + silent.getLocalPort(), "--discovery-dial-timeout=50ms")) {
+        try (var silentServer = silentSocket();
+                var registry = registry("127.0.0.1:" + silentServer.getLocalPort(), "--discovery-dial-timeout=50ms")) {
             assertThatThrownBy(registry::list)
                     .isInstanceOf(UnavailableException.class)
-                    .hasMessage("127.0.0.1:" + silent.getLocalPort() + ": context deadline exceeded");
+                    .hasMessage("127.0.0.1:" + silentServer.getLocalPort() + ": context deadline exceeded");
         }
     }
 
     @Test
     void theServiceMayListenOnAUnixSocket() throws Exception {
         var socket = "unix://" + dir.resolve("socket");
-        try (var _ = service("--listen-client-urls=http://127.0.0.1:0," + socket);
+        try (var _ = startService("--listen-client-urls=http://127.0.0.1:0," + socket);
                 var registry = registry(socket)) {
             registry.register(A);
 
@@ -132,23 +132,24 @@ class V3RegistryTest {
 
     @Test
     void theServersCertificateIsVerifiedUnlessThatIsTurnedOff() throws Exception {
-        var authority = new TestAuthority(dir, "ca");
-        var signed = authority.sign("any", TestAuthority.Wish.of("any", "IP:127.0.0.1"));
-        var trust = "--discovery-cacert=" + authority.file();
-        var otherTrust = "--discovery-cacert=" + new TestAuthority(dir, "other").file();
-        try (var service = service(
+        var ca = new TestCa(dir, "ca");
+        var keyPair = ca.sign("any", TestCa.CertificateSpec.of("any", "IP:127.0.0.1"));
+        var caFlag = "--discovery-cacert=" + ca.file();
+        var otherCaFlag = "--discovery-cacert=" + new TestCa(dir, "other").file();
+        try (var service = startService(
                         "--listen-client-urls=https://127.0.0.1:0",
-                        "--cert-file=" + signed.certificate(),
-                        "--key-file=" + signed.key());
-                var trusting = registry(endpoint(service), trust);
-                var unverified = registry(endpoint(service), "--discovery-insecure-skip-tls-verify");
-                var otherName = registry("localhost:" + service.address().getPort(), trust);
-                var otherAuthority = registry(endpoint(service), otherTrust)) {
-            trusting.register(A);
+                        "--cert-file=" + keyPair.certificate(),
+                        "--key-file=" + keyPair.key());
+                var verifyingRegistry = registry(endpoint(service), caFlag);
+                var skipVerifyRegistry = registry(endpoint(service), "--discovery-insecure-skip-tls-verify");
+                var wrongHostRegistry =
+                        registry("localhost:" + service.address().getPort(), caFlag);
+                var wrongCaRegistry = registry(endpoint(service), otherCaFlag)) {
+            verifyingRegistry.register(A);
 
-            assertThat(unverified.list().registrations()).containsExactly(A);
-            assertThatThrownBy(otherName::list).isInstanceOf(UnavailableException.class);
-            assertThatThrownBy(otherAuthority::list)
+            assertThat(skipVerifyRegistry.list().registrations()).containsExactly(A);
+            assertThatThrownBy(wrongHostRegistry::list).isInstanceOf(UnavailableException.class);
+            assertThatThrownBy(wrongCaRegistry::list)
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining("unknown authority");
         }
@@ -156,7 +157,7 @@ class V3RegistryTest {
 
     @Test
     void theSchemeHttpOverridesTheTlsFlags() throws Exception {
-        try (var service = service();
+        try (var service = startService();
                 var registry = registry("http://" + endpoint(service), "--discovery-insecure-transport=false")) {
             assertThat(registry.list().registrations()).isEmpty();
         }
@@ -164,10 +165,10 @@ class V3RegistryTest {
 
     @Test
     void theTokenIsRenewedWhenTheServiceRejectsIt() throws Exception {
-        try (var service = service("--bcrypt-cost=4");
+        try (var service = startService("--bcrypt-cost=4");
                 var registry = registry(endpoint(service), "--discovery-user=root", "--discovery-password=secret");
                 var anonymous = registry(endpoint(service))) {
-            long before = registry.list().revision();
+            long startRevision = registry.list().revision();
 
             var auth = AuthGrpc.newBlockingStub(service.channel());
             var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
@@ -180,7 +181,7 @@ class V3RegistryTest {
                     .build());
             var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
             registry.register(A);
-            registry.awaitChange(before);
+            registry.awaitChange(startRevision);
 
             // A password change invalidates the user's tokens.
             var login = AuthenticateRequest.newBuilder().setName("root").setPassword("secret");
@@ -194,7 +195,7 @@ class V3RegistryTest {
 
             assertThat(registry.list().registrations()).containsExactly(A);
             assertThatThrownBy(anonymous::list).isExactlyInstanceOf(IOException.class);
-            assertThatThrownBy(() -> anonymous.awaitChange(before)).isExactlyInstanceOf(IOException.class);
+            assertThatThrownBy(() -> anonymous.awaitChange(startRevision)).isExactlyInstanceOf(IOException.class);
         }
     }
 }

@@ -1,12 +1,12 @@
 package dev.cetera.embed;
 
-import static dev.cetera.embed.Requests.as;
+import static dev.cetera.embed.Requests.asUser;
 import static dev.cetera.embed.Requests.bytes;
 import static dev.cetera.embed.Requests.delete;
 import static dev.cetera.embed.Requests.enableAuth;
 import static dev.cetera.embed.Requests.get;
 import static dev.cetera.embed.Requests.http;
-import static dev.cetera.embed.Requests.nested;
+import static dev.cetera.embed.Requests.nestedTxn;
 import static dev.cetera.embed.Requests.put;
 import static dev.cetera.embed.Requests.token;
 import static dev.cetera.embed.Requests.withHeader;
@@ -33,25 +33,26 @@ class AuditLogTest {
     @TempDir
     Path dir;
 
-    private Path log() {
+    private Path logFile() {
         return dir.resolve("logs/audit.log");
     }
 
-    private RunningMember start(String... more) throws Exception {
-        var flags = new ArrayList<>(List.of("--audit-log-path=" + log(), "--bcrypt-cost=4", "--election-timeout=500"));
-        flags.addAll(List.of(more));
+    private RunningMember start(String... extraFlags) throws Exception {
+        var flags =
+                new ArrayList<>(List.of("--audit-log-path=" + logFile(), "--bcrypt-cost=4", "--election-timeout=500"));
+        flags.addAll(List.of(extraFlags));
         return new RunningMember(dir.resolve("data"), flags.toArray(String[]::new));
     }
 
     /// Returns each line as JSON with single quotes, without the time and the address.
     private List<String> lines() throws IOException {
-        return Files.readAllLines(log()).stream()
+        return Files.readAllLines(logFile()).stream()
                 .map(line -> JsonParser.parseString(line).getAsJsonObject())
-                .map(AuditLogTest::stable)
+                .map(AuditLogTest::normalize)
                 .toList();
     }
 
-    private static String stable(JsonObject line) {
+    private static String normalize(JsonObject line) {
         assertThat(Instant.parse(line.remove("time").getAsString()))
                 .isBetween(Instant.now().minusSeconds(600), Instant.now());
         var client = line.remove("client").getAsJsonObject();
@@ -61,7 +62,7 @@ class AuditLogTest {
     }
 
     @Test
-    void writesAdministrationAndRefusalsAreLoggedWithoutSecrets() throws Exception {
+    void writesAdminCallsAndErrorsAreLoggedWithoutSecrets() throws Exception {
         String token;
         try (var member = start()) {
             enableAuth(member.channel(), "root");
@@ -70,18 +71,19 @@ class AuditLogTest {
             var kv = KVGrpc.newBlockingStub(root);
             var _ = kv.put(put("key", "the-value"));
             var _ = kv.range(get("key"));
-            var _ = kv.txn(nested(put("a", "the-value")));
+            var _ = kv.txn(nestedTxn(put("a", "the-value")));
             var _ = kv.deleteRange(delete("a", "z"));
             MaintenanceGrpc.newBlockingStub(root)
                     .snapshot(SnapshotRequest.getDefaultInstance())
                     .forEachRemaining(_ -> {});
-            var guest = KVGrpc.newBlockingStub(as(member.channel(), "guest"));
+            var guest = KVGrpc.newBlockingStub(asUser(member.channel(), "guest"));
             assertThatThrownBy(() -> guest.range(get("key"))).hasMessageContaining("permission denied");
-            var forged = KVGrpc.newBlockingStub(withHeader(member.channel(), "token", "forged"));
-            assertThatThrownBy(() -> forged.put(put("key", "the-value"))).hasMessageContaining("invalid auth token");
+            var forgedTokenKv = KVGrpc.newBlockingStub(withHeader(member.channel(), "token", "forged"));
+            assertThatThrownBy(() -> forgedTokenKv.put(put("key", "the-value")))
+                    .hasMessageContaining("invalid auth token");
         }
 
-        assertThat(Files.readString(log())).doesNotContain("the-value", Requests.PASSWORD, token, "forged");
+        assertThat(Files.readString(logFile())).doesNotContain("the-value", Requests.PASSWORD, token, "forged");
         assertThat(lines())
                 .containsExactly(
                         "{'operation':'UserAdd','request':{'name':'root'},'result':'OK','revision':1}",
@@ -99,7 +101,7 @@ class AuditLogTest {
     }
 
     @Test
-    void keysStayTextAndHttpClientsAreLoggedToo() throws Exception {
+    void keysAreEscapedAndHttpRequestsAreLogged() throws Exception {
         try (var member = start("--audit-log-reads")) {
             var key = bytes("é\n\"}\u001b").concat(ByteString.fromHex("ff"));
             var _ = KVGrpc.newBlockingStub(member.channel())
@@ -109,8 +111,9 @@ class AuditLogTest {
             assertThat(http(member, "PUT /v2/keys/old?value=the-value", "")).contains("201 Created");
         }
 
-        var first = JsonParser.parseString(Files.readAllLines(log()).getFirst()).getAsJsonObject();
-        assertThat(first.get("key").getAsString()).isEqualTo("é\\n\\\"}\\x1b\\xff");
+        var firstLine =
+                JsonParser.parseString(Files.readAllLines(logFile()).getFirst()).getAsJsonObject();
+        assertThat(firstLine.get("key").getAsString()).isEqualTo("é\\n\\\"}\\x1b\\xff");
         assertThat(lines())
                 .hasSize(3)
                 .endsWith(
@@ -119,7 +122,7 @@ class AuditLogTest {
     }
 
     @Test
-    void theFileIsRotated() throws Exception {
+    void auditLogIsRotatedAtItsMaxSize() throws Exception {
         try (var member = start("--audit-log-reads", "--audit-log-maxsize=1", "--audit-log-maxbackup=1")) {
             var kv = KVGrpc.newBlockingStub(member.channel());
             for (int i = 0; i < 650; i++) { // about 5 KB per line

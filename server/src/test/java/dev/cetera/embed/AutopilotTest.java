@@ -13,7 +13,7 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.config.Config;
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Embedded members with `--autopilot`, on real ports and files.
 class AutopilotTest {
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
     @TempDir
@@ -46,18 +46,18 @@ class AutopilotTest {
     private final List<Host> hosts = new ArrayList<>();
 
     private final class Host {
-        final Path data;
+        final Path dataDir;
         final int peerPort = freePort();
         final List<String> flags = new ArrayList<>();
-        CompletableFuture<Cetera> started = new CompletableFuture<>();
-        Thread starting = Thread.currentThread();
+        CompletableFuture<Cetera> startFuture = new CompletableFuture<>();
+        Thread startThread = Thread.currentThread();
 
         Host(String name) {
-            data = dir.resolve(hosts.size() + name);
+            dataDir = dir.resolve(hosts.size() + name);
             flags.addAll(List.of(
                     "--autopilot",
                     "--name=" + name,
-                    "--data-dir=" + data,
+                    "--data-dir=" + dataDir,
                     "--heartbeat-interval=50",
                     "--election-timeout=500",
                     "--listen-client-urls=http://127.0.0.1:0",
@@ -71,23 +71,23 @@ class AutopilotTest {
             return "http://127.0.0.1:" + peerPort;
         }
 
-        Host start(String... more) {
-            flags.addAll(List.of(more));
+        Host start(String... extraFlags) {
+            flags.addAll(List.of(extraFlags));
             var result = new CompletableFuture<Cetera>();
-            started = result;
-            starting = Thread.ofPlatform().start(() -> {
+            startFuture = result;
+            startThread = Thread.ofPlatform().start(() -> {
                 try {
                     result.complete(Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {}));
-                } catch (IOException | RuntimeException failed) {
-                    result.completeExceptionally(failed);
+                } catch (IOException | RuntimeException e) {
+                    result.completeExceptionally(e);
                 }
             });
             return this;
         }
 
         <T> T call(Function<ManagedChannel, T> call) throws Exception {
-            var cetera = started.get(SOON.toSeconds(), TimeUnit.SECONDS);
-            cetera.awaitServing(SOON.toMillis());
+            var cetera = startFuture.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            cetera.awaitServing(TIMEOUT.toMillis());
             var channel = NettyChannelBuilder.forAddress(
                             cetera.clientAddresses().getFirst())
                     .usePlaintext()
@@ -105,7 +105,7 @@ class AutopilotTest {
         }
 
         void awaitHealthyVoters(int count) {
-            await(count + " healthy voters", SOON, () -> {
+            await(count + " healthy voters", TIMEOUT, () -> {
                 var status = status();
                 return status.getHasQuorum()
                         && status.getMembersCount() == count
@@ -120,21 +120,21 @@ class AutopilotTest {
                     .put(PutRequest.newBuilder().setKey(KEY).build()));
         }
 
-        long keys() throws Exception {
+        long keyCount() throws Exception {
             return call(channel -> KVGrpc.newBlockingStub(channel)
                             .range(RangeRequest.newBuilder().setKey(KEY).build()))
                     .getCount();
         }
 
         void stop() {
-            if (!started.isDone()) {
-                starting.interrupt();
+            if (!startFuture.isDone()) {
+                startThread.interrupt();
             }
-            started.thenAccept(Cetera::close).exceptionally(_ -> null).join();
+            startFuture.thenAccept(Cetera::close).exceptionally(_ -> null).join();
         }
 
         void wipe() throws IOException {
-            try (var files = Files.walk(data)) {
+            try (var files = Files.walk(dataDir)) {
                 for (var path : files.sorted(Comparator.reverseOrder()).toList()) {
                     Files.delete(path);
                 }
@@ -145,8 +145,8 @@ class AutopilotTest {
     private static int freePort() {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return socket.getLocalPort();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -156,7 +156,7 @@ class AutopilotTest {
     }
 
     @Test
-    void membersJoinASingleOneWhichIsThenWipedAndRejoins() throws Exception {
+    void wipedInitialMemberRejoinsUnderANewId() throws Exception {
         var a = new Host("a").start();
         a.put();
         long formerId = a.status().getObserverID();
@@ -168,15 +168,15 @@ class AutopilotTest {
         a.wipe();
         a.start().awaitHealthyVoters(3);
 
-        assertThat(a.keys()).isEqualTo(1);
+        assertThat(a.keyCount()).isEqualTo(1);
         assertThat(a.status().getMembersList()).noneMatch(member -> member.getID() == formerId);
         assertThat(a.status().getFailureTolerance()).isEqualTo(1);
     }
 
     @Test
     void aJoinNeedsTheCertificateThatTheClientPortRequires() throws Exception {
-        var ca = new TestAuthority(dir, "ca");
-        var certificate = ca.sign("member", TestAuthority.Wish.of("member"));
+        var ca = new TestCa(dir, "ca");
+        var certificate = ca.sign("member", TestCa.CertificateSpec.of("member"));
         String[] tls = {
             "--listen-client-urls=https://127.0.0.1:0",
             "--advertise-client-urls=https://127.0.0.1:0",
@@ -187,12 +187,12 @@ class AutopilotTest {
         };
         var a = new Host("a").start(tls);
         var anonymous = new Host("anonymous").start("--join=" + a.url());
-        assertThatThrownBy(() -> anonymous.started.get(SOON.toSeconds(), TimeUnit.SECONDS))
+        assertThatThrownBy(() -> anonymous.startFuture.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .hasMessageContaining("the client port requires a certificate");
 
         var b = new Host("b");
         b.flags.add("--join=" + a.url());
-        b.start(tls).started.get(SOON.toSeconds(), TimeUnit.SECONDS).awaitServing(SOON.toMillis());
+        b.start(tls).startFuture.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).awaitServing(TIMEOUT.toMillis());
     }
 
     @Test
@@ -200,24 +200,24 @@ class AutopilotTest {
         var a = new Host("a");
         var b = new Host("b");
         var c = new Host("c");
-        var initial = "--initial-cluster=a=" + a.url() + ",b=" + b.url() + ",c=" + c.url();
-        List.of(a, b, c).forEach(host -> host.start(initial, "--initial-cluster-release=latest"));
+        var initialCluster = "--initial-cluster=a=" + a.url() + ",b=" + b.url() + ",c=" + c.url();
+        List.of(a, b, c).forEach(host -> host.start(initialCluster, "--initial-cluster-release=latest"));
         c.awaitHealthyVoters(3);
         c.put();
 
         c.stop();
         var segment = Path.of("member/wal/0000000000000000-0000000000000000.wal");
-        try (var file = new RandomAccessFile(c.data.resolve(segment).toFile(), "rw")) {
+        try (var file = new RandomAccessFile(c.dataDir.resolve(segment).toFile(), "rw")) {
             file.seek(100);
             file.writeLong(-1);
         }
         c.start().awaitHealthyVoters(3);
 
-        assertThat(c.keys()).isEqualTo(1);
-        assertThat(c.data.resolve("damaged").resolve(segment)).isNotEmptyFile();
+        assertThat(c.keyCount()).isEqualTo(1);
+        assertThat(c.dataDir.resolve("damaged").resolve(segment)).isNotEmptyFile();
 
-        var namesake = new Host("b").start("--join=" + a.url());
-        assertThatThrownBy(() -> namesake.started.get(SOON.toSeconds(), TimeUnit.SECONDS))
+        var duplicate = new Host("b").start("--join=" + a.url());
+        assertThatThrownBy(() -> duplicate.startFuture.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasMessageContaining("is running at " + b.url());
     }

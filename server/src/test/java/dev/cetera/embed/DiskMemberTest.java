@@ -37,32 +37,32 @@ final class DiskMemberTest {
     private Path dir;
 
     /// A callback whose completion can be awaited.
-    private static final class Waiting<T> implements Callback<T> {
-        private final CompletableFuture<T> answered = new CompletableFuture<>();
+    private static final class BlockingCallback<T> implements Callback<T> {
+        private final CompletableFuture<T> future = new CompletableFuture<>();
 
         @Override
-        public void done(T value) {
-            answered.complete(value);
+        public void onSuccess(T value) {
+            future.complete(value);
         }
 
         @Override
-        public void refused(Refusal why) {
-            answered.completeExceptionally(new AssertionError(why));
+        public void onError(Refusal error) {
+            future.completeExceptionally(new AssertionError(error));
         }
 
         void await() throws Exception {
-            var _ = answered.get(30, TimeUnit.SECONDS);
+            var _ = future.get(30, TimeUnit.SECONDS);
         }
     }
 
     private static void put(Node node, String key) throws Exception {
-        var waiting = new Waiting<PutResponse>();
-        node.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), waiting);
-        waiting.await();
+        var callback = new BlockingCallback<PutResponse>();
+        node.put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), callback);
+        callback.await();
     }
 
     @Test
-    void keysAndTheirChangesAreCounted() throws Exception {
+    void mvccMetricsCountKeysPutsAndDeletes() throws Exception {
         var config = ((Outcome.Run) CommandLine.read(List.of("--data-dir=" + dir), Map.of())).config();
         var metrics = new Metrics(Metrics.Detail.BASIC);
         var member = DiskMember.start(
@@ -80,14 +80,14 @@ final class DiskMemberTest {
             put(node, "b");
             put(node, "c");
             assertThat(metrics.mvcc.keys.value()).isEqualTo(3);
-            var deleted = new Waiting<StreamedResponse<DeleteRangeResponse>>();
+            var deleteCallback = new BlockingCallback<StreamedResponse<DeleteRangeResponse>>();
             node.deleteRange(
                     DeleteRangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8("a"))
                             .setRangeEnd(ByteString.copyFromUtf8("c"))
                             .build(),
-                    deleted);
-            deleted.await();
+                    deleteCallback);
+            deleteCallback.await();
             assertThat(metrics.mvcc.keys.value()).isEqualTo(1);
             assertThat(metrics.mvcc.puts.value()).isEqualTo(4);
             assertThat(metrics.mvcc.putBytes.value()).isEqualTo(4);
@@ -98,7 +98,7 @@ final class DiskMemberTest {
     }
 
     @Test
-    void aQuietWatchIsToldHowFarItIsAsOftenAsTheFlagSays() throws Exception {
+    void idleWatchGetsProgressNotificationAtTheConfiguredInterval() throws Exception {
         try (var member = new RunningMember(dir, "--watch-progress-notify-interval=100ms")) {
             var progress = new CompletableFuture<WatchResponse>();
             var requests = WatchGrpc.newStub(member.channel()).watch(new StreamObserver<>() {
@@ -110,8 +110,8 @@ final class DiskMemberTest {
                 }
 
                 @Override
-                public void onError(Throwable end) {
-                    progress.completeExceptionally(end);
+                public void onError(Throwable error) {
+                    progress.completeExceptionally(error);
                 }
 
                 @Override
@@ -121,9 +121,9 @@ final class DiskMemberTest {
                     .setKey(ByteString.copyFromUtf8("a"))
                     .setProgressNotify(true);
             requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
-            var told = progress.get(30, TimeUnit.SECONDS);
-            assertThat(told.getEventsList()).isEmpty();
-            assertThat(told.getCanceled()).isFalse();
+            var notification = progress.get(30, TimeUnit.SECONDS);
+            assertThat(notification.getEventsList()).isEmpty();
+            assertThat(notification.getCanceled()).isFalse();
         }
     }
 }

@@ -17,17 +17,17 @@ class FirstStartTest {
     Path dir;
 
     /// The metrics port is bound after the WAL has been created.
-    private void failLate(Path data, String flag) throws IOException {
-        try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+    private void failStartAfterWalCreation(Path dataDir, String flag) throws IOException {
+        try (var occupiedPort = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThatThrownBy(() -> new RunningMember(
-                            data, flag, "--listen-metrics-urls=http://127.0.0.1:" + taken.getLocalPort()))
+                            dataDir, flag, "--listen-metrics-urls=http://127.0.0.1:" + occupiedPort.getLocalPort()))
                     .hasMessageContaining("address already in use");
         }
     }
 
     @Test
-    void aFirstStartLeavesNothing() throws IOException {
-        failLate(dir.resolve("data"), "--wal-dir=" + dir.resolve("wal"));
+    void failedFirstStartLeavesNoFiles() throws IOException {
+        failStartAfterWalCreation(dir.resolve("data"), "--wal-dir=" + dir.resolve("wal"));
         assertThatThrownBy(() -> new RunningMember(dir.resolve("data"), "--initial-cluster-state=existing"))
                 .hasMessageContaining("cannot fetch cluster info");
 
@@ -35,22 +35,22 @@ class FirstStartTest {
     }
 
     @Test
-    void filesFromBeforeTheStartStay() throws IOException {
-        var own = Files.writeString(
+    void failedFirstStartKeepsExistingFiles() throws IOException {
+        var existingFile = Files.writeString(
                 Files.createDirectories(dir.resolve("member/snap")).resolve("notes"), "text");
 
-        failLate(dir, "--initial-cluster-release=3.6");
+        failStartAfterWalCreation(dir, "--initial-cluster-release=3.6");
 
         try (var files = Files.walk(dir)) {
-            assertThat(files.filter(Files::isRegularFile)).containsExactly(own);
+            assertThat(files.filter(Files::isRegularFile)).containsExactly(existingFile);
         }
     }
 
     @Test
-    void aLaterStartDeletesNothing() throws Exception {
+    void failedRestartDeletesNoFiles() throws Exception {
         new RunningMember(dir).close();
 
-        failLate(dir, "--initial-cluster-release=3.3");
+        failStartAfterWalCreation(dir, "--initial-cluster-release=3.3");
 
         assertThat(dir.resolve("member/snap/db")).isNotEmptyFile();
         assertThat(dir.resolve("member/wal")).isDirectoryContaining("glob:**.wal");

@@ -102,19 +102,20 @@ class LearnerTest {
     }
 
     private static String metrics(RunningMember member) throws IOException {
-        return member.raw("GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
+        return member.sendRaw("GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
     }
 
     /// Retries until the learner has caught up, as kubeadm does.
-    private static void promote(Channel through, long learner) {
+    private static void promote(Channel channel, long learnerId) {
         Await.await("the promotion", DEADLINE, () -> {
             try {
-                var _ = ClusterGrpc.newBlockingStub(through)
-                        .memberPromote(
-                                MemberPromoteRequest.newBuilder().setID(learner).build());
+                var _ = ClusterGrpc.newBlockingStub(channel)
+                        .memberPromote(MemberPromoteRequest.newBuilder()
+                                .setID(learnerId)
+                                .build());
                 return true;
-            } catch (StatusRuntimeException refused) {
-                assertThat(refused.getStatus().getDescription()).isEqualTo(Refusal.LEARNER_NOT_READY.text());
+            } catch (StatusRuntimeException e) {
+                assertThat(e.getStatus().getDescription()).isEqualTo(Refusal.LEARNER_NOT_READY.text());
                 return false;
             }
         });
@@ -132,14 +133,14 @@ class LearnerTest {
                 .toIterable()
                 .isNotEmpty();
         assertThat(metrics(learner)).contains("etcd_server_is_learner 1");
-        List<ThrowingCallable> refused = List.of(
+        List<ThrowingCallable> rejectedCalls = List.of(
                 () -> kv.range(RANGE),
                 () -> kv.rangeStream(RANGE.toBuilder().setSerializable(true).build())
                         .hasNext(),
                 () -> kv.put(PutRequest.newBuilder().setKey(RANGE.getKey()).build()),
                 () -> ClusterGrpc.newBlockingStub(learner.channel())
                         .memberList(MemberListRequest.getDefaultInstance()));
-        for (var call : refused) {
+        for (var call : rejectedCalls) {
             assertThatThrownBy(call).hasMessage(code + ": etcdserver: rpc not supported for learner");
         }
 
@@ -156,7 +157,7 @@ class LearnerTest {
         var follower = joinLearner();
         long followerId = status(follower).getHeader().getMemberId();
         promote(leader.channel(), followerId);
-        long learner = status(joinLearner()).getHeader().getMemberId();
+        long learnerId = status(joinLearner()).getHeader().getMemberId();
 
         var auth = AuthGrpc.newBlockingStub(follower.channel());
         var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
@@ -183,7 +184,7 @@ class LearnerTest {
         try (var http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
             var withoutToken = HttpRequest.newBuilder(
-                            URI.create(peerUrl + "/members/promote/" + Long.toUnsignedString(learner)))
+                            URI.create(peerUrl + "/members/promote/" + Long.toUnsignedString(learnerId)))
                     .POST(HttpRequest.BodyPublishers.noBody());
             assertThat(http.send(withoutToken.build(), HttpResponse.BodyHandlers.discarding())
                             .statusCode())
@@ -194,7 +195,7 @@ class LearnerTest {
                                 .setID(followerId)
                                 .build()))
                 .hasMessageEndingWith(Refusal.MEMBER_NOT_LEARNER.text());
-        promote(asRoot, learner);
+        promote(asRoot, learnerId);
         assertThat(metrics(leader))
                 .contains("etcd_server_learner_promote_successes 2")
                 .contains(

@@ -1,12 +1,12 @@
 package dev.cetera.embed;
 
-import static dev.cetera.embed.Requests.as;
+import static dev.cetera.embed.Requests.asUser;
 import static dev.cetera.embed.Requests.bytes;
 import static dev.cetera.embed.Requests.delete;
 import static dev.cetera.embed.Requests.enableAuth;
 import static dev.cetera.embed.Requests.get;
 import static dev.cetera.embed.Requests.http;
-import static dev.cetera.embed.Requests.nested;
+import static dev.cetera.embed.Requests.nestedTxn;
 import static dev.cetera.embed.Requests.put;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -43,24 +43,27 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// `--limits-file` on a real member.
 class LimitsTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
     Path dir;
 
-    private Path write(String entries) throws IOException {
+    private Path writeLimitsFile(String entries) throws IOException {
         return Files.writeString(dir.resolve("limits.yml"), "limits: [" + entries + "]");
     }
 
     private RunningMember start(String entries) throws Exception {
         return new RunningMember(
-                dir.resolve("data"), "--limits-file=" + write(entries), "--bcrypt-cost=4", "--election-timeout=500");
+                dir.resolve("data"),
+                "--limits-file=" + writeLimitsFile(entries),
+                "--bcrypt-cost=4",
+                "--election-timeout=500");
     }
 
-    private static void assertRefused(ThrowingCallable call, String limit) {
-        assertThatThrownBy(call).isInstanceOfSatisfying(StatusRuntimeException.class, refused -> {
-            assertThat(refused.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(refused.getStatus().getDescription()).startsWith("etcdserver: limit exceeded: " + limit);
+    private static void assertLimitExceeded(ThrowingCallable call, String limit) {
+        assertThatThrownBy(call).isInstanceOfSatisfying(StatusRuntimeException.class, e -> {
+            assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(e.getStatus().getDescription()).startsWith("etcdserver: limit exceeded: " + limit);
         });
     }
 
@@ -75,15 +78,16 @@ class LimitsTest {
     }
 
     @Test
-    void aFullPrefixRefusesGrowthOnEveryWayInAndNothingElse() throws Exception {
+    void fullPrefixQuotaRejectsOnlyGrowthOnEveryApi() throws Exception {
         try (var member = start("{prefix: /q/, max-bytes: 28}, {prefix: /k/, max-keys: 1}")) {
             var kv = KVGrpc.newBlockingStub(member.channel());
             var _ = kv.put(put("/q/a", "1234567890"));
-            assertRefused(() -> kv.txn(nested(put("/q/b", "12345"), put("/q/c", "12345"))), "max-bytes 28 for");
+            assertLimitExceeded(
+                    () -> kv.txn(nestedTxn(put("/q/b", "12345"), put("/q/c", "12345"))), "max-bytes 28 for");
             var _ = kv.put(put("/q/b", "1234567890"));
 
-            assertRefused(() -> kv.put(put("/q/a", "12345678901")), "max-bytes 28 for prefix \"/q/\"");
-            assertRefused(
+            assertLimitExceeded(() -> kv.put(put("/q/a", "12345678901")), "max-bytes 28 for prefix \"/q/\"");
+            assertLimitExceeded(
                     () -> LockGrpc.newBlockingStub(member.channel())
                             .lock(LockRequest.newBuilder()
                                     .setName(bytes("/q/lock"))
@@ -100,30 +104,30 @@ class LimitsTest {
 
             var _ = kv.put(put("/k/a", ""));
             var _ = kv.put(put("/k/a", "larger"));
-            assertRefused(() -> kv.txn(nested(put("/k/b", ""))), "max-keys 1");
+            assertLimitExceeded(() -> kv.txn(nestedTxn(put("/k/b", ""))), "max-keys 1");
         }
     }
 
     @Test
-    void theUseIsExactWhenALimitIsAddedUnderWritesAndAfterARestart() throws Exception {
+    void quotaUsageIsExactWhenAddedDuringWritesAndAfterRestart() throws Exception {
         var quota = "{prefix: /q/, max-bytes: 1GiB, max-keys: 100000}";
         try (var member = start("")) {
             var stop = new AtomicBoolean();
             var writer = CompletableFuture.runAsync(() -> writeAtRandom(member, stop), Thread::startVirtualThread);
             var kv = KVGrpc.newBlockingStub(member.channel());
             Await.await(
-                    "some writes", SOON, () -> kv.range(get("x")).getHeader().getRevision() > 100);
-            write(quota);
-            Await.await("the limit is loaded", SOON, () -> metric(member, "cetera_limit_used", "max-keys") >= 0);
-            long loadedAt = kv.range(get("x")).getHeader().getRevision();
+                    "some writes", TIMEOUT, () -> kv.range(get("x")).getHeader().getRevision() > 100);
+            writeLimitsFile(quota);
+            Await.await("the limit is loaded", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") >= 0);
+            long loadRevision = kv.range(get("x")).getHeader().getRevision();
             Await.await(
-                    "more writes", SOON, () -> kv.range(get("x")).getHeader().getRevision() > loadedAt + 200);
+                    "more writes", TIMEOUT, () -> kv.range(get("x")).getHeader().getRevision() > loadRevision + 200);
             stop.set(true);
             writer.join();
-            awaitExactUse(member);
+            awaitExactUsage(member);
         }
         try (var member = start(quota)) {
-            awaitExactUse(member);
+            awaitExactUsage(member);
         }
     }
 
@@ -148,65 +152,65 @@ class LimitsTest {
                             LeaseRevokeRequest.newBuilder().setID(lease).build());
                 }
                 default -> {
-                    var _ = kv.txn(nested(request, put(key + "-twin", "v")));
+                    var _ = kv.txn(nestedTxn(request, put(key + "-twin", "v")));
                 }
             }
         }
     }
 
-    private static void awaitExactUse(RunningMember member) {
-        var all = KVGrpc.newBlockingStub(member.channel())
+    private static void awaitExactUsage(RunningMember member) {
+        var kvs = KVGrpc.newBlockingStub(member.channel())
                 .range(get("/q/").toBuilder().setRangeEnd(bytes("/q0")).build())
                 .getKvsList();
-        long size = all.stream()
+        long size = kvs.stream()
                 .mapToLong(kv -> kv.getKey().size() + kv.getValue().size())
                 .sum();
         Await.await(
-                all.size() + " keys of " + size + " bytes",
-                SOON,
-                () -> metric(member, "cetera_limit_used", "max-keys") == all.size()
+                kvs.size() + " keys of " + size + " bytes",
+                TIMEOUT,
+                () -> metric(member, "cetera_limit_used", "max-keys") == kvs.size()
                         && metric(member, "cetera_limit_used", "max-bytes") == size);
     }
 
     @Test
-    void ratesApplyToTheirUserAndSpareWhatFreesSpace() throws Exception {
+    void rateLimitsApplyPerUserAndExemptWritesThatFreeSpace() throws Exception {
         try (var member = start("{user: batch, writes-per-second: 0, read-bytes-per-second: 1}")) {
             enableAuth(member.channel(), "root", "batch");
-            var root = KVGrpc.newBlockingStub(as(member.channel(), "root"));
-            var channel = as(member.channel(), "batch");
+            var root = KVGrpc.newBlockingStub(asUser(member.channel(), "root"));
+            var channel = asUser(member.channel(), "batch");
             var batch = KVGrpc.newBlockingStub(channel);
             var _ = root.put(put("key", "v".repeat(1000)));
 
-            assertRefused(() -> batch.put(put("other", "")), "writes-per-second 0 for user \"batch\"");
-            assertRefused(
+            assertLimitExceeded(() -> batch.put(put("other", "")), "writes-per-second 0 for user \"batch\"");
+            assertLimitExceeded(
                     () -> LeaseGrpc.newBlockingStub(channel)
                             .leaseGrant(
                                     LeaseGrantRequest.newBuilder().setTTL(60).build()),
                     "writes-per-second");
             assertThat(batch.range(get("key")).getCount()).isEqualTo(1);
-            assertRefused(() -> batch.range(get("key")), "read-bytes-per-second 1");
+            assertLimitExceeded(() -> batch.range(get("key")), "read-bytes-per-second 1");
             assertThat(root.range(get("key")).getCount()).isEqualTo(1);
-            var _ = batch.txn(nested(put("key", "smaller")));
+            var _ = batch.txn(nestedTxn(put("key", "smaller")));
             assertThat(batch.deleteRange(delete("key", "")).getDeleted()).isEqualTo(1);
         }
     }
 
     @Test
-    void aCallerWithoutPermissionLearnsNothingFromALimit() throws Exception {
+    void permissionDeniedTakesPrecedenceOverLimitExceeded() throws Exception {
         try (var member = start("{prefix: /q/, max-keys: 0}")) {
             enableAuth(member.channel(), "root");
 
-            assertThatThrownBy(() -> KVGrpc.newBlockingStub(as(member.channel(), "guest"))
+            assertThatThrownBy(() -> KVGrpc.newBlockingStub(asUser(member.channel(), "guest"))
                             .put(put("/q/a", "")))
                     .hasMessageContaining("permission denied");
         }
     }
 
     @Test
-    void anInvalidFileStopsAStartAndIsIgnoredByAReload() throws Exception {
+    void invalidLimitsFileFailsStartupAndIsIgnoredOnReload() throws Exception {
         var config = Config.ofFlags(
                 "--data-dir=" + dir.resolve("data"),
-                "--limits-file=" + write("{prefix: a}"),
+                "--limits-file=" + writeLimitsFile("{prefix: a}"),
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0",
                 "--listen-peer-urls=http://127.0.0.1:0");
@@ -215,14 +219,14 @@ class LimitsTest {
 
         try (var member = start("{address: 127.0.0.1, writes-per-second: 0}")) {
             var kv = KVGrpc.newBlockingStub(member.channel());
-            write("{address: 127.0.0.1}");
-            Await.await("the reload fails", SOON, () -> metric(member, "cetera_limits_file_valid", "") == 0);
-            assertRefused(() -> kv.put(put("key", "")), "writes-per-second 0 for address 127.0.0.1");
+            writeLimitsFile("{address: 127.0.0.1}");
+            Await.await("the reload fails", TIMEOUT, () -> metric(member, "cetera_limits_file_valid", "") == 0);
+            assertLimitExceeded(() -> kv.put(put("key", "")), "writes-per-second 0 for address 127.0.0.1");
             assertThat(http(member, "POST /v3beta/kv/put", "{\"key\":\"a2V5\"}"))
                     .contains("limit exceeded");
 
-            write("");
-            Await.await("the reload works", SOON, () -> metric(member, "cetera_limits_file_valid", "") == 1);
+            writeLimitsFile("");
+            Await.await("the reload works", TIMEOUT, () -> metric(member, "cetera_limits_file_valid", "") == 1);
             var _ = kv.put(put("key", ""));
         }
     }
@@ -237,14 +241,14 @@ class LimitsTest {
             for (var key : List.of("/large/a", "/large/b", "/large/c")) {
                 var _ = kv.put(put(key, "v".repeat(valueBytes)));
             }
-            var all = get("/").toBuilder().setRangeEnd(bytes("0")).build();
-            var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(all));
-            var read = inTransaction ? kv.txn(txn.build()).getResponses(0).getResponseRange() : kv.range(all);
+            var rangeAll = get("/").toBuilder().setRangeEnd(bytes("0")).build();
+            var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(rangeAll));
+            var read = inTransaction ? kv.txn(txn.build()).getResponses(0).getResponseRange() : kv.range(rangeAll);
 
             assertThat(read.getKvsCount()).isEqualTo(4);
             assertThat(kv.range(get("/small/a")).getCount()).isOne();
-            assertRefused(() -> kv.range(get("/large/a")), "read-bytes-per-second 1 for");
-            assertThat(kv.range(all.toBuilder().setCountOnly(true).build()).getCount())
+            assertLimitExceeded(() -> kv.range(get("/large/a")), "read-bytes-per-second 1 for");
+            assertThat(kv.range(rangeAll.toBuilder().setCountOnly(true).build()).getCount())
                     .isEqualTo(4);
         }
     }
@@ -260,7 +264,7 @@ class LimitsTest {
             for (var request : List.of("PUT /v2/keys/q/b", "PUT /v2/keys/q/b?dir=true", "POST /v2/keys/q")) {
                 assertThat(http(member, request, "")).startsWith("HTTP/1.1 429").contains("limit exceeded: max-keys 2");
             }
-            assertRefused(() -> kv.put(put("/q/b", "")), "max-keys 2");
+            assertLimitExceeded(() -> kv.put(put("/q/b", "")), "max-keys 2");
             assertThat(http(member, "PUT /v2/keys/q/_hidden?value=22", "")).startsWith("HTTP/1.1 200");
 
             assertThat(http(member, "PUT /v2/keys/w/a?value=1", "")).startsWith("HTTP/1.1 429");
@@ -276,7 +280,7 @@ class LimitsTest {
 
             var top = UsageGrpc.newBlockingStub(member.channel()).top(TopRequest.getDefaultInstance());
             assertThat(top.getPrefixesList())
-                    .filteredOn(each -> each.getPrefix().equals(bytes("/r/")))
+                    .filteredOn(prefixLoad -> prefixLoad.getPrefix().equals(bytes("/r/")))
                     .singleElement()
                     .extracting(PrefixLoad::getLoad)
                     .returns(3L, Load::getRequests)
@@ -285,9 +289,10 @@ class LimitsTest {
                     .returns(1L, Load::getWatchEvents);
         }
         try (var member = start(limits)) {
-            Await.await("both stores are measured", SOON, () -> metric(member, "cetera_limit_used", "max-keys") == 2);
+            Await.await(
+                    "both stores are measured", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") == 2);
             assertThat(http(member, "DELETE /v2/keys/q?recursive=true", "")).startsWith("HTTP/1.1 200");
-            Await.await("the directory is gone", SOON, () -> metric(member, "cetera_limit_used", "max-keys") == 1);
+            Await.await("the directory is gone", TIMEOUT, () -> metric(member, "cetera_limit_used", "max-keys") == 1);
         }
     }
 }

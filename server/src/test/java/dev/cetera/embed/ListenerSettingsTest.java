@@ -8,8 +8,8 @@ import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.config.Config;
 import dev.cetera.net.EventLoops;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -40,34 +40,34 @@ final class ListenerSettingsTest {
     @TempDir
     private Path dir;
 
-    private TestAuthority authority;
+    private TestCa ca;
 
     @BeforeEach
-    void sign() {
-        authority = new TestAuthority(dir, "ca");
+    void createCa() {
+        ca = new TestCa(dir, "ca");
     }
 
-    private Cetera start(String... more) throws Exception {
-        var own = authority.sign("own", Wish.of("own", "IP:127.0.0.1"));
+    private Cetera start(String... extraFlags) throws Exception {
+        var keyPair = ca.sign("own", CertificateSpec.of("own", "IP:127.0.0.1"));
         var flags = new ArrayList<>(List.of(
                 "--data-dir=" + dir.resolve("data"),
-                "--cert-file=" + own.certificate(),
-                "--key-file=" + own.key(),
+                "--cert-file=" + keyPair.certificate(),
+                "--key-file=" + keyPair.key(),
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:1"));
-        flags.addAll(List.of(more));
+        flags.addAll(List.of(extraFlags));
         var member = Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {});
         member.awaitServing(60_000);
         return member;
     }
 
-    private int http(String scheme, InetSocketAddress at, String path) throws Exception {
+    private int httpStatus(String scheme, InetSocketAddress address, String path) throws Exception {
         var tls = (JdkSslContext) SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
-                .trustManager(authority.certificate())
+                .trustManager(ca.certificate())
                 .build();
-        var request = HttpRequest.newBuilder(URI.create(scheme + "://127.0.0.1:" + at.getPort() + path));
+        var request = HttpRequest.newBuilder(URI.create(scheme + "://127.0.0.1:" + address.getPort() + path));
         if (path.startsWith("/v3")) {
             request.POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"YQ==\"}"));
         }
@@ -76,15 +76,13 @@ final class ListenerSettingsTest {
         }
     }
 
-    private boolean servesGrpc(String scheme, InetSocketAddress at) throws IOException {
-        var builder = NettyChannelBuilder.forAddress("127.0.0.1", at.getPort());
-        var tls = GrpcSslContexts.forClient()
-                .trustManager(authority.certificate())
-                .build();
+    private boolean servesGrpc(String scheme, InetSocketAddress address) throws IOException {
+        var builder = NettyChannelBuilder.forAddress("127.0.0.1", address.getPort());
+        var tls = GrpcSslContexts.forClient().trustManager(ca.certificate()).build();
         var channel = (scheme.equals("https") ? builder.sslContext(tls) : builder.usePlaintext()).build();
         try {
             return KVGrpc.newBlockingStub(channel).range(GET).hasHeader();
-        } catch (StatusRuntimeException refused) {
+        } catch (StatusRuntimeException e) {
             return false;
         } finally {
             channel.shutdownNow();
@@ -93,23 +91,23 @@ final class ListenerSettingsTest {
 
     @Test
     void httpUrlsSeparateHttpFromGrpc() throws Exception {
-        var both = "=http://127.0.0.1:0,https://127.0.0.1:0";
-        try (var member = start("--listen-client-urls" + both, "--listen-client-http-urls" + both)) {
+        var bothSchemes = "=http://127.0.0.1:0,https://127.0.0.1:0";
+        try (var member = start("--listen-client-urls" + bothSchemes, "--listen-client-http-urls" + bothSchemes)) {
             var grpc = member.clientAddresses().getFirst();
             var http = member.clientAddresses().getLast();
             for (var scheme : List.of("http", "https")) {
                 assertThat(servesGrpc(scheme, grpc)).isTrue();
                 assertThat(servesGrpc(scheme, http)).isFalse();
-                assertThat(http(scheme, http, "/version")).isEqualTo(200);
-                assertThat(http(scheme, http, "/v3beta/kv/range")).isEqualTo(200);
+                assertThat(httpStatus(scheme, http, "/version")).isEqualTo(200);
+                assertThat(httpStatus(scheme, http, "/v3beta/kv/range")).isEqualTo(200);
             }
-            assertThatThrownBy(() -> http("http", grpc, "/version")).isInstanceOf(IOException.class);
-            assertThat(http("https", grpc, "/version")).isEqualTo(415);
+            assertThatThrownBy(() -> httpStatus("http", grpc, "/version")).isInstanceOf(IOException.class);
+            assertThat(httpStatus("https", grpc, "/version")).isEqualTo(415);
         }
     }
 
     @Test
-    void oneAddressCannotBeInBothLists() {
+    void clientUrlsAndClientHttpUrlsCannotShareAnAddress() {
         var url = "=http://127.0.0.1:1";
         assertThatThrownBy(() -> start("--listen-client-urls" + url, "--listen-client-http-urls" + url))
                 .hasMessageStartingWith("cannot bind both --listen-client-urls and --listen-client-http-urls");
@@ -119,8 +117,8 @@ final class ListenerSettingsTest {
     void theGatewayCanBeTurnedOff() throws Exception {
         try (var member = start("--enable-grpc-gateway=false")) {
             var address = member.clientAddresses().getFirst();
-            assertThat(http("http", address, "/v3beta/kv/range")).isEqualTo(404);
-            assertThat(http("http", address, "/version")).isEqualTo(200);
+            assertThat(httpStatus("http", address, "/v3beta/kv/range")).isEqualTo(404);
+            assertThat(httpStatus("http", address, "/version")).isEqualTo(200);
         }
     }
 
@@ -130,12 +128,12 @@ final class ListenerSettingsTest {
         try (var client = ServerSocketChannel.open();
                 var peer = ServerSocketChannel.open();
                 var metrics = ServerSocketChannel.open()) {
-            var clientUrls = "--listen-client-urls=" + shared(client);
+            var clientUrls = "--listen-client-urls=" + bindWithReusePort(client);
             assertThatThrownBy(() -> start(clientUrls)).hasMessageContaining("address already in use");
             try (var member = start(
                     clientUrls,
-                    "--listen-peer-urls=" + shared(peer),
-                    "--listen-metrics-urls=" + shared(metrics),
+                    "--listen-peer-urls=" + bindWithReusePort(peer),
+                    "--listen-metrics-urls=" + bindWithReusePort(metrics),
                     "--socket-reuse-port")) {
                 client.close();
                 assertThat(servesGrpc("http", member.clientAddresses().getFirst()))
@@ -144,7 +142,7 @@ final class ListenerSettingsTest {
         }
     }
 
-    private static String shared(ServerSocketChannel socket) throws IOException {
+    private static String bindWithReusePort(ServerSocketChannel socket) throws IOException {
         socket.setOption(StandardSocketOptions.SO_REUSEPORT, true)
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         return "http://127.0.0.1:" + socket.socket().getLocalPort();
@@ -153,16 +151,22 @@ final class ListenerSettingsTest {
     @Test
     void theLocalAddressAndTheStreamLimitFollowTheirFlags() throws IOException {
         var urls = "--initial-advertise-peer-urls=http://127.0.0.1:1,http://a.test:1,http://192.0.2.7:1";
-        try (var eventLoops = EventLoops.best()) {
-            var plain = new Listeners(Config.ofFlags(urls), eventLoops, () -> false);
-            var set = new Listeners(
+        try (var eventLoops = EventLoops.create()) {
+            var defaultListeners = new Listeners(Config.ofFlags(urls), eventLoops, () -> false);
+            var configuredListeners = new Listeners(
                     Config.ofFlags(urls, "--feature-gates=SetMemberLocalAddr=true", "--max-concurrent-streams=7"),
                     eventLoops,
                     () -> false);
-            assertThat(plain.source()).isNull();
-            assertThat(set.source()).isEqualTo(InetAddress.ofLiteral("192.0.2.7"));
-            assertThat(plain.clients().getFirst().options().maxStreams()).isEqualTo(Integer.MAX_VALUE);
-            assertThat(set.clients().getFirst().options().maxStreams()).isEqualTo(7);
+            assertThat(defaultListeners.localDialAddress()).isNull();
+            assertThat(configuredListeners.localDialAddress()).isEqualTo(InetAddress.ofLiteral("192.0.2.7"));
+            assertThat(defaultListeners.clientAddresses().getFirst().options().maxStreams())
+                    .isEqualTo(Integer.MAX_VALUE);
+            assertThat(configuredListeners
+                            .clientAddresses()
+                            .getFirst()
+                            .options()
+                            .maxStreams())
+                    .isEqualTo(7);
         }
     }
 }

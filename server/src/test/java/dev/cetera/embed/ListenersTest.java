@@ -17,16 +17,17 @@ final class ListenersTest {
 
     /// A user who can read a member's private key can impersonate the member.
     @Test
-    void aDirectoryOfOwnCertificatesThatOthersMayEnterIsNamed() throws Exception {
-        var own = Files.createDirectories(dir.resolve("fixtures/client"));
-        Files.setPosixFilePermissions(own, PosixFilePermissions.fromString("rwxr-xr-x"));
-        var eventLoops = EventLoops.best();
+    void warnsIfAutoTlsDirectoryIsAccessibleToOtherUsers() throws Exception {
+        var fixturesDir = Files.createDirectories(dir.resolve("fixtures/client"));
+        Files.setPosixFilePermissions(fixturesDir, PosixFilePermissions.fromString("rwxr-xr-x"));
+        var eventLoops = EventLoops.create();
         try (var log = new LogLines("pkg/fileutil")) {
             var _ = new Listeners(Config.ofFlags("--data-dir=" + dir, "--auto-tls"), eventLoops, () -> false);
             assertThat(log.lines)
-                    .containsExactly("check file permission: directory \"" + own + "\" exist, but the permission is"
-                            + " \"drwxr-xr-x\". The recommended permission is \"-rwx------\" to prevent possible"
-                            + " unprivileged access to the data.");
+                    .containsExactly(
+                            "check file permission: directory \"" + fixturesDir + "\" exist, but the permission is"
+                                    + " \"drwxr-xr-x\". The recommended permission is \"-rwx------\" to prevent possible"
+                                    + " unprivileged access to the data.");
         } finally {
             eventLoops.close();
         }

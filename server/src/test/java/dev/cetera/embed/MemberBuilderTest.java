@@ -108,7 +108,7 @@ class MemberBuilderTest {
     }
 
     @Test
-    void badSettingsAreNamed() {
+    void errorNamesTheInvalidSetting() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() ->
                         Cetera.builder().electionTimeout(Duration.ofMillis(200)).config())

@@ -20,8 +20,8 @@ class PublishedLineTest {
     @Test
     void theClientPortAcceptsConnectionsWhenPublicationIsLogged(@TempDir Path dir) throws Exception {
         int port;
-        try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
+        try (var freeSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = freeSocket.getLocalPort();
         }
         var config = Config.ofFlags(
                 "--name=a",
@@ -37,8 +37,8 @@ class PublishedLineTest {
                 if (String.valueOf(record.getMessage()).startsWith("published ")) {
                     try (var socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                         connected.complete(socket.isConnected());
-                    } catch (IOException refused) {
-                        connected.completeExceptionally(refused);
+                    } catch (IOException e) {
+                        connected.completeExceptionally(e);
                     }
                 }
             }

@@ -36,15 +36,15 @@ final class Requests {
         return RangeRequest.newBuilder().setKey(bytes(key)).build();
     }
 
-    static DeleteRangeRequest delete(String key, String end) {
+    static DeleteRangeRequest delete(String key, String rangeEnd) {
         return DeleteRangeRequest.newBuilder()
                 .setKey(bytes(key))
-                .setRangeEnd(bytes(end))
+                .setRangeEnd(bytes(rangeEnd))
                 .build();
     }
 
     /// Returns a transaction that has the puts in a nested one.
-    static TxnRequest nested(PutRequest... puts) {
+    static TxnRequest nestedTxn(PutRequest... puts) {
         var inner = TxnRequest.newBuilder();
         for (var put : puts) {
             inner.addSuccess(RequestOp.newBuilder().setRequestPut(put));
@@ -61,9 +61,9 @@ final class Requests {
     }
 
     /// Adds users with the role root and one named `guest` without a role, and enables authentication.
-    static void enableAuth(Channel channel, String... roots) {
+    static void enableAuth(Channel channel, String... rootUsers) {
         var auth = AuthGrpc.newBlockingStub(channel);
-        for (var user : roots) {
+        for (var user : rootUsers) {
             var _ = auth.userAdd(AuthUserAddRequest.newBuilder()
                     .setName(user)
                     .setPassword(PASSWORD)
@@ -89,12 +89,12 @@ final class Requests {
                 .getToken();
     }
 
-    static Channel as(Channel channel, String user) {
+    static Channel asUser(Channel channel, String user) {
         return withHeader(channel, "token", token(channel, user));
     }
 
     static String http(RunningMember member, String methodAndPath, String body) throws IOException {
-        return member.raw(methodAndPath + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
+        return member.sendRaw(methodAndPath + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: "
                 + body.getBytes(StandardCharsets.UTF_8).length + "\r\n\r\n" + body);
     }
 }

@@ -23,16 +23,16 @@ public final class RunningMember implements AutoCloseable {
     /// @param dir   the data directory
     /// @param flags in addition to the data directory and the URLs
     public RunningMember(Path dir, String... flags) throws Exception {
-        var all = new ArrayList<>(List.of(
+        var allFlags = new ArrayList<>(List.of(
                 "--data-dir=" + dir,
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0",
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--initial-advertise-peer-urls=http://127.0.0.1:0",
                 "--initial-cluster=default=http://127.0.0.1:0"));
-        all.addAll(List.of(flags));
-        if (!(CommandLine.read(all, Map.of()) instanceof CommandLine.Outcome.Run run)) {
-            throw new IllegalArgumentException("flags can't be read: " + all);
+        allFlags.addAll(List.of(flags));
+        if (!(CommandLine.read(allFlags, Map.of()) instanceof CommandLine.Outcome.Run run)) {
+            throw new IllegalArgumentException("flags can't be read: " + allFlags);
         }
         cetera = Cetera.start(run.config(), DiskMember::start, _ -> {}, _ -> {});
         cetera.serving().get(30, TimeUnit.SECONDS);
@@ -54,7 +54,7 @@ public final class RunningMember implements AutoCloseable {
     }
 
     /// Sends a request on a new connection, and returns all that arrives until the member closes it.
-    public String raw(String request) throws IOException {
+    public String sendRaw(String request) throws IOException {
         try (var socket = connect()) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
             var out = new ByteArrayOutputStream();

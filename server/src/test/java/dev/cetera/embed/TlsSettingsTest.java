@@ -9,9 +9,9 @@ import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.HandshakeErrors;
 import dev.cetera.tls.ServerTls;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Signed;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
+import dev.cetera.tls.TestCa.SignedCertificate;
 import dev.cetera.tls.TlsPolicy;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -36,20 +36,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// The effect of the TLS flags on handshakes, without sockets.
 final class TlsSettingsTest {
-    private static final String ADDRESS = "IP:127.0.0.1";
-    private static final EventLoops EVENT_LOOPS = EventLoops.best();
+    private static final String LOOPBACK_SAN = "IP:127.0.0.1";
+    private static final EventLoops EVENT_LOOPS = EventLoops.create();
 
     @TempDir
     private Path dir;
 
-    private TestAuthority authority;
-    private Signed own;
-    private boolean isNewRelease;
+    private TestCa ca;
+    private SignedCertificate memberCertificate;
+    private boolean trustedCaRequiresCerts;
 
     @BeforeEach
-    void sign() {
-        authority = new TestAuthority(dir, "ca");
-        own = authority.sign("own", Wish.of("own", ADDRESS));
+    void createCertificates() {
+        ca = new TestCa(dir, "ca");
+        memberCertificate = ca.sign("own", CertificateSpec.of("own", LOOPBACK_SAN));
     }
 
     @AfterAll
@@ -57,49 +57,49 @@ final class TlsSettingsTest {
         EVENT_LOOPS.close();
     }
 
-    private Listeners listeners(String... more) throws IOException {
+    private Listeners listeners(String... extraFlags) throws IOException {
         var flags = new ArrayList<>(List.of(
                 "--listen-client-urls=https://127.0.0.1:0",
                 "--advertise-client-urls=https://127.0.0.1:1",
                 "--listen-peer-urls=https://127.0.0.1:0"));
-        for (var side : List.of("--", "--peer-")) {
-            flags.add(side + "cert-file=" + own.certificate());
-            flags.add(side + "key-file=" + own.key());
-            flags.add(side + "trusted-ca-file=" + authority.file());
+        for (var prefix : List.of("--", "--peer-")) {
+            flags.add(prefix + "cert-file=" + memberCertificate.certificate());
+            flags.add(prefix + "key-file=" + memberCertificate.key());
+            flags.add(prefix + "trusted-ca-file=" + ca.file());
         }
-        flags.addAll(List.of(more));
-        return new Listeners(Config.ofFlags(flags.toArray(String[]::new)), EVENT_LOOPS, () -> isNewRelease);
+        flags.addAll(List.of(extraFlags));
+        return new Listeners(Config.ofFlags(flags.toArray(String[]::new)), EVENT_LOOPS, () -> trustedCaRequiresCerts);
     }
 
-    private ServerTls clientPort(String... flags) throws IOException {
+    private ServerTls clientPortTls(String... flags) throws IOException {
         return Objects.requireNonNull(
-                listeners(flags).clients().getFirst().guard().tls());
+                listeners(flags).clientAddresses().getFirst().security().tls());
     }
 
-    private ServerTls peerPort(String... flags) throws IOException {
+    private ServerTls peerPortTls(String... flags) throws IOException {
         return Objects.requireNonNull(
-                listeners(flags).peers().getFirst().guard().tls());
+                listeners(flags).peerAddresses().getFirst().security().tls());
     }
 
     private ClientTls client(String commonName, String... names) throws IOException {
-        var side = authority.sign("client", Wish.of(commonName, names)).side(authority.file());
-        return ClientTls.open(side, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        var tlsConfig = ca.sign("client", CertificateSpec.of(commonName, names)).tlsConfig(ca.file());
+        return ClientTls.open(tlsConfig, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
 
     /// Returns the server's session.
-    private static SSLSession shake(ServerTls server, ClientTls client) throws IOException {
+    private static SSLSession handshake(ServerTls server, ClientTls client) throws IOException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
-        var accepting = server.newHandler(allocator, ServerTls.Protocols.HTTP_1, Runnable::run, 0);
-        var one = new EmbeddedChannel(client.newHandler(allocator, Runnable::run, "127.0.0.1", 1, 0));
-        var other = new EmbeddedChannel(accepting);
+        var serverHandler = server.newHandler(allocator, ServerTls.Protocols.HTTP_1, Runnable::run, 0);
+        var clientChannel = new EmbeddedChannel(client.newHandler(allocator, Runnable::run, "127.0.0.1", 1, 0));
+        var serverChannel = new EmbeddedChannel(serverHandler);
         try {
-            exchange(one, other);
-            assertThat(accepting.handshakeFuture().isSuccess()).isTrue();
-            var session = accepting.engine().getSession();
+            exchange(clientChannel, serverChannel);
+            assertThat(serverHandler.handshakeFuture().isSuccess()).isTrue();
+            var session = serverHandler.engine().getSession();
             server.admit(session, new InetSocketAddress(InetAddress.getLoopbackAddress(), 1));
             return session;
         } finally {
-            for (var channel : List.of(one, other)) {
+            for (var channel : List.of(clientChannel, serverChannel)) {
                 var _ = channel.pipeline().close(); // unlike the channel's, it does not rethrow a handshake failure
                 channel.runPendingTasks();
                 channel.releaseOutbound();
@@ -107,23 +107,23 @@ final class TlsSettingsTest {
         }
     }
 
-    private static void exchange(EmbeddedChannel one, EmbeddedChannel other) throws IOException {
+    private static void exchange(EmbeddedChannel clientChannel, EmbeddedChannel serverChannel) throws IOException {
         try {
-            while (pass(one, other) + pass(other, one) > 0) {}
-        } catch (RuntimeException failed) {
-            throw new IOException(HandshakeErrors.of(failed), failed);
+            while (transfer(clientChannel, serverChannel) + transfer(serverChannel, clientChannel) > 0) {}
+        } catch (RuntimeException e) {
+            throw new IOException(HandshakeErrors.of(e), e);
         }
     }
 
-    private static int pass(EmbeddedChannel from, EmbeddedChannel to) {
+    private static int transfer(EmbeddedChannel from, EmbeddedChannel to) {
         from.runPendingTasks();
         from.checkException();
-        int passed = 0;
+        int count = 0;
         for (Object bytes = from.readOutbound(); bytes != null; bytes = from.readOutbound()) {
             to.writeInbound(bytes);
-            passed++;
+            count++;
         }
-        return passed;
+        return count;
     }
 
     @ParameterizedTest
@@ -137,21 +137,22 @@ final class TlsSettingsTest {
                 "--cipher-suites=TLS_AES_256_GCM_SHA384 | TLSv1.3 | AES_256",
                 "--cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 --tls-max-version=TLS1.3 | TLSv1.3 | TLS_AES"
             })
-    void versionsAndSuitesApplyToAllPortsAndToDialing(String flags, String protocol, String suite) throws IOException {
-        var given = flags.split(" ", -1);
+    void tlsVersionsAndCipherSuitesApplyToAllPortsAndToDialing(String flags, String protocol, String suite)
+            throws IOException {
+        var args = flags.split(" ", -1);
         for (var session : List.of(
-                shake(clientPort(given), client("a")),
-                shake(peerPort(given), client("a")),
-                shake(peerPort(), listeners(given).dialing()))) {
+                handshake(clientPortTls(args), client("a")),
+                handshake(peerPortTls(args), client("a")),
+                handshake(peerPortTls(), listeners(args).peerDialTls()))) {
             assertThat(session.getProtocol()).isEqualTo(protocol);
             assertThat(session.getCipherSuite()).contains(suite);
         }
     }
 
     @Test
-    void aVersionBelowTheMinimumIsRefused() throws IOException {
-        var old = listeners("--tls-max-version=TLS1.2").dialing();
-        assertThatThrownBy(() -> shake(clientPort("--tls-min-version=TLS1.3"), old))
+    void tlsVersionBelowTheMinimumIsRejected() throws IOException {
+        var tls12Client = listeners("--tls-max-version=TLS1.2").peerDialTls();
+        assertThatThrownBy(() -> handshake(clientPortTls("--tls-min-version=TLS1.3"), tls12Client))
                 .hasMessageContaining("protocol");
     }
 
@@ -167,87 +168,94 @@ final class TlsSettingsTest {
                 "--peer-client-cert-file=a | must both be present or both absent",
                 "--client-cert-file=/no/such --client-key-file=/no/such | no such file"
             })
-    void contradictionsAreRefused(String flags, String message) {
-        assertThatThrownBy(() -> listeners(flags.split(" ", -1)).dialing()).hasMessageContaining(message);
+    void invalidTlsFlagsAreRejected(String flags, String message) {
+        assertThatThrownBy(() -> listeners(flags.split(" ", -1)).peerDialTls()).hasMessageContaining(message);
     }
 
     @Test
-    void aSecureMetricsUrlWithoutACertificateNamesTheFlags() {
+    void httpsMetricsUrlWithoutCertificateErrorNamesTheFlags() {
         var config = Config.ofFlags("--listen-metrics-urls=https://127.0.0.1:0");
         var url = config.addresses().listenMetrics().getFirst();
-        assertThatThrownBy(() -> new Listeners(config, EVENT_LOOPS, () -> isNewRelease).measuring(url))
+        assertThatThrownBy(() -> new Listeners(config, EVENT_LOOPS, () -> trustedCaRequiresCerts).metricsAddress(url))
                 .hasMessageContaining("(--cert-file, --key-file) must be provided for metrics");
     }
 
     @Test
     void aCertificateMustBeValidForAnAllowedHostname() throws IOException {
-        var allowed = "-cert-allowed-hostname=a.depot.test,10.0.0.1";
-        for (var port : List.of(clientPort("--client" + allowed), peerPort("--peer" + allowed))) {
+        var allowedHostnameFlag = "-cert-allowed-hostname=a.depot.test,10.0.0.1";
+        for (var port :
+                List.of(clientPortTls("--client" + allowedHostnameFlag), peerPortTls("--peer" + allowedHostnameFlag))) {
             for (var name : List.of("DNS:A.depot.test", "DNS:*.depot.test", "IP:10.0.0.1")) {
-                shake(port, client("x", ADDRESS, name));
+                handshake(port, client("x", LOOPBACK_SAN, name));
             }
             for (var name : List.of("DNS:b.depot.test", "DNS:*.test", "DNS:10.0.0.1")) {
-                assertThatThrownBy(() -> shake(port, client("a.depot.test", ADDRESS, name)))
+                assertThatThrownBy(() -> handshake(port, client("a.depot.test", LOOPBACK_SAN, name)))
                         .hasMessage("client certificate authentication failed");
             }
-            var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
-            assertThatThrownBy(() -> shake(port, ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
+            var noCertificate = new Config.Tls("", "", "", ca.file().toString(), "", false, false);
+            assertThatThrownBy(() ->
+                            handshake(port, ClientTls.open(noCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
                     .hasMessage("tls: client didn't provide a certificate");
         }
-        assertThatThrownBy(() -> shake(peerPort(), listeners("--peer" + allowed).dialing()))
+        assertThatThrownBy(() -> handshake(
+                        peerPortTls(), listeners("--peer" + allowedHostnameFlag).peerDialTls()))
                 .hasMessage("client certificate authentication failed");
     }
 
     @Test
     void aTrustedCaAloneRequiresCertificatesFromRelease34On() throws IOException {
-        var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
-        var anonymous = ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
-        for (var port : List.of(clientPort(), peerPort())) {
-            isNewRelease = false;
-            shake(port, anonymous);
-            isNewRelease = true;
-            assertThatThrownBy(() -> shake(port, anonymous)).hasMessage("tls: client didn't provide a certificate");
-            shake(port, client("x", ADDRESS));
+        var noCertificate = new Config.Tls("", "", "", ca.file().toString(), "", false, false);
+        var anonymous = ClientTls.open(noCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        for (var port : List.of(clientPortTls(), peerPortTls())) {
+            trustedCaRequiresCerts = false;
+            handshake(port, anonymous);
+            trustedCaRequiresCerts = true;
+            assertThatThrownBy(() -> handshake(port, anonymous)).hasMessage("tls: client didn't provide a certificate");
+            handshake(port, client("x", LOOPBACK_SAN));
         }
     }
 
     @Test
     void anyCommonNameOfAListIsAllowed() throws IOException {
         for (var port : List.of(
-                peerPort("--peer-cert-allowed-cn=a,b", "--peer-client-cert-auth"),
-                clientPort("--client-cert-allowed-cn=a,b"))) {
-            shake(port, client("a"));
-            shake(port, client("b"));
-            assertThatThrownBy(() -> shake(port, client("c"))).hasMessage("CommonName authentication failed");
+                peerPortTls("--peer-cert-allowed-cn=a,b", "--peer-client-cert-auth"),
+                clientPortTls("--client-cert-allowed-cn=a,b"))) {
+            handshake(port, client("a"));
+            handshake(port, client("b"));
+            assertThatThrownBy(() -> handshake(port, client("c"))).hasMessage("CommonName authentication failed");
         }
-        shake(peerPort("--peer-cert-allowed-cn=a,b", "--peer-client-cert-auth"), client("a\\,b"));
+        handshake(peerPortTls("--peer-cert-allowed-cn=a,b", "--peer-client-cert-auth"), client("a\\,b"));
     }
 
     @Test
     void peersAreDialedWithTheSeparateClientCertificate() throws IOException {
-        var separate = authority.sign("separate", Wish.of("separate", ADDRESS));
+        var clientCertificate = ca.sign("separate", CertificateSpec.of("separate", LOOPBACK_SAN));
         String[] flags = {
             "--peer-client-cert-auth",
-            "--peer-client-cert-file=" + separate.certificate(),
-            "--peer-client-key-file=" + separate.key()
+            "--peer-client-cert-file=" + clientCertificate.certificate(),
+            "--peer-client-key-file=" + clientCertificate.key()
         };
-        var session = shake(peerPort(flags), listeners(flags).dialing());
-        assertThat(session.getPeerCertificates()).containsExactly(separate.x509());
-        assertThat(session.getLocalCertificates()).containsExactly(own.x509());
+        var session = handshake(peerPortTls(flags), listeners(flags).peerDialTls());
+        assertThat(session.getPeerCertificates()).containsExactly(clientCertificate.x509());
+        assertThat(session.getLocalCertificates()).containsExactly(memberCertificate.x509());
     }
 
     @Test
     void aSelfSignedCertificateHasTheGivenValidity() throws Exception {
-        var data = "--data-dir=" + dir;
+        var dataDirFlag = "--data-dir=" + dir;
         assertThatThrownBy(() -> new Listeners(
-                        Config.ofFlags(data, "--auto-tls", "--self-signed-cert-validity=0"), EVENT_LOOPS, () -> false))
+                        Config.ofFlags(dataDirFlag, "--auto-tls", "--self-signed-cert-validity=0"),
+                        EVENT_LOOPS,
+                        () -> false))
                 .hasMessageContaining("should be greater than 0");
         var _ = new Listeners(
-                Config.ofFlags(data, "--auto-tls", "--self-signed-cert-validity=10"), EVENT_LOOPS, () -> false);
+                Config.ofFlags(dataDirFlag, "--auto-tls", "--self-signed-cert-validity=10"), EVENT_LOOPS, () -> false);
         try (var in = Files.newInputStream(dir.resolve("fixtures/client/cert.pem"))) {
-            var made = (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
+            var certificate =
+                    (X509Certificate) CertificateFactory.getInstance("X.509").generateCertificate(in);
             assertThat(Duration.between(
-                            made.getNotBefore().toInstant(), made.getNotAfter().toInstant()))
+                            certificate.getNotBefore().toInstant(),
+                            certificate.getNotAfter().toInstant()))
                     .hasDays(3650);
         }
     }

@@ -32,13 +32,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// A real member that exports to an OTLP receiver.
 class TracingTest {
     private static final String SERVICE = "opentelemetry.proto.collector.trace.v1.TraceService";
-    private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";
-    private static final String PARENT = "00f067aa0ba902b7";
+    private static final String TRACE_ID = "4bf92f3577b34da6a3ce929d0e0e4736";
+    private static final String PARENT_SPAN_ID = "00f067aa0ba902b7";
 
     @TempDir
     Path dir;
 
-    private final List<ResourceSpans> received = new CopyOnWriteArrayList<>();
+    private final List<ResourceSpans> receivedSpans = new CopyOnWriteArrayList<>();
     private final Server receiver;
 
     TracingTest() throws IOException {
@@ -50,7 +50,7 @@ class TracingTest {
                 .build();
         var service = ServerServiceDefinition.builder(SERVICE)
                 .addMethod(export, ServerCalls.asyncUnaryCall((request, response) -> {
-                    received.addAll(request.getResourceSpansList());
+                    receivedSpans.addAll(request.getResourceSpansList());
                     response.onNext(ExportTraceServiceResponse.getDefaultInstance());
                     response.onCompleted();
                 }));
@@ -65,26 +65,26 @@ class TracingTest {
         receiver.shutdownNow().awaitTermination();
     }
 
-    private RunningMember start(int rate) throws Exception {
+    private RunningMember start(int samplingRate) throws Exception {
         return new RunningMember(
                 dir,
                 "--election-timeout=500",
                 "--experimental-enable-distributed-tracing",
                 "--distributed-tracing-address=127.0.0.1:" + receiver.getPort(),
                 "--distributed-tracing-instance-id=first",
-                "--distributed-tracing-sampling-rate=" + rate);
+                "--distributed-tracing-sampling-rate=" + samplingRate);
     }
 
-    private List<Span> awaitSpans(String last) {
+    private List<Span> awaitSpans(String lastSpanName) {
         Await.await(
-                "the span " + last,
+                "the span " + lastSpanName,
                 Duration.ofSeconds(30),
-                () -> spans().stream().anyMatch(span -> span.getName().equals(last)));
+                () -> spans().stream().anyMatch(span -> span.getName().equals(lastSpanName)));
         return spans();
     }
 
     private List<Span> spans() {
-        return received.stream()
+        return receivedSpans.stream()
                 .flatMap(resource -> resource.getScopeSpansList().stream())
                 .flatMap(scope -> scope.getSpansList().stream())
                 .toList();
@@ -94,17 +94,18 @@ class TracingTest {
     void aClientsTraceContinuesWithTheStagesOfAPut() throws Exception {
         try (var member = start(0)) {
             var _ = KVGrpc.newBlockingStub(member.channel()).range(get("not sampled"));
-            var traced = withHeader(member.channel(), "traceparent", "00-" + TRACE + "-" + PARENT + "-01");
-            var _ = KVGrpc.newBlockingStub(traced).put(put("key", "value"));
+            var tracedChannel =
+                    withHeader(member.channel(), "traceparent", "00-" + TRACE_ID + "-" + PARENT_SPAN_ID + "-01");
+            var _ = KVGrpc.newBlockingStub(tracedChannel).put(put("key", "value"));
 
             var spans = awaitSpans("etcdserverpb.KV/Put");
 
             assertThat(spans)
                     .map(Span::getName)
                     .containsExactly("queue", "raft", "fsync", "apply", "etcdserverpb.KV/Put");
-            assertThat(spans).map(Span::getTraceId).containsOnly(ByteString.fromHex(TRACE));
+            assertThat(spans).map(Span::getTraceId).containsOnly(ByteString.fromHex(TRACE_ID));
             var request = spans.getLast();
-            assertThat(request.getParentSpanId()).isEqualTo(ByteString.fromHex(PARENT));
+            assertThat(request.getParentSpanId()).isEqualTo(ByteString.fromHex(PARENT_SPAN_ID));
             assertThat(spans.subList(0, 4)).allSatisfy(stage -> {
                 assertThat(stage.getParentSpanId()).isEqualTo(request.getSpanId());
                 assertThat(List.of(
@@ -114,7 +115,7 @@ class TracingTest {
                                 request.getEndTimeUnixNano()))
                         .isSorted();
             });
-            assertThat(received.getFirst().getResource().getAttributesList())
+            assertThat(receivedSpans.getFirst().getResource().getAttributesList())
                     .map(attribute ->
                             attribute.getKey() + "=" + attribute.getValue().getStringValue())
                     .contains("service.name=etcd", "service.instance.id=first");
@@ -122,7 +123,7 @@ class TracingTest {
     }
 
     @Test
-    void theRateSamplesRequestsWithoutAValidContext() throws Exception {
+    void samplingRateAppliesToRequestsWithoutValidTraceContext() throws Exception {
         try (var member = start(1_000_000)) {
             var _ = KVGrpc.newBlockingStub(withHeader(member.channel(), "traceparent", "malformed"))
                     .range(get("key"));

@@ -55,7 +55,7 @@ final class TuningTest {
         return Files.readString(backend(), ISO_8859_1);
     }
 
-    private static long syncs(Tuning tuning) throws IOException {
+    private static long countSyncs(Tuning tuning) throws IOException {
         var fake = new FakeDisk(1);
         var disk = tuning.disk(fake);
         try (var file = disk.open(Path.of("/f"), OpenMode.CREATE)) {
@@ -66,33 +66,33 @@ final class TuningTest {
     }
 
     @Test
-    void syncsAreSkippedOnlyOnRequest() throws IOException {
-        assertThat(syncs(tuning())).isEqualTo(2);
-        assertThat(syncs(tuning("--unsafe-no-fsync"))).isZero();
+    void fsyncIsSkippedOnlyWithUnsafeNoFsync() throws IOException {
+        assertThat(countSyncs(tuning())).isEqualTo(2);
+        assertThat(countSyncs(tuning("--unsafe-no-fsync"))).isZero();
     }
 
     private static long lockedKibibytes() throws IOException {
         var line = Files.readAllLines(Path.of("/proc/self/status")).stream()
-                .filter(one -> one.startsWith("VmLck"))
+                .filter(statusLine -> statusLine.startsWith("VmLck"))
                 .findFirst();
         return Long.parseLong(line.orElseThrow().replaceAll("\\D", ""));
     }
 
     @Test
     @EnabledOnOs(value = OS.LINUX, disabledReason = "memory is locked only on Linux")
-    void aMappingIsLockedWhileItExists() throws IOException {
-        long before = lockedKibibytes();
+    void memoryMlockLocksAMappingUntilItIsUnmapped() throws IOException {
+        long lockedBefore = lockedKibibytes();
         var path = Files.write(dir.resolve("f"), new byte[16384]);
         try (var file = tuning("--memory-mlock").disk(Disk.real()).open(path, OpenMode.READ);
                 var arena = Arena.ofConfined()) {
             var _ = file.map(16384, arena);
-            assertThat(lockedKibibytes()).isGreaterThan(before);
+            assertThat(lockedKibibytes()).isGreaterThan(lockedBefore);
         }
-        assertThat(lockedKibibytes()).isEqualTo(before);
+        assertThat(lockedKibibytes()).isEqualTo(lockedBefore);
     }
 
     @Test
-    void theLimitsReachTheMember() {
+    void catchUpEntriesAndCompactionBatchLimitAreApplied() {
         var tuned = tuning("--snapshot-catchup-entries=7", "--compaction-batch-limit=9")
                 .environment(NodeEnvironment.of(
                         TimeSource.system(),
@@ -102,11 +102,11 @@ final class TuningTest {
                         1,
                         _ -> {}));
         assertThat(tuned.logLimits().catchUpEntries()).isEqualTo(7);
-        assertThat(tuned.sizes().state().store().compactedRevisions()).isEqualTo(9);
+        assertThat(tuned.limits().state().store().compactionBatchRevisions()).isEqualTo(9);
     }
 
     @Test
-    void theBatchLimitCommitsWithoutTheTimerAndPasswordsHaveTheGivenCost() throws Exception {
+    void backendBatchLimitTriggersCommitAndBcryptCostIsApplied() throws Exception {
         try (var member =
                 new RunningMember(dir, "--backend-batch-interval=1h", "--backend-batch-limit=1", "--bcrypt-cost=5")) {
             var _ = AuthGrpc.newBlockingStub(member.channel())
@@ -120,13 +120,13 @@ final class TuningTest {
 
     @Test
     void requestsAboveTheWarningDurationsAreLogged() throws Exception {
-        try (var applies = new LogLines("etcdserver");
-                var calls = new LogLines("etcdserver/api/v3rpc");
+        try (var applyLog = new LogLines("etcdserver");
+                var rpcLog = new LogLines("etcdserver/api/v3rpc");
                 var member = new RunningMember(
                         dir, "--warning-apply-duration=1ns", "--warning-unary-request-duration=1ns")) {
             put(member, ByteString.copyFromUtf8("secret"));
-            assertThat(applies.lines).anyMatch(line -> line.contains("took too long"));
-            assertThat(calls.lines)
+            assertThat(applyLog.lines).anyMatch(line -> line.contains("took too long"));
+            assertThat(rpcLog.lines)
                     .singleElement()
                     .asString()
                     .contains("/etcdserverpb.KV/Put")
@@ -140,10 +140,10 @@ final class TuningTest {
             for (int i = 0; i < 3; i++) {
                 put(member, ByteString.copyFrom(new byte[1 << 20]));
             }
-            var all = CompactionRequest.newBuilder()
+            var compaction = CompactionRequest.newBuilder()
                     .setRevision(put(member, ByteString.EMPTY))
                     .setPhysical(true);
-            var _ = KVGrpc.newBlockingStub(member.channel()).compact(all.build());
+            var _ = KVGrpc.newBlockingStub(member.channel()).compact(compaction.build());
         }
         long size = Files.size(backend());
         new RunningMember(dir, "--online-defrag=false", "--bootstrap-defrag-threshold-megabytes=50").close();

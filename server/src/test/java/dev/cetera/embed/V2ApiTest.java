@@ -12,8 +12,8 @@ import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.cetera.api.etcdserverpb.KVGrpc;
 import dev.cetera.api.etcdserverpb.PutRequest;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// The v2 API of a running member, where it cannot be compared with etcd's: availability, limits and deliberate
 /// differences.
 final class V2ApiTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @TempDir
     private Path dir;
@@ -57,12 +57,12 @@ final class V2ApiTest {
     }
 
     private HttpRequest.Builder request(RunningMember member, String line, String body) {
-        var words = line.split(" ", 2);
+        var methodAndPath = line.split(" ", 2);
         return HttpRequest.newBuilder(
-                        URI.create(scheme + "://127.0.0.1:" + member.address().getPort() + words[1]))
-                .timeout(PATIENCE)
+                        URI.create(scheme + "://127.0.0.1:" + member.address().getPort() + methodAndPath[1]))
+                .timeout(TIMEOUT)
                 .header("Content-Type", body.startsWith("{") ? "application/json" : "application/x-www-form-urlencoded")
-                .method(words[0], BodyPublishers.ofString(body));
+                .method(methodAndPath[0], BodyPublishers.ofString(body));
     }
 
     /// Returns the status and the body.
@@ -91,12 +91,12 @@ final class V2ApiTest {
     }
 
     @Test
-    void keysSurviveARestartAndAreRefusedAtALaterStage() throws Exception {
+    void v2KeysSurviveRestartAndFailStartupAtWriteOnlyStage() throws Exception {
         try (var member = start("--snapshot-count=1")) {
             for (int i = 0; i < 5; i++) {
                 assertThat(send(member, "PUT /v2/keys/a", "value=" + i)).startsWith("20");
             }
-            await("a snapshot", PATIENCE, () -> {
+            await("a snapshot", TIMEOUT, () -> {
                 send(member, "PUT /v2/keys/b", "");
                 try (var files = Files.list(dir.resolve("data/member/snap"))) {
                     return files.map(file -> file.getFileName().toString())
@@ -154,17 +154,17 @@ final class V2ApiTest {
     }
 
     @Test
-    void certificatesNameUsersOverHttp2ButTheirIssuersDoNot() throws Exception {
-        var authority = new TestAuthority(dir, "ca");
-        var own = authority.sign("own", Wish.of("own", "IP:127.0.0.1"));
+    void userComesFromLeafCertificateNotItsIssuerOverHttp2() throws Exception {
+        var ca = new TestCa(dir, "ca");
+        var serverCertificate = ca.sign("own", CertificateSpec.of("own", "IP:127.0.0.1"));
         scheme = "https";
         try (var member = start(
                 "--listen-client-urls=https://127.0.0.1:0",
-                "--cert-file=" + own.certificate(),
-                "--key-file=" + own.key(),
-                "--trusted-ca-file=" + authority.file(),
+                "--cert-file=" + serverCertificate.certificate(),
+                "--key-file=" + serverCertificate.key(),
+                "--trusted-ca-file=" + ca.file(),
                 "--client-cert-auth")) {
-            useCertificate(authority, "root");
+            useCertificate(ca, "root");
             assertThat(send(
                             member,
                             "PUT /v2/auth/users/ca",
@@ -182,19 +182,19 @@ final class V2ApiTest {
             assertThat(send(member, "HEAD /v2/keys/d/a", "")).isEqualTo("200 ");
             assertThat(send(member, "HEAD /v2/keys/none", "")).isEqualTo("404 ");
 
-            useCertificate(authority, "other");
+            useCertificate(ca, "other");
             assertThat(send(member, "GET /v2/auth/users", "")).startsWith("401 ");
             assertThat(send(member, "GET /v2/keys/d", "")).startsWith("200 ");
             assertThat(send(member, "GET /v2/keys/d?recursive=true", "")).startsWith("401 ");
         }
     }
 
-    private void useCertificate(TestAuthority authority, String name) throws Exception {
-        var signed = authority.sign(name, Wish.of(name));
+    private void useCertificate(TestCa ca, String name) throws Exception {
+        var certificate = ca.sign(name, CertificateSpec.of(name));
         var tls = (JdkSslContext) SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
-                .trustManager(authority.certificate())
-                .keyManager(signed.keys().getPrivate(), signed.x509(), authority.certificate())
+                .trustManager(ca.certificate())
+                .keyManager(certificate.keys().getPrivate(), certificate.x509(), ca.certificate())
                 .build();
         client.shutdownNow();
         client = HttpClient.newBuilder().sslContext(tls.context()).build();
@@ -221,7 +221,7 @@ final class V2ApiTest {
     void requestsBeyondTheLimitsChangeNothing() throws Exception {
         try (var member = start()) {
             var head = "PUT /v2/keys/a HTTP/1.1\r\nHost: h\r\nConnection: close\r\nContent-Length: 11000000\r\n\r\n";
-            assertThat(member.raw(head + "x".repeat(11_000_000)))
+            assertThat(member.sendRaw(head + "x".repeat(11_000_000)))
                     .startsWith("HTTP/1.1 400 ")
                     .contains("\"errorCode\":210", "http: POST too large");
             assertThat(send(member, "PUT /v2/keys/a", "value=" + "x".repeat((10 << 20) - 6)))
@@ -239,7 +239,7 @@ final class V2ApiTest {
     }
 
     @Test
-    void clientsThatReadNothingDelayNoWriteAndAreForgottenWhenTheyLeave() throws Exception {
+    void stalledReadersDelayNoWriteAndAreReleasedOnDisconnect() throws Exception {
         try (var member = start()) {
             for (int i = 0; i < 4; i++) {
                 assertThat(send(
@@ -266,7 +266,7 @@ final class V2ApiTest {
                 assertThat(send(member, "GET /metrics", ""))
                         .contains("etcd_debugging_store_watchers 1\n", "etcd_http_received_total{method=\"PUT\"} 4\n");
             }
-            await("the watcher and its memory are released", PATIENCE, () -> {
+            await("the watcher and its memory are released", TIMEOUT, () -> {
                 var metrics = send(member, "GET /metrics", "");
                 return metrics.contains("etcd_debugging_store_watchers 0\n")
                         && metrics.contains("used_bytes{budget=\"streams\"} 0\n");

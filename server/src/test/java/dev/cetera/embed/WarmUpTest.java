@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.StatusRequest;
 import dev.cetera.config.Config;
 import dev.cetera.logs.LogLines;
 import dev.cetera.testkit.Await;
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import dev.cetera.version.Releases;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -60,12 +60,12 @@ class WarmUpTest {
         return new WarmUp.Limits(scratch, calls, delay, NO_LIMIT, 0);
     }
 
-    private WarmUp.Limits endless() {
+    private WarmUp.Limits unboundedLimits() {
         return limits(Long.MAX_VALUE, NO_LIMIT);
     }
 
     private Cetera start(String name, WarmUp.Limits limits, String... flags) throws IOException {
-        var all = new ArrayList<>(List.of(
+        var allFlags = new ArrayList<>(List.of(
                 "--name=" + name,
                 "--data-dir=" + dir.resolve(name),
                 "--listen-client-urls=" + ANY_PORT,
@@ -73,24 +73,24 @@ class WarmUpTest {
                 "--listen-peer-urls=" + ANY_PORT,
                 "--initial-advertise-peer-urls=" + ANY_PORT,
                 "--unsafe-no-fsync"));
-        all.addAll(List.of(flags));
-        var config = Config.ofFlags(all.toArray(String[]::new));
+        allFlags.addAll(List.of(flags));
+        var config = Config.ofFlags(allFlags.toArray(String[]::new));
         members.add(Cetera.start(config, DiskMember::start, _ -> {}, _ -> {}, limits));
         return members.getLast();
     }
 
-    private Cetera serving(WarmUp.Limits limits, String... flags) throws Exception {
+    private Cetera startServing(WarmUp.Limits limits, String... flags) throws Exception {
         var member = start("real", limits, flags);
         member.awaitServing(DEADLINE.toMillis());
         return member;
     }
 
-    private boolean logged(String text) {
+    private boolean isLogged(String text) {
         return log.lines.stream().anyMatch(line -> line != null && line.contains(text));
     }
 
     private void awaitLine(String text) {
-        Await.await(text, DEADLINE, () -> logged(text));
+        Await.await(text, DEADLINE, () -> isLogged(text));
     }
 
     private void awaitScratchFiles() {
@@ -98,15 +98,15 @@ class WarmUpTest {
     }
 
     @Test
-    void itsRequestsReachNoLogFileOrMetricOfTheMember() throws Exception {
+    void warmUpRequestsReachNoLogOrMetricOfTheMember() throws Exception {
         var audit = dir.resolve("audit.log");
-        var member = serving(limits(1, NO_LIMIT), "--warm-up", "--audit-log-path=" + audit, "--audit-log-reads");
+        var member = startServing(limits(1, NO_LIMIT), "--warm-up", "--audit-log-path=" + audit, "--audit-log-reads");
 
         awaitLine("warmed up with");
 
         assertThat(log.lines).containsOnlyOnce("ready to serve client requests");
-        assertThat(logged(scratch.toString())).isFalse();
-        assertThat(logged("compact")).isFalse();
+        assertThat(isLogged(scratch.toString())).isFalse();
+        assertThat(isLogged("compact")).isFalse();
         assertThat(member.metrics().grpc.unaryRequests()).isZero();
         assertThat(member.metrics().registry().scrape()).contains("\netcd_debugging_mvcc_current_revision 1\n");
         assertThat(scratch).isEmptyDirectory();
@@ -116,8 +116,8 @@ class WarmUpTest {
 
     @Test
     void everyRequestSucceedsWithAndWithoutTlsAndReplication() throws Exception {
-        var signed = new TestAuthority(dir, "ca").sign("member", TestAuthority.Wish.of("member", "example.test"));
-        var tls = signed.side(dir.resolve("unused"));
+        var certificate = new TestCa(dir, "ca").sign("member", TestCa.CertificateSpec.of("member", "example.test"));
+        var tls = certificate.tlsConfig(dir.resolve("unused"));
         for (var shape : List.of(
                 new ScratchCluster.Shape(Releases.DEFAULT, false, true, null),
                 new ScratchCluster.Shape(Releases.NEWEST, false, false, Config.Tls.NONE),
@@ -135,14 +135,14 @@ class WarmUpTest {
 
     @Test
     void anEmbeddedMemberDoesNotWarmUpByDefault() throws Exception {
-        serving(endless()).close();
+        startServing(unboundedLimits()).close();
 
-        assertThat(logged("warm")).isFalse();
+        assertThat(isLogged("warm")).isFalse();
     }
 
     @Test
     void aSingleMemberServesAtOnceAndStopsWarmingUpUnderLoad() throws Exception {
-        var member = serving(endless(), "--warm-up");
+        var member = startServing(unboundedLimits(), "--warm-up");
         var channel = connect(member);
         try {
             var kv = KVGrpc.newFutureStub(channel);
@@ -152,7 +152,7 @@ class WarmUpTest {
                         .toList()) {
                     get.get();
                 }
-                return logged("the member is under load");
+                return isLogged("the member is under load");
             });
         } finally {
             channel.shutdownNow().awaitTermination(DEADLINE.toSeconds(), TimeUnit.SECONDS);
@@ -161,8 +161,8 @@ class WarmUpTest {
     }
 
     @Test
-    void closingTheMemberEndsItAndDeletesItsFiles() throws Exception {
-        var member = serving(endless(), "--warm-up");
+    void closingTheMemberEndsTheWarmUpAndDeletesItsFiles() throws Exception {
+        var member = startServing(unboundedLimits(), "--warm-up");
         awaitScratchFiles();
 
         member.close();
@@ -171,32 +171,32 @@ class WarmUpTest {
         assertThat(scratch).isEmptyDirectory();
     }
 
-    private WarmUp beforeServing(WarmUp.Limits limits) {
+    private WarmUp blockingWarmUp(WarmUp.Limits limits) {
         var shape = new ScratchCluster.Shape(Releases.DEFAULT, false, true, null);
         return new WarmUp(limits, shape, () -> true, () -> 0);
     }
 
     @Test
     void aFailureIsLoggedAndTheMemberServes() {
-        var missing = new WarmUp.Limits(dir.resolve("missing"), Long.MAX_VALUE, NO_LIMIT, NO_LIMIT, 0);
+        var limitsWithMissingDir = new WarmUp.Limits(dir.resolve("missing"), Long.MAX_VALUE, NO_LIMIT, NO_LIMIT, 0);
 
-        assertThat(beforeServing(missing).start()).succeedsWithin(DEADLINE);
+        assertThat(blockingWarmUp(limitsWithMissingDir).start()).succeedsWithin(DEADLINE);
 
-        awaitLine("the warm-up in " + missing.parent() + " failed");
+        awaitLine("the warm-up in " + limitsWithMissingDir.parent() + " failed");
     }
 
     @Test
-    void itDoesNotStartWithoutEnoughFreeHeap() {
+    void warmUpIsSkippedWithoutEnoughFreeHeap() {
         var limits = new WarmUp.Limits(scratch, Long.MAX_VALUE, NO_LIMIT, NO_LIMIT, Long.MAX_VALUE);
 
-        assertThat(beforeServing(limits).start()).succeedsWithin(DEADLINE);
+        assertThat(blockingWarmUp(limits).start()).succeedsWithin(DEADLINE);
 
         awaitLine("stopped warming up after 0 requests");
     }
 
     @Test
     void clientsWaitNoLongerThanTheDelay() {
-        var warmUp = beforeServing(limits(Long.MAX_VALUE, Duration.ofMillis(1)));
+        var warmUp = blockingWarmUp(limits(Long.MAX_VALUE, Duration.ofMillis(1)));
         try {
             assertThat(warmUp.start()).succeedsWithin(DEADLINE);
         } finally {
@@ -219,7 +219,7 @@ class WarmUpTest {
         flags.get(1).add("--election-timeout=50000");
         flags.get(2).addAll(List.of("--election-timeout=50000", "--listen-metrics-urls=" + metricsUrl));
         for (int i = 0; i < 3; i++) {
-            start("m" + i, endless(), flags.get(i).toArray(String[]::new));
+            start("m" + i, unboundedLimits(), flags.get(i).toArray(String[]::new));
         }
         for (var member : members) {
             member.awaitServing(DEADLINE.toMillis());
@@ -230,8 +230,9 @@ class WarmUpTest {
         // It serves at once if it is ready before it has connected to the other follower.
         Await.await("the follower delays its clients", DEADLINE, () -> {
             members.getLast().close();
-            var restarted = start("m2", endless(), flags.get(2).toArray(String[]::new));
-            Await.await("a decision", DEADLINE, () -> restarted.serving().isDone() || logged("before serving clients"));
+            var restarted = start("m2", unboundedLimits(), flags.get(2).toArray(String[]::new));
+            Await.await(
+                    "a decision", DEADLINE, () -> restarted.serving().isDone() || isLogged("before serving clients"));
             return !restarted.serving().isDone();
         });
         assertThat(status(metricsUrl + "/readyz")).isEqualTo(503);

@@ -13,12 +13,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class CorsAndHostFilterTest {
-    private static final Web NAMED = new Web(List.of(), List.of("ok.example", "::1"));
+    private static final Web WITH_WHITELIST = new Web(List.of(), List.of("ok.example", "::1"));
 
     /// Returns the filter's response to a request with these headers, or an empty string if it is passed on.
     private static String send(Web web, String headers) {
         var channel = new EmbeddedChannel(new HttpServerCodec());
-        CorsAndHostFilter.guards(web).forEach(channel.pipeline()::addLast);
+        CorsAndHostFilter.handlers(web).forEach(channel.pipeline()::addLast);
         channel.writeInbound(
                 Unpooled.copiedBuffer("GET /version HTTP/1.1\r\n" + headers + "\r\n", StandardCharsets.US_ASCII));
         var out = new StringBuilder();
@@ -33,11 +33,11 @@ final class CorsAndHostFilterTest {
     }
 
     @Test
-    void cve20181099AStrangeNameIsRefused() {
-        assertThat(send(NAMED, "Host: ok.example\r\n")).isEmpty();
-        assertThat(send(NAMED, "Host: ok.example:2379\r\n")).isEmpty();
-        assertThat(send(NAMED, "Host: [::1]:2379\r\n")).isEmpty();
-        assertThat(send(NAMED, "Host: evil.example:2379\r\n"))
+    void cve20181099HostOutsideTheWhitelistIsRejected() {
+        assertThat(send(WITH_WHITELIST, "Host: ok.example\r\n")).isEmpty();
+        assertThat(send(WITH_WHITELIST, "Host: ok.example:2379\r\n")).isEmpty();
+        assertThat(send(WITH_WHITELIST, "Host: [::1]:2379\r\n")).isEmpty();
+        assertThat(send(WITH_WHITELIST, "Host: evil.example:2379\r\n"))
                 .startsWith("HTTP/1.1 421 Misdirected Request\r\nContent-Type: text/plain; charset=utf-8\r\n")
                 .contains("X-Content-Type-Options: nosniff\r\n")
                 .endsWith("""
@@ -53,11 +53,11 @@ final class CorsAndHostFilterTest {
                         This requirement has been added to help prevent "DNS Rebinding" attacks (CVE-2018-5702).
 
                         """.substring(1));
-        assertThat(send(NAMED, "")).startsWith("HTTP/1.1 421 ");
+        assertThat(send(WITH_WHITELIST, "")).startsWith("HTTP/1.1 421 ");
     }
 
     @Test
-    void withoutAListAnyNameWillDo() {
+    void emptyOrWildcardWhitelistAllowsAnyHost() {
         assertThat(send(new Web(List.of(), List.of()), "Host: evil.example\r\n"))
                 .isEmpty();
         assertThat(send(new Web(List.of(), List.of("*")), "Host: evil.example\r\n"))

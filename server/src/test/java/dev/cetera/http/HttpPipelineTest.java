@@ -29,10 +29,10 @@ import org.junit.jupiter.api.Test;
 
 final class HttpPipelineTest {
     @Test
-    void aRequestThatIsNeverAnsweredHoldsNoBuffer() {
-        var waiting = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
-        var channel = new EmbeddedChannel(
-                HttpPipeline.behindTheCodec(() -> waiting, List.of(), 60_000).toArray(ChannelHandler[]::new));
+    void pendingRequestReleasesItsBodyBuffer() {
+        var waitingRouter = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
+        var channel = new EmbeddedChannel(HttpPipeline.handlersAfterCodec(() -> waitingRouter, List.of(), 60_000)
+                .toArray(ChannelHandler[]::new));
         var body = Unpooled.copiedBuffer(new byte[10]);
         channel.writeInbound(new DefaultFullHttpRequest(HttpVersion.HTTP_1_0, HttpMethod.GET, "/health", body));
         assertThat(body.refCnt()).isZero();
@@ -67,36 +67,36 @@ final class HttpPipelineTest {
         return request;
     }
 
-    private static DefaultFullHttpRequest version() {
+    private static DefaultFullHttpRequest versionRequest() {
         return request(HttpMethod.GET, "/version");
     }
 
     /// Returns the handlers that precede the router on the client port.
-    private static List<ChannelHandler> guards() {
-        return CorsAndHostFilter.guards(new Web(List.of(), List.of()));
+    private static List<ChannelHandler> corsHandlers() {
+        return CorsAndHostFilter.handlers(new Web(List.of(), List.of()));
     }
 
     /// Returns a connection whose router responds only to `/version`.
-    private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> front) {
+    private static EmbeddedChannel connect(FullSocket socket, List<ChannelHandler> frontHandlers) {
         var router = MuxListener.StartupPolicy.WAIT.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         var channel = new EmbeddedChannel(socket);
-        HttpPipeline.behindTheCodec(() -> router, front, 60_000).forEach(channel.pipeline()::addLast);
+        HttpPipeline.handlersAfterCodec(() -> router, frontHandlers, 60_000).forEach(channel.pipeline()::addLast);
         channel.freezeTime();
         return channel;
     }
 
-    private static void passMinutes(EmbeddedChannel channel, int minutes) {
+    private static void advanceMinutes(EmbeddedChannel channel, int minutes) {
         channel.advanceTimeBy(minutes, TimeUnit.MINUTES);
         channel.runScheduledPendingTasks();
     }
 
-    private static void assertOneAnswerAtATime(HttpMethod method, List<ChannelHandler> front) {
+    private static void assertOneResponseAtATime(HttpMethod method, List<ChannelHandler> frontHandlers) {
         var socket = new FullSocket();
-        var channel = connect(socket, front);
+        var channel = connect(socket, frontHandlers);
         for (int i = 0; i < 3; i++) {
             channel.writeInbound(request(method, "/version"));
         }
-        for (int answers = 0; answers < 3; answers++) {
+        for (int responses = 0; responses < 3; responses++) {
             assertThat(socket.unsent).hasSize(1);
             socket.unsent.remove().setSuccess();
             channel.runPendingTasks();
@@ -106,65 +106,65 @@ final class HttpPipelineTest {
     }
 
     @Test
-    void oneAnswerAtATimeIsMadeForWhoeverReadsNone() {
-        assertOneAnswerAtATime(HttpMethod.GET, List.of());
-        assertOneAnswerAtATime(HttpMethod.OPTIONS, guards()); // the CORS filter responds itself
+    void stalledReaderGetsOnlyOneBufferedResponse() {
+        assertOneResponseAtATime(HttpMethod.GET, List.of());
+        assertOneResponseAtATime(HttpMethod.OPTIONS, corsHandlers()); // the CORS filter responds itself
     }
 
     /// The client may have disconnected long ago, so a queued write request could overwrite newer changes.
     @Test
-    void whatWaitsBehindAnAnswerThatNeverLeavesIsNotServed() {
-        var served = new AtomicInteger();
+    void pipelinedRequestIsDroppedIfPreviousResponseIsNeverSent() {
+        var servedCount = new AtomicInteger();
         var service = new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext ctx, Object request) {
                 ReferenceCountUtil.release(request);
-                served.incrementAndGet();
+                servedCount.incrementAndGet();
                 var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK));
             }
         };
         var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
-        for (var front :
+        for (var frontHandlers :
                 List.of(List.<ChannelHandler>of(), List.<ChannelHandler>of(new HttpPipeliningHandler(), service))) {
-            served.set(0);
+            servedCount.set(0);
             var channel = new EmbeddedChannel(new FullSocket());
-            HttpPipeline.behindTheCodec(
+            HttpPipeline.handlersAfterCodec(
                             () -> {
-                                served.incrementAndGet();
+                                servedCount.incrementAndGet();
                                 return router;
                             },
-                            front,
+                            frontHandlers,
                             60_000)
                     .forEach(channel.pipeline()::addLast);
-            channel.writeInbound(version(), version());
+            channel.writeInbound(versionRequest(), versionRequest());
             var _ = channel.close();
             channel.runPendingTasks();
-            assertThat(served).hasValue(1);
+            assertThat(servedCount).hasValue(1);
         }
     }
 
     @Test
-    void whoReadsNothingIsCutOffHoweverOftenItAsks() {
-        for (var front : List.of(List.<ChannelHandler>of(), guards())) {
-            var channel = connect(new FullSocket(), front);
-            channel.writeInbound(version(), version());
-            passMinutes(channel, 5);
-            channel.writeInbound(version());
+    void stalledReaderTimesOutEvenIfItKeepsSendingRequests() {
+        for (var frontHandlers : List.of(List.<ChannelHandler>of(), corsHandlers())) {
+            var channel = connect(new FullSocket(), frontHandlers);
+            channel.writeInbound(versionRequest(), versionRequest());
+            advanceMinutes(channel, 5);
+            channel.writeInbound(versionRequest());
             assertThat(channel.isOpen()).isTrue();
-            passMinutes(channel, 1);
+            advanceMinutes(channel, 1);
             assertThat(channel.isOpen()).isFalse();
         }
     }
 
     @Test
-    void anAnswerMayBeLongInTheMakingWhenTheOneBeforeWasRead() {
-        for (var front : List.of(List.<ChannelHandler>of(), guards())) {
+    void idleTimeoutDoesNotApplyToASlowPipelinedRequest() {
+        for (var frontHandlers : List.of(List.<ChannelHandler>of(), corsHandlers())) {
             var socket = new FullSocket();
-            var channel = connect(socket, front);
-            channel.writeInbound(version(), request(HttpMethod.GET, "/health"));
+            var channel = connect(socket, frontHandlers);
+            channel.writeInbound(versionRequest(), request(HttpMethod.GET, "/health"));
             socket.unsent.remove().setSuccess();
             channel.runPendingTasks();
-            passMinutes(channel, 60);
+            advanceMinutes(channel, 60);
             assertThat(channel.isOpen()).isTrue();
             channel.finishAndReleaseAll();
         }
@@ -172,14 +172,14 @@ final class HttpPipelineTest {
 
     /// Many clients poll once a minute, and would otherwise keep finding their connection closed.
     @Test
-    void aConnectionStaysForMoreThanAMinuteBetweenRequests() {
+    void keepAliveIdleTimeoutIsLongerThanAMinute() {
         var router = MuxListener.StartupPolicy.REFUSE.router(new CompletableFuture<>(), () -> Releases.DEFAULT);
         var channel = new EmbeddedChannel(
-                HttpPipeline.behindTheCodec(() -> router, List.of(), 60_000).toArray(ChannelHandler[]::new));
+                HttpPipeline.handlersAfterCodec(() -> router, List.of(), 60_000).toArray(ChannelHandler[]::new));
         channel.freezeTime();
-        for (int answers = 1; answers <= 2; answers++) {
-            channel.writeInbound(version());
-            assertThat(channel.outboundMessages()).hasSize(answers);
+        for (int responses = 1; responses <= 2; responses++) {
+            channel.writeInbound(versionRequest());
+            assertThat(channel.outboundMessages()).hasSize(responses);
             channel.advanceTimeBy(61, TimeUnit.SECONDS);
             channel.runScheduledPendingTasks();
             assertThat(channel.isOpen()).isTrue();

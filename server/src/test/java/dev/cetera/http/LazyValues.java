@@ -13,50 +13,53 @@ import java.util.stream.IntStream;
 
 /// Values numbered from 0, generated on demand.
 public final class LazyValues implements StreamedRange {
-    private final int number;
+    private final int count;
     private final int valueBytes;
-    private int next;
-    public final AtomicLong given = new AtomicLong();
+    private int nextIndex;
+    public final AtomicLong producedBytes = new AtomicLong();
     public final CompletableFuture<Void> closed = new CompletableFuture<>();
-    public volatile boolean broken;
+    public volatile boolean failing;
     /// Runs the callback that receives each batch.
-    public volatile Executor handing = Runnable::run;
+    public volatile Executor callbackExecutor = Runnable::run;
 
-    public LazyValues(int number, int valueBytes) {
-        this.number = number;
+    public LazyValues(int count, int valueBytes) {
+        this.count = count;
         this.valueBytes = valueBytes;
     }
 
-    public KeyValue at(int i) {
+    public KeyValue keyValueAt(int i) {
         return KeyValue.put(
                 String.format("k%07d", i).getBytes(StandardCharsets.US_ASCII), 2, 2, 1, new byte[valueBytes], 0);
     }
 
     @Override
-    public long number() {
-        return number;
+    public long kvCount() {
+        return count;
     }
 
     @Override
     public long bytes() {
-        return (long) number * at(0).listedBytes();
+        return (long) count * keyValueAt(0).repeatedFieldBytes();
     }
 
     @Override
-    public void next(long bytes, Callback<List<KeyValue>> callback) {
-        var piece = new ArrayList<KeyValue>();
-        for (long taken = 0; taken < bytes && next < number && !closed.isDone() && !broken; next++) {
-            var kv = at(next);
-            taken += kv.listedBytes();
-            piece.add(kv);
+    public void readNext(long bytes, Callback<List<KeyValue>> callback) {
+        var batch = new ArrayList<KeyValue>();
+        for (long batchBytes = 0;
+                batchBytes < bytes && nextIndex < count && !closed.isDone() && !failing;
+                nextIndex++) {
+            var kv = keyValueAt(nextIndex);
+            batchBytes += kv.repeatedFieldBytes();
+            batch.add(kv);
         }
-        given.addAndGet(piece.stream().mapToLong(KeyValue::listedBytes).sum());
-        handing.execute(() -> callback.done(piece));
+        producedBytes.addAndGet(
+                batch.stream().mapToLong(KeyValue::repeatedFieldBytes).sum());
+        callbackExecutor.execute(() -> callback.onSuccess(batch));
     }
 
     @Override
-    public void all(Callback<List<KeyValue>> callback) {
-        callback.done(IntStream.range(0, number).mapToObj(this::at).toList());
+    public void readAll(Callback<List<KeyValue>> callback) {
+        callback.onSuccess(IntStream.range(0, count).mapToObj(this::keyValueAt).toList());
     }
 
     @Override

@@ -1,6 +1,6 @@
 package dev.cetera.http2;
 
-import static dev.cetera.http2.FrameClient.calling;
+import static dev.cetera.http2.FrameClient.callHeaders;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
 import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
@@ -16,7 +16,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.http2.FrameClient.Frame;
 import dev.cetera.listener.TestServer;
 import dev.cetera.net.ListenOptions;
-import dev.cetera.net.ListenOptions.Serves;
+import dev.cetera.net.ListenOptions.ServedProtocols;
 import io.netty.handler.codec.http2.Http2Error;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -54,32 +54,32 @@ final class ClientQuirksTest {
     }
 
     private String put(int stream) throws Exception {
-        client.call(stream, calling("KV/Put"), PUT);
-        return status(client.answer(stream));
+        client.call(stream, callHeaders("KV/Put"), PUT);
+        return status(client.readResponse(stream));
     }
 
     /// C-core sends these for a call that is cancelled before its headers have left.
     @Test
     void resetsAndWindowUpdatesOfIdleStreamsAreIgnored() throws Exception {
-        client.frame(RST_STREAM, 1, CANCEL);
+        client.sendFrame(RST_STREAM, 1, CANCEL);
         assertThat(put(3)).isEqualTo("0");
-        client.frame(RST_STREAM, 9, CANCEL);
-        client.frame(RST_STREAM, 2, CANCEL);
-        client.frame(WINDOW_UPDATE, 11, 100);
+        client.sendFrame(RST_STREAM, 9, CANCEL);
+        client.sendFrame(RST_STREAM, 2, CANCEL);
+        client.sendFrame(WINDOW_UPDATE, 11, 100);
         assertThat(put(5)).as("a lower stream can still be opened").isEqualTo("0");
     }
 
     private void ping(int times) throws Exception {
         for (int i = 0; i < times; i++) {
-            assertThat(client.untilPinged()).extracting(Frame::type).doesNotContain(GO_AWAY);
+            assertThat(client.readUntilPingAck()).extracting(Frame::type).doesNotContain(GO_AWAY);
         }
     }
 
-    private void assertNextPingIsOneTooMany() throws Exception {
-        client.frame(PING, 0, 0, new byte[8]);
-        var frame = client.next();
+    private void assertNextPingGetsGoAway() throws Exception {
+        client.sendFrame(PING, 0, 0, new byte[8]);
+        var frame = client.readFrame();
         while (frame.type() != GO_AWAY) {
-            frame = client.next();
+            frame = client.readFrame();
         }
         assertThat(ByteBuffer.wrap(frame.payload()).getInt(4)).isEqualTo(Http2Error.ENHANCE_YOUR_CALM.code());
         assertThat(new String(frame.payload(), US_ASCII)).endsWith("too_many_pings");
@@ -88,12 +88,12 @@ final class ClientQuirksTest {
     /// On an open stream two pings after a response are free, and two strikes are tolerated.
     @Test
     void dataOnAnOpenStreamResetsPingStrikes() throws Exception {
-        var renewal =
-                FrameClient.data(LeaseKeepAliveRequest.newBuilder().setID(1).build());
-        client.headers(1, calling("Lease/LeaseKeepAlive"), 0);
+        var renewal = FrameClient.withGrpcPrefix(
+                LeaseKeepAliveRequest.newBuilder().setID(1).build());
+        client.sendHeaders(1, callHeaders("Lease/LeaseKeepAlive"), 0);
         for (int round = 0; round < 4; round++) {
-            client.frame(DATA, 0, 1, renewal);
-            while (client.next().type() != DATA) {}
+            client.sendFrame(DATA, 0, 1, renewal);
+            while (client.readFrame().type() != DATA) {}
             ping(4);
         }
     }
@@ -104,59 +104,59 @@ final class ClientQuirksTest {
             assertThat(put(stream)).isEqualTo("0");
             ping(3);
         }
-        assertNextPingIsOneTooMany();
+        assertNextPingGetsGoAway();
     }
 
     @Test
     void anExpiredCallIsNotExecuted() throws Exception {
-        var data = FrameClient.data(PUT);
-        client.call(1, calling("KV/Put").add("grpc-timeout", "0m"), PUT);
-        assertThat(status(client.answer(1))).isEqualTo("4");
-        client.call(3, calling("KV/Put").add("grpc-timeout", "1n"), PUT);
-        assertThat(status(client.answer(3))).isEqualTo("4");
-        client.headers(5, calling("KV/Put").add("grpc-timeout", "1n"), 0);
-        client.frame(DATA, 0, 5, data);
-        client.frame(DATA, END_STREAM, 5, new byte[0]);
-        assertThat(status(client.answer(5))).isEqualTo("4");
-        client.call(7, calling("Auth/AuthEnable").add("grpc-timeout", "0S"), PUT);
-        assertThat(status(client.answer(7))).isEqualTo("4");
-        client.call(9, calling("KV/Put").add("grpc-timeout", "1n").add("grpc-encoding", "gzip"), PUT);
-        assertThat(status(client.answer(9))).isEqualTo("4");
+        var data = FrameClient.withGrpcPrefix(PUT);
+        client.call(1, callHeaders("KV/Put").add("grpc-timeout", "0m"), PUT);
+        assertThat(status(client.readResponse(1))).isEqualTo("4");
+        client.call(3, callHeaders("KV/Put").add("grpc-timeout", "1n"), PUT);
+        assertThat(status(client.readResponse(3))).isEqualTo("4");
+        client.sendHeaders(5, callHeaders("KV/Put").add("grpc-timeout", "1n"), 0);
+        client.sendFrame(DATA, 0, 5, data);
+        client.sendFrame(DATA, END_STREAM, 5, new byte[0]);
+        assertThat(status(client.readResponse(5))).isEqualTo("4");
+        client.call(7, callHeaders("Auth/AuthEnable").add("grpc-timeout", "0S"), PUT);
+        assertThat(status(client.readResponse(7))).isEqualTo("4");
+        client.call(9, callHeaders("KV/Put").add("grpc-timeout", "1n").add("grpc-encoding", "gzip"), PUT);
+        assertThat(status(client.readResponse(9))).isEqualTo("4");
         assertThat(put(11)).isEqualTo("0");
-        assertThat(server.node.seen).containsExactly(PUT);
+        assertThat(server.node.requests).containsExactly(PUT);
     }
 
-    private static byte[] gzip(byte[] plain) throws IOException {
-        var packed = new ByteArrayOutputStream();
-        try (var out = new GZIPOutputStream(packed)) {
-            out.write(plain);
+    private static byte[] gzip(byte[] uncompressed) throws IOException {
+        var gzipped = new ByteArrayOutputStream();
+        try (var out = new GZIPOutputStream(gzipped)) {
+            out.write(uncompressed);
         }
-        return packed.toByteArray();
+        return gzipped.toByteArray();
     }
 
-    private List<Frame> compressed(int stream, String method, byte[] packed) throws Exception {
-        client.headers(stream, calling(method).add("grpc-encoding", "gzip"), 0);
-        var data = ByteBuffer.allocate(5 + packed.length).put((byte) 1).putInt(packed.length);
-        client.frame(DATA, END_STREAM, stream, data.put(packed).array());
-        return client.answer(stream);
+    private List<Frame> callCompressed(int stream, String method, byte[] gzipped) throws Exception {
+        client.sendHeaders(stream, callHeaders(method).add("grpc-encoding", "gzip"), 0);
+        var data = ByteBuffer.allocate(5 + gzipped.length).put((byte) 1).putInt(gzipped.length);
+        client.sendFrame(DATA, END_STREAM, stream, data.put(gzipped).array());
+        return client.readResponse(stream);
     }
 
     @Test
     void gzipRequestsAreServed() throws Exception {
-        assertThat(status(compressed(1, "KV/Put", gzip(PUT.toByteArray())))).isEqualTo("0");
-        assertThat(server.node.seen).containsExactly(PUT);
+        assertThat(status(callCompressed(1, "KV/Put", gzip(PUT.toByteArray())))).isEqualTo("0");
+        assertThat(server.node.requests).containsExactly(PUT);
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(1).build();
-        var renewed = compressed(3, "Lease/LeaseKeepAlive", gzip(renewal.toByteArray()));
-        assertThat(renewed).extracting(Frame::type).contains(DATA);
-        assertThat(status(renewed)).isEqualTo("0");
+        var response = callCompressed(3, "Lease/LeaseKeepAlive", gzip(renewal.toByteArray()));
+        assertThat(response).extracting(Frame::type).contains(DATA);
+        assertThat(status(response)).isEqualTo("0");
     }
 
     @Test
-    void theSizeLimitAppliesAfterDecompression() throws Exception {
+    void requestSizeLimitAppliesAfterDecompression() throws Exception {
         var bomb = gzip(new byte[10 << 20]);
         int stream = -1;
         for (var method : List.of("KV/Put", "Auth/UserAdd", "Lease/LeaseKeepAlive")) {
-            var response = compressed(stream += 2, method, bomb);
+            var response = callCompressed(stream += 2, method, bomb);
             assertThat(status(response)).as(method).isEqualTo("8");
             assertThat(response.getLast().headers().get("grpc-message"))
                     .asString()
@@ -166,41 +166,41 @@ final class ClientQuirksTest {
 
     @Test
     void damagedGzipFailsOnlyItsCall() throws Exception {
-        var packed = gzip(PUT.toByteArray());
-        assertThat(status(compressed(1, "KV/Put", PUT.toByteArray()))).isEqualTo("13");
-        assertThat(status(compressed(3, "KV/Put", Arrays.copyOf(packed, packed.length - 3))))
+        var gzipped = gzip(PUT.toByteArray());
+        assertThat(status(callCompressed(1, "KV/Put", PUT.toByteArray()))).isEqualTo("13");
+        assertThat(status(callCompressed(3, "KV/Put", Arrays.copyOf(gzipped, gzipped.length - 3))))
                 .isEqualTo("13");
-        assertThat(server.node.seen).isEmpty();
+        assertThat(server.node.requests).isEmpty();
         assertThat(put(5)).isEqualTo("0");
     }
 
     /// A client may open its first streams before it has read the server's settings.
     @Test
-    void aStreamBeyondTheLimitIsRefusedAndTheConnectionStays() throws Exception {
-        try (var limited = new TestServer(new ListenOptions(Serves.BOTH, false, 1));
-                var eager = new FrameClient(limited.address())) {
-            eager.headers(1, calling("KV/Put"), 0);
-            eager.call(3, calling("KV/Put"), PUT);
-            eager.frame(RST_STREAM, 3, CANCEL);
-            var refusal = eager.answer(3).getLast();
-            assertThat(refusal.type()).isEqualTo(RST_STREAM);
-            assertThat(ByteBuffer.wrap(refusal.payload()).getInt()).isEqualTo(Http2Error.REFUSED_STREAM.code());
-            eager.frame(DATA, END_STREAM, 1, FrameClient.data(PUT));
-            assertThat(status(eager.answer(1))).isEqualTo("0");
+    void streamBeyondTheLimitIsRefusedAndTheConnectionStaysOpen() throws Exception {
+        try (var limitedServer = new TestServer(new ListenOptions(ServedProtocols.BOTH, false, 1));
+                var eagerClient = new FrameClient(limitedServer.address())) {
+            eagerClient.sendHeaders(1, callHeaders("KV/Put"), 0);
+            eagerClient.call(3, callHeaders("KV/Put"), PUT);
+            eagerClient.sendFrame(RST_STREAM, 3, CANCEL);
+            var reset = eagerClient.readResponse(3).getLast();
+            assertThat(reset.type()).isEqualTo(RST_STREAM);
+            assertThat(ByteBuffer.wrap(reset.payload()).getInt()).isEqualTo(Http2Error.REFUSED_STREAM.code());
+            eagerClient.sendFrame(DATA, END_STREAM, 1, FrameClient.withGrpcPrefix(PUT));
+            assertThat(status(eagerClient.readResponse(1))).isEqualTo("0");
         }
     }
 
     @Test
     void emptyDataFramesBetweenMessagesAreIgnored() throws Exception {
-        var renewal =
-                FrameClient.data(LeaseKeepAliveRequest.newBuilder().setID(1).build());
-        client.headers(1, calling("Lease/LeaseKeepAlive"), 0);
+        var renewal = FrameClient.withGrpcPrefix(
+                LeaseKeepAliveRequest.newBuilder().setID(1).build());
+        client.sendHeaders(1, callHeaders("Lease/LeaseKeepAlive"), 0);
         for (int i = 0; i < 3; i++) {
-            client.frame(DATA, 0, 1, new byte[0]);
-            client.frame(DATA, 0, 1, new byte[0]);
-            client.frame(DATA, 0, 1, renewal);
+            client.sendFrame(DATA, 0, 1, new byte[0]);
+            client.sendFrame(DATA, 0, 1, new byte[0]);
+            client.sendFrame(DATA, 0, 1, renewal);
         }
-        client.frame(DATA, END_STREAM, 1, new byte[0]);
-        assertThat(status(client.answer(1))).isEqualTo("0");
+        client.sendFrame(DATA, END_STREAM, 1, new byte[0]);
+        assertThat(status(client.readResponse(1))).isEqualTo("0");
     }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.http2;
 
-import static dev.cetera.http2.FrameClient.calling;
+import static dev.cetera.http2.FrameClient.callHeaders;
 import static dev.cetera.testkit.Await.await;
 import static io.netty.handler.codec.http2.Http2Flags.END_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 
 /// The frames that a client sees of calls that bypass grpc-java.
 final class DirectCallsTest {
-    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ByteString KEY = ByteString.copyFromUtf8("a");
     private static final PutRequest PUT = PutRequest.newBuilder()
             .setKey(KEY)
@@ -59,193 +59,195 @@ final class DirectCallsTest {
         server.close();
     }
 
-    private static String status(List<Frame> answer) {
-        return String.valueOf(answer.getLast().headers().get("grpc-status"));
+    private static String status(List<Frame> response) {
+        return String.valueOf(response.getLast().headers().get("grpc-status"));
     }
 
     /// Only grpc-java sends `grpc-encoding` in its responses.
-    private static boolean isFromGrpc(List<Frame> answer) {
-        return answer.getFirst().headers().contains("grpc-encoding");
+    private static boolean isFromGrpcJava(List<Frame> response) {
+        return response.getFirst().headers().contains("grpc-encoding");
     }
 
     private static byte[] data(List<Frame> frames) {
-        var all = new ByteArrayOutputStream();
-        frames.stream().filter(frame -> frame.type() == DATA).forEach(frame -> all.writeBytes(frame.payload()));
-        return all.toByteArray();
+        var out = new ByteArrayOutputStream();
+        frames.stream().filter(frame -> frame.type() == DATA).forEach(frame -> out.writeBytes(frame.payload()));
+        return out.toByteArray();
     }
 
-    private static byte[] message(List<Frame> answer) {
-        var data = data(answer);
+    private static byte[] message(List<Frame> response) {
+        var data = data(response);
         assertThat(ByteBuffer.wrap(data).getInt(1)).isEqualTo(data.length - 5);
         return Arrays.copyOfRange(data, 5, data.length);
     }
 
     private List<Frame> put(int stream) throws Exception {
-        client.call(stream, calling("KV/Put"), PUT);
-        return client.answer(stream);
+        client.call(stream, callHeaders("KV/Put"), PUT);
+        return client.readResponse(stream);
     }
 
     private void awaitAllEnded() {
-        await("nothing is under way", LONG, () -> server.services.unaryInFlight() == 0 && server.unsent() == 0);
+        await("nothing is under way", TIMEOUT, () -> server.services.unaryInFlight() == 0 && server.unsentBytes() == 0);
     }
 
     @Test
-    void anAnswerIsHeadersOneMessageAndTheStatus() throws Exception {
-        var answer = put(1);
-        assertThat(answer).extracting(Frame::type).containsExactly(HEADERS, DATA, HEADERS);
-        assertThat(isFromGrpc(answer)).isFalse();
-        assertThat(answer.getFirst().headers().status()).hasToString("200");
-        assertThat(answer.getFirst().headers().get("content-type")).hasToString("application/grpc");
-        assertThat(PutResponse.parseFrom(message(answer)).getHeader().getRevision())
+    void responseIsHeadersOneMessageAndTrailers() throws Exception {
+        var response = put(1);
+        assertThat(response).extracting(Frame::type).containsExactly(HEADERS, DATA, HEADERS);
+        assertThat(isFromGrpcJava(response)).isFalse();
+        assertThat(response.getFirst().headers().status()).hasToString("200");
+        assertThat(response.getFirst().headers().get("content-type")).hasToString("application/grpc");
+        assertThat(PutResponse.parseFrom(message(response)).getHeader().getRevision())
                 .isEqualTo(2);
-        assertThat(status(answer)).isEqualTo("0");
-        assertThat(answer.getLast().headers().get("grpc-message")).isEmpty();
+        assertThat(status(response)).isEqualTo("0");
+        assertThat(response.getLast().headers().get("grpc-message")).isEmpty();
         assertThat(server.metrics.server.clientReceivedBytes.value()).isEqualTo(PUT.getSerializedSize());
-        assertThat(server.metrics.server.clientSentBytes.value()).isEqualTo(message(answer).length);
+        assertThat(server.metrics.server.clientSentBytes.value()).isEqualTo(message(response).length);
     }
 
     @Test
-    void aRefusalIsOneFrame() throws Exception {
-        server.node.leader = false;
-        client.call(1, calling("KV/Put").add("hasleader", "true"), PUT);
-        var answer = client.untilEnded(1);
-        assertThat(answer).hasSize(1);
-        assertThat(answer.getFirst().headers().status()).hasToString("200");
-        assertThat(status(answer)).isEqualTo("14");
-        assertThat(answer.getFirst().headers().get("grpc-message"))
+    void errorIsATrailersOnlyResponse() throws Exception {
+        server.node.hasLeader = false;
+        client.call(1, callHeaders("KV/Put").add("hasleader", "true"), PUT);
+        var response = client.readUntilStreamsEnd(1);
+        assertThat(response).hasSize(1);
+        assertThat(response.getFirst().headers().status()).hasToString("200");
+        assertThat(status(response)).isEqualTo("14");
+        assertThat(response.getFirst().headers().get("grpc-message"))
                 .hasToString(Refusal.NO_LEADER.status().getDescription());
-        assertThat(server.node.seen).isEmpty();
+        assertThat(server.node.requests).isEmpty();
     }
 
     @Test
-    void aRequestInSeveralFramesIsLeftToGrpc() throws Exception {
-        var data = FrameClient.data(PUT);
-        client.headers(1, calling("KV/Put"), 0);
-        client.frame(DATA, 0, 1, Arrays.copyOf(data, 100));
-        client.frame(DATA, END_STREAM, 1, Arrays.copyOfRange(data, 100, data.length));
-        var cut = client.answer(1);
-        client.headers(3, calling("KV/Put"), 0);
-        client.frame(DATA, 0, 3, data);
-        client.frame(DATA, END_STREAM, 3, new byte[0]);
-        var endedLater = client.answer(3);
-        assertThat(List.of(cut, endedLater))
-                .allMatch(DirectCallsTest::isFromGrpc)
-                .allMatch(answer -> status(answer).equals("0"));
-        assertThat(server.node.seen).containsExactly(PUT, PUT);
+    void requestInSeveralFramesFallsBackToGrpcJava() throws Exception {
+        var data = FrameClient.withGrpcPrefix(PUT);
+        client.sendHeaders(1, callHeaders("KV/Put"), 0);
+        client.sendFrame(DATA, 0, 1, Arrays.copyOf(data, 100));
+        client.sendFrame(DATA, END_STREAM, 1, Arrays.copyOfRange(data, 100, data.length));
+        var splitResponse = client.readResponse(1);
+        client.sendHeaders(3, callHeaders("KV/Put"), 0);
+        client.sendFrame(DATA, 0, 3, data);
+        client.sendFrame(DATA, END_STREAM, 3, new byte[0]);
+        var lateEndResponse = client.readResponse(3);
+        assertThat(List.of(splitResponse, lateEndResponse))
+                .allMatch(DirectCallsTest::isFromGrpcJava)
+                .allMatch(response -> status(response).equals("0"));
+        assertThat(server.node.requests).containsExactly(PUT, PUT);
     }
 
     @Test
-    void grpcIsToldWhatCountsOfTheHeaders() throws Exception {
-        server.node.leader = false;
-        client.headers(1, calling("KV/Put").add("hasleader", "true"), 0);
-        client.frame(DATA, 0, 1, new byte[1]);
-        assertThat(status(client.untilEnded(1))).isEqualTo("14");
+    void fallbackToGrpcJavaKeepsTheMetadata() throws Exception {
+        server.node.hasLeader = false;
+        client.sendHeaders(1, callHeaders("KV/Put").add("hasleader", "true"), 0);
+        client.sendFrame(DATA, 0, 1, new byte[1]);
+        assertThat(status(client.readUntilStreamsEnd(1))).isEqualTo("14");
     }
 
     @Test
-    void grpcIsToldTheDeadline() throws Exception {
-        client.headers(1, calling("KV/Put").add("grpc-timeout", "300m"), 0);
-        client.frame(DATA, 0, 1, new byte[1]);
-        assertThat(client.untilEnded(1)).extracting(Frame::type).containsExactly(RST_STREAM);
+    void fallbackToGrpcJavaKeepsTheDeadline() throws Exception {
+        client.sendHeaders(1, callHeaders("KV/Put").add("grpc-timeout", "300m"), 0);
+        client.sendFrame(DATA, 0, 1, new byte[1]);
+        assertThat(client.readUntilStreamsEnd(1)).extracting(Frame::type).containsExactly(RST_STREAM);
         awaitAllEnded();
     }
 
     /// The tail of a message may look like a complete one.
     @Test
-    void theEndOfAnotherRequestIsNoRequest() throws Exception {
-        var inner = FrameClient.data(PutRequest.newBuilder().setKey(KEY).build());
+    void finalFrameOfASplitRequestIsNotParsedOnItsOwn() throws Exception {
+        var inner =
+                FrameClient.withGrpcPrefix(PutRequest.newBuilder().setKey(KEY).build());
         var outer = PUT.toBuilder().setValue(ByteString.copyFrom(inner)).build();
-        var data = FrameClient.data(outer);
-        client.headers(1, calling("KV/Put"), 0);
-        client.frame(DATA, 0, 1, Arrays.copyOf(data, data.length - inner.length));
-        client.frame(DATA, END_STREAM, 1, inner);
-        assertThat(status(client.untilEnded(1))).isEqualTo("0");
-        assertThat(server.node.seen).containsExactly(outer);
+        var data = FrameClient.withGrpcPrefix(outer);
+        client.sendHeaders(1, callHeaders("KV/Put"), 0);
+        client.sendFrame(DATA, 0, 1, Arrays.copyOf(data, data.length - inner.length));
+        client.sendFrame(DATA, END_STREAM, 1, inner);
+        assertThat(status(client.readUntilStreamsEnd(1))).isEqualTo("0");
+        assertThat(server.node.requests).containsExactly(outer);
     }
 
     @Test
-    void whatIsNotOneRequestIsRefused() throws Exception {
-        var data = FrameClient.data(PUT);
-        client.headers(1, calling("KV/Put"), 0);
-        client.frame(
+    void unaryCallWithoutExactlyOnePostedMessageIsRejected() throws Exception {
+        var data = FrameClient.withGrpcPrefix(PUT);
+        client.sendHeaders(1, callHeaders("KV/Put"), 0);
+        client.sendFrame(
                 DATA,
                 END_STREAM,
                 1,
                 ByteBuffer.allocate(2 * data.length).put(data).put(data).array());
-        assertThat(status(client.answer(1))).isNotEqualTo("0");
-        client.headers(3, calling("KV/Put"), END_STREAM);
-        assertThat(status(client.answer(3))).isEqualTo("13");
-        client.headers(5, calling("KV/Put"), 0);
-        client.headers(5, new DefaultHttp2Headers(), END_STREAM);
-        assertThat(status(client.answer(5))).isNotEqualTo("0");
-        client.call(7, calling("KV/Put").method("GET"), PUT);
-        assertThat(client.answer(7).getFirst().headers().status()).hasToString("405");
-        assertThat(server.node.seen).isEmpty();
+        assertThat(status(client.readResponse(1))).isNotEqualTo("0");
+        client.sendHeaders(3, callHeaders("KV/Put"), END_STREAM);
+        assertThat(status(client.readResponse(3))).isEqualTo("13");
+        client.sendHeaders(5, callHeaders("KV/Put"), 0);
+        client.sendHeaders(5, new DefaultHttp2Headers(), END_STREAM);
+        assertThat(status(client.readResponse(5))).isNotEqualTo("0");
+        client.call(7, callHeaders("KV/Put").method("GET"), PUT);
+        assertThat(client.readResponse(7).getFirst().headers().status()).hasToString("405");
+        assertThat(server.node.requests).isEmpty();
     }
 
     @Test
-    void callsMayBeginBeforeOthersHaveTheirRequests() throws Exception {
-        client.headers(1, calling("KV/Range"), 0);
+    void callAwaitingItsMessageDoesNotBlockLaterCalls() throws Exception {
+        client.sendHeaders(1, callHeaders("KV/Range"), 0);
         assertThat(status(put(3))).isEqualTo("0");
-        client.frame(DATA, END_STREAM, 1, FrameClient.data(GET));
-        assertThat(RangeResponse.parseFrom(message(client.untilEnded(1))).getCount())
+        client.sendFrame(DATA, END_STREAM, 1, FrameClient.withGrpcPrefix(GET));
+        assertThat(RangeResponse.parseFrom(message(client.readUntilStreamsEnd(1)))
+                        .getCount())
                 .isEqualTo(1);
     }
 
     @Test
-    void noMoreIsSentThanTheConnectionHasRoomFor() throws Exception {
-        int used = data(put(1)).length;
+    void responsesRespectTheConnectionWindow() throws Exception {
+        int usedBytes = data(put(1)).length;
         var frames = new ArrayList<Frame>();
         int calls = 100;
         for (int i = 1; i <= calls; i++) {
-            client.call(1 + 2 * i, calling("KV/Range"), GET);
+            client.call(1 + 2 * i, callHeaders("KV/Range"), GET);
         }
-        while (used + data(frames).length < Http2CodecUtil.DEFAULT_WINDOW_SIZE) {
-            frames.add(client.next());
+        while (usedBytes + data(frames).length < Http2CodecUtil.DEFAULT_WINDOW_SIZE) {
+            frames.add(client.readFrame());
         }
-        await("all are answered", LONG, () -> server.services.unaryInFlight() == 0);
-        frames.addAll(client.untilPinged());
-        assertThat(used + data(frames).length).isEqualTo(Http2CodecUtil.DEFAULT_WINDOW_SIZE);
+        await("all are answered", TIMEOUT, () -> server.services.unaryInFlight() == 0);
+        frames.addAll(client.readUntilPingAck());
+        assertThat(usedBytes + data(frames).length).isEqualTo(Http2CodecUtil.DEFAULT_WINDOW_SIZE);
 
-        client.frame(WINDOW_UPDATE, 0, 1 << 20);
-        frames.addAll(client.untilEnded(
-                calls - (int) frames.stream().filter(Frame::ends).count()));
+        client.sendFrame(WINDOW_UPDATE, 0, 1 << 20);
+        frames.addAll(client.readUntilStreamsEnd(
+                calls - (int) frames.stream().filter(Frame::endsStream).count()));
         for (int i = 1; i <= calls; i++) {
             int stream = 1 + 2 * i;
-            var answer =
+            var response =
                     frames.stream().filter(frame -> frame.stream() == stream).toList();
-            assertThat(RangeResponse.parseFrom(message(answer)).getKvs(0).getValue())
+            assertThat(RangeResponse.parseFrom(message(response)).getKvs(0).getValue())
                     .isEqualTo(PUT.getValue());
-            assertThat(status(answer)).isEqualTo("0");
+            assertThat(status(response)).isEqualTo("0");
         }
         awaitAllEnded();
     }
 
     @Test
-    void noMoreIsSentThanAStreamHasRoomFor() throws Exception {
-        client.setting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, 3);
-        client.call(1, calling("KV/Put"), PUT);
+    void responseRespectsTheStreamWindow() throws Exception {
+        client.sendSetting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, 3);
+        client.call(1, callHeaders("KV/Put"), PUT);
         var frames = new ArrayList<Frame>();
         while (data(frames).length == 0) {
-            frames.add(client.next());
+            frames.add(client.readFrame());
         }
         assertThat(data(frames)).hasSize(3);
-        client.frame(WINDOW_UPDATE, 1, 1000);
-        frames.addAll(client.untilEnded(1));
+        client.sendFrame(WINDOW_UPDATE, 1, 1000);
+        frames.addAll(client.readUntilStreamsEnd(1));
         assertThat(PutResponse.parseFrom(message(frames)).hasHeader()).isTrue();
     }
 
     /// The requests together exceed the connection window.
     @Test
-    void aClientIsGivenRoomAgainForWhatItHasSent() throws Exception {
+    void requestBytesAreReturnedToTheConnectionWindow() throws Exception {
         long window = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
-        int size = FrameClient.data(PUT).length;
-        client.frame(WINDOW_UPDATE, 0, 1 << 20);
+        int size = FrameClient.withGrpcPrefix(PUT).length;
+        client.sendFrame(WINDOW_UPDATE, 0, 1 << 20);
         for (int stream = 1; stream < 4000; stream += 2) {
             assertThat(window).isGreaterThanOrEqualTo(size);
             window -= size;
-            client.call(stream, calling("KV/Put"), PUT);
-            for (var frame = client.next(); !frame.ends(); frame = client.next()) {
+            client.call(stream, callHeaders("KV/Put"), PUT);
+            for (var frame = client.readFrame(); !frame.endsStream(); frame = client.readFrame()) {
                 if (frame.type() == WINDOW_UPDATE && frame.stream() == 0) {
                     window += ByteBuffer.wrap(frame.payload()).getInt();
                 }
@@ -254,44 +256,44 @@ final class DirectCallsTest {
     }
 
     @Test
-    void headersAreCompressedByOneTableWhoeverSendsThem() throws Exception {
+    void fastPathAndGrpcJavaShareOneHpackTable() throws Exception {
         int stream = -1;
         for (int tableBytes : new int[] {4096, 0, 70, 120}) {
-            client.setting(Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE, tableBytes);
+            client.sendSetting(Http2CodecUtil.SETTINGS_HEADER_TABLE_SIZE, tableBytes);
             for (int i = 0; i < 3; i++) {
-                var answer = put(stream += 2);
-                assertThat(answer.getFirst().headers().get("content-type")).hasToString("application/grpc");
-                assertThat(status(answer)).isEqualTo("0");
-                client.call(stream += 2, calling("KV/Nothing"), PUT);
-                assertThat(status(client.answer(stream))).isEqualTo("12");
+                var response = put(stream += 2);
+                assertThat(response.getFirst().headers().get("content-type")).hasToString("application/grpc");
+                assertThat(status(response)).isEqualTo("0");
+                client.call(stream += 2, callHeaders("KV/Nothing"), PUT);
+                assertThat(status(client.readResponse(stream))).isEqualTo("12");
             }
         }
     }
 
     @Test
-    void aCallThatIsGivenUpIsOver() throws Exception {
-        server.node.silent = true;
-        client.call(1, calling("KV/Put"), PUT);
-        client.call(3, calling("KV/Put"), PUT);
-        var _ = client.untilPinged();
+    void resetOrDisconnectEndsTheCall() throws Exception {
+        server.node.unresponsive = true;
+        client.call(1, callHeaders("KV/Put"), PUT);
+        client.call(3, callHeaders("KV/Put"), PUT);
+        var _ = client.readUntilPingAck();
         assertThat(server.services.unaryInFlight()).isEqualTo(2);
-        client.frame(RST_STREAM, 1, (int) Http2Error.CANCEL.code());
-        var _ = client.untilPinged();
+        client.sendFrame(RST_STREAM, 1, (int) Http2Error.CANCEL.code());
+        var _ = client.readUntilPingAck();
         assertThat(server.services.unaryInFlight()).isEqualTo(1);
         client.close();
         awaitAllEnded();
     }
 
     @Test
-    void callsEndByTheirDeadlinesWithOrWithoutARequest() throws Exception {
-        server.node.silent = true;
-        client.call(1, calling("KV/Put").add("grpc-timeout", "1H"), PUT);
-        client.call(3, calling("KV/Put").add("grpc-timeout", "400m"), PUT);
-        client.headers(5, calling("KV/Put").add("grpc-timeout", "1000u"), 0);
-        var frames = client.untilEnded(2);
+    void deadlineResetsACallWithOrWithoutItsMessage() throws Exception {
+        server.node.unresponsive = true;
+        client.call(1, callHeaders("KV/Put").add("grpc-timeout", "1H"), PUT);
+        client.call(3, callHeaders("KV/Put").add("grpc-timeout", "400m"), PUT);
+        client.sendHeaders(5, callHeaders("KV/Put").add("grpc-timeout", "1000u"), 0);
+        var frames = client.readUntilStreamsEnd(2);
         assertThat(frames).extracting(Frame::type).containsOnly(RST_STREAM);
         assertThat(frames).extracting(Frame::stream).containsExactlyInAnyOrder(3, 5);
-        await("one is left", LONG, () -> server.services.unaryInFlight() == 1);
+        await("one is left", TIMEOUT, () -> server.services.unaryInFlight() == 1);
         assertThat(server.metrics.registry().text())
                 .contains("grpc_server_handled_total{grpc_code=\"DeadlineExceeded\",grpc_method=\"Put\","
                         + "grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"} 1\n");
@@ -299,55 +301,58 @@ final class DirectCallsTest {
 
     /// Streams are claimed, passed to grpc-java, completed, blocked and reset in any order.
     @Test
-    void whateverAClientSendsNothingIsLeftWhenItHasGone() throws Exception {
+    void randomFrameSequencesLeakNoCallsAfterDisconnect() throws Exception {
         var _ = put(1);
         Seeds.forEach(100, seed -> {
             var random = new Random(seed);
-            try (var wild = new FrameClient(server.address())) {
-                int newest = -1;
+            try (var randomClient = new FrameClient(server.address())) {
+                int newestStream = -1;
                 for (int i = 0; i < 300; i++) {
-                    if (newest < 0 || random.nextInt(3) == 0) {
-                        begin(wild, newest += 2, random);
+                    if (newestStream < 0 || random.nextInt(3) == 0) {
+                        openRandomStream(randomClient, newestStream += 2, random);
                     } else {
-                        goOn(wild, Math.max(1, newest - 2 * random.nextInt(3)), random);
+                        sendRandomFrame(randomClient, Math.max(1, newestStream - 2 * random.nextInt(3)), random);
                     }
                 }
-                assertThat(wild.untilPinged()).extracting(Frame::type).doesNotContain(GO_AWAY);
+                assertThat(randomClient.readUntilPingAck())
+                        .extracting(Frame::type)
+                        .doesNotContain(GO_AWAY);
             }
             awaitAllEnded();
         });
         assertThat(status(put(3))).isEqualTo("0");
     }
 
-    private static void begin(FrameClient wild, int stream, Random random) throws Exception {
-        var headers = calling(random.nextBoolean() ? "KV/Range" : "KV/Put");
+    private static void openRandomStream(FrameClient randomClient, int stream, Random random) throws Exception {
+        var headers = callHeaders(random.nextBoolean() ? "KV/Range" : "KV/Put");
         if (random.nextInt(4) == 0) {
             headers.add("token", "alice");
         }
         if (random.nextInt(4) == 0) {
             headers.add("grpc-timeout", random.nextInt(100) + "m");
         }
-        wild.headers(stream, headers, 0);
+        randomClient.sendHeaders(stream, headers, 0);
     }
 
-    private static void goOn(FrameClient wild, int stream, Random random) throws Exception {
-        var data = FrameClient.data(GET); // also parses as a put without a value
+    private static void sendRandomFrame(FrameClient randomClient, int stream, Random random) throws Exception {
+        var data = FrameClient.withGrpcPrefix(GET); // also parses as a put without a value
         switch (random.nextInt(10)) {
-            case 0 -> wild.frame(RST_STREAM, stream, (int) Http2Error.CANCEL.code());
-            case 1 -> wild.frame(DATA, 0, stream, random.nextBoolean() ? data : new byte[0]);
-            case 2 -> wild.frame(WINDOW_UPDATE, random.nextBoolean() ? stream : 0, 1 + random.nextInt(2000));
-            case 3 -> wild.setting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, random.nextInt(2000));
-            default -> wild.frame(DATA, END_STREAM, stream, data);
+            case 0 -> randomClient.sendFrame(RST_STREAM, stream, (int) Http2Error.CANCEL.code());
+            case 1 -> randomClient.sendFrame(DATA, 0, stream, random.nextBoolean() ? data : new byte[0]);
+            case 2 ->
+                randomClient.sendFrame(WINDOW_UPDATE, random.nextBoolean() ? stream : 0, 1 + random.nextInt(2000));
+            case 3 -> randomClient.sendSetting(Http2CodecUtil.SETTINGS_INITIAL_WINDOW_SIZE, random.nextInt(2000));
+            default -> randomClient.sendFrame(DATA, END_STREAM, stream, data);
         }
     }
 
     /// Go's clients ping whenever they receive data, to estimate the bandwidth.
     @Test
-    void answersMakeUpForPings() throws Exception {
+    void responsesResetPingStrikes() throws Exception {
         for (int stream = 1; stream < 40; stream += 2) {
             assertThat(status(put(stream))).isEqualTo("0");
             for (int i = 0; i < 3; i++) {
-                assertThat(client.untilPinged()).extracting(Frame::type).doesNotContain(GO_AWAY);
+                assertThat(client.readUntilPingAck()).extracting(Frame::type).doesNotContain(GO_AWAY);
             }
         }
     }

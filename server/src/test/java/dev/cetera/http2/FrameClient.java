@@ -23,11 +23,11 @@ import java.util.List;
 /// A frame-level HTTP/2 client, for sequences that client libraries do not allow. Queued frames are sent in a single
 /// write when it starts reading. Confined to the test's thread.
 final class FrameClient implements AutoCloseable {
-    private static final int PATIENCE_MILLIS = 30_000;
+    private static final int TIMEOUT_MILLIS = 30_000;
 
     /// A received frame. Only a HEADERS frame has `headers`.
     record Frame(byte type, int flags, int stream, byte[] payload, Http2Headers headers) {
-        boolean ends() {
+        boolean endsStream() {
             return type == Http2FrameTypes.RST_STREAM || (stream != 0 && (flags & Http2Flags.END_STREAM) != 0);
         }
     }
@@ -40,14 +40,14 @@ final class FrameClient implements AutoCloseable {
 
     FrameClient(InetSocketAddress server) throws IOException {
         socket = new Socket(server.getAddress(), server.getPort());
-        socket.setSoTimeout(PATIENCE_MILLIS);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
         in = new DataInputStream(socket.getInputStream());
         out.writeBytes(Http2CodecUtil.connectionPrefaceBuf());
-        frame(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
+        sendFrame(Http2FrameTypes.SETTINGS, 0, 0, new byte[0]);
     }
 
     /// Returns the standard request headers of a call.
-    static Http2Headers calling(String method) {
+    static Http2Headers callHeaders(String method) {
         return new DefaultHttp2Headers(false)
                 .method("POST")
                 .scheme("http")
@@ -58,7 +58,7 @@ final class FrameClient implements AutoCloseable {
     }
 
     /// Returns a message with gRPC's length prefix.
-    static byte[] data(MessageLite message) {
+    static byte[] withGrpcPrefix(MessageLite message) {
         return ByteBuffer.allocate(5 + message.getSerializedSize())
                 .put((byte) 0)
                 .putInt(message.getSerializedSize())
@@ -66,7 +66,7 @@ final class FrameClient implements AutoCloseable {
                 .array();
     }
 
-    void frame(byte type, int flags, int stream, byte[] payload) {
+    void sendFrame(byte type, int flags, int stream, byte[] payload) {
         out.writeMedium(payload.length)
                 .writeByte(type)
                 .writeByte(flags)
@@ -75,12 +75,12 @@ final class FrameClient implements AutoCloseable {
     }
 
     /// A frame whose payload is one number.
-    void frame(byte type, int stream, int number) {
-        frame(type, 0, stream, ByteBuffer.allocate(4).putInt(number).array());
+    void sendFrame(byte type, int stream, int number) {
+        sendFrame(type, 0, stream, ByteBuffer.allocate(4).putInt(number).array());
     }
 
-    void setting(char id, int value) throws Http2Exception {
-        frame(
+    void sendSetting(char id, int value) throws Http2Exception {
+        sendFrame(
                 Http2FrameTypes.SETTINGS,
                 0,
                 0,
@@ -90,48 +90,48 @@ final class FrameClient implements AutoCloseable {
         }
     }
 
-    void headers(int stream, Http2Headers headers, int flags) throws Http2Exception {
+    void sendHeaders(int stream, Http2Headers headers, int flags) throws Http2Exception {
         var block = Unpooled.buffer();
         encoder.encodeHeaders(stream, headers, block);
-        frame(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS | flags, stream, ByteBufUtil.getBytes(block));
+        sendFrame(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS | flags, stream, ByteBufUtil.getBytes(block));
     }
 
     /// Queues a unary call as most clients send it: HEADERS, and one final DATA frame.
     void call(int stream, Http2Headers headers, MessageLite request) throws Http2Exception {
-        headers(stream, headers, 0);
-        frame(Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, data(request));
+        sendHeaders(stream, headers, 0);
+        sendFrame(Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, withGrpcPrefix(request));
     }
 
-    Frame next() throws IOException, Http2Exception {
+    Frame readFrame() throws IOException, Http2Exception {
         out.readBytes(socket.getOutputStream(), out.readableBytes());
-        int head = in.readInt();
+        int lengthAndType = in.readInt();
         int flags = in.readUnsignedByte();
         int stream = in.readInt();
-        var payload = in.readNBytes(head >>> 8);
-        var headers = (byte) head == Http2FrameTypes.HEADERS
+        var payload = in.readNBytes(lengthAndType >>> 8);
+        var headers = (byte) lengthAndType == Http2FrameTypes.HEADERS
                 ? decoder.decodeHeaders(stream, Unpooled.wrappedBuffer(payload))
                 : new DefaultHttp2Headers();
-        return new Frame((byte) head, flags, stream, payload, headers);
+        return new Frame((byte) lengthAndType, flags, stream, payload, headers);
     }
 
     /// Reads stream frames until the given number of streams have ended.
-    List<Frame> untilEnded(int streams) throws IOException, Http2Exception {
+    List<Frame> readUntilStreamsEnd(int streams) throws IOException, Http2Exception {
         var frames = new ArrayList<Frame>();
-        for (int ended = 0; ended < streams; ) {
-            var frame = next();
+        for (int endedCount = 0; endedCount < streams; ) {
+            var frame = readFrame();
             if (frame.stream() != 0) {
                 frames.add(frame);
-                ended += frame.ends() ? 1 : 0;
+                endedCount += frame.endsStream() ? 1 : 0;
             }
         }
         return frames;
     }
 
     /// Reads the frames of one stream until it ends, and skips all others.
-    List<Frame> answer(int stream) throws IOException, Http2Exception {
+    List<Frame> readResponse(int stream) throws IOException, Http2Exception {
         var frames = new ArrayList<Frame>();
-        while (frames.isEmpty() || !frames.getLast().ends()) {
-            var frame = next();
+        while (frames.isEmpty() || !frames.getLast().endsStream()) {
+            var frame = readFrame();
             if (frame.stream() == stream) {
                 frames.add(frame);
             }
@@ -140,10 +140,10 @@ final class FrameClient implements AutoCloseable {
     }
 
     /// Sends a ping and returns the frames before its ACK. The server has then read all earlier frames.
-    List<Frame> untilPinged() throws IOException, Http2Exception {
-        frame(Http2FrameTypes.PING, 0, 0, new byte[8]);
+    List<Frame> readUntilPingAck() throws IOException, Http2Exception {
+        sendFrame(Http2FrameTypes.PING, 0, 0, new byte[8]);
         var frames = new ArrayList<Frame>();
-        for (var frame = next(); frame.type() != Http2FrameTypes.PING || frame.flags() == 0; frame = next()) {
+        for (var frame = readFrame(); frame.type() != Http2FrameTypes.PING || frame.flags() == 0; frame = readFrame()) {
             frames.add(frame);
         }
         return frames;

@@ -28,22 +28,23 @@ final class HttpStreamChannelTest {
 
     /// The response no longer counts against a budget after the close, so its memory must be freed.
     @Test
-    void aPageThatIsCutOffIsLetGoThoughItsClientTakesNoWordOfIt() throws Exception {
+    void closeReleasesQueuedDataEvenIfTheResetIsNeverSent() throws Exception {
         var handler = new Http2ConnectionHandlerBuilder()
                 .server(true)
                 .frameListener(new Http2FrameAdapter())
                 .build();
         var channel = new EmbeddedChannel(new StuckSocket(), handler);
-        StreamResetEncoder.takeOver(handler);
+        StreamResetEncoder.install(handler);
         handler.encoder().flowController().initialWindowSize(0);
         var _ = handler.connection().remote().createStream(1, false);
         var session = SSLContext.getDefault().createSSLEngine().getSession();
-        var page = new HttpStreamChannel(channel.pipeline().context(handler), handler, 1, session, List.of());
-        var _ = channel.eventLoop().register(page);
+        var streamChannel = new HttpStreamChannel(channel.pipeline().context(handler), handler, 1, session, List.of());
+        var _ = channel.eventLoop().register(streamChannel);
         var body = Unpooled.wrappedBuffer(new byte[10]);
-        var _ = page.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, body));
+        var _ = streamChannel.writeAndFlush(
+                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, body));
         assertThat(body.refCnt()).isPositive();
-        var _ = page.close();
+        var _ = streamChannel.close();
         assertThat(body.refCnt()).isZero();
     }
 }

@@ -13,34 +13,34 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import org.junit.jupiter.api.Test;
 
 final class IdleStreamFilterTest {
-    private static void frame(ByteBuf out, int type, int stream, int length) {
+    private static void writeFrame(ByteBuf out, int type, int stream, int length) {
         out.writeMedium(length).writeByte(type).writeByte(0).writeInt(stream).writeZero(length);
     }
 
     private static ByteBuf frames(int typeOnIdleStreams) {
         var out = Unpooled.buffer().writeBytes(Http2CodecUtil.connectionPrefaceBuf());
-        frame(out, WINDOW_UPDATE, 0, 4);
-        frame(out, typeOnIdleStreams, 1, 4);
-        frame(out, HEADERS, 3, 20);
-        frame(out, DATA, 3, 0);
-        frame(out, typeOnIdleStreams, 5, 4);
-        frame(out, RST_STREAM, 3, 4);
+        writeFrame(out, WINDOW_UPDATE, 0, 4);
+        writeFrame(out, typeOnIdleStreams, 1, 4);
+        writeFrame(out, HEADERS, 3, 20);
+        writeFrame(out, DATA, 3, 0);
+        writeFrame(out, typeOnIdleStreams, 5, 4);
+        writeFrame(out, RST_STREAM, 3, 4);
         return out;
     }
 
     @Test
-    void onlyTheTypesOfFramesOnIdleStreamsChangeHoweverTheBytesAreSplit() {
-        for (int step = 1; step <= frames(RST_STREAM).readableBytes(); step++) {
+    void onlyIdleStreamFrameTypesAreRewrittenAtAnyReadSize() {
+        for (int readBytes = 1; readBytes <= frames(RST_STREAM).readableBytes(); readBytes++) {
             var channel = new EmbeddedChannel(new IdleStreamFilter());
             for (var in = frames(RST_STREAM); in.isReadable(); ) {
-                channel.writeInbound(in.readRetainedSlice(Math.min(step, in.readableBytes())));
+                channel.writeInbound(in.readRetainedSlice(Math.min(readBytes, in.readableBytes())));
             }
-            var passed = Unpooled.buffer();
+            var forwarded = Unpooled.buffer();
             for (ByteBuf part = channel.readInbound(); part != null; part = channel.readInbound()) {
-                passed.writeBytes(part);
+                forwarded.writeBytes(part);
                 part.release();
             }
-            assertThat(passed).as("reads of %d bytes", step).isEqualTo(frames(0xef));
+            assertThat(forwarded).as("reads of %d bytes", readBytes).isEqualTo(frames(0xef));
         }
     }
 }

@@ -34,15 +34,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RequestAdmissionTest {
     private static final int MIB = 1 << 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final TestServer server;
-    private final MemoryBudget requests;
+    private final MemoryBudget requestBudget;
     private final FrameClient client;
 
     RequestAdmissionTest() throws Exception {
         server = new TestServer(new RpcLimits(4, 2 * MIB));
-        requests = server.memory().requests();
+        requestBudget = server.memory().requests();
         client = new FrameClient(server.address());
     }
 
@@ -62,33 +62,34 @@ class RequestAdmissionTest {
     private Status.Code send(PutRequest request, String compression) {
         try {
             var _ = KVGrpc.newBlockingStub(server.channel())
-                    .withDeadlineAfter(PATIENCE)
+                    .withDeadlineAfter(TIMEOUT)
                     .withCompression(compression)
                     .put(request);
             return Status.Code.OK;
-        } catch (StatusRuntimeException refused) {
-            return refused.getStatus().getCode();
+        } catch (StatusRuntimeException e) {
+            return e.getStatus().getCode();
         }
     }
 
     private void sendStartOfLargePut(int stream) throws Exception {
-        client.headers(stream, FrameClient.calling("KV/Put"), 0);
-        client.frame(Http2FrameTypes.DATA, 0, stream, Arrays.copyOf(FrameClient.data(put(1_000_000)), 1000));
+        client.sendHeaders(stream, FrameClient.callHeaders("KV/Put"), 0);
+        client.sendFrame(
+                Http2FrameTypes.DATA, 0, stream, Arrays.copyOf(FrameClient.withGrpcPrefix(put(1_000_000)), 1000));
     }
 
-    private void expectRefusal(int stream) throws Exception {
-        var trailers = client.answer(stream).getLast().headers();
+    private void expectRejection(int stream) throws Exception {
+        var trailers = client.readResponse(stream).getLast().headers();
         assertThat(trailers.getInt("grpc-status")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED.value());
         assertThat(trailers.get("grpc-message")).hasToString(Refusal.TOO_MANY_REQUESTS.text());
     }
 
     private static void awaitEmpty(MemoryBudget budget) {
-        Await.await("the budget is unused", PATIENCE, () -> budget.usedBytes() == 0);
+        Await.await("the budget is unused", TIMEOUT, () -> budget.usedBytes() == 0);
     }
 
     /// Returns the increments of a stream's window until a ping is acknowledged.
     private List<Integer> windowUpdates(int stream) throws Exception {
-        return client.untilPinged().stream()
+        return client.readUntilPingAck().stream()
                 .filter(frame -> frame.type() == Http2FrameTypes.WINDOW_UPDATE && frame.stream() == stream)
                 .map(frame -> ByteBuffer.wrap(frame.payload()).getInt())
                 .toList();
@@ -96,139 +97,140 @@ class RequestAdmissionTest {
 
     @Test
     void aLargeRequestGetsItsWindowWhenItHasMemory() throws Exception {
-        var release = Budgets.leave(requests, MIB / 2);
+        var release = Budgets.fillAllBut(requestBudget, MIB / 2);
         sendStartOfLargePut(1);
-        client.call(3, FrameClient.calling("KV/Put"), put(10));
-        assertThat(client.untilEnded(1)).allMatch(frame -> frame.stream() == 3);
+        client.call(3, FrameClient.callHeaders("KV/Put"), put(10));
+        assertThat(client.readUntilStreamsEnd(1)).allMatch(frame -> frame.stream() == 3);
         assertThat(windowUpdates(1)).isEmpty();
 
         release.run();
         awaitEmpty(server.memory().waiting());
         assertThat(windowUpdates(1)).singleElement().matches(bytes -> bytes >= 1_000_000);
-        assertThat(requests.refusals()).isZero();
+        assertThat(requestBudget.refusals()).isZero();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {10, 1_000_000})
-    void requestsWaitForTheirTurn(int valueBytes) throws Exception {
-        var release = Budgets.leave(requests, 0);
+    void requestsQueueUntilMemoryIsAvailable(int valueBytes) throws Exception {
+        var release = Budgets.fillAllBut(requestBudget, 0);
         var kv = KVGrpc.newFutureStub(server.channel());
         var puts = Stream.generate(() -> kv.put(put(valueBytes))).limit(40).toList();
-        Await.await("all wait", PATIENCE, () -> server.memory().waiting().usedBytes() > 40 * 3000);
+        Await.await("all wait", TIMEOUT, () -> server.memory().waiting().usedBytes() > 40 * 3000);
         assertThat(puts).noneMatch(Future::isDone);
 
         release.run();
         for (var put : puts) {
-            var _ = put.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            var _ = put.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
-        awaitEmpty(requests);
+        awaitEmpty(requestBudget);
         awaitEmpty(server.memory().waiting());
     }
 
     @Test
     void aRequestWaitsUntilItsDeadlineAndThenCountsAsRefused() throws Exception {
-        var release = Budgets.leave(requests, 0);
-        client.call(1, FrameClient.calling("KV/Put").add("grpc-timeout", "500m"), put(10));
+        var release = Budgets.fillAllBut(requestBudget, 0);
+        client.call(1, FrameClient.callHeaders("KV/Put").add("grpc-timeout", "500m"), put(10));
 
-        assertThat(client.answer(1).getLast().type()).isEqualTo(Http2FrameTypes.RST_STREAM);
-        Await.await("the refusal is counted", PATIENCE, () -> requests.refusals() == 1);
+        assertThat(client.readResponse(1).getLast().type()).isEqualTo(Http2FrameTypes.RST_STREAM);
+        Await.await("the refusal is counted", TIMEOUT, () -> requestBudget.refusals() == 1);
         release.run();
         awaitEmpty(server.memory().waiting());
-        assertThat(requests.usedBytes()).isZero();
+        assertThat(requestBudget.usedBytes()).isZero();
     }
 
     @Test
-    void aRequestThatCannotEvenWaitIsRefusedAtItsFirstFrameAndTheConnectionGoesOn() throws Exception {
-        var release = Budgets.leave(requests, MIB / 2);
-        var _ = Budgets.leave(server.memory().waiting(), 0);
+    void fullWaitingBudgetRejectsAtFirstFrameAndKeepsTheConnection() throws Exception {
+        var release = Budgets.fillAllBut(requestBudget, MIB / 2);
+        var _ = Budgets.fillAllBut(server.memory().waiting(), 0);
         sendStartOfLargePut(1);
-        expectRefusal(1);
+        expectRejection(1);
 
-        client.frame(Http2FrameTypes.DATA, 0, 1, new byte[1000]);
-        client.call(3, FrameClient.calling("KV/Put"), put(10));
-        var frames = client.untilEnded(1);
+        client.sendFrame(Http2FrameTypes.DATA, 0, 1, new byte[1000]);
+        client.call(3, FrameClient.callHeaders("KV/Put"), put(10));
+        var frames = client.readUntilStreamsEnd(1);
         assertThat(frames).allMatch(frame -> frame.stream() == 3);
         assertThat(frames.getLast().headers().getInt("grpc-status")).isZero();
         release.run();
-        awaitEmpty(requests);
+        awaitEmpty(requestBudget);
     }
 
     @Test
-    void aHalfSentRequestGivesWayToAnotherClient() throws Exception {
-        var release = Budgets.leave(requests, requests.limitBytes() / 16 * 5 + 3 * MIB / 2);
+    void stalledPartialRequestIsEvictedForAnotherClient() throws Exception {
+        var release = Budgets.fillAllBut(requestBudget, requestBudget.limitBytes() / 16 * 5 + 3 * MIB / 2);
         sendStartOfLargePut(1);
-        var _ = client.untilPinged();
+        var _ = client.readUntilPingAck();
 
         assertThat(send(put(1_000_000), "identity")).isEqualTo(Status.Code.OK);
-        expectRefusal(1);
+        expectRejection(1);
         release.run();
-        awaitEmpty(requests);
+        awaitEmpty(requestBudget);
     }
 
     @Test
     void aCompressedRequestCountsWithItsDecompressedSize() {
-        var release = Budgets.leave(requests, MIB / 2);
+        var release = Budgets.fillAllBut(requestBudget, MIB / 2);
         assertThat(send(put(1000), "gzip")).isEqualTo(Status.Code.OK);
         assertThat(send(put(1_000_000), "gzip")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         release.run();
         assertThat(send(put(1_000_000), "gzip")).isEqualTo(Status.Code.OK);
-        awaitEmpty(requests);
+        awaitEmpty(requestBudget);
     }
 
     @Test
     void aRequestCountsWithTheMessagesThatParsingCreates() throws Exception {
-        var _ = Budgets.leave(requests, 100_000);
+        var _ = Budgets.fillAllBut(requestBudget, 100_000);
         var txn = TxnRequest.newBuilder().addAllCompare(Collections.nCopies(5000, Compare.getDefaultInstance()));
-        client.call(1, FrameClient.calling("KV/Txn"), txn.build());
-        expectRefusal(1);
+        client.call(1, FrameClient.callHeaders("KV/Txn"), txn.build());
+        expectRejection(1);
     }
 
     @Test
-    void refusingAStreamThatGrpcJavaIsAnsweringKeepsTheConnection() throws Exception {
-        var release = Budgets.leave(requests, 0);
-        client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
-        client.frame(
+    void rejectingAStreamThatGrpcJavaIsClosingKeepsTheConnection() throws Exception {
+        var release = Budgets.fillAllBut(requestBudget, 0);
+        client.sendHeaders(1, FrameClient.callHeaders("Lease/LeaseKeepAlive"), 0);
+        client.sendFrame(
                 Http2FrameTypes.DATA, 0, 1, new byte[] {0, 0, 0, 0, 1, -1}); // malformed: the service ends the call
-        client.frame(Http2FrameTypes.DATA, 0, 1, new byte[10_000]);
-        assertThat(client.untilPinged()).noneMatch(frame -> frame.type() == Http2FrameTypes.GO_AWAY);
+        client.sendFrame(Http2FrameTypes.DATA, 0, 1, new byte[10_000]);
+        assertThat(client.readUntilPingAck()).noneMatch(frame -> frame.type() == Http2FrameTypes.GO_AWAY);
         release.run();
-        client.call(3, FrameClient.calling("KV/Put"), put(10));
-        assertThat(client.answer(3).getLast().headers().getInt("grpc-status")).isZero();
+        client.call(3, FrameClient.callHeaders("KV/Put"), put(10));
+        assertThat(client.readResponse(3).getLast().headers().getInt("grpc-status"))
+                .isZero();
     }
 
     @Test
-    void aCancelledRequestCountsUntilTheMemberHasAnswered() throws Exception {
-        server.node.silent = true;
-        client.call(1, FrameClient.calling("KV/Put"), put(10_000));
-        client.frame(Http2FrameTypes.RST_STREAM, 1, (int) Http2Error.CANCEL.code());
-        var _ = client.untilPinged();
-        assertThat(requests.usedBytes()).isGreaterThan(10_000);
+    void cancelledRequestHoldsMemoryUntilTheMemberResponds() throws Exception {
+        server.node.unresponsive = true;
+        client.call(1, FrameClient.callHeaders("KV/Put"), put(10_000));
+        client.sendFrame(Http2FrameTypes.RST_STREAM, 1, (int) Http2Error.CANCEL.code());
+        var _ = client.readUntilPingAck();
+        assertThat(requestBudget.usedBytes()).isGreaterThan(10_000);
     }
 
     @Test
-    void openStreamsAreLimitedAndDoNotKeepOutOtherCalls() throws Exception {
-        var streams = server.memory().streams();
-        var release = Budgets.leave(streams, 3 * ClientMemory.STREAM_BYTES / 2);
-        client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
-        client.headers(3, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
-        expectRefusal(3);
+    void fullStreamBudgetRejectsStreamsButNotUnaryCalls() throws Exception {
+        var streamBudget = server.memory().streams();
+        var release = Budgets.fillAllBut(streamBudget, 3 * ClientMemory.STREAM_BYTES / 2);
+        client.sendHeaders(1, FrameClient.callHeaders("Lease/LeaseKeepAlive"), 0);
+        client.sendHeaders(3, FrameClient.callHeaders("Lease/LeaseKeepAlive"), 0);
+        expectRejection(3);
         assertThat(send(put(10), "identity")).isEqualTo(Status.Code.OK);
         release.run();
         client.close();
-        awaitEmpty(streams);
+        awaitEmpty(streamBudget);
     }
 
     @Test
     void leasesAreRenewedWhileRequestsAreRefused() throws Exception {
-        var _ = Budgets.leave(requests, 0);
-        var _ = Budgets.leave(server.memory().waiting(), 0);
-        client.headers(1, FrameClient.calling("Lease/LeaseKeepAlive"), 0);
-        var renewal =
-                FrameClient.data(LeaseKeepAliveRequest.newBuilder().setID(7).build());
+        var _ = Budgets.fillAllBut(requestBudget, 0);
+        var _ = Budgets.fillAllBut(server.memory().waiting(), 0);
+        client.sendHeaders(1, FrameClient.callHeaders("Lease/LeaseKeepAlive"), 0);
+        var renewal = FrameClient.withGrpcPrefix(
+                LeaseKeepAliveRequest.newBuilder().setID(7).build());
         for (int i = 0; i < 100; i++) {
-            client.frame(Http2FrameTypes.DATA, 0, 1, renewal);
-            for (var frame = client.next(); frame.type() != Http2FrameTypes.DATA; frame = client.next()) {
-                assertThat(frame.ends()).isFalse();
+            client.sendFrame(Http2FrameTypes.DATA, 0, 1, renewal);
+            for (var frame = client.readFrame(); frame.type() != Http2FrameTypes.DATA; frame = client.readFrame()) {
+                assertThat(frame.endsStream()).isFalse();
             }
         }
         assertThat(send(put(10), "identity")).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);

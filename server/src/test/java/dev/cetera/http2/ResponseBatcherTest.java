@@ -20,47 +20,47 @@ class ResponseBatcherTest {
     private final ConcurrentLinkedQueue<String> sent = new ConcurrentLinkedQueue<>();
 
     @AfterEach
-    void end() {
+    void stopLoop() {
         var _ = loop.parent().shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 
     /// Returns what was sent, after the event loop has run its queued tasks.
-    private List<String> sent() throws Exception {
+    private List<String> awaitSent() throws Exception {
         loop.submit(() -> {}).sync();
         return List.copyOf(sent);
     }
 
     /// A thread whose deferred actions run only when the test runs them.
-    private static final class LongRound extends Thread implements BatchScope {
-        final Set<Runnable> atItsEnd = new LinkedHashSet<>();
+    private static final class ManualBatchThread extends Thread implements BatchScope {
+        final Set<Runnable> endTasks = new LinkedHashSet<>();
 
-        LongRound(Runnable work) {
+        ManualBatchThread(Runnable work) {
             super(work);
         }
 
         @Override
-        public void atItsEnd(Runnable what) {
-            atItsEnd.add(what);
+        public void deferToBatchEnd(Runnable task) {
+            endTasks.add(task);
         }
     }
 
     @Test
-    void anEventLoopGetsAllAnswersOfARoundAtItsEnd() throws Exception {
+    void responsesReachTheEventLoopTogetherAtTheEndOfABatch() throws Exception {
         var responseBatcher = loop.submit(() -> ResponseBatcher.of(loop)).get();
-        var round = new LongRound(() -> {
+        var batchThread = new ManualBatchThread(() -> {
             responseBatcher.add(() -> sent.add("first"));
             responseBatcher.add(() -> sent.add("second"));
         });
-        round.start();
-        round.join();
-        assertThat(sent()).isEmpty();
-        assertThat(round.atItsEnd).hasSize(1);
-        round.atItsEnd.forEach(Runnable::run);
-        assertThat(sent()).containsExactly("first", "second");
+        batchThread.start();
+        batchThread.join();
+        assertThat(awaitSent()).isEmpty();
+        assertThat(batchThread.endTasks).hasSize(1);
+        batchThread.endTasks.forEach(Runnable::run);
+        assertThat(awaitSent()).containsExactly("first", "second");
     }
 
     @Test
-    void oneThatFailsKeepsNoOtherFromItsClient() throws Exception {
+    void failingSendTaskDoesNotBlockTheOthers() throws Exception {
         var responseBatcher = loop.submit(() -> ResponseBatcher.of(loop)).get();
         var thread = new BatchingThread("round", worker -> {
             responseBatcher.add(() -> {
@@ -70,7 +70,7 @@ class ResponseBatcherTest {
         });
         thread.start();
         thread.join();
-        var _ = sent();
-        assertThat(sent()).containsExactly("other");
+        var _ = awaitSent();
+        assertThat(awaitSent()).containsExactly("other");
     }
 }

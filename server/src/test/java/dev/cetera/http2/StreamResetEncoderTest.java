@@ -11,23 +11,23 @@ import org.junit.jupiter.api.Test;
 final class StreamResetEncoderTest {
     /// grpc-java counts each failed write as a stream reset, and closes the connection after a few thousand.
     @Test
-    void aStreamThatClosesIsNotEndedOnceMoreForWhatWaitedForIt() throws Exception {
+    void queuedWritesOfAClosedStreamSendNoReset() throws Exception {
         var handler = new Http2ConnectionHandlerBuilder()
                 .server(true)
                 .frameListener(new Http2FrameAdapter())
                 .build();
         var channel = new EmbeddedChannel(handler);
-        StreamResetEncoder.takeOver(handler);
+        StreamResetEncoder.install(handler);
         handler.encoder().flowController().initialWindowSize(0);
         var stream = handler.connection().remote().createStream(1, false);
         var ctx = channel.pipeline().context(handler);
-        var written =
+        var writeFuture =
                 handler.encoder().writeData(ctx, 1, Unpooled.wrappedBuffer(new byte[10]), 0, false, ctx.newPromise());
         channel.flushOutbound();
         channel.releaseOutbound(); // the settings
-        assertThat(written.isDone()).isFalse();
+        assertThat(writeFuture.isDone()).isFalse();
         stream.close();
-        assertThat(written.isDone()).isTrue();
+        assertThat(writeFuture.isDone()).isTrue();
         assertThat(channel.outboundMessages()).isEmpty();
     }
 }

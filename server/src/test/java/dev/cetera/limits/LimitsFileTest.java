@@ -72,7 +72,7 @@ class LimitsFileTest {
 
     @ParameterizedTest
     @CsvSource({"/b/x,'',true", "/b,'',false", "/a,/b/,false", "/a,/b/0,true", "/a,ALL,true", "/c,ALL,false"})
-    void aRangeOverlapsAPrefix(String key, String end, boolean expected) {
+    void rangeOverlapsAPrefixIfItCanContainOneOfItsKeys(String key, String end, boolean expected) {
         var scope = new Limit.Scope(ByteString.copyFromUtf8("/b/"), "", "");
 
         assertThat(scope.overlaps(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end.replace("ALL", "\0"))))

@@ -25,7 +25,7 @@ class TokenBucketTest {
     }
 
     @Test
-    void aDebtIsPaidBeforeTheNextRequest() {
+    void tokenDebtIsRepaidBeforeTheNextRequestPasses() {
         var bucket = new TokenBucket(100, 0);
         bucket.take(400, 0);
 

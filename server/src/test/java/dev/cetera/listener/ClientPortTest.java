@@ -74,48 +74,48 @@ final class ClientPortTest {
     }
 
     @Test
-    void whoStillWaitsWhenThePortClosesIsToldThatTheConnectionIsGone() {
-        server.node.silent = true;
+    void inFlightCallFailsWithUnavailableWhenThePortCloses() {
+        server.node.unresponsive = true;
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-        var answer = KVGrpc.newFutureStub(server.channel()).put(put);
-        Await.await("the put is under way", Duration.ofSeconds(10), () -> !server.node.seen.isEmpty());
+        var response = KVGrpc.newFutureStub(server.channel()).put(put);
+        Await.await("the put is under way", Duration.ofSeconds(10), () -> !server.node.requests.isEmpty());
         server.port.close();
-        var told = catchThrowableOfType(ExecutionException.class, () -> answer.get(10, TimeUnit.SECONDS));
-        assertThat(Status.fromThrowable(told).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        var error = catchThrowableOfType(ExecutionException.class, () -> response.get(10, TimeUnit.SECONDS));
+        assertThat(Status.fromThrowable(error).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     /// A connection's HTTP/2 preface may be read only after the other connections have been aborted.
     @Test
-    void whoBecomesGrpcWhileThePortClosesIsCutOffToo() {
-        var early = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
-        var late = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
+    void connectionDetectedAsGrpcDuringCloseIsAbortedToo() {
+        var earlyChannel = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
+        var lateChannel = new EmbeddedChannel(DefaultChannelId.newInstance(), new ChannelInboundHandlerAdapter());
         var connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE) {
             @Override
             public ChannelGroupFuture newCloseFuture() {
-                if (early.isOpen()) {
-                    add(late);
+                if (earlyChannel.isOpen()) {
+                    add(lateChannel);
                 }
                 var closed = super.newCloseFuture();
-                early.runPendingTasks();
-                late.runPendingTasks();
+                earlyChannel.runPendingTasks();
+                lateChannel.runPendingTasks();
                 return closed;
             }
         };
-        connections.add(early);
+        connections.add(earlyChannel);
         assertThat(CompletableFuture.runAsync(() -> Connections.abortAll(connections)))
                 .succeedsWithin(Duration.ofSeconds(20));
-        assertThat(late.isOpen()).isFalse();
+        assertThat(lateChannel.isOpen()).isFalse();
     }
 
     /// gRPC keeps each of its servers until it is shut down, and an application may try again every second.
     @Test
-    void anAddressInUseLeavesNoServerBehind() {
-        var before = InternalChannelz.instance().getServers(0, 1000).servers;
-        var taken = List.of(new MuxListener.Address(server.address(), "taken"));
-        try (var eventLoops = EventLoops.best()) {
+    void bindFailureLeaksNoGrpcServer() {
+        var serversBefore = InternalChannelz.instance().getServers(0, 1000).servers;
+        var occupiedAddresses = List.of(new MuxListener.Address(server.address(), "taken"));
+        try (var eventLoops = EventLoops.create()) {
             assertThatThrownBy(() -> MuxListener.forClients(
                             eventLoops,
-                            taken,
+                            occupiedAddresses,
                             1000,
                             new KeepAlive(0, 0, 0),
                             server.metrics,
@@ -123,7 +123,7 @@ final class ClientPortTest {
                             ConnectionTimeouts.DEFAULT))
                     .isInstanceOf(BindFailure.class);
         }
-        assertThat(InternalChannelz.instance().getServers(0, 1000).servers).isSubsetOf(before);
+        assertThat(InternalChannelz.instance().getServers(0, 1000).servers).isSubsetOf(serversBefore);
     }
 
     @AfterEach
@@ -146,13 +146,13 @@ final class ClientPortTest {
     }
 
     /// Sends bytes on a new connection, and returns all that arrives until the server closes it.
-    private String raw(byte[]... pieces) throws IOException {
+    private String sendRaw(byte[]... chunks) throws IOException {
         try (var socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
             socket.setSoTimeout(10_000);
             socket.setTcpNoDelay(true);
-            for (var piece : pieces) {
-                socket.getOutputStream().write(piece);
+            for (var chunk : chunks) {
+                socket.getOutputStream().write(chunk);
                 socket.getOutputStream().flush();
             }
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
@@ -178,25 +178,25 @@ final class ClientPortTest {
     void healthIsTrueOnlyWithoutAlarmsAndWithALeader() throws Exception {
         assertThat(get("/health").body()).isEqualTo("{\"health\":\"true\"}");
         assertThat(send("POST", "/health", "").statusCode()).isEqualTo(405);
-        server.node.leader = false;
+        server.node.hasLeader = false;
         assertUnhealthy(get("/health"));
-        server.node.leader = true;
+        server.node.hasLeader = true;
         server.node.alarms.add(AlarmMember.newBuilder()
                 .setMemberID(1)
                 .setAlarm(AlarmType.NOSPACE)
                 .build());
         assertUnhealthy(get("/health"));
         server.node.alarms.clear();
-        server.node.silent = true;
+        server.node.unresponsive = true;
         assertUnhealthy(get("/health"));
         assertThat(server.metrics.server.healthFailures.value()).isEqualTo(3);
     }
 
     /// Kubernetes kills a member that fails its liveness probe; without a quorum, that would be every member.
     @Test
-    void aMemberIsAliveWithoutTheOthers() throws Exception {
-        server.node.leader = false;
-        server.node.behind = true;
+    void livezAndSerializableHealthPassWithoutQuorum() throws Exception {
+        server.node.hasLeader = false;
+        server.node.lagging = true;
         assertUnhealthy(get("/health?exclude=NOSPACE&serializable=false"));
         assertThat(get("/health?exclude=NOSPACE&serializable=true").body()).isEqualTo("{\"health\":\"true\"}");
         assertThat(get("/livez").body()).isEqualTo("ok\n");
@@ -205,12 +205,12 @@ final class ClientPortTest {
     }
 
     @Test
-    void aMemberIsReadyWhileItsDataIsWholeAndItReadsWhatIsCommitted() throws Exception {
+    void readyzRequiresLinearizableReadAndNoCorruptAlarm() throws Exception {
         assertThat(get("/readyz").body()).isEqualTo("ok\n");
-        server.node.behind = true;
-        var behind = get("/readyz");
-        assertThat(behind.statusCode()).isEqualTo(503);
-        assertThat(behind.body()).isEqualTo("""
+        server.node.lagging = true;
+        var laggingResponse = get("/readyz");
+        assertThat(laggingResponse.statusCode()).isEqualTo(503);
+        assertThat(laggingResponse.body()).isEqualTo("""
                 [+]data_corruption ok
                 [+]serializable_read ok
                 [-]linearizable_read failed: etcdserver: request timed out
@@ -226,12 +226,12 @@ final class ClientPortTest {
     }
 
     @Test
-    void whyAMemberIsNotHealthyIsSaidInEtcdsWords() throws Exception {
+    void healthFailureIsLoggedWithEtcdText() throws Exception {
         try (var log = new LogLines("etcdserver/api/etcdhttp")) {
-            server.node.leader = false;
+            server.node.hasLeader = false;
             assertUnhealthy(get("/health"));
-            server.node.leader = true;
-            server.node.silent = true;
+            server.node.hasLeader = true;
+            server.node.unresponsive = true;
             assertUnhealthy(get("/health"));
             assertThat(log.lines)
                     .containsExactly(
@@ -241,8 +241,8 @@ final class ClientPortTest {
     }
 
     @Test
-    void aQueryThatCannotBeReadSaysNothing() throws Exception {
-        assertThat(raw(ascii("GET /health?exclude=% HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")))
+    void malformedHealthQueryIsIgnored() throws Exception {
+        assertThat(sendRaw(ascii("GET /health?exclude=% HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")))
                 .startsWith("HTTP/1.1 200 OK");
     }
 
@@ -252,7 +252,7 @@ final class ClientPortTest {
     }
 
     @Test
-    void metricsComeAsText() throws Exception {
+    void metricsUseThePrometheusTextFormat() throws Exception {
         var metrics = get("/metrics");
         assertThat(metrics.headers().firstValue("content-type")).contains("text/plain; version=0.0.4; charset=utf-8");
         assertThat(metrics.body())
@@ -265,9 +265,9 @@ final class ClientPortTest {
 
     @Test
     void otherPathsAreNotFound() throws Exception {
-        var nothing = get("/nope?x=1");
-        assertThat(nothing.statusCode()).isEqualTo(404);
-        assertThat(nothing.body()).isEqualTo("404 page not found\n");
+        var response = get("/nope?x=1");
+        assertThat(response.statusCode()).isEqualTo(404);
+        assertThat(response.body()).isEqualTo("404 page not found\n");
         assertThat(get("/debug/vars").body()).contains("\"cmdline\"").contains("\"raft.status\"");
         assertThat(get("/debug/pprof/").statusCode()).isEqualTo(404);
     }
@@ -282,71 +282,72 @@ final class ClientPortTest {
         }
         assertThat(send("PUT", "/config/local/log", "{\"Level\":\"bad\"}").body())
                 .isEqualTo("{\"message\":\"Invalid log level bad\"}");
-        for (var nothing : List.of("{}", "null", "{\"Level\":null}")) {
-            assertThat(send("PUT", "/config/local/log", nothing).body())
-                    .as(nothing)
+        for (var bodyWithoutLevel : List.of("{}", "null", "{\"Level\":null}")) {
+            assertThat(send("PUT", "/config/local/log", bodyWithoutLevel).body())
+                    .as(bodyWithoutLevel)
                     .isEqualTo("{\"message\":\"Invalid log level \"}");
         }
-        for (var other : List.of("nonsense", "", "[]", "{\"Level\":4}", "{\"Level\":\"info\"")) {
-            assertThat(send("PUT", "/config/local/log", other).body())
-                    .as(other)
+        for (var invalidBody : List.of("nonsense", "", "[]", "{\"Level\":4}", "{\"Level\":\"info\"")) {
+            assertThat(send("PUT", "/config/local/log", invalidBody).body())
+                    .as(invalidBody)
                     .isEqualTo("{\"message\":\"Invalid json body\"}");
         }
         assertThat(get("/config/local/log").headers().firstValue("allow")).contains("PUT");
     }
 
-    private String page(String target) throws IOException {
-        return raw(ascii("GET " + target + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+    private String getRaw(String target) throws IOException {
+        return sendRaw(ascii("GET " + target + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
     }
 
     @Test
-    void aPathIsTheSameHoweverItIsWritten() throws Exception {
+    void percentEncodedAndAbsoluteTargetsReachTheSameRoute() throws Exception {
         for (var target : List.of("/version", "/%76ersion", "http://x:2379/version?a=b")) {
-            assertThat(page(target)).as(target).startsWith("HTTP/1.1 200 OK").contains("etcdcluster");
+            assertThat(getRaw(target)).as(target).startsWith("HTTP/1.1 200 OK").contains("etcdcluster");
         }
-        assertThat(page("/version%3Fa=b")).startsWith("HTTP/1.1 404 ");
-        assertThat(page("/version%7")).startsWith("HTTP/1.1 400 ");
+        assertThat(getRaw("/version%3Fa=b")).startsWith("HTTP/1.1 404 ");
+        assertThat(getRaw("/version%7")).startsWith("HTTP/1.1 400 ");
     }
 
     @Test
-    void aPathThatIsNotCleanLeadsToTheCleanOne() throws Exception {
+    void uncleanPathRedirectsToTheCleanPath() throws Exception {
         for (var path : List.of("//version", "/./version", "/x/../version", "/%2E/version", "/..//version")) {
-            assertThat(page(path + "?a=b&c"))
+            assertThat(getRaw(path + "?a=b&c"))
                     .as(path)
                     .startsWith("HTTP/1.1 301 Moved Permanently\r\n")
                     .contains("\r\nLocation: /version?a=b&c\r\n")
                     .endsWith("\r\n\r\n<a href=\"/version?a=b&amp;c\">Moved Permanently</a>.\n\n");
         }
-        assertThat(page("///other.example/")).contains("\r\nLocation: /other.example/\r\n");
-        assertThat(page("//%5Cother.example")).contains("\r\nLocation: /%5Cother.example\r\n");
+        assertThat(getRaw("///other.example/")).contains("\r\nLocation: /other.example/\r\n");
+        assertThat(getRaw("//%5Cother.example")).contains("\r\nLocation: /%5Cother.example\r\n");
     }
 
     @Test
     void aHealthCheckMayEndItsLinesWithLineFeeds() throws Exception {
         for (var request : List.of(
                 "GET /health HTTP/1.0\n\n", "GET /health HTTP/1.0\r\n\n", "HEAD /livez HTTP/1.1\nHost: x\n\n")) {
-            assertThat(raw(ascii(request))).as(request).startsWith("HTTP/1.1 200 ");
+            assertThat(sendRaw(ascii(request))).as(request).startsWith("HTTP/1.1 200 ");
         }
-        assertThat(raw(ascii("GE"), ascii("T /health HTTP/1.0\n"), ascii("\n"))).endsWith("{\"health\":\"true\"}");
+        assertThat(sendRaw(ascii("GE"), ascii("T /health HTTP/1.0\n"), ascii("\n")))
+                .endsWith("{\"health\":\"true\"}");
     }
 
     @Test
     void bareLineFeedsAreRejectedWithABodyAndEndTheConnection() throws Exception {
-        var second = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";
-        assertThat(raw(ascii("GET /health HTTP/1.1\nHost: x\nConnection: keep-alive\n\n" + second)))
+        var secondRequest = "GET /version HTTP/1.1\r\nHost: x\r\n\r\n";
+        assertThat(sendRaw(ascii("GET /health HTTP/1.1\nHost: x\nConnection: keep-alive\n\n" + secondRequest)))
                 .endsWith("{\"health\":\"true\"}");
         for (var request : List.of(
                 "GET /health HTTP/1.1\nHost: x\nContent-Length: 1\n\na",
                 "GET /health HTTP/1.1\nHost: x\ntransfer-encoding: chunked\n\n0\r\n\r\n",
                 "PUT /config/local/log HTTP/1.1\nHost: x\n\n")) {
-            assertThat(raw(ascii(request))).as(request).startsWith("HTTP/1.1 400 ");
+            assertThat(sendRaw(ascii(request))).as(request).startsWith("HTTP/1.1 400 ");
         }
     }
 
     @Test
     void headGetsTheStatusOfAHealthEndpointWithoutItsBody() throws Exception {
         for (var path : List.of("/health", "/livez", "/readyz", "/readyz/data_corruption", "/version")) {
-            assertThat(raw(ascii("HEAD " + path + " HTTP/1.0\r\n\r\n")))
+            assertThat(sendRaw(ascii("HEAD " + path + " HTTP/1.0\r\n\r\n")))
                     .as(path)
                     .startsWith("HTTP/1.1 200 ")
                     .endsWith("\r\n\r\n");
@@ -355,30 +356,30 @@ final class ClientPortTest {
 
     /// With two hosts, one could be validated while the other is used.
     @Test
-    void aRequestNamesOneHost() throws Exception {
-        var ask = "GET /version HTTP/1.1\r\nConnection: close\r\n";
-        assertThat(raw(ascii(ask + "Host: a\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
-        assertThat(raw(ascii(ask + "Host: a\r\nHost: b\r\n\r\n"))).startsWith("HTTP/1.1 400 ");
-        assertThat(raw(ascii(ask + "\r\n"))).startsWith("HTTP/1.1 400 ");
-        assertThat(raw(ascii("GET /version HTTP/1.0\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
+    void http11RequestNeedsExactlyOneHostHeader() throws Exception {
+        var requestHead = "GET /version HTTP/1.1\r\nConnection: close\r\n";
+        assertThat(sendRaw(ascii(requestHead + "Host: a\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
+        assertThat(sendRaw(ascii(requestHead + "Host: a\r\nHost: b\r\n\r\n"))).startsWith("HTTP/1.1 400 ");
+        assertThat(sendRaw(ascii(requestHead + "\r\n"))).startsWith("HTTP/1.1 400 ");
+        assertThat(sendRaw(ascii("GET /version HTTP/1.0\r\n\r\n"))).startsWith("HTTP/1.1 200 ");
     }
 
     @Test
-    void requestsBehindEachOtherAreAnsweredInOrder() throws Exception {
-        var answer = raw(
+    void pipelinedRequestsGetResponsesInOrder() throws Exception {
+        var response = sendRaw(
                 ascii(
                         "GET /health HTTP/1.1\r\nHost: x\r\n\r\nGET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
-        assertThat(answer.indexOf("{\"health\":\"true\"}")).isPositive().isLessThan(answer.indexOf("etcdcluster"));
+        assertThat(response.indexOf("{\"health\":\"true\"}")).isPositive().isLessThan(response.indexOf("etcdcluster"));
     }
 
     @Test
-    void aRequestInPiecesIsStillARequest() throws Exception {
-        var answer = raw(ascii("G"), ascii("ET /version HTTP/1.0\r\n"), ascii("\r\n"));
-        assertThat(answer).startsWith("HTTP/1.1 200 OK").contains("etcdserver");
+    void requestSplitAcrossWritesIsServed() throws Exception {
+        var response = sendRaw(ascii("G"), ascii("ET /version HTTP/1.0\r\n"), ascii("\r\n"));
+        assertThat(response).startsWith("HTTP/1.1 200 OK").contains("etcdserver");
     }
 
     @Test
-    void metadataThatProxiesLetThroughIsTaken() {
+    void grpcMetadataOf60KibIsAccepted() {
         var metadata = new Metadata();
         metadata.put(Metadata.Key.of("x", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(60 << 10));
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
@@ -391,26 +392,26 @@ final class ClientPortTest {
     @Test
     void aCompressedRequestIsServed() {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-        var compressing = KVGrpc.newBlockingStub(server.channel()).withCompression("gzip");
-        assertThat(compressing.put(put).hasHeader()).isTrue();
-        assertThat(server.node.seen).containsExactly(put);
+        var gzipStub = KVGrpc.newBlockingStub(server.channel()).withCompression("gzip");
+        assertThat(gzipStub.put(put).hasHeader()).isTrue();
+        assertThat(server.node.requests).containsExactly(put);
     }
 
     @Test
-    void aPrefaceThatTurnsIntoSomethingElseIsRefused() throws Exception {
-        assertThat(raw(ascii("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n")))
+    void corruptHttp2PrefaceIsRejectedAsHttp1() throws Exception {
+        assertThat(sendRaw(ascii("PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n")))
                 .startsWith("HTTP/1.1 404 ")
                 .contains("HTTP/1.1 400 Bad Request");
     }
 
     @Test
-    void aPrefaceInPiecesIsGrpc() throws Exception {
+    void http2PrefaceSplitAcrossWritesIsDetected() throws Exception {
         var settings = new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0};
         try (var socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
             socket.setSoTimeout(10_000);
-            for (byte one : ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")) {
-                socket.getOutputStream().write(one);
+            for (byte b : ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")) {
+                socket.getOutputStream().write(b);
                 socket.getOutputStream().flush();
             }
             socket.getOutputStream().write(settings);
@@ -420,50 +421,52 @@ final class ClientPortTest {
     }
 
     @Test
-    void aSilentConnectionIsProbedEveryHalfMinute() throws Exception {
+    void tcpKeepAliveProbesEvery30Seconds() throws Exception {
         var connected = new CompletableFuture<Channel>();
-        var front = new ChannelInboundHandlerAdapter() {
+        var frontHandler = new ChannelInboundHandlerAdapter() {
             @Override
             public void handlerAdded(ChannelHandlerContext ctx) {
                 connected.complete(ctx.channel());
             }
         };
-        try (var probing = new TestServer(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(front));
+        try (var keepAliveServer =
+                        new TestServer(ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(frontHandler));
                 var socket = new Socket(
-                        InetAddress.getLoopbackAddress(), probing.address().getPort())) {
+                        InetAddress.getLoopbackAddress(),
+                        keepAliveServer.address().getPort())) {
             socket.getOutputStream().write(ascii("GET /version HTTP/1.1\r\nHost: x\r\n\r\n"));
             var config = connected.get(10, TimeUnit.SECONDS).config();
             assertThat(config.getOption(ChannelOption.SO_KEEPALIVE)).isTrue();
-            for (var option : EventLoops.probing()) {
+            for (var option : EventLoops.keepAliveOptions()) {
                 assertThat(config.getOption(option)).as("%s", option).isEqualTo(30);
             }
         }
     }
 
     @Test
-    void garbageIsRefused() throws Exception {
-        assertThat(raw(new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3, '\r', '\n', '\r', '\n'}))
+    void nonHttpBytesGet400() throws Exception {
+        assertThat(sendRaw(new byte[] {0x16, 3, 1, 2, 0, 1, 0, 1, (byte) 0xfc, 3, 3, '\r', '\n', '\r', '\n'}))
                 .startsWith("HTTP/1.1 400 Bad Request");
     }
 
     @Test
-    void headersHaveALimit() throws Exception {
-        var answer = raw(ascii("GET / HTTP/1.1\r\nX: " + "x".repeat(20_000) + "\r\n\r\n"));
-        assertThat(answer).startsWith("HTTP/1.1 431 ");
+    void oversizedHeadersGet431() throws Exception {
+        var response = sendRaw(ascii("GET / HTTP/1.1\r\nX: " + "x".repeat(20_000) + "\r\n\r\n"));
+        assertThat(response).startsWith("HTTP/1.1 431 ");
     }
 
     @Test
-    void whoSaysNothingOrTooLittleIsCutOff() throws Exception {
+    void silentOrIncompleteConnectionTimesOut() throws Exception {
         server.close();
         server = new TestServer(new ConnectionTimeouts(300, 300, 300));
-        assertThat(raw()).isEmpty();
-        assertThat(raw(ascii("PRI * HT"))).isEmpty();
-        assertThat(raw(ascii("GET / HTTP/1.1\r\nX-"))).isEmpty();
+        assertThat(sendRaw()).isEmpty();
+        assertThat(sendRaw(ascii("PRI * HT"))).isEmpty();
+        assertThat(sendRaw(ascii("GET / HTTP/1.1\r\nX-"))).isEmpty();
     }
 
     @Test
-    void whoSaysNothingToAPortForMetricsIsCutOff() throws Exception {
-        try (var eventLoops = EventLoops.best();
+    void silentConnectionToTheMetricsPortTimesOut() throws Exception {
+        try (var eventLoops = EventLoops.create();
                 var port = HttpListener.bind(
                         eventLoops,
                         new MuxListener.Address(
@@ -488,46 +491,46 @@ final class ClientPortTest {
                 .array();
     }
 
-    private static byte[] http2(byte[]... frames) {
-        var all = new ByteArrayOutputStream();
-        all.writeBytes(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
-        all.writeBytes(frame(4, 0, 0, new byte[0]));
+    private static byte[] withPreface(byte[]... frames) {
+        var out = new ByteArrayOutputStream();
+        out.writeBytes(ascii("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+        out.writeBytes(frame(4, 0, 0, new byte[0]));
         for (var frame : frames) {
-            all.writeBytes(frame);
+            out.writeBytes(frame);
         }
-        return all.toByteArray();
+        return out.toByteArray();
     }
 
     /// The headers of a call.
-    private static byte[] call(String method) {
+    private static byte[] callHeaders(String method) {
         var headers = new ByteArrayOutputStream();
-        header(headers, ":method", "POST");
-        header(headers, ":scheme", "http");
-        header(headers, ":path", "/etcdserverpb." + method);
-        header(headers, "content-type", "application/grpc");
-        header(headers, "te", "trailers");
+        writeHeader(headers, ":method", "POST");
+        writeHeader(headers, ":scheme", "http");
+        writeHeader(headers, ":path", "/etcdserverpb." + method);
+        writeHeader(headers, "content-type", "application/grpc");
+        writeHeader(headers, "te", "trailers");
         return headers.toByteArray();
     }
 
     @Test
-    void aClientThatGivesUpCallsAllTheTimeIsCutOff() throws Exception {
-        var headers = call("KV/Range");
+    void rapidResetFloodClosesTheConnection() throws Exception {
+        var headers = callHeaders("KV/Range");
         var cancel = new byte[] {0, 0, 0, 8};
         var frames = new ArrayList<byte[]>();
         for (int i = 0; i <= 10_000; i++) {
             frames.add(frame(1, 4, 2 * i + 1, headers));
             frames.add(frame(3, 0, 2 * i + 1, cancel));
         }
-        assertThat(raw(http2(frames.toArray(byte[][]::new)))).contains("\0\0\0\u000b");
+        assertThat(sendRaw(withPreface(frames.toArray(byte[][]::new)))).contains("\0\0\0\u000b");
     }
 
     /// Writes an HPACK literal without indexing.
-    private static void header(ByteArrayOutputStream to, String name, String value) {
-        to.write(0);
-        to.write(name.length());
-        to.writeBytes(ascii(name));
-        to.write(value.length());
-        to.writeBytes(ascii(value));
+    private static void writeHeader(ByteArrayOutputStream out, String name, String value) {
+        out.write(0);
+        out.write(name.length());
+        out.writeBytes(ascii(name));
+        out.write(value.length());
+        out.writeBytes(ascii(value));
     }
 
     /// Some clients treat each DATA frame as one message.
@@ -547,7 +550,10 @@ final class ClientPortTest {
                 var socket = member.connect()) {
             var in = new DataInputStream(socket.getInputStream());
             socket.getOutputStream()
-                    .write(http2(frame(1, 4, 1, call("Watch/Watch")), frame(0, 0, 1, create), frame(0, 0, 1, create)));
+                    .write(withPreface(
+                            frame(1, 4, 1, callHeaders("Watch/Watch")),
+                            frame(0, 0, 1, create),
+                            frame(0, 0, 1, create)));
             assertThat(nextMessage(in).getCreated()).isTrue();
             assertThat(nextMessage(in).getCreated()).isTrue();
             KVGrpc.newBlockingStub(member.channel())
@@ -571,16 +577,16 @@ final class ClientPortTest {
     }
 
     @Test
-    void aClientThatChangesItsSettingsAllTheTimeIsCutOff() throws Exception {
+    void settingsFloodClosesTheConnection() throws Exception {
         var settings = frame(4, 0, 0, new byte[0]);
         var frames = Collections.nCopies(10_000, settings).toArray(byte[][]::new);
-        assertThat(raw(http2(frames))).contains("too many SETTINGS changes");
+        assertThat(sendRaw(withPreface(frames))).contains("too many SETTINGS changes");
     }
 
     @Test
-    void anAddressInUseIsSaidAsGoSaysIt() {
+    void addressInUseGetsGoErrorText() {
         var address = new MuxListener.Address(server.address(), "127.0.0.1:2379");
-        try (var eventLoops = EventLoops.best()) {
+        try (var eventLoops = EventLoops.create()) {
             var failure = catchThrowableOfType(
                     BindFailure.class,
                     () -> MuxListener.forClients(
@@ -592,13 +598,13 @@ final class ClientPortTest {
                             List::of,
                             ConnectionTimeouts.DEFAULT));
             assertThat(failure).hasMessage("listen tcp 127.0.0.1:2379: bind: address already in use");
-            var plain = catchThrowableOfType(
+            var httpFailure = catchThrowableOfType(
                     BindFailure.class,
                     () -> HttpListener.bind(
                             eventLoops,
                             new MuxListener.Address(server.address(), "127.0.0.1:2380"),
                             ConnectionTimeouts.DEFAULT));
-            assertThat(plain).hasMessage("listen tcp 127.0.0.1:2380: bind: address already in use");
+            assertThat(httpFailure).hasMessage("listen tcp 127.0.0.1:2380: bind: address already in use");
         }
     }
 }

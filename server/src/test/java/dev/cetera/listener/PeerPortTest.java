@@ -46,7 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 final class PeerPortTest {
-    private static final ConnectionTimeouts SHORT = new ConnectionTimeouts(300, 300, 300);
+    private static final ConnectionTimeouts SHORT_TIMEOUTS = new ConnectionTimeouts(300, 300, 300);
 
     private PeerServer server;
     private HttpClient http;
@@ -94,22 +94,22 @@ final class PeerPortTest {
     // Endpoints
 
     @Test
-    void membersAreListedWithTheClustersId() throws Exception {
+    void membersAreListedWithTheClusterIdHeader() throws Exception {
         server.node.members = List.of(
                 Member.of(3, List.of("http://p<1>:1", "http://p2:2"), ""),
                 new Member(-1, List.of("http://p"), "s\u00e91", List.of("http://c?a&b"), true));
-        var listed = send("GET", "/members");
-        assertThat(text(listed))
+        var response = send("GET", "/members");
+        assertThat(text(response))
                 .isEqualTo("[{\"id\":3,\"peerURLs\":[\"http://p\\u003c1\\u003e:1\",\"http://p2:2\"]},"
                         + "{\"id\":18446744073709551615,\"peerURLs\":[\"http://p\"],\"isLearner\":true,"
                         + "\"name\":\"s\u00e91\",\"clientURLs\":[\"http://c?a\\u0026b\"]}]\n");
-        assertThat(header(listed, "x-etcd-cluster-id")).isEqualTo("c1");
-        assertThat(header(listed, "content-type")).isEqualTo("application/json");
-        assertThat(header(listed, "date")).endsWith(" GMT");
+        assertThat(header(response, "x-etcd-cluster-id")).isEqualTo("c1");
+        assertThat(header(response, "content-type")).isEqualTo("application/json");
+        assertThat(header(response, "date")).endsWith(" GMT");
     }
 
     @Test
-    void theVersionIsTold() throws Exception {
+    void versionEndpointIdentifiesCeteraToPeers() throws Exception {
         var version = send("GET", "/version");
         assertThat(text(version))
                 .isEqualTo("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\",\"program\":\"cetera\","
@@ -118,8 +118,8 @@ final class PeerPortTest {
     }
 
     @Test
-    void membersAreAnsweredHoweverBusyTheEventLoopsOfClientsAre() throws Exception {
-        try (var _ = new BusyThreads(server.transport.workers())) {
+    void peersAreServedWhileClientEventLoopsAreBusy() throws Exception {
+        try (var _ = new BusyThreads(server.eventLoops.clientLoops())) {
             assertThat(send("GET", "/version").statusCode()).isEqualTo(200);
         }
     }
@@ -127,18 +127,18 @@ final class PeerPortTest {
     @Test
     void otherMethodsAreNotAllowed() throws Exception {
         for (var path : List.of("/members", "/version", "/members/hashkv")) {
-            var refused = send("POST", path);
-            assertError(refused, 405, "Method Not Allowed");
-            assertThat(header(refused, "allow")).isEqualTo("GET");
-            assertThat(header(refused, "x-etcd-cluster-id")).isEmpty();
+            var response = send("POST", path);
+            assertError(response, 405, "Method Not Allowed");
+            assertThat(header(response, "allow")).isEqualTo("GET");
+            assertThat(header(response, "x-etcd-cluster-id")).isEmpty();
         }
         var promotion = send("GET", "/members/promote/1");
         assertError(promotion, 405, "Method Not Allowed");
         assertThat(header(promotion, "allow")).isEqualTo("POST");
         for (var path : List.of("/leases", "/leases/internal")) {
-            var refused = send("GET", path);
-            assertError(refused, 405, "Method Not Allowed");
-            assertThat(header(refused, "allow")).isEmpty();
+            var response = send("GET", path);
+            assertError(response, 405, "Method Not Allowed");
+            assertThat(header(response, "allow")).isEmpty();
         }
     }
 
@@ -165,12 +165,12 @@ final class PeerPortTest {
         server.node.leaseGrant(
                 LeaseGrantRequest.newBuilder().setID(lease).setTTL(seconds).build(), new Callback<>() {
                     @Override
-                    public void done(dev.cetera.api.etcdserverpb.LeaseGrantResponse value) {
+                    public void onSuccess(dev.cetera.api.etcdserverpb.LeaseGrantResponse value) {
                         granted.complete(value);
                     }
 
                     @Override
-                    public void refused(Refusal why) {
+                    public void onError(Refusal error) {
                         granted.cancel(false);
                     }
                 });
@@ -180,41 +180,42 @@ final class PeerPortTest {
     @Test
     void leasesAreRenewedForOtherMembers() throws Exception {
         grant(7, 60);
-        var renewed = send("POST", "/leases", keepAlive(7));
-        assertThat(renewed.statusCode()).isEqualTo(200);
-        assertThat(header(renewed, "content-type")).isEqualTo("application/protobuf");
-        assertThat(renewed.body()).containsExactly(0x10, 7, 0x18, 60);
-        assertThat(LeaseKeepAliveResponse.parseFrom(renewed.body()).hasHeader()).isFalse();
+        var renewResponse = send("POST", "/leases", keepAlive(7));
+        assertThat(renewResponse.statusCode()).isEqualTo(200);
+        assertThat(header(renewResponse, "content-type")).isEqualTo("application/protobuf");
+        assertThat(renewResponse.body()).containsExactly(0x10, 7, 0x18, 60);
+        assertThat(LeaseKeepAliveResponse.parseFrom(renewResponse.body()).hasHeader())
+                .isFalse();
         assertError(send("POST", "/leases", keepAlive(8)), 404, "lease not found");
         assertError(send("POST", "/leases", new byte[] {8}), 400, "error unmarshalling request");
-        server.node.behind = true;
+        server.node.lagging = true;
         assertThat(send("POST", "/leases", keepAlive(7)).statusCode())
                 .as("the leader itself knows when it may answer")
                 .isEqualTo(200);
-        server.node.behind = false;
-        server.node.leader = false;
+        server.node.lagging = false;
+        server.node.hasLeader = false;
         assertError(send("POST", "/leases", keepAlive(7)), 400, "not a primary lessor");
-        server.node.behind = true;
-        var late = send("POST", "/leases", keepAlive(7));
-        assertError(late, 408, "waiting for node to catch up its applied index has timed out");
+        server.node.lagging = true;
+        var timedOutResponse = send("POST", "/leases", keepAlive(7));
+        assertError(timedOutResponse, 408, "waiting for node to catch up its applied index has timed out");
     }
 
     @Test
-    void whatIsLeftOfALeaseIsToldToOtherMembers() throws Exception {
+    void leaseTimeToLiveIsServedToPeers() throws Exception {
         grant(7, 60);
-        var left = send("POST", "/leases/internal", timeToLive(7));
-        assertThat(header(left, "content-type")).isEqualTo("application/protobuf");
-        assertThat(left.body()).containsExactly(0x0a, 8, 0x0a, 0, 0x10, 7, 0x18, 60, 0x20, 60);
-        assertThat(LeaseInternalResponse.parseFrom(left.body())
+        var ttlResponse = send("POST", "/leases/internal", timeToLive(7));
+        assertThat(header(ttlResponse, "content-type")).isEqualTo("application/protobuf");
+        assertThat(ttlResponse.body()).containsExactly(0x0a, 8, 0x0a, 0, 0x10, 7, 0x18, 60, 0x20, 60);
+        assertThat(LeaseInternalResponse.parseFrom(ttlResponse.body())
                         .getLeaseTimeToLiveResponse()
                         .hasHeader())
                 .isTrue();
         assertError(send("POST", "/leases/internal", timeToLive(8)), 404, "lease not found");
         assertError(send("POST", "/leases/internal", new byte[0]), 404, "lease not found");
         assertError(send("POST", "/leases/internal", new byte[] {8, -1}), 400, "error unmarshalling request");
-        server.node.behind = true;
-        var late = send("POST", "/leases/internal", timeToLive(7));
-        assertError(late, 408, "waiting for node to catch up its applied index has timed out");
+        server.node.lagging = true;
+        var timedOutResponse = send("POST", "/leases/internal", timeToLive(7));
+        assertError(timedOutResponse, 408, "waiting for node to catch up its applied index has timed out");
     }
 
     private HttpResponse<byte[]> hash(String json, String... headers) throws Exception {
@@ -222,19 +223,19 @@ final class PeerPortTest {
     }
 
     @Test
-    void theHashOfTheKeysIsToldToOtherMembers() throws Exception {
-        for (var asked : List.of("{\"revision\":1}", "{}", "null", "{\"other\":2,\"revision\":null}")) {
-            var hash = hash(asked, "X-Etcd-Cluster-ID", "c1", "Content-Type", "application/json");
+    void hashKvIsServedToPeersOverHttp() throws Exception {
+        for (var requestBody : List.of("{\"revision\":1}", "{}", "null", "{\"other\":2,\"revision\":null}")) {
+            var hash = hash(requestBody, "X-Etcd-Cluster-ID", "c1", "Content-Type", "application/json");
             assertThat(text(hash)).isEqualTo("{\"header\":{\"revision\":1},\"hash\":8,\"compact_revision\":-1}");
             assertThat(header(hash, "x-etcd-cluster-id")).isEqualTo("c1");
             assertThat(header(hash, "content-type")).isEqualTo("application/json");
         }
         assertThat(hash("{}").statusCode()).isEqualTo(200);
-        var ahead = hash("{\"revision\":99}");
-        assertError(ahead, 400, "mvcc: required revision is a future revision");
-        assertThat(header(ahead, "x-etcd-cluster-id")).isEmpty();
+        var futureRevisionResponse = hash("{\"revision\":99}");
+        assertError(futureRevisionResponse, 400, "mvcc: required revision is a future revision");
+        assertThat(header(futureRevisionResponse, "x-etcd-cluster-id")).isEmpty();
         assertError(hash("{}", "X-Etcd-Cluster-ID", "c2"), 412, "cluster ID mismatch");
-        for (var bad : List.of(
+        for (var invalidInput : List.of(
                 "",
                 "[",
                 "[]",
@@ -245,12 +246,12 @@ final class PeerPortTest {
                 "{\"revision\":\"1\"}",
                 "{\"revision\":{}}",
                 "{\"revision\":1.5}")) {
-            assertError(hash(bad), 400, "error unmarshalling request");
+            assertError(hash(invalidInput), 400, "error unmarshalling request");
         }
     }
 
     @Test
-    void theHashOfTheKeysIsToldByGrpcToo() {
+    void hashKvIsServedToPeersOverGrpc() {
         var channel =
                 NettyChannelBuilder.forAddress(server.address()).usePlaintext().build();
         try {
@@ -267,59 +268,62 @@ final class PeerPortTest {
 
     @Test
     void learnersArePromotedForOtherMembers() throws Exception {
-        var promoted = send("POST", "/members/promote/18446744073709551615");
-        assertThat(text(promoted)).startsWith("[{\"id\":18446744073709551615,");
-        assertThat(header(promoted, "x-etcd-cluster-id")).isEqualTo("c1");
-        for (var bad : List.of("x", "", "-1", "+1", "18446744073709551616")) {
-            var refused = send("POST", "/members/promote/" + bad);
-            assertError(refused, 404, "member " + bad + " not found in cluster");
-            assertThat(header(refused, "x-etcd-cluster-id")).isEqualTo("c1");
+        var promoteResponse = send("POST", "/members/promote/18446744073709551615");
+        assertThat(text(promoteResponse)).startsWith("[{\"id\":18446744073709551615,");
+        assertThat(header(promoteResponse, "x-etcd-cluster-id")).isEqualTo("c1");
+        for (var invalidInput : List.of("x", "", "-1", "+1", "18446744073709551616")) {
+            var response = send("POST", "/members/promote/" + invalidInput);
+            assertError(response, 404, "member " + invalidInput + " not found in cluster");
+            assertThat(header(response, "x-etcd-cluster-id")).isEqualTo("c1");
         }
-        server.node.promotion = Refusal.MEMBER_NOT_FOUND;
+        server.node.promoteError = Refusal.MEMBER_NOT_FOUND;
         assertError(send("POST", "/members/promote/5"), 404, "membership: ID not found");
-        server.node.promotion = Refusal.MEMBER_NOT_LEARNER;
+        server.node.promoteError = Refusal.MEMBER_NOT_LEARNER;
         assertError(send("POST", "/members/promote/5"), 412, "membership: can only promote a learner member");
-        server.node.promotion = Refusal.LEARNER_NOT_READY;
+        server.node.promoteError = Refusal.LEARNER_NOT_READY;
         assertError(
                 send("POST", "/members/promote/5"),
                 412,
                 "etcdserver: can only promote a learner member which is in sync with leader");
-        server.node.promotion = Refusal.TIMED_OUT;
-        var failed = send("POST", "/members/promote/5");
-        assertThat(failed.statusCode()).isEqualTo(500);
-        assertThat(text(failed)).isEqualTo("{\"message\":\"Internal Server Error\"}");
+        server.node.promoteError = Refusal.TIMED_OUT;
+        var errorResponse = send("POST", "/members/promote/5");
+        assertThat(errorResponse.statusCode()).isEqualTo(500);
+        assertThat(text(errorResponse)).isEqualTo("{\"message\":\"Internal Server Error\"}");
     }
 
     // Before the member has started
 
     @Test
-    void aMemberThatIsNotThereYetTellsItsVersionAndNothingElse() throws Exception {
-        try (var early = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, ConnectionTimeouts.DEFAULT)) {
-            assertThat(early.raw(get("/version", "Connection: close")))
+    void newMemberServesOnlyVersionUntilItHasStarted() throws Exception {
+        try (var startingServer =
+                new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, ConnectionTimeouts.DEFAULT)) {
+            assertThat(startingServer.sendRaw(get("/version", "Connection: close")))
                     .startsWith("HTTP/1.1 200 OK")
                     .endsWith("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"not_decided\",\"program\":\"cetera\"}");
-            assertThat(early.raw(get("/members", "Connection: close")))
+            assertThat(startingServer.sendRaw(get("/members", "Connection: close")))
                     .startsWith("HTTP/1.1 503 Service Unavailable")
                     .doesNotContainIgnoringCase("x-etcd-cluster-id");
-            early.serve();
-            assertThat(early.raw(get("/members", "Connection: close"))).startsWith("HTTP/1.1 200 OK");
+            startingServer.serve();
+            assertThat(startingServer.sendRaw(get("/members", "Connection: close")))
+                    .startsWith("HTTP/1.1 200 OK");
         }
     }
 
     @Test
-    void aMemberThatWillSoonBeBackLetsOthersWait() throws Exception {
-        try (var early = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, ConnectionTimeouts.DEFAULT);
-                var waiting = early.connect()) {
-            var channel = NettyChannelBuilder.forAddress(early.address())
+    void restartingMemberHoldsPeerRequestsUntilItServes() throws Exception {
+        try (var startingServer = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, ConnectionTimeouts.DEFAULT);
+                var socket = startingServer.connect()) {
+            var channel = NettyChannelBuilder.forAddress(startingServer.address())
                     .usePlaintext()
                     .build();
             var hash = MaintenanceGrpc.newFutureStub(channel).hashKV(HashKVRequest.getDefaultInstance());
-            waiting.getOutputStream().write(get("/members", "Connection: close").getBytes(StandardCharsets.US_ASCII));
-            assertThat(early.raw(get("/version", "Connection: close"))).contains("\"not_decided\"");
-            assertThat(waiting.getInputStream().available()).isZero();
+            socket.getOutputStream().write(get("/members", "Connection: close").getBytes(StandardCharsets.US_ASCII));
+            assertThat(startingServer.sendRaw(get("/version", "Connection: close")))
+                    .contains("\"not_decided\"");
+            assertThat(socket.getInputStream().available()).isZero();
             assertThat(hash.isDone()).isFalse();
-            early.serve();
-            assertThat(new String(waiting.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+            startingServer.serve();
+            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 200 OK");
             assertThat(hash.get(10, TimeUnit.SECONDS).getHash()).isEqualTo(8);
             channel.shutdownNow();
@@ -331,48 +335,48 @@ final class PeerPortTest {
     }
 
     @Test
-    void whoEndsItsSideBehindARequestIsStillAnswered() throws Exception {
-        try (var early = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, ConnectionTimeouts.DEFAULT);
-                var waiting = early.connect()) {
-            waiting.getOutputStream().write(bytes(get("/members")));
-            waiting.shutdownOutput();
-            waiting.setSoTimeout(200);
-            assertThat(quiet(waiting)).isTrue();
-            early.serve();
-            waiting.setSoTimeout(10_000);
-            assertThat(new String(waiting.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+    void halfClosedConnectionStillGetsItsResponse() throws Exception {
+        try (var startingServer = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, ConnectionTimeouts.DEFAULT);
+                var socket = startingServer.connect()) {
+            socket.getOutputStream().write(bytes(get("/members")));
+            socket.shutdownOutput();
+            socket.setSoTimeout(200);
+            assertThat(readTimesOut(socket)).isTrue();
+            startingServer.serve();
+            socket.setSoTimeout(10_000);
+            assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                     .startsWith("HTTP/1.1 200 OK");
         }
     }
 
     /// A half-close looks the same as a disconnect.
     @Test
-    void whoEndsItsSideIsNotKeptForEver() throws Exception {
-        try (var hurried = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, SHORT);
-                var waiting = hurried.connect()) {
-            waiting.getOutputStream().write(bytes(get("/members")));
-            waiting.shutdownOutput();
-            assertThat(waiting.getInputStream().readAllBytes()).isEmpty();
+    void halfClosedConnectionTimesOut() throws Exception {
+        try (var shortTimeoutServer = new PeerServer(MuxListener.StartupPolicy.WAIT, List::of, SHORT_TIMEOUTS);
+                var socket = shortTimeoutServer.connect()) {
+            socket.getOutputStream().write(bytes(get("/members")));
+            socket.shutdownOutput();
+            assertThat(socket.getInputStream().readAllBytes()).isEmpty();
         }
     }
 
     // Handlers in front of the router
 
     /// Streams an endless response to each request under `/raft`, and counts the body bytes.
-    private static final class Endless extends ChannelInboundHandlerAdapter {
-        private final AtomicLong received;
-        private boolean mine;
+    private static final class StreamingRaftHandler extends ChannelInboundHandlerAdapter {
+        private final AtomicLong receivedBytes;
+        private boolean isRaftRequest;
 
-        Endless(AtomicLong received) {
-            this.received = received;
+        StreamingRaftHandler(AtomicLong receivedBytes) {
+            this.receivedBytes = receivedBytes;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             if (message instanceof HttpRequest request) {
-                mine = request.uri().startsWith("/raft");
+                isRaftRequest = request.uri().startsWith("/raft");
             }
-            if (!mine) {
+            if (!isRaftRequest) {
                 ctx.fireChannelRead(message);
                 return;
             }
@@ -382,7 +386,7 @@ final class PeerPortTest {
                 var _ = ctx.writeAndFlush(head);
             }
             if (message instanceof HttpContent content) {
-                received.addAndGet(content.content().readableBytes());
+                receivedBytes.addAndGet(content.content().readableBytes());
                 var _ = ctx.writeAndFlush(new DefaultHttpContent(Unpooled.copiedBuffer(new byte[] {'.'})));
             }
             ReferenceCountUtil.release(message);
@@ -390,43 +394,46 @@ final class PeerPortTest {
     }
 
     @Test
-    void whatAHandlerInFrontTakesHasNoLimitAndNoDeadline() throws Exception {
-        var received = new AtomicLong();
-        try (var fronted = new PeerServer(
-                        MuxListener.StartupPolicy.REFUSE, () -> List.<ChannelHandler>of(new Endless(received)), SHORT);
-                var socket = fronted.connect()) {
-            fronted.serve();
+    void requestTakenByAFrontHandlerHasNoSizeLimitOrDeadline() throws Exception {
+        var receivedBytes = new AtomicLong();
+        try (var serverWithHandler = new PeerServer(
+                        MuxListener.StartupPolicy.REFUSE,
+                        () -> List.<ChannelHandler>of(new StreamingRaftHandler(receivedBytes)),
+                        SHORT_TIMEOUTS);
+                var socket = serverWithHandler.connect()) {
+            serverWithHandler.serve();
             socket.getOutputStream()
                     .write("POST /raft/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n"
                             .getBytes(StandardCharsets.US_ASCII));
-            assertThat(fronted.raw(get("/version", "Connection: close"))).contains("etcdserver");
-            long begun = System.nanoTime();
-            var piece = new byte[10_000];
+            assertThat(serverWithHandler.sendRaw(get("/version", "Connection: close")))
+                    .contains("etcdserver");
+            long startNanos = System.nanoTime();
+            var chunk = new byte[10_000];
             for (int i = 0; i < 100; i++) {
-                socket.getOutputStream().write(piece);
-                long soFar = (i + 1) * 10_000L;
-                Await.await("the bytes are taken", Duration.ofSeconds(10), () -> received.get() == soFar);
+                socket.getOutputStream().write(chunk);
+                long sentBytes = (i + 1) * 10_000L;
+                Await.await("the bytes are taken", Duration.ofSeconds(10), () -> receivedBytes.get() == sentBytes);
                 if (i == 50) {
                     // Silent connections time out here, so this one's deadline has passed too.
-                    assertThat(fronted.raw()).isEmpty();
-                    assertThat(fronted.raw("GET /ver")).isEmpty();
+                    assertThat(serverWithHandler.sendRaw()).isEmpty();
+                    assertThat(serverWithHandler.sendRaw("GET /ver")).isEmpty();
                 }
             }
-            assertThat(System.nanoTime() - begun).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(300));
+            assertThat(System.nanoTime() - startNanos).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(300));
             assertThat(socket.getInputStream().read()).isEqualTo('H');
             socket.setSoTimeout(1);
-            Await.await("all has been read that was sent", Duration.ofSeconds(10), () -> quiet(socket));
-            assertThat(received).hasValue(1_000_000);
+            Await.await("all has been read that was sent", Duration.ofSeconds(10), () -> readTimesOut(socket));
+            assertThat(receivedBytes).hasValue(1_000_000);
         }
     }
 
-    private static boolean quiet(java.net.Socket socket) throws java.io.IOException {
+    private static boolean readTimesOut(java.net.Socket socket) throws java.io.IOException {
         try {
             if (socket.getInputStream().read(new byte[8192]) < 0) {
                 throw new AssertionError("the connection was closed");
             }
             return false;
-        } catch (java.net.SocketTimeoutException nothing) {
+        } catch (java.net.SocketTimeoutException e) {
             return true;
         }
     }
@@ -440,7 +447,7 @@ final class PeerPortTest {
 
     @Test
     void badInputIsRefusedAndTheNextRequestIsServed() throws Exception {
-        record Case(String input, String begins) {}
+        record Case(String input, String expectedPrefix) {}
         var cases = List.of(
                 new Case("\u0016\u0003\u0001\u0002\r\n\r\n", "HTTP/1.1 400 "),
                 new Case("nonsense\r\n\r\n", "HTTP/1.1 400 "),
@@ -462,44 +469,45 @@ final class PeerPortTest {
                 new Case(
                         "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nContent-Length: 6\r\n\r\nabcde",
                         "HTTP/1.1 400 "));
-        try (var hurried = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, SHORT)) {
-            hurried.serve();
-            for (var one : cases) {
-                assertThat(hurried.raw(one.input()))
-                        .as(one.input().lines().findFirst().orElse(""))
-                        .startsWith(one.begins());
-                assertThat(hurried.raw(get("/version", "Connection: close"))).contains("etcdcluster");
+        try (var shortTimeoutServer = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, SHORT_TIMEOUTS)) {
+            shortTimeoutServer.serve();
+            for (var testCase : cases) {
+                assertThat(shortTimeoutServer.sendRaw(testCase.input()))
+                        .as(testCase.input().lines().findFirst().orElse(""))
+                        .startsWith(testCase.expectedPrefix());
+                assertThat(shortTimeoutServer.sendRaw(get("/version", "Connection: close")))
+                        .contains("etcdcluster");
             }
         }
     }
 
     @Test
-    void whoIsTooSlowIsCutOff() throws Exception {
-        try (var hurried = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, SHORT)) {
-            hurried.serve();
-            for (var half : List.of(
+    void incompleteOrIdleConnectionTimesOut() throws Exception {
+        try (var shortTimeoutServer = new PeerServer(MuxListener.StartupPolicy.REFUSE, List::of, SHORT_TIMEOUTS)) {
+            shortTimeoutServer.serve();
+            for (var partialRequest : List.of(
                     "",
                     "PRI * HTTP/2.0\r\n",
                     "GET /members HTTP/1.1\r\nHost",
                     "POST /leases HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nabc",
                     "POST /leases HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nab")) {
-                assertThat(hurried.raw(half)).isEmpty();
+                assertThat(shortTimeoutServer.sendRaw(partialRequest)).isEmpty();
             }
             // Between two requests as well.
-            assertThat(hurried.raw(get("/version")))
+            assertThat(shortTimeoutServer.sendRaw(get("/version")))
                     .startsWith("HTTP/1.1 200 OK")
                     .endsWith("}");
         }
     }
 
     @Test
-    void aBodyThatComesInPiecesIsOneBody() throws Exception {
+    void chunkedRequestBodyIsAggregated() throws Exception {
         grant(7, 60);
-        var answer = server.raw(
+        var response = server.sendRaw(
                 "POST /leases HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\nConnection: close\r\n\r\n1\r\n\b\r\n",
                 "1\r\n\u0007\r\n",
                 "0\r\n\r\n");
-        assertThat(answer).startsWith("HTTP/1.1 200 OK").endsWith("\r\n\r\n\u0010\u0007\u0018<");
+        assertThat(response).startsWith("HTTP/1.1 200 OK").endsWith("\r\n\r\n\u0010\u0007\u0018<");
         assertThat(ByteString.copyFrom(keepAlive(7)).toByteArray()).containsExactly(8, 7);
     }
 }

@@ -24,7 +24,7 @@ public final class PeerServer implements AutoCloseable {
     private static final RpcLimits LIMITS = new RpcLimits(4, 1000);
 
     public final FakeNode node = new FakeNode();
-    public final EventLoops transport = EventLoops.best();
+    public final EventLoops eventLoops = EventLoops.create();
     private final MuxListener port;
 
     /// Creates a listener that serves at once.
@@ -35,27 +35,29 @@ public final class PeerServer implements AutoCloseable {
 
     /// Creates a listener that is only bound until [#serve].
     public PeerServer(
-            MuxListener.StartupPolicy startupPolicy, Supplier<List<ChannelHandler>> front, ConnectionTimeouts times)
+            MuxListener.StartupPolicy startupPolicy,
+            Supplier<List<ChannelHandler>> frontHandlers,
+            ConnectionTimeouts timeouts)
             throws BindFailure {
-        this(startupPolicy, front, times, ListenerSecurity.NONE);
+        this(startupPolicy, frontHandlers, timeouts, ListenerSecurity.NONE);
     }
 
     /// Creates a listener with TLS settings that is only bound until [#serve].
     public PeerServer(
             MuxListener.StartupPolicy startupPolicy,
-            Supplier<List<ChannelHandler>> front,
-            ConnectionTimeouts times,
+            Supplier<List<ChannelHandler>> frontHandlers,
+            ConnectionTimeouts timeouts,
             ListenerSecurity listenerSecurity)
             throws BindFailure {
-        port = MuxListener.forMembers(
-                transport,
+        port = MuxListener.forPeers(
+                eventLoops,
                 List.of(new MuxListener.Address(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0", listenerSecurity)),
                 LIMITS.maxMessageBytes(),
                 startupPolicy,
                 () -> Releases.DEFAULT,
-                front,
-                times);
+                frontHandlers,
+                timeouts);
     }
 
     public void serve() throws BindFailure {
@@ -79,10 +81,10 @@ public final class PeerServer implements AutoCloseable {
     }
 
     /// Sends text on a new connection, and returns all that arrives until the server closes it.
-    public String raw(String... pieces) throws IOException {
+    public String sendRaw(String... chunks) throws IOException {
         try (var socket = connect()) {
-            for (var piece : pieces) {
-                socket.getOutputStream().write(piece.getBytes(StandardCharsets.ISO_8859_1));
+            for (var chunk : chunks) {
+                socket.getOutputStream().write(chunk.getBytes(StandardCharsets.ISO_8859_1));
                 socket.getOutputStream().flush();
             }
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
@@ -92,7 +94,7 @@ public final class PeerServer implements AutoCloseable {
     @Override
     public void close() {
         port.close();
-        transport.close();
+        eventLoops.close();
         node.close();
     }
 }

@@ -22,9 +22,9 @@ import dev.cetera.tls.AllowedNames;
 import dev.cetera.tls.ClientTls;
 import dev.cetera.tls.CommonName;
 import dev.cetera.tls.ServerTls;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Signed;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
+import dev.cetera.tls.TestCa.SignedCertificate;
 import dev.cetera.tls.TlsPolicy;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
@@ -84,12 +84,12 @@ import org.junit.jupiter.api.io.TempDir;
 /// The client port with TLS, on real sockets, with valid, untrusted and stalled clients.
 @Timeout(60)
 class SecurePortTest {
-    private static final ConnectionTimeouts SHORT = new ConnectionTimeouts(400, 400, 400);
+    private static final ConnectionTimeouts SHORT_TIMEOUTS = new ConnectionTimeouts(400, 400, 400);
 
     /// For clients that stall after the TLS handshake.
-    private static final ConnectionTimeouts SHORT_THEN = new ConnectionTimeouts(4000, 400, 400);
+    private static final ConnectionTimeouts SHORT_AFTER_HANDSHAKE = new ConnectionTimeouts(4000, 400, 400);
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /// Types and flags of HTTP/2's frames (RFC 9113, 6).
@@ -106,51 +106,54 @@ class SecurePortTest {
     @TempDir
     Path directory;
 
-    private final List<AutoCloseable> opened = new ArrayList<>();
-    private TestAuthority authority;
-    private Signed own;
-    private Signed client;
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private TestCa ca;
+    private SignedCertificate serverCertificate;
+    private SignedCertificate clientCertificate;
     private LogLines log;
 
     @BeforeEach
-    void sign() {
-        authority = new TestAuthority(directory, "ca");
-        own = authority.sign("server", Wish.of("server", "IP:127.0.0.1", "DNS:localhost"));
-        client = authority.sign("client", Wish.of("alice"));
+    void createCertificates() {
+        ca = new TestCa(directory, "ca");
+        serverCertificate = ca.sign("server", CertificateSpec.of("server", "IP:127.0.0.1", "DNS:localhost"));
+        clientCertificate = ca.sign("client", CertificateSpec.of("alice"));
         log = new LogLines("embed");
-        opened.add(log);
+        resources.add(log);
     }
 
     @AfterEach
     void close() throws Exception {
-        for (var one : opened.reversed()) {
-            one.close();
+        for (var resource : resources.reversed()) {
+            resource.close();
         }
     }
 
-    private Config.Tls demanding() {
-        return own.side(authority.file());
+    private Config.Tls mutualTls() {
+        return serverCertificate.tlsConfig(ca.file());
     }
 
-    private TestServer server(ConnectionTimeouts times, Config.Tls side, ListenerSecurity.Clear clear)
+    private TestServer server(
+            ConnectionTimeouts timeouts, Config.Tls tlsConfig, ListenerSecurity.Cleartext plaintextPolicy)
             throws IOException {
         var server = new TestServer(
-                times, new ListenerSecurity(ServerTls.open(side, TlsPolicy.DEFAULT, ServerTls.Rules.NONE), clear));
-        opened.add(server);
+                timeouts,
+                new ListenerSecurity(
+                        ServerTls.open(tlsConfig, TlsPolicy.DEFAULT, ServerTls.Rules.NONE), plaintextPolicy));
+        resources.add(server);
         return server;
     }
 
     private TestServer server() throws IOException {
-        return server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.REFUSED);
+        return server(ConnectionTimeouts.DEFAULT, mutualTls(), ListenerSecurity.Cleartext.REFUSED);
     }
 
-    private ManagedChannel grpc(TestServer server, Signed shown) throws IOException {
-        var tls = ClientTls.open(shown.side(authority.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+    private ManagedChannel grpc(TestServer server, SignedCertificate certificate) throws IOException {
+        var tls = ClientTls.open(certificate.tlsConfig(ca.file()), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
         var channel = NettyChannelBuilder.forAddress(
                         "127.0.0.1", server.address().getPort())
                 .sslContext(tls.forGrpc())
                 .build();
-        opened.add(channel::shutdownNow);
+        resources.add(channel::shutdownNow);
         return channel;
     }
 
@@ -161,15 +164,16 @@ class SecurePortTest {
                         .build());
     }
 
-    private SSLContext java(Signed shown) throws Exception {
+    private SSLContext jdkContext(SignedCertificate certificate) throws Exception {
         var store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        store.setKeyEntry("own", shown.keys().getPrivate(), new char[0], new X509Certificate[] {shown.x509()});
+        store.setKeyEntry(
+                "own", certificate.keys().getPrivate(), new char[0], new X509Certificate[] {certificate.x509()});
         var keys = KeyManagerFactory.getInstance("PKIX");
         keys.init(store, new char[0]);
         var trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
-        trusted.setCertificateEntry("ca", authority.certificate());
+        trusted.setCertificateEntry("ca", ca.certificate());
         var trust = TrustManagerFactory.getInstance("PKIX");
         trust.init(trusted);
         var context = SSLContext.getInstance("TLS");
@@ -179,10 +183,10 @@ class SecurePortTest {
 
     private HttpClient http(HttpClient.Version version) throws Exception {
         var http = HttpClient.newBuilder()
-                .sslContext(java(client))
+                .sslContext(jdkContext(clientCertificate))
                 .version(version)
                 .build();
-        opened.add(http);
+        resources.add(http);
         return http;
     }
 
@@ -200,19 +204,19 @@ class SecurePortTest {
     // Accepted clients
 
     @Test
-    void callsAndPagesShareThePort() throws Exception {
+    void grpcAndHttpShareTheTlsPort() throws Exception {
         var server = server();
-        put(grpc(server, client));
+        put(grpc(server, clientCertificate));
 
         for (var version : HttpClient.Version.values()) {
             if (version.name().equals("HTTP_3")) {
                 continue;
             }
             var http = http(version);
-            var page = send(http, "https", server, "GET", "/version", "");
-            assertThat(page.version()).isEqualTo(version);
-            assertThat(page.body()).isEqualTo("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\"}");
-            assertThat(page.headers().firstValue("content-type")).contains("application/json");
+            var response = send(http, "https", server, "GET", "/version", "");
+            assertThat(response.version()).isEqualTo(version);
+            assertThat(response.body()).isEqualTo("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\"}");
+            assertThat(response.headers().firstValue("content-type")).contains("application/json");
             assertThat(send(http, "https", server, "GET", "/nosuch", "").statusCode())
                     .isEqualTo(404);
             assertThat(send(http, "https", server, "PUT", "/config/local/log", "{\"Level\":\"INFO\"}")
@@ -228,7 +232,7 @@ class SecurePortTest {
 
     /// The stream is ended while its client still sends.
     @Test
-    void whoSendsTooMuchReadsTheAnswer() throws Exception {
+    void oversizedHttp2RequestStillGets413() throws Exception {
         var server = server();
         var http = http(HttpClient.Version.HTTP_2);
         for (int i = 0; i < 50; i++) {
@@ -240,9 +244,9 @@ class SecurePortTest {
 
     /// A client that has not read the whole response yet would treat a reset as a failure.
     @Test
-    void aPageThatIsReadInFullIsNotFollowedByAReset() throws Exception {
+    void completeHttp2ResponseIsNotFollowedByRstStream() throws Exception {
         var server = server();
-        try (var socket = shaken(server, "h2")) {
+        try (var socket = connectTls(server, "h2")) {
             socket.setSoTimeout(20_000);
             var in = new DataInputStream(socket.getInputStream());
             var out = socket.getOutputStream();
@@ -261,17 +265,18 @@ class SecurePortTest {
 
     /// Behind a proxy, the other streams may belong to other clients.
     @Test
-    void aHeaderThatIsRefusedEndsNoOtherCallOfTheConnection() throws Exception {
-        var refused = Map.of("x-bin", "!!!", "te", "gzip", "connection", "close", "X", "upper case", ":foo", "x");
+    void invalidHeaderResetsOnlyItsStream() throws Exception {
+        var invalidHeaders =
+                Map.of("x-bin", "!!!", "te", "gzip", "connection", "close", "X", "upper case", ":foo", "x");
         var server = server();
-        try (var socket = shaken(server, "h2")) {
+        try (var socket = connectTls(server, "h2")) {
             socket.setSoTimeout(20_000);
             var in = new DataInputStream(socket.getInputStream());
             var out = socket.getOutputStream();
             out.write(PREFACE);
             out.write(frame(SETTINGS, 0, 0));
             int stream = 1;
-            for (var header : refused.entrySet()) {
+            for (var header : invalidHeaders.entrySet()) {
                 var name = header.getKey();
                 var value = header.getValue();
                 // POST by https, a path, and the header as it is
@@ -304,26 +309,26 @@ class SecurePortTest {
 
     /// As in etcd, where Go's HTTP server and not gRPC handles the pings of TLS connections.
     @Test
-    void onlyInTheClearAnIdleClientMayPingTooOften() throws Exception {
-        var server = server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.SERVED);
-        try (var clear = new Socket(
+    void pingPolicyAppliesOnlyToPlaintextConnections() throws Exception {
+        var server = server(ConnectionTimeouts.DEFAULT, mutualTls(), ListenerSecurity.Cleartext.SERVED);
+        try (var plaintextSocket = new Socket(
                         InetAddress.getLoopbackAddress(), server.address().getPort());
-                var secure = shaken(server, "h2")) {
-            var fromClear = pingedThreeTimes(clear);
-            clear.getOutputStream().write(frame(PING, 0, 0, "whatever"));
-            assertThat(framesUntil(fromClear, frame -> frame.type() == GOAWAY))
+                var tlsSocket = connectTls(server, "h2")) {
+            var plaintextIn = callAndPingThreeTimes(plaintextSocket);
+            plaintextSocket.getOutputStream().write(frame(PING, 0, 0, "whatever"));
+            assertThat(framesUntil(plaintextIn, frame -> frame.type() == GOAWAY))
                     .as("the fourth is answered, and one too many")
                     .anyMatch(frame -> frame.type() == PING);
 
-            var fromSecure = pingedThreeTimes(secure);
+            var tlsIn = callAndPingThreeTimes(tlsSocket);
             for (int i = 0; i < 3; i++) {
-                ping(secure, fromSecure);
+                ping(tlsSocket, tlsIn);
             }
         }
     }
 
     /// Calls an unknown method, and then pings three times.
-    private static DataInputStream pingedThreeTimes(Socket socket) throws IOException {
+    private static DataInputStream callAndPingThreeTimes(Socket socket) throws IOException {
         socket.setSoTimeout(20_000);
         var in = new DataInputStream(socket.getInputStream());
         var out = socket.getOutputStream();
@@ -382,35 +387,35 @@ class SecurePortTest {
     }
 
     /// Reads frames up to and including the first that matches.
-    private static List<Frame> framesUntil(DataInputStream in, Predicate<Frame> last) throws IOException {
+    private static List<Frame> framesUntil(DataInputStream in, Predicate<Frame> isLast) throws IOException {
         var frames = new ArrayList<Frame>();
         do {
             int lengthAndType = in.readInt();
             frames.add(new Frame(lengthAndType & 0xff, in.readUnsignedByte(), in.readInt()));
             in.skipNBytes(lengthAndType >>> 8);
-        } while (!last.test(frames.getLast()));
+        } while (!isLast.test(frames.getLast()));
         return frames;
     }
 
     @Test
-    void manyPagesAtOnceComeOverOneConnection() throws Exception {
+    void concurrentHttpRequestsShareOneHttp2Connection() throws Exception {
         var server = server();
         var http = http(HttpClient.Version.HTTP_2);
         send(http, "https", server, "GET", "/version", "");
         var uri = URI.create("https://127.0.0.1:" + server.address().getPort() + "/metrics");
 
-        var answers = new ArrayList<CompletableFuture<HttpResponse<String>>>();
+        var responses = new ArrayList<CompletableFuture<HttpResponse<String>>>();
         for (int i = 0; i < 50; i++) {
-            answers.add(http.sendAsync(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()));
+            responses.add(http.sendAsync(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString()));
         }
 
-        assertThat(answers)
-                .allSatisfy(answer -> assertThat(answer.join().statusCode()).isEqualTo(200));
+        assertThat(responses)
+                .allSatisfy(response -> assertThat(response.join().statusCode()).isEqualTo(200));
     }
 
     @Test
-    void callsKnowTheCertificateOfTheirClient() throws Exception {
-        var seen = new AtomicReference<SSLSession>();
+    void callAttributesHaveTheClientCertificate() throws Exception {
+        var observedSession = new AtomicReference<SSLSession>();
         var server = server();
         var registry = new MutableHandlerRegistry();
         registry.addService(ServerInterceptors.intercept(
@@ -421,24 +426,25 @@ class SecurePortTest {
                     @Override
                     public <Q, A> ServerCall.Listener<Q> interceptCall(
                             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                        seen.set(Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
+                        observedSession.set(
+                                Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)));
                         call.close(Status.ABORTED, new Metadata());
                         return new ServerCall.Listener<>() {};
                     }
                 }));
         server.port.serve(registry, OpsRoutes.client(server.node, server.metrics, _ -> {}));
 
-        assertThatThrownBy(() -> put(grpc(server, client))).hasMessageContaining("ABORTED");
+        assertThatThrownBy(() -> put(grpc(server, clientCertificate))).hasMessageContaining("ABORTED");
 
-        assertThat(CommonName.of((X509Certificate) seen.get().getPeerCertificates()[0]))
+        assertThat(CommonName.of((X509Certificate) observedSession.get().getPeerCertificates()[0]))
                 .isEqualTo("alice");
     }
 
     @Test
-    void oneAddressCanTakeBothKinds() throws Exception {
-        var server = server(ConnectionTimeouts.DEFAULT, demanding(), ListenerSecurity.Clear.SERVED);
+    void oneAddressCanServeTlsAndPlaintext() throws Exception {
+        var server = server(ConnectionTimeouts.DEFAULT, mutualTls(), ListenerSecurity.Cleartext.SERVED);
         put(server.channel());
-        put(grpc(server, client));
+        put(grpc(server, clientCertificate));
         for (var scheme : List.of("http", "https")) {
             assertThat(send(http(HttpClient.Version.HTTP_1_1), scheme, server, "GET", "/version", "")
                             .statusCode())
@@ -449,41 +455,41 @@ class SecurePortTest {
     // Rejected clients
 
     @Test
-    void whoSpeaksInTheClearIsRejected() throws Exception {
+    void plaintextOnATlsPortIsRejected() throws Exception {
         var server = server();
 
-        assertThat(raw(server, "GET /version HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII)))
+        assertThat(sendRaw(server, "GET /version HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII)))
                 .isEmpty();
 
-        await("a line", SOON, () -> !log.lines.isEmpty());
+        await("a line", TIMEOUT, () -> !log.lines.isEmpty());
         assertThat(log.lines.getFirst())
                 .matches("rejected connection from \"127.0.0.1:\\d+\" \\(error "
                         + "\"tls: first record does not look like a TLS handshake\", ServerName \"\"\\)");
     }
 
     @Test
-    void aCertificateOfAnotherAuthorityIsRejected() throws Exception {
+    void certificateOfAnUntrustedCaIsRejected() throws Exception {
         var server = server();
-        var stranger = new TestAuthority(directory, "other").sign("stranger", Wish.of("alice"));
-        var channel = grpc(server, stranger);
+        var untrustedCertificate = new TestCa(directory, "other").sign("stranger", CertificateSpec.of("alice"));
+        var channel = grpc(server, untrustedCertificate);
 
         assertThatThrownBy(() -> put(channel)).isInstanceOf(StatusRuntimeException.class);
 
-        await("a line", SOON, () -> log.lines.stream().anyMatch(line -> line.contains("unknown authority")));
+        await("a line", TIMEOUT, () -> log.lines.stream().anyMatch(line -> line.contains("unknown authority")));
     }
 
     @Test
-    void aRevokedCertificateIsRejectedWithWhatItNames() throws Exception {
-        var named = authority.sign("named", Wish.of("alice", "IP:10.0.0.1", "DNS:a.example"));
+    void revokedCertificateIsRejectedAndLoggedWithItsSans() throws Exception {
+        var revokedCertificate = ca.sign("named", CertificateSpec.of("alice", "IP:10.0.0.1", "DNS:a.example"));
         var server = server(
                 ConnectionTimeouts.DEFAULT,
-                own.side(authority.file(), authority.revoke(named)),
-                ListenerSecurity.Clear.REFUSED);
-        put(grpc(server, client));
+                serverCertificate.tlsConfig(ca.file(), ca.revoke(revokedCertificate)),
+                ListenerSecurity.Cleartext.REFUSED);
+        put(grpc(server, clientCertificate));
 
-        assertThatThrownBy(() -> put(grpc(server, named))).isInstanceOf(StatusRuntimeException.class);
+        assertThatThrownBy(() -> put(grpc(server, revokedCertificate))).isInstanceOf(StatusRuntimeException.class);
 
-        await("a line", SOON, () -> log.lines.stream().anyMatch(line -> line.contains("revoked")));
+        await("a line", TIMEOUT, () -> log.lines.stream().anyMatch(line -> line.contains("revoked")));
         assertThat(log.lines.stream().filter(line -> line.contains("revoked")).findFirst())
                 .hasValueSatisfying(line -> assertThat(line)
                         .matches("rejected connection from \"127.0.0.1:\\d+\" \\(error \"transport: certificate serial "
@@ -494,22 +500,22 @@ class SecurePortTest {
     // Stalled clients
 
     @Test
-    void thousandsOfSilentConnectionsEndAndOthersGoOnMeanwhile() throws Exception {
-        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.SERVED);
-        var silent = new ArrayList<Socket>();
-        opened.add(() -> {
-            for (var socket : silent) {
+    void thousandsOfSilentConnectionsTimeOutWithoutBlockingOthers() throws Exception {
+        var server = server(SHORT_AFTER_HANDSHAKE, mutualTls(), ListenerSecurity.Cleartext.SERVED);
+        var silentSockets = new ArrayList<Socket>();
+        resources.add(() -> {
+            for (var socket : silentSockets) {
                 socket.close();
             }
         });
         for (int i = 0; i < 2000; i++) {
-            silent.add(new Socket(
+            silentSockets.add(new Socket(
                     InetAddress.getLoopbackAddress(), server.address().getPort()));
         }
 
-        put(grpc(server, client));
+        put(grpc(server, clientCertificate));
 
-        for (var socket : silent) {
+        for (var socket : silentSockets) {
             socket.setSoTimeout(20_000);
             assertThat(socket.getInputStream().read()).isNegative();
         }
@@ -517,82 +523,87 @@ class SecurePortTest {
     }
 
     @Test
-    void aHandshakeWithoutAnEndIsCutOff() throws Exception {
-        var server = server(SHORT, demanding(), ListenerSecurity.Clear.REFUSED);
+    void incompleteHandshakeTimesOut() throws Exception {
+        var server = server(SHORT_TIMEOUTS, mutualTls(), ListenerSecurity.Cleartext.REFUSED);
         var hello = new byte[] {22, 3, 1, 1, 0, 1, 0, 0, (byte) 0xfc, 3, 3};
 
         trickle(server, hello, 0);
 
-        await("a line", SOON, () -> log.lines.stream().anyMatch(line -> line.contains("i/o timeout")));
+        await("a line", TIMEOUT, () -> log.lines.stream().anyMatch(line -> line.contains("i/o timeout")));
     }
 
     /// The task would delay other handshakes.
     @Test
-    void nothingIsComputedForAHandshakeThatWasCutOffMeanwhile() throws Exception {
-        var waiting = new ArrayDeque<Runnable>();
-        var open = new ConnectionGate(CompletableFuture.completedFuture("open"));
-        var lines = new ListenerContext(
+    void queuedHandshakeTaskIsSkippedAfterTheConnectionCloses() throws Exception {
+        var handshakeTasks = new ArrayDeque<Runnable>();
+        var openGate = new ConnectionGate(CompletableFuture.completedFuture("open"));
+        var listenerContext = new ListenerContext(
                 "client",
-                open,
+                openGate,
                 () -> null,
-                open,
+                openGate,
                 List::of,
-                SHORT,
+                SHORT_TIMEOUTS,
                 Connections.newGroup(),
                 Connections.newGroup(),
                 new ConnectionLimit(1),
-                waiting::add,
+                handshakeTasks::add,
                 DirectServices.NONE,
                 new AtomicLong(),
                 ClientMemory.ofHeap());
         var listenerSecurity = new ListenerSecurity(
-                ServerTls.open(demanding(), TlsPolicy.DEFAULT, ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
+                ServerTls.open(mutualTls(), TlsPolicy.DEFAULT, ServerTls.Rules.NONE),
+                ListenerSecurity.Cleartext.REFUSED);
         var connection = new EmbeddedChannel(TlsDetector.of(
-                listenerSecurity, lines, ServerTls.Protocols.HTTP_1, _ -> new ChannelInboundHandlerAdapter()));
-        var dialing = java(client).createSSLEngine();
-        dialing.setUseClientMode(true);
-        dialing.beginHandshake();
+                listenerSecurity,
+                listenerContext,
+                ServerTls.Protocols.HTTP_1,
+                _ -> new ChannelInboundHandlerAdapter()));
+        var clientEngine = jdkContext(clientCertificate).createSSLEngine();
+        clientEngine.setUseClientMode(true);
+        clientEngine.beginHandshake();
         var hello = ByteBuffer.allocate(1 << 16);
-        dialing.wrap(ByteBuffer.allocate(0), hello);
+        clientEngine.wrap(ByteBuffer.allocate(0), hello);
         connection.writeInbound(Unpooled.wrappedBuffer(hello.flip()));
-        assertThat(waiting).hasSize(1);
+        assertThat(handshakeTasks).hasSize(1);
         var engine = connection.pipeline().get(SslHandler.class).engine();
 
-        connection.advanceTimeBy(SHORT.firstBytesMillis(), TimeUnit.MILLISECONDS);
+        connection.advanceTimeBy(SHORT_TIMEOUTS.firstBytesMillis(), TimeUnit.MILLISECONDS);
         connection.runScheduledPendingTasks();
         assertThat(connection.isOpen()).isFalse();
-        waiting.remove().run();
+        handshakeTasks.remove().run();
 
         assertThat(engine.getDelegatedTask()).as("what was to be computed").isNotNull();
     }
 
     /// Sends the first bytes at once and then one every 50 ms, until the connection ends.
-    private static void trickle(TestServer server, byte[] first, int then) throws IOException, InterruptedException {
+    private static void trickle(TestServer server, byte[] initialBytes, int fillByte)
+            throws IOException, InterruptedException {
         try (var socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
-            socket.getOutputStream().write(first);
+            socket.getOutputStream().write(initialBytes);
             socket.setSoTimeout(50);
-            trickle(socket, then);
+            trickle(socket, fillByte);
         }
     }
 
-    private static void trickle(Socket socket, int then) throws IOException {
+    private static void trickle(Socket socket, int fillByte) throws IOException {
         while (true) {
             try {
                 if (socket.getInputStream().read() < 0) {
                     return;
                 }
-            } catch (java.net.SocketTimeoutException stillOpen) {
-                socket.getOutputStream().write(then);
+            } catch (java.net.SocketTimeoutException e) {
+                socket.getOutputStream().write(fillByte);
                 socket.getOutputStream().flush();
-            } catch (SocketException ended) {
+            } catch (SocketException e) {
                 return;
             }
         }
     }
 
-    private SSLSocket shaken(TestServer server, String... protocols) throws Exception {
-        var socket = (SSLSocket) java(client)
+    private SSLSocket connectTls(TestServer server, String... protocols) throws Exception {
+        var socket = (SSLSocket) jdkContext(clientCertificate)
                 .getSocketFactory()
                 .createSocket("127.0.0.1", server.address().getPort());
         var parameters = socket.getSSLParameters();
@@ -603,9 +614,9 @@ class SecurePortTest {
     }
 
     @Test
-    void oneByteOfAHeaderNowAndThenIsNotEnough() throws Exception {
-        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.REFUSED);
-        try (var socket = shaken(server)) {
+    void trickledRequestHeadersTimeOut() throws Exception {
+        var server = server(SHORT_AFTER_HANDSHAKE, mutualTls(), ListenerSecurity.Cleartext.REFUSED);
+        try (var socket = connectTls(server)) {
             socket.getOutputStream().write("GET /version HTTP/1.1\r\nX: ".getBytes(StandardCharsets.US_ASCII));
             socket.setSoTimeout(50);
             trickle(socket, 'x');
@@ -613,35 +624,37 @@ class SecurePortTest {
     }
 
     @Test
-    void whoIsSilentAfterTheHandshakeIsCutOff() throws Exception {
-        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.REFUSED);
-        try (var socket = shaken(server, "h2")) {
+    void silenceAfterTheHandshakeTimesOut() throws Exception {
+        var server = server(SHORT_AFTER_HANDSHAKE, mutualTls(), ListenerSecurity.Cleartext.REFUSED);
+        try (var socket = connectTls(server, "h2")) {
             assertThat(socket.getApplicationProtocol()).isEqualTo("h2");
             assertThat(socket.getInputStream().readAllBytes()).isEmpty();
         }
     }
 
     @Test
-    void whoIsSilentAfterThePrefaceIsCutOff() throws Exception {
-        var server = server(SHORT_THEN, demanding(), ListenerSecurity.Clear.SERVED);
-        try (var socket = shaken(server, "h2");
-                var clear = new Socket(
+    void silenceAfterTheHttp2PrefaceTimesOut() throws Exception {
+        var server = server(SHORT_AFTER_HANDSHAKE, mutualTls(), ListenerSecurity.Cleartext.SERVED);
+        try (var socket = connectTls(server, "h2");
+                var plaintextSocket = new Socket(
                         InetAddress.getLoopbackAddress(), server.address().getPort())) {
-            for (var one : List.of(socket, clear)) {
-                one.getOutputStream().write(PREFACE);
-                one.getOutputStream().flush();
-                var _ = one.getInputStream().readAllBytes(); // perhaps the server's own settings, and then the end
+            for (var connection : List.of(socket, plaintextSocket)) {
+                connection.getOutputStream().write(PREFACE);
+                connection.getOutputStream().flush();
+                var _ = connection
+                        .getInputStream()
+                        .readAllBytes(); // perhaps the server's own settings, and then the end
             }
         }
     }
 
-    private static String raw(TestServer server, byte[] sent) throws IOException {
+    private static String sendRaw(TestServer server, byte[] request) throws IOException {
         try (var socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
             socket.setSoTimeout(10_000);
-            socket.getOutputStream().write(sent);
+            socket.getOutputStream().write(request);
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
-        } catch (SocketException reset) {
+        } catch (SocketException e) {
             return "";
         }
     }

@@ -35,7 +35,7 @@ class SocketFileTest {
     @TempDir
     Path directory;
 
-    private final EventLoops eventLoops = EventLoops.best();
+    private final EventLoops eventLoops = EventLoops.create();
     private final FakeNode node = new FakeNode();
     private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
 
@@ -45,12 +45,13 @@ class SocketFileTest {
         node.close();
     }
 
-    private Path file() {
+    private Path socketFile() {
         return directory.resolve("localhost:2379");
     }
 
     private MuxListener bind() throws BindFailure {
-        var address = new MuxListener.Address(eventLoops.file(file().toString()), "localhost:2379");
+        var address =
+                new MuxListener.Address(eventLoops.unixAddress(socketFile().toString()), "localhost:2379");
         var port = MuxListener.forClients(
                 eventLoops,
                 List.of(address),
@@ -63,8 +64,8 @@ class SocketFileTest {
         return port;
     }
 
-    private String page() throws IOException {
-        try (var socket = SocketChannel.open(UnixDomainSocketAddress.of(file()))) {
+    private String getVersion() throws IOException {
+        try (var socket = SocketChannel.open(UnixDomainSocketAddress.of(socketFile()))) {
             var request = "GET /version HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
             socket.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
             return new String(Channels.newInputStream(socket).readAllBytes(), StandardCharsets.US_ASCII);
@@ -72,55 +73,56 @@ class SocketFileTest {
     }
 
     @Test
-    void callsAndPagesAreServedThereAndTheFileGoesInTheEnd() throws IOException {
+    void unixSocketServesGrpcAndHttpAndIsDeletedOnClose() throws IOException {
         try (var port = bind()) {
-            assertThat(page()).contains("\"etcdserver\":\"3.3.27\"");
+            assertThat(getVersion()).contains("\"etcdserver\":\"3.3.27\"");
             assertThat(port.addresses()).isEmpty();
-            var channel = NettyChannelBuilder.forAddress(eventLoops.file(file().toString()))
-                    .eventLoopGroup(eventLoops.workers())
-                    .channelType(eventLoops.outgoingFileType())
+            var channel = NettyChannelBuilder.forAddress(
+                            eventLoops.unixAddress(socketFile().toString()))
+                    .eventLoopGroup(eventLoops.clientLoops())
+                    .channelType(eventLoops.outgoingUnixChannelType())
                     .usePlaintext()
                     .build();
-            var answer = KVGrpc.newBlockingStub(channel)
+            var response = KVGrpc.newBlockingStub(channel)
                     .range(RangeRequest.newBuilder()
                             .setKey(ByteString.copyFromUtf8("a"))
                             .build());
-            assertThat(answer.getKvsCount()).isZero();
+            assertThat(response.getKvsCount()).isZero();
             channel.shutdownNow();
         }
-        assertThat(file()).doesNotExist();
+        assertThat(socketFile()).doesNotExist();
     }
 
     @Test
-    void aFileThatAKilledProcessLeftBehindIsNoObstacle() throws IOException {
+    void staleSocketFileIsReplaced() throws IOException {
         ServerSocketChannel.open(StandardProtocolFamily.UNIX)
-                .bind(UnixDomainSocketAddress.of(file()))
+                .bind(UnixDomainSocketAddress.of(socketFile()))
                 .close();
-        assertThat(file()).exists();
+        assertThat(socketFile()).exists();
 
         try (var _ = bind()) {
-            assertThat(page()).contains("200 OK");
+            assertThat(getVersion()).contains("200 OK");
         }
     }
 
     @Test
-    void whereSomebodyElseListensNothingIsBound() throws IOException {
-        try (var other = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-            other.bind(UnixDomainSocketAddress.of(file()));
+    void bindFailsIfTheSocketFileIsInUse() throws IOException {
+        try (var otherServer = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            otherServer.bind(UnixDomainSocketAddress.of(socketFile()));
 
             assertThatThrownBy(this::bind)
                     .isInstanceOf(BindFailure.class)
                     .hasMessage("listen unix localhost:2379: bind: address already in use");
-            assertThat(file()).exists();
+            assertThat(socketFile()).exists();
         }
     }
 
     @Test
-    void noOtherFileIsTouched() throws IOException {
-        Files.writeString(file(), "precious");
+    void regularFileAtTheSocketPathIsKept() throws IOException {
+        Files.writeString(socketFile(), "precious");
 
         assertThatThrownBy(this::bind).isInstanceOf(BindFailure.class);
 
-        assertThat(file()).hasContent("precious");
+        assertThat(socketFile()).hasContent("precious");
     }
 }

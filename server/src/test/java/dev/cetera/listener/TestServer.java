@@ -29,7 +29,7 @@ public final class TestServer implements AutoCloseable {
     public final Metrics metrics = new Metrics(Metrics.Detail.WITH_DURATIONS);
     public final MuxListener port;
     public final Services services;
-    private final EventLoops eventLoops = EventLoops.best();
+    private final EventLoops eventLoops = EventLoops.create();
     private final ManagedChannel channel;
     private final OpenCalls openCalls = new OpenCalls();
 
@@ -37,23 +37,26 @@ public final class TestServer implements AutoCloseable {
         this(ConnectionTimeouts.DEFAULT);
     }
 
-    public TestServer(ConnectionTimeouts times) throws BindFailure {
-        this(times, ListenerSecurity.NONE);
+    public TestServer(ConnectionTimeouts timeouts) throws BindFailure {
+        this(timeouts, ListenerSecurity.NONE);
     }
 
-    public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity) throws BindFailure {
-        this(times, listenerSecurity, List::of, List.of(), LIMITS, ListenOptions.DEFAULT);
+    public TestServer(ConnectionTimeouts timeouts, ListenerSecurity listenerSecurity) throws BindFailure {
+        this(timeouts, listenerSecurity, List::of, List.of(), LIMITS, ListenOptions.DEFAULT);
     }
 
-    /// @param front creates the handlers in front of the router
-    public TestServer(ConnectionTimeouts times, ListenerSecurity listenerSecurity, Supplier<List<ChannelHandler>> front)
+    /// @param frontHandlers creates the handlers in front of the router
+    public TestServer(
+            ConnectionTimeouts timeouts,
+            ListenerSecurity listenerSecurity,
+            Supplier<List<ChannelHandler>> frontHandlers)
             throws BindFailure {
-        this(times, listenerSecurity, front, List.of(), LIMITS, ListenOptions.DEFAULT);
+        this(timeouts, listenerSecurity, frontHandlers, List.of(), LIMITS, ListenOptions.DEFAULT);
     }
 
     /// Serves further gRPC services in addition to the node's.
-    public TestServer(ConnectionTimeouts times, List<ServerServiceDefinition> others) throws BindFailure {
-        this(times, ListenerSecurity.NONE, List::of, others, LIMITS, ListenOptions.DEFAULT);
+    public TestServer(ConnectionTimeouts timeouts, List<ServerServiceDefinition> extraServices) throws BindFailure {
+        this(timeouts, ListenerSecurity.NONE, List::of, extraServices, LIMITS, ListenOptions.DEFAULT);
     }
 
     /// Uses other request limits than [#LIMITS].
@@ -67,10 +70,10 @@ public final class TestServer implements AutoCloseable {
     }
 
     private TestServer(
-            ConnectionTimeouts times,
+            ConnectionTimeouts timeouts,
             ListenerSecurity listenerSecurity,
-            Supplier<List<ChannelHandler>> front,
-            List<ServerServiceDefinition> others,
+            Supplier<List<ChannelHandler>> frontHandlers,
+            List<ServerServiceDefinition> extraServices,
             RpcLimits limits,
             ListenOptions options)
             throws BindFailure {
@@ -84,9 +87,9 @@ public final class TestServer implements AutoCloseable {
                 limits.maxMessageBytes(),
                 new KeepAlive(5_000_000_000L, 7_200_000_000_000L, 20_000_000_000L),
                 metrics,
-                front,
-                times);
-        services = new Services(node, limits, metrics, others);
+                frontHandlers,
+                timeouts);
+        services = new Services(node, limits, metrics, extraServices);
         port.serve(services, OpsRoutes.client(node, metrics, _ -> {}));
         channel = NettyChannelBuilder.forAddress(address())
                 .usePlaintext()
@@ -107,13 +110,13 @@ public final class TestServer implements AutoCloseable {
     }
 
     /// Simulates response bytes that the clients of other ports have not read.
-    public void leaveUnsentElsewhere(long bytes) {
-        eventLoops.unsent().addAndGet(bytes);
+    public void addUnsentBytes(long bytes) {
+        eventLoops.unsentBytes().addAndGet(bytes);
     }
 
     /// Returns the unsent response bytes that count toward the limit for all connections.
-    public long unsent() {
-        return eventLoops.unsent().get();
+    public long unsentBytes() {
+        return eventLoops.unsentBytes().get();
     }
 
     @Override

@@ -21,7 +21,7 @@ final class LineFormatTest {
     }
 
     private static String line(Level level, String text) {
-        return LineFormat.withTimes(ZoneId.of("UTC")).format(record(level, text));
+        return LineFormat.withTimestamps(ZoneId.of("UTC")).format(record(level, text));
     }
 
     @Test
@@ -45,7 +45,7 @@ final class LineFormatTest {
     void parametersAreReplacedAsSystemLoggerDoes() {
         var record = record(Level.INFO, "{0} of {1}");
         record.setParameters(new Object[] {"one", 2});
-        assertThat(LineFormat.withTimes(ZoneId.of("UTC")).format(record)).endsWith(": one of 2\n");
+        assertThat(LineFormat.withTimestamps(ZoneId.of("UTC")).format(record)).endsWith(": one of 2\n");
     }
 
     @Test
@@ -59,17 +59,19 @@ final class LineFormatTest {
     }
 
     @Test
-    void everyLineOfATraceCarriesThePrefix() {
+    void everyLineOfAStackTraceHasThePrefix() {
         var record = record(Level.SEVERE, "broken");
         record.setThrown(new IllegalStateException("why"));
-        var lines =
-                LineFormat.withTimes(ZoneId.of("UTC")).format(record).lines().toList();
+        var lines = LineFormat.withTimestamps(ZoneId.of("UTC"))
+                .format(record)
+                .lines()
+                .toList();
         assertThat(lines).hasSizeGreaterThan(2).allMatch(line -> line.startsWith("2026-11-22 09:30:01.000042 E | "));
         assertThat(lines.get(1)).endsWith("java.lang.IllegalStateException: why");
     }
 
     @Test
-    void whatIsTooLongForALogIsCut() {
+    void overlongMessageIsTruncated() {
         for (var text : new String[] {"x".repeat(1_000_000), "\n".repeat(1_000_000)}) {
             assertThat(line(Level.INFO, text))
                     .hasSizeLessThan(66_000)
@@ -81,7 +83,10 @@ final class LineFormatTest {
     void theWriterKeepsTheOrderAndFlushes() {
         var out = new ByteArrayOutputStream();
         var writer = new LineWriter(
-                List.of(LogOutput.of(out)), LineFormat.withTimes(ZoneId.of("UTC")), Logs.Format.TEXT, Duration.ZERO);
+                List.of(LogOutput.of(out)),
+                LineFormat.withTimestamps(ZoneId.of("UTC")),
+                Logs.Format.TEXT,
+                Duration.ZERO);
         for (int i = 0; i < 100; i++) {
             writer.publish(record(Level.INFO, "line " + i));
         }

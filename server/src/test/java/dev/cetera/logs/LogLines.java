@@ -19,8 +19,8 @@ public final class LogLines extends Handler implements AutoCloseable {
     }
 
     @Override
-    public void publish(LogRecord line) {
-        lines.add(line.getMessage());
+    public void publish(LogRecord record) {
+        lines.add(record.getMessage());
     }
 
     @Override

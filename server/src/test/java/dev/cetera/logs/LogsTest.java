@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 final class LogsTest {
     /// Restores the handlers for later tests.
     @AfterEach
-    void giveBackTheLog() throws IOException {
+    void restoreLogConfiguration() throws IOException {
         LogManager.getLogManager().readConfiguration();
     }
 
-    private static String written(Logs.Format format, Runnable logging) {
+    private static String captureLog(Logs.Format format, Runnable logging) {
         var out = new ByteArrayOutputStream();
-        var logs = Logs.install(List.of(LogOutput.of(out)), Logs.Reader.ANYBODY, Logs.Format.TEXT, Duration.ofDays(1));
+        var logs = Logs.install(List.of(LogOutput.of(out)), Logs.Reader.PLAIN, Logs.Format.TEXT, Duration.ofDays(1));
         logging.run();
-        logs.format(format);
+        logs.setFormat(format);
         logs.flush();
         return out.toString(StandardCharsets.UTF_8)
                 .replaceAll("\\d{4}-\\d\\d-\\d\\dT[\\d:]{8}\\.\\d{6}(Z|[-+]\\d{4})", "TS")
@@ -37,12 +37,12 @@ final class LogsTest {
                 .info(
                         "as text",
                         LogEvent.of("as event").withId("id", -1).with("n", 7).withDuration("took", 1500));
-        assertThat(written(Logs.Format.TEXT, logging)).endsWith(" I | raft: as text\n");
-        assertThat(written(Logs.Format.JSON, logging))
+        assertThat(captureLog(Logs.Format.TEXT, logging)).endsWith(" I | raft: as text\n");
+        assertThat(captureLog(Logs.Format.JSON, logging))
                 .isEqualTo("{'level':'info','ts':'TS','logger':'raft','caller':'logs/LogsTest.java:N',"
                                 .replace('\'', '"')
                         + "'msg':'as event','id':'ffffffffffffffff','n':7,'took':'1.5µs'}\n".replace('\'', '"'));
-        assertThat(written(Logs.Format.CONSOLE, logging))
+        assertThat(captureLog(Logs.Format.CONSOLE, logging))
                 .startsWith("TS\tinfo\traft\tlogs/LogsTest.java:N\tas event\t{\"id\":");
     }
 
@@ -62,7 +62,7 @@ final class LogsTest {
     @Test
     void anyTextStaysInsideOneJsonLine() {
         var text = "a\"}\n{\\\u0001<é";
-        var line = written(Logs.Format.JSON, () -> Log.of("etcdserver").error(text));
+        var line = captureLog(Logs.Format.JSON, () -> Log.of("etcdserver").error(text));
         assertThat(line).hasLineCount(1);
         var fields = JsonParser.parseString(line).getAsJsonObject();
         assertThat(fields.get("msg").getAsString()).isEqualTo(text);
@@ -70,11 +70,11 @@ final class LogsTest {
     }
 
     @Test
-    void whoeverChangesTheLevelAllTheTimeFillsNoMemory() {
-        var logs = Logs.install(OutputStream.nullOutputStream(), Logs.Reader.ANYBODY);
-        int atFirst = logs.kept.size();
-        logs.level(LogLevel.DEBUG);
-        logs.level(LogLevel.INFO);
-        assertThat(logs.kept).hasSize(atFirst);
+    void repeatedLevelChangesRetainNoExtraLoggers() {
+        var logs = Logs.install(OutputStream.nullOutputStream(), Logs.Reader.PLAIN);
+        int initialCount = logs.retainedLoggers.size();
+        logs.setLevel(LogLevel.DEBUG);
+        logs.setLevel(LogLevel.INFO);
+        assertThat(logs.retainedLoggers).hasSize(initialCount);
     }
 }

@@ -40,7 +40,7 @@ final class RotatingFileTest {
     }
 
     @Test
-    void expiredFilesAreDeletedOthersCompressedAndForeignOnesLeftAlone() throws IOException {
+    void cleanupDeletesExpiredAndCompressesBackupsButKeepsOtherFiles() throws IOException {
         Files.createFile(dir.resolve("etcd-2026-11-20T00-00-00.000.log.gz"));
         Files.createFile(dir.resolve("etcd-events.log"));
         write(new Policy(4, Duration.ofDays(1), 0, true), "one\n", "two\n");

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class CoalescingTickerTest {
-    private static final class Set implements TimeSource {
+    private static final class FakeTimeSource implements TimeSource {
         private long millis;
 
         @Override
@@ -21,8 +21,8 @@ class CoalescingTickerTest {
     }
 
     @Test
-    void runsThatHavePiledUpAreDroppedAndThePaceGoesOn() {
-        var time = new Set();
+    void missedRunsAreCoalescedAndLaterTicksRunNormally() {
+        var time = new FakeTimeSource();
         var runs = new AtomicInteger();
         var coalescingTicker = new CoalescingTicker(runs::incrementAndGet, time, 100);
         for (int i = 0; i < 10; i++) {

@@ -5,7 +5,7 @@ public final class Budgets {
     private Budgets() {}
 
     /// Takes all but `freeBytes` of an unused budget until the returned task runs.
-    public static Runnable leave(MemoryBudget budget, long freeBytes) {
+    public static Runnable fillAllBut(MemoryBudget budget, long freeBytes) {
         var reservation = budget.open().reserve(() -> {});
         if (!reservation.pin() || !reservation.growTo(budget.limitBytes() - freeBytes)) {
             throw new IllegalStateException("the budget is in use");

@@ -38,7 +38,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void aRequestAboveTheSharesFitsAlone() {
+    void singleReservationMayExceedTheConnectionShare() {
         assertThat(fill(budget.open(), 17 * MIB)).isZero();
         assertThat(fill(budget.open(), 13 * MIB)).isOne();
     }
@@ -50,16 +50,16 @@ class MemoryBudgetTest {
         var dripping = reserve(account, "dripping");
         var progressing = reserve(account, "progressing");
         var pinned = reserve(account, "pinned");
-        for (var each : List.of(stalled, dripping, progressing, pinned)) {
-            assertThat(each.growTo(2 * MIB)).isTrue();
+        for (var reservation : List.of(stalled, dripping, progressing, pinned)) {
+            assertThat(reservation.growTo(2 * MIB)).isTrue();
         }
         assertThat(pinned.pin()).isTrue();
         var late = reserve(budget.open(), "late");
         assertThat(late.growTo(6 * MIB)).isFalse();
 
         clock.addAndGet(MemoryBudget.STALL_NANOS);
-        dripping.received(1);
-        progressing.received(64 << 10);
+        dripping.onBytesReceived(1);
+        progressing.onBytesReceived(64 << 10);
 
         assertThat(late.growTo(6 * MIB)).isTrue();
         assertThat(evicted).containsExactlyInAnyOrder("stalled", "dripping");

@@ -23,7 +23,7 @@ class WaitQueueTest {
                 HeapShare.fixed(16 * MIB), payloadBytes, clock::get, new RefusalLog("tests", "none", clock::get));
     }
 
-    private Reservation ask(MemoryBudget.Account account, String name, long bytes) {
+    private Reservation request(MemoryBudget.Account account, String name, long bytes) {
         var reservation = account.reserve(() -> events.add(name + " evicted"));
         if (reservation.admit(bytes)) {
             events.add(name);
@@ -34,8 +34,8 @@ class WaitQueueTest {
         return reservation;
     }
 
-    private Reservation ask(String name, long bytes) {
-        return ask(budget.open(), name, bytes);
+    private Reservation request(String name, long bytes) {
+        return request(budget.open(), name, bytes);
     }
 
     private void release(Reservation reservation) {
@@ -43,7 +43,7 @@ class WaitQueueTest {
         loop.runPendingTasks();
     }
 
-    private void pass(long nanos) {
+    private void advanceTime(long nanos) {
         clock.addAndGet(nanos);
         loop.advanceTimeBy(nanos, TimeUnit.NANOSECONDS);
         loop.runPendingTasks();
@@ -52,10 +52,10 @@ class WaitQueueTest {
 
     @Test
     void largeReservationsAreAdmittedInOrderAndSmallOnesPass() {
-        var first = ask("first", 7 * MIB);
-        var _ = ask("second", 6 * MIB);
-        var _ = ask("third", MIB);
-        var _ = ask("small", MemoryBudget.SMALL_BYTES);
+        var first = request("first", 7 * MIB);
+        var _ = request("second", 6 * MIB);
+        var _ = request("third", MIB);
+        var _ = request("small", MemoryBudget.SMALL_BYTES);
         assertThat(events).containsExactly("first", "small");
 
         release(first);
@@ -64,56 +64,56 @@ class WaitQueueTest {
     }
 
     @Test
-    void aConnectionAtItsLimitHoldsUpNoOther() {
+    void connectionAtItsLimitBlocksNoOtherConnection() {
         var greedy = budget.open();
-        var _ = ask(greedy, "first", 7 * MIB);
-        var _ = ask(greedy, "second", MIB);
-        var _ = ask("other", MIB);
+        var _ = request(greedy, "first", 7 * MIB);
+        var _ = request(greedy, "second", MIB);
+        var _ = request("other", MIB);
         assertThat(events).containsExactly("first", "other");
     }
 
     @Test
     void anAdmittedReservationCanGrowWhileOthersWait() {
-        var last = ask("0", MIB);
+        var firstAdmitted = request("0", MIB);
         for (int i = 1; i < 12; i++) {
-            var _ = ask("" + i, MIB);
+            var _ = request("" + i, MIB);
         }
         assertThat(events).hasSize(11);
-        assertThat(last.growTo(MIB + MIB / 2)).isTrue();
+        assertThat(firstAdmitted.growTo(MIB + MIB / 2)).isTrue();
     }
 
     @Test
-    void payloadWaitsForTheSmallerQueueBehindTheBudget() {
+    void payloadLimitQueuesAllButOverheadSizedReservations() {
         budget = budget(4 * MIB);
-        var alone = ask("alone", 5 * MIB);
+        var oversized = request("alone", 5 * MIB);
         for (var name : List.of("a", "b", "c", "d")) {
-            var _ = ask(name, MIB);
+            var _ = request(name, MIB);
         }
-        var _ = ask("overhead", MemoryBudget.OVERHEAD_BYTES);
-        release(alone);
+        var _ = request("overhead", MemoryBudget.OVERHEAD_BYTES);
+        release(oversized);
         assertThat(events).containsExactly("alone", "overhead", "a", "b", "c");
     }
 
     @Test
     void aStuckQueueEvictsStalledReservationsAndAdmitsTheNewestWaiter() {
-        var _ = ask("stalled", 7 * MIB);
-        var _ = ask("older", 6 * MIB);
-        var _ = ask("newest", 6 * MIB);
-        pass(WaitQueue.STUCK_NANOS / 2);
+        var _ = request("stalled", 7 * MIB);
+        var _ = request("older", 6 * MIB);
+        var _ = request("newest", 6 * MIB);
+        advanceTime(WaitQueue.STUCK_NANOS / 2);
         assertThat(events).containsExactly("stalled");
-        pass(WaitQueue.STUCK_NANOS / 2);
+        advanceTime(WaitQueue.STUCK_NANOS / 2);
         assertThat(events).containsExactly("stalled", "stalled evicted", "newest");
     }
 
     @Test
-    void aWaiterIsRefusedWhenItsClientOrTheQueueGivesUp() {
-        assertThat(ask("pinned", 7 * MIB).pin()).isTrue();
-        var cancelled = ask("cancelled", 6 * MIB);
-        var _ = ask("patient", 6 * MIB);
+    void waiterIsRefusedOnCancellationOrQueueTimeout() {
+        assertThat(request("pinned", 7 * MIB).pin()).isTrue();
+        var cancelled = request("cancelled", 6 * MIB);
+        var _ = request("patient", 6 * MIB);
         release(cancelled);
-        pass(WaitQueue.GIVE_UP_NANOS / 2);
+        advanceTime(WaitQueue.GIVE_UP_NANOS / 2);
         assertThat(events).containsExactly("pinned", "cancelled refused");
-        pass(WaitQueue.GIVE_UP_NANOS / 2);
+        advanceTime(WaitQueue.GIVE_UP_NANOS / 2);
         assertThat(events).endsWith("patient refused");
         assertThat(budget.refusals()).isEqualTo(2);
         assertThat(budget.usedBytes()).isEqualTo(7 * MIB);

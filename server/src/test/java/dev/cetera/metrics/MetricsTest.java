@@ -27,7 +27,7 @@ final class MetricsTest {
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
     /// Metrics of Go's allocator, which have no JVM equivalent.
-    private static final Set<String> GOS_OWN = Set.of(
+    private static final Set<String> GO_ONLY_FAMILIES = Set.of(
             "go_memstats_buck_hash_sys_bytes",
             "go_memstats_frees_total",
             "go_memstats_gc_cpu_fraction",
@@ -47,30 +47,30 @@ final class MetricsTest {
             "go_memstats_stack_sys_bytes");
 
     /// The parsed Prometheus text format.
-    private static final class Shown {
+    private static final class ParsedMetrics {
         final Map<String, String> types = new HashMap<>();
         final Map<String, Set<String>> labels = new HashMap<>();
         final Map<String, Set<String>> bounds = new HashMap<>();
         final Map<String, Double> values = new HashMap<>();
 
-        Shown(String text) {
+        ParsedMetrics(String text) {
             for (var line : text.lines().toList()) {
                 if (line.startsWith("# TYPE ")) {
                     var words = line.split(" ", -1);
                     types.put(words[2], words[3]);
                 } else if (!line.startsWith("#")) {
-                    sample(line);
+                    parseSample(line);
                 }
             }
         }
 
-        private void sample(String line) {
+        private void parseSample(String line) {
             var sample = SAMPLE.matcher(line);
             assertThat(sample.matches()).as(line).isTrue();
             var family = sample.group(1);
-            for (var end : List.of("_bucket", "_sum", "_count")) {
-                var shorter = family.endsWith(end) ? family.substring(0, family.length() - end.length()) : "";
-                family = types.containsKey(shorter) ? shorter : family;
+            for (var suffix : List.of("_bucket", "_sum", "_count")) {
+                var baseName = family.endsWith(suffix) ? family.substring(0, family.length() - suffix.length()) : "";
+                family = types.containsKey(baseName) ? baseName : family;
             }
             assertThat(types).as(line).containsKey(family);
             values.put(line.substring(0, line.lastIndexOf(' ')), Double.parseDouble(sample.group(3)));
@@ -85,22 +85,22 @@ final class MetricsTest {
         }
 
         String buckets(String family) {
-            var all = new ArrayList<>(bounds.getOrDefault(family, Set.of()));
-            return all.isEmpty() ? "-" : all.getFirst() + "x" + (all.size() - 1);
+            var familyBounds = new ArrayList<>(bounds.getOrDefault(family, Set.of()));
+            return familyBounds.isEmpty() ? "-" : familyBounds.getFirst() + "x" + (familyBounds.size() - 1);
         }
     }
 
-    private static Shown shown(Metrics metrics) {
-        metrics.server.identify(1);
-        metrics.server.clusterVersion(() -> "3.3");
+    private static ParsedMetrics parseMetrics(Metrics metrics) {
+        metrics.server.setMemberId(1);
+        metrics.server.bindClusterVersion(() -> "3.3");
         MethodTraits.registerMetrics(KVGrpc.getServiceDescriptor(), metrics.grpc);
-        metrics.grpc.request(MethodType.UNARY, "3.4");
-        return new Shown(metrics.registry().text());
+        metrics.grpc.recordRequest(MethodType.UNARY, "3.4");
+        return new ParsedMetrics(metrics.registry().text());
     }
 
-    private static List<String> etcds() throws IOException {
-        try (var list = MetricsTest.class.getResourceAsStream("/etcd-metrics.txt")) {
-            return new String(Objects.requireNonNull(list).readAllBytes(), StandardCharsets.UTF_8)
+    private static List<String> etcdFamilies() throws IOException {
+        try (var stream = MetricsTest.class.getResourceAsStream("/etcd-metrics.txt")) {
+            return new String(Objects.requireNonNull(stream).readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> !line.startsWith("#"))
                     .toList();
@@ -108,56 +108,56 @@ final class MetricsTest {
     }
 
     @Test
-    void everyFamilyOfEtcdIsThereWithItsTypeLabelsAndBuckets() throws IOException {
-        var shown = shown(new Metrics(Detail.WITH_DURATIONS));
+    void exportsEveryEtcdFamilyWithItsTypeLabelsAndBuckets() throws IOException {
+        var parsed = parseMetrics(new Metrics(Detail.WITH_DURATIONS));
         var expected = new TreeSet<String>();
-        var found = new TreeSet<String>();
-        for (var line : etcds()) {
+        var actual = new TreeSet<String>();
+        for (var line : etcdFamilies()) {
             var name = line.substring(0, line.indexOf(' '));
-            if (GOS_OWN.contains(name)) {
+            if (GO_ONLY_FAMILIES.contains(name)) {
                 continue;
             }
             // Later releases add two buckets to this histogram.
             expected.add(name.contains("index_compaction_pause") ? line.replace("x12", "x14") : line);
-            var labels = String.join(",", shown.labels.getOrDefault(name, Set.of("-")));
-            found.add(name + " " + shown.types.get(name) + " " + labels + " " + shown.buckets(name));
+            var labels = String.join(",", parsed.labels.getOrDefault(name, Set.of("-")));
+            actual.add(name + " " + parsed.types.get(name) + " " + labels + " " + parsed.buckets(name));
         }
-        assertThat(found).isEqualTo(expected).hasSizeGreaterThan(80);
+        assertThat(actual).isEqualTo(expected).hasSizeGreaterThan(80);
     }
 
     @Test
-    void familiesOfOtherMembersComeWithThem() {
+    void peerFamiliesAppearWithFirstPeerTraffic() {
         var metrics = new Metrics(Detail.BASIC);
         metrics.peers.sent(0xa1, 5);
         metrics.peers.received(0xa1, 7);
-        metrics.peers.roundTrip(0xa1, 1_000_000);
-        var shown = shown(metrics);
-        assertThat(shown.values)
+        metrics.peers.recordRoundTrip(0xa1, 1_000_000);
+        var parsed = parseMetrics(metrics);
+        assertThat(parsed.values)
                 .containsEntry("etcd_network_peer_sent_bytes_total{To=\"a1\"}", 5.0)
                 .containsEntry("etcd_network_peer_received_bytes_total{From=\"a1\"}", 7.0)
                 .containsEntry("etcd_network_peer_sent_failures_total{To=\"a1\"}", 0.0)
                 .containsEntry("etcd_network_peer_received_failures_total{From=\"a1\"}", 0.0)
                 .containsEntry("etcd_network_peer_round_trip_time_seconds_count{To=\"a1\"}", 1.0);
-        assertThat(shown.buckets("etcd_network_peer_round_trip_time_seconds")).isEqualTo("0.0001x16");
+        assertThat(parsed.buckets("etcd_network_peer_round_trip_time_seconds")).isEqualTo("0.0001x16");
     }
 
     @Test
-    void livesOfStreamsAddUpToMoreThanALongHolds() {
-        var lives = Histogram.seconds(1, 1);
+    void histogramSumDoesNotOverflowLong() {
+        var lifetimes = Histogram.seconds(1, 1);
         for (int i = 0; i < 3; i++) {
-            lives.observeNanos(Long.MAX_VALUE / 2);
+            lifetimes.observeNanos(Long.MAX_VALUE / 2);
         }
         var text = new StringBuilder("# TYPE lives histogram\n");
-        lives.write(text, "lives", "");
-        assertThat(new Shown(text.toString()).values.get("lives_sum")).isGreaterThan(1.3e10);
+        lifetimes.write(text, "lives", "");
+        assertThat(new ParsedMetrics(text.toString()).values.get("lives_sum")).isGreaterThan(1.3e10);
     }
 
     @Test
-    void theMemoryOfTheProcessIsReadInBytes() {
+    void parsesProcessMemoryInBytes() {
         var status = "Name:\tjava\nVmPeak:\t 9000000 kB\nVmSize:\t 8000000 kB\nVmRSS:\t  123456 kB\nThreads:\t40\n";
-        assertThat(ProcessMetrics.bytes("VmSize", status)).isEqualTo(8_192_000_000.0);
-        assertThat(ProcessMetrics.bytes("VmRSS", status)).isEqualTo(126_418_944.0);
-        assertThat(ProcessMetrics.bytes("VmSwap", status)).isNaN();
+        assertThat(ProcessMetrics.parseStatusBytes("VmSize", status)).isEqualTo(8_192_000_000.0);
+        assertThat(ProcessMetrics.parseStatusBytes("VmRSS", status)).isEqualTo(126_418_944.0);
+        assertThat(ProcessMetrics.parseStatusBytes("VmSwap", status)).isNaN();
     }
 
     @Test
@@ -177,33 +177,33 @@ final class MetricsTest {
     void countsScrapesByOutcome() {
         var registry = new Metrics(Detail.BASIC).registry();
         var gauge = registry.gauge("broken", "Fails once.");
-        gauge.follow(() -> {
+        gauge.bind(() -> {
             throw new IllegalStateException();
         });
         assertThatThrownBy(registry::scrape).isInstanceOf(IllegalStateException.class);
         gauge.set(0);
         var _ = registry.scrape();
         var _ = registry.scrape();
-        assertThat(new Shown(registry.scrape()).values)
+        assertThat(new ParsedMetrics(registry.scrape()).values)
                 .containsEntry("promhttp_metric_handler_requests_in_flight", 1.0)
                 .containsEntry("promhttp_metric_handler_requests_total{code=\"200\"}", 2.0)
                 .containsEntry("promhttp_metric_handler_requests_total{code=\"500\"}", 1.0);
     }
 
     @Test
-    void methodsThatWaitByDesignAreTimedOnlyOnRequest() {
-        var timed = "grpc_server_handling_seconds_count{grpc_method=\"";
-        assertThat(shown(new Metrics(Detail.BASIC)).values.keySet())
-                .anyMatch(series -> series.startsWith(timed + "Put"))
-                .noneMatch(series -> series.startsWith(timed + "Compact"));
-        assertThat(shown(new Metrics(Detail.WITH_DURATIONS)).values.keySet())
-                .anyMatch(series -> series.startsWith(timed + "Compact"));
+    void blockingRpcsAreTimedOnlyWithExtensiveMetrics() {
+        var seriesPrefix = "grpc_server_handling_seconds_count{grpc_method=\"";
+        assertThat(parseMetrics(new Metrics(Detail.BASIC)).values.keySet())
+                .anyMatch(series -> series.startsWith(seriesPrefix + "Put"))
+                .noneMatch(series -> series.startsWith(seriesPrefix + "Compact"));
+        assertThat(parseMetrics(new Metrics(Detail.WITH_DURATIONS)).values.keySet())
+                .anyMatch(series -> series.startsWith(seriesPrefix + "Compact"));
     }
 
     /// The families that the public dashboard for etcd queries.
     @Test
-    void theDashboardHasSomethingToDraw() {
-        assertThat(shown(new Metrics(Detail.BASIC)).types)
+    void exportsFamiliesThatEtcdDashboardQueries() {
+        assertThat(parseMetrics(new Metrics(Detail.BASIC)).types)
                 .containsKeys(
                         "etcd_server_has_leader",
                         "grpc_server_started_total",
@@ -225,15 +225,15 @@ final class MetricsTest {
 
     /// A peer's status registers a counter under its lock, and a scrape reads that status.
     @Test
-    void aSourceMayWaitForAThreadThatRegistersAMetric() {
-        var target = new Registry();
-        target.gauge("active", "Waits.").follow(() -> {
-            var _ = CompletableFuture.supplyAsync(() -> target.counter("lost_total", "New."))
+    void scrapeDoesNotDeadlockWithMetricRegistration() {
+        var registry = new Registry();
+        registry.gauge("active", "Waits.").bind(() -> {
+            var _ = CompletableFuture.supplyAsync(() -> registry.counter("lost_total", "New."))
                     .orTimeout(30, TimeUnit.SECONDS)
                     .join();
             return 1;
         });
 
-        assertThat(target.text()).contains("active 1\n");
+        assertThat(registry.text()).contains("active 1\n");
     }
 }

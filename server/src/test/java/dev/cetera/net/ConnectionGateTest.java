@@ -10,36 +10,36 @@ import org.junit.jupiter.api.Test;
 final class ConnectionGateTest {
     private final CompletableFuture<Boolean> opened = new CompletableFuture<>();
     private final ConnectionGate gate = new ConnectionGate(opened);
-    private final ArrayList<EmbeddedChannel> letIn = new ArrayList<>();
+    private final ArrayList<EmbeddedChannel> admitted = new ArrayList<>();
 
     private EmbeddedChannel connect() {
         var connection = new EmbeddedChannel();
         gate.hold(connection);
-        gate.whenOpen(connection, () -> letIn.add(connection));
+        gate.whenOpen(connection, () -> admitted.add(connection));
         assertThat(connection.config().isAutoRead()).isFalse();
         return connection;
     }
 
     @Test
-    void whoWaitsIsLetIn() {
+    void heldConnectionIsReadOnceGateOpens() {
         var connection = connect();
         assertThat(opened.complete(true)).isTrue();
         connection.runPendingTasks();
         assertThat(connection.config().isAutoRead()).isTrue();
-        assertThat(letIn).containsExactly(connection);
+        assertThat(admitted).containsExactly(connection);
     }
 
     @Test
-    void nothingIsKeptOfConnectionsThatEndBefore() {
-        var ended = new ArrayList<EmbeddedChannel>();
+    void connectionsClosedBeforeGateOpensAreNotRetained() {
+        var closed = new ArrayList<EmbeddedChannel>();
         for (int i = 0; i < 100; i++) {
             var connection = connect();
             assertThat(connection.close().isSuccess()).isTrue();
-            ended.add(connection);
+            closed.add(connection);
         }
         assertThat(opened.getNumberOfDependents()).isEqualTo(1);
         assertThat(opened.complete(true)).isTrue();
-        ended.forEach(EmbeddedChannel::runPendingTasks);
-        assertThat(letIn).isEmpty();
+        closed.forEach(EmbeddedChannel::runPendingTasks);
+        assertThat(admitted).isEmpty();
     }
 }

@@ -32,131 +32,132 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ConnectionLimitTest {
-    private final EmbeddedChannel listening = new EmbeddedChannel();
+    private final EmbeddedChannel serverChannel = new EmbeddedChannel();
     private final ConnectionLimit limit = new ConnectionLimit(2);
 
-    private EmbeddedChannel connection() {
-        var connection = new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false);
-        limit.enter(connection);
+    private EmbeddedChannel connect() {
+        var connection = new EmbeddedChannel(serverChannel, DefaultChannelId.newInstance(), true, false);
+        limit.register(connection);
         return connection;
     }
 
     @Test
-    void noMoreAreTakenThanThereMayBe() {
-        var first = connection();
-        assertThat(listening.config().isAutoRead()).isTrue();
-        var second = connection();
-        assertThat(listening.config().isAutoRead()).isFalse();
+    void acceptingPausesAtLimitAndResumesBelowIt() {
+        var first = connect();
+        assertThat(serverChannel.config().isAutoRead()).isTrue();
+        var second = connect();
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
 
         var _ = first.close();
 
-        assertThat(listening.config().isAutoRead()).isTrue();
-        var third = connection();
-        assertThat(listening.config().isAutoRead()).isFalse();
+        assertThat(serverChannel.config().isAutoRead()).isTrue();
+        var third = connect();
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
         var _ = second.close();
         var _ = third.close();
-        assertThat(listening.config().isAutoRead()).isTrue();
+        assertThat(serverChannel.config().isAutoRead()).isTrue();
     }
 
     @Test
-    void membersAreLetInALittleLonger() {
-        var _ = connection();
-        var last = connection();
-        assertThat(listening.config().isAutoRead()).isFalse();
-        var ofMembers = new EmbeddedChannel();
-        var members = limit.higher();
+    void peersHaveHigherLimitThanClients() {
+        var _ = connect();
+        var last = connect();
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
+        var peerServerChannel = new EmbeddedChannel();
+        var peerLimit = limit.forPeers();
         for (int i = 0; i < 50; i++) {
-            assertThat(ofMembers.config().isAutoRead()).isTrue();
-            members.enter(new EmbeddedChannel(ofMembers, DefaultChannelId.newInstance(), true, false));
+            assertThat(peerServerChannel.config().isAutoRead()).isTrue();
+            peerLimit.register(new EmbeddedChannel(peerServerChannel, DefaultChannelId.newInstance(), true, false));
         }
-        assertThat(ofMembers.config().isAutoRead()).isFalse();
+        assertThat(peerServerChannel.config().isAutoRead()).isFalse();
 
         var _ = last.close();
 
-        assertThat(ofMembers.config().isAutoRead()).isTrue();
-        assertThat(listening.config().isAutoRead()).isFalse();
+        assertThat(peerServerChannel.config().isAutoRead()).isTrue();
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
     }
 
-    private void pass(long nanos) {
-        listening.advanceTimeBy(nanos, TimeUnit.NANOSECONDS);
-        listening.runScheduledPendingTasks();
-    }
-
-    @Test
-    void whoHasAskedNothingMakesRoomForWhoIsHeldBack() {
-        var asking = connection();
-        ConnectionLimit.asked(asking);
-        var silent = connection();
-        assertThat(listening.config().isAutoRead()).isFalse();
-        pass(ConnectionLimit.GRACE_NANOS / 2);
-        assertThat(silent.isOpen()).isTrue();
-        pass(ConnectionLimit.GRACE_NANOS);
-        assertThat(silent.isOpen()).isFalse();
-        assertThat(asking.isOpen()).isTrue();
-        assertThat(listening.config().isAutoRead()).isTrue();
+    private void advanceTime(long nanos) {
+        serverChannel.advanceTimeBy(nanos, TimeUnit.NANOSECONDS);
+        serverChannel.runScheduledPendingTasks();
     }
 
     @Test
-    void fewAreClosedAtATimeHoweverOftenTheLimitWasMet() {
-        var many = new ConnectionLimit(80);
-        Supplier<EmbeddedChannel> silent = () -> {
-            var connection = new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false);
-            many.enter(connection);
+    void connectionWithoutRequestIsEvictedAtLimitAfterGracePeriod() {
+        var active = connect();
+        ConnectionLimit.markActive(active);
+        var idle = connect();
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
+        advanceTime(ConnectionLimit.GRACE_NANOS / 2);
+        assertThat(idle.isOpen()).isTrue();
+        advanceTime(ConnectionLimit.GRACE_NANOS);
+        assertThat(idle.isOpen()).isFalse();
+        assertThat(active.isOpen()).isTrue();
+        assertThat(serverChannel.config().isAutoRead()).isTrue();
+    }
+
+    @Test
+    void evictionRateIsBoundedWhenLimitIsHitRepeatedly() {
+        var largeLimit = new ConnectionLimit(80);
+        Supplier<EmbeddedChannel> connectIdle = () -> {
+            var connection = new EmbeddedChannel(serverChannel, DefaultChannelId.newInstance(), true, false);
+            largeLimit.register(connection);
             return connection;
         };
-        var all = new ArrayList<>(Stream.generate(silent).limit(80).toList());
+        var connections = new ArrayList<>(Stream.generate(connectIdle).limit(80).toList());
         for (int i = 0; i < 20; i++) {
-            var _ = all.removeFirst().close();
-            all.add(silent.get());
+            var _ = connections.removeFirst().close();
+            connections.add(connectIdle.get());
         }
-        pass(ConnectionLimit.GRACE_NANOS);
-        long closed = all.stream().filter(each -> !each.isOpen()).count();
-        assertThat(closed).isBetween(1L, 20L);
-        for (long i = 0; i < closed; i++) {
-            all.add(silent.get()); // a waiting connection is accepted at once, and reaches the limit again
+        advanceTime(ConnectionLimit.GRACE_NANOS);
+        long closedCount =
+                connections.stream().filter(channel -> !channel.isOpen()).count();
+        assertThat(closedCount).isBetween(1L, 20L);
+        for (long i = 0; i < closedCount; i++) {
+            connections.add(connectIdle.get()); // a waiting connection is accepted at once, and reaches the limit again
         }
-        assertThat(all.stream().filter(EmbeddedChannel::isOpen).count())
+        assertThat(connections.stream().filter(EmbeddedChannel::isOpen).count())
                 .as("those that stay until the next look")
                 .isEqualTo(80);
     }
 
     @Test
-    void whoSendsALongBodyHasAsked() {
+    void connectionUploadingLargeBodyIsNotEvicted() {
         var handlers = HttpPipeline.handlers(
                 () -> null,
                 List.of(new ChannelInboundHandlerAdapter() {
                     @Override
-                    public void channelRead(ChannelHandlerContext ctx, Object taken) {
-                        ReferenceCountUtil.release(taken);
+                    public void channelRead(ChannelHandlerContext ctx, Object message) {
+                        ReferenceCountUtil.release(message);
                     }
                 }),
                 60_000);
-        var sending = new EmbeddedChannel(
-                listening, DefaultChannelId.newInstance(), true, false, handlers.toArray(ChannelHandler[]::new));
-        limit.enter(sending);
-        var dawdling = connection();
-        sending.writeInbound(Unpooled.copiedBuffer(
+        var uploading = new EmbeddedChannel(
+                serverChannel, DefaultChannelId.newInstance(), true, false, handlers.toArray(ChannelHandler[]::new));
+        limit.register(uploading);
+        var idle = connect();
+        uploading.writeInbound(Unpooled.copiedBuffer(
                 "POST /raft/snapshot HTTP/1.1\r\nContent-Length: 1000000\r\n\r\n", StandardCharsets.US_ASCII));
-        sending.writeInbound(Unpooled.wrappedBuffer(new byte[100_000]));
-        pass(2 * ConnectionLimit.GRACE_NANOS);
-        assertThat(dawdling.isOpen()).isFalse();
-        assertThat(sending.isOpen()).isTrue();
+        uploading.writeInbound(Unpooled.wrappedBuffer(new byte[100_000]));
+        advanceTime(2 * ConnectionLimit.GRACE_NANOS);
+        assertThat(idle.isOpen()).isFalse();
+        assertThat(uploading.isOpen()).isTrue();
     }
 
     @Test
     void aTlsConnectionCountsMoreUntilItCloses() {
-        var small = new ConnectionLimit(100, HeapShare.fixed(3 << 12), 1 << 12);
-        var secure = new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false);
-        small.enter(secure);
-        ConnectionLimit.secured(secure);
-        small.enter(new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false));
-        assertThat(listening.config().isAutoRead()).isFalse();
-        assertThat(small.pauses()).isOne();
+        var smallLimit = new ConnectionLimit(100, HeapShare.fixed(3 << 12), 1 << 12);
+        var tlsConnection = new EmbeddedChannel(serverChannel, DefaultChannelId.newInstance(), true, false);
+        smallLimit.register(tlsConnection);
+        ConnectionLimit.markTls(tlsConnection);
+        smallLimit.register(new EmbeddedChannel(serverChannel, DefaultChannelId.newInstance(), true, false));
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
+        assertThat(smallLimit.pauses()).isOne();
 
-        var _ = secure.close();
-        pass(ConnectionLimit.GRACE_NANOS / 2);
-        assertThat(small.usedBytes()).isEqualTo(1 << 12);
-        assertThat(listening.config().isAutoRead()).isTrue();
+        var _ = tlsConnection.close();
+        advanceTime(ConnectionLimit.GRACE_NANOS / 2);
+        assertThat(smallLimit.usedBytes()).isEqualTo(1 << 12);
+        assertThat(serverChannel.config().isAutoRead()).isTrue();
     }
 
     @Test
@@ -164,48 +165,49 @@ class ConnectionLimitTest {
         var pool = new HeapPool(10);
         var borrowed = new AtomicLong(10);
         pool.add(new HeapShare(0, 10), borrowed::get);
-        var pooled = new ConnectionLimit(100, new HeapShare(1, 11), 1);
-        pooled.join(pool);
+        var pooledLimit = new ConnectionLimit(100, new HeapShare(1, 11), 1);
+        pooledLimit.attach(pool);
 
-        var connection = new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false);
-        pooled.enter(connection);
-        ConnectionLimit.asked(connection);
-        pass(ConnectionLimit.GRACE_NANOS);
-        assertThat(listening.config().isAutoRead()).isFalse();
+        var connection = new EmbeddedChannel(serverChannel, DefaultChannelId.newInstance(), true, false);
+        pooledLimit.register(connection);
+        ConnectionLimit.markActive(connection);
+        advanceTime(ConnectionLimit.GRACE_NANOS);
+        assertThat(serverChannel.config().isAutoRead()).isFalse();
 
         borrowed.set(0);
-        pass(ConnectionLimit.GRACE_NANOS);
-        assertThat(listening.config().isAutoRead()).isTrue();
-        pooled.enter(new EmbeddedChannel(listening, DefaultChannelId.newInstance(), true, false));
+        advanceTime(ConnectionLimit.GRACE_NANOS);
+        assertThat(serverChannel.config().isAutoRead()).isTrue();
+        pooledLimit.register(new EmbeddedChannel(serverChannel, DefaultChannelId.newInstance(), true, false));
         assertThat(pool.usedBytes()).isOne();
     }
 
     @Test
-    void nobodyIsClosedWhileThereIsRoom() {
-        var silent = connection();
-        pass(10 * ConnectionLimit.GRACE_NANOS);
-        assertThat(silent.isOpen()).isTrue();
+    void idleConnectionIsNotEvictedBelowLimit() {
+        var idle = connect();
+        advanceTime(10 * ConnectionLimit.GRACE_NANOS);
+        assertThat(idle.isOpen()).isTrue();
     }
 
     @Test
-    void moreFilesAreLeftWhereThereAreMoreEventLoops() {
-        assertThat(ConnectionLimit.reserved(64)).isEqualTo(150 + 3 * 66);
+    void reservedFileDescriptorsGrowWithEventLoops() {
+        assertThat(ConnectionLimit.reservedFds(64)).isEqualTo(150 + 3 * 66);
     }
 
     @Test
-    void connectionsCountBeforeTheirEventLoopGetsToThem() throws Exception {
-        var free = new MuxListener.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0");
+    void connectionsAreCountedAtAcceptWhileEventLoopsAreBusy() throws Exception {
+        var anyPort =
+                new MuxListener.Address(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), "127.0.0.1:0");
         try (var log = new LogLines("embed");
-                var eventLoops = EventLoops.best(limit);
+                var eventLoops = EventLoops.create(limit);
                 var port = MuxListener.forClients(
                         eventLoops,
-                        List.of(free),
+                        List.of(anyPort),
                         1000,
                         new KeepAlive(0, 0, 0),
                         new Metrics(Metrics.Detail.BASIC),
                         List::of,
                         ConnectionTimeouts.DEFAULT);
-                var _ = new BusyThreads(eventLoops.workers())) {
+                var _ = new BusyThreads(eventLoops.clientLoops())) {
             var address = port.addresses().getFirst();
             try (var _ = new Socket(address.getAddress(), address.getPort());
                     var _ = new Socket(address.getAddress(), address.getPort())) {

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 final class EventLoopsTest {
     @Test
     void aLoopThatIsRunningATaskAtShutdownClosesItsChannels() throws Exception {
-        var eventLoops = EventLoops.best();
-        EventLoop loop = eventLoops.members().next();
-        Channel channel = eventLoops.outgoingType().getConstructor().newInstance();
+        var eventLoops = EventLoops.create();
+        EventLoop loop = eventLoops.peerLoops().next();
+        Channel channel = eventLoops.outgoingChannelType().getConstructor().newInstance();
         var _ = loop.register(channel).sync();
         var running = new CountDownLatch(1);
         loop.execute(() -> {

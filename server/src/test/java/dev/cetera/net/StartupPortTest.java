@@ -47,13 +47,13 @@ final class StartupPortTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void laterItAcceptsConnectionsAndEndsThem(boolean shared) throws Exception {
+    void afterRefusalPeriodHttpGets503AndOtherProtocolsAreClosed(boolean shared) throws Exception {
         var address = freeAddress();
         try (var _ = StartupPort.open(address, shared, Duration.ZERO)) {
             Await.await("a response", Duration.ofSeconds(60), () -> {
                 try {
                     return exchange(address, "GET / HTTP/1.0\r\n\r\n").startsWith("HTTP/1.1 503 ");
-                } catch (IOException notYet) {
+                } catch (IOException e) {
                     return false;
                 }
             });

@@ -12,15 +12,15 @@ import java.nio.channels.spi.SelectorProvider;
 public final class UnopenableChannel extends NioSocketChannel {
     /// Always fails. Netty calls it.
     public UnopenableChannel() {
-        super(noneLeft());
+        super(throwTooManyOpenFiles());
     }
 
-    private static SelectorProvider noneLeft() {
+    private static SelectorProvider throwTooManyOpenFiles() {
         throw new ChannelException("Too many open files");
     }
 
     /// One event loop, from which no connection can be opened.
-    public static EventLoops transport() {
+    public static EventLoops eventLoops() {
         return new EventLoops(
                 NioIoHandler.newFactory(),
                 NioServerSocketChannel.class,

@@ -86,45 +86,45 @@ public final class FakeNode implements Node, AutoCloseable {
 
     private static final ByteString OPEN_END = ByteString.copyFrom(new byte[1]);
 
-    private final ExecutorService answers = Executors.newSingleThreadExecutor();
+    private final ExecutorService responseExecutor = Executors.newSingleThreadExecutor();
     private final TreeMap<ByteString, KeyValue> keys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     private final TreeMap<Long, Long> leases = new TreeMap<>();
     private long revision = 1;
     private final V2Backend v2 = new FakeV2Backend(() -> this.members);
 
     /// Requests that got through to the member.
-    public final List<MessageLite> seen = new CopyOnWriteArrayList<>();
+    public final List<MessageLite> requests = new CopyOnWriteArrayList<>();
 
     public final List<AlarmMember> alarms = new CopyOnWriteArrayList<>();
-    public volatile boolean leader = true;
+    public volatile boolean hasLeader = true;
     /// The listeners for a prolonged period without a leader.
-    public final List<Runnable> leaderless = new CopyOnWriteArrayList<>();
-    public volatile byte[] image = new byte[100_000];
+    public final List<Runnable> noLeaderListeners = new CopyOnWriteArrayList<>();
+    public volatile byte[] snapshotData = new byte[100_000];
     /// The error that reading a snapshot throws, or null for none.
-    public volatile @Nullable Error damage;
+    public volatile @Nullable Error snapshotReadError;
     /// The snapshots that are open.
-    public final Set<SnapshotSource> images = ConcurrentHashMap.newKeySet();
+    public final Set<SnapshotSource> openSnapshots = ConcurrentHashMap.newKeySet();
     public volatile List<dev.cetera.cluster.Member> members =
             List.of(new dev.cetera.cluster.Member(-1, List.of("http://p"), "s1", List.of("http://c"), false));
     /// Whether it never catches up with what is committed.
-    public volatile boolean behind;
+    public volatile boolean lagging;
     /// The error of every promotion, or null for success.
-    public volatile @Nullable Refusal promotion;
+    public volatile @Nullable Refusal promoteError;
     /// If not null, the key-values of every range response.
-    public volatile @Nullable StreamedRange list;
+    public volatile @Nullable StreamedRange streamedRange;
     /// While true, requests get no response.
-    public volatile boolean silent;
+    public volatile boolean unresponsive;
     /// If not null, collects the renewals for the test to complete.
-    public volatile @Nullable List<Callback<LeaseKeepAliveResponse>> renewals;
+    public volatile @Nullable List<Callback<LeaseKeepAliveResponse>> heldRenewals;
 
     @Override
     public void close() {
-        answers.close();
+        responseExecutor.close();
     }
 
-    private <T> void answer(Callback<T> callback, T value) {
-        if (!silent) {
-            answers.execute(() -> callback.done(value));
+    private <T> void respond(Callback<T> callback, T value) {
+        if (!unresponsive) {
+            responseExecutor.execute(() -> callback.onSuccess(value));
         }
     }
 
@@ -138,12 +138,12 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public Node as(Caller caller) {
+    public Node asCaller(Caller caller) {
         return this;
     }
 
     @Override
-    public boolean asksWho() {
+    public boolean isAuthEnabled() {
         return false;
     }
 
@@ -153,22 +153,23 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void identify(String token, Callback<Caller> callback) {
-        answer(callback, new Caller.User(token));
+    public void resolveToken(String token, Callback<Caller> callback) {
+        respond(callback, new Caller.User(token));
     }
 
     @Override
     public void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
-        callback.refused(Refusal.AUTH_NOT_ENABLED);
+        callback.onError(Refusal.AUTH_NOT_ENABLED);
     }
 
     @Override
-    public <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
-        callback.refused(Refusal.USER_NOT_FOUND);
+    public <T extends Message> void authRequest(
+            InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+        callback.onError(Refusal.USER_NOT_FOUND);
     }
 
     @Override
-    public @Nullable Refusal mayWatch(byte[] key, byte[] rangeEnd) {
+    public @Nullable Refusal checkWatchPermission(byte[] key, byte[] rangeEnd) {
         return null;
     }
 
@@ -194,22 +195,22 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public boolean hasLeader() {
-        return leader;
+        return hasLeader;
     }
 
     @Override
-    public void whenLeaderless(Runnable then) {
-        leaderless.add(then);
+    public void addNoLeaderListener(Runnable listener) {
+        noLeaderListeners.add(listener);
     }
 
     @Override
-    public void notWhenLeaderless(Runnable then) {
-        leaderless.remove(then);
+    public void removeNoLeaderListener(Runnable listener) {
+        noLeaderListeners.remove(listener);
     }
 
     @Override
     public boolean isLeader() {
-        return leader;
+        return hasLeader;
     }
 
     @Override
@@ -234,40 +235,41 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public synchronized void range(RangeRequest request, Callback<RawRangeResponse> callback) {
-        seen.add(request);
+        requests.add(request);
         if (request.getRevision() > revision) {
-            answers.execute(() -> callback.refused(Refusal.FUTURE_REVISION));
+            responseExecutor.execute(() -> callback.onError(Refusal.FUTURE_REVISION));
             return;
         }
-        answer(callback, ranged(request));
+        respond(callback, readRange(request));
     }
 
-    private RawRangeResponse ranged(RangeRequest request) {
-        var rest = list;
-        if (rest != null) {
-            return new RawRangeResponse(revision, List.of(), rest, false, rest.number());
+    private RawRangeResponse readRange(RangeRequest request) {
+        var stream = streamedRange;
+        if (stream != null) {
+            return new RawRangeResponse(revision, List.of(), stream, false, stream.kvCount());
         }
-        var found = matching(request.getKey(), request.getRangeEnd());
-        boolean cut = request.getLimit() > 0 && found.size() > request.getLimit();
-        var kvs =
-                request.getCountOnly() ? List.<KeyValue>of() : cut ? found.subList(0, (int) request.getLimit()) : found;
-        var told =
+        var matches = matching(request.getKey(), request.getRangeEnd());
+        boolean truncated = request.getLimit() > 0 && matches.size() > request.getLimit();
+        var kvs = request.getCountOnly()
+                ? List.<KeyValue>of()
+                : truncated ? matches.subList(0, (int) request.getLimit()) : matches;
+        var responseKvs =
                 request.getKeysOnly() ? kvs.stream().map(KeyValue::withoutValue).toList() : List.copyOf(kvs);
-        return new RawRangeResponse(revision, told, cut, found.size());
+        return new RawRangeResponse(revision, responseKvs, truncated, matches.size());
     }
 
-    private static dev.cetera.api.mvccpb.KeyValue message(KeyValue kv) {
+    private static dev.cetera.api.mvccpb.KeyValue toProto(KeyValue kv) {
         try {
             return dev.cetera.api.mvccpb.KeyValue.parseFrom(kv.encoded());
-        } catch (InvalidProtocolBufferException damaged) {
-            throw new AssertionError(damaged);
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
         }
     }
 
     private List<KeyValue> matching(ByteString key, ByteString end) {
         if (end.isEmpty()) {
-            var one = keys.get(key);
-            return one == null ? List.of() : List.of(one);
+            var kv = keys.get(key);
+            return kv == null ? List.of() : List.of(kv);
         }
         var tail = keys.tailMap(key, true);
         return new ArrayList<>((end.equals(OPEN_END) ? tail : tail.headMap(end, false)).values());
@@ -275,23 +277,23 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public synchronized void put(PutRequest request, Callback<PutResponse> callback) {
-        seen.add(request);
+        requests.add(request);
         if (request.getLease() != 0 && !leases.containsKey(request.getLease())) {
-            answers.execute(() -> callback.refused(Refusal.LEASE_NOT_FOUND));
+            responseExecutor.execute(() -> callback.onError(Refusal.LEASE_NOT_FOUND));
             return;
         }
         revision++;
-        putting(request);
-        answer(callback, PutResponse.newBuilder().setHeader(header(revision)).build());
+        applyPut(request);
+        respond(callback, PutResponse.newBuilder().setHeader(header(revision)).build());
     }
 
-    private void putting(PutRequest request) {
-        var before = keys.get(request.getKey());
+    private void applyPut(PutRequest request) {
+        var previous = keys.get(request.getKey());
         var kv = KeyValue.put(
                 request.getKey().toByteArray(),
-                before == null ? revision : before.createRevision(),
+                previous == null ? revision : previous.createRevision(),
                 revision,
-                before == null ? 1 : before.version() + 1,
+                previous == null ? 1 : previous.version() + 1,
                 request.getValue().toByteArray(),
                 request.getLease());
         keys.put(request.getKey(), kv);
@@ -300,74 +302,74 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public synchronized void deleteRange(
             DeleteRangeRequest request, Callback<StreamedResponse<DeleteRangeResponse>> callback) {
-        seen.add(request);
-        var found = matching(request.getKey(), request.getRangeEnd());
-        if (!found.isEmpty()) {
+        requests.add(request);
+        var matches = matching(request.getKey(), request.getRangeEnd());
+        if (!matches.isEmpty()) {
             revision++;
         }
-        found.forEach(kv -> keys.remove(ByteString.copyFrom(kv.key())));
-        answer(
+        matches.forEach(kv -> keys.remove(ByteString.copyFrom(kv.key())));
+        respond(
                 callback,
-                streamed(DeleteRangeResponse.newBuilder()
-                        .setDeleted(found.size())
+                toStreamedResponse(DeleteRangeResponse.newBuilder()
+                        .setDeleted(matches.size())
                         .build()));
     }
 
     @Override
     public synchronized void txn(TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
-        seen.add(request);
+        requests.add(request);
         revision++;
         var response = TxnResponse.newBuilder().setSucceeded(true).setHeader(header(revision));
         for (RequestOp op : request.getSuccessList()) {
-            var answered = ResponseOp.newBuilder();
+            var responseOp = ResponseOp.newBuilder();
             if (op.hasRequestPut()) {
-                putting(op.getRequestPut());
-                answered.setResponsePut(PutResponse.newBuilder().setHeader(header(revision)));
+                applyPut(op.getRequestPut());
+                responseOp.setResponsePut(PutResponse.newBuilder().setHeader(header(revision)));
             } else if (op.hasRequestRange()) {
-                var asked = op.getRequestRange();
-                answered.setResponseRange(RangeResponse.newBuilder()
+                var rangeRequest = op.getRequestRange();
+                responseOp.setResponseRange(RangeResponse.newBuilder()
                         .setHeader(header(revision))
-                        .addAllKvs(matching(asked.getKey(), asked.getRangeEnd()).stream()
-                                .map(FakeNode::message)
+                        .addAllKvs(matching(rangeRequest.getKey(), rangeRequest.getRangeEnd()).stream()
+                                .map(FakeNode::toProto)
                                 .toList()));
             }
-            response.addResponses(answered);
+            response.addResponses(responseOp);
         }
-        answer(callback, streamed(response.build()));
+        respond(callback, toStreamedResponse(response.build()));
     }
 
-    /// Adds [#list], if there is one, to the first operation of a response.
-    private <M extends Message> StreamedResponse<M> streamed(M message) {
-        var rest = list;
-        if (rest == null) {
+    /// Adds [#streamedRange], if there is one, to the first operation of a response.
+    private <M extends Message> StreamedResponse<M> toStreamedResponse(M message) {
+        var stream = streamedRange;
+        if (stream == null) {
             return StreamedResponse.complete(message);
         }
-        var gap = new ResponseOutline.Gap(0, rest.number(), rest.bytes());
-        return new StreamedResponse<>(new ResponseOutline<>(message, List.of(gap)), rest);
+        var gap = new ResponseOutline.Gap(0, stream.kvCount(), stream.bytes());
+        return new StreamedResponse<>(new ResponseOutline<>(message, List.of(gap)), stream);
     }
 
     @Override
     public synchronized void compact(CompactionRequest request, Callback<CompactionResponse> callback) {
         if (request.getRevision() > revision) {
-            answers.execute(() -> callback.refused(Refusal.FUTURE_REVISION));
+            responseExecutor.execute(() -> callback.onError(Refusal.FUTURE_REVISION));
             return;
         }
-        answer(callback, CompactionResponse.getDefaultInstance());
+        respond(callback, CompactionResponse.getDefaultInstance());
     }
 
     @Override
     public void linearize(Callback<Long> callback) {
-        if (behind) {
-            answers.execute(() -> callback.refused(Refusal.TIMED_OUT));
+        if (lagging) {
+            responseExecutor.execute(() -> callback.onError(Refusal.TIMED_OUT));
         } else {
-            answer(callback, revision());
+            respond(callback, revision());
         }
     }
 
     @Override
     public synchronized void leaseGrant(LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
         leases.put(request.getID(), request.getTTL());
-        answer(
+        respond(
                 callback,
                 LeaseGrantResponse.newBuilder()
                         .setID(request.getID())
@@ -378,24 +380,24 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public synchronized void leaseRevoke(LeaseRevokeRequest request, Callback<LeaseRevokeResponse> callback) {
         if (leases.remove(request.getID()) == null) {
-            answers.execute(() -> callback.refused(Refusal.LEASE_NOT_FOUND));
+            responseExecutor.execute(() -> callback.onError(Refusal.LEASE_NOT_FOUND));
             return;
         }
-        answer(callback, LeaseRevokeResponse.getDefaultInstance());
+        respond(callback, LeaseRevokeResponse.getDefaultInstance());
     }
 
     @Override
     public synchronized void leaseRenew(long leaseId, Callback<LeaseKeepAliveResponse> callback) {
-        var held = renewals;
+        var held = heldRenewals;
         if (held != null) {
             held.add(callback);
             return;
         }
-        if (!leader) {
-            answers.execute(() -> callback.refused(Refusal.NO_LEADER));
+        if (!hasLeader) {
+            responseExecutor.execute(() -> callback.onError(Refusal.NO_LEADER));
             return;
         }
-        answer(
+        respond(
                 callback,
                 LeaseKeepAliveResponse.newBuilder()
                         .setID(leaseId)
@@ -406,9 +408,9 @@ public final class FakeNode implements Node, AutoCloseable {
     @Override
     public synchronized void leaseTimeToLive(
             LeaseTimeToLiveRequest request, Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
-        answer(
-                Callback.<LeaseTimeToLiveResponse>onTheWayTo(
-                        callback, done -> callback.done(StreamedResponse.complete(done))),
+        respond(
+                Callback.<LeaseTimeToLiveResponse>andThen(
+                        callback, response -> callback.onSuccess(StreamedResponse.complete(response))),
                 LeaseTimeToLiveResponse.newBuilder()
                         .setID(request.getID())
                         .setTTL(leases.getOrDefault(request.getID(), -1L))
@@ -421,26 +423,26 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void caughtUp(Callback<Long> callback) {
-        if (behind) {
-            answers.execute(() -> callback.refused(Refusal.TIMED_OUT));
+    public void awaitApplied(Callback<Long> callback) {
+        if (lagging) {
+            responseExecutor.execute(() -> callback.onError(Refusal.TIMED_OUT));
         } else {
-            answer(callback, 9L);
+            respond(callback, 9L);
         }
     }
 
     @Override
     public synchronized void renewAsPrimary(long lease, Callback<Long> callback) {
-        if (!leader) {
-            answers.execute(() -> callback.refused(behind ? Refusal.TIMED_OUT : Refusal.NOT_LEADER));
+        if (!hasLeader) {
+            responseExecutor.execute(() -> callback.onError(lagging ? Refusal.TIMED_OUT : Refusal.NOT_LEADER));
         } else {
-            answer(callback, leases.getOrDefault(lease, 0L));
+            respond(callback, leases.getOrDefault(lease, 0L));
         }
     }
 
     @Override
-    public void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        callback.done(timeToLiveHere(request));
+    public void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        callback.onSuccess(timeToLiveHere(request));
     }
 
     private synchronized LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
@@ -456,12 +458,12 @@ public final class FakeNode implements Node, AutoCloseable {
         var response = LeaseLeasesResponse.newBuilder();
         leases.keySet()
                 .forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
-        answer(callback, response.build());
+        respond(callback, response.build());
     }
 
     @Override
     public void alarm(AlarmRequest request, Callback<AlarmResponse> callback) {
-        answer(callback, AlarmResponse.newBuilder().addAllAlarms(alarms).build());
+        respond(callback, AlarmResponse.newBuilder().addAllAlarms(alarms).build());
     }
 
     @Override
@@ -471,25 +473,25 @@ public final class FakeNode implements Node, AutoCloseable {
                 .setName("s1")
                 .addPeerURLs("http://p")
                 .addClientURLs("http://c");
-        answer(callback, MemberListResponse.newBuilder().addMembers(member).build());
+        respond(callback, MemberListResponse.newBuilder().addMembers(member).build());
     }
 
     @Override
     public void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback) {
-        seen.add(request);
-        answer(callback, MemberAddResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, MemberAddResponse.getDefaultInstance());
     }
 
     @Override
     public void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
-        seen.add(request);
-        answer(callback, MemberRemoveResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, MemberRemoveResponse.getDefaultInstance());
     }
 
     @Override
     public void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
-        seen.add(request);
-        answer(callback, MemberUpdateResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, MemberUpdateResponse.getDefaultInstance());
     }
 
     @Override
@@ -498,18 +500,18 @@ public final class FakeNode implements Node, AutoCloseable {
         memberPromote(
                 MemberPromoteRequest.newBuilder().setID(learner).build(),
                 token,
-                Callback.onTheWayTo(callback, _ -> callback.done(members())));
+                Callback.andThen(callback, _ -> callback.onSuccess(members())));
     }
 
     @Override
     public void memberPromote(
             MemberPromoteRequest request, @Nullable String token, Callback<MemberPromoteResponse> callback) {
-        seen.add(request);
-        var why = promotion;
-        if (why != null) {
-            answers.execute(() -> callback.refused(why));
+        requests.add(request);
+        var error = promoteError;
+        if (error != null) {
+            responseExecutor.execute(() -> callback.onError(error));
         } else {
-            answer(callback, MemberPromoteResponse.getDefaultInstance());
+            respond(callback, MemberPromoteResponse.getDefaultInstance());
         }
     }
 
@@ -525,14 +527,14 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void changeRelease(ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
-        seen.add(request);
-        answer(callback, ChangeReleaseResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, ChangeReleaseResponse.getDefaultInstance());
     }
 
     @Override
     public void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback) {
-        seen.add(request);
-        answer(callback, ClusterStatusResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, ClusterStatusResponse.getDefaultInstance());
     }
 
     @Override
@@ -545,11 +547,11 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
-        seen.add(request);
-        answer(
+        requests.add(request);
+        respond(
                 callback,
                 JoinResponse.newBuilder()
-                        .setRefused(!credentials.peerCertificate())
+                        .setRefused(!credentials.hasPeerCertificate())
                         .build());
     }
 
@@ -560,19 +562,19 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void downgrade(DowngradeRequest request, Callback<DowngradeResponse> callback) {
-        seen.add(request);
-        answer(callback, DowngradeResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, DowngradeResponse.getDefaultInstance());
     }
 
     @Override
     public void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
-        seen.add(request);
-        answer(callback, MoveLeaderResponse.getDefaultInstance());
+        requests.add(request);
+        respond(callback, MoveLeaderResponse.getDefaultInstance());
     }
 
     @Override
     public void status(Callback<StatusResponse> callback) {
-        answer(
+        respond(
                 callback,
                 StatusResponse.newBuilder()
                         .setDbSize(20480)
@@ -584,57 +586,57 @@ public final class FakeNode implements Node, AutoCloseable {
 
     @Override
     public void defragment(Callback<DefragmentResponse> callback) {
-        var _ = defragmentation.thenRun(() -> answer(callback, DefragmentResponse.getDefaultInstance()));
+        var _ = defragmentation.thenRun(() -> respond(callback, DefragmentResponse.getDefaultInstance()));
     }
 
     @Override
     public void hash(Callback<HashResponse> callback) {
-        answer(callback, HashResponse.newBuilder().setHash(7).build());
+        respond(callback, HashResponse.newBuilder().setHash(7).build());
     }
 
     @Override
     public void hashKv(long atRevision, Callback<HashKVResponse> callback) {
         if (atRevision > revision()) {
-            answers.execute(() -> callback.refused(Refusal.FUTURE_REVISION));
+            responseExecutor.execute(() -> callback.onError(Refusal.FUTURE_REVISION));
             return;
         }
-        answer(
+        respond(
                 callback,
                 HashKVResponse.newBuilder().setHash(8).setCompactRevision(-1).build());
     }
 
     @Override
     public void snapshot(Callback<SnapshotSource> callback) {
-        var rest = ByteBuffer.wrap(image);
+        var unread = ByteBuffer.wrap(snapshotData);
         var source = new SnapshotSource() {
             @Override
             public long size() {
-                return image.length;
+                return snapshotData.length;
             }
 
             @Override
-            public int read(ByteBuffer into) {
-                var why = damage;
-                if (why != null) {
-                    throw why;
+            public int read(ByteBuffer buffer) {
+                var error = snapshotReadError;
+                if (error != null) {
+                    throw error;
                 }
-                if (!rest.hasRemaining()) {
+                if (!unread.hasRemaining()) {
                     return -1;
                 }
-                int length = Math.min(1000, Math.min(rest.remaining(), into.remaining()));
-                into.put(rest.slice(rest.position(), length));
-                rest.position(rest.position() + length);
+                int length = Math.min(1000, Math.min(unread.remaining(), buffer.remaining()));
+                buffer.put(unread.slice(unread.position(), length));
+                unread.position(unread.position() + length);
                 return length;
             }
 
             @Override
             public void close() {
-                rest.position(rest.limit());
-                images.remove(this);
+                unread.position(unread.limit());
+                openSnapshots.remove(this);
             }
         };
-        images.add(source);
-        answer(callback, source);
+        openSnapshots.add(source);
+        respond(callback, source);
     }
 
     @Override
@@ -643,7 +645,7 @@ public final class FakeNode implements Node, AutoCloseable {
     }
 
     @Override
-    public void ifRoot(Callback<?> callback, Runnable then) {
-        then.run();
+    public void requireRoot(Callback<?> callback, Runnable action) {
+        action.run();
     }
 }

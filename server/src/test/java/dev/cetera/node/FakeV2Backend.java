@@ -27,7 +27,7 @@ final class FakeV2Backend implements V2Backend {
 
     @Override
     public synchronized void propose(Request request, Callback<V2Outcome> callback) {
-        callback.done(store.apply(request, 0));
+        callback.onSuccess(store.apply(request, 0));
     }
 
     @Override
@@ -47,11 +47,11 @@ final class FakeV2Backend implements V2Backend {
 
     @Override
     public void hashPassword(String password, Callback<ByteString> callback) {
-        callback.done(ByteString.copyFromUtf8(password));
+        callback.onSuccess(ByteString.copyFromUtf8(password));
     }
 
     @Override
     public void checkPassword(ByteString hash, String password, Callback<Boolean> callback) {
-        callback.done(hash.toStringUtf8().equals(password));
+        callback.onSuccess(hash.toStringUtf8().equals(password));
     }
 }

@@ -24,7 +24,7 @@ public final class FakeCall<A> extends ServerCall<InputStream, A> {
     public final List<A> sent = new CopyOnWriteArrayList<>();
 
     public volatile boolean ready;
-    private final CompletableFuture<Status> end = new CompletableFuture<>();
+    private final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
     private final Attributes attributes;
 
     public FakeCall(Attributes attributes) {
@@ -36,15 +36,16 @@ public final class FakeCall<A> extends ServerCall<InputStream, A> {
     }
 
     /// Starts the call and delivers one request.
-    public ServerCall.Listener<InputStream> ask(ServerCallHandler<InputStream, A> handler, MessageLite request) {
+    public ServerCall.Listener<InputStream> startWithRequest(
+            ServerCallHandler<InputStream, A> handler, MessageLite request) {
         var listener = handler.startCall(this, new Metadata());
         listener.onMessage(new ByteArrayInputStream(request.toByteArray()));
         return listener;
     }
 
     /// Waits for the call to close and returns its status code.
-    public Status.Code code() throws Exception {
-        return end.get(10, TimeUnit.SECONDS).getCode();
+    public Status.Code awaitStatusCode() throws Exception {
+        return closeStatus.get(10, TimeUnit.SECONDS).getCode();
     }
 
     @Override
@@ -67,7 +68,7 @@ public final class FakeCall<A> extends ServerCall<InputStream, A> {
 
     @Override
     public void close(Status status, Metadata trailers) {
-        end.complete(status);
+        closeStatus.complete(status);
     }
 
     @Override

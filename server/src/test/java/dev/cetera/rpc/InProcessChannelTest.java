@@ -47,10 +47,11 @@ import org.junit.jupiter.api.Test;
 
 final class InProcessChannelTest {
     private final FakeNode node = new FakeNode();
-    private final InProcessChannel calls = new InProcessChannel();
+    private final InProcessChannel inProcessChannel = new InProcessChannel();
 
     InProcessChannelTest() {
-        calls.serve(new Services(node, new RpcLimits(4, 1 << 20), new Metrics(Metrics.Detail.BASIC), List.of()));
+        inProcessChannel.serve(
+                new Services(node, new RpcLimits(4, 1 << 20), new Metrics(Metrics.Detail.BASIC), List.of()));
     }
 
     @AfterEach
@@ -59,167 +60,170 @@ final class InProcessChannelTest {
     }
 
     /// Records the responses and the status of a call.
-    private static final class Heard<A> extends ClientCall.Listener<A> {
+    private static final class RecordingListener<A> extends ClientCall.Listener<A> {
         final Semaphore messages = new Semaphore(0);
-        final List<A> all = new ArrayList<>();
-        final CompletableFuture<Status> end = new CompletableFuture<>();
+        final List<A> responses = new ArrayList<>();
+        final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
 
         @Override
         public void onMessage(A message) {
-            all.add(message);
+            responses.add(message);
             messages.release();
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            end.complete(status);
+            closeStatus.complete(status);
         }
 
-        void await(int more) throws InterruptedException {
-            assertThat(messages.tryAcquire(more, 20, TimeUnit.SECONDS)).isTrue();
+        void await(int count) throws InterruptedException {
+            assertThat(messages.tryAcquire(count, 20, TimeUnit.SECONDS)).isTrue();
         }
 
-        Status end() throws Exception {
-            return end.get(20, TimeUnit.SECONDS);
+        Status awaitStatus() throws Exception {
+            return closeStatus.get(20, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void stubsWorkAsOverAWire() throws Exception {
-        var kv = KVGrpc.newFutureStub(calls.channel());
+    void generatedStubsWorkInProcess() throws Exception {
+        var kv = KVGrpc.newFutureStub(inProcessChannel.channel());
         var key = ByteString.copyFromUtf8("a");
         kv.put(PutRequest.newBuilder().setKey(key).setValue(key).build()).get();
-        var found = kv.range(RangeRequest.newBuilder().setKey(key).build()).get();
-        assertThat(found.getKvs(0).getValue()).isEqualTo(key);
+        var response = kv.range(RangeRequest.newBuilder().setKey(key).build()).get();
+        assertThat(response.getKvs(0).getValue()).isEqualTo(key);
     }
 
-    private static Status refusal(ListenableFuture<?> call) {
+    private static Status errorStatus(ListenableFuture<?> call) {
         return Status.fromThrowable(
                 catchThrowableOfType(ExecutionException.class, call::get).getCause());
     }
 
     @Test
-    void refusalsAndUnknownMethodsComeAsStatuses() {
-        var nothing = RangeRequest.getDefaultInstance();
-        assertThat(refusal(KVGrpc.newFutureStub(calls.channel()).range(nothing)).getDescription())
+    void errorsAndUnknownMethodsArriveAsGrpcStatuses() {
+        var emptyRequest = RangeRequest.getDefaultInstance();
+        assertThat(errorStatus(KVGrpc.newFutureStub(inProcessChannel.channel()).range(emptyRequest))
+                        .getDescription())
                 .isEqualTo("etcdserver: key is not provided");
-        assertThat(refusal(AuthGrpc.newFutureStub(new InProcessChannel().channel())
+        assertThat(errorStatus(AuthGrpc.newFutureStub(new InProcessChannel().channel())
                                 .userList(AuthUserListRequest.getDefaultInstance()))
                         .getDescription())
                 .isEqualTo("etcdserver: server stopped");
-        var unknown = LockGrpc.newFutureStub(calls.channel()).lock(LockRequest.getDefaultInstance());
-        assertThat(refusal(unknown).getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
+        var unimplementedCall =
+                LockGrpc.newFutureStub(inProcessChannel.channel()).lock(LockRequest.getDefaultInstance());
+        assertThat(errorStatus(unimplementedCall).getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
     }
 
     @Test
-    void metadataGoesAlong() {
-        node.leader = false;
+    void identityMetadataReachesTheService() {
+        node.hasLeader = false;
         var identity = new Metadata();
         identity.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
         var range =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-        assertThat(refusal(KVGrpc.newFutureStub(calls.as(identity, Attributes.EMPTY))
+        assertThat(errorStatus(KVGrpc.newFutureStub(inProcessChannel.onBehalfOf(identity, Attributes.EMPTY))
                                 .range(range))
                         .getDescription())
                 .isEqualTo("etcdserver: no leader");
     }
 
     @Test
-    void nothingComesThatWasNotAskedFor() throws Exception {
-        node.image = new byte[300_000];
-        for (int i = 0; i < node.image.length; i++) {
-            node.image[i] = (byte) ((i * 31) >> 5);
+    void onlyRequestedResponsesAreDelivered() throws Exception {
+        node.snapshotData = new byte[300_000];
+        for (int i = 0; i < node.snapshotData.length; i++) {
+            node.snapshotData[i] = (byte) ((i * 31) >> 5);
         }
-        var heard = new Heard<SnapshotResponse>();
-        var call = calls.channel().newCall(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
-        call.start(heard, new Metadata());
+        var listener = new RecordingListener<SnapshotResponse>();
+        var call = inProcessChannel.channel().newCall(MaintenanceGrpc.getSnapshotMethod(), CallOptions.DEFAULT);
+        call.start(listener, new Metadata());
         call.sendMessage(SnapshotRequest.getDefaultInstance());
         call.halfClose();
-        int asked = 0;
-        while (!heard.end.isDone()) {
-            assertThat(heard.all).hasSize(asked);
+        int requestedCount = 0;
+        while (!listener.closeStatus.isDone()) {
+            assertThat(listener.responses).hasSize(requestedCount);
             call.request(1);
-            if (asked < 11) {
-                heard.await(1); // ten chunks and the digest
-                asked++;
+            if (requestedCount < 11) {
+                listener.await(1); // ten chunks and the digest
+                requestedCount++;
             } else {
-                heard.end();
+                listener.awaitStatus();
             }
         }
-        assertThat(heard.end().isOk()).isTrue();
+        assertThat(listener.awaitStatus().isOk()).isTrue();
         var image = new ByteArrayOutputStream();
-        for (var response : heard.all.subList(0, 10)) {
+        for (var response : listener.responses.subList(0, 10)) {
             response.getBlob().writeTo(image);
         }
-        assertThat(image.toByteArray()).isEqualTo(node.image);
+        assertThat(image.toByteArray()).isEqualTo(node.snapshotData);
     }
 
     @Test
-    void aServiceIsReadyWhileItsCallerWaitsForAnAnswer() {
-        var served = new AtomicReference<ServerCall<WatchRequest, WatchResponse>>();
-        var signs = new AtomicInteger();
+    void serverCallIsReadyOnlyWhileAResponseIsRequested() {
+        var serverCallRef = new AtomicReference<ServerCall<WatchRequest, WatchResponse>>();
+        var readyNotifications = new AtomicInteger();
         var registry = new MutableHandlerRegistry();
         registry.addService(ServerServiceDefinition.builder("etcdserverpb.Watch")
                 .addMethod(WatchGrpc.getWatchMethod(), (call, _) -> {
-                    served.set(call);
+                    serverCallRef.set(call);
                     return new ServerCall.Listener<>() {
                         @Override
                         public void onReady() {
-                            signs.incrementAndGet();
+                            readyNotifications.incrementAndGet();
                         }
                     };
                 })
                 .build());
-        var watches = new InProcessChannel();
-        watches.serve(registry);
-        var caller = watches.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-        caller.start(new Heard<>(), new Metadata());
-        var service = served.get();
-        assertThat(service.isReady()).isFalse();
-        for (int asked = 1; asked <= 2; asked++) {
-            caller.request(1);
-            assertThat(service.isReady()).isTrue();
-            assertThat(signs).hasValue(asked);
-            service.sendMessage(WatchResponse.getDefaultInstance());
-            assertThat(service.isReady()).isFalse();
+        var watchChannel = new InProcessChannel();
+        watchChannel.serve(registry);
+        var clientCall = watchChannel.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+        clientCall.start(new RecordingListener<>(), new Metadata());
+        var serverCall = serverCallRef.get();
+        assertThat(serverCall.isReady()).isFalse();
+        for (int requestedCount = 1; requestedCount <= 2; requestedCount++) {
+            clientCall.request(1);
+            assertThat(serverCall.isReady()).isTrue();
+            assertThat(readyNotifications).hasValue(requestedCount);
+            serverCall.sendMessage(WatchResponse.getDefaultInstance());
+            assertThat(serverCall.isReady()).isFalse();
         }
     }
 
     @Test
-    void aStreamGoesBothWays() throws Exception {
-        var heard = new Heard<LeaseKeepAliveResponse>();
-        var call = calls.channel().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
-        call.start(heard, new Metadata());
+    void bidirectionalStreamDeliversResponsesInOrder() throws Exception {
+        var listener = new RecordingListener<LeaseKeepAliveResponse>();
+        var call = inProcessChannel.channel().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+        call.start(listener, new Metadata());
         call.request(10);
         for (int id = 1; id <= 3; id++) {
             call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(id).build());
         }
-        heard.await(3);
-        assertThat(heard.all.stream().map(LeaseKeepAliveResponse::getID)).containsExactly(1L, 2L, 3L);
-        assertThat(heard.end).isNotDone();
+        listener.await(3);
+        assertThat(listener.responses.stream().map(LeaseKeepAliveResponse::getID))
+                .containsExactly(1L, 2L, 3L);
+        assertThat(listener.closeStatus).isNotDone();
         call.halfClose();
-        assertThat(heard.end().isOk()).isTrue();
+        assertThat(listener.awaitStatus().isOk()).isTrue();
     }
 
     @Test
-    void whoCancelsHearsOfItOnce() throws Exception {
-        node.silent = true;
-        var heard = new Heard<LeaseKeepAliveResponse>();
-        var call = calls.channel().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
-        call.start(heard, new Metadata());
+    void canceledCallClosesAsCancelledWithoutAResponse() throws Exception {
+        node.unresponsive = true;
+        var listener = new RecordingListener<LeaseKeepAliveResponse>();
+        var call = inProcessChannel.channel().newCall(LeaseGrpc.getLeaseKeepAliveMethod(), CallOptions.DEFAULT);
+        call.start(listener, new Metadata());
         call.request(1);
         call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(1).build());
         call.cancel("enough", null);
         call.cancel("enough", null);
-        assertThat(heard.end().getCode()).isEqualTo(Status.Code.CANCELLED);
-        assertThat(heard.all).isEmpty();
+        assertThat(listener.awaitStatus().getCode()).isEqualTo(Status.Code.CANCELLED);
+        assertThat(listener.responses).isEmpty();
     }
 
     @Test
-    void theWayToTheCallersOwnClientIsNotTheirs() {
-        var outlet = new ChunkedResponseSink() {
+    void nestedCallDoesNotUseTheOriginalCallsResponseSink() {
+        var sink = new ChunkedResponseSink() {
             @Override
-            public int beginning() {
+            public int startingStreamId() {
                 throw new AssertionError("not this call's");
             }
 
@@ -229,20 +233,21 @@ final class InProcessChannelTest {
             }
 
             @Override
-            public void unsent(int change) {
+            public void adjustUnsentBytes(int change) {
                 throw new AssertionError("not this call's");
             }
 
             @Override
-            public void whenRoom(ScheduledCall call) {
+            public void startWhenWritable(ScheduledCall call) {
                 throw new AssertionError("not this call's");
             }
         };
         var attributes =
-                Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build();
+                Attributes.newBuilder().set(ChunkedResponseSink.KEY, sink).build();
         var range =
                 RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-        assertThat(KVGrpc.newFutureStub(calls.as(new Metadata(), attributes)).range(range))
+        assertThat(KVGrpc.newFutureStub(inProcessChannel.onBehalfOf(new Metadata(), attributes))
+                        .range(range))
                 .succeedsWithin(Duration.ofSeconds(20));
     }
 }

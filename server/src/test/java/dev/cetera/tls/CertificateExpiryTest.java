@@ -4,7 +4,7 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.config.Config;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -17,11 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class CertificateExpiryTest {
     @Test
-    void followsAReplacementOnlyOnceItIsUsable(@TempDir Path directory) throws Exception {
-        var authority = new TestAuthority(directory, "ca");
-        var old = authority.sign("old", Wish.of("member").expired());
-        var renewed = authority.sign("new", Wish.of("member"));
-        var expiries = CertificateExpiry.of(List.of(old.side(authority.file())));
+    void expiryFollowsAReplacedCertificateOnceItsKeyMatches(@TempDir Path directory) throws Exception {
+        var ca = new TestCa(directory, "ca");
+        var old = ca.sign("old", CertificateSpec.of("member").expired());
+        var renewed = ca.sign("new", CertificateSpec.of("member"));
+        var expiries = CertificateExpiry.of(List.of(old.tlsConfig(ca.file())));
         var expiry = Objects.requireNonNull(expiries.get(old.certificate().toString()));
 
         Files.move(renewed.certificate(), old.certificate(), REPLACE_EXISTING);
@@ -31,22 +31,22 @@ final class CertificateExpiryTest {
     }
 
     @Test
-    void anExpiredCaEndsAChainButNotACaFile(@TempDir Path directory) throws Exception {
-        var retired = new TestAuthority(directory, "retired");
+    void expiredCaExpiresAChainButNotACaBundle(@TempDir Path directory) throws Exception {
+        var retired = new TestCa(directory, "retired");
         retired.renew(Duration.ofHours(1));
-        var authority = new TestAuthority(directory, "ca");
-        var signed = authority.sign("member", Wish.of("member"));
-        var bundle = Files.copy(authority.file(), directory.resolve("bundle.pem"));
+        var ca = new TestCa(directory, "ca");
+        var signed = ca.sign("member", CertificateSpec.of("member"));
+        var bundle = Files.copy(ca.file(), directory.resolve("bundle.pem"));
         for (var file : List.of(bundle, signed.certificate())) {
             Files.write(file, Files.readAllBytes(retired.file()), StandardOpenOption.APPEND);
         }
 
-        assertThat(CertificateExpiry.of(List.of(signed.side(bundle))))
+        assertThat(CertificateExpiry.of(List.of(signed.tlsConfig(bundle))))
                 .hasEntrySatisfying(
-                        bundle.toString(), end -> assertThat(end.get()).isAfter(Instant.now()))
+                        bundle.toString(), expiry -> assertThat(expiry.get()).isAfter(Instant.now()))
                 .hasEntrySatisfying(
                         signed.certificate().toString(),
-                        end -> assertThat(end.get()).isBefore(Instant.now()));
+                        expiry -> assertThat(expiry.get()).isBefore(Instant.now()));
     }
 
     @Test

@@ -3,7 +3,7 @@ package dev.cetera.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.x509.Pem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -34,32 +34,32 @@ class CertifiedKeyTest {
 
     @Test
     void aKeyInPkcs8IsRead() throws TlsException {
-        var signed = new TestAuthority(directory, "ca").sign("one", Wish.of("one"));
+        var signed = new TestCa(directory, "ca").sign("one", CertificateSpec.of("one"));
 
-        var read =
+        var certifiedKey =
                 CertifiedKey.read(signed.certificate().toString(), signed.key().toString());
 
-        assertThat(read.key()).isEqualTo(signed.keys().getPrivate());
-        assertThat(read.chain()).containsExactly(signed.x509());
+        assertThat(certifiedKey.key()).isEqualTo(signed.keys().getPrivate());
+        assertThat(certifiedKey.chain()).containsExactly(signed.x509());
     }
 
     @Test
     void anEcKeyInSec1IsRead() throws Exception {
-        var signed = new TestAuthority(directory, "ca").sign("one", Wish.of("one"));
+        var signed = new TestCa(directory, "ca").sign("one", CertificateSpec.of("one"));
         var sec1 = new org.bouncycastle.asn1.sec.ECPrivateKey(
                 256, ((ECPrivateKey) signed.keys().getPrivate()).getS(), SECObjectIdentifiers.secp256r1);
-        TestAuthority.write(signed.key(), "EC PRIVATE KEY", sec1.getEncoded());
+        TestCa.write(signed.key(), "EC PRIVATE KEY", sec1.getEncoded());
 
-        var read =
+        var certifiedKey =
                 CertifiedKey.read(signed.certificate().toString(), signed.key().toString());
 
-        assertThat(((ECPrivateKey) read.key()).getS())
+        assertThat(((ECPrivateKey) certifiedKey.key()).getS())
                 .isEqualTo(((ECPrivateKey) signed.keys().getPrivate()).getS());
     }
 
     @Test
-    void theParametersThatOpensslPutsInFrontOfAnEcKeyArePassedOver() throws Exception {
-        var signed = new TestAuthority(directory, "ca").sign("one", Wish.of("one"));
+    void ecParametersBlockBeforeTheKeyIsSkipped() throws Exception {
+        var signed = new TestCa(directory, "ca").sign("one", CertificateSpec.of("one"));
         var key = Files.readString(signed.key());
         Files.writeString(
                 signed.key(), "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n" + key);
@@ -96,12 +96,12 @@ class CertifiedKeyTest {
         var pair = generator.generateKeyPair();
         var certificate = directory.resolve("rsa.pem");
         var key = directory.resolve("rsa.key");
-        TestAuthority.write(certificate, "CERTIFICATE", selfSigned(pair).getEncoded());
+        TestCa.write(certificate, "CERTIFICATE", selfSigned(pair).getEncoded());
         var pkcs1 = PrivateKeyInfo.getInstance(pair.getPrivate().getEncoded())
                 .parsePrivateKey()
                 .toASN1Primitive()
                 .getEncoded();
-        TestAuthority.write(key, "RSA PRIVATE KEY", pkcs1);
+        TestCa.write(key, "RSA PRIVATE KEY", pkcs1);
 
         assertThat(CertifiedKey.read(certificate.toString(), key.toString()).key())
                 .isEqualTo(pair.getPrivate());
@@ -122,10 +122,9 @@ class CertifiedKeyTest {
 
     @Test
     void aChainIsReadInItsOrder() throws IOException {
-        var authority = new TestAuthority(directory, "ca");
-        var signed = authority.sign("one", Wish.of("one"));
-        Files.writeString(
-                signed.certificate(), Files.readString(authority.file()), java.nio.file.StandardOpenOption.APPEND);
+        var ca = new TestCa(directory, "ca");
+        var signed = ca.sign("one", CertificateSpec.of("one"));
+        Files.writeString(signed.certificate(), Files.readString(ca.file()), java.nio.file.StandardOpenOption.APPEND);
 
         assertThat(CertifiedKey.read(
                                 signed.certificate().toString(), signed.key().toString())
@@ -137,19 +136,19 @@ class CertifiedKeyTest {
 
     @Test
     void aKeyOfAnotherCertificateIsRefused() {
-        var authority = new TestAuthority(directory, "ca");
-        var one = authority.sign("one", Wish.of("one"));
-        var two = authority.sign("two", Wish.of("two"));
+        var ca = new TestCa(directory, "ca");
+        var first = ca.sign("one", CertificateSpec.of("one"));
+        var second = ca.sign("two", CertificateSpec.of("two"));
 
         assertThatThrownBy(() -> CertifiedKey.read(
-                        one.certificate().toString(), two.key().toString()))
+                        first.certificate().toString(), second.key().toString()))
                 .isInstanceOf(TlsException.class)
                 .hasMessageStartingWith("tls: private key does not match public key");
     }
 
     @Test
-    void whatIsMissingOrGarbageIsNamed() throws IOException {
-        var signed = new TestAuthority(directory, "ca").sign("one", Wish.of("one"));
+    void missingOrMalformedFilesFailWithGoErrorTexts() throws IOException {
+        var signed = new TestCa(directory, "ca").sign("one", CertificateSpec.of("one"));
         var certificate = signed.certificate().toString();
         var garbage = directory.resolve("garbage");
         Files.writeString(garbage, "no PEM");
@@ -163,7 +162,7 @@ class CertifiedKeyTest {
         assertThatThrownBy(
                         () -> CertifiedKey.read(garbage.toString(), signed.key().toString()))
                 .hasMessageStartingWith("tls: failed to find any PEM data in certificate input");
-        TestAuthority.write(garbage, "PRIVATE KEY", new byte[] {1, 2, 3});
+        TestCa.write(garbage, "PRIVATE KEY", new byte[] {1, 2, 3});
         assertThatThrownBy(() -> CertifiedKey.read(certificate, garbage.toString()))
                 .hasMessageStartingWith("tls: failed to parse private key");
     }

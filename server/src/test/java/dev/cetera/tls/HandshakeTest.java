@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.config.Config;
 import dev.cetera.config.Config.PeerAddress;
 import dev.cetera.endpoint.TlsContexts;
-import dev.cetera.tls.TestAuthority.Signed;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa.CertificateSpec;
+import dev.cetera.tls.TestCa.SignedCertificate;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -52,76 +52,80 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Runs handshakes between a client and a server engine, without a socket.
 class HandshakeTest {
-    private static final SocketAddress HERE = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+    private static final SocketAddress LOOPBACK = new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
     private static final String ADDRESS = "IP:127.0.0.1";
 
     private static final String UNVERIFIED = "tls: failed to verify certificate: ";
     private static final String EXPIRED = UNVERIFIED + "x509: certificate has expired or is not yet valid";
     private static final Duration YEAR = Duration.ofDays(365);
-    private static final Duration OVER = Duration.ofHours(1);
+    private static final Duration EXPIRED_LIFETIME = Duration.ofHours(1);
 
     @TempDir
     Path directory;
 
-    private TestAuthority authority;
-    private Signed server;
-    private Signed client;
+    private TestCa ca;
+    private SignedCertificate server;
+    private SignedCertificate client;
 
     @BeforeEach
     void sign() {
-        authority = new TestAuthority(directory, "ca");
-        server = authority.sign("server", Wish.of("server", ADDRESS));
-        client = authority.sign("client", Wish.of("member", ADDRESS));
+        ca = new TestCa(directory, "ca");
+        server = ca.sign("server", CertificateSpec.of("server", ADDRESS));
+        client = ca.sign("client", CertificateSpec.of("member", ADDRESS));
     }
 
-    private Config.Tls side(Signed own) {
-        return own.side(authority.file());
+    private Config.Tls tlsConfig(SignedCertificate identity) {
+        return identity.tlsConfig(ca.file());
     }
 
-    private static ServerTls open(Config.Tls side) throws TlsException {
-        return ServerTls.open(side, TlsPolicy.DEFAULT, ServerTls.Rules.NONE);
+    private static ServerTls serverTls(Config.Tls config) throws TlsException {
+        return ServerTls.open(config, TlsPolicy.DEFAULT, ServerTls.Rules.NONE);
     }
 
-    private ClientTls dialing(Signed own) throws TlsException {
-        return ClientTls.open(side(own), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+    private ClientTls clientTls(SignedCertificate identity) throws TlsException {
+        return ClientTls.open(tlsConfig(identity), TlsPolicy.DEFAULT, AllowedNames.ANY, "");
     }
 
     /// A handshake with what both sides' files hold now.
     ///
     /// @return the server's session, admitted
-    private static SSLSession shake(ServerTls server, ClientTls client) throws IOException {
-        return shake(server, client, "127.0.0.1");
+    private static SSLSession handshake(ServerTls server, ClientTls client) throws IOException {
+        return handshake(server, client, "127.0.0.1");
     }
 
-    private static SSLSession shake(ServerTls server, ClientTls client, String host) throws IOException {
+    private static SSLSession handshake(ServerTls server, ClientTls client, String host) throws IOException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
-        var accepting = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
+        var serverEngine = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
                 .engine();
-        var dialing =
+        var clientEngine =
                 client.newHandler(allocator, Runnable::run, host, 2380, 1000).engine();
-        shake(dialing, accepting, ByteBuffer.allocate(1 << 16));
-        server.admit(accepting.getSession(), HERE);
-        return accepting.getSession();
+        handshake(clientEngine, serverEngine, ByteBuffer.allocate(1 << 16));
+        server.admit(serverEngine.getSession(), LOOPBACK);
+        return serverEngine.getSession();
     }
 
-    /// @param there the bytes in flight to the server
-    private static void shake(SSLEngine dialing, SSLEngine accepting, ByteBuffer there) throws SSLException {
-        dialing.setUseClientMode(true);
-        accepting.setUseClientMode(false);
-        dialing.beginHandshake();
-        accepting.beginHandshake();
-        var back = ByteBuffer.allocate(1 << 16);
+    /// @param toServer the bytes in flight to the server
+    private static void handshake(SSLEngine clientEngine, SSLEngine serverEngine, ByteBuffer toServer)
+            throws SSLException {
+        clientEngine.setUseClientMode(true);
+        serverEngine.setUseClientMode(false);
+        clientEngine.beginHandshake();
+        serverEngine.beginHandshake();
+        var toClient = ByteBuffer.allocate(1 << 16);
         for (int i = 0; i < 100; i++) {
-            step(dialing, back, there);
-            step(accepting, there, back);
-            if (isOver(dialing) && isOver(accepting) && there.position() == 0 && back.position() == 0) {
+            step(clientEngine, toClient, toServer);
+            step(serverEngine, toServer, toClient);
+            if (isHandshakeDone(clientEngine)
+                    && isHandshakeDone(serverEngine)
+                    && toServer.position() == 0
+                    && toClient.position() == 0) {
                 return;
             }
         }
         throw new SSLException("it never ends");
     }
 
-    private static boolean isOver(SSLEngine engine) {
+    private static boolean isHandshakeDone(SSLEngine engine) {
         return engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING
                 || engine.getHandshakeStatus() == HandshakeStatus.FINISHED;
     }
@@ -142,167 +146,180 @@ class HandshakeTest {
     }
 
     @Test
-    void aCertificateOfTheAuthorityIsTaken() throws IOException {
-        var session = shake(open(side(server)), dialing(client));
+    void clientCertificateFromTheTrustedCaIsAccepted() throws IOException {
+        var session = handshake(serverTls(tlsConfig(server)), clientTls(client));
 
-        assertThat(CommonName.of(ServerTls.shown(session).getFirst())).isEqualTo("member");
+        assertThat(CommonName.of(ServerTls.peerCertificates(session).getFirst()))
+                .isEqualTo("member");
         assertThat(session.getProtocol()).isEqualTo("TLSv1.3");
     }
 
     @Test
-    void whoShowsNoCertificateIsRefusedWhereOneIsDemanded() throws IOException {
-        var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
+    void clientWithoutACertificateIsRejectedIfOneIsRequired() throws IOException {
+        var withoutCertificate = new Config.Tls("", "", "", ca.file().toString(), "", false, false);
 
-        assertThatThrownBy(() ->
-                        shake(open(side(server)), ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
-                .satisfies(failed ->
-                        assertThat(HandshakeErrors.of(failed)).isEqualTo("tls: client didn't provide a certificate"));
-        var undemanding =
+        assertThatThrownBy(() -> handshake(
+                        serverTls(tlsConfig(server)),
+                        ClientTls.open(withoutCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
+                .satisfies(error ->
+                        assertThat(HandshakeErrors.of(error)).isEqualTo("tls: client didn't provide a certificate"));
+        var withoutClientAuth =
                 new Config.Tls(server.certificate().toString(), server.key().toString(), "", "", "", false, false);
-        assertThat(ServerTls.shown(
-                        shake(open(undemanding), ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, ""))))
+        assertThat(ServerTls.peerCertificates(handshake(
+                        serverTls(withoutClientAuth),
+                        ClientTls.open(withoutCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, ""))))
                 .isEmpty();
     }
 
     @Test
-    void theOldFlagForAuthoritiesDemandsCertificatesToo() throws IOException {
-        var old = new Config.Tls(
+    void caFileFlagAlsoRequiresClientCertificates() throws IOException {
+        var withCaFile = new Config.Tls(
                 server.certificate().toString(),
                 server.key().toString(),
-                authority.file().toString(),
+                ca.file().toString(),
                 "",
                 "",
                 false,
                 false);
-        var silent = new Config.Tls("", "", "", authority.file().toString(), "", false, false);
+        var withoutCertificate = new Config.Tls("", "", "", ca.file().toString(), "", false, false);
 
-        assertThatThrownBy(() -> shake(open(old), ClientTls.open(silent, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
+        assertThatThrownBy(() -> handshake(
+                        serverTls(withCaFile),
+                        ClientTls.open(withoutCertificate, TlsPolicy.DEFAULT, AllowedNames.ANY, "")))
                 .isInstanceOf(SSLException.class);
-        assertThat(ServerTls.shown(shake(open(old), dialing(client)))).hasSize(1);
+        assertThat(ServerTls.peerCertificates(handshake(serverTls(withCaFile), clientTls(client))))
+                .hasSize(1);
     }
 
     @Test
-    void aCertificateOfAnotherAuthorityIsRefused() throws IOException {
-        var other = new TestAuthority(directory, "other");
-        var stranger = other.sign("stranger", Wish.of("member", ADDRESS));
+    void certificateFromAnUnknownCaIsRejected() throws IOException {
+        var other = new TestCa(directory, "other");
+        var untrusted = other.sign("stranger", CertificateSpec.of("member", ADDRESS));
 
-        assertThatThrownBy(() -> shake(open(side(server)), dialing(stranger)))
-                .satisfies(failed -> assertThat(HandshakeErrors.of(failed))
+        assertThatThrownBy(() -> handshake(serverTls(tlsConfig(server)), clientTls(untrusted)))
+                .satisfies(error -> assertThat(HandshakeErrors.of(error))
                         .isEqualTo("tls: failed to verify certificate: x509: certificate signed by unknown authority"));
     }
 
     /// Common guides generate such keys, and etcd accepts them.
     @Test
-    void aKeyMayBeForEnciphermentAloneOnBothSides() throws IOException {
-        var here = authority.sign("here", Wish.of("server", ADDRESS).forEncipherment());
-        var there = authority.sign("there", Wish.of("member", ADDRESS).forEncipherment());
-        assertThat(ServerTls.shown(shake(open(side(here)), dialing(there)))).containsExactly(there.x509());
+    void enciphermentOnlyKeyUsageIsAcceptedOnBothSides() throws IOException {
+        var serverIdentity =
+                ca.sign("here", CertificateSpec.of("server", ADDRESS).enciphermentOnly());
+        var clientIdentity =
+                ca.sign("there", CertificateSpec.of("member", ADDRESS).enciphermentOnly());
+        assertThat(ServerTls.peerCertificates(
+                        handshake(serverTls(tlsConfig(serverIdentity)), clientTls(clientIdentity))))
+                .containsExactly(clientIdentity.x509());
 
-        var stranger = new TestAuthority(directory, "other")
-                .sign("stranger", Wish.of("member", ADDRESS).forEncipherment());
-        assertThatThrownBy(() -> shake(open(side(here)), dialing(stranger))).isInstanceOf(SSLException.class);
-        assertThatThrownBy(() -> shake(open(side(stranger)), dialing(there))).isInstanceOf(SSLException.class);
+        var untrusted = new TestCa(directory, "other")
+                .sign("stranger", CertificateSpec.of("member", ADDRESS).enciphermentOnly());
+        assertThatThrownBy(() -> handshake(serverTls(tlsConfig(serverIdentity)), clientTls(untrusted)))
+                .isInstanceOf(SSLException.class);
+        assertThatThrownBy(() -> handshake(serverTls(tlsConfig(untrusted)), clientTls(clientIdentity)))
+                .isInstanceOf(SSLException.class);
     }
 
     @Test
-    void aCertificateForServersAloneIsNoClients() throws IOException {
-        for (var wish : List.of(
-                Wish.of("member", ADDRESS).forServersAlone(),
-                Wish.of("member", ADDRESS).forServersAlone().forEncipherment())) {
-            var own = authority.sign("own", wish);
-            shake(open(side(own)), dialing(client));
+    void serverAuthOnlyCertificateIsRejectedForAClient() throws IOException {
+        for (var spec : List.of(
+                CertificateSpec.of("member", ADDRESS).serverAuthOnly(),
+                CertificateSpec.of("member", ADDRESS).serverAuthOnly().enciphermentOnly())) {
+            var identity = ca.sign("own", spec);
+            handshake(serverTls(tlsConfig(identity)), clientTls(client));
 
-            assertThatThrownBy(() -> shake(open(side(server)), dialing(own)))
+            assertThatThrownBy(() -> handshake(serverTls(tlsConfig(server)), clientTls(identity)))
                     .hasStackTraceContaining("x509: certificate specifies an incompatible key usage");
         }
     }
 
     @Test
     void anExpiredCertificateIsRefused() throws IOException {
-        var old = authority.sign("old", Wish.of("member", ADDRESS).expired());
+        var expired = ca.sign("old", CertificateSpec.of("member", ADDRESS).expired());
 
-        assertThatThrownBy(() -> shake(open(side(server)), dialing(old)))
-                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).startsWith(EXPIRED));
+        assertThatThrownBy(() -> handshake(serverTls(tlsConfig(server)), clientTls(expired)))
+                .satisfies(error -> assertThat(HandshakeErrors.of(error)).startsWith(EXPIRED));
     }
 
     /// Connects as the Java client, `ceteractl` and the gRPC proxy do.
-    private void shakeAsClientLibrary(ServerTls accepting, Path trusted) throws IOException {
+    private void handshakeAsClientLibrary(ServerTls serverTls, Path trusted) throws IOException {
         var context = TlsContexts.context(trusted, client.certificate(), client.key(), TlsContexts.Checks.ALL);
-        var handler = accepting.newHandler(
+        var handler = serverTls.newHandler(
                 UnpooledByteBufAllocator.DEFAULT, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000);
-        shake(context.createSSLEngine("127.0.0.1", 2379), handler.engine(), ByteBuffer.allocate(1 << 16));
+        handshake(context.createSSLEngine("127.0.0.1", 2379), handler.engine(), ByteBuffer.allocate(1 << 16));
     }
 
     private static void assertRejected(ThrowingCallable handshake, String reason) {
         assertThatThrownBy(handshake)
-                .satisfies(failed -> assertThat(HandshakeErrors.of(failed)).startsWith(reason));
+                .satisfies(error -> assertThat(HandshakeErrors.of(error)).startsWith(reason));
     }
 
     @Test
-    void aRenewedCaStillCountsInBothDirections() throws IOException {
+    void renewedCaStillVerifiesClientsAndServers() throws IOException {
         var issuer = new GeneralNames(new GeneralName(new X500Name("CN=ca")));
         var oldIdentifiers = Extension.create(
                 Extension.authorityKeyIdentifier,
                 false,
                 new AuthorityKeyIdentifier(
-                        new byte[] {1}, issuer, authority.certificate().getSerialNumber()));
-        server = authority.sign("server", Wish.of("server", ADDRESS), oldIdentifiers);
-        client = authority.sign("client", Wish.of("member", ADDRESS), oldIdentifiers);
+                        new byte[] {1}, issuer, ca.certificate().getSerialNumber()));
+        server = ca.sign("server", CertificateSpec.of("server", ADDRESS), oldIdentifiers);
+        client = ca.sign("client", CertificateSpec.of("member", ADDRESS), oldIdentifiers);
 
-        authority.renew(
-                YEAR,
-                Extension.create(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(new byte[] {2})));
+        ca.renew(YEAR, Extension.create(Extension.subjectKeyIdentifier, false, new SubjectKeyIdentifier(new byte[] {2
+        })));
 
-        assertThat(ServerTls.shown(shake(open(side(server)), dialing(client)))).containsExactly(client.x509());
-        shakeAsClientLibrary(open(side(server)), authority.file());
+        assertThat(ServerTls.peerCertificates(handshake(serverTls(tlsConfig(server)), clientTls(client))))
+                .containsExactly(client.x509());
+        handshakeAsClientLibrary(serverTls(tlsConfig(server)), ca.file());
     }
 
     @Test
-    void anExpiredCaDoesNotCountButTheOthersInItsFileDo() throws IOException {
-        var retired = new TestAuthority(directory, "retired");
-        var orphan = retired.sign("orphan", Wish.of("member", ADDRESS));
-        retired.renew(OVER);
-        TestAuthority.replace(authority.file(), Files.readString(retired.file()) + Files.readString(authority.file()));
+    void expiredCaIsRejectedButOthersInItsFileAreTrusted() throws IOException {
+        var retired = new TestCa(directory, "retired");
+        var orphan = retired.sign("orphan", CertificateSpec.of("member", ADDRESS));
+        retired.renew(EXPIRED_LIFETIME);
+        TestCa.replace(ca.file(), Files.readString(retired.file()) + Files.readString(ca.file()));
 
-        shake(open(side(server)), dialing(client));
-        assertRejected(() -> shake(open(side(server)), dialing(orphan)), EXPIRED);
-        assertRejected(() -> shake(open(side(orphan)), dialing(client)), EXPIRED);
-        assertRejected(() -> shakeAsClientLibrary(open(side(orphan)), authority.file()), EXPIRED);
+        handshake(serverTls(tlsConfig(server)), clientTls(client));
+        assertRejected(() -> handshake(serverTls(tlsConfig(server)), clientTls(orphan)), EXPIRED);
+        assertRejected(() -> handshake(serverTls(tlsConfig(orphan)), clientTls(client)), EXPIRED);
+        assertRejected(() -> handshakeAsClientLibrary(serverTls(tlsConfig(orphan)), ca.file()), EXPIRED);
     }
 
     @Test
     void aResumedSessionIsRejectedOnceItsCaHasExpired() throws IOException {
-        var session = shake(open(side(server)), dialing(client));
+        var session = handshake(serverTls(tlsConfig(server)), clientTls(client));
 
-        authority.renew(OVER);
+        ca.renew(EXPIRED_LIFETIME);
 
-        assertRejected(() -> open(side(server)).admit(session, HERE), EXPIRED);
+        assertRejected(() -> serverTls(tlsConfig(server)).admit(session, LOOPBACK), EXPIRED);
     }
 
     @Test
-    void theLimitsOfATrustedCaHold() throws IOException {
-        var team = new TestAuthority(directory, "team");
+    void nameConstraintsAndKeyUsageOfATrustedCaAreEnforced() throws IOException {
+        var team = new TestCa(directory, "team");
         var permitted = new GeneralSubtree[] {new GeneralSubtree(new GeneralName(GeneralName.dNSName, ".team.test"))};
         team.renew(YEAR, Extension.create(Extension.nameConstraints, true, new NameConstraints(permitted, null)));
-        var web = new TestAuthority(directory, "web");
+        var web = new TestCa(directory, "web");
         web.renew(
                 YEAR,
                 Extension.create(
                         Extension.extendedKeyUsage, false, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth)));
-        TestAuthority.replace(
-                authority.file(),
-                Files.readString(authority.file()) + Files.readString(team.file()) + Files.readString(web.file()));
-        var port = open(side(server));
+        TestCa.replace(
+                ca.file(), Files.readString(ca.file()) + Files.readString(team.file()) + Files.readString(web.file()));
+        var listenerTls = serverTls(tlsConfig(server));
 
-        shake(port, dialing(team.sign("inside", Wish.of("inside", "DNS:app.team.test"))));
+        handshake(listenerTls, clientTls(team.sign("inside", CertificateSpec.of("inside", "DNS:app.team.test"))));
         assertRejected(
-                () -> shake(port, dialing(team.sign("outside", Wish.of("outside", "DNS:app.other.test")))),
+                () -> handshake(
+                        listenerTls,
+                        clientTls(team.sign("outside", CertificateSpec.of("outside", "DNS:app.other.test")))),
                 UNVERIFIED + "x509: a root or intermediate certificate is not authorized to sign for this name:"
                         + " DNS name \"app.other.test\" is not permitted by any constraint");
-        var website = web.sign("website", Wish.of("website", ADDRESS));
-        shake(open(side(website)), dialing(client));
+        var website = web.sign("website", CertificateSpec.of("website", ADDRESS));
+        handshake(serverTls(tlsConfig(website)), clientTls(client));
         assertRejected(
-                () -> shake(port, dialing(website)),
+                () -> handshake(listenerTls, clientTls(website)),
                 UNVERIFIED + "x509: certificate specifies an incompatible key usage");
     }
 
@@ -310,122 +327,128 @@ class HandshakeTest {
     void theNetscapeCertificateTypeIsIgnored() throws IOException {
         var type = Extension.create(
                 MiscObjectIdentifiers.netscapeCertType, false, new NetscapeCertType(NetscapeCertType.sslServer));
-        var own = authority.sign("own", Wish.of("member", ADDRESS), type);
+        var identity = ca.sign("own", CertificateSpec.of("member", ADDRESS), type);
 
-        assertThat(ServerTls.shown(shake(open(side(server)), dialing(own)))).containsExactly(own.x509());
+        assertThat(ServerTls.peerCertificates(handshake(serverTls(tlsConfig(server)), clientTls(identity))))
+                .containsExactly(identity.x509());
     }
 
     @Test
     void aClientCanChooseItsCertificateByTheCasThatTheServerNames() throws Exception {
         var store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
-        var foreign = new TestAuthority(directory, "other").sign("foreign", Wish.of("foreign"));
+        var foreign = new TestCa(directory, "other").sign("foreign", CertificateSpec.of("foreign"));
         var entries = Map.of("a", foreign, "b", client, "c", foreign);
         for (var entry : entries.entrySet()) {
-            var own = entry.getValue();
-            store.setKeyEntry(entry.getKey(), own.keys().getPrivate(), new char[0], new Certificate[] {own.x509()});
+            var identity = entry.getValue();
+            store.setKeyEntry(
+                    entry.getKey(), identity.keys().getPrivate(), new char[0], new Certificate[] {identity.x509()});
         }
         var keys = KeyManagerFactory.getInstance("PKIX");
         keys.init(store, new char[0]);
         var context = SSLContext.getInstance("TLS");
-        context.init(keys.getKeyManagers(), new TrustManager[] {CaTrustManager.anybody()}, null);
-        var accepting = open(side(server))
+        context.init(keys.getKeyManagers(), new TrustManager[] {CaTrustManager.trustAll()}, null);
+        var serverEngine = serverTls(tlsConfig(server))
                 .newHandler(UnpooledByteBufAllocator.DEFAULT, ServerTls.Protocols.HTTP_1, Runnable::run, 1000)
                 .engine();
 
-        shake(context.createSSLEngine(), accepting, ByteBuffer.allocate(1 << 16));
+        handshake(context.createSSLEngine(), serverEngine, ByteBuffer.allocate(1 << 16));
 
-        assertThat(ServerTls.shown(accepting.getSession())).containsExactly(client.x509());
+        assertThat(ServerTls.peerCertificates(serverEngine.getSession())).containsExactly(client.x509());
     }
 
     @Test
-    void aRevokedCertificateIsRefusedAsSoonAsTheListSaysSo() throws IOException {
-        var list = authority.revoke();
-        var tls = open(server.side(authority.file(), list));
-        shake(tls, dialing(client));
+    void certificateIsRejectedAsSoonAsTheCrlRevokesIt() throws IOException {
+        var crlFile = ca.revoke();
+        var tls = serverTls(server.tlsConfig(ca.file(), crlFile));
+        handshake(tls, clientTls(client));
 
-        authority.revoke(client);
+        ca.revoke(client);
 
-        assertThatThrownBy(() -> shake(tls, dialing(client)))
+        assertThatThrownBy(() -> handshake(tls, clientTls(client)))
                 .isInstanceOf(TlsException.class)
                 .hasMessage("transport: certificate serial "
                         + client.x509().getSerialNumber().toString(16) + " revoked");
     }
 
     @Test
-    void onlyTheAllowedNameComesIn() throws IOException {
+    void onlyClientsWithTheAllowedCommonNameAreAccepted() throws IOException {
         var rules = new ServerTls.Rules(new AllowedNames(List.of("member"), List.of()), PeerAddress.ANY);
-        var tls = ServerTls.open(side(server), TlsPolicy.DEFAULT, rules);
-        var other = authority.sign("other", Wish.of("somebody", ADDRESS));
-        shake(tls, dialing(client));
+        var tls = ServerTls.open(tlsConfig(server), TlsPolicy.DEFAULT, rules);
+        var other = ca.sign("other", CertificateSpec.of("somebody", ADDRESS));
+        handshake(tls, clientTls(client));
 
-        assertThatThrownBy(() -> shake(tls, dialing(other)))
-                .satisfies(
-                        failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(AllowedNames.COMMON_NAME_REFUSED));
+        assertThatThrownBy(() -> handshake(tls, clientTls(other)))
+                .satisfies(error -> assertThat(HandshakeErrors.of(error)).isEqualTo(AllowedNames.COMMON_NAME_REFUSED));
     }
 
     @Test
-    void aServerMustBearTheAllowedNameToo() throws IOException {
-        var strict =
-                ClientTls.open(side(client), TlsPolicy.DEFAULT, new AllowedNames(List.of("member"), List.of()), "");
+    void serverMustAlsoHaveTheAllowedCommonName() throws IOException {
+        var strict = ClientTls.open(
+                tlsConfig(client), TlsPolicy.DEFAULT, new AllowedNames(List.of("member"), List.of()), "");
 
-        assertThatThrownBy(() -> shake(open(side(server)), strict))
-                .satisfies(
-                        failed -> assertThat(HandshakeErrors.of(failed)).isEqualTo(AllowedNames.COMMON_NAME_REFUSED));
-        shake(open(side(client)), strict);
+        assertThatThrownBy(() -> handshake(serverTls(tlsConfig(server)), strict))
+                .satisfies(error -> assertThat(HandshakeErrors.of(error)).isEqualTo(AllowedNames.COMMON_NAME_REFUSED));
+        handshake(serverTls(tlsConfig(client)), strict);
     }
 
     /// Returns the error that a server logs when the client rejects its certificate.
-    private static String told(ServerTls server, ClientTls client, String host) throws TlsException {
+    private static String alertSeenByServer(ServerTls server, ClientTls client, String host) throws TlsException {
         var allocator = UnpooledByteBufAllocator.DEFAULT;
-        var accepting = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
+        var serverEngine = server.newHandler(allocator, ServerTls.Protocols.HTTP_1_AND_2, Runnable::run, 1000)
                 .engine();
-        var dialing =
+        var clientEngine =
                 client.newHandler(allocator, Runnable::run, host, 2380, 1000).engine();
-        var there = ByteBuffer.allocate(1 << 16);
-        assertThatThrownBy(() -> shake(dialing, accepting, there)).isInstanceOf(SSLException.class);
+        var toServer = ByteBuffer.allocate(1 << 16);
+        assertThatThrownBy(() -> handshake(clientEngine, serverEngine, toServer))
+                .isInstanceOf(SSLException.class);
         try {
-            while (dialing.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
-                dialing.wrap(ByteBuffer.allocate(0), there);
+            while (clientEngine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {
+                clientEngine.wrap(ByteBuffer.allocate(0), toServer);
             }
-            step(accepting, there, ByteBuffer.allocate(1 << 16));
+            step(serverEngine, toServer, ByteBuffer.allocate(1 << 16));
             return "";
-        } catch (SSLException heard) {
-            return HandshakeErrors.of(heard);
+        } catch (SSLException e) {
+            return HandshakeErrors.of(e);
         }
     }
 
     @Test
-    void aServerIsToldThatItsCertificateIsBad() throws IOException {
-        var bad = "remote error: tls: bad certificate";
-        var strict =
-                ClientTls.open(side(client), TlsPolicy.DEFAULT, new AllowedNames(List.of("somebody"), List.of()), "");
-        assertThat(told(open(side(server)), strict, "127.0.0.1")).isEqualTo(bad);
-        assertThat(told(open(side(server)), dialing(client), "127.0.0.2")).isEqualTo(bad);
-        var stranger = new TestAuthority(directory, "other").sign("stranger", Wish.of("server", ADDRESS));
-        assertThat(told(open(side(stranger)), dialing(client), "127.0.0.1")).isEqualTo(bad);
-        var old = authority.sign("old", Wish.of("server", ADDRESS).expired());
-        assertThat(told(open(side(old)), dialing(client), "127.0.0.1")).isEqualTo(bad);
+    void rejectedServerReceivesTheBadCertificateAlert() throws IOException {
+        var badCertificateAlert = "remote error: tls: bad certificate";
+        var strict = ClientTls.open(
+                tlsConfig(client), TlsPolicy.DEFAULT, new AllowedNames(List.of("somebody"), List.of()), "");
+        assertThat(alertSeenByServer(serverTls(tlsConfig(server)), strict, "127.0.0.1"))
+                .isEqualTo(badCertificateAlert);
+        assertThat(alertSeenByServer(serverTls(tlsConfig(server)), clientTls(client), "127.0.0.2"))
+                .isEqualTo(badCertificateAlert);
+        var untrusted = new TestCa(directory, "other").sign("stranger", CertificateSpec.of("server", ADDRESS));
+        assertThat(alertSeenByServer(serverTls(tlsConfig(untrusted)), clientTls(client), "127.0.0.1"))
+                .isEqualTo(badCertificateAlert);
+        var expired = ca.sign("old", CertificateSpec.of("server", ADDRESS).expired());
+        assertThat(alertSeenByServer(serverTls(tlsConfig(expired)), clientTls(client), "127.0.0.1"))
+                .isEqualTo(badCertificateAlert);
     }
 
     @Test
-    void aServerMustBeTheHostThatWasCalled() throws IOException {
-        assertThatThrownBy(() -> shake(open(side(server)), dialing(client), "127.0.0.2"))
+    void serverCertificateMustMatchTheDialedHost() throws IOException {
+        assertThatThrownBy(() -> handshake(serverTls(tlsConfig(server)), clientTls(client), "127.0.0.2"))
                 .isInstanceOf(SSLException.class);
-        var expecting = ClientTls.open(side(client), TlsPolicy.DEFAULT, AllowedNames.ANY, "127.0.0.1");
-        shake(open(side(server)), expecting, "127.0.0.2");
+        var withServerName = ClientTls.open(tlsConfig(client), TlsPolicy.DEFAULT, AllowedNames.ANY, "127.0.0.1");
+        handshake(serverTls(tlsConfig(server)), withServerName, "127.0.0.2");
     }
 
     /// Docker Compose gives hosts such names.
     @Test
     void aHostsNameMayHaveAnUnderscore() throws IOException {
-        var composed = open(side(authority.sign("composed", Wish.of("etcd_2", "DNS:etcd_1", "DNS:*.etcd_peers"))));
-        shake(composed, dialing(client), "etcd_1");
-        shake(composed, dialing(client), "a.etcd_peers");
-        shake(open(side(authority.sign("old", Wish.of("etcd_2")))), dialing(client), "etcd_2");
+        var composeHostTls = serverTls(
+                tlsConfig(ca.sign("composed", CertificateSpec.of("etcd_2", "DNS:etcd_1", "DNS:*.etcd_peers"))));
+        handshake(composeHostTls, clientTls(client), "etcd_1");
+        handshake(composeHostTls, clientTls(client), "a.etcd_peers");
+        handshake(serverTls(tlsConfig(ca.sign("old", CertificateSpec.of("etcd_2")))), clientTls(client), "etcd_2");
 
         for (var other : List.of("etcd_2", "a.b.etcd_peers")) {
-            assertThatThrownBy(() -> shake(composed, dialing(client), other))
+            assertThatThrownBy(() -> handshake(composeHostTls, clientTls(client), other))
                     .hasStackTraceContaining("x509: certificate is valid for etcd_1, *.etcd_peers, not " + other);
         }
     }
@@ -433,115 +456,123 @@ class HandshakeTest {
     @Test
     void aMemberMustConnectFromAnAddressInItsCertificate() throws IOException {
         var rules = new ServerTls.Rules(AllowedNames.ANY, PeerAddress.MUST_BE_NAMED);
-        var tls = ServerTls.open(side(server), TlsPolicy.DEFAULT, rules);
-        var elsewhere = authority.sign("elsewhere", Wish.of("member", "IP:10.0.0.1"));
-        var unnamed = authority.sign("unnamed", Wish.of("member"));
-        var local = authority.sign("local", Wish.of("member", "DNS:localhost"));
+        var tls = ServerTls.open(tlsConfig(server), TlsPolicy.DEFAULT, rules);
+        var otherIp = ca.sign("elsewhere", CertificateSpec.of("member", "IP:10.0.0.1"));
+        var withoutSans = ca.sign("unnamed", CertificateSpec.of("member"));
+        var local = ca.sign("local", CertificateSpec.of("member", "DNS:localhost"));
         // Brackets are valid only around an IP address, so the lookup fails without a DNS query.
-        var unknown = authority.sign("unknown", Wish.of("member", "DNS:[no-such-host]"));
-        shake(tls, dialing(client));
-        shake(tls, dialing(unnamed));
-        shake(tls, dialing(local));
+        var unresolvable = ca.sign("unknown", CertificateSpec.of("member", "DNS:[no-such-host]"));
+        handshake(tls, clientTls(client));
+        handshake(tls, clientTls(withoutSans));
+        handshake(tls, clientTls(local));
 
-        assertThatThrownBy(() -> shake(tls, dialing(elsewhere)))
+        assertThatThrownBy(() -> handshake(tls, clientTls(otherIp)))
                 .hasMessage("x509: certificate is valid for 10.0.0.1, not 127.0.0.1");
-        assertThatThrownBy(() -> shake(tls, dialing(unknown)))
+        assertThatThrownBy(() -> handshake(tls, clientTls(unresolvable)))
                 .hasMessageStartingWith("tls: \"127.0.0.1\" does not match any of DNSNames [\"[no-such-host]\"]");
     }
 
     /// The order of PTR records is arbitrary.
     @Test
-    void anyNameOfAMembersAddressMayBeTheOneInItsCertificate() throws IOException {
-        var pod =
-                authority.sign("pod", Wish.of("member", "DNS:*.peers.invalid")).x509();
-        var here = InetAddress.getLoopbackAddress();
-        PeerAddressVerifier.check(pod, here, _ -> List.of("a.clients.invalid", "a.peers.invalid"));
+    void wildcardSanMayMatchAnyReverseDnsNameOfThePeer() throws IOException {
+        var pod = ca.sign("pod", CertificateSpec.of("member", "DNS:*.peers.invalid"))
+                .x509();
+        var loopback = InetAddress.getLoopbackAddress();
+        PeerAddressVerifier.check(pod, loopback, _ -> List.of("a.clients.invalid", "a.peers.invalid"));
 
-        assertThatThrownBy(() -> PeerAddressVerifier.check(pod, here, _ -> List.of("a.clients.invalid")))
+        assertThatThrownBy(() -> PeerAddressVerifier.check(pod, loopback, _ -> List.of("a.clients.invalid")))
                 .hasMessage("tls: \"127.0.0.1\" does not match any of DNSNames [\"*.peers.invalid\"]");
-        assertThat(ReverseDns.question(new byte[] {10, 0, 0, -1})).isEqualTo("255.0.0.10.in-addr.arpa");
-        assertThat(ReverseDns.question(InetAddress.ofLiteral("2001:db8::1").getAddress()))
+        assertThat(ReverseDns.ptrQueryName(new byte[] {10, 0, 0, -1})).isEqualTo("255.0.0.10.in-addr.arpa");
+        assertThat(ReverseDns.ptrQueryName(InetAddress.ofLiteral("2001:db8::1").getAddress()))
                 .startsWith("1.0.0.0.")
                 .endsWith(".0.0.0.8.b.d.0.1.0.0.2.ip6.arpa");
     }
 
     @Test
-    void newCertificatesAndAuthoritiesCountWithoutARestart() throws IOException {
-        var tls = open(side(server));
-        var calling = dialing(client);
-        shake(tls, calling);
+    void certificatesAndCasAreReloadedWithoutARestart() throws IOException {
+        var tls = serverTls(tlsConfig(server));
+        var dialerTls = clientTls(client);
+        handshake(tls, dialerTls);
 
-        var next = new TestAuthority(directory, "next");
-        var renewed = next.sign("renewed", Wish.of("renewed", ADDRESS));
-        TestAuthority.replace(authority.file(), Files.readString(authority.file()) + Files.readString(next.file()));
-        TestAuthority.replace(server.key(), Files.readString(renewed.key()));
-        TestAuthority.replace(server.certificate(), Files.readString(renewed.certificate()));
-        shake(tls, calling);
-        assertThat(CommonName.of(ServerTls.shown(shake(tls, dialing(renewed))).getFirst()))
+        var nextCa = new TestCa(directory, "next");
+        var renewed = nextCa.sign("renewed", CertificateSpec.of("renewed", ADDRESS));
+        TestCa.replace(ca.file(), Files.readString(ca.file()) + Files.readString(nextCa.file()));
+        TestCa.replace(server.key(), Files.readString(renewed.key()));
+        TestCa.replace(server.certificate(), Files.readString(renewed.certificate()));
+        handshake(tls, dialerTls);
+        assertThat(CommonName.of(ServerTls.peerCertificates(handshake(tls, clientTls(renewed)))
+                        .getFirst()))
                 .isEqualTo("renewed");
 
-        TestAuthority.replace(authority.file(), Files.readString(next.file()));
-        assertThatThrownBy(() -> shake(tls, dialing(client))).isInstanceOf(SSLException.class);
+        TestCa.replace(ca.file(), Files.readString(nextCa.file()));
+        assertThatThrownBy(() -> handshake(tls, clientTls(client))).isInstanceOf(SSLException.class);
     }
 
     @Test
-    void aBrokenFileLeavesTheOldOneInUse() throws IOException {
-        var tls = open(side(server));
-        var calling = dialing(client);
+    void failedReloadKeepsThePreviousCertificates() throws IOException {
+        var tls = serverTls(tlsConfig(server));
+        var dialerTls = clientTls(client);
 
-        TestAuthority.replace(server.key(), "half");
-        TestAuthority.replace(authority.file(), "a file");
-        shake(tls, calling);
+        TestCa.replace(server.key(), "half");
+        TestCa.replace(ca.file(), "a file");
+        handshake(tls, dialerTls);
         Files.delete(server.key());
-        shake(tls, calling);
+        handshake(tls, dialerTls);
     }
 
     @Test
-    void theMachinesAuthoritiesAreThoseThatGoFinds() throws IOException {
+    void systemRootsComeFromSslCertFileAsInGo() throws IOException {
         var bundle = directory.resolve("bundle.pem");
         var damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
-        Files.writeString(bundle, damaged + Files.readString(authority.file()));
+        Files.writeString(bundle, damaged + Files.readString(ca.file()));
 
-        assertThat(SystemRoots.of(Map.of("SSL_CERT_FILE", bundle.toString()))).containsExactly(authority.certificate());
+        assertThat(SystemRoots.of(Map.of("SSL_CERT_FILE", bundle.toString()))).containsExactly(ca.certificate());
     }
 
     @Test
-    void cipherSuitesGoByGosNames() throws IOException {
-        var one = List.of("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305");
-        var session =
-                shake(ServerTls.open(side(server), TlsPolicy.of(one, "", ""), ServerTls.Rules.NONE), dialing(client));
+    void cipherSuitesAreConfiguredByGoNames() throws IOException {
+        var suites = List.of("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305");
+        var session = handshake(
+                ServerTls.open(tlsConfig(server), TlsPolicy.of(suites, "", ""), ServerTls.Rules.NONE),
+                clientTls(client));
 
         assertThat(session.getProtocol()).isEqualTo("TLSv1.2");
         assertThat(session.getCipherSuite()).isEqualTo("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
-        assertThatThrownBy(
-                        () -> ServerTls.open(side(server), TlsPolicy.of(List.of("foo"), "", ""), ServerTls.Rules.NONE))
+        assertThatThrownBy(() ->
+                        ServerTls.open(tlsConfig(server), TlsPolicy.of(List.of("foo"), "", ""), ServerTls.Rules.NONE))
                 .hasMessage("unexpected TLS cipher suite \"foo\"");
         assertThatThrownBy(() -> ServerTls.open(
-                        side(server), TlsPolicy.of(List.of("TLS_RSA_WITH_RC4_128_SHA"), "", ""), ServerTls.Rules.NONE))
+                        tlsConfig(server),
+                        TlsPolicy.of(List.of("TLS_RSA_WITH_RC4_128_SHA"), "", ""),
+                        ServerTls.Rules.NONE))
                 .hasMessageContaining("is offered by this Java runtime");
     }
 
     @Test
-    void aCertificateThatAMemberMadeItselfIsMadeOnceAndTrustsAnybody() throws IOException {
-        var made = SelfSigned.in(directory.resolve("fixtures/peer"), List.of("127.0.0.1", "localhost"), 1);
-        var tls = open(made);
-        var before = Files.readString(Path.of(made.key()));
+    void autoTlsGeneratesItsCertificateOnceAndTrustsAnyPeer() throws IOException {
+        var selfSigned =
+                SelfSigned.loadOrGenerate(directory.resolve("fixtures/peer"), List.of("127.0.0.1", "localhost"), 1);
+        var tls = serverTls(selfSigned);
+        var originalKey = Files.readString(Path.of(selfSigned.key()));
 
-        var session = shake(tls, ClientTls.open(made, TlsPolicy.DEFAULT, AllowedNames.ANY, ""), "somewhere");
+        var session = handshake(tls, ClientTls.open(selfSigned, TlsPolicy.DEFAULT, AllowedNames.ANY, ""), "somewhere");
 
-        assertThat(ServerTls.shown(session)).isEmpty();
-        assertThat(SelfSigned.in(directory.resolve("fixtures/peer"), List.of("other"), 1))
-                .isEqualTo(made);
-        assertThat(Files.readString(Path.of(made.key()))).isEqualTo(before).contains("EC PRIVATE KEY");
-        assertThat(Files.getPosixFilePermissions(Path.of(made.key())))
+        assertThat(ServerTls.peerCertificates(session)).isEmpty();
+        assertThat(SelfSigned.loadOrGenerate(directory.resolve("fixtures/peer"), List.of("other"), 1))
+                .isEqualTo(selfSigned);
+        assertThat(Files.readString(Path.of(selfSigned.key())))
+                .isEqualTo(originalKey)
+                .contains("EC PRIVATE KEY");
+        assertThat(Files.getPosixFilePermissions(Path.of(selfSigned.key())))
                 .containsExactlyInAnyOrder(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
-        var read = CertifiedKey.read(made.certificate(), made.key());
-        assertThat(PeerAddressVerifier.addresses(read.chain().getFirst())).containsExactly("127.0.0.1");
-        assertThat(PeerAddressVerifier.hosts(read.chain().getFirst())).containsExactly("localhost");
+        var certifiedKey = CertifiedKey.read(selfSigned.certificate(), selfSigned.key());
+        assertThat(PeerAddressVerifier.addresses(certifiedKey.chain().getFirst()))
+                .containsExactly("127.0.0.1");
+        assertThat(PeerAddressVerifier.hosts(certifiedKey.chain().getFirst())).containsExactly("localhost");
     }
 
     @Test
-    void everyNameOfAnAddressInTheHostsFileCounts() throws IOException {
+    void hostsFileLookupReturnsAllAliasesOfAnAddress() throws IOException {
         var hosts = Files.writeString(directory.resolve("hosts"), """
                 # 127.0.0.1 commented.test
                 127.0.0.1\tlocalhost one.depot.test. # two.depot.test
@@ -571,7 +602,7 @@ class HandshakeTest {
                         new GeneralNames(new GeneralName(GeneralName.dNSName, "a")))
                 .build(new JcaContentSignerBuilder("SHA256withECDSA")
                         .build(server.keys().getPrivate()));
-        TestAuthority.write(file, "CERTIFICATE", nameless.getEncoded());
+        TestCa.write(file, "CERTIFICATE", nameless.getEncoded());
         assertThatThrownBy(() -> CertifiedKey.read(file.toString(), server.key().toString()))
                 .hasMessageContainingAll(file.toString(), "empty subject", "reissue it");
     }

@@ -35,6 +35,6 @@ class MemberCertificatesTest {
 
     private static X509Certificate current(MemberCertificates certificates) throws TlsException {
         byte[] data = {1};
-        return certificates.sign(data).signer(data).getFirst();
+        return certificates.sign(data).verifySignature(data).getFirst();
     }
 }

@@ -21,15 +21,15 @@ class ReloadingFilesTest {
     private long nanos;
 
     private String read() throws TlsException {
-        var found = content;
-        if (found == null) {
+        var currentContent = content;
+        if (currentContent == null) {
             throw new TlsException("permission denied");
         }
-        return found;
+        return currentContent;
     }
 
     @Test
-    void aChangeThatCantBeReadAtFirstIsReadLaterThoughTheFileStaysAsItIs() throws Exception {
+    void failedReloadIsRetriedWithoutAFurtherFileChange() throws Exception {
         var file = Files.writeString(directory.resolve("server.key"), "old");
         var failures = new ArrayList<Exception>();
         var reloadingFiles = new ReloadingFiles<>(List.of(file), this::read, failures::add, () -> nanos);

@@ -3,7 +3,7 @@ package dev.cetera.tls;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -17,21 +17,21 @@ class SignedDataTest {
 
     @Test
     void aListenerAdmitsOnlyASignerThatCouldConnect() throws Exception {
-        var ca = new TestAuthority(dir, "ca");
-        var member = ca.sign("member", Wish.of("member"));
-        var revoked = ca.sign("former", Wish.of("revoked"));
+        var ca = new TestCa(dir, "ca");
+        var member = ca.sign("member", CertificateSpec.of("member"));
+        var revoked = ca.sign("former", CertificateSpec.of("revoked"));
         var listener = ServerTls.open(
-                member.side(ca.file(), ca.revoke(revoked)), TlsPolicy.of(List.of(), "", ""), ServerTls.Rules.NONE);
-        var valid = SignedData.sign(member.side(ca.file()), DATA);
+                member.tlsConfig(ca.file(), ca.revoke(revoked)), TlsPolicy.of(List.of(), "", ""), ServerTls.Rules.NONE);
+        var valid = SignedData.sign(member.tlsConfig(ca.file()), DATA);
 
         assertThatCode(() -> listener.admit(valid, DATA)).doesNotThrowAnyException();
         assertThatThrownBy(() -> listener.admit(valid, new byte[] {4})).hasMessageContaining("does not match");
         for (var rejected : List.of(
                 revoked,
-                ca.sign("expired", Wish.of("expired").expired()),
-                ca.sign("server", Wish.of("server").forServersAlone()),
-                new TestAuthority(dir, "other").sign("untrusted", Wish.of("member")))) {
-            var signed = SignedData.sign(rejected.side(ca.file()), DATA);
+                ca.sign("expired", CertificateSpec.of("expired").expired()),
+                ca.sign("server", CertificateSpec.of("server").serverAuthOnly()),
+                new TestCa(dir, "other").sign("untrusted", CertificateSpec.of("member")))) {
+            var signed = SignedData.sign(rejected.tlsConfig(ca.file()), DATA);
             assertThatThrownBy(() -> listener.admit(signed, DATA)).isInstanceOf(TlsException.class);
         }
         for (var chain : List.of(List.<byte[]>of(), List.of(DATA))) {

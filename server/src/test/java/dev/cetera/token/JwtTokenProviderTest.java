@@ -31,10 +31,10 @@ class JwtTokenProviderTest {
     JwtTokenProviderTest() throws Exception {
         key = KeyFiles.privateKey(TokenOptionsTest.file("rsa.pem"));
         publicKey = (RSAPublicKey) KeyFiles.publicKey(TokenOptionsTest.file("rsa-public.pem"));
-        tokens = tokens(300);
+        tokens = providerWithTtl(300);
     }
 
-    private JwtTokenProvider tokens(long ttlSeconds) {
+    private JwtTokenProvider providerWithTtl(long ttlSeconds) {
         return new JwtTokenProvider(
                 JWSAlgorithm.RS256, new RSASSASigner(key), new RSASSAVerifier(publicKey), ttlSeconds, () -> now);
     }
@@ -46,38 +46,40 @@ class JwtTokenProviderTest {
     }
 
     @Test
-    void whatWasIssuedIsRead() {
+    void issuedTokenVerifiesWithItsUserAndRevision() {
         var newToken = Objects.requireNonNull(tokens.issue("alice", 7));
-        assertThat(newToken.logged()).isEmpty();
-        assertThat(tokens.read(newToken.signed())).isEqualTo(new Claim("alice", 7));
-        assertThat(tokens.knownFrom(newToken.signed())).isZero();
+        assertThat(newToken.replicatedPart()).isEmpty();
+        assertThat(tokens.verify(newToken.signedToken())).isEqualTo(new Claim("alice", 7));
+        assertThat(tokens.requiredIndex(newToken.signedToken())).isZero();
     }
 
     @Test
-    void aTokenEndsWhenItSaysSo() {
-        var limited = Objects.requireNonNull(tokens.issue("alice", 7)).signed();
-        var unlimited = Objects.requireNonNull(tokens(0).issue("alice", 7)).signed();
+    void tokenExpiresAfterItsTtlUnlessItHasNone() {
+        var limited = Objects.requireNonNull(tokens.issue("alice", 7)).signedToken();
+        var unlimited =
+                Objects.requireNonNull(providerWithTtl(0).issue("alice", 7)).signedToken();
         now = now.plusSeconds(299);
-        assertThat(tokens.read(limited)).isNotNull();
+        assertThat(tokens.verify(limited)).isNotNull();
         now = now.plusSeconds(2);
-        assertThat(tokens.read(limited)).isNull();
-        assertThat(tokens.read(unlimited)).isNotNull();
+        assertThat(tokens.verify(limited)).isNull();
+        assertThat(tokens.verify(unlimited)).isNotNull();
     }
 
     @Test
-    void aTokenLivesAtLeastAsLongAsItWasGivenFor() {
+    void tokenIsValidForAtLeastItsFullTtl() {
         now = now.plusMillis(999);
-        var second = Objects.requireNonNull(tokens(1).issue("alice", 7)).signed();
+        var oneSecondToken =
+                Objects.requireNonNull(providerWithTtl(1).issue("alice", 7)).signedToken();
         now = now.plusMillis(1_000);
-        assertThat(tokens.read(second)).isNotNull();
+        assertThat(tokens.verify(oneSecondToken)).isNotNull();
         now = now.plusMillis(1);
-        assertThat(tokens.read(second)).isNull();
+        assertThat(tokens.verify(oneSecondToken)).isNull();
     }
 
     /// These are the claims that etcd 3.3 signs.
     @Test
-    void aTokenOfEtcdIsRead() throws Exception {
-        assertThat(tokens.read(signed("{\"revision\":8,\"username\":\"root\"}")))
+    void tokenWithEtcd33ClaimsIsAccepted() throws Exception {
+        assertThat(tokens.verify(signed("{\"revision\":8,\"username\":\"root\"}")))
                 .isEqualTo(new Claim("root", 8));
     }
 
@@ -106,22 +108,22 @@ class JwtTokenProviderTest {
                 "{\"username\":\"root\",\"revision\":8,\"nbf\":9999999999}",
                 "{\"username\":\"root\",\"revision\":8,\"nbf\":[]}"
             })
-    void claimsOfAnotherShapeAreNoToken(String payload) throws Exception {
-        assertThat(tokens.read(signed(payload))).isNull();
+    void tokenWithMalformedClaimsIsRejected(String payload) throws Exception {
+        assertThat(tokens.verify(signed(payload))).isNull();
     }
 
     @Test
-    void aTokenThatIsNotSignedOrSignedOtherwiseIsNone() throws Exception {
+    void unsignedTokenOrAnotherAlgorithmIsRejected() throws Exception {
         var claims = "{\"username\":\"root\",\"revision\":8}";
-        var none = base64("{\"alg\":\"none\"}") + "." + base64(claims) + ".";
-        assertThat(tokens.read(none)).isNull();
+        var unsignedToken = base64("{\"alg\":\"none\"}") + "." + base64(claims) + ".";
+        assertThat(tokens.verify(unsignedToken)).isNull();
         var secret = publicKey.getEncoded(); // public, so an algorithm-confusion attack uses it
         var mac = new JWSObject(new JWSHeader(JWSAlgorithm.HS256), new Payload(claims));
         mac.sign(new MACSigner(secret));
-        assertThat(tokens.read(mac.serialize())).isNull();
-        var other = new JWSObject(new JWSHeader(JWSAlgorithm.RS512), new Payload(claims));
-        other.sign(new RSASSASigner(key));
-        assertThat(tokens.read(other.serialize())).isNull();
+        assertThat(tokens.verify(mac.serialize())).isNull();
+        var otherAlgorithm = new JWSObject(new JWSHeader(JWSAlgorithm.RS512), new Payload(claims));
+        otherAlgorithm.sign(new RSASSASigner(key));
+        assertThat(tokens.verify(otherAlgorithm.serialize())).isNull();
     }
 
     private static String base64(String text) {
@@ -129,23 +131,23 @@ class JwtTokenProviderTest {
     }
 
     @Test
-    void damagedTokensAreRefusedAndNothingElseHappens() {
-        var good = Objects.requireNonNull(tokens.issue("alice", 7)).signed();
+    void corruptedTokensAreRejectedWithoutAnException() {
+        var validToken = Objects.requireNonNull(tokens.issue("alice", 7)).signedToken();
         for (long seed : Seeds.of(3)) {
             var random = new Random(seed);
             for (int i = 0; i < 2_000; i++) {
-                var chars = good.toCharArray();
+                var chars = validToken.toCharArray();
                 for (int j = random.nextInt(4); j >= 0; j--) {
                     chars[random.nextInt(chars.length)] = (char) (random.nextBoolean() ? '.' : 32 + random.nextInt(95));
                 }
                 var damaged = new String(chars, 0, random.nextInt(chars.length) + 1);
-                if (!damaged.equals(good)) {
-                    assertThat(tokens.read(damaged)).as(damaged).isNull();
+                if (!damaged.equals(validToken)) {
+                    assertThat(tokens.verify(damaged)).as(damaged).isNull();
                 }
             }
         }
-        for (var no : new String[] {"", ".", "..", "...", "a.b.c", "\0", "x".repeat(100_000)}) {
-            assertThat(tokens.read(no)).isNull();
+        for (var malformedToken : new String[] {"", ".", "..", "...", "a.b.c", "\0", "x".repeat(100_000)}) {
+            assertThat(tokens.verify(malformedToken)).isNull();
         }
     }
 }

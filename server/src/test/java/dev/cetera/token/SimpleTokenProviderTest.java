@@ -14,87 +14,88 @@ class SimpleTokenProviderTest {
     private final SimpleTokenProvider tokens =
             new SimpleTokenProvider(TimeUnit.SECONDS.toNanos(300), () -> now, new Random(1));
 
-    private void pass(long seconds) {
+    private void advanceAndSweep(long seconds) {
         now += TimeUnit.SECONDS.toNanos(seconds);
         tokens.sweep();
     }
 
     @Test
-    void sixteenLettersGoIntoTheLog() {
+    void replicatedTokenPrefixHasSixteenRandomLetters() {
         var newToken = tokens.issue("alice", 3);
-        assertThat(newToken.logged()).matches("[a-zA-Z]{16}");
-        assertThat(newToken.signed()).isEmpty();
+        assertThat(newToken.replicatedPart()).matches("[a-zA-Z]{16}");
+        assertThat(newToken.signedToken()).isEmpty();
         assertThat(tokens.issue("alice", 3)).isNotEqualTo(newToken);
     }
 
     @Test
-    void aTokenTellsTheIndexOfTheEntryThatMadeItKnown() {
-        assertThat(tokens.knownFrom("letters.17")).isEqualTo(17);
-        for (var no : new String[] {"", "letters", "letters.", "a.b", "a.1.2", "a.-1", "a.99999999999999999999", "."}) {
-            assertThat(tokens.knownFrom(no)).as(no).isNegative();
+    void tokenSuffixIsTheRaftIndexOfItsEntry() {
+        assertThat(tokens.requiredIndex("letters.17")).isEqualTo(17);
+        for (var malformedToken :
+                new String[] {"", "letters", "letters.", "a.b", "a.1.2", "a.-1", "a.99999999999999999999", "."}) {
+            assertThat(tokens.requiredIndex(malformedToken)).as(malformedToken).isNegative();
         }
     }
 
     @Test
     void beyondTheMemoryLimitTheLeastRecentlyUsedTokensExpire() {
         var limited = new SimpleTokenProvider(TimeUnit.SECONDS.toNanos(300), () -> now, new Random(1), 20_000);
-        limited.enabled();
-        limited.opened("busy.0", "alice");
+        limited.onAuthEnabled();
+        limited.onTokenIssued("busy.0", "alice");
         for (int i = 1; i <= 1000; i++) {
             now++;
-            limited.opened("t." + i, "alice");
-            assertThat(limited.read("busy.0")).isEqualTo(ALICE);
+            limited.onTokenIssued("t." + i, "alice");
+            assertThat(limited.verify("busy.0")).isEqualTo(ALICE);
         }
-        assertThat(limited.read("t.850")).isNull();
-        assertThat(limited.read("t.950")).isEqualTo(ALICE);
-        assertThat(limited.read("t.1000")).isEqualTo(ALICE);
+        assertThat(limited.verify("t.850")).isNull();
+        assertThat(limited.verify("t.950")).isEqualTo(ALICE);
+        assertThat(limited.verify("t.1000")).isEqualTo(ALICE);
     }
 
     @Test
-    void aTokenLivesAsLongAsItIsUsed() {
-        tokens.enabled();
-        tokens.opened("t.1", "alice");
+    void eachUseResetsTheTokensTtl() {
+        tokens.onAuthEnabled();
+        tokens.onTokenIssued("t.1", "alice");
         for (int i = 0; i < 5; i++) {
-            pass(299);
-            assertThat(tokens.read("t.1")).isEqualTo(ALICE);
+            advanceAndSweep(299);
+            assertThat(tokens.verify("t.1")).isEqualTo(ALICE);
         }
-        pass(301);
-        assertThat(tokens.read("t.1")).isNull();
+        advanceAndSweep(301);
+        assertThat(tokens.verify("t.1")).isNull();
     }
 
     @Test
-    void aUserOfAnotherPasswordHasNoTokensAnyMore() {
-        tokens.enabled();
-        tokens.opened("t.1", "alice");
-        tokens.opened("u.2", "bob");
-        tokens.ended("alice");
-        assertThat(tokens.read("t.1")).isNull();
-        assertThat(tokens.read("u.2")).isNotNull();
+    void invalidatingAUserRemovesOnlyThatUsersTokens() {
+        tokens.onAuthEnabled();
+        tokens.onTokenIssued("t.1", "alice");
+        tokens.onTokenIssued("u.2", "bob");
+        tokens.invalidateUser("alice");
+        assertThat(tokens.verify("t.1")).isNull();
+        assertThat(tokens.verify("u.2")).isNotNull();
     }
 
     @Test
     void aTokenMayEndWithTheIndexBeforeItsEntry() {
-        tokens.enabled();
+        tokens.onAuthEnabled();
         assertThat(tokens.mayNeedNextEntry("t.9")).isTrue();
-        tokens.opened("t.10", "alice");
+        tokens.onTokenIssued("t.10", "alice");
         assertThat(tokens.mayNeedNextEntry("t.9")).isFalse();
-        assertThat(tokens.read("t.9")).isEqualTo(tokens.read("t.10")).isNotNull();
-        assertThat(tokens.read("t.8")).isNull();
-        assertThat(tokens.read("t.11")).isNull();
+        assertThat(tokens.verify("t.9")).isEqualTo(tokens.verify("t.10")).isNotNull();
+        assertThat(tokens.verify("t.8")).isNull();
+        assertThat(tokens.verify("t.11")).isNull();
     }
 
     @Test
-    void thereAreTokensOnlyWhileAccessControlIsOn() {
-        tokens.opened("t.1", "alice");
-        assertThat(tokens.read("t.1")).isNull();
-        tokens.enabled();
-        tokens.opened("t.1", "alice");
-        tokens.disabled();
-        assertThat(tokens.read("t.1")).isNull();
-        tokens.restart(true);
-        tokens.opened("t.2", "alice");
-        assertThat(tokens.read("t.2")).isEqualTo(ALICE);
-        tokens.restart(true);
-        assertThat(tokens.read("t.2")).isNull();
+    void tokensExistOnlyWhileAuthIsEnabled() {
+        tokens.onTokenIssued("t.1", "alice");
+        assertThat(tokens.verify("t.1")).isNull();
+        tokens.onAuthEnabled();
+        tokens.onTokenIssued("t.1", "alice");
+        tokens.onAuthDisabled();
+        assertThat(tokens.verify("t.1")).isNull();
+        tokens.reset(true);
+        tokens.onTokenIssued("t.2", "alice");
+        assertThat(tokens.verify("t.2")).isEqualTo(ALICE);
+        tokens.reset(true);
+        assertThat(tokens.verify("t.2")).isNull();
     }
 }

@@ -18,41 +18,41 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TokenOptionsTest {
     static String file(String name) throws URISyntaxException {
-        var found = Objects.requireNonNull(TokenOptionsTest.class.getResource("/token/" + name), name);
-        return Path.of(found.toURI()).toString();
+        var resource = Objects.requireNonNull(TokenOptionsTest.class.getResource("/token/" + name), name);
+        return Path.of(resource.toURI()).toString();
     }
 
-    private static TokenProvider tokens(String flag) throws IOException {
-        return TokenOptions.tokens(flag, 300, () -> 0);
+    private static TokenProvider provider(String flag) throws IOException {
+        return TokenOptions.createProvider(flag, 300, () -> 0);
     }
 
-    private static String jwt(String publicKey, String privateKey, String more) throws URISyntaxException {
-        return "jwt,pub-key=" + file(publicKey) + ",priv-key=" + file(privateKey) + more;
+    private static String jwt(String publicKey, String privateKey, String extraOptions) throws URISyntaxException {
+        return "jwt,pub-key=" + file(publicKey) + ",priv-key=" + file(privateKey) + extraOptions;
     }
 
     @Test
-    void thereAreThreeKinds() throws Exception {
-        assertThat(tokens("simple")).isInstanceOf(SimpleTokenProvider.class);
-        assertThat(tokens("")).isInstanceOf(NopTokenProvider.class);
-        assertThat(tokens(jwt("rsa-public.pem", "rsa.pem", ",sign-method=RS256")))
+    void flagSelectsTheSimpleJwtOrNopProvider() throws Exception {
+        assertThat(provider("simple")).isInstanceOf(SimpleTokenProvider.class);
+        assertThat(provider("")).isInstanceOf(NopTokenProvider.class);
+        assertThat(provider(jwt("rsa-public.pem", "rsa.pem", ",sign-method=RS256")))
                 .isInstanceOf(JwtTokenProvider.class);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"})
-    void allMethodsOfEtcd33Sign(String method) throws Exception {
-        var tokenProvider = tokens(jwt("rsa-public.pem", "rsa-pkcs1.pem", ",sign-method=" + method));
+    void allSignMethodsOfEtcd33AreSupported(String method) throws Exception {
+        var tokenProvider = provider(jwt("rsa-public.pem", "rsa-pkcs1.pem", ",sign-method=" + method));
         var issued = Objects.requireNonNull(tokenProvider.issue("u", 1));
-        assertThat(tokenProvider.read(issued.signed())).isEqualTo(new Claim("u", 1));
+        assertThat(tokenProvider.verify(issued.signedToken())).isEqualTo(new Claim("u", 1));
     }
 
     @Test
-    void otherFormsOfKeysAreReadToo() throws Exception {
-        tokens(jwt("rsa-certificate.pem", "rsa.pem", ",sign-method=RS256"));
+    void certificatesAndEcKeyFormatsAreAccepted() throws Exception {
+        provider(jwt("rsa-certificate.pem", "rsa.pem", ",sign-method=RS256"));
         for (var key : List.of("ec.pem", "ec-sec1.pem", "ec-parameters.pem")) {
-            var tokenProvider = tokens(jwt("ec-public.pem", key, ",sign-method=ES256,ttl=5m"));
+            var tokenProvider = provider(jwt("ec-public.pem", key, ",sign-method=ES256,ttl=5m"));
             var issued = Objects.requireNonNull(tokenProvider.issue("u", 1));
-            assertThat(tokenProvider.read(issued.signed())).as(key).isEqualTo(new Claim("u", 1));
+            assertThat(tokenProvider.verify(issued.signedToken())).as(key).isEqualTo(new Claim("u", 1));
         }
     }
 
@@ -63,10 +63,10 @@ class TokenOptionsTest {
         assertThat(issued).hasSize(5);
         for (var token : issued) {
             var method = SignedJWT.parse(token).getHeader().getAlgorithm();
-            var tokenProvider = tokens(jwt("rsa-public.pem", "rsa.pem", ",sign-method=" + method));
-            assertThat(tokenProvider.read(token)).as(method.getName()).isEqualTo(new Claim("root", 4));
+            var tokenProvider = provider(jwt("rsa-public.pem", "rsa.pem", ",sign-method=" + method));
+            assertThat(tokenProvider.verify(token)).as(method.getName()).isEqualTo(new Claim("root", 4));
             var forged = token.replace(".eyJyZXZ", ".eyJyZXY");
-            assertThat(tokenProvider.read(forged)).as(forged).isNull();
+            assertThat(tokenProvider.verify(forged)).as(forged).isNull();
         }
     }
 
@@ -82,15 +82,15 @@ class TokenOptionsTest {
                 "jwt,colour=red | unknown option colour",
                 "token | unknown token type token"
             })
-    void badOptionsAreRefusedInEtcdsWordsAndOurs(String flag, String complaint) {
-        assertThatThrownBy(() -> tokens(flag))
+    void invalidOptionsFailWithEtcdsErrorAndADetail(String flag, String expectedMessage) {
+        assertThatThrownBy(() -> provider(flag))
                 .isInstanceOf(IOException.class)
                 .hasMessageStartingWith("auth: invalid auth options")
-                .hasMessageContaining(complaint);
+                .hasMessageContaining(expectedMessage);
     }
 
     @Test
-    void keysThatDoNotFitAreRefused() throws Exception {
+    void mismatchedKeysAndSignMethodsAreRejected() throws Exception {
         for (var flag : new String[] {
             jwt("other-public.pem", "rsa.pem", ",sign-method=RS256"),
             jwt("rsa-public.pem", "rsa.pem", ",sign-method=ES256"),
@@ -104,7 +104,7 @@ class TokenOptionsTest {
             jwt("rsa.pem", "rsa-public.pem", ",sign-method=RS256"),
             "jwt,pub-key=/no/such,priv-key=/no/such,sign-method=RS256"
         }) {
-            assertThatThrownBy(() -> tokens(flag)).as(flag).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> provider(flag)).as(flag).isInstanceOf(IOException.class);
         }
     }
 
@@ -118,20 +118,20 @@ class TokenOptionsTest {
     })
     void aPrivateKeyAloneSignsAndAPublicKeyAloneVerifies(String method, String privateKey, String publicKey)
             throws Exception {
-        var signing = tokens("jwt,priv-key=" + file(privateKey) + ",sign-method=" + method + ",ttl=10m");
-        var verifying = tokens("jwt,pub-key=" + file(publicKey) + ",sign-method=" + method);
-        var token = Objects.requireNonNull(signing.issue("u", 1)).signed();
-        assertThat(signing.read(token)).isEqualTo(new Claim("u", 1));
-        assertThat(verifying.read(token)).isEqualTo(new Claim("u", 1));
+        var signing = provider("jwt,priv-key=" + file(privateKey) + ",sign-method=" + method + ",ttl=10m");
+        var verifying = provider("jwt,pub-key=" + file(publicKey) + ",sign-method=" + method);
+        var token = Objects.requireNonNull(signing.issue("u", 1)).signedToken();
+        assertThat(signing.verify(token)).isEqualTo(new Claim("u", 1));
+        assertThat(verifying.verify(token)).isEqualTo(new Claim("u", 1));
         assertThat(verifying.issue("u", 1)).isNull();
-        assertThat(verifying.refusal().text()).isEqualTo("auth: token signing attempted with verify-only key");
+        assertThat(verifying.issueError().text()).isEqualTo("auth: token signing attempted with verify-only key");
     }
 
     @ParameterizedTest
     @CsvSource({"RS256, rsa-1024.pem", "PS256, rsa-1024.pem", "HS384, secret.txt", "HS512, secret.txt"})
     void shortKeysAreAcceptedAsByEtcd(String method, String key) throws Exception {
-        var tokens = tokens("jwt,priv-key=" + file(key) + ",sign-method=" + method);
-        assertThat(tokens.read(Objects.requireNonNull(tokens.issue("u", 1)).signed()))
+        var tokens = provider("jwt,priv-key=" + file(key) + ",sign-method=" + method);
+        assertThat(tokens.verify(Objects.requireNonNull(tokens.issue("u", 1)).signedToken()))
                 .isEqualTo(new Claim("u", 1));
     }
 
@@ -139,10 +139,11 @@ class TokenOptionsTest {
     @CsvSource({"0, HS256, secret.txt", "1, EdDSA, ed25519.pem"})
     void hmacAndEdDsaTokensOfOtherProgramsAreVerified(int line, String method, String key) throws Exception {
         var token = Files.readAllLines(Path.of(file("signed-by-openssl.txt"))).get(line);
-        var tokens = tokens("jwt,priv-key=" + file(key) + ",sign-method=" + method);
-        assertThat(tokens.read(token)).isEqualTo(new Claim("root", 4));
-        var otherClaims = Objects.requireNonNull(tokens.issue("u", 1)).signed().split("\\.", -1)[1];
-        assertThat(tokens.read(token.replaceFirst("\\..*\\.", "." + otherClaims + ".")))
+        var tokens = provider("jwt,priv-key=" + file(key) + ",sign-method=" + method);
+        assertThat(tokens.verify(token)).isEqualTo(new Claim("root", 4));
+        var otherClaims =
+                Objects.requireNonNull(tokens.issue("u", 1)).signedToken().split("\\.", -1)[1];
+        assertThat(tokens.verify(token.replaceFirst("\\..*\\.", "." + otherClaims + ".")))
                 .isNull();
     }
 }

@@ -52,21 +52,21 @@ class LoadWindowTest {
     }
 
     @Test
-    void heavySourcesStandOutAmongManyThatOccurOnce() {
-        int rare = 100_000;
-        for (int i = 0; i < rare; i++) {
+    void heavyHittersAreFoundAmongManyRarePrefixes() {
+        int rareCount = 100_000;
+        for (int i = 0; i < rareCount; i++) {
             add(SECOND, "user" + i, "/rare" + i + "/", 10);
             if (i % 10 == 0) {
                 add(SECOND, "busy", "/busy/", 0);
             }
-            if (i == rare / 2) {
+            if (i == rareCount / 2) {
                 add(SECOND, "lister", "/large/", 1_000_000);
             }
         }
 
         var prefixes = window.report(2 * SECOND).getPrefixesList();
 
-        assertThat(prefixes).hasSizeLessThanOrEqualTo(Totals.MEASURES * LoadWindow.REPORTED);
+        assertThat(prefixes).hasSizeLessThanOrEqualTo(Totals.MEASURES * LoadWindow.REPORTED_ENTRIES);
         var busiest = prefixes.stream()
                 .max(Comparator.comparingLong(row -> row.getLoad().getRequests()))
                 .orElseThrow();

@@ -15,8 +15,8 @@ class ScratchDirectoryTest {
     Path parent;
 
     @Test
-    void onlyTheOwnerCanEnterIt() throws IOException {
-        try (var directory = ScratchDirectory.in(parent)) {
+    void directoryIsOwnerOnlyAndDeletedOnClose() throws IOException {
+        try (var directory = ScratchDirectory.createIn(parent)) {
             assertThat(Files.getPosixFilePermissions(directory.path()))
                     .isEqualTo(PosixFilePermissions.fromString("rwx------"));
         }
@@ -27,14 +27,14 @@ class ScratchDirectoryTest {
     void deletesOnlyAbandonedDirectoriesAndFollowsNoLink() throws IOException {
         var unrelated = Files.createDirectory(parent.resolve("other"));
         var kept = Files.createFile(unrelated.resolve("file"));
-        var inUse = ScratchDirectory.in(parent).path();
-        var abandoned = ScratchDirectory.in(parent).path();
+        var inUse = ScratchDirectory.createIn(parent).path();
+        var abandoned = ScratchDirectory.createIn(parent).path();
         Files.createSymbolicLink(abandoned.resolve("link"), unrelated);
         Files.setLastModifiedTime(abandoned, FileTime.fromMillis(0));
         Files.setLastModifiedTime(unrelated, FileTime.fromMillis(0));
         Files.setLastModifiedTime(inUse, FileTime.fromMillis(System.currentTimeMillis() + 3_600_000));
 
-        ScratchDirectory.in(parent).close();
+        ScratchDirectory.createIn(parent).close();
 
         assertThat(abandoned).doesNotExist();
         assertThat(inUse).exists();

@@ -50,12 +50,12 @@ final class CeteraConfigDataLocationResolver implements ConfigDataLocationResolv
     private MapPropertySource source(ConfigDataLocationResolverContext context, ConfigDataLocation location) {
         // An environment keeps only one property source of each name.
         var name = SCHEME + prefix(context, location);
-        boolean taken =
+        boolean isNameTaken =
                 sources.values().stream().anyMatch(source -> source.getName().equals(name));
-        var unique = taken ? name + " #" + sources.size() : name;
+        var uniqueName = isNameTaken ? name + " #" + sources.size() : name;
         return sources.computeIfAbsent(
                 new Import(context.getParent(), location.toString()),
-                key -> new MapPropertySource(unique, new LinkedHashMap<>()));
+                key -> new MapPropertySource(uniqueName, new LinkedHashMap<>()));
     }
 
     private static String prefix(ConfigDataLocationResolverContext context, ConfigDataLocation location) {

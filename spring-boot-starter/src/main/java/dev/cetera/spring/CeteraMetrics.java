@@ -33,13 +33,13 @@ final class CeteraMetrics implements MeterBinder, CeteraClientCustomizer, Ordere
         return HIGHEST_PRECEDENCE;
     }
 
-    private void recordRequest(String method, String endpoint, String outcome, Duration took, int attempts) {
+    private void recordRequest(String method, String endpoint, String outcome, Duration elapsed, int attempts) {
         for (var registry : registries) {
             Timer.builder("cetera.client.requests")
                     .description("Requests to etcd, including their retries")
                     .tags("method", method, "endpoint", endpoint.isEmpty() ? "none" : endpoint, "outcome", outcome)
                     .register(registry)
-                    .record(took);
+                    .record(elapsed);
             Counter.builder("cetera.client.retries")
                     .description("Attempts of requests to etcd after the first")
                     .tags("method", method)

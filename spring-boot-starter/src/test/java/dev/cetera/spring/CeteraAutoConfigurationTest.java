@@ -77,7 +77,7 @@ class CeteraAutoConfigurationTest {
     }
 
     @Test
-    void missingPropertiesAreNamed() {
+    void errorNamesTheMissingProperty() {
         UNCONFIGURED.run(
                 context -> assertThat(context).getFailure().hasMessageContaining("cetera.endpoints is not set"));
         runner.withPropertyValues("cetera.username=app")
@@ -87,7 +87,7 @@ class CeteraAutoConfigurationTest {
     }
 
     @Test
-    void healthFollowsTheCluster() {
+    void healthIsUpWhileMemberRunsAndDownAfterKill() {
         runner.run(context -> {
             var health = health(context);
             assertThat(health.getStatus()).isEqualTo(Status.UP);
@@ -103,7 +103,7 @@ class CeteraAutoConfigurationTest {
     }
 
     @Test
-    void aUserWithoutPermissionsIsHealthyAndNoUserIsNot() {
+    void healthIsUpWithoutPermissionsButDownWithoutCredentials() {
         var auth = cluster.client().auth();
         auth.addRole("root");
         auth.addUser("root", "r");

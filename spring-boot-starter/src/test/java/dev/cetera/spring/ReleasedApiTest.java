@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class ReleasedApiTest {
     @Test
     void theReleasedApiIsIntact() throws Exception {
-        assertThat(Signatures.breaksOf(
+        assertThat(Signatures.breakingChangesOf(
                         ReleasedApiTest.class,
                         CeteraAutoConfiguration.class,
                         CeteraClientCustomizer.class,

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// The effects of one applied entry that the caller of the state machine must act on.
 public sealed interface ApplyResult {
     /// The entry was already applied before the last restart, or is a no-op.
-    record Nothing() implements ApplyResult {}
+    record NoOp() implements ApplyResult {}
 
     /// The entry was not applied, because its effect depends on releases that are not known yet. It must be passed
     /// again before any other entry.
@@ -38,17 +38,18 @@ public sealed interface ApplyResult {
     ///
     /// @param id the request ID on which the proposer waits
     /// @param request the applied request; may contain a password
-    record Account(long id, Outcome<? extends Message> outcome, InternalRaftRequest request) implements ApplyResult {}
+    record AuthRequest(long id, Outcome<? extends Message> outcome, InternalRaftRequest request)
+            implements ApplyResult {}
 
     /// An accepted compaction.
     ///
-    /// @param physicalHalf the physical compaction, which the caller must run
+    /// @param compaction the physical compaction, which the caller must run
     /// @param physical whether the response must wait until the physical compaction has finished
-    record Compacting(long id, Outcome<? extends Message> outcome, Compaction physicalHalf, boolean physical)
+    record Compacting(long id, Outcome<? extends Message> outcome, Compaction compaction, boolean physical)
             implements ApplyResult {}
 
     /// A lease was revoked and its keys were deleted.
-    record Revoked(long id, Outcome<? extends Message> outcome, long lease) implements ApplyResult {}
+    record LeaseRevoked(long id, Outcome<? extends Message> outcome, long leaseId) implements ApplyResult {}
 
     /// The result of a v2 request. Such requests also carry member attributes and the cluster version.
     record V2Applied(long id, V2Outcome outcome) implements ApplyResult {}
@@ -60,10 +61,10 @@ public sealed interface ApplyResult {
     ///
     /// @param change the change to pass to raft: as committed, or with node ID 0 if it was rejected
     /// @param refusal the reason for the rejection, or null if the change was applied
-    record Configuration(ConfChange change, @Nullable MembershipRefusal refusal) implements ApplyResult {}
+    record ConfChangeApplied(ConfChange change, @Nullable MembershipRefusal refusal) implements ApplyResult {}
 
     /// Membership changes in the `ConfChangeV2` format of etcd 3.4 and later.
     ///
-    /// @param change the change to pass to raft: as committed, or [ConfChangeV2#NOTHING] if it was rejected
-    record Reconfiguration(ConfChangeV2 change) implements ApplyResult {}
+    /// @param change the change to pass to raft: as committed, or [ConfChangeV2#NO_OP] if it was rejected
+    record ConfChangeV2Applied(ConfChangeV2 change) implements ApplyResult {}
 }

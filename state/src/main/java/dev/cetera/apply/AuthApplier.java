@@ -47,14 +47,17 @@ final class AuthApplier {
 
     private final AuthStore authStore;
     private final PasswordHasher passwordHasher;
-    private final Supplier<@Nullable Version> cluster;
+    private final Supplier<@Nullable Version> clusterVersion;
     private final ApplyRules rules;
 
-    /// @param cluster the cluster version at the entry being applied
+    /// @param clusterVersion the cluster version at the entry being applied
     AuthApplier(
-            AuthStore authStore, PasswordHasher passwordHasher, Supplier<@Nullable Version> cluster, ApplyRules rules) {
+            AuthStore authStore,
+            PasswordHasher passwordHasher,
+            Supplier<@Nullable Version> clusterVersion,
+            ApplyRules rules) {
         this.rules = rules;
-        this.cluster = cluster;
+        this.clusterVersion = clusterVersion;
         this.authStore = authStore;
         this.passwordHasher = passwordHasher;
     }
@@ -72,7 +75,7 @@ final class AuthApplier {
         }
         if (request.hasAuthDisable()) {
             authStore.disable();
-            return new Outcome.Done<>(AuthDisableResponse.getDefaultInstance());
+            return new Outcome.Success<>(AuthDisableResponse.getDefaultInstance());
         }
         var outcome = applyUserRequest(request);
         return outcome != null ? outcome : applyRoleRequest(request);
@@ -80,14 +83,14 @@ final class AuthApplier {
 
     /// Returns whether the releases that members may run apply a request differently in a way that changes the auth
     /// revision. This needs no state, so it also works for an entry that the backend already contains.
-    boolean dependsOnRelease(InternalRaftRequest request, @Nullable Version atEntry) {
+    boolean dependsOnRelease(InternalRaftRequest request, @Nullable Version versionAtEntry) {
         if (request.hasAuthRoleGrantPermission()) {
-            return AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())
-                    && !Releases.agreeOn(Feature.CHECKS_PERMISSION_RANGE, atEntry);
+            return AuthStore.coversNoKeys(request.getAuthRoleGrantPermission().getPerm())
+                    && !Releases.agreeOn(Feature.CHECKS_PERMISSION_RANGE, versionAtEntry);
         }
         return (Bcrypt.isTooLong(request.getAuthUserAdd().getPassword())
                         || Bcrypt.isTooLong(request.getAuthUserChangePassword().getPassword()))
-                && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, atEntry);
+                && !Releases.agreeOn(Feature.PASSWORD_LENGTH_LIMIT, versionAtEntry);
     }
 
     private @Nullable Outcome<? extends Message> applyUserRequest(InternalRaftRequest request) {
@@ -117,13 +120,13 @@ final class AuthApplier {
             var roles = authStore.rolesOf(request.getAuthUserGet().getName());
             return roles == null
                     ? new Outcome.Refused<>(Refusal.USER_NOT_FOUND)
-                    : new Outcome.Done<>(AuthUserGetResponse.newBuilder()
-                            .addAllRoles(shown(roles))
+                    : new Outcome.Success<>(AuthUserGetResponse.newBuilder()
+                            .addAllRoles(displayNames(roles))
                             .build());
         }
         if (request.hasAuthUserList()) {
-            return new Outcome.Done<>(AuthUserListResponse.newBuilder()
-                    .addAllUsers(shown(authStore.userNames()))
+            return new Outcome.Success<>(AuthUserListResponse.newBuilder()
+                    .addAllUsers(displayNames(authStore.userNames()))
                     .build());
         }
         return null;
@@ -151,24 +154,24 @@ final class AuthApplier {
             var permissions = authStore.permissionsOf(request.getAuthRoleGet().getRole());
             return permissions == null
                     ? new Outcome.Refused<>(Refusal.ROLE_NOT_FOUND)
-                    : new Outcome.Done<>(AuthRoleGetResponse.newBuilder()
+                    : new Outcome.Success<>(AuthRoleGetResponse.newBuilder()
                             .addAllPerm(permissions)
                             .build());
         }
         if (request.hasAuthRoleList()) {
-            return new Outcome.Done<>(AuthRoleListResponse.newBuilder()
-                    .addAllRoles(shown(authStore.roleNames()))
+            return new Outcome.Success<>(AuthRoleListResponse.newBuilder()
+                    .addAllRoles(displayNames(authStore.roleNames()))
                     .build());
         }
         return null;
     }
 
-    private static List<String> shown(List<String> names) {
-        return names.stream().map(GoString::shown).toList();
+    private static List<String> displayNames(List<String> names) {
+        return names.stream().map(GoString::toDisplayString).toList();
     }
 
     private static <T extends Message> Outcome<T> outcome(@Nullable Refusal refusal, T response) {
-        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(response);
+        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Success<>(response);
     }
 
     /// All members derive the same simple token, from the proposer's random prefix and the entry's index.
@@ -182,20 +185,21 @@ final class AuthApplier {
 
     private Outcome<AuthUserAddResponse> addUser(AuthUserAddRequest request) {
         boolean noPassword = request.getOptions().getNoPassword();
-        var refusal = authStore.refusesUser(request.getName());
+        var refusal = authStore.validateNewUser(request.getName());
         if (refusal == null && !noPassword) {
             refusal = validatePassword(request.getPassword(), request.getHashedPassword());
         }
         if (refusal == null) {
             var hash = noPassword ? NO_PASSWORD : hash(request.getPassword(), request.getHashedPassword());
-            var options = noPassword || Feature.USER_OPTIONS.in(cluster.get()) ? request.getOptions() : null;
+            var options = noPassword || Feature.USER_OPTIONS.in(clusterVersion.get()) ? request.getOptions() : null;
             refusal = authStore.addUser(request.getName(), hash, options);
         }
         return outcome(refusal, AuthUserAddResponse.getDefaultInstance());
     }
 
     private Outcome<AuthUserChangePasswordResponse> changePassword(AuthUserChangePasswordRequest request) {
-        boolean noPassword = authStore.now().hasNoPassword(request.getName()) && rules.has(Feature.HASHED_PASSWORDS);
+        boolean noPassword =
+                authStore.current().hasNoPassword(request.getName()) && rules.has(Feature.HASHED_PASSWORDS);
         var refusal = authStore.rolesOf(request.getName()) == null ? Refusal.USER_NOT_FOUND : null;
         if (refusal == null && !noPassword) {
             refusal = validatePassword(request.getPassword(), request.getHashedPassword());
@@ -209,9 +213,9 @@ final class AuthApplier {
 
     /// Returns the error for an unusable password, or null. etcd 3.5 and later report every failure to obtain a
     /// hash with the same error.
-    private @Nullable Refusal validatePassword(String password, String hashed) {
-        if (!hashed.isEmpty()) {
-            return decodeBase64(hashed) == null && rules.has(Feature.HASHED_PASSWORDS)
+    private @Nullable Refusal validatePassword(String password, String hashedPassword) {
+        if (!hashedPassword.isEmpty()) {
+            return decodeBase64(hashedPassword) == null && rules.has(Feature.HASHED_PASSWORDS)
                     ? Refusal.NO_PASSWORD_USER
                     : null;
         }
@@ -222,9 +226,9 @@ final class AuthApplier {
     }
 
     /// Returns the hash to store. Members up to etcd 3.4 propose plaintext passwords, which each member hashes locally.
-    private ByteString hash(String password, String hashed) {
-        if (!hashed.isEmpty()) {
-            return Objects.requireNonNullElse(decodeBase64(hashed), NO_PASSWORD);
+    private ByteString hash(String password, String hashedPassword) {
+        if (!hashedPassword.isEmpty()) {
+            return Objects.requireNonNullElse(decodeBase64(hashedPassword), NO_PASSWORD);
         }
         return password.isEmpty() && rules.has(Feature.HASHED_PASSWORDS) ? NO_PASSWORD : passwordHasher.hash(password);
     }

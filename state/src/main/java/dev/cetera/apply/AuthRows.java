@@ -19,28 +19,28 @@ final class AuthRows {
         void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException;
     }
 
-    static AuthStore.Stored of(Backend backend) throws IOException {
+    static AuthStore.StoredRows of(Backend backend) throws IOException {
         return read(backend::forEach);
     }
 
-    static AuthStore.Stored of(Snapshot snapshot) throws IOException {
+    static AuthStore.StoredRows of(Snapshot snapshot) throws IOException {
         return read((bucket, visitor) -> {
             if (snapshot.has(bucket)) {
                 var cursor = snapshot.cursor(bucket);
-                for (var more = cursor.first(); more; more = cursor.next()) {
+                for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
                     visitor.accept(cursor.key(), cursor.value());
                 }
             }
         });
     }
 
-    private static AuthStore.Stored read(Source source) throws IOException {
+    private static AuthStore.StoredRows read(Source source) throws IOException {
         var settings = new HashMap<String, byte[]>();
         source.forEach(Bucket.AUTH, (key, value) -> settings.put(new String(key, StandardCharsets.UTF_8), value));
         var users = new ArrayList<byte[]>();
         source.forEach(Bucket.AUTH_USERS, (_, value) -> users.add(value));
         var roles = new ArrayList<byte[]>();
         source.forEach(Bucket.AUTH_ROLES, (_, value) -> roles.add(value));
-        return new AuthStore.Stored(settings, users, roles);
+        return new AuthStore.StoredRows(settings, users, roles);
     }
 }

@@ -25,7 +25,7 @@ final class ClusterRowWriter {
     private final Backend backend;
 
     /// The membership last written to the backend, or null.
-    private @Nullable Membership written;
+    private @Nullable Membership writtenMembership;
 
     private long writtenTerm;
 
@@ -41,10 +41,10 @@ final class ClusterRowWriter {
     /// unless the membership or the term has changed.
     @SuppressWarnings("ReferenceEquality") // every change creates a new Membership
     void sync(Membership membership, long term) throws IOException {
-        if (membership == written && term == writtenTerm) {
+        if (membership == writtenMembership && term == writtenTerm) {
             return;
         }
-        written = membership;
+        writtenMembership = membership;
         writtenTerm = term;
         var version = membership.version();
         if (version == null) {
@@ -74,14 +74,16 @@ final class ClusterRowWriter {
         }
     }
 
-    private void syncMeta(Version version, ConfState conf, long term) throws IOException {
-        boolean raftKeys = Feature.RAFT_META_KEYS.in(version);
+    private void syncMeta(Version version, ConfState confState, long term) throws IOException {
+        boolean hasRaftKeys = Feature.RAFT_META_KEYS.in(version);
         writeIfDifferent(
                 Bucket.META,
                 MetaKey.TERM.bytes(),
-                raftKeys ? ByteBuffer.allocate(Long.BYTES).putLong(term).array() : null);
+                hasRaftKeys ? ByteBuffer.allocate(Long.BYTES).putLong(term).array() : null);
         writeIfDifferent(
-                Bucket.META, MetaKey.CONF_STATE.bytes(), raftKeys ? json(conf).getBytes(UTF_8) : null);
+                Bucket.META,
+                MetaKey.CONF_STATE.bytes(),
+                hasRaftKeys ? json(confState).getBytes(UTF_8) : null);
         writeIfDifferent(
                 Bucket.META,
                 MetaKey.STORAGE_VERSION.bytes(),
@@ -94,11 +96,12 @@ final class ClusterRowWriter {
         }
     }
 
-    private static String json(ConfState conf) {
-        return "{" + field("voters", conf.voters()) + field("learners", conf.learners()) + "\"auto_leave\":false}";
+    private static String json(ConfState confState) {
+        return "{" + jsonField("voters", confState.voters()) + jsonField("learners", confState.learners())
+                + "\"auto_leave\":false}";
     }
 
-    private static String field(String name, List<Long> ids) {
+    private static String jsonField(String name, List<Long> ids) {
         return ids.isEmpty()
                 ? ""
                 : ids.stream().map(Long::toUnsignedString).collect(Collectors.joining(",", "\"" + name + "\":[", "],"));

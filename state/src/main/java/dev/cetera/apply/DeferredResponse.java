@@ -22,8 +22,8 @@ public record DeferredResponse(Message message, List<Integer> operations, RangeC
         var truncated = new HashMap<Integer, UnaryOperator<Message>>();
         for (int i = 0; i < operations.size(); i++) {
             var part = cursor.parts().get(i);
-            if (part.number() > 0) {
-                gaps.add(new ResponseOutline.Gap(operations.get(i), part.number(), part.bytes()));
+            if (part.kvCount() > 0) {
+                gaps.add(new ResponseOutline.Gap(operations.get(i), part.kvCount(), part.bytes()));
             }
             if (part.more()) {
                 truncated.put(
@@ -38,6 +38,6 @@ public record DeferredResponse(Message message, List<Integer> operations, RangeC
     /// Does the reads on this thread, without a bound on memory, and returns the complete response.
     public Message readAll() throws IOException {
         cursor.measure(Long.MAX_VALUE, Long.MAX_VALUE, () -> {});
-        return outline(Message.class).fill(Objects.requireNonNull(cursor.whole()));
+        return outline(Message.class).fill(Objects.requireNonNull(cursor.allKvs()));
     }
 }

@@ -25,7 +25,7 @@ final class EntryRules implements ApplyRules {
         }
     }
 
-    private final Supplier<@Nullable Version> cluster;
+    private final Supplier<@Nullable Version> clusterVersion;
     private ReleaseSource source = ReleaseSource.CLUSTER_VERSION;
     private long requestId;
 
@@ -34,9 +34,9 @@ final class EntryRules implements ApplyRules {
 
     private boolean deviated;
 
-    /// @param cluster the cluster version at the entry being applied
-    EntryRules(Supplier<@Nullable Version> cluster) {
-        this.cluster = cluster;
+    /// @param clusterVersion the cluster version at the entry being applied
+    EntryRules(Supplier<@Nullable Version> clusterVersion) {
+        this.clusterVersion = clusterVersion;
     }
 
     void beginEntry(ReleaseSource entrySource) {
@@ -51,8 +51,8 @@ final class EntryRules implements ApplyRules {
 
     @Override
     public boolean has(Feature feature) {
-        var fallback = Releases.applying(cluster.get());
-        if (Releases.agreeOn(feature, cluster.get())) {
+        var fallback = Releases.appliedAt(clusterVersion.get());
+        if (Releases.agreeOn(feature, clusterVersion.get())) {
             return feature.in(fallback);
         }
         if (release == null) {

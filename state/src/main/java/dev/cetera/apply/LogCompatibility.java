@@ -23,10 +23,10 @@ final class LogCompatibility {
     private boolean hasV3MembershipRequest;
     private boolean hasCheckpoint;
     private boolean hasLearner;
-    private boolean hasReleaseDependent;
+    private boolean hasReleaseDependentEntry;
 
-    LogCompatibility(@Nullable Version ofSnapshot) {
-        this.version = ofSnapshot;
+    LogCompatibility(@Nullable Version snapshotVersion) {
+        this.version = snapshotVersion;
     }
 
     /// Must be called for every normal entry after the snapshot, including skipped ones.
@@ -36,7 +36,7 @@ final class LogCompatibility {
             recordVersion(Members.versionSetBy(payload));
         } else if (payload instanceof EntryPayload.V3(var request)) {
             hasCheckpoint |= request.hasLeaseCheckpoint();
-            if (Members.concerns(request)) {
+            if (Members.isMembershipRequest(request)) {
                 hasV3MembershipRequest |= !request.hasV2();
                 // etcd would ignore the precondition and apply a version change that was rejected here.
                 versionChanged |= Members.isConditionalVersionSet(payload);
@@ -58,7 +58,7 @@ final class LogCompatibility {
     /// Records an entry whose effect depended on the release of the etcd members, which may be gone by the time
     /// another member replays the log.
     void recordReleaseDependent() {
-        hasReleaseDependent = true;
+        hasReleaseDependentEntry = true;
     }
 
     private void recordVersion(@Nullable Version next) {
@@ -70,7 +70,7 @@ final class LogCompatibility {
 
     boolean needsSnapshot(@Nullable Version current) {
         recordVersion(current);
-        if (versionChanged || hasReleaseDependent) {
+        if (versionChanged || hasReleaseDependentEntry) {
             return true;
         }
         if (!VersionPolicy.isDecided(current)) {

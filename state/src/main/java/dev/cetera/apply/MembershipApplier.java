@@ -33,14 +33,14 @@ final class MembershipApplier {
     private final V2Store v2Store;
     private final EntryRules rules;
     private final Version release;
-    private final ClusterRowWriter rows;
+    private final ClusterRowWriter rowWriter;
 
     /// The backend's consistent index when it was loaded.
     private final long initialConsistentIndex;
 
     /// Whether membership rows are left unchanged for entries up to the initial consistent index. Replay would
     /// revert them to an older state.
-    private final boolean keepsRows;
+    private final boolean keepsRowsOnReplay;
 
     /// The index up to which the membership already reflects the log.
     private final long skipUpTo;
@@ -57,12 +57,12 @@ final class MembershipApplier {
         this.rules = rules;
         this.release = release;
         this.skipUpTo = skipUpTo;
-        this.rows = new ClusterRowWriter(backend);
+        this.rowWriter = new ClusterRowWriter(backend);
         this.initialConsistentIndex = backend.consistentIndex();
         try (var snapshot = backend.snapshot()) {
-            var stored = new StoredCluster(snapshot);
-            this.keepsRows = Feature.MEMBER_BUCKET_REPAIR.in(stored.version());
-            members.restoreDowngrade(stored.downgradeTarget());
+            var storedCluster = new StoredCluster(snapshot);
+            this.keepsRowsOnReplay = Feature.MEMBER_BUCKET_REPAIR.in(storedCluster.version());
+            members.restoreDowngrade(storedCluster.downgradeTarget());
         }
     }
 
@@ -71,29 +71,29 @@ final class MembershipApplier {
     }
 
     /// Must be called after every entry.
-    void end(Entry entry) throws IOException {
+    void endEntry(Entry entry) throws IOException {
         if (entry.index() >= initialConsistentIndex) {
-            rows.sync(members.now(), entry.term());
+            rowWriter.sync(members.current(), entry.term());
         }
     }
 
     /// Applies a `ConfChange` entry.
-    ApplyResult change(Entry entry) throws IOException {
+    ApplyResult applyConfChange(Entry entry) throws IOException {
         ConfChange change;
         try {
             change = RaftCodec.decodeConfChange(entry.data());
-        } catch (MalformedException malformed) {
-            throw new IOException("entry " + entry + " can't be read", malformed);
+        } catch (MalformedException e) {
+            throw new IOException("entry " + entry + " can't be read", e);
         }
         var noOp = new ConfChange(change.id(), change.type(), 0, change.context());
         if (entry.index() <= skipUpTo) {
-            return new ApplyResult.Configuration(noOp, null);
+            return new ApplyResult.ConfChangeApplied(noOp, null);
         }
         rules.setRequestId(change.id());
         if (apply(entry, () -> members.apply(change, rules)) instanceof MembershipChange.Refused(var reason)) {
-            return new ApplyResult.Configuration(noOp, reason);
+            return new ApplyResult.ConfChangeApplied(noOp, reason);
         }
-        return new ApplyResult.Configuration(change, null);
+        return new ApplyResult.ConfChangeApplied(change, null);
     }
 
     /// Applies a `ConfChangeV2` entry (etcd 3.4 and later) atomically: if one change is rejected, none is applied.
@@ -102,12 +102,12 @@ final class MembershipApplier {
             var change = RaftCodec.decodeConfChangeV2(entry.data());
             var changes = entry.index() <= skipUpTo ? null : members.apply(change);
             if (changes == null) {
-                return new ApplyResult.Reconfiguration(ConfChangeV2.NOTHING);
+                return new ApplyResult.ConfChangeV2Applied(ConfChangeV2.NO_OP);
             }
-            changes.forEach(single -> store(entry, single));
-            return new ApplyResult.Reconfiguration(change);
-        } catch (MalformedException | V2FormatException malformed) {
-            throw new IOException("entry " + entry + " can't be read", malformed);
+            changes.forEach(singleChange -> writeRows(entry, singleChange));
+            return new ApplyResult.ConfChangeV2Applied(change);
+        } catch (MalformedException | V2FormatException e) {
+            throw new IOException("entry " + entry + " can't be read", e);
         }
     }
 
@@ -116,25 +116,25 @@ final class MembershipApplier {
         if (entry.index() > skipUpTo && apply(entry, () -> members.apply(request)) == null) {
             return new ApplyResult.V2Applied(request.getID(), applyToStore(request, nowUnixNanos));
         }
-        return new ApplyResult.V2Applied(request.getID(), new V2Outcome.Silent());
+        return new ApplyResult.V2Applied(request.getID(), new V2Outcome.NoResponse());
     }
 
     /// Applies a request to the v2 store. A write that was in flight during an upgrade to 3.6 is rejected, because
     /// a restart would drop it.
     private V2Outcome applyToStore(Request request, long nowUnixNanos) {
-        return Feature.BACKEND_MEMBERSHIP.in(members.now().version())
+        return Feature.BACKEND_MEMBERSHIP.in(members.current().version())
                 ? new V2Outcome.Refused(new V2Error(V2Error.Code.RAFT_INTERNAL, Refusal.NOT_CAPABLE.text(), 0))
                 : v2Store.apply(request, nowUnixNanos);
     }
 
-    /// Applies a v3 request that [concerns][Members#concerns] the membership.
-    ApplyResult request(Entry entry, EntryPayload.V3 payload) throws IOException {
+    /// Applies a v3 request that [concerns][Members#isMembershipRequest] the membership.
+    ApplyResult applyV3Request(Entry entry, EntryPayload.V3 payload) throws IOException {
         // The downgrade info is always loaded from the backend.
         long appliedUpTo = payload.request().hasDowngradeInfoSet() ? initialConsistentIndex : skipUpTo;
         if (entry.index() > appliedUpTo) {
             var _ = apply(entry, () -> members.apply(payload.request()));
         }
-        return new ApplyResult.ClusterRequest(payload.id(), new Outcome.Done<>(EmptyResponse.getDefaultInstance()));
+        return new ApplyResult.ClusterRequest(payload.id(), new Outcome.Success<>(EmptyResponse.getDefaultInstance()));
     }
 
     @FunctionalInterface
@@ -147,23 +147,24 @@ final class MembershipApplier {
         MembershipChange change;
         try {
             change = step.run();
-        } catch (V2FormatException malformed) {
-            throw new IOException("cannot apply the membership change in the log", malformed);
+        } catch (V2FormatException e) {
+            throw new IOException("cannot apply the membership change in the log", e);
         }
-        if (change instanceof MembershipChange.VersionSet set) {
-            StateMachine.requireServable(set.version(), release);
+        if (change instanceof MembershipChange.VersionSet versionSet) {
+            StateMachine.requireServable(versionSet.version(), release);
         }
         if (change != null) {
-            store(entry, change);
+            writeRows(entry, change);
         }
         return change;
     }
 
-    private void store(Entry entry, MembershipChange change) {
+    private void writeRows(Entry entry, MembershipChange change) {
         // A replayed cluster version must never be written to the backend: it determines which entries the next start
         // skips.
-        if (entry.index() > initialConsistentIndex || !(keepsRows || change instanceof MembershipChange.VersionSet)) {
-            change.writes().forEach(rows::write);
+        if (entry.index() > initialConsistentIndex
+                || !(keepsRowsOnReplay || change instanceof MembershipChange.VersionSet)) {
+            change.writes().forEach(rowWriter::write);
         }
     }
 }

@@ -32,7 +32,7 @@ public record Quota(long limitBytes, LongSupplier backendSize) {
     }
 
     /// Returns whether a request has puts only in nested transactions, which the NOSPACE alarm ignores before 3.5.
-    public static boolean hidesPuts(InternalRaftRequest request) {
+    public static boolean hasOnlyNestedPuts(InternalRaftRequest request) {
         return cost(request) == 0 && fullCost(request) > 0;
     }
 

@@ -25,7 +25,7 @@ public final class RangeRequests {
 
     /// As in etcd, a sort target without a sort order or a filter sorts only the first keys in key order: one more
     /// than the limit.
-    private static RangeSpec.Order order(RangeRequest request, boolean filtered) {
+    private static RangeSpec.Order order(RangeRequest request, boolean hasFilter) {
         var target = switch (request.getSortTarget()) {
             case KEY, UNRECOGNIZED -> RangeSpec.Target.KEY;
             case VERSION -> RangeSpec.Target.VERSION;
@@ -35,7 +35,7 @@ public final class RangeRequests {
         };
         long limit = request.getLimit();
         boolean sortsAll =
-                request.getSortOrder() != SortOrder.NONE || filtered || limit <= 0 || limit == Long.MAX_VALUE;
+                request.getSortOrder() != SortOrder.NONE || hasFilter || limit <= 0 || limit == Long.MAX_VALUE;
         return new RangeSpec.Order(
                 target, request.getSortOrder() == SortOrder.DESCEND, sortsAll ? Long.MAX_VALUE : limit + 1);
     }

@@ -28,15 +28,15 @@ import java.util.function.DoubleConsumer;
 /// into memory when it replaces the local state.
 public final class ReceivedState {
     /// The estimated share of a validation that checks the pages, before the records.
-    private static final double STRUCTURE_SHARE = 0.4;
+    private static final double PAGE_CHECK_FRACTION = 0.4;
 
-    private static final long REPORT_BYTES = 16 << 20;
+    private static final long PROGRESS_INTERVAL_BYTES = 16 << 20;
 
     private final LoadedIndex loadedIndex;
     private final List<byte[]> alarms;
-    private final AuthStore.Loaded auth;
+    private final AuthStore.LoadedState auth;
 
-    private ReceivedState(LoadedIndex loadedIndex, List<byte[]> alarms, AuthStore.Loaded auth) {
+    private ReceivedState(LoadedIndex loadedIndex, List<byte[]> alarms, AuthStore.LoadedState auth) {
         this.loadedIndex = loadedIndex;
         this.alarms = alarms;
         this.auth = auth;
@@ -48,12 +48,12 @@ public final class ReceivedState {
             var alarms = keys(dbSnapshot, Bucket.ALARM);
             var auth = AuthStore.read(AuthRows.of(dbSnapshot));
             return new ReceivedState(store.index(dbSnapshot), alarms, auth);
-        } catch (InvalidProtocolBufferException malformed) {
-            throw unreadable(database.path(), malformed);
+        } catch (InvalidProtocolBufferException e) {
+            throw decodeError(database.path(), e);
         }
     }
 
-    LoadedIndex contents() {
+    LoadedIndex loadedIndex() {
         return loadedIndex;
     }
 
@@ -61,23 +61,23 @@ public final class ReceivedState {
         return alarms;
     }
 
-    AuthStore.Loaded accounts() {
+    AuthStore.LoadedState auth() {
         return auth;
     }
 
     /// Returns the v2 store for an installed snapshot. From cluster version 3.6 on, it is built from the member
     /// buckets, because etcd ignores the one in the snapshot message.
-    static byte[] v2Store(Backend installed, Snapshot snapshot) throws IOException {
-        try (var dbSnapshot = installed.snapshot()) {
+    static byte[] v2Store(Backend backend, Snapshot snapshot) throws IOException {
+        try (var dbSnapshot = backend.snapshot()) {
             return v2Store(dbSnapshot, snapshot);
         }
     }
 
     private static byte[] v2Store(dev.cetera.schema.Snapshot dbSnapshot, Snapshot snapshot) throws IOException {
-        var stored = new StoredCluster(dbSnapshot);
-        return stored.isAuthoritative()
+        var storedCluster = new StoredCluster(dbSnapshot);
+        return storedCluster.isAuthoritative()
                         && dbSnapshot.consistentIndex() == snapshot.meta().index()
-                ? Members.toV2Store(stored.membership())
+                ? Members.toV2Store(storedCluster.membership())
                 : snapshot.data();
     }
 
@@ -97,7 +97,9 @@ public final class ReceivedState {
                         path, -1, errors.size() + " errors in the database; first error: " + errors.getFirst());
             }
             checkBuckets(dbSnapshot, path);
-            checkRecords(dbSnapshot, read -> progress.accept(STRUCTURE_SHARE + (1 - STRUCTURE_SHARE) * read));
+            checkRecords(
+                    dbSnapshot,
+                    fraction -> progress.accept(PAGE_CHECK_FRACTION + (1 - PAGE_CHECK_FRACTION) * fraction));
             long index = snapshot.meta().index();
             if (Long.compareUnsigned(dbSnapshot.consistentIndex(), index) < 0) {
                 throw new IOException("the database's consistent index is " + dbSnapshot.consistentIndex()
@@ -108,8 +110,8 @@ public final class ReceivedState {
                 v2Store.recover(v2Store(dbSnapshot, snapshot));
                 new Members(v2Store).load();
                 var _ = new StoredCluster(dbSnapshot).downgradeTarget();
-            } catch (V2FormatException malformed) {
-                throw new IOException("cannot read the snapshot's v2 store: " + malformed.getMessage(), malformed);
+            } catch (V2FormatException e) {
+                throw new IOException("cannot read the snapshot's v2 store: " + e.getMessage(), e);
             }
         }
     }
@@ -122,14 +124,14 @@ public final class ReceivedState {
             }
         }
         for (var metaKey : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
-            dbSnapshot.compaction(metaKey);
+            dbSnapshot.compactRevision(metaKey);
         }
         try {
             Lessor.check(leases(dbSnapshot));
             Alarms.restore(keys(dbSnapshot, Bucket.ALARM));
             var _ = AuthStore.read(AuthRows.of(dbSnapshot));
-        } catch (InvalidProtocolBufferException malformed) {
-            throw unreadable(path, malformed);
+        } catch (InvalidProtocolBufferException e) {
+            throw decodeError(path, e);
         }
     }
 
@@ -141,7 +143,7 @@ public final class ReceivedState {
         double size = (double) dbSnapshot.size();
         if (annotation != null && annotation.hasRecordSums()) {
             var check = new RecordCheck(dbSnapshot);
-            for (long bytes = REPORT_BYTES; bytes < dbSnapshot.size(); bytes += REPORT_BYTES) {
+            for (long bytes = PROGRESS_INTERVAL_BYTES; bytes < dbSnapshot.size(); bytes += PROGRESS_INTERVAL_BYTES) {
                 check.scanTo(bytes);
                 progress.accept(bytes / size);
             }
@@ -149,30 +151,29 @@ public final class ReceivedState {
             return;
         }
         var cursor = dbSnapshot.cursor(Bucket.KEY);
-        for (long bytes = 0, reported = 0; cursor.next(); ) {
+        for (long bytes = 0, reportedBytes = 0; cursor.next(); ) {
             var record = cursor.value();
-            if (!Revision.isKey(cursor.key()) || !KeyValue.of(record).isSound()) {
-                throw dbSnapshot.corrupt("invalid key-value record in bucket key");
+            if (!Revision.isKey(cursor.key()) || !KeyValue.of(record).isWellFormed()) {
+                throw dbSnapshot.corruptionError("invalid key-value record in bucket key");
             }
             bytes += record.length;
-            if (bytes - reported >= REPORT_BYTES) {
-                reported = bytes;
+            if (bytes - reportedBytes >= PROGRESS_INTERVAL_BYTES) {
+                reportedBytes = bytes;
                 progress.accept(bytes / size);
             }
         }
     }
 
     /// Returns the exception for a database with an undecodable record.
-    static CorruptionException unreadable(Path path, InvalidProtocolBufferException malformed) {
-        return new CorruptionException(
-                path, -1, "cannot decode a lease, alarm, user or role: " + malformed.getMessage());
+    static CorruptionException decodeError(Path path, InvalidProtocolBufferException cause) {
+        return new CorruptionException(path, -1, "cannot decode a lease, alarm, user or role: " + cause.getMessage());
     }
 
     private static Lessor.Rows leases(dev.cetera.schema.Snapshot dbSnapshot) {
         return visitor -> {
             if (dbSnapshot.has(Bucket.LEASE)) {
                 var cursor = dbSnapshot.cursor(Bucket.LEASE);
-                for (var more = cursor.first(); more; more = cursor.next()) {
+                for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
                     visitor.accept(cursor.key(), cursor.value());
                 }
             }
@@ -183,7 +184,7 @@ public final class ReceivedState {
         var keys = new ArrayList<byte[]>();
         if (dbSnapshot.has(bucket)) {
             var cursor = dbSnapshot.cursor(bucket);
-            for (var more = cursor.first(); more; more = cursor.next()) {
+            for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
                 keys.add(cursor.key());
             }
         }

@@ -7,51 +7,51 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Counts the heap that responses hold until they are sent: the keys of sorted ranges, or the chunks of the gateway.
 /// The total never exceeds the budget, regardless of how many clients there are or how slowly they read. Thread-safe.
 public final class ResponseMemoryBudget {
-    /// The default size up to which a response needs no reservation; see [StateLimits#freeAnswerBytes].
-    public static final long FREE_BYTES = 256 * 1024;
+    /// The default size up to which a response needs no reservation; see [StateLimits#unreservedResponseBytes].
+    public static final long UNRESERVED_BYTES = 256 * 1024;
 
     private final HeapShare heapShare;
-    private final long freeBytes;
+    private final long unreservedBytes;
     private final AtomicLong reserved = new AtomicLong();
 
     public ResponseMemoryBudget(long bytes) {
-        this(HeapShare.fixed(bytes), FREE_BYTES);
+        this(HeapShare.fixed(bytes), UNRESERVED_BYTES);
     }
 
     /// Creates a budget of the size of a share.
     ///
-    /// @param freeBytes the size up to which a response needs no reservation
-    public ResponseMemoryBudget(HeapShare heapShare, long freeBytes) {
+    /// @param unreservedBytes the size up to which a response needs no reservation
+    public ResponseMemoryBudget(HeapShare heapShare, long unreservedBytes) {
         this.heapShare = heapShare;
-        this.freeBytes = freeBytes;
+        this.unreservedBytes = unreservedBytes;
     }
 
     /// Makes this budget borrow from a pool.
-    public void join(HeapPool pool) {
+    public void attach(HeapPool pool) {
         pool.add(heapShare, reserved::get);
     }
 
-    /// Reserves bytes until they are released with [#giveBack]. Returns false if they are not available. Reserving
+    /// Reserves bytes until they are released with [#release]. Returns false if they are not available. Reserving
     /// 0 always succeeds.
-    public boolean tryTake(long some) {
-        if (some == 0 || heapShare.allows(reserved.addAndGet(some))) {
+    public boolean tryReserve(long bytes) {
+        if (bytes == 0 || heapShare.allows(reserved.addAndGet(bytes))) {
             return true;
         }
-        reserved.addAndGet(-some);
+        reserved.addAndGet(-bytes);
         return false;
     }
 
-    public void giveBack(long some) {
-        reserved.addAndGet(-some);
+    public void release(long bytes) {
+        reserved.addAndGet(-bytes);
     }
 
     /// Returns the size up to which a response needs no reservation.
-    public long freeBytes() {
-        return freeBytes;
+    public long unreservedBytes() {
+        return unreservedBytes;
     }
 
     /// Returns the number of bytes currently reserved.
-    public long taken() {
+    public long reservedBytes() {
         return reserved.get();
     }
 

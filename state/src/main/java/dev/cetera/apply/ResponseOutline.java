@@ -24,8 +24,8 @@ import java.util.function.UnaryOperator;
 public record ResponseOutline<M extends Message>(M message, List<Gap> gaps) {
     /// The key-values that the response of one operation lacks: at least one.
     ///
-    /// @param bytes the sum of their [KeyValue#listedBytes]
-    public record Gap(int operation, long number, long bytes) {}
+    /// @param bytes the sum of their [KeyValue#repeatedFieldBytes]
+    public record Gap(int operation, long count, long bytes) {}
 
     /// Returns the outline of a response that lacks nothing.
     public static <M extends Message> ResponseOutline<M> complete(M message) {
@@ -44,16 +44,17 @@ public record ResponseOutline<M extends Message>(M message, List<Gap> gaps) {
         var edits = new HashMap<Integer, UnaryOperator<Message>>();
         int start = 0;
         for (var gap : gaps) {
-            var missing = kvs.subList(start, start + (int) gap.number).stream()
+            var missingKvs = kvs.subList(start, start + (int) gap.count).stream()
                     .map(ResponseOutline::message)
                     .toList();
-            start += missing.size();
+            start += missingKvs.size();
             edits.put(gap.operation, response -> switch (response) {
-                case RangeResponse range -> range.toBuilder().addAllKvs(missing).build();
+                case RangeResponse range ->
+                    range.toBuilder().addAllKvs(missingKvs).build();
                 case DeleteRangeResponse delete ->
-                    delete.toBuilder().addAllPrevKvs(missing).build();
+                    delete.toBuilder().addAllPrevKvs(missingKvs).build();
                 case PutResponse put ->
-                    put.toBuilder().setPrevKv(missing.getFirst()).build();
+                    put.toBuilder().setPrevKv(missingKvs.getFirst()).build();
                 default -> throw new IllegalArgumentException("not the response of an operation");
             });
         }
@@ -100,8 +101,8 @@ public record ResponseOutline<M extends Message>(M message, List<Gap> gaps) {
             var in = UnsafeByteOperations.unsafeWrap(kv.encoded()).newCodedInput();
             in.enableAliasing(true);
             return dev.cetera.api.mvccpb.KeyValue.parseFrom(in);
-        } catch (IOException malformed) {
-            throw new IllegalStateException("cannot decode a stored key-value", malformed);
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot decode a stored key-value", e);
         }
     }
 }

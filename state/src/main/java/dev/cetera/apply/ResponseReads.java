@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// The reads that one response needs and the state change does not: ranges and previous key-values. Small ones are done
 /// at once, large ones are deferred, and none is done for a response that no client waits for. Confined to one thread.
 final class ResponseReads {
-    private static final RangeBatch.Result NOTHING = new RangeBatch.Result(List.of(), false, 0, 0, false);
+    private static final RangeBatch.Result EMPTY_RESULT = new RangeBatch.Result(List.of(), false, 0, 0, false);
 
     /// Null if no client waits.
     private final @Nullable RangeBatch batch;
@@ -27,8 +27,8 @@ final class ResponseReads {
     private int operation = -1;
 
     /// @param immediateBytes the total size of the key-values that are read at once
-    ResponseReads(Store store, boolean awaited, long immediateBytes) {
-        this.batch = awaited ? new RangeBatch(store, immediateBytes) : null;
+    ResponseReads(Store store, boolean isAwaited, long immediateBytes) {
+        this.batch = isAwaited ? new RangeBatch(store, immediateBytes) : null;
     }
 
     /// Starts the next range, put or delete, which may do one read.
@@ -38,19 +38,19 @@ final class ResponseReads {
 
     /// Reads in a write transaction, which has validated the revision.
     RangeBatch.Result read(WriteTxn txn, RangeSpec spec) throws IOException {
-        return switch (batch == null ? new Outcome.Done<>(NOTHING) : noted(batch.read(txn, spec))) {
-            case Outcome.Done<RangeBatch.Result>(var result) -> result;
+        return switch (batch == null ? new Outcome.Success<>(EMPTY_RESULT) : trackDeferred(batch.read(txn, spec))) {
+            case Outcome.Success<RangeBatch.Result>(var result) -> result;
             case Outcome.Refused<RangeBatch.Result>(var reason) ->
                 throw new IllegalStateException("a range failed after validation: " + reason);
         };
     }
 
     Outcome<RangeBatch.Result> read(View view, RangeSpec spec) throws IOException {
-        return batch == null ? new Outcome.Done<>(NOTHING) : noted(batch.read(view, spec));
+        return batch == null ? new Outcome.Success<>(EMPTY_RESULT) : trackDeferred(batch.read(view, spec));
     }
 
-    private Outcome<RangeBatch.Result> noted(Outcome<RangeBatch.Result> outcome) {
-        if (outcome instanceof Outcome.Done<RangeBatch.Result>(var result) && result.deferred()) {
+    private Outcome<RangeBatch.Result> trackDeferred(Outcome<RangeBatch.Result> outcome) {
+        if (outcome instanceof Outcome.Success<RangeBatch.Result>(var result) && result.deferred()) {
             deferredOperations.add(operation);
         }
         return outcome;
@@ -61,19 +61,19 @@ final class ResponseReads {
     /// @param view the view that was read, or the first one that has the changes of the transaction
     Outcome<Object> finish(Outcome<? extends Message> outcome, View view) throws IOException {
         return switch (outcome) {
-            case Outcome.Refused<? extends Message>(var why) -> new Outcome.Refused<>(why);
-            case Outcome.Done<? extends Message>(var response) ->
+            case Outcome.Refused<? extends Message>(var reason) -> new Outcome.Refused<>(reason);
+            case Outcome.Success<? extends Message>(var response) ->
                 batch == null || deferredOperations.isEmpty()
-                        ? new Outcome.Done<>(response)
+                        ? new Outcome.Success<>(response)
                         : defer(response, batch.openDeferred(view));
         };
     }
 
-    private Outcome<Object> defer(Message response, Outcome<RangeCursor> opened) {
-        return switch (opened) {
-            case Outcome.Refused<RangeCursor>(var why) -> new Outcome.Refused<>(why);
-            case Outcome.Done<RangeCursor>(var cursor) ->
-                new Outcome.Done<>(new DeferredResponse(response, deferredOperations, cursor));
+    private Outcome<Object> defer(Message response, Outcome<RangeCursor> cursorOutcome) {
+        return switch (cursorOutcome) {
+            case Outcome.Refused<RangeCursor>(var reason) -> new Outcome.Refused<>(reason);
+            case Outcome.Success<RangeCursor>(var cursor) ->
+                new Outcome.Success<>(new DeferredResponse(response, deferredOperations, cursor));
         };
     }
 }

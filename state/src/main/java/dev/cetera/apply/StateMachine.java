@@ -74,8 +74,9 @@ import org.jspecify.annotations.Nullable;
 public final class StateMachine implements Closeable {
     /// The state restored from disk, and any work left to resume.
     ///
-    /// @param unfinished a compaction that was accepted but had not finished when the member stopped, or null
-    public record Opened(StateMachine machine, @Nullable Compaction unfinished) {}
+    /// @param unfinishedCompaction a compaction that was accepted but had not finished when the member stopped, or
+    ///     null
+    public record OpenResult(StateMachine machine, @Nullable Compaction unfinishedCompaction) {}
 
     /// The range end of a single-key range.
     private static final byte[] NO_END = {};
@@ -91,7 +92,7 @@ public final class StateMachine implements Closeable {
     private final Members members;
     private final Quota quota;
     private final StateMemory memory;
-    private final ResponseMemoryBudget budget;
+    private final ResponseMemoryBudget responseBudget;
     private final TxnApplier txnApplier;
     private final AuthApplier authApplier;
     private final EntryRules rules = new EntryRules(this::clusterVersion);
@@ -106,7 +107,7 @@ public final class StateMachine implements Closeable {
 
     private LongPredicate isAwaited = _ -> false;
 
-    private long growths;
+    private long growthCount;
     private @Nullable String lastOperation;
 
     /// The ID of the request that is being applied.
@@ -119,13 +120,13 @@ public final class StateMachine implements Closeable {
             Store store,
             Lessor lessor,
             Alarms alarms,
-            AuthStore.Loaded loadedAuth,
+            AuthStore.LoadedState loadedAuth,
             CredentialProviders credentialProviders,
             V2Store v2Store,
             Members members,
             Quota quota,
             long memoryBytes,
-            ResponseMemoryBudget budget,
+            ResponseMemoryBudget responseBudget,
             Version release,
             ChangeListener watchers)
             throws IOException {
@@ -133,16 +134,17 @@ public final class StateMachine implements Closeable {
         this.store = store;
         this.lessor = lessor;
         this.alarms = alarms;
-        this.authStore =
-                AuthStore.restore(loadedAuth, this::store, credentialProviders.sessions(), this::clusterVersion, rules);
-        this.authApplier = new AuthApplier(authStore, credentialProviders.hashing(), this::clusterVersion, rules);
+        this.authStore = AuthStore.restore(
+                loadedAuth, this::store, credentialProviders.tokenListener(), this::clusterVersion, rules);
+        this.authApplier =
+                new AuthApplier(authStore, credentialProviders.passwordHasher(), this::clusterVersion, rules);
         this.v2Store = v2Store;
         this.members = members;
         this.membershipApplier = new MembershipApplier(members, v2Store, backend, rules, release, 0);
-        this.logCompatibility = new LogCompatibility(members.now().version());
+        this.logCompatibility = new LogCompatibility(members.current().version());
         this.quota = quota;
         this.memory = new StateMemory(memoryBytes, store, lessor, authStore, v2Store);
-        this.budget = budget;
+        this.responseBudget = responseBudget;
         this.txnApplier = new TxnApplier(lessor, feature -> feature.in(clusterVersion()));
         this.release = release;
         this.watchers = watchers;
@@ -150,9 +152,9 @@ public final class StateMachine implements Closeable {
     }
 
     /// Restores the state machine with the default limits.
-    public static Opened open(
+    public static OpenResult open(
             Backend backend,
-            V2Store legacy,
+            V2Store v2Store,
             Members members,
             long minLeaseTtlSeconds,
             long quotaBytes,
@@ -162,48 +164,48 @@ public final class StateMachine implements Closeable {
             throws IOException {
         return open(
                 backend,
-                legacy,
+                v2Store,
                 members,
                 minLeaseTtlSeconds,
                 quotaBytes,
                 release,
                 credentialProviders,
                 StateLimits.DEFAULTS,
-                IndexSettings.beside(backend),
+                IndexSettings.besideBackend(backend),
                 watchers);
     }
 
     /// Restores the state machine from the backend and the v2 store.
     ///
-    /// @param members the membership loaded from `legacy`
+    /// @param members the membership loaded from `v2Store`
     /// @param release the release of this binary; a higher cluster version is rejected
     /// @param credentialProviders the password hasher and the token listener
     /// @param watchers notified of every change on the applier thread; must not block
-    public static Opened open(
+    public static OpenResult open(
             Backend backend,
-            V2Store legacy,
+            V2Store v2Store,
             Members members,
             long minLeaseTtlSeconds,
             long quotaBytes,
             Version release,
             CredentialProviders credentialProviders,
             StateLimits limits,
-            IndexSettings index,
+            IndexSettings indexSettings,
             ChangeListener watchers)
             throws IOException {
-        var raised = new ArrayList<byte[]>();
-        backend.forEach(Bucket.ALARM, (key, _) -> raised.add(key));
-        var restored = Store.restore(backend, limits.store(), index);
+        var alarmKeys = new ArrayList<byte[]>();
+        backend.forEach(Bucket.ALARM, (key, _) -> alarmKeys.add(key));
+        var restored = Store.restore(backend, limits.store(), indexSettings);
         var lessor = new Lessor(minLeaseTtlSeconds, limits.leases(), new StoredAttachments(restored.store()));
         Alarms alarms;
-        AuthStore.Loaded loadedAuth;
+        AuthStore.LoadedState loadedAuth;
         try {
             lessor.restore(visitor -> backend.forEach(Bucket.LEASE, visitor));
-            alarms = Alarms.restore(raised);
+            alarms = Alarms.restore(alarmKeys);
             loadedAuth = AuthStore.read(AuthRows.of(backend));
-        } catch (InvalidProtocolBufferException malformed) {
+        } catch (InvalidProtocolBufferException e) {
             restored.store().close();
-            throw ReceivedState.unreadable(backend.path(), malformed);
+            throw ReceivedState.decodeError(backend.path(), e);
         }
         var machine = new StateMachine(
                 backend,
@@ -212,14 +214,14 @@ public final class StateMachine implements Closeable {
                 alarms,
                 loadedAuth,
                 credentialProviders,
-                legacy,
+                v2Store,
                 members,
                 new Quota(quotaBytes, backend::size),
                 limits.memoryBytes(),
-                new ResponseMemoryBudget(HeapPlan.CURRENT.newShare(Budget.RESPONSES), limits.freeAnswerBytes()),
+                new ResponseMemoryBudget(HeapPlan.CURRENT.newShare(Budget.RESPONSES), limits.unreservedResponseBytes()),
                 release,
                 watchers);
-        return new Opened(machine, restored.unfinished());
+        return new OpenResult(machine, restored.unfinishedCompaction());
     }
 
     /// Closes the backend and the key index without writing.
@@ -239,11 +241,11 @@ public final class StateMachine implements Closeable {
     }
 
     /// Returns the memory budget for sorted ranges.
-    public ResponseMemoryBudget room() {
-        return budget;
+    public ResponseMemoryBudget responseBudget() {
+        return responseBudget;
     }
 
-    public Lessor leases() {
+    public Lessor lessor() {
         return lessor;
     }
 
@@ -251,7 +253,7 @@ public final class StateMachine implements Closeable {
         return alarms;
     }
 
-    public AuthStore accounts() {
+    public AuthStore authStore() {
         return authStore;
     }
 
@@ -272,13 +274,14 @@ public final class StateMachine implements Closeable {
     }
 
     /// Encodes the v2 store as a snapshot carries it: members, cluster version and the keys of the v2 API.
-    public byte[] saveLegacy() {
+    public byte[] saveV2Store() {
         return v2Store.save();
     }
 
-    /// Returns whether any v2 key has expired. Expired keys are deleted only when the leader proposes a [V2Store#sync].
-    public boolean haveLegacyKeysEnded(long nowUnixNanos) {
-        return v2Store.hasEnded(nowUnixNanos);
+    /// Returns whether any v2 key has expired. Expired keys are deleted only when the leader proposes a
+    /// [V2Store#sync].
+    public boolean hasExpiredV2Keys(long nowUnixNanos) {
+        return v2Store.hasExpiredKeys(nowUnixNanos);
     }
 
     /// Executes a range request against the latest state and returns the complete result, whatever its size.
@@ -291,7 +294,7 @@ public final class StateMachine implements Closeable {
     /// @return a [TxnResponse], or a [DeferredResponse] for one
     public Outcome<Object> read(TxnRequest request) throws IOException {
         return store.read(view -> {
-            var reads = new ResponseReads(store, true, budget.freeBytes());
+            var reads = new ResponseReads(store, true, responseBudget.unreservedBytes());
             return reads.finish(txnApplier.read(view, request, reads), view);
         });
     }
@@ -300,42 +303,42 @@ public final class StateMachine implements Closeable {
     ///
     /// @param revision 0 or less for the current revision
     public Outcome<KvHash> hashKv(long revision, Version version) throws IOException {
-        var ofCompaction =
+        var compactionHash =
                 Feature.COMPACTION_HASHES.in(version) ? store.compactionHashes().at(revision) : null;
-        return ofCompaction != null
-                ? new Outcome.Done<>(ofCompaction)
+        return compactionHash != null
+                ? new Outcome.Success<>(compactionHash)
                 : store.hashKv(revision, Feature.HASH_AT_COMPACTED_REVISION.in(version));
     }
 
     /// Returns the error that the ranges of a write transaction would cause if it were applied now. Returns null if
     /// it would succeed or fail for another reason. An alarm takes precedence over that error, as at apply time.
-    public @Nullable Refusal refusesRanges(TxnRequest request) throws IOException {
+    public @Nullable Refusal validateRanges(TxnRequest request) throws IOException {
         Outcome<Optional<Refusal>> result = store.read(view -> {
-            var found = txnApplier.refusesRanges(view, request);
-            return view.isOvertaken()
+            var rangeError = txnApplier.validateRanges(view, request);
+            return view.isStale()
                     ? new Outcome.Refused<>(Refusal.COMPACTED)
-                    : new Outcome.Done<>(Optional.ofNullable(found));
+                    : new Outcome.Success<>(Optional.ofNullable(rangeError));
         });
-        if (!(result instanceof Outcome.Done<Optional<Refusal>>(var refusal)) || refusal.isEmpty()) {
+        if (!(result instanceof Outcome.Success<Optional<Refusal>>(var refusal)) || refusal.isEmpty()) {
             return null;
         }
         var entry = InternalRaftRequest.newBuilder().setTxn(request).build();
-        var alarm = checkAlarms(entry, ApplyRules.of(Releases.applying(clusterVersion())));
+        var alarm = checkAlarms(entry, ApplyRules.of(Releases.appliedAt(clusterVersion())));
         return alarm != null ? alarm : refusal.get();
     }
 
     // Methods confined to the applier
 
-    /// Sets the test for whether a local client waits for the response to a request, by its ID. Without such a client,
-    /// the response lacks all key-values. With one, it may be a [DeferredResponse].
-    public void respondTo(LongPredicate awaited) {
-        isAwaited = awaited;
+    /// Sets the test for whether a local client waits for the response to a request, by its ID. Without such a
+    /// client, the response lacks all key-values. With one, it may be a [DeferredResponse].
+    public void setAwaitedPredicate(LongPredicate predicate) {
+        isAwaited = predicate;
     }
 
     /// Replaces the snapshot's membership with the backend's, which is newer. Must be called before the first entry
     /// is applied.
-    public void loadMembership(Membership stored) throws IOException {
-        v2Store.recover(Members.toV2Store(stored));
+    public void loadMembership(Membership membership) throws IOException {
+        v2Store.recover(Members.toV2Store(membership));
         members.load();
         membershipApplier = new MembershipApplier(members, v2Store, backend, rules, release, initialConsistentIndex);
     }
@@ -355,7 +358,7 @@ public final class StateMachine implements Closeable {
     /// Encodes the v2 store for a local snapshot.
     public byte[] takeSnapshot() {
         logCompatibility = new LogCompatibility(clusterVersion());
-        return saveLegacy();
+        return saveV2Store();
     }
 
     /// Installs a snapshot received from another member, which holds a later state of the same history. Readers see
@@ -368,39 +371,38 @@ public final class StateMachine implements Closeable {
     /// @throws IncompatibleVersionException if the cluster version is too new for this release
     public @Nullable Compaction install(Replacement database, Snapshot snapshot) throws IOException {
         var received = ReceivedState.read(database, store);
-        var unfinished = new @Nullable Compaction[1];
-        backend.replaceBy(database, () -> {
+        var unfinishedCompaction = new @Nullable Compaction[1];
+        backend.replaceWith(database, () -> {
             // Auth state first: readers recheck it after reading, so new keys are never served under old permissions.
-            authStore.replaceBy(received.accounts());
-            unfinished[0] = store.replaceBy(received.contents());
+            authStore.replaceWith(received.auth());
+            unfinishedCompaction[0] = store.replaceWith(received.loadedIndex());
         });
         lessor.restore(visitor -> backend.forEach(Bucket.LEASE, visitor));
-        alarms.replaceBy(received.alarms());
+        alarms.replaceAll(received.alarms());
         initialConsistentIndex = backend.consistentIndex();
         try {
             v2Store.recover(ReceivedState.v2Store(backend, snapshot));
             members.load();
-        } catch (V2FormatException malformed) {
-            throw new IOException("cannot read the snapshot's v2 store", malformed);
+        } catch (V2FormatException e) {
+            throw new IOException("cannot read the snapshot's v2 store", e);
         }
-        var version = members.now().version();
+        var version = members.current().version();
         if (version != null) {
             requireServable(version, release);
         }
         membershipApplier = new MembershipApplier(members, v2Store, backend, rules, release, 0);
         logCompatibility = new LogCompatibility(version);
-        watchers.restart(store.view().revision());
-        return unfinished[0];
+        watchers.onResync(store.view().revision());
+        return unfinishedCompaction[0];
     }
 
     /// Returns the number of applied requests after which [StateMemory#usedBytes] may have grown.
-    public long growths() {
-        return growths;
+    public long growthCount() {
+        return growthCount;
     }
 
-    /// Sets the listener that receives the ID of a request whose changes begin to spill to disk, so that applying it
-    /// may
-    /// take long.
+    /// Sets the listener that receives the ID of a request whose changes begin to spill to disk, so that applying
+    /// it may take long.
     public void onSpill(LongConsumer listener) {
         spillListener = listener;
     }
@@ -416,38 +418,39 @@ public final class StateMachine implements Closeable {
     /// @param nowUnixNanos used only for the TTLs in the v2 event history; never affects the outcome
     /// @throws IOException if the disk fails, or the entry is malformed or unsupported by this version. The member
     ///     must stop, or it would diverge from the others.
-    public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos, ReleaseSource releases) throws IOException {
+    public ApplyResult apply(Entry entry, long nowNanos, long nowUnixNanos, ReleaseSource releaseSource)
+            throws IOException {
         lastOperation = null;
-        rules.beginEntry(releases);
+        rules.beginEntry(releaseSource);
         var versionBefore = clusterVersion();
-        ApplyResult applied;
+        ApplyResult result;
         try {
-            applied = switch (entry.type()) {
+            result = switch (entry.type()) {
                 case NORMAL -> applyNormal(entry, nowNanos, nowUnixNanos);
-                case CONF_CHANGE -> membershipApplier.change(entry);
+                case CONF_CHANGE -> membershipApplier.applyConfChange(entry);
                 case CONF_CHANGE_V2 -> membershipApplier.applyConfChangeV2(entry);
             };
-        } catch (EntryRules.UnknownReleaseException unknown) {
-            return new ApplyResult.Deferred(unknown.feature);
-        } catch (DiskFullException full) {
+        } catch (EntryRules.UnknownReleaseException e) {
+            return new ApplyResult.Deferred(e.feature);
+        } catch (DiskFullException e) {
             if (!backend.isWritable()) {
-                throw full;
+                throw e;
             }
-            return new ApplyResult.DiskFull(String.valueOf(full.getMessage()));
+            return new ApplyResult.DiskFull(String.valueOf(e.getMessage()));
         }
         if (rules.deviated()) {
             logCompatibility.recordReleaseDependent();
         }
-        if (applied instanceof ApplyResult.Configuration(var change, var _)
+        if (result instanceof ApplyResult.ConfChangeApplied(var change, var _)
                 && change.type() == ConfChange.Type.ADD_LEARNER) {
             logCompatibility.recordLearner();
         }
         if (entry.index() > initialConsistentIndex && !Objects.equals(versionBefore, clusterVersion())) {
             onClusterVersionChange();
         }
-        membershipApplier.end(entry);
+        membershipApplier.endEntry(entry);
         backend.consistentIndex(Math.max(entry.index(), initialConsistentIndex));
-        return applied;
+        return result;
     }
 
     /// Clears lease checkpoints if the new cluster version does not support them. Renewals would no longer clear
@@ -471,7 +474,7 @@ public final class StateMachine implements Closeable {
             case EntryPayload.Empty() -> new ApplyResult.NewTerm(entry.term());
             case EntryPayload.V2(var request) -> membershipApplier.applyV2Request(entry, request, nowUnixNanos);
             case EntryPayload.V3 request
-            when Members.concerns(request.request()) -> membershipApplier.request(entry, request);
+            when Members.isMembershipRequest(request.request()) -> membershipApplier.applyV3Request(entry, request);
             case EntryPayload.V3 request
             when entry.index() > initialConsistentIndex -> applyRequest(request, entry, nowNanos);
             case EntryPayload.V3(var request) -> {
@@ -479,7 +482,7 @@ public final class StateMachine implements Closeable {
                 if (authApplier.dependsOnRelease(request, logCompatibility.version())) {
                     logCompatibility.recordReleaseDependent();
                 }
-                yield new ApplyResult.Nothing();
+                yield new ApplyResult.NoOp();
             }
         };
     }
@@ -510,7 +513,7 @@ public final class StateMachine implements Closeable {
         rules.setRequestId(requestId);
         if (request.hasLeaseCheckpoint()) {
             // Checkpoints are exempt from alarms and permission checks.
-            return new ApplyResult.Request(payload.id(), checkpoint(request.getLeaseCheckpoint()), false);
+            return new ApplyResult.Request(payload.id(), checkpointLeases(request.getLeaseCheckpoint()), false);
         }
         var refusal = checkAlarms(request, rules);
         if (refusal == null) {
@@ -521,30 +524,31 @@ public final class StateMachine implements Closeable {
         }
         var authOutcome = authApplier.apply(request, entry.index());
         if (authOutcome != null) {
-            return new ApplyResult.Account(payload.id(), authOutcome, request);
+            return new ApplyResult.AuthRequest(payload.id(), authOutcome, request);
         }
         if (request.hasCompaction()) {
             return compact(payload.id(), request.getCompaction());
         }
         if (request.hasLeaseRevoke()) {
-            long lease = request.getLeaseRevoke().getID();
-            return new ApplyResult.Revoked(payload.id(), revoke(entry, lease), lease);
+            long leaseId = request.getLeaseRevoke().getID();
+            return new ApplyResult.LeaseRevoked(payload.id(), revokeLease(entry, leaseId), leaseId);
         }
-        if (memory.growth(request) > 0) {
-            growths++;
+        if (memory.growthBytes(request) > 0) {
+            growthCount++;
         }
         // etcd applies a request that exceeds the quota and still returns NOSPACE; all members must do the same.
-        boolean overQuota = !quota.allows(request, Releases.applying(clusterVersion()));
+        boolean overQuota = !quota.allows(request, Releases.appliedAt(clusterVersion()));
         boolean mayRead =
                 request.hasTxn() || request.hasDeleteRange() || request.getPut().getPrevKv();
         boolean awaited = mayRead && !overQuota && isAwaited.test(payload.id());
         // A put returns one value at most, which is never deferred.
-        var reads = new ResponseReads(store, awaited, request.hasPut() ? Long.MAX_VALUE : budget.freeBytes());
-        var changed = change(request, entry, nowNanos, reads);
-        Outcome<?> outcome = reads.finish(changed, store.view());
-        boolean exceeded = overQuota && outcome instanceof Outcome.Done;
+        var reads =
+                new ResponseReads(store, awaited, request.hasPut() ? Long.MAX_VALUE : responseBudget.unreservedBytes());
+        var mutationOutcome = applyMutation(request, entry, nowNanos, reads);
+        Outcome<?> outcome = reads.finish(mutationOutcome, store.view());
+        boolean isQuotaExceeded = overQuota && outcome instanceof Outcome.Success;
         return new ApplyResult.Request(
-                payload.id(), exceeded ? new Outcome.Refused<>(Refusal.NO_SPACE) : outcome, exceeded);
+                payload.id(), isQuotaExceeded ? new Outcome.Refused<>(Refusal.NO_SPACE) : outcome, isQuotaExceeded);
     }
 
     private @Nullable Refusal checkAlarms(InternalRaftRequest request, ApplyRules rules) {
@@ -554,50 +558,50 @@ public final class StateMachine implements Closeable {
                 || request.hasCompaction()
                 || request.hasLeaseGrant()
                 || request.hasLeaseRevoke();
-        if (isWrite && alarms.raised(AlarmType.CORRUPT)) {
+        if (isWrite && alarms.isActive(AlarmType.CORRUPT)) {
             return Refusal.CORRUPT;
         }
-        return alarms.raised(AlarmType.NOSPACE) && Quota.needsSpace(request, rules) ? Refusal.NO_SPACE : null;
+        return alarms.isActive(AlarmType.NOSPACE) && Quota.needsSpace(request, rules) ? Refusal.NO_SPACE : null;
     }
 
     private @Nullable Refusal checkPermissions(InternalRaftRequest request) {
-        var authSnapshot = authStore.now();
-        return authSnapshot.enabled()
-                ? Authorization.log(authSnapshot, AuthInfo.of(request.getHeader()), lessor::nextKey, rules)
-                        .request(request)
+        var authSnapshot = authStore.current();
+        return authSnapshot.isEnabled()
+                ? Authorization.atApply(authSnapshot, AuthInfo.of(request.getHeader()), lessor::nextKey, rules)
+                        .checkRequest(request)
                 : null;
     }
 
     private @Nullable Version clusterVersion() {
-        return members.now().version();
+        return members.current().version();
     }
 
-    private Outcome<? extends Message> change(
+    private Outcome<? extends Message> applyMutation(
             InternalRaftRequest request, Entry entry, long nowNanos, ResponseReads reads) throws IOException {
         if (request.hasPut()) {
             return inTransaction(entry, txn -> txnApplier.put(txn, request.getPut(), reads));
         }
         if (request.hasTxn()) {
-            View before = store.view();
-            return inTransaction(entry, txn -> txnApplier.txn(txn, before, request.getTxn(), reads));
+            View viewBefore = store.view();
+            return inTransaction(entry, txn -> txnApplier.txn(txn, viewBefore, request.getTxn(), reads));
         }
         if (request.hasDeleteRange()) {
             return inTransaction(
-                    entry, txn -> new Outcome.Done<>(txnApplier.delete(txn, request.getDeleteRange(), reads)));
+                    entry, txn -> new Outcome.Success<>(txnApplier.delete(txn, request.getDeleteRange(), reads)));
         }
         if (request.hasLeaseGrant()) {
-            return grant(request.getLeaseGrant(), nowNanos);
+            return grantLease(request.getLeaseGrant(), nowNanos);
         }
         if (request.hasAlarm()) {
-            return new Outcome.Done<>(alarm(request.getAlarm()));
+            return new Outcome.Success<>(applyAlarm(request.getAlarm()));
         }
         if (request.hasAuthStatus() || request.hasDowngradeVersionTest()) {
             // Only etcd members propose these, and they change nothing.
-            return new Outcome.Done<>(EmptyResponse.getDefaultInstance());
+            return new Outcome.Success<>(EmptyResponse.getDefaultInstance());
         }
         if (request.hasRange()) {
             // Reads are no longer proposed, and they change nothing.
-            return new Outcome.Done<>(dev.cetera.api.etcdserverpb.RangeResponse.getDefaultInstance());
+            return new Outcome.Success<>(dev.cetera.api.etcdserverpb.RangeResponse.getDefaultInstance());
         }
         throw new IOException("entry " + entry.index() + " of the log ("
                 + Stream.concat(
@@ -619,19 +623,19 @@ public final class StateMachine implements Closeable {
         try (var txn = store.beginBounded(() -> spillListener.accept(requestId))) {
             try {
                 var outcome = step.run(txn);
-                end(txn, entry);
+                endTxn(txn, entry);
                 return outcome;
-            } catch (DiskFullException full) {
+            } catch (DiskFullException e) {
                 txn.rollBack();
-                throw full;
+                throw e;
             }
         }
     }
 
-    private void end(WriteTxn txn, Entry entry) throws IOException {
+    private void endTxn(WriteTxn txn, Entry entry) throws IOException {
         if (txn.hasSpilled()) {
             txn.commit(entry.index());
-            watchers.restart(txn.revision());
+            watchers.onResync(txn.revision());
             return;
         }
         var changes = txn.end();
@@ -642,25 +646,26 @@ public final class StateMachine implements Closeable {
 
     private ApplyResult compact(long id, CompactionRequest request) {
         // At the provisional version, the members may be of any release.
-        boolean hashed = Feature.COMPACTION_HASHES.in(clusterVersion()) || !VersionPolicy.isDecided(clusterVersion());
-        return switch (store.compact(request.getRevision(), hashed)) {
+        boolean recordsHash =
+                Feature.COMPACTION_HASHES.in(clusterVersion()) || !VersionPolicy.isDecided(clusterVersion());
+        return switch (store.compact(request.getRevision(), recordsHash)) {
             case Outcome.Refused<Compaction>(var reason) ->
                 new ApplyResult.Request(id, new Outcome.Refused<>(reason), false);
-            case Outcome.Done<Compaction>(var compaction) -> {
+            case Outcome.Success<Compaction>(var compaction) -> {
                 var response = CompactionResponse.newBuilder()
                         .setHeader(TxnApplier.header(store.view().revision()));
                 yield new ApplyResult.Compacting(
-                        id, new Outcome.Done<>(response.build()), compaction, request.getPhysical());
+                        id, new Outcome.Success<>(response.build()), compaction, request.getPhysical());
             }
         };
     }
 
-    private Outcome<LeaseGrantResponse> grant(LeaseGrantRequest request, long nowNanos) {
+    private Outcome<LeaseGrantResponse> grantLease(LeaseGrantRequest request, long nowNanos) {
         return switch (lessor.grant(request.getID(), request.getTTL(), nowNanos)) {
             case GrantResult.Refused(var reason) -> new Outcome.Refused<>(reason);
             case GrantResult.Granted(long id, long ttlSeconds, var row) -> {
                 backend.put(Bucket.LEASE, row.key(), row.value());
-                yield new Outcome.Done<>(LeaseGrantResponse.newBuilder()
+                yield new Outcome.Success<>(LeaseGrantResponse.newBuilder()
                         .setID(id)
                         .setTTL(ttlSeconds)
                         .build());
@@ -668,8 +673,9 @@ public final class StateMachine implements Closeable {
         };
     }
 
-    private Outcome<LeaseCheckpointResponse> checkpoint(LeaseCheckpointRequest request) {
-        boolean persist = Feature.LEASE_CHECKPOINTS_PERSISTED.in(members.now().version());
+    private Outcome<LeaseCheckpointResponse> checkpointLeases(LeaseCheckpointRequest request) {
+        boolean persist =
+                Feature.LEASE_CHECKPOINTS_PERSISTED.in(members.current().version());
         boolean supported = Feature.LEASE_CHECKPOINTS.in(clusterVersion());
         for (var checkpoint : request.getCheckpointsList()) {
             var row = lessor.checkpoint(checkpoint.getID(), supported ? checkpoint.getRemainingTTL() : 0, persist);
@@ -677,10 +683,10 @@ public final class StateMachine implements Closeable {
                 backend.put(Bucket.LEASE, row.key(), row.value());
             }
         }
-        return new Outcome.Done<>(LeaseCheckpointResponse.getDefaultInstance());
+        return new Outcome.Success<>(LeaseCheckpointResponse.getDefaultInstance());
     }
 
-    private Outcome<LeaseRevokeResponse> revoke(Entry entry, long id) throws IOException {
+    private Outcome<LeaseRevokeResponse> revokeLease(Entry entry, long id) throws IOException {
         if (!lessor.exists(id)) {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }
@@ -689,13 +695,13 @@ public final class StateMachine implements Closeable {
                 txn.deleteRange(key, NO_END);
             }
             backend.delete(Bucket.LEASE, LeaseRow.key(id));
-            return new Outcome.Done<>(LeaseRevokeResponse.getDefaultInstance());
+            return new Outcome.Success<>(LeaseRevokeResponse.getDefaultInstance());
         });
-        lessor.forget(id);
+        lessor.remove(id);
         return outcome;
     }
 
-    private AlarmResponse alarm(AlarmRequest request) {
+    private AlarmResponse applyAlarm(AlarmRequest request) {
         var response = AlarmResponse.newBuilder();
         var alarm = AlarmMember.newBuilder()
                 .setMemberID(request.getMemberID())
@@ -704,8 +710,8 @@ public final class StateMachine implements Closeable {
         switch (request.getAction()) {
             case GET ->
                 alarms.list().stream()
-                        .filter(raised -> request.getAlarm() == AlarmType.NONE
-                                || raised.getAlarmValue() == request.getAlarmValue())
+                        .filter(activeAlarm -> request.getAlarm() == AlarmType.NONE
+                                || activeAlarm.getAlarmValue() == request.getAlarmValue())
                         .forEach(response::addAlarms);
             case ACTIVATE -> {
                 // Type NONE with member ID 0 encodes to an empty key, which the backend rejects.
@@ -713,13 +719,13 @@ public final class StateMachine implements Closeable {
                         || (request.getAlarm() == AlarmType.NONE && rules.has(Feature.NONE_ALARM_IGNORED))) {
                     break;
                 }
-                if (alarms.raise(alarm)) {
+                if (alarms.activate(alarm)) {
                     backend.put(Bucket.ALARM, alarm.toByteArray(), NO_VALUE);
                 }
                 response.addAlarms(alarm);
             }
             case DEACTIVATE -> {
-                if (alarms.disarm(alarm)) {
+                if (alarms.deactivate(alarm)) {
                     backend.delete(Bucket.ALARM, alarm.toByteArray());
                     response.addAlarms(alarm);
                 }

@@ -42,7 +42,7 @@ public final class StateMemory {
 
     /// Makes the state borrow from a pool. It claims somewhat more than it uses, so that it can grow while requests
     /// and responses fill the rest of the pool. The key index counts as full from now on, because it grows unasked.
-    public void join(HeapPool pool) {
+    public void attach(HeapPool pool) {
         pooled = true;
         pool.add(share, () -> usedBytes() + share.guaranteedBytes() / 8);
     }
@@ -58,35 +58,36 @@ public final class StateMemory {
     }
 
     public long usedBytes() {
-        long copied = authStore.now().bytes() + v2Store.bytes();
+        long duplicatedBytes = authStore.current().bytes() + v2Store.bytes();
         // The installation of a snapshot holds these twice, and the heap plan provides for only part of the copy.
         return (pooled ? INDEX_BYTES : store.indexBytes())
                 + lessor.bytes()
-                + copied
-                + Math.max(0, copied - RECEIVED_BYTES);
+                + duplicatedBytes
+                + Math.max(0, duplicatedBytes - RECEIVED_BYTES);
     }
 
     /// Returns what applying a v2 request now would add to [#usedBytes].
-    public long growth(Request request) {
-        return v2Store.growth(request);
+    public long growthBytes(Request request) {
+        return v2Store.growthBytes(request);
     }
 
     /// Returns the most that applying a request adds to [#usedBytes]. Returns 0 for requests that must succeed at the
     /// limit, and for puts.
-    public long growth(InternalRaftRequest request) {
+    public long growthBytes(InternalRaftRequest request) {
         if (request.hasLeaseGrant()) {
             return Lessor.LEASE_BYTES;
         }
         if (request.hasAuthUserGrantRole()) {
-            return authStore.now().grantBytes(request.getAuthUserGrantRole().getRole());
+            return authStore.current().grantBytes(request.getAuthUserGrantRole().getRole());
         }
-        long item = AuthSnapshot.itemBytes(request.getSerializedSize());
+        long itemBytes = AuthSnapshot.itemBytes(request.getSerializedSize());
         if (request.hasAuthRoleGrantPermission()) {
-            return item
+            return itemBytes
                     * authStore
-                            .now()
-                            .copies(request.getAuthRoleGrantPermission().getName());
+                            .current()
+                            .permissionCopyCount(
+                                    request.getAuthRoleGrantPermission().getName());
         }
-        return request.hasAuthUserAdd() || request.hasAuthRoleAdd() ? item : 0;
+        return request.hasAuthUserAdd() || request.hasAuthRoleAdd() ? itemBytes : 0;
     }
 }

@@ -23,9 +23,9 @@ final class StoredAttachments implements AttachedKeys {
     }
 
     @Override
-    public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) {
+    public List<byte[]> keys(long lease, long afterRevision, byte[] from, int maxKeys) {
         try {
-            return attachments.keys(lease, afterRevision, from, most);
+            return attachments.keys(lease, afterRevision, from, maxKeys);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

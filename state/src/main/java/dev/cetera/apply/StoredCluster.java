@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads the cluster records of a backend snapshot, as of its consistent index. Valid while the snapshot is open.
 public final class StoredCluster {
-    private final Snapshot file;
+    private final Snapshot snapshot;
 
-    public StoredCluster(Snapshot file) {
-        this.file = file;
+    public StoredCluster(Snapshot snapshot) {
+        this.snapshot = snapshot;
     }
 
     /// Returns the cluster version, or null if none is stored.
@@ -53,8 +53,8 @@ public final class StoredCluster {
         var row = get(Bucket.CLUSTER, MemberRows.DOWNGRADE_KEY.getBytes(UTF_8));
         try {
             return row == null ? null : MemberRows.readDowngradeTarget(row);
-        } catch (V2FormatException malformed) {
-            throw file.corrupt(String.valueOf(malformed.getMessage()));
+        } catch (V2FormatException e) {
+            throw snapshot.corruptionError(String.valueOf(e.getMessage()));
         }
     }
 
@@ -64,8 +64,8 @@ public final class StoredCluster {
     public Membership membership() throws IOException {
         try {
             return readMembership();
-        } catch (V2FormatException malformed) {
-            throw file.corrupt(String.valueOf(malformed.getMessage()));
+        } catch (V2FormatException e) {
+            throw snapshot.corruptionError(String.valueOf(e.getMessage()));
         }
     }
 
@@ -74,15 +74,15 @@ public final class StoredCluster {
         var row = get(Bucket.MEMBERS, MemberId.text(memberId).getBytes(UTF_8));
         try {
             return row != null && !MemberRows.readMember(row).clientUrls().isEmpty();
-        } catch (V2FormatException rewrittenOrRefusedLater) {
+        } catch (V2FormatException e) {
             return false;
         }
     }
 
     private Membership readMembership() throws IOException {
         var members = new ArrayList<Member>();
-        var cursor = file.cursor(Bucket.MEMBERS);
-        for (var more = cursor.first(); more; more = cursor.next()) {
+        var cursor = snapshot.cursor(Bucket.MEMBERS);
+        for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
             var member = MemberRows.readMember(cursor.value());
             if (member.id() != MemberRows.readId(cursor.key())
                     || members.stream().anyMatch(other -> other.id() == member.id())) {
@@ -93,8 +93,8 @@ public final class StoredCluster {
         }
         members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
         var removed = new HashSet<Long>();
-        cursor = file.cursor(Bucket.MEMBERS_REMOVED);
-        for (var more = cursor.first(); more; more = cursor.next()) {
+        cursor = snapshot.cursor(Bucket.MEMBERS_REMOVED);
+        for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
             removed.add(MemberRows.readId(cursor.key()));
         }
         return new Membership(members, removed, version(), downgradeTarget());
@@ -109,13 +109,13 @@ public final class StoredCluster {
             return null;
         }
         var membership = membership();
-        var meta =
-                new SnapshotMeta(file.consistentIndex(), ByteBuffer.wrap(term).getLong(), membership.confState());
+        var meta = new SnapshotMeta(
+                snapshot.consistentIndex(), ByteBuffer.wrap(term).getLong(), membership.confState());
         return new dev.cetera.raft.Snapshot(meta, Members.toV2Store(membership));
     }
 
     private byte @Nullable [] get(Bucket bucket, byte[] key) throws IOException {
-        return file.has(bucket) ? file.get(bucket, key) : null;
+        return snapshot.has(bucket) ? snapshot.get(bucket, key) : null;
     }
 
     private static @Nullable Version version(byte @Nullable [] text) {

@@ -43,7 +43,7 @@ final class TxnApplier {
     @FunctionalInterface
     private interface Source {
         /// See [View#range(RangeQuery, Predicate)].
-        Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException;
+        Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> visitor) throws IOException;
     }
 
     private final Lessor lessor;
@@ -64,7 +64,7 @@ final class TxnApplier {
     /// Executes a transaction that contains only ranges against one view. May be called from any thread.
     Outcome<TxnResponse> read(View view, TxnRequest request, ResponseReads reads) throws IOException {
         var path = choosePath(view::range, request);
-        if (view.isOvertaken()) {
+        if (view.isStale()) {
             // The compared revisions may have been compacted concurrently.
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
@@ -79,17 +79,17 @@ final class TxnApplier {
                 case Outcome.Refused<RangeBatch.Result>(var reason) -> {
                     return new Outcome.Refused<>(reason);
                 }
-                case Outcome.Done<RangeBatch.Result>(var found) ->
-                    response.addResponses(ResponseOp.newBuilder().setResponseRange(response(found)));
+                case Outcome.Success<RangeBatch.Result>(var result) ->
+                    response.addResponses(ResponseOp.newBuilder().setResponseRange(response(result)));
             }
         }
-        return new Outcome.Done<>(response.build());
+        return new Outcome.Success<>(response.build());
     }
 
     /// Returns the error that the ranges of a transaction would cause if it were applied to this view. Returns null
     /// if it would succeed or fail for another reason. May be called from any thread.
     @Nullable
-    Refusal refusesRanges(View view, TxnRequest request) throws IOException {
+    Refusal validateRanges(View view, TxnRequest request) throws IOException {
         var path = choosePath(view::range, request);
         var refusal = check(view::range, path, view);
         if (refusal == null) {
@@ -98,17 +98,18 @@ final class TxnApplier {
         return refusal == Refusal.FUTURE_REVISION || refusal == Refusal.COMPACTED ? refusal : null;
     }
 
-    Outcome<TxnResponse> txn(WriteTxn txn, View before, TxnRequest request, ResponseReads reads) throws IOException {
+    Outcome<TxnResponse> txn(WriteTxn txn, View viewBefore, TxnRequest request, ResponseReads reads)
+            throws IOException {
         var path = choosePath(txn::range, request);
-        var refusal = check(txn::range, path, before);
+        var refusal = check(txn::range, path, viewBefore);
         if (refusal == null) {
-            refusal = checkRanges(path, before.revision(), before.compactRevision());
+            refusal = checkRanges(path, viewBefore.revision(), viewBefore.compactRevision());
         }
         if (refusal != null) {
             return new Outcome.Refused<>(refusal);
         }
-        var response = run(txn, path, reads);
-        return new Outcome.Done<>(response.setHeader(header(txn.revision())).build());
+        var response = execute(txn, path, reads);
+        return new Outcome.Success<>(response.setHeader(header(txn.revision())).build());
     }
 
     // First pass: comparisons
@@ -135,22 +136,22 @@ final class TxnApplier {
     /// fields, and fails any value comparison. Versions and revisions, which almost every transaction compares, are
     /// served from the index without reading the backend.
     private static boolean evaluate(Source source, Compare compare) throws IOException {
-        var keyValues = RangeQuery.between(
+        var query = RangeQuery.between(
                 compare.getKey().toByteArray(), compare.getRangeEnd().toByteArray());
         var range = switch (compare.getTarget()) {
-            case VERSION, CREATE, MOD -> keyValues.numbersOnly();
-            case VALUE, LEASE, UNRECOGNIZED -> keyValues;
+            case VERSION, CREATE, MOD -> query.numbersOnly();
+            case VALUE, LEASE, UNRECOGNIZED -> query;
         };
         var matches = new Object() {
             boolean any;
             boolean all = true;
         };
-        var read = source.range(range, kv -> {
+        var outcome = source.range(range, kv -> {
             matches.any = true;
             matches.all = evaluate(compare, kv);
             return matches.all;
         });
-        if (read instanceof Outcome.Refused) {
+        if (outcome instanceof Outcome.Refused) {
             return false;
         }
         return matches.any
@@ -159,7 +160,7 @@ final class TxnApplier {
     }
 
     private static boolean evaluate(Compare compare, @Nullable KeyValue kv) {
-        int order = switch (compare.getTarget()) {
+        int comparison = switch (compare.getTarget()) {
             case VALUE ->
                 ByteString.unsignedLexicographicalComparator()
                         .compare(ByteString.copyFrom(kv == null ? NO_BYTES : kv.value()), compare.getValue());
@@ -170,10 +171,10 @@ final class TxnApplier {
             case UNRECOGNIZED -> 0;
         };
         return switch (compare.getResult()) {
-            case EQUAL -> order == 0;
-            case NOT_EQUAL -> order != 0;
-            case GREATER -> order > 0;
-            case LESS -> order < 0;
+            case EQUAL -> comparison == 0;
+            case NOT_EQUAL -> comparison != 0;
+            case GREATER -> comparison > 0;
+            case LESS -> comparison < 0;
             case UNRECOGNIZED -> true;
         };
     }
@@ -181,15 +182,15 @@ final class TxnApplier {
     // Second pass: validation
 
     /// Validates the puts, and also the ranges if the cluster version validates the operations in order.
-    private @Nullable Refusal check(Source source, Path path, View before) throws IOException {
-        int nested = 0;
+    private @Nullable Refusal check(Source source, Path path, View viewBefore) throws IOException {
+        int nestedIndex = 0;
         for (var op : path.ops()) {
             var refusal = switch (op.getRequestCase()) {
                 case REQUEST_PUT -> check(source, op.getRequestPut());
-                case REQUEST_TXN -> check(source, path.nested().get(nested++), before);
+                case REQUEST_TXN -> check(source, path.nested().get(nestedIndex++), viewBefore);
                 case REQUEST_RANGE ->
                     features.test(Feature.TXN_VALIDATED_IN_ORDER)
-                            ? checkRange(op.getRequestRange(), before.revision(), before.compactRevision())
+                            ? checkRange(op.getRequestRange(), viewBefore.revision(), viewBefore.compactRevision())
                             : null;
                 case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
             };
@@ -201,29 +202,29 @@ final class TxnApplier {
     }
 
     private @Nullable Refusal check(Source source, PutRequest put) throws IOException {
-        boolean noLease = put.getLease() != 0 && !lessor.exists(put.getLease());
-        if (noLease && features.test(Feature.TXN_PUT_LEASE_FIRST)) {
+        boolean isLeaseMissing = put.getLease() != 0 && !lessor.exists(put.getLease());
+        if (isLeaseMissing && features.test(Feature.TXN_PUT_LEASE_FIRST)) {
             return Refusal.LEASE_NOT_FOUND;
         }
         if ((put.getIgnoreValue() || put.getIgnoreLease()) && !exists(source, put.getKey())) {
             return Refusal.KEY_NOT_FOUND;
         }
-        return noLease ? Refusal.LEASE_NOT_FOUND : null;
+        return isLeaseMissing ? Refusal.LEASE_NOT_FOUND : null;
     }
 
     private static boolean exists(Source source, ByteString key) throws IOException {
-        var query = RangeQuery.one(key.toByteArray()).countOnly();
-        return source.range(query, _ -> true) instanceof Outcome.Done<RangeSummary>(var rangeSummary)
+        var query = RangeQuery.singleKey(key.toByteArray()).countOnly();
+        return source.range(query, _ -> true) instanceof Outcome.Success<RangeSummary>(var rangeSummary)
                 && rangeSummary.count() > 0;
     }
 
     /// Validates range revisions against the state before the transaction, so its own revision is still a future one.
     private static @Nullable Refusal checkRanges(Path path, long revision, long compactRevision) {
-        int nested = 0;
+        int nestedIndex = 0;
         for (var op : path.ops()) {
             Refusal refusal = null;
             if (op.hasRequestTxn()) {
-                refusal = checkRanges(path.nested().get(nested++), revision, compactRevision);
+                refusal = checkRanges(path.nested().get(nestedIndex++), revision, compactRevision);
             } else if (op.hasRequestRange()) {
                 refusal = checkRange(op.getRequestRange(), revision, compactRevision);
             }
@@ -235,18 +236,18 @@ final class TxnApplier {
     }
 
     private static @Nullable Refusal checkRange(RangeRequest range, long revision, long compactRevision) {
-        long requested = range.getRevision();
-        if (requested > revision) {
+        long requestedRevision = range.getRevision();
+        if (requestedRevision > revision) {
             return Refusal.FUTURE_REVISION;
         }
-        return requested != 0 && requested < compactRevision ? Refusal.COMPACTED : null;
+        return requestedRevision != 0 && requestedRevision < compactRevision ? Refusal.COMPACTED : null;
     }
 
     // Third pass: execution
 
-    private TxnResponse.Builder run(WriteTxn txn, Path path, ResponseReads reads) throws IOException {
+    private TxnResponse.Builder execute(WriteTxn txn, Path path, ResponseReads reads) throws IOException {
         var response = TxnResponse.newBuilder().setSucceeded(path.succeeded());
-        int nested = 0;
+        int nestedIndex = 0;
         for (var op : path.ops()) {
             var result = ResponseOp.newBuilder();
             switch (op.getRequestCase()) {
@@ -255,7 +256,7 @@ final class TxnApplier {
                 case REQUEST_DELETE_RANGE ->
                     result.setResponseDeleteRange(delete(txn, op.getRequestDeleteRange(), reads));
                 case REQUEST_TXN ->
-                    result.setResponseTxn(run(txn, path.nested().get(nested++), reads)
+                    result.setResponseTxn(execute(txn, path.nested().get(nestedIndex++), reads)
                             .setHeader(ResponseHeader.getDefaultInstance()));
                 case REQUEST_NOT_SET -> {}
             }
@@ -275,25 +276,26 @@ final class TxnApplier {
             return new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND);
         }
         var refusal = check(txn::range, put);
-        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Done<>(checkedPut(txn, put, reads));
+        return refusal != null ? new Outcome.Refused<>(refusal) : new Outcome.Success<>(checkedPut(txn, put, reads));
     }
 
     private static PutResponse checkedPut(WriteTxn txn, PutRequest put, ResponseReads reads) throws IOException {
         reads.beginOperation();
         var key = put.getKey().toByteArray();
-        var before = put.getIgnoreValue() || put.getIgnoreLease() ? txn.get(key) : null;
-        if (before == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
+        var previousKv = put.getIgnoreValue() || put.getIgnoreLease() ? txn.get(key) : null;
+        if (previousKv == null && (put.getIgnoreValue() || put.getIgnoreLease())) {
             // This transaction deleted the key through an open-ended range. etcd admits such a request, then crashes
             // applying it, and again on every restart.
             return PutResponse.newBuilder().setHeader(header(txn.revision())).build();
         }
-        var value =
-                put.getIgnoreValue() ? existing(before).value() : put.getValue().toByteArray();
-        long lease = put.getIgnoreLease() ? existing(before).lease() : put.getLease();
+        var value = put.getIgnoreValue()
+                ? requireExisting(previousKv).value()
+                : put.getValue().toByteArray();
+        long lease = put.getIgnoreLease() ? requireExisting(previousKv).lease() : put.getLease();
         var response = PutResponse.newBuilder();
         if (put.getPrevKv()) {
             for (var previous :
-                    reads.read(txn, RangeSpec.of(RangeQuery.one(key))).kvs()) {
+                    reads.read(txn, RangeSpec.of(RangeQuery.singleKey(key))).kvs()) {
                 response.setPrevKv(ResponseOutline.message(previous));
             }
         }
@@ -301,7 +303,7 @@ final class TxnApplier {
         return response.setHeader(header(txn.revision())).build();
     }
 
-    private static KeyValue existing(@Nullable KeyValue kv) {
+    private static KeyValue requireExisting(@Nullable KeyValue kv) {
         if (kv == null) {
             throw new IllegalStateException("a key disappeared after validation");
         }
@@ -329,12 +331,12 @@ final class TxnApplier {
         return ResponseHeader.newBuilder().setRevision(revision).build();
     }
 
-    private static RangeResponse response(RangeBatch.Result found) {
+    private static RangeResponse response(RangeBatch.Result result) {
         var response = RangeResponse.newBuilder()
-                .setHeader(header(found.revision()))
-                .setMore(found.more())
-                .setCount(found.count());
-        for (var kv : found.kvs()) {
+                .setHeader(header(result.revision()))
+                .setMore(result.more())
+                .setCount(result.count());
+        for (var kv : result.kvs()) {
             response.addKvs(ResponseOutline.message(kv));
         }
         return response.build();

@@ -7,14 +7,14 @@ import dev.cetera.api.etcdserverpb.RequestHeader;
 /// @param user the user name; empty if unauthenticated
 /// @param revision the auth revision at which the request was authorized; 0 if unauthenticated
 public record AuthInfo(String user, long revision) {
-    public static final AuthInfo NOBODY = new AuthInfo("", 0);
+    public static final AuthInfo ANONYMOUS = new AuthInfo("", 0);
 
     /// The name of the superuser and of the role that has all permissions.
     public static final String ROOT = "root";
 
     public static AuthInfo of(RequestHeader header) {
         return header.getUsername().isEmpty() && header.getAuthRevision() == 0
-                ? NOBODY
+                ? ANONYMOUS
                 : new AuthInfo(header.getUsername(), header.getAuthRevision());
     }
 }

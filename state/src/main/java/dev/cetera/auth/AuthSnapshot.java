@@ -27,16 +27,16 @@ public final class AuthSnapshot {
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
-    private final ConcurrentHashMap<String, Keys> rangeCache = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<String, PermittedRanges> rangeCache = new ConcurrentHashMap<>();
 
     /// Caches [#bytes]; negative until it is computed.
     private volatile long bytes = -1;
 
     /// The key ranges that a user may read and write.
-    private record Keys(KeyRangeSet readable, KeyRangeSet writable) {}
+    private record PermittedRanges(KeyRangeSet readable, KeyRangeSet writable) {}
 
     /// The kind of access that is checked.
-    enum Kind {
+    enum AccessKind {
         READ,
         WRITE
     }
@@ -51,7 +51,7 @@ public final class AuthSnapshot {
     }
 
     /// Returns whether authentication is enabled.
-    public boolean enabled() {
+    public boolean isEnabled() {
         return enabled;
     }
 
@@ -88,12 +88,12 @@ public final class AuthSnapshot {
 
     /// Returns what granting a role to a user adds to [#bytes].
     public long grantBytes(String role) {
-        var found = roles.get(role);
-        return found == null ? 0 : bytes(found);
+        var storedRole = roles.get(role);
+        return storedRole == null ? 0 : bytes(storedRole);
     }
 
     /// Returns the number of copies of a role's permissions that [#bytes] counts.
-    public long copies(String role) {
+    public long permissionCopyCount(String role) {
         return 1
                 + users.values().stream()
                         .filter(user -> user.getRolesList().contains(role))
@@ -106,14 +106,14 @@ public final class AuthSnapshot {
 
     /// Returns the bcrypt hash of a user's password, or null if the user does not exist.
     public @Nullable ByteString passwordHash(String user) {
-        var found = users.get(user);
-        return found == null ? null : found.getPassword();
+        var storedUser = users.get(user);
+        return storedUser == null ? null : storedUser.getPassword();
     }
 
     /// Returns whether a user was created with `no_password`, and so cannot authenticate with a password.
     public boolean hasNoPassword(String user) {
-        var found = users.get(user);
-        return found != null && found.getOptions().getNoPassword();
+        var storedUser = users.get(user);
+        return storedUser != null && storedUser.getOptions().getNoPassword();
     }
 
     @Nullable
@@ -150,56 +150,58 @@ public final class AuthSnapshot {
 
     /// Returns the end of the user's writable range that contains `key`, or null if it is unbounded. `key` must be
     /// writable.
-    byte @Nullable [] writableUntil(AuthInfo who, byte[] key) {
-        var user = users.get(who.user());
+    byte @Nullable [] writableUntil(AuthInfo authInfo, byte[] key) {
+        var user = users.get(authInfo.user());
         return user == null || isRoot(user)
                 ? null
-                : cachedRanges(user, who).writable().endAround(key);
+                : cachedRanges(user, authInfo).writable().endOfSpanContaining(key);
     }
 
     /// Checks access to all keys of a range.
     ///
     /// @param end as in a request: empty for a single key, one zero byte for no upper bound
     @Nullable
-    Refusal checkRange(AuthInfo who, byte[] key, byte[] end, Kind kind, ApplyRules rules) {
+    Refusal checkRange(AuthInfo authInfo, byte[] key, byte[] end, AccessKind kind, ApplyRules rules) {
         if (!enabled) {
             return null;
         }
-        if (who.revision() == 0) {
+        if (authInfo.revision() == 0) {
             return Refusal.USER_EMPTY;
         }
-        if (Long.compareUnsigned(who.revision(), revision) < 0) {
+        if (Long.compareUnsigned(authInfo.revision(), revision) < 0) {
             return Refusal.OLD_AUTH_REVISION;
         }
-        var user = users.get(who.user());
+        var user = users.get(authInfo.user());
         if (user == null) {
             return Refusal.PERMISSION_DENIED;
         }
         if (isRoot(user)) {
             return null;
         }
-        var granted = cachedRanges(user, who);
-        var spans = kind == Kind.READ ? granted.readable() : granted.writable();
-        boolean permitted = spans.covers(key, end)
+        var permittedRanges = cachedRanges(user, authInfo);
+        var rangeSet = kind == AccessKind.READ ? permittedRanges.readable() : permittedRanges.writable();
+        boolean permitted = rangeSet.covers(key, end)
                 && (!PermissionTree.isInverted(key, end) || permitsInverted(permissions(user, kind), key, end, rules));
         return permitted ? null : Refusal.PERMISSION_DENIED;
     }
 
     private static boolean permitsInverted(List<Permission> permissions, byte[] key, byte[] end, ApplyRules rules) {
-        boolean newer = new PermissionTree(permissions, true).permitsInverted(key, end);
-        boolean older = new PermissionTree(permissions, false).permitsInverted(key, end);
-        return (newer == older || rules.has(Feature.PERMISSION_TREE_ORDERS_ENDS)) ? newer : older;
+        boolean withEndOrder = new PermissionTree(permissions, true).permitsInverted(key, end);
+        boolean withInsertionOrder = new PermissionTree(permissions, false).permitsInverted(key, end);
+        return (withEndOrder == withInsertionOrder || rules.has(Feature.PERMISSION_TREE_ORDERS_ENDS))
+                ? withEndOrder
+                : withInsertionOrder;
     }
 
-    private Keys cachedRanges(User user, AuthInfo who) {
-        return rangeCache.computeIfAbsent(who.user(), _ -> permittedRangesOf(user));
+    private PermittedRanges cachedRanges(User user, AuthInfo authInfo) {
+        return rangeCache.computeIfAbsent(authInfo.user(), _ -> permittedRangesOf(user));
     }
 
-    private Keys permittedRangesOf(User user) {
-        return new Keys(rangesOf(user, Kind.READ), rangesOf(user, Kind.WRITE));
+    private PermittedRanges permittedRangesOf(User user) {
+        return new PermittedRanges(rangesOf(user, AccessKind.READ), rangesOf(user, AccessKind.WRITE));
     }
 
-    private KeyRangeSet rangesOf(User user, Kind kind) {
+    private KeyRangeSet rangesOf(User user, AccessKind kind) {
         var ranges = new KeyRangeSet.Builder();
         for (var permission : permissions(user, kind)) {
             ranges.add(
@@ -209,8 +211,8 @@ public final class AuthSnapshot {
     }
 
     /// Returns the user's permissions of one kind, ordered by role and then by position within the role.
-    private List<Permission> permissions(User user, Kind kind) {
-        var type = kind == Kind.READ ? Permission.Type.READ : Permission.Type.WRITE;
+    private List<Permission> permissions(User user, AccessKind kind) {
+        var type = kind == AccessKind.READ ? Permission.Type.READ : Permission.Type.WRITE;
         var permissions = new ArrayList<Permission>();
         for (var name : user.getRolesList()) {
             for (var permission :
@@ -224,14 +226,14 @@ public final class AuthSnapshot {
     }
 
     /// Checks that the user has the root role. As in etcd, the request's auth revision is not checked.
-    public @Nullable Refusal isRoot(AuthInfo who) {
+    public @Nullable Refusal isRoot(AuthInfo authInfo) {
         if (!enabled) {
             return null;
         }
-        if (who.user().isEmpty()) {
+        if (authInfo.user().isEmpty()) {
             return Refusal.USER_EMPTY;
         }
-        var user = users.get(who.user());
+        var user = users.get(authInfo.user());
         if (user == null) {
             return Refusal.USER_NOT_FOUND;
         }
@@ -239,19 +241,19 @@ public final class AuthSnapshot {
     }
 
     /// Checks that the request is authenticated as an existing user.
-    public @Nullable Refusal isSomebody(AuthInfo who) {
+    public @Nullable Refusal requireUser(AuthInfo authInfo) {
         if (!enabled) {
             return null;
         }
-        if (who.user().isEmpty()) {
+        if (authInfo.user().isEmpty()) {
             return Refusal.USER_EMPTY;
         }
-        return users.containsKey(who.user()) ? null : Refusal.PERMISSION_DENIED;
+        return users.containsKey(authInfo.user()) ? null : Refusal.PERMISSION_DENIED;
     }
 
     boolean hasRole(String user, String role) {
-        var found = users.get(user);
-        return found != null && found.getRolesList().contains(role);
+        var storedUser = users.get(user);
+        return storedUser != null && storedUser.getRolesList().contains(role);
     }
 
     static boolean isRoot(User user) {

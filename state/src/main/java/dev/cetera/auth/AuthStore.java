@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The users, the roles and whether authentication is enabled. This state is replicated and stored in three buckets.
 ///
-/// Confined to the applier, except for [#now], which reads one volatile field. Changes are applied in log order. Each
+/// Confined to the applier, except for [#current], which reads one volatile field. Changes are applied in log order.
+/// Each
 /// one increments the revision (except [#enable]) and is stored in the same bytes that etcd would store, apart from
 /// password salts. A rejected change has no effect.
 public final class AuthStore {
@@ -39,7 +40,7 @@ public final class AuthStore {
 
     /// Persists rows.
     @FunctionalInterface
-    public interface Rows {
+    public interface RowWriter {
         /// Sets or deletes a row.
         ///
         /// @param value null deletes the row
@@ -51,46 +52,46 @@ public final class AuthStore {
     /// @param settings by name
     /// @param users encoded authpb.User
     /// @param roles encoded authpb.Role
-    public record Stored(Map<String, byte[]> settings, List<byte[]> users, List<byte[]> roles) {}
+    public record StoredRows(Map<String, byte[]> settings, List<byte[]> users, List<byte[]> roles) {}
 
-    private static final String ENABLED = "authEnabled";
-    private static final String REVISION = "authRevision";
+    private static final String ENABLED_KEY = "authEnabled";
+    private static final String REVISION_KEY = "authRevision";
     private static final byte[] AUTH_ENABLED = {1};
     private static final byte[] AUTH_DISABLED = {0};
 
     /// Names are backend keys, so bolt's maximum key size applies.
     private static final int MAX_NAME_BYTES = 32768;
 
-    private final Rows rows;
+    private final RowWriter rowWriter;
     private final TokenListener tokenListener;
-    private final Supplier<@Nullable Version> cluster;
+    private final Supplier<@Nullable Version> clusterVersion;
     private final ApplyRules rules;
     private Map<String, User> users = Map.of();
     private Map<String, Role> roles = Map.of();
     private boolean enabled;
     private long revision;
-    private volatile AuthSnapshot now;
+    private volatile AuthSnapshot current;
 
     private AuthStore(
-            Rows rows,
+            RowWriter rowWriter,
             TokenListener tokenListener,
-            Supplier<@Nullable Version> cluster,
+            Supplier<@Nullable Version> clusterVersion,
             ApplyRules rules,
-            Loaded loaded) {
+            LoadedState loaded) {
         this.rules = rules;
-        this.cluster = cluster;
-        this.rows = rows;
+        this.clusterVersion = clusterVersion;
+        this.rowWriter = rowWriter;
         this.tokenListener = tokenListener;
-        this.now = load(loaded);
+        this.current = load(loaded);
     }
 
     /// The decoded auth state.
-    public record Loaded(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {}
+    public record LoadedState(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {}
 
     /// Decodes the stored rows.
     ///
     /// @throws InvalidProtocolBufferException if a row is malformed
-    public static Loaded read(Stored stored) throws InvalidProtocolBufferException {
+    public static LoadedState read(StoredRows stored) throws InvalidProtocolBufferException {
         var users = new HashMap<String, User>();
         for (var row : stored.users()) {
             var user =
@@ -102,12 +103,12 @@ public final class AuthStore {
             var role = Role.parseFrom(row);
             roles.put(GoString.of(role.getName()), role);
         }
-        var flag = stored.settings().get(ENABLED);
-        var number = stored.settings().get(REVISION);
-        return new Loaded(
-                flag != null && Arrays.equals(flag, AUTH_ENABLED),
-                number != null && number.length >= Long.BYTES
-                        ? ByteBuffer.wrap(number).getLong()
+        var enabledBytes = stored.settings().get(ENABLED_KEY);
+        var revisionBytes = stored.settings().get(REVISION_KEY);
+        return new LoadedState(
+                enabledBytes != null && Arrays.equals(enabledBytes, AUTH_ENABLED),
+                revisionBytes != null && revisionBytes.length >= Long.BYTES
+                        ? ByteBuffer.wrap(revisionBytes).getLong()
                         : 0,
                 users,
                 roles);
@@ -115,28 +116,28 @@ public final class AuthStore {
 
     /// Creates the auth store from the loaded state. For a new database, stores the initial revision.
     ///
-    /// @param cluster the cluster version at the entry being applied
+    /// @param clusterVersion the cluster version at the entry being applied
     public static AuthStore restore(
-            Loaded loaded,
-            Rows rows,
+            LoadedState loaded,
+            RowWriter rowWriter,
             TokenListener tokenListener,
-            Supplier<@Nullable Version> cluster,
+            Supplier<@Nullable Version> clusterVersion,
             ApplyRules rules) {
-        var authStore = new AuthStore(rows, tokenListener, cluster, rules, loaded);
+        var authStore = new AuthStore(rowWriter, tokenListener, clusterVersion, rules, loaded);
         if (authStore.revision == 0) {
             authStore.commitRevision();
         }
-        tokenListener.restart(authStore.enabled);
+        tokenListener.reset(authStore.enabled);
         return authStore;
     }
 
     /// Replaces the state with that of a snapshot received from another member.
-    public void replaceBy(Loaded loaded) {
-        now = load(loaded);
-        tokenListener.restart(enabled);
+    public void replaceWith(LoadedState loaded) {
+        current = load(loaded);
+        tokenListener.reset(enabled);
     }
 
-    private AuthSnapshot load(Loaded loaded) {
+    private AuthSnapshot load(LoadedState loaded) {
         users = loaded.users();
         roles = loaded.roles();
         enabled = loaded.enabled();
@@ -145,8 +146,8 @@ public final class AuthStore {
     }
 
     /// Returns an immutable snapshot of the current state.
-    public AuthSnapshot now() {
-        return now;
+    public AuthSnapshot current() {
+        return current;
     }
 
     // Enabling and disabling
@@ -165,18 +166,18 @@ public final class AuthStore {
             return Refusal.ROOT_ROLE_MISSING;
         }
         enabled = true;
-        rows.store(Table.SETTINGS, bytes(ENABLED), AUTH_ENABLED);
-        now = new AuthSnapshot(true, revision, users, roles);
-        tokenListener.enabled();
+        rowWriter.store(Table.SETTINGS, bytes(ENABLED_KEY), AUTH_ENABLED);
+        current = new AuthSnapshot(true, revision, users, roles);
+        tokenListener.onAuthEnabled();
         return null;
     }
 
     public void disable() {
         if (enabled) {
             enabled = false;
-            rows.store(Table.SETTINGS, bytes(ENABLED), AUTH_DISABLED);
+            rowWriter.store(Table.SETTINGS, bytes(ENABLED_KEY), AUTH_DISABLED);
             commitRevision();
-            tokenListener.disabled();
+            tokenListener.onAuthDisabled();
         }
     }
 
@@ -190,7 +191,7 @@ public final class AuthStore {
     // Users
 
     /// Returns the error that adding a user with this name would cause, or null.
-    public @Nullable Refusal refusesUser(String name) {
+    public @Nullable Refusal validateNewUser(String name) {
         if (name.isEmpty()) {
             return Refusal.USER_EMPTY;
         }
@@ -205,7 +206,7 @@ public final class AuthStore {
     /// @param hash the password hash
     /// @param options null to store none
     public @Nullable Refusal addUser(String name, ByteString hash, @Nullable UserAddOptions options) {
-        var refusal = refusesUser(name);
+        var refusal = validateNewUser(name);
         if (refusal != null) {
             return refusal;
         }
@@ -225,9 +226,9 @@ public final class AuthStore {
         var remaining = new HashMap<>(users);
         remaining.remove(name);
         users = remaining;
-        rows.store(Table.USERS, bytes(name), null);
+        rowWriter.store(Table.USERS, bytes(name), null);
         commitRevision();
-        tokenListener.ended(name);
+        tokenListener.invalidateUser(name);
         return null;
     }
 
@@ -245,7 +246,7 @@ public final class AuthStore {
         }
         put(updated.build());
         commitRevision();
-        tokenListener.ended(name);
+        tokenListener.invalidateUser(name);
         return null;
     }
 
@@ -261,10 +262,10 @@ public final class AuthStore {
         if (user.getRolesList().contains(role)) {
             return null;
         }
-        var more = new ArrayList<>(user.getRolesList());
-        more.add(role);
-        more.sort(AuthSnapshot::compareNames);
-        put(withRoles(user, more));
+        var newRoles = new ArrayList<>(user.getRolesList());
+        newRoles.add(role);
+        newRoles.sort(AuthSnapshot::compareNames);
+        put(withRoles(user, newRoles));
         commitRevision();
         return null;
     }
@@ -289,20 +290,20 @@ public final class AuthStore {
     /// version. `no_password` is kept, because newer members keep it and it matters only when the password is
     /// changed.
     private User withRoles(User user, List<String> roles) {
-        var changed = User.newBuilder()
+        var builder = User.newBuilder()
                 .setName(user.getName())
                 .setPassword(user.getPassword())
                 .addAllRoles(roles);
-        if (user.getOptions().getNoPassword() || (user.hasOptions() && Feature.USER_OPTIONS.in(cluster.get()))) {
-            changed.setOptions(user.getOptions());
+        if (user.getOptions().getNoPassword() || (user.hasOptions() && Feature.USER_OPTIONS.in(clusterVersion.get()))) {
+            builder.setOptions(user.getOptions());
         }
-        return changed.build();
+        return builder.build();
     }
 
     private User withoutRole(User user, String role) {
         return withRoles(
                 user,
-                user.getRolesList().stream().filter(each -> !each.equals(role)).toList());
+                user.getRolesList().stream().filter(name -> !name.equals(role)).toList());
     }
 
     // Roles
@@ -333,7 +334,7 @@ public final class AuthStore {
         var remaining = new HashMap<>(roles);
         remaining.remove(name);
         roles = remaining;
-        rows.store(Table.ROLES, bytes(name), null);
+        rowWriter.store(Table.ROLES, bytes(name), null);
         for (var user : List.copyOf(users.values())) {
             if (user.getRolesList().contains(name)) {
                 put(withoutRole(user, name));
@@ -344,10 +345,10 @@ public final class AuthStore {
     }
 
     /// Returns whether a permission covers no keys: its key is empty, or its range end is not after its key.
-    public static boolean isWithoutKeys(Permission permission) {
-        var spans = new KeyRangeSet.Builder();
-        spans.add(permission.getKey().toByteArray(), permission.getRangeEnd().toByteArray());
-        return spans.build().isEmpty();
+    public static boolean coversNoKeys(Permission permission) {
+        var rangeSet = new KeyRangeSet.Builder();
+        rangeSet.add(permission.getKey().toByteArray(), permission.getRangeEnd().toByteArray());
+        return rangeSet.build().isEmpty();
     }
 
     /// Grants a permission on a key range, or changes the type of an existing permission on the same range.
@@ -355,18 +356,20 @@ public final class AuthStore {
         if (permission == null) {
             return Refusal.PERMISSION_NOT_GIVEN;
         }
-        if (isWithoutKeys(permission) && rules.has(Feature.CHECKS_PERMISSION_RANGE)) {
+        if (coversNoKeys(permission) && rules.has(Feature.CHECKS_PERMISSION_RANGE)) {
             return Refusal.INVALID_AUTH_MANAGEMENT;
         }
         var role = roles.get(name);
         if (role == null) {
             return Refusal.ROLE_NOT_FOUND;
         }
-        var stable = new ArrayList<>(role.getKeyPermissionList());
-        var unstable = new ArrayList<>(stable);
-        PermissionOrder.put(stable, permission, true);
-        PermissionOrder.put(unstable, permission, false);
-        var permissions = stable.equals(unstable) || rules.has(Feature.STABLE_PERMISSION_ORDER) ? stable : unstable;
+        var stableOrder = new ArrayList<>(role.getKeyPermissionList());
+        var unstableOrder = new ArrayList<>(stableOrder);
+        PermissionOrder.put(stableOrder, permission, true);
+        PermissionOrder.put(unstableOrder, permission, false);
+        var permissions = stableOrder.equals(unstableOrder) || rules.has(Feature.STABLE_PERMISSION_ORDER)
+                ? stableOrder
+                : unstableOrder;
         put(role.toBuilder()
                 .clearKeyPermission()
                 .addAllKeyPermission(permissions)
@@ -382,8 +385,8 @@ public final class AuthStore {
             return Refusal.ROLE_NOT_FOUND;
         }
         var remaining = role.getKeyPermissionList().stream()
-                .filter(each ->
-                        !each.getKey().equals(key) || !each.getRangeEnd().equals(end))
+                .filter(permission -> !permission.getKey().equals(key)
+                        || !permission.getRangeEnd().equals(end))
                 .toList();
         if (remaining.size() == role.getKeyPermissionCount()) {
             return Refusal.PERMISSION_NOT_GRANTED;
@@ -402,12 +405,12 @@ public final class AuthStore {
         if (!enabled) {
             return Refusal.AUTH_NOT_ENABLED;
         }
-        if (!users.containsKey(name) || now.hasNoPassword(name)) {
+        if (!users.containsKey(name) || current.hasNoPassword(name)) {
             return Refusal.AUTH_FAILED;
         }
         // A name that is not valid UTF-8 cannot be sent as the user name in a request header.
-        if (!token.isEmpty() && GoString.isText(name)) {
-            tokenListener.opened(token, name);
+        if (!token.isEmpty() && GoString.isValidUtf8(name)) {
+            tokenListener.onTokenIssued(token, name);
         }
         return null;
     }
@@ -416,35 +419,35 @@ public final class AuthStore {
 
     /// Returns the roles of a user, or null if the user does not exist.
     public @Nullable List<String> rolesOf(String user) {
-        var found = users.get(user);
-        return found == null ? null : found.getRolesList();
+        var storedUser = users.get(user);
+        return storedUser == null ? null : storedUser.getRolesList();
     }
 
     /// Returns the permissions of a role, or null if the role does not exist.
     public @Nullable List<Permission> permissionsOf(String role) {
-        var found = roles.get(role);
-        return found == null ? null : found.getKeyPermissionList();
+        var storedRole = roles.get(role);
+        return storedRole == null ? null : storedRole.getKeyPermissionList();
     }
 
     public List<String> userNames() {
-        return now.userNames();
+        return current.userNames();
     }
 
     public List<String> roleNames() {
-        return now.roleNames();
+        return current.roleNames();
     }
 
     // Persistence
 
     private void put(User user) {
-        var more = new HashMap<>(users);
-        more.put(GoString.of(user.getName()), user);
-        users = more;
-        rows.store(Table.USERS, user.getName().toByteArray(), encode(user));
+        var updated = new HashMap<>(users);
+        updated.put(GoString.of(user.getName()), user);
+        users = updated;
+        rowWriter.store(Table.USERS, user.getName().toByteArray(), encode(user));
     }
 
     private static byte[] encode(User user) {
-        if (user.getRolesList().stream().allMatch(GoString::isText)) {
+        if (user.getRolesList().stream().allMatch(GoString::isValidUtf8)) {
             return user.toByteArray();
         }
         var names = UnknownFieldSet.Field.newBuilder();
@@ -459,19 +462,19 @@ public final class AuthStore {
     }
 
     private void put(Role role) {
-        var more = new HashMap<>(roles);
-        more.put(GoString.of(role.getName()), role);
-        roles = more;
-        rows.store(Table.ROLES, role.getName().toByteArray(), role.toByteArray());
+        var updated = new HashMap<>(roles);
+        updated.put(GoString.of(role.getName()), role);
+        roles = updated;
+        rowWriter.store(Table.ROLES, role.getName().toByteArray(), role.toByteArray());
     }
 
     private void commitRevision() {
         revision++;
-        rows.store(
+        rowWriter.store(
                 Table.SETTINGS,
-                bytes(REVISION),
+                bytes(REVISION_KEY),
                 ByteBuffer.allocate(Long.BYTES).putLong(revision).array());
-        now = new AuthSnapshot(enabled, revision, users, roles);
+        current = new AuthSnapshot(enabled, revision, users, roles);
     }
 
     private static byte[] bytes(String text) {

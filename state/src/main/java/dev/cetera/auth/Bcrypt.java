@@ -50,7 +50,7 @@ public final class Bcrypt implements PasswordHasher {
     }
 
     @Override
-    public String unknowable() {
+    public String randomPassword() {
         var bytes = new byte[RANDOM_BYTES];
         random.nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);

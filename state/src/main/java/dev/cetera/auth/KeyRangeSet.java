@@ -31,9 +31,9 @@ final class KeyRangeSet {
 
         /// @param end as in a request: empty for a single key, one zero byte for no upper bound
         void add(byte[] key, byte[] end) {
-            var last = end.length == 0 ? next(key) : isOpen(end) ? null : end;
-            if (key.length > 0 && (last == null || Arrays.compareUnsigned(key, last) < 0)) {
-                granted.add(new Span(key, last));
+            var exclusiveEnd = end.length == 0 ? successor(key) : isUnbounded(end) ? null : end;
+            if (key.length > 0 && (exclusiveEnd == null || Arrays.compareUnsigned(key, exclusiveEnd) < 0)) {
+                granted.add(new Span(key, exclusiveEnd));
             }
         }
 
@@ -65,11 +65,11 @@ final class KeyRangeSet {
         if (span == null) {
             return false;
         }
-        return end.length == 0 || compareEnds(isOpen(end) ? null : end, span.end()) <= 0;
+        return end.length == 0 || compareEnds(isUnbounded(end) ? null : end, span.end()) <= 0;
     }
 
     /// Returns the end of the span that contains `key`; null if it is unbounded or there is no such span.
-    byte @Nullable [] endAround(byte[] key) {
+    byte @Nullable [] endOfSpanContaining(byte[] key) {
         var span = spanContaining(key);
         return span == null ? null : span.end();
     }
@@ -92,12 +92,12 @@ final class KeyRangeSet {
         return null;
     }
 
-    static boolean isOpen(byte[] end) {
+    static boolean isUnbounded(byte[] end) {
         return end.length == 1 && end[0] == 0;
     }
 
     /// Returns the immediate successor of `key`.
-    static byte[] next(byte[] key) {
+    static byte[] successor(byte[] key) {
         return Arrays.copyOf(key, key.length + 1);
     }
 

@@ -12,5 +12,5 @@ public interface PasswordHasher {
     boolean matches(ByteString hash, String password);
 
     /// Returns a random, unguessable password.
-    String unknowable();
+    String randomPassword();
 }

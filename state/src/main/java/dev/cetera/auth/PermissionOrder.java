@@ -28,15 +28,15 @@ final class PermissionOrder {
         while (index < permissions.size() && BY_KEY.compare(permissions.get(index), granted) < 0) {
             index++;
         }
-        var clean = Permission.newBuilder()
+        var normalized = Permission.newBuilder()
                 .setPermTypeValue(granted.getPermTypeValue())
                 .setKey(granted.getKey())
                 .setRangeEnd(granted.getRangeEnd())
                 .build();
         if (index < permissions.size() && isSameRange(permissions.get(index), granted)) {
-            permissions.set(index, clean);
+            permissions.set(index, normalized);
         } else {
-            permissions.add(clean);
+            permissions.add(normalized);
             if (!stable) {
                 gapPass(permissions);
             }
@@ -55,7 +55,7 @@ final class PermissionOrder {
         }
     }
 
-    private static boolean isSameRange(Permission one, Permission other) {
-        return one.getKey().equals(other.getKey()) && one.getRangeEnd().equals(other.getRangeEnd());
+    private static boolean isSameRange(Permission a, Permission b) {
+        return a.getKey().equals(b.getKey()) && a.getRangeEnd().equals(b.getRangeEnd());
     }
 }

@@ -44,7 +44,7 @@ final class PermissionTree {
         for (var permission : permissions) {
             var key = permission.getKey().toByteArray();
             var end = permission.getRangeEnd().toByteArray();
-            var limit = end.length == 0 ? KeyRangeSet.next(key) : KeyRangeSet.isOpen(end) ? new byte[0] : end;
+            var limit = end.length == 0 ? KeyRangeSet.successor(key) : KeyRangeSet.isUnbounded(end) ? new byte[0] : end;
             root = insert(root, new Node(key, limit));
             root.red = false;
         }
@@ -52,7 +52,7 @@ final class PermissionTree {
 
     /// @param end as in a request
     static boolean isInverted(byte[] key, byte[] end) {
-        return end.length > 0 && !KeyRangeSet.isOpen(end) && Arrays.compareUnsigned(end, key) <= 0;
+        return end.length > 0 && !KeyRangeSet.isUnbounded(end) && Arrays.compareUnsigned(end, key) <= 0;
     }
 
     boolean permitsInverted(byte[] key, byte[] end) {

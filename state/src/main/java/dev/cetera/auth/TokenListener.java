@@ -6,33 +6,33 @@ public interface TokenListener {
     /// A listener that ignores all calls.
     TokenListener NONE = new TokenListener() {
         @Override
-        public void enabled() {}
+        public void onAuthEnabled() {}
 
         @Override
-        public void disabled() {}
+        public void onAuthDisabled() {}
 
         @Override
-        public void opened(String token, String user) {}
+        public void onTokenIssued(String token, String user) {}
 
         @Override
-        public void ended(String user) {}
+        public void invalidateUser(String user) {}
 
         @Override
-        public void restart(boolean enabled) {}
+        public void reset(boolean enabled) {}
     };
 
     /// Called when authentication is enabled.
-    void enabled();
+    void onAuthEnabled();
 
     /// Called when authentication is disabled, which invalidates all tokens.
-    void disabled();
+    void onAuthDisabled();
 
     /// Called when a token is issued to a user.
-    void opened(String token, String user);
+    void onTokenIssued(String token, String user);
 
     /// Called when a user is deleted or its password changes, which invalidates all its tokens.
-    void ended(String user);
+    void invalidateUser(String user);
 
     /// Called when the auth state is loaded from a backend or snapshot, which contains no tokens.
-    void restart(boolean enabled);
+    void reset(boolean enabled);
 }

@@ -21,21 +21,21 @@ public final class InitialCluster {
     ///
     /// @throws BadClusterException if a URL is invalid
     public static InitialCluster parse(String text) throws BadClusterException {
-        var texts = new TreeMap<String, List<String>>();
+        var rawUrlsByName = new TreeMap<String, List<String>>();
         for (var part : text.split(",", -1)) {
             if (!part.isEmpty()) {
-                int equals = part.indexOf('=');
-                var name = equals < 0 ? part : part.substring(0, equals);
-                var url = equals < 0 ? "" : part.substring(equals + 1);
-                texts.computeIfAbsent(name, _ -> new ArrayList<>()).add(url);
+                int equalsIndex = part.indexOf('=');
+                var name = equalsIndex < 0 ? part : part.substring(0, equalsIndex);
+                var url = equalsIndex < 0 ? "" : part.substring(equalsIndex + 1);
+                rawUrlsByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(url);
             }
         }
         var urlsByName = new TreeMap<String, List<String>>();
-        for (var entry : texts.entrySet()) {
+        for (var entry : rawUrlsByName.entrySet()) {
             try {
                 urlsByName.put(entry.getKey(), PeerUrls.parse(entry.getValue()));
-            } catch (BadClusterException bad) {
-                throw new BadClusterException("error setting up initial cluster: " + bad.getMessage());
+            } catch (BadClusterException e) {
+                throw new BadClusterException("error setting up initial cluster: " + e.getMessage());
             }
         }
         return new InitialCluster(urlsByName);
@@ -51,10 +51,10 @@ public final class InitialCluster {
             throw new BadClusterException(
                     "couldn't find local name \"" + localName + "\" in the initial cluster configuration");
         }
-        var seen = new HashSet<String>();
+        var seenUrls = new HashSet<String>();
         for (var urls : urlsByName.values()) {
             for (var url : urls) {
-                if (!seen.add(url)) {
+                if (!seenUrls.add(url)) {
                     throw new BadClusterException("initial cluster " + this + " has duplicate url");
                 }
             }
@@ -64,14 +64,14 @@ public final class InitialCluster {
     /// Checks that the local member's advertised peer URLs match its URLs in the initial cluster.
     ///
     /// @param advertised validated as by [PeerUrls#parse]
-    /// @param resolve resolves the host name of a URL to an address; returns the URL unchanged if the host is an
+    /// @param resolver resolves the host name of a URL to an address; returns the URL unchanged if the host is an
     ///     address or `localhost`
     /// @throws BadClusterException with etcd's message if they differ
-    public void checkAdvertised(String localName, List<String> advertised, UnaryOperator<String> resolve)
+    public void checkAdvertised(String localName, List<String> advertised, UnaryOperator<String> resolver)
             throws BadClusterException {
         var expected = urls(localName);
         var actual = advertised.stream().sorted().toList();
-        var difference = difference(actual, expected, resolve);
+        var difference = difference(actual, expected, resolver);
         if (difference.isEmpty()) {
             return;
         }
@@ -79,29 +79,30 @@ public final class InitialCluster {
                 .filter(url -> !actual.contains(url))
                 .map(url -> localName + "=" + url)
                 .toList();
-        var flag = String.join(",", actual);
+        var flagValue = String.join(",", actual);
         if (!missing.isEmpty()) {
             throw new BadClusterException("--initial-cluster has " + String.join(",", missing)
-                    + " but missing from --initial-advertise-peer-urls=" + flag + " (" + difference + ")");
+                    + " but missing from --initial-advertise-peer-urls=" + flagValue + " (" + difference + ")");
         }
-        var named = String.join(
+        var namedUrls = String.join(
                 ",", actual.stream().map(url -> localName + "=" + url).toList());
         var extra = actual.stream().filter(url -> !expected.contains(url)).toList();
         throw new BadClusterException(
                 extra.isEmpty()
-                        ? "failed to resolve " + flag + " to match --initial-cluster=" + named + " (" + difference + ")"
+                        ? "failed to resolve " + flagValue + " to match --initial-cluster=" + namedUrls + " ("
+                                + difference + ")"
                         : "--initial-advertise-peer-urls has " + String.join(",", extra)
-                                + " but missing from --initial-cluster=" + named);
+                                + " but missing from --initial-cluster=" + namedUrls);
     }
 
     /// Compares two sorted lists of URLs after resolving them. Returns etcd's description of the difference, or an
     /// empty string if they are equal.
-    public static String difference(List<String> a, List<String> b, UnaryOperator<String> resolve) {
+    public static String difference(List<String> a, List<String> b, UnaryOperator<String> resolver) {
         if (a.size() != b.size()) {
             return "len(" + quoted(a) + ") != len(" + quoted(b) + ")";
         }
-        var resolvedA = a.stream().map(resolve).sorted().toList();
-        var resolvedB = b.stream().map(resolve).sorted().toList();
+        var resolvedA = a.stream().map(resolver).sorted().toList();
+        var resolvedB = b.stream().map(resolver).sorted().toList();
         for (int i = 0; i < a.size(); i++) {
             if (!resolvedA.get(i).equals(resolvedB.get(i))) {
                 return "\"%s\"(resolved from \"%s\") != \"%s\"(resolved from \"%s\")"
@@ -119,10 +120,10 @@ public final class InitialCluster {
     ///
     /// @param token `--initial-cluster-token`, or the whole discovery URL
     /// @throws BadClusterException if two members would have the same ID, or one would have ID 0
-    public Resolved found(String token) throws BadClusterException {
+    public Resolved bootstrap(String token) throws BadClusterException {
         var members = new TreeMap<Long, Member>(Long::compareUnsigned);
         for (var entry : urlsByName.entrySet()) {
-            var id = MemberId.founding(entry.getValue(), token);
+            var id = MemberId.ofInitialMember(entry.getValue(), token);
             var member = Member.of(id, entry.getValue(), entry.getKey());
             if (id == 0) {
                 throw new BadClusterException("cannot use 0 as member id");
@@ -131,7 +132,7 @@ public final class InitialCluster {
                 throw new BadClusterException("member exists with identical ID " + MemberId.text(id));
             }
         }
-        return new Resolved(MemberId.cluster(members.keySet()), List.copyOf(members.values()));
+        return new Resolved(MemberId.clusterId(members.keySet()), List.copyOf(members.values()));
     }
 
     /// Returns the sorted URLs of a member, or an empty list if the name is unknown.

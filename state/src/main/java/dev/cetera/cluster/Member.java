@@ -25,7 +25,7 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
     ///
     /// @throws V2FormatException if the text is malformed
     public static List<Member> listFromJson(String json) throws V2FormatException {
-        return MemberJson.list(json);
+        return MemberJson.readList(json);
     }
 
     /// The attributes that a member publishes about itself.
@@ -36,11 +36,11 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
 
         /// Returns the JSON value of `PUT /0/members/<id>/attributes`.
         public String json() {
-            return MemberJson.attributes(this);
+            return MemberJson.encodeAttributes(this);
         }
     }
 
-    public boolean started() {
+    public boolean isStarted() {
         return !name.isEmpty();
     }
 
@@ -50,7 +50,7 @@ public record Member(long id, List<String> peerUrls, String name, List<String> c
 
     /// Returns the JSON used in a conf change's context and in the bucket `members`.
     public String json() {
-        return MemberJson.member(this);
+        return MemberJson.encodeMember(this);
     }
 
     Member withAttributes(Attributes attributes) {

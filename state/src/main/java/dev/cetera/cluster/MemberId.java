@@ -21,21 +21,21 @@ public final class MemberId {
     ///
     /// @param peerUrls in any order
     /// @param token `--initial-cluster-token`, or the whole discovery URL
-    public static long founding(List<String> peerUrls, String token) {
+    public static long ofInitialMember(List<String> peerUrls, String token) {
         return hash(String.join("", peerUrls.stream().sorted().toList()) + token);
     }
 
     /// Returns the ID of a member added to a running cluster.
     ///
     /// @param unixSeconds when the request was received
-    public static long added(List<String> peerUrls, long unixSeconds) {
-        return founding(peerUrls, Long.toString(unixSeconds));
+    public static long ofAddedMember(List<String> peerUrls, long unixSeconds) {
+        return ofInitialMember(peerUrls, Long.toString(unixSeconds));
     }
 
     /// Returns the ID of the cluster bootstrapped by these members. Later membership changes do not affect it.
-    public static long cluster(Collection<Long> founders) {
-        var bytes = ByteBuffer.allocate(founders.size() * Long.BYTES);
-        founders.stream().sorted(Long::compareUnsigned).forEach(bytes::putLong);
+    public static long clusterId(Collection<Long> initialMemberIds) {
+        var bytes = ByteBuffer.allocate(initialMemberIds.size() * Long.BYTES);
+        initialMemberIds.stream().sorted(Long::compareUnsigned).forEach(bytes::putLong);
         return hash(bytes.array());
     }
 

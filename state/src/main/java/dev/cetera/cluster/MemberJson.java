@@ -18,41 +18,41 @@ import java.util.Locale;
 final class MemberJson {
     private MemberJson() {}
 
-    static String member(Member member) {
+    static String encodeMember(Member member) {
         var out = new StringBuilder("{\"id\":").append(Long.toUnsignedString(member.id()));
-        raftFields(out.append(','), member);
-        attributeFields(out, member.attributes(), ",");
+        appendRaftFields(out.append(','), member);
+        appendAttributeFields(out, member.attributes(), ",");
         return out.append('}').toString();
     }
 
-    /// Returns the member's `raftAttributes` value in the v2 store.
-    static String raftAttributes(Member member) {
+    /// Returns the member's `encodeRaftAttributes` value in the v2 store.
+    static String encodeRaftAttributes(Member member) {
         var out = new StringBuilder("{");
-        raftFields(out, member);
+        appendRaftFields(out, member);
         return out.append('}').toString();
     }
 
-    static String attributes(Member.Attributes attributes) {
+    static String encodeAttributes(Member.Attributes attributes) {
         var out = new StringBuilder("{");
-        attributeFields(out, attributes, "");
+        appendAttributeFields(out, attributes, "");
         return out.append('}').toString();
     }
 
-    private static void raftFields(StringBuilder out, Member member) {
+    private static void appendRaftFields(StringBuilder out, Member member) {
         GoJson.quoteAll(out.append("\"peerURLs\":"), member.peerUrls());
         if (member.learner()) {
             out.append(",\"isLearner\":true");
         }
     }
 
-    private static void attributeFields(StringBuilder out, Member.Attributes attributes, String separator) {
-        var before = separator;
+    private static void appendAttributeFields(StringBuilder out, Member.Attributes attributes, String separator) {
+        var prefix = separator;
         if (!attributes.name().isEmpty()) {
-            GoJson.quote(out.append(before).append("\"name\":"), attributes.name());
-            before = ",";
+            GoJson.quote(out.append(prefix).append("\"name\":"), attributes.name());
+            prefix = ",";
         }
         if (!attributes.clientUrls().isEmpty()) {
-            GoJson.quoteAll(out.append(before).append("\"clientURLs\":"), attributes.clientUrls());
+            GoJson.quoteAll(out.append(prefix).append("\"clientURLs\":"), attributes.clientUrls());
         }
     }
 
@@ -80,7 +80,7 @@ final class MemberJson {
     }
 
     /// Reads an array of members.
-    static List<Member> list(String json) throws V2FormatException {
+    static List<Member> readList(String json) throws V2FormatException {
         var in = new JsonReader(new StringReader(json));
         in.setStrictness(Strictness.STRICT);
         try {
@@ -117,9 +117,9 @@ final class MemberJson {
             }
             switch (field) {
                 case "id" -> id = Long.parseUnsignedLong(in.nextString());
-                case "peerurls" -> peerUrls = strings(in);
+                case "peerurls" -> peerUrls = readStrings(in);
                 case "name" -> name = in.nextString();
-                case "clienturls" -> clientUrls = strings(in);
+                case "clienturls" -> clientUrls = readStrings(in);
                 case "islearner" -> learner = in.nextBoolean();
                 case "ispromote" -> promote = in.nextBoolean();
                 default -> in.skipValue();
@@ -129,7 +129,7 @@ final class MemberJson {
         return new Context(new Member(id, peerUrls, name, clientUrls, learner), promote);
     }
 
-    private static List<String> strings(JsonReader in) throws IOException {
+    private static List<String> readStrings(JsonReader in) throws IOException {
         var strings = new ArrayList<String>();
         in.beginArray();
         while (in.hasNext()) {

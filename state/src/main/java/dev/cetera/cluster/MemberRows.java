@@ -81,8 +81,8 @@ public final class MemberRows {
             }
             return readVersion(
                     row.has("target-version") ? row.get("target-version").getAsString() : "");
-        } catch (JsonParseException | IllegalStateException | UnsupportedOperationException wrongType) {
-            throw new V2FormatException("invalid downgrade record: " + json, wrongType);
+        } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
+            throw new V2FormatException("invalid downgrade record: " + json, e);
         }
     }
 

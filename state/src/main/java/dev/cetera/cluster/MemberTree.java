@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 /// /0/version                       3.3.0                                     once decided
 /// ```
 final class MemberTree {
-    static final String VERSION = V2Store.CLUSTER + "/version";
-    private static final String MEMBERS = V2Store.CLUSTER + "/members";
-    private static final String REMOVED = V2Store.CLUSTER + "/removed_members";
+    static final String VERSION_PATH = V2Store.CLUSTER_PREFIX + "/version";
+    private static final String MEMBERS_PATH = V2Store.CLUSTER_PREFIX + "/members";
+    private static final String REMOVED_PATH = V2Store.CLUSTER_PREFIX + "/removed_members";
     private static final String RAFT_ATTRIBUTES = "raftAttributes";
     private static final String ATTRIBUTES = "attributes";
 
@@ -33,7 +33,7 @@ final class MemberTree {
     }
 
     private static String path(long id) {
-        return MEMBERS + "/" + MemberId.text(id);
+        return MEMBERS_PATH + "/" + MemberId.text(id);
     }
 
     static String attributesPath(long id) {
@@ -41,40 +41,45 @@ final class MemberTree {
     }
 
     /// Returns the ID segment of a member's attributes path, or null for any other path.
-    static @Nullable String publisher(String path) {
-        var names = path.split("/", -1);
-        return names.length == 5 && path.startsWith(MEMBERS + "/") && names[4].equals(ATTRIBUTES) ? names[3] : null;
+    static @Nullable String attributesMemberId(String path) {
+        var segments = path.split("/", -1);
+        return segments.length == 5 && path.startsWith(MEMBERS_PATH + "/") && segments[4].equals(ATTRIBUTES)
+                ? segments[3]
+                : null;
     }
 
     // Writes, which cannot fail because the v2 store was validated
 
     void add(Member member) {
-        requireDone(store.create(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
+        requireSuccess(
+                store.create(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.encodeRaftAttributes(member)));
     }
 
     void remove(long id) {
-        requireDone(store.delete(path(id)));
+        requireSuccess(store.delete(path(id)));
         markRemoved(id);
     }
 
     void markRemoved(long id) {
-        requireDone(store.create(REMOVED + "/" + MemberId.text(id), ""));
+        requireSuccess(store.create(REMOVED_PATH + "/" + MemberId.text(id), ""));
     }
 
     void updateRaftAttributes(Member member) {
-        requireDone(store.update(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.raftAttributes(member)));
+        requireSuccess(
+                store.update(path(member.id()) + "/" + RAFT_ATTRIBUTES, MemberJson.encodeRaftAttributes(member)));
     }
 
     void setAttributes(Member member) {
-        requireDone(store.set(attributesPath(member.id()), member.attributes().json()));
+        requireSuccess(
+                store.set(attributesPath(member.id()), member.attributes().json()));
     }
 
     void setVersion(Version version) {
-        requireDone(store.set(VERSION, version.text()));
+        requireSuccess(store.set(VERSION_PATH, version.text()));
     }
 
-    private static void requireDone(V2Outcome outcome) {
-        if (!(outcome instanceof V2Outcome.Done)) {
+    private static void requireSuccess(V2Outcome outcome) {
+        if (!(outcome instanceof V2Outcome.Success)) {
             throw new IllegalStateException("the v2 store is inconsistent with the membership: " + outcome);
         }
     }
@@ -83,12 +88,12 @@ final class MemberTree {
 
     Membership load() throws V2FormatException {
         var members = new ArrayList<Member>();
-        for (var node : children(MEMBERS)) {
+        for (var node : children(MEMBERS_PATH)) {
             members.add(member(node));
         }
         members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
         Set<Long> removed = new HashSet<>();
-        for (var node : children(REMOVED)) {
+        for (var node : children(REMOVED_PATH)) {
             removed.add(id(node));
         }
         return new Membership(members, removed, version());
@@ -100,11 +105,11 @@ final class MemberTree {
     }
 
     private @Nullable V2Node node(String path) {
-        return store.get(path, V2Store.Depth.TREE, 0) instanceof V2Outcome.Done(var event) ? event.node() : null;
+        return store.get(path, V2Store.Depth.TREE, 0) instanceof V2Outcome.Success(var event) ? event.node() : null;
     }
 
     private @Nullable Version version() throws V2FormatException {
-        var node = node(VERSION);
+        var node = node(VERSION_PATH);
         if (node == null) {
             return null;
         }
@@ -117,22 +122,22 @@ final class MemberTree {
 
     private static Member member(V2Node node) throws V2FormatException {
         var id = id(node);
-        MemberJson.@Nullable Context raft = null;
+        MemberJson.@Nullable Context raftAttributes = null;
         var attributes = new Member.Attributes("", List.of());
         for (var child : node.nodes() == null ? List.<V2Node>of() : node.nodes()) {
             var value = child.value() == null ? "" : child.value();
             switch (name(child)) {
-                case RAFT_ATTRIBUTES -> raft = MemberJson.read(value);
+                case RAFT_ATTRIBUTES -> raftAttributes = MemberJson.read(value);
                 case ATTRIBUTES -> attributes = MemberJson.read(value).member().attributes();
                 default ->
                     throw new V2FormatException("nodeToMember should never fail: unknown key \"" + child.key() + "\"");
             }
         }
-        if (raft == null) {
+        if (raftAttributes == null) {
             throw new V2FormatException("nodeToMember should never fail: raftAttributes key doesn't exist");
         }
-        var read = raft.member();
-        return new Member(id, read.peerUrls(), attributes.name(), attributes.clientUrls(), read.learner());
+        var parsed = raftAttributes.member();
+        return new Member(id, parsed.peerUrls(), attributes.name(), attributes.clientUrls(), parsed.learner());
     }
 
     private static long id(V2Node node) throws V2FormatException {

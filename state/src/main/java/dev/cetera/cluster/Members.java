@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
 
 /// The cluster's members and its version, stored in the v2 store.
 ///
-/// Confined to the applier thread, except for [#now], which any thread may call.
+/// Confined to the applier thread, except for [#current], which any thread may call.
 ///
-/// Invariant: [#now] equals what [#load] would read from the v2 store, apart from the downgrade target.
+/// Invariant: [#current] equals what [#load] would read from the v2 store, apart from the downgrade target.
 public final class Members {
     private static final byte[] NO_CONTEXT = new byte[0];
 
     private final V2Store store;
     private final MemberTree tree;
     private final long maxLearners;
-    private volatile Membership now = Membership.NONE;
+    private volatile Membership current = Membership.NONE;
 
     /// Creates an instance with a limit of one learner. Call [#load] unless the store is empty.
     public Members(V2Store store) {
@@ -65,7 +65,7 @@ public final class Members {
     /// Returns an independent copy for trying out changes.
     public Members copy() throws V2FormatException {
         var store = new V2Store();
-        store.recover(toV2Store(now));
+        store.recover(toV2Store(current));
         var copy = new Members(store, maxLearners);
         copy.load();
         return copy;
@@ -73,19 +73,19 @@ public final class Members {
 
     /// Sets the downgrade target after [#load]. Only the backend stores it.
     public void restoreDowngrade(@Nullable Version target) {
-        now = now.withDowngradeTarget(target);
+        current = current.withDowngradeTarget(target);
     }
 
     /// Returns the membership as of the last applied entry.
-    public Membership now() {
-        return now;
+    public Membership current() {
+        return current;
     }
 
     /// Loads the membership from the v2 store, after the store was recovered from a snapshot.
     ///
     /// @throws V2FormatException if the membership keys are malformed
     public void load() throws V2FormatException {
-        now = tree.load();
+        current = tree.load();
     }
 
     // Conf changes
@@ -98,15 +98,15 @@ public final class Members {
     }
 
     private ApplyRules clusterRules() {
-        return ApplyRules.of(Releases.applying(now.version()));
+        return ApplyRules.of(Releases.appliedAt(current.version()));
     }
 
     private @Nullable MembershipRefusal validate(ConfChange change, ApplyRules rules) throws V2FormatException {
         var id = change.nodeId();
-        if (now.isRemoved(id)) {
+        if (current.isRemoved(id)) {
             return MembershipRefusal.ID_REMOVED;
         }
-        var member = now.member(id);
+        var member = current.member(id);
         return switch (change.type()) {
             case ADD_NODE -> {
                 var context = context(change);
@@ -131,8 +131,8 @@ public final class Members {
         return member.learner() ? null : MembershipRefusal.NOT_A_LEARNER;
     }
 
-    private @Nullable MembershipRefusal validateAddition(@Nullable Member present, Member added) {
-        if (present != null) {
+    private @Nullable MembershipRefusal validateAddition(@Nullable Member existing, Member added) {
+        if (existing != null) {
             return MembershipRefusal.ID_EXISTS;
         }
         return isPeerUrlInUse(added) ? MembershipRefusal.PEER_URL_EXISTS : null;
@@ -140,19 +140,21 @@ public final class Members {
 
     /// Returns whether another member has one of these peer URLs, compared as exact strings.
     private boolean isPeerUrlInUse(Member changed) {
-        return now.members().stream()
+        return current.members().stream()
                 .filter(other -> other.id() != changed.id())
                 .anyMatch(other -> other.peerUrls().stream().anyMatch(changed.peerUrls()::contains));
     }
 
     private boolean isAtLearnerLimit(ApplyRules rules) {
-        boolean atConfigured = learnerCount() >= maxLearners;
-        boolean atOne = learnerCount() >= 1;
-        return (atConfigured == atOne || rules.has(Feature.CONFIGURABLE_LEARNER_LIMIT)) ? atConfigured : atOne;
+        boolean isAtConfiguredLimit = learnerCount() >= maxLearners;
+        boolean hasLearner = learnerCount() >= 1;
+        return (isAtConfiguredLimit == hasLearner || rules.has(Feature.CONFIGURABLE_LEARNER_LIMIT))
+                ? isAtConfiguredLimit
+                : hasLearner;
     }
 
     private long learnerCount() {
-        return now.members().stream().filter(Member::learner).count();
+        return current.members().stream().filter(Member::learner).count();
     }
 
     /// Applies a committed conf change: validates it, then updates the v2 store.
@@ -175,10 +177,10 @@ public final class Members {
             }
             case REMOVE_NODE -> remove(change.nodeId());
             case UPDATE_NODE -> {
-                var described = context(change).member();
-                var updated = existing(change.nodeId()).withPeerUrls(described.peerUrls());
-                if (updated.learner() != described.learner() && rules.has(Feature.UPDATE_REPLACES_LEARNER_MARK)) {
-                    updated = updated.withLearner(described.learner());
+                var requested = context(change).member();
+                var updated = requireMember(change.nodeId()).withPeerUrls(requested.peerUrls());
+                if (updated.learner() != requested.learner() && rules.has(Feature.UPDATE_REPLACES_LEARNER_MARK)) {
+                    updated = updated.withLearner(requested.learner());
                 }
                 tree.updateRaftAttributes(updated);
                 put(updated);
@@ -192,10 +194,10 @@ public final class Members {
     ///
     /// @return null if a change was rejected
     /// @throws V2FormatException if the context is malformed; the member must stop
-    public @Nullable List<MembershipChange> apply(ConfChangeV2 several) throws V2FormatException {
-        var changes = several.changes().stream()
+    public @Nullable List<MembershipChange> apply(ConfChangeV2 confChange) throws V2FormatException {
+        var changes = confChange.changes().stream()
                 .filter(single -> single.nodeId() != 0)
-                .map(single -> new ConfChange(0, single.type(), single.nodeId(), several.context()))
+                .map(single -> new ConfChange(0, single.type(), single.nodeId(), confChange.context()))
                 .toList();
         for (var change : changes) {
             if (validate(change) != null) {
@@ -216,7 +218,7 @@ public final class Members {
     }
 
     private MembershipChange promote(long id) {
-        var promoted = existing(id).asVoter();
+        var promoted = requireMember(id).asVoter();
         tree.updateRaftAttributes(promoted);
         put(promoted);
         return new MembershipChange.Promoted(promoted, List.of(MemberRows.member(promoted)));
@@ -224,29 +226,29 @@ public final class Members {
 
     private MembershipChange remove(long id) {
         tree.remove(id);
-        var removed = new HashSet<>(now.removed());
+        var removed = new HashSet<>(current.removed());
         removed.add(id);
-        now = now.withMembers(others(id), removed);
+        current = current.withMembers(membersExcept(id), removed);
         return new MembershipChange.Removed(id, List.of(MemberRows.deletion(id), MemberRows.removed(id)));
     }
 
-    private Member existing(long id) {
-        var member = now.member(id);
+    private Member requireMember(long id) {
+        var member = current.member(id);
         if (member == null) {
             throw new IllegalStateException("unknown member " + MemberId.text(id));
         }
         return member;
     }
 
-    private List<Member> others(long id) {
-        return now.members().stream().filter(member -> member.id() != id).toList();
+    private List<Member> membersExcept(long id) {
+        return current.members().stream().filter(member -> member.id() != id).toList();
     }
 
     private void put(Member member) {
-        var members = new ArrayList<>(others(member.id()));
+        var members = new ArrayList<>(membersExcept(member.id()));
         members.add(member);
         members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
-        now = now.withMembers(members, now.removed());
+        current = current.withMembers(members, current.removed());
     }
 
     /// Returns whether an `ADD_NODE` change promotes a learner rather than adding a member.
@@ -274,11 +276,11 @@ public final class Members {
         if (!isPlainPut(request)) {
             return null;
         }
-        if (request.getPath().equals(MemberTree.VERSION)) {
+        if (request.getPath().equals(MemberTree.VERSION_PATH)) {
             return setVersion(request.getVal());
         }
-        var publisher = MemberTree.publisher(request.getPath());
-        var id = publisher == null ? null : MemberId.parse(publisher);
+        var memberIdText = MemberTree.attributesMemberId(request.getPath());
+        var id = memberIdText == null ? null : MemberId.parse(memberIdText);
         return id == null || id.isEmpty()
                 ? null
                 : publish(
@@ -287,9 +289,9 @@ public final class Members {
     }
 
     private MembershipChange publish(long id, Member.Attributes attributes) throws V2FormatException {
-        var member = now.member(id);
+        var member = current.member(id);
         if (member == null) {
-            if (now.isRemoved(id)) {
+            if (current.isRemoved(id)) {
                 return new MembershipChange.PublishedByRemoved(id);
             }
             throw new V2FormatException("error updating attributes of unknown member " + MemberId.text(id));
@@ -302,18 +304,18 @@ public final class Members {
 
     private MembershipChange setVersion(String text) throws V2FormatException {
         var version = MemberRows.readVersion(text);
-        var before = now.version();
+        var previousVersion = current.version();
         tree.setVersion(version);
-        now = now.withVersion(version);
-        if (Feature.BACKEND_MEMBERSHIP.in(before) && !Feature.BACKEND_MEMBERSHIP.in(version)) {
+        current = current.withVersion(version);
+        if (Feature.BACKEND_MEMBERSHIP.in(previousVersion) && !Feature.BACKEND_MEMBERSHIP.in(version)) {
             // Members may have rebuilt their v2 stores at different entries, and v2 requests depend on the store index.
-            store.recover(toV2Store(now));
+            store.recover(toV2Store(current));
         }
-        return new MembershipChange.VersionSet(before, version, List.of(MemberRows.version(version)));
+        return new MembershipChange.VersionSet(previousVersion, version, List.of(MemberRows.version(version)));
     }
 
     /// Returns whether a v3 request must be passed to [#apply(InternalRaftRequest)].
-    public static boolean concerns(InternalRaftRequest request) {
+    public static boolean isMembershipRequest(InternalRaftRequest request) {
         return request.hasClusterVersionSet() || request.hasClusterMemberAttrSet() || request.hasDowngradeInfoSet();
     }
 
@@ -323,25 +325,27 @@ public final class Members {
     ///     stop
     public MembershipChange apply(InternalRaftRequest request) throws V2FormatException {
         if (request.hasClusterVersionSet()) {
-            var set = request.getClusterVersionSet();
-            return set.hasPrecondition()
-                            && !isPreconditionMet(set.getPrecondition(), MemberRows.readVersion(set.getVer()))
+            var setRequest = request.getClusterVersionSet();
+            return setRequest.hasPrecondition()
+                            && !isPreconditionMet(
+                                    setRequest.getPrecondition(), MemberRows.readVersion(setRequest.getVer()))
                     ? new MembershipChange.PreconditionFailed()
-                    : setVersion(set.getVer());
+                    : setVersion(setRequest.getVer());
         }
         if (request.hasClusterMemberAttrSet()) {
-            var set = request.getClusterMemberAttrSet();
-            return publish(set.getMemberID(), attributes(set));
+            var setRequest = request.getClusterMemberAttrSet();
+            return publish(setRequest.getMemberID(), attributes(setRequest));
         }
         var downgrade = request.getDowngradeInfoSet();
         var target = downgrade.getEnabled() ? MemberRows.readVersion(downgrade.getVer()) : null;
-        now = now.withDowngradeTarget(target);
+        current = current.withDowngradeTarget(target);
         return new MembershipChange.DowngradeSet(List.of(MemberRows.downgrade(target)));
     }
 
     private boolean isPreconditionMet(VersionPrecondition expected, Version target) {
-        return expected.equals(precondition(now))
-                && VersionRequirements.unmet(now, store.hasUserKeys(), target).isEmpty();
+        return expected.equals(precondition(current))
+                && VersionRequirements.unmet(current, store.hasUserKeys(), target)
+                        .isEmpty();
     }
 
     private static VersionPrecondition precondition(Membership expected) {
@@ -364,7 +368,7 @@ public final class Members {
     ///
     /// @param requestId the ID on which the proposer waits
     public static Request setVersion(long requestId, Version version) {
-        return put(requestId, MemberTree.VERSION, version.text());
+        return put(requestId, MemberTree.VERSION_PATH, version.text());
     }
 
     /// Returns the v3 request that publishes a member's attributes.
@@ -388,23 +392,23 @@ public final class Members {
     /// entry is safe for any mix of releases.
     ///
     /// @param request a request whose header is already set
-    public static void addV2Form(InternalRaftRequest.Builder request, @Nullable Version cluster) {
-        if (Feature.V3_MEMBERSHIP_ENTRIES.in(cluster)) {
+    public static void addV2Form(InternalRaftRequest.Builder request, @Nullable Version clusterVersion) {
+        if (Feature.V3_MEMBERSHIP_ENTRIES.in(clusterVersion)) {
             return;
         }
         long id = request.getHeader().getID();
         if (request.hasClusterMemberAttrSet()) {
-            var set = request.getClusterMemberAttrSet();
-            request.setV2(publish(id, set.getMemberID(), attributes(set)));
+            var setRequest = request.getClusterMemberAttrSet();
+            request.setV2(publish(id, setRequest.getMemberID(), attributes(setRequest)));
         } else if (request.hasClusterVersionSet()
                 && !request.getClusterVersionSet().hasPrecondition()) {
-            request.setV2(
-                    put(id, MemberTree.VERSION, request.getClusterVersionSet().getVer()));
+            request.setV2(put(
+                    id, MemberTree.VERSION_PATH, request.getClusterVersionSet().getVer()));
         }
     }
 
-    private static Member.Attributes attributes(ClusterMemberAttrSetRequest set) {
-        var attributes = set.getMemberAttributes();
+    private static Member.Attributes attributes(ClusterMemberAttrSetRequest setRequest) {
+        var attributes = setRequest.getMemberAttributes();
         return new Member.Attributes(attributes.getName(), attributes.getClientUrlsList());
     }
 
@@ -424,16 +428,20 @@ public final class Members {
 
     /// Returns the request that enables a downgrade, or ends it if `target` is null.
     public static InternalRaftRequest.Builder setDowngrade(@Nullable Version target) {
-        var set = DowngradeInfoSetRequest.newBuilder();
+        var setRequest = DowngradeInfoSetRequest.newBuilder();
         return InternalRaftRequest.newBuilder()
-                .setDowngradeInfoSet(target == null ? set : set.setEnabled(true).setVer(target.text()));
+                .setDowngradeInfoSet(
+                        target == null
+                                ? setRequest
+                                : setRequest.setEnabled(true).setVer(target.text()));
     }
 
     /// Returns the cluster version that a log entry sets unconditionally, or null.
     public static @Nullable Version versionSetBy(EntryPayload payload) {
         return switch (payload) {
             case EntryPayload.V2(var request)
-            when isPlainPut(request) && request.getPath().equals(MemberTree.VERSION) -> Version.parse(request.getVal());
+            when isPlainPut(request) && request.getPath().equals(MemberTree.VERSION_PATH) ->
+                Version.parse(request.getVal());
             case EntryPayload.V3(var request)
             when request.hasClusterVersionSet() && !isConditionalVersionSet(payload) ->
                 Version.parse(request.getClusterVersionSet().getVer());

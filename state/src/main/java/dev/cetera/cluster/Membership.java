@@ -29,16 +29,16 @@ public record Membership(
         this(members, removed, version, null);
     }
 
-    public Membership withVersion(@Nullable Version other) {
-        return new Membership(members, removed, other, downgradeTarget);
+    public Membership withVersion(@Nullable Version newVersion) {
+        return new Membership(members, removed, newVersion, downgradeTarget);
     }
 
-    public Membership withDowngradeTarget(@Nullable Version other) {
-        return new Membership(members, removed, version, other);
+    public Membership withDowngradeTarget(@Nullable Version target) {
+        return new Membership(members, removed, version, target);
     }
 
-    public Membership withMembers(List<Member> others, Set<Long> othersRemoved) {
-        return new Membership(others, othersRemoved, version, downgradeTarget);
+    public Membership withMembers(List<Member> newMembers, Set<Long> newRemoved) {
+        return new Membership(newMembers, newRemoved, version, downgradeTarget);
     }
 
     /// Returns the raft configuration of these members.

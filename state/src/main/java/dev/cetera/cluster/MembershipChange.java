@@ -29,8 +29,8 @@ public sealed interface MembershipChange {
 
     /// The cluster version was set.
     ///
-    /// @param before the previous version, or null if there was none
-    record VersionSet(@Nullable Version before, Version version, List<BucketWrite> writes)
+    /// @param previous the previous version, or null if there was none
+    record VersionSet(@Nullable Version previous, Version version, List<BucketWrite> writes)
             implements MembershipChange {}
 
     /// A conditional change of the cluster version had no effect.
@@ -40,5 +40,5 @@ public sealed interface MembershipChange {
     record DowngradeSet(List<BucketWrite> writes) implements MembershipChange {}
 
     /// The change was rejected. The caller must pass raft a no-op change (node ID 0).
-    record Refused(MembershipRefusal why) implements MembershipChange {}
+    record Refused(MembershipRefusal reason) implements MembershipChange {}
 }

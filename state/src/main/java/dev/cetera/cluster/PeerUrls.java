@@ -46,16 +46,16 @@ public final class PeerUrls {
         }
         var rest = text.substring(colon + 1);
         if (!rest.startsWith("//")) {
-            throw noHostAndPort(text);
+            throw hostPortError(text);
         }
         var afterSlashes = rest.substring(2);
         requireNoMatch(INVALID_AUTHORITY.matcher(afterSlashes), text);
         int end = endOfAuthority(afterSlashes);
         var authority = afterSlashes.substring(0, end);
-        int host = authority.lastIndexOf('@') + 1;
-        requireNoMatch(BRACKET.matcher(authority.substring(0, host)), text);
-        if (!isHostAndPort(authority.substring(host))) {
-            throw noHostAndPort(text);
+        int hostStart = authority.lastIndexOf('@') + 1;
+        requireNoMatch(BRACKET.matcher(authority.substring(0, hostStart)), text);
+        if (!isHostAndPort(authority.substring(hostStart))) {
+            throw hostPortError(text);
         }
         if (end < afterSlashes.length() && afterSlashes.charAt(end) == '/') {
             throw new BadClusterException("URL must not contain a path: " + text);
@@ -81,7 +81,7 @@ public final class PeerUrls {
         return text.length();
     }
 
-    private static BadClusterException noHostAndPort(String text) {
+    private static BadClusterException hostPortError(String text) {
         return new BadClusterException("URL address does not have the form \"host:port\": " + text);
     }
 

@@ -13,14 +13,16 @@ public final class VersionRequirements {
     /// Returns the reasons why `target` cannot hold the data, each with its remedy.
     ///
     /// @param hasV2Content whether the v2 store has keys, users or roles
-    public static List<String> unmet(Membership now, boolean hasV2Content, Version target) {
+    public static List<String> unmet(Membership membership, boolean hasV2Content, Version target) {
         var unmet = new ArrayList<String>();
         // From 3.6 on, v2 content is no longer replicated state: a restart drops it.
-        if (Feature.BACKEND_MEMBERSHIP.in(target) && !Feature.BACKEND_MEMBERSHIP.in(now.version()) && hasV2Content) {
+        if (Feature.BACKEND_MEMBERSHIP.in(target)
+                && !Feature.BACKEND_MEMBERSHIP.in(membership.version())
+                && hasV2Content) {
             unmet.add("the v2 store has keys, users or roles, which release " + target.shortText()
                     + " cannot hold; migrate or delete them with ETCDCTL_API=2 ceteractl");
         }
-        long learners = now.members().stream().filter(Member::learner).count();
+        long learners = membership.members().stream().filter(Member::learner).count();
         int limit = Feature.LEARNERS.in(target) ? 1 : 0;
         if (learners > limit && !Feature.CONFIGURABLE_LEARNER_LIMIT.in(target)) {
             unmet.add("release " + target.shortText() + " allows " + (limit == 0 ? "no learner" : "one learner")

@@ -38,17 +38,18 @@ final class WireValidator {
         return of(type, new HashMap<>());
     }
 
-    private static WireValidator of(Descriptor type, Map<String, WireValidator> known) {
-        var existing = known.get(type.getFullName());
+    private static WireValidator of(Descriptor type, Map<String, WireValidator> validators) {
+        var existing = validators.get(type.getFullName());
         if (existing != null) {
             return existing;
         }
         var validator = new WireValidator();
         // Register before visiting the fields, because message types can be recursive.
-        known.put(type.getFullName(), validator);
+        validators.put(type.getFullName(), validator);
         for (var field : type.getFields()) {
-            var message =
-                    field.getJavaType() == FieldDescriptor.JavaType.MESSAGE ? of(field.getMessageType(), known) : null;
+            var message = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                    ? of(field.getMessageType(), validators)
+                    : null;
             validator.fields.put(
                     field.getNumber(), new Field(field.getLiteType().getWireType(), field.isPackable(), message));
         }
@@ -56,7 +57,7 @@ final class WireValidator {
     }
 
     boolean accepts(byte[] data) {
-        return new Scan(data).message(this, data.length, 0);
+        return new Scan(data).readMessage(this, data.length, 0);
     }
 
     /// One pass over the bytes.
@@ -71,16 +72,16 @@ final class WireValidator {
             this.data = data;
         }
 
-        boolean message(WireValidator type, int end, int depth) {
+        boolean readMessage(WireValidator type, int end, int depth) {
             while (position < end) {
-                if (!tag(end)) {
+                if (!readTag(end)) {
                     return false;
                 }
                 int wireType = (int) lastVarint & 7;
                 var field = type.fields.get((int) (lastVarint >>> 3));
                 boolean valid = field == null
                         ? skip(wireType, end, depth)
-                        : matchesWireType(field, wireType) && value(field.message, wireType, end, depth);
+                        : matchesWireType(field, wireType) && readValue(field.message, wireType, end, depth);
                 if (!valid) {
                     return false;
                 }
@@ -92,27 +93,27 @@ final class WireValidator {
             return wireType == field.wireType || (field.packable && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED);
         }
 
-        private boolean value(@Nullable WireValidator message, int wireType, int end, int depth) {
+        private boolean readValue(@Nullable WireValidator message, int wireType, int end, int depth) {
             if (message == null) {
                 return skip(wireType, end, depth);
             }
-            return length(end) && depth < MAX_DEPTH && message(message, position + (int) lastVarint, depth + 1);
+            return readLength(end) && depth < MAX_DEPTH && readMessage(message, position + (int) lastVarint, depth + 1);
         }
 
         private boolean skip(int wireType, int end, int depth) {
             return switch (wireType) {
-                case WireFormat.WIRETYPE_VARINT -> varint(end);
+                case WireFormat.WIRETYPE_VARINT -> readVarint(end);
                 case WireFormat.WIRETYPE_FIXED64 -> advance(8, end);
                 case WireFormat.WIRETYPE_FIXED32 -> advance(4, end);
-                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> length(end) && advance(lastVarint, end);
-                case WireFormat.WIRETYPE_START_GROUP -> group(end, depth);
+                case WireFormat.WIRETYPE_LENGTH_DELIMITED -> readLength(end) && advance(lastVarint, end);
+                case WireFormat.WIRETYPE_START_GROUP -> skipGroup(end, depth);
                 default -> false;
             };
         }
 
         /// Skips the fields up to the end of the group.
-        private boolean group(int end, int depth) {
-            while (depth < MAX_DEPTH && tag(end)) {
+        private boolean skipGroup(int end, int depth) {
+            while (depth < MAX_DEPTH && readTag(end)) {
                 int wireType = (int) lastVarint & 7;
                 if (wireType == WireFormat.WIRETYPE_END_GROUP) {
                     return true;
@@ -124,16 +125,16 @@ final class WireValidator {
             return false;
         }
 
-        private boolean tag(int end) {
-            return varint(end) && lastVarint >= 8 && lastVarint <= 0xffff_ffffL;
+        private boolean readTag(int end) {
+            return readVarint(end) && lastVarint >= 8 && lastVarint <= 0xffff_ffffL;
         }
 
         /// Reads a length and returns whether it fits in the remaining bytes.
-        private boolean length(int end) {
-            return varint(end) && lastVarint >= 0 && lastVarint <= end - position;
+        private boolean readLength(int end) {
+            return readVarint(end) && lastVarint >= 0 && lastVarint <= end - position;
         }
 
-        private boolean varint(int end) {
+        private boolean readVarint(int end) {
             lastVarint = 0;
             for (int shift = 0; shift < 64; shift += 7) {
                 if (position == end) {

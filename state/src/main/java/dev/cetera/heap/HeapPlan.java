@@ -141,7 +141,7 @@ public record HeapPlan(long heapBytes) {
         }
 
         /// Returns whether the guarantee is a share of the whole heap, and not of [HeapPlan#baseBytes].
-        private boolean followsHeap() {
+        private boolean scalesWithWholeHeap() {
             return switch (use) {
                 case NESTED -> this != CATCH_UP_LOG && this != OUTBOUND_MESSAGES;
                 case PROXY -> true;
@@ -157,13 +157,13 @@ public record HeapPlan(long heapBytes) {
         }
         return budget.maxParts == WHOLE_POOL
                 ? guaranteedBytes(budget) + poolBytes() - baseBytes() / PARTS * SPARE_POOL_PARTS
-                : Math.clamp(parts(budget.maxParts), budget.floorBytes, budget.capBytes);
+                : Math.clamp(bytesOfParts(budget.maxParts), budget.floorBytes, budget.capBytes);
     }
 
     /// Returns the size that a budget has regardless of the others.
     public long guaranteedBytes(Budget budget) {
-        long part = (budget.followsHeap() ? heapBytes : baseBytes()) / PARTS;
-        return Math.clamp(part * budget.guaranteedParts, budget.floorBytes, budget.capBytes);
+        long partBytes = (budget.scalesWithWholeHeap() ? heapBytes : baseBytes()) / PARTS;
+        return Math.clamp(partBytes * budget.guaranteedParts, budget.floorBytes, budget.capBytes);
     }
 
     /// Returns the heap without what has gone to the pool.
@@ -172,7 +172,7 @@ public record HeapPlan(long heapBytes) {
     }
 
     private long poolBytes() {
-        return Math.max(parts(MIN_POOL_PARTS), parts(PARTS - PARTS / 8) - memberGuarantees());
+        return Math.max(bytesOfParts(MIN_POOL_PARTS), bytesOfParts(PARTS - PARTS / 8) - memberGuarantees());
     }
 
     /// Returns a new share for a pooled budget.
@@ -187,7 +187,7 @@ public record HeapPlan(long heapBytes) {
 
     /// Returns a new pool, for one proxy.
     public HeapPool newProxyPool() {
-        return new HeapPool(parts(PROXY_POOL_PARTS));
+        return new HeapPool(bytesOfParts(PROXY_POOL_PARTS));
     }
 
     /// Returns the most that the budgets of a member hold at once.
@@ -196,18 +196,21 @@ public record HeapPlan(long heapBytes) {
     }
 
     private long memberGuarantees() {
-        return sum(Use.SERVING)
-                + sum(Use.MEMBER)
-                + Math.max(sum(Use.LEADER), sum(Use.FOLLOWER))
-                + Math.max(sum(Use.APPLYING), sum(Use.INSTALLING));
+        return sumGuarantees(Use.SERVING)
+                + sumGuarantees(Use.MEMBER)
+                + Math.max(sumGuarantees(Use.LEADER), sumGuarantees(Use.FOLLOWER))
+                + Math.max(sumGuarantees(Use.APPLYING), sumGuarantees(Use.INSTALLING));
     }
 
     /// Returns the most that the budgets of a proxy hold at once. [Budget#PROXY_WATCH] counts three times.
     long proxyBytes() {
-        return parts(PROXY_POOL_PARTS) + sum(Use.SERVING) + sum(Use.PROXY) + 2 * bytes(Budget.PROXY_WATCH);
+        return bytesOfParts(PROXY_POOL_PARTS)
+                + sumGuarantees(Use.SERVING)
+                + sumGuarantees(Use.PROXY)
+                + 2 * bytes(Budget.PROXY_WATCH);
     }
 
-    private long sum(Use use) {
+    private long sumGuarantees(Use use) {
         long sum = 0;
         for (var budget : Budget.values()) {
             sum += budget.use == use ? guaranteedBytes(budget) : 0;
@@ -215,7 +218,7 @@ public record HeapPlan(long heapBytes) {
         return sum;
     }
 
-    private long parts(int count) {
+    private long bytesOfParts(int count) {
         return heapBytes / PARTS * count;
     }
 }

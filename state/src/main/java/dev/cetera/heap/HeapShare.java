@@ -30,11 +30,11 @@ public final class HeapShare {
     /// Returns the current size. An owner that adds to its usage before it calls this cannot take the same
     /// bytes as a concurrent owner of another share.
     public long limitBytes() {
-        var lender = pool;
-        if (lender == null) {
+        var heapPool = pool;
+        if (heapPool == null) {
             return maxBytes;
         }
-        return guaranteedBytes + Math.min(maxBytes - guaranteedBytes, lender.availableTo(this));
+        return guaranteedBytes + Math.min(maxBytes - guaranteedBytes, heapPool.availableTo(this));
     }
 
     /// Returns whether a usage is within the current size. Reads the pool only above the guarantee.
@@ -42,7 +42,7 @@ public final class HeapShare {
         return usedBytes <= guaranteedBytes || usedBytes <= limitBytes();
     }
 
-    void borrowFrom(HeapPool lender) {
-        pool = lender;
+    void borrowFrom(HeapPool heapPool) {
+        pool = heapPool;
     }
 }

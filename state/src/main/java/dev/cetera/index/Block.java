@@ -74,18 +74,20 @@ final class Block {
         if (Arrays.stream(keyLengths).allMatch(length -> length <= headBytes)) {
             return this;
         }
-        int prefix = Math.min(prefixLength, headBytes);
-        var out = new ByteWriter().fixed32(leaf ? LEAF : BRANCH).fixed32(count).fixed32(prefix);
-        out.bytes(bytes, HEADER_BYTES, prefix);
+        int keptPrefixLength = Math.min(prefixLength, headBytes);
+        var out = new ByteWriter().fixed32(leaf ? LEAF : BRANCH).fixed32(count).fixed32(keptPrefixLength);
+        out.bytes(bytes, HEADER_BYTES, keptPrefixLength);
         var elements = new ByteWriter();
         for (int i = 0; i < count; i++) {
-            out.fixed32(HEADER_BYTES + prefix + count * Integer.BYTES + elements.size());
+            out.fixed32(HEADER_BYTES + keptPrefixLength + count * Integer.BYTES + elements.size());
             var in = element(i);
             int length = (int) in.varint();
-            int suffix = in.skip(length);
-            int kept = Math.min(length, headBytes - prefix);
+            int suffixOffset = in.skip(length);
+            int keptBytes = Math.min(length, headBytes - keptPrefixLength);
             int end = i + 1 < count ? offset(i + 1) : bytes.length;
-            elements.varint(kept).bytes(bytes, suffix, kept).bytes(bytes, suffix + length, end - suffix - length);
+            elements.varint(keptBytes)
+                    .bytes(bytes, suffixOffset, keptBytes)
+                    .bytes(bytes, suffixOffset + length, end - suffixOffset - length);
         }
         out.bytes(elements.array(), 0, elements.size());
         return new Block(Arrays.copyOf(out.array(), out.size()), new Original(pointer, headBytes, keyLengths));
@@ -113,21 +115,21 @@ final class Block {
 
     /// Returns the first element at or after a position, or [#count] if there is none.
     int ceiling(byte[] key, long main, int sub) {
-        int found = search(key, main, sub);
-        return found >= 0 ? found : ~found;
+        int index = search(key, main, sub);
+        return index >= 0 ? index : ~index;
     }
 
     /// Returns the child whose range contains a position.
     int childFor(byte[] key, long main, int sub) {
-        int found = search(key, main, sub);
-        return found >= 0 ? found : Math.max(0, ~found - 1);
+        int index = search(key, main, sub);
+        return index >= 0 ? index : Math.max(0, ~index - 1);
     }
 
     /// Like [Arrays#binarySearch].
     private int search(byte[] key, long main, int sub) {
-        int side = comparePrefix(key);
-        if (side != 0) {
-            return side > 0 ? ~0 : ~count;
+        int prefixOrder = comparePrefix(key);
+        if (prefixOrder != 0) {
+            return prefixOrder > 0 ? ~0 : ~count;
         }
         int low = 0;
         int high = count - 1;
@@ -136,10 +138,10 @@ final class Block {
             var in = element(middle);
             int order = compareSuffix(in, key);
             if (order == 0) {
-                long stored = in.varint();
-                order = stored == 0
-                        ? KeyVersion.order(Long.MAX_VALUE, Integer.MAX_VALUE, main, sub)
-                        : KeyVersion.order(stored - 1, (int) in.varint(), main, sub);
+                long encodedMain = in.varint();
+                order = encodedMain == 0
+                        ? KeyVersion.compareRevisions(Long.MAX_VALUE, Integer.MAX_VALUE, main, sub)
+                        : KeyVersion.compareRevisions(encodedMain - 1, (int) in.varint(), main, sub);
             }
             if (order == 0) {
                 return middle;
@@ -198,16 +200,16 @@ final class Block {
         return new KeyVersion(main, sub, tombstone, wasLive, in.varint(), in.varint(), in.varint(), size, checksum);
     }
 
-    /// Adds the delta of a leaf's element if it is not newer than `at`.
-    void count(int i, long at, KeyCount into) {
+    /// Adds the delta of a leaf's element if it is not newer than `revision`.
+    void count(int i, long revision, KeyCount total) {
         var in = element(i);
         int length = (int) in.varint();
         in.skip(length);
-        if (in.varint() - 1 <= at) {
+        if (in.varint() - 1 <= revision) {
             in.varint();
             long flags = in.varint();
             long delta = ((flags & TOMBSTONE) != 0 ? 0L : 1L) - ((flags & WAS_LIVE) != 0 ? 1 : 0);
-            into.add(delta, delta * (original == null ? prefixLength + length : original.keyLengths[i]));
+            total.add(delta, delta * (original == null ? prefixLength + length : original.keyLengths[i]));
         }
     }
 
@@ -226,11 +228,12 @@ final class Block {
 
     /// Like [#child], but returns null if the child's filter rules a key out.
     @Nullable
-    BlockPointer childWith(int i, byte[] key) {
+    BlockPointer childIfMayContain(int i, byte[] key) {
         var in = afterRevision(i);
         int length = (int) in.varint();
-        boolean possible = length == 0 || BloomFilter.mayContain(bytes, in.skip(length), length, BloomFilter.hash(key));
-        return possible ? BlockPointer.decode(in) : null;
+        boolean mayContain =
+                length == 0 || BloomFilter.mayContain(bytes, in.skip(length), length, BloomFilter.hash(key));
+        return mayContain ? BlockPointer.decode(in) : null;
     }
 
     private ByteReader element(int i) {

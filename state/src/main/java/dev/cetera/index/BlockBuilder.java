@@ -17,7 +17,7 @@ final class BlockBuilder {
     private int[] bodyEnds = new int[64];
 
     /// The size of the elements and their offsets without prefix compression.
-    private long plainBytes;
+    private long uncompressedBytes;
 
     private KeyCount delta = new KeyCount();
     private long minRevision = Long.MAX_VALUE;
@@ -35,22 +35,23 @@ final class BlockBuilder {
     /// Returns whether one more element fits in this block, which must not be empty. A common prefix that alone exceeds
     /// the size does not count, or else such keys would make a binary tree that repeats it in every block.
     boolean fits(EntryKey key, ByteWriter body, int blockBytes) throws IOException {
-        int prefix = keys.getFirst().commonPrefix(key);
-        long saved = (keys.size() + (prefix > blockBytes ? 1L : 0)) * prefix;
-        return Block.HEADER_BYTES + plainBytes + elementBytes(key, body) - saved <= blockBytes;
+        int prefixLength = keys.getFirst().commonPrefix(key);
+        long savedBytes = (keys.size() + (prefixLength > blockBytes ? 1L : 0)) * prefixLength;
+        return Block.HEADER_BYTES + uncompressedBytes + elementBytes(key, body) - savedBytes <= blockBytes;
     }
 
     /// Adds an element. The last four arguments summarize it, as in [BlockPointer].
-    void add(EntryKey key, ByteWriter body, long keysDelta, long bytesDelta, long lowest, long highest) {
+    void add(
+            EntryKey key, ByteWriter body, long keysDelta, long bytesDelta, long lowestRevision, long highestRevision) {
         if (keys.size() == bodyEnds.length) {
             bodyEnds = Arrays.copyOf(bodyEnds, 2 * bodyEnds.length);
         }
         bodyEnds[keys.size()] = bodies.bytes(body.array(), 0, body.size()).size();
         keys.add(key);
-        plainBytes += elementBytes(key, body);
+        uncompressedBytes += elementBytes(key, body);
         delta.add(keysDelta, bytesDelta);
-        minRevision = Math.min(minRevision, lowest);
-        maxRevision = Math.max(maxRevision, highest);
+        minRevision = Math.min(minRevision, lowestRevision);
+        maxRevision = Math.max(maxRevision, highestRevision);
     }
 
     /// Appends the block, which must not be empty, and resets this builder.
@@ -59,18 +60,18 @@ final class BlockBuilder {
     BlockPointer finish(ByteWriter out, long offset) throws IOException {
         int start = out.size();
         var first = keys.getFirst().loaded();
-        int prefix = keys.size() == 1 ? first.length() : first.commonPrefix(keys.getLast());
-        out.fixed32(kind).fixed32(keys.size()).fixed32(prefix).bytes(first.bytes(), 0, prefix);
-        int elementAt = Block.HEADER_BYTES + prefix + keys.size() * Integer.BYTES;
+        int prefixLength = keys.size() == 1 ? first.length() : first.commonPrefix(keys.getLast());
+        out.fixed32(kind).fixed32(keys.size()).fixed32(prefixLength).bytes(first.bytes(), 0, prefixLength);
+        int elementOffset = Block.HEADER_BYTES + prefixLength + keys.size() * Integer.BYTES;
         for (int i = 0; i < keys.size(); i++) {
-            int suffix = keys.get(i).length() - prefix;
-            out.fixed32(elementAt);
-            elementAt += ByteWriter.varintSize(suffix) + suffix + bodyEnds[i] - bodyStart(i);
+            int suffixLength = keys.get(i).length() - prefixLength;
+            out.fixed32(elementOffset);
+            elementOffset += ByteWriter.varintSize(suffixLength) + suffixLength + bodyEnds[i] - bodyStart(i);
         }
         for (int i = 0; i < keys.size(); i++) {
-            int suffix = keys.get(i).length() - prefix;
-            var key = i == 0 || suffix == 0 ? first : keys.get(i);
-            out.varint(suffix).bytes(key.bytes(), prefix, suffix);
+            int suffixLength = keys.get(i).length() - prefixLength;
+            var key = i == 0 || suffixLength == 0 ? first : keys.get(i);
+            out.varint(suffixLength).bytes(key.bytes(), prefixLength, suffixLength);
             out.bytes(bodies.array(), bodyStart(i), bodyEnds[i] - bodyStart(i));
         }
         int length = out.size() - start;
@@ -85,7 +86,7 @@ final class BlockBuilder {
     private void reset() {
         keys.clear();
         bodies.clear();
-        plainBytes = 0;
+        uncompressedBytes = 0;
         delta = new KeyCount();
         minRevision = Long.MAX_VALUE;
         maxRevision = -1;

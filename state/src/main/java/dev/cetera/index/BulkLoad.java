@@ -34,8 +34,8 @@ public final class BulkLoad implements Closeable {
         /// Returns the version to store. It may [add][BulkLoad#add] entries, which must sort after all that were added
         /// before this pass of the merge, and which it receives in the next one.
         ///
-        /// @param older the preceding version of the key, or null
-        KeyVersion resolve(byte[] key, KeyVersion version, @Nullable KeyVersion older);
+        /// @param olderVersion the preceding version of the key, or null
+        KeyVersion resolve(byte[] key, KeyVersion version, @Nullable KeyVersion olderVersion);
 
         /// Returns the position after the entries that were resolved so far.
         ByteString position();
@@ -49,7 +49,7 @@ public final class BulkLoad implements Closeable {
     private final Workers workers;
 
     private final ArrayDeque<Spill> spills = new ArrayDeque<>();
-    private final List<RunId> sorted = new ArrayList<>();
+    private final List<RunId> sortedRuns = new ArrayList<>();
     private final List<Run> inputs = new ArrayList<>();
     private SortBuffer buffer = new SortBuffer();
     private ByteString position = ByteString.EMPTY;
@@ -84,7 +84,7 @@ public final class BulkLoad implements Closeable {
             boolean resumed = false;
             try {
                 if (load.restore(state)) {
-                    directory.deleteAllBut(load.files());
+                    directory.deleteAllExcept(load.files());
                     resumed = true;
                     return load;
                 }
@@ -94,24 +94,24 @@ public final class BulkLoad implements Closeable {
                 }
             }
         }
-        directory.deleteAllBut(List.of());
+        directory.deleteAllExcept(List.of());
         return null;
     }
 
     private boolean restore(LoadState state) throws IOException {
         position = state.position();
-        sorted.addAll(state.sorted());
-        var all = new ArrayList<>(state.sorted());
-        all.addAll(state.inputs());
-        long total = 0;
-        for (var id : all) {
+        sortedRuns.addAll(state.sortedRuns());
+        var runIds = new ArrayList<>(state.sortedRuns());
+        runIds.addAll(state.inputs());
+        long totalBytes = 0;
+        for (var id : runIds) {
             var run = directory.open(id, OpenMode.READ);
             if (run == null) {
                 return false;
             }
             try {
-                total += run.fileBytes();
-                if (total <= KeyIndex.VERIFIED_BYTES && !run.isIntact()) {
+                totalBytes += run.fileBytes();
+                if (totalBytes <= KeyIndex.VERIFIED_BYTES && !run.isIntact()) {
                     return false;
                 }
             } finally {
@@ -142,19 +142,19 @@ public final class BulkLoad implements Closeable {
 
     /// Hands the entries since the previous call to a worker, and waits until one is free.
     ///
-    /// @param after the caller's position after these entries
-    public void spill(ByteString after) throws IOException {
+    /// @param newPosition the caller's position after these entries
+    public void spill(ByteString newPosition) throws IOException {
         if (buffer.bytes() > 0) {
-            var full = takeBuffer();
-            spills.add(new Spill(workers.submit(() -> write(full)), after));
+            var fullBuffer = takeBuffer();
+            spills.add(new Spill(workers.submit(() -> write(fullBuffer)), newPosition));
         }
         awaitSpills(workers.count());
     }
 
     private SortBuffer takeBuffer() {
-        var full = buffer;
+        var fullBuffer = buffer;
         buffer = new SortBuffer();
-        return full;
+        return fullBuffer;
     }
 
     private RunId write(SortBuffer entries) throws IOException {
@@ -164,16 +164,16 @@ public final class BulkLoad implements Closeable {
         }
     }
 
-    private static RunId finishAndClose(IndexDirectory.NewRun written) throws IOException {
-        var run = Objects.requireNonNull(written.finish());
+    private static RunId finishAndClose(IndexDirectory.NewRun newRun) throws IOException {
+        var run = Objects.requireNonNull(newRun.finish());
         run.release();
         return run.id();
     }
 
-    private void awaitSpills(int remaining) throws IOException {
-        while (spills.size() > remaining) {
+    private void awaitSpills(int maxPending) throws IOException {
+        while (spills.size() > maxPending) {
             var oldest = spills.element();
-            sorted.add(Workers.join(oldest.run));
+            sortedRuns.add(Workers.join(oldest.run));
             spills.remove();
             position = oldest.position;
             save();
@@ -187,16 +187,16 @@ public final class BulkLoad implements Closeable {
         awaitSpills(0);
         if (!inputs.isEmpty()) {
             copyBatch(resolver);
-        } else if (sorted.size() > directory.limits().fanIn()) {
+        } else if (sortedRuns.size() > directory.limits().fanIn()) {
             mergeOldest();
-        } else if (!sorted.isEmpty()) {
-            open(sorted);
-            sorted.clear();
+        } else if (!sortedRuns.isEmpty()) {
+            open(sortedRuns);
+            sortedRuns.clear();
         } else {
             // The saved state keeps the result until a commit of the backend names it.
             var result = directory.open(Objects.requireNonNull(savedOutput), OpenMode.WRITE);
             if (result == null) {
-                throw directory.damaged(savedOutput.number());
+                throw directory.markDamaged(savedOutput.number());
             }
             var index = KeyIndex.of(directory, result);
             result.release();
@@ -209,7 +209,7 @@ public final class BulkLoad implements Closeable {
         for (var id : ids) {
             var run = directory.open(id, OpenMode.READ);
             if (run == null) {
-                throw directory.damaged(id.number());
+                throw directory.markDamaged(id.number());
             }
             inputs.add(run);
         }
@@ -217,7 +217,7 @@ public final class BulkLoad implements Closeable {
 
     /// Replaces the oldest temporary runs by one.
     private void mergeOldest() throws IOException {
-        var group = sorted.subList(0, Math.max(2, directory.limits().fanIn() / GROUP_DIVISOR));
+        var group = sortedRuns.subList(0, Math.max(2, directory.limits().fanIn() / GROUP_DIVISOR));
         open(group);
         RunId merged;
         try (var run = directory.create()) {
@@ -225,7 +225,7 @@ public final class BulkLoad implements Closeable {
             merged = finishAndClose(run);
         }
         group.clear();
-        sorted.add(merged);
+        sortedRuns.add(merged);
         saveWithoutInputs();
     }
 
@@ -238,7 +238,7 @@ public final class BulkLoad implements Closeable {
         }
         var batch = reader.next();
         for (var entry : batch) {
-            output.add(entry.key(), resolver.resolve(entry.key().bytes(), entry.version(), entry.older()));
+            output.add(entry.key(), resolver.resolve(entry.key().bytes(), entry.version(), entry.olderVersion()));
         }
         unsavedEntries += batch.size();
         if (batch.isEmpty()) {
@@ -256,7 +256,7 @@ public final class BulkLoad implements Closeable {
     /// Makes everything durable that the entries so far have produced. The output then no longer refers to the inputs.
     private void checkpoint(IndexDirectory.NewRun result, Resolver resolver) throws IOException {
         if (buffer.bytes() > 0) {
-            sorted.add(write(takeBuffer()));
+            sortedRuns.add(write(takeBuffer()));
         }
         var run = result.checkpoint();
         savedOutput = run.id();
@@ -267,14 +267,14 @@ public final class BulkLoad implements Closeable {
 
     private void save() throws IOException {
         var inputIds = inputs.stream().map(Run::id).toList();
-        directory.writeLoadState(new LoadState(source, position, sorted, inputIds, savedOutput, savedOutputBytes));
+        directory.writeLoadState(new LoadState(source, position, sortedRuns, inputIds, savedOutput, savedOutputBytes));
     }
 
     private void saveWithoutInputs() throws IOException {
-        var merged = inputs.stream().map(Run::number).toList();
+        var inputNumbers = inputs.stream().map(Run::number).toList();
         releaseInputs();
         save();
-        for (long number : merged) {
+        for (long number : inputNumbers) {
             directory.delete(number);
         }
     }
@@ -286,7 +286,7 @@ public final class BulkLoad implements Closeable {
 
     private Set<Long> files() {
         var numbers = new HashSet<>(List.of(IndexDirectory.LOAD_STATE));
-        sorted.forEach(run -> numbers.add(run.number()));
+        sortedRuns.forEach(run -> numbers.add(run.number()));
         inputs.forEach(run -> numbers.add(run.number()));
         if (output != null) {
             numbers.add(output.number());

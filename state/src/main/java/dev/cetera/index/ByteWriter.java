@@ -44,9 +44,9 @@ final class ByteWriter {
         return this;
     }
 
-    ByteWriter bytes(byte[] from, int offset, int length) {
+    ByteWriter bytes(byte[] source, int offset, int length) {
         reserve(length);
-        System.arraycopy(from, offset, bytes, size, length);
+        System.arraycopy(source, offset, bytes, size, length);
         size += length;
         return this;
     }
@@ -55,9 +55,9 @@ final class ByteWriter {
         return (38 - Integer.numberOfLeadingZeros(value | 1)) / 7;
     }
 
-    private void reserve(int more) {
-        if (size + more > bytes.length) {
-            bytes = Arrays.copyOf(bytes, Math.max(size + more, 2 * bytes.length));
+    private void reserve(int extraBytes) {
+        if (size + extraBytes > bytes.length) {
+            bytes = Arrays.copyOf(bytes, Math.max(size + extraBytes, 2 * bytes.length));
         }
     }
 }

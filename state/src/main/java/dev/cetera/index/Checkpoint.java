@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 ///     entries for those
 /// @param irregularRevision after this revision, the backend was written without gaps, and a put of version 1 never
 ///     follows another put; older records may come from another program
-/// @param obsolete an estimate of the number of entries whose records are purged
+/// @param obsoleteEntries an estimate of the number of entries whose records are purged
 /// @param files newest first
-record Checkpoint(long revision, long purgedRevision, long irregularRevision, long obsolete, List<RunId> files) {
+record Checkpoint(long revision, long purgedRevision, long irregularRevision, long obsoleteEntries, List<RunId> files) {
     /// The most runs, which must fit in the annotation.
     static final int MAX_RUNS = 24;
 
@@ -33,13 +33,13 @@ record Checkpoint(long revision, long purgedRevision, long irregularRevision, lo
     /// The number of a run's file, and the checksum of its footer.
     record RunId(long number, int checksum) {}
 
-    Checkpoint withFiles(List<RunId> others) {
-        return new Checkpoint(revision, purgedRevision, irregularRevision, obsolete, List.copyOf(others));
+    Checkpoint withFiles(List<RunId> newFiles) {
+        return new Checkpoint(revision, purgedRevision, irregularRevision, obsoleteEntries, List.copyOf(newFiles));
     }
 
     ByteString encode() {
         var out = ByteBuffer.allocate(HEADER_BYTES + files.size() * RUN_BYTES).put(VERSION);
-        out.putLong(revision).putLong(purgedRevision).putLong(irregularRevision).putLong(obsolete);
+        out.putLong(revision).putLong(purgedRevision).putLong(irregularRevision).putLong(obsoleteEntries);
         files.forEach(file -> out.putLong(file.number).putInt(file.checksum));
         return ByteString.copyFrom(out.flip());
     }
@@ -53,11 +53,11 @@ record Checkpoint(long revision, long purgedRevision, long irregularRevision, lo
         long revision = in.getLong();
         long purgedRevision = in.getLong();
         long irregularRevision = in.getLong();
-        long obsolete = in.getLong();
+        long obsoleteEntries = in.getLong();
         var files = new ArrayList<RunId>();
         while (in.remaining() >= RUN_BYTES) {
             files.add(new RunId(in.getLong(), in.getInt()));
         }
-        return new Checkpoint(revision, purgedRevision, irregularRevision, obsolete, List.copyOf(files));
+        return new Checkpoint(revision, purgedRevision, irregularRevision, obsoleteEntries, List.copyOf(files));
     }
 }

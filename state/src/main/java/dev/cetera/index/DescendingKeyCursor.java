@@ -22,24 +22,30 @@ public final class DescendingKeyCursor {
 
     private final EntryKey first;
     private final byte[] end;
-    private final long at;
+    private final long revision;
     private final int lastSub;
-    private final int skipAfter;
+    private final int skipThreshold;
     private boolean started;
     private @Nullable KeyVersion version;
 
     /// See [KeyCursor] for the arguments.
     DescendingKeyCursor(
-            IndexSnapshot snapshot, List<Layer> layers, byte[] first, byte[] end, long at, int lastSub, int skipAfter) {
+            IndexSnapshot snapshot,
+            List<Layer> layers,
+            byte[] first,
+            byte[] end,
+            long revision,
+            int lastSub,
+            int skipThreshold) {
         this.snapshot = snapshot;
         this.layers = layers;
         this.cursors = layers.stream().map(Layer::cursor).toArray(LayerCursor[]::new);
         this.onKey = new boolean[cursors.length];
         this.first = EntryKey.of(first);
         this.end = end;
-        this.at = at;
+        this.revision = revision;
         this.lastSub = lastSub;
-        this.skipAfter = skipAfter;
+        this.skipThreshold = skipThreshold;
     }
 
     /// Moves to the last or previous key. Returns false at the start of the range.
@@ -48,7 +54,7 @@ public final class DescendingKeyCursor {
             started = true;
             seekBefore(end);
         }
-        for (int deleted = 1; ; deleted++) {
+        for (int deletedCount = 1; ; deletedCount++) {
             var key = lastKey();
             if (key == null || key.compare(first) < 0) {
                 return false;
@@ -57,7 +63,7 @@ public final class DescendingKeyCursor {
             if (version != null && !version.tombstone()) {
                 return true;
             }
-            if (deleted % skipAfter == 0) {
+            if (deletedCount % skipThreshold == 0) {
                 skipDeletedPrefix(key.bytes());
             }
         }
@@ -91,17 +97,19 @@ public final class DescendingKeyCursor {
 
     /// Moves the marked cursors past their key, and returns its version at the revision, or null if it has none.
     private @Nullable KeyVersion visit(EntryKey key) throws IOException {
-        KeyVersion found = null;
+        KeyVersion visible = null;
         for (int i = 0; i < cursors.length; i++) {
             if (onKey[i]) {
-                if (found == null) {
+                if (visible == null) {
                     var newest = cursors[i].version();
-                    found = newest.isAfter(at, lastSub) ? layers.get(i).floor(key.bytes(), at, lastSub) : newest;
+                    visible = newest.isAfter(revision, lastSub)
+                            ? layers.get(i).floor(key.bytes(), revision, lastSub)
+                            : newest;
                 }
                 cursors[i].previousKey();
             }
         }
-        return found;
+        return visible;
     }
 
     /// Finds the shortest prefix of a key under which no earlier key is live, and moves before it.
@@ -110,7 +118,7 @@ public final class DescendingKeyCursor {
         int high = key.length;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (snapshot.count(startOfPrefix(key, middle), key, at).keys() == 0) {
+            if (snapshot.count(startOfPrefix(key, middle), key, revision).keys() == 0) {
                 high = middle;
             } else {
                 low = middle + 1;

@@ -16,7 +16,7 @@ public final class IncomingRuns {
     private final IndexDirectory directory;
 
     /// The checkpoints whose files this object owns.
-    private final List<ByteString> waiting = Collections.synchronizedList(new ArrayList<>());
+    private final List<ByteString> pendingCheckpoints = Collections.synchronizedList(new ArrayList<>());
 
     public IncomingRuns(IndexDirectory directory) {
         this.directory = directory;
@@ -24,12 +24,14 @@ public final class IncomingRuns {
 
     /// Returns whether these are the files that the sender's checkpoint names, and every block is intact.
     public boolean verify(ByteString checkpoint, List<Path> files) throws IOException {
-        var sent = Checkpoint.decode(checkpoint);
-        if (sent == null || sent.files().size() != files.size() || files.size() > Checkpoint.MAX_RUNS) {
+        var senderCheckpoint = Checkpoint.decode(checkpoint);
+        if (senderCheckpoint == null
+                || senderCheckpoint.files().size() != files.size()
+                || files.size() > Checkpoint.MAX_RUNS) {
             return false;
         }
         for (int i = 0; i < files.size(); i++) {
-            var run = directory.open(files.get(i), sent.files().get(i), OpenMode.READ);
+            var run = directory.open(files.get(i), senderCheckpoint.files().get(i), OpenMode.READ);
             if (run == null) {
                 return false;
             }
@@ -48,23 +50,24 @@ public final class IncomingRuns {
     ///
     /// @return the checkpoint that names them there. The files are durable
     public ByteString add(ByteString checkpoint, List<Path> files) throws IOException {
-        var sent = Checkpoint.decode(checkpoint);
-        if (sent == null) {
+        var senderCheckpoint = Checkpoint.decode(checkpoint);
+        if (senderCheckpoint == null) {
             throw new IllegalArgumentException("the checkpoint was not verified");
         }
-        var moved = new ArrayList<Checkpoint.RunId>();
+        var movedRuns = new ArrayList<Checkpoint.RunId>();
         try {
             for (int i = 0; i < files.size(); i++) {
                 long number = directory.nextNumber();
-                moved.add(new Checkpoint.RunId(number, sent.files().get(i).checksum()));
+                movedRuns.add(new Checkpoint.RunId(
+                        number, senderCheckpoint.files().get(i).checksum()));
                 directory.moveIn(files.get(i), number);
             }
-        } catch (IOException failed) {
-            delete(moved);
-            throw failed;
+        } catch (IOException e) {
+            delete(movedRuns);
+            throw e;
         }
-        var renumbered = sent.withFiles(moved).encode();
-        waiting.add(renumbered);
+        var renumbered = senderCheckpoint.withFiles(movedRuns).encode();
+        pendingCheckpoints.add(renumbered);
         return renumbered;
     }
 
@@ -72,20 +75,20 @@ public final class IncomingRuns {
     ///
     /// @return null for any other checkpoint, or if a file has been damaged since
     public @Nullable KeyIndex take(ByteString checkpoint) throws IOException {
-        var index = waiting.contains(checkpoint) ? KeyIndex.openBeside(directory, checkpoint) : null;
+        var index = pendingCheckpoints.contains(checkpoint) ? KeyIndex.openVerified(directory, checkpoint) : null;
         if (index == null) {
             discard(checkpoint);
         } else {
-            waiting.remove(checkpoint);
+            pendingCheckpoints.remove(checkpoint);
         }
         return index;
     }
 
     /// Deletes the files of a checkpoint from [#add], unless they were taken.
     public void discard(ByteString checkpoint) throws IOException {
-        var unused = waiting.remove(checkpoint) ? Checkpoint.decode(checkpoint) : null;
-        if (unused != null) {
-            delete(unused.files());
+        var unusedCheckpoint = pendingCheckpoints.remove(checkpoint) ? Checkpoint.decode(checkpoint) : null;
+        if (unusedCheckpoint != null) {
+            delete(unusedCheckpoint.files());
         }
     }
 

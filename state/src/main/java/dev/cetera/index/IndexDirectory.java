@@ -26,7 +26,7 @@ public final class IndexDirectory {
     private static final String STATE_NAME = "rebuild";
     private static final String NEW_STATE_NAME = "rebuild.tmp";
     private static final String SUFFIX = ".run";
-    private static final Pattern NAME = Pattern.compile("[0-7][0-9a-f]{15}\\.run");
+    private static final Pattern RUN_NAME_PATTERN = Pattern.compile("[0-7][0-9a-f]{15}\\.run");
 
     private final Disk disk;
     private final Path path;
@@ -70,8 +70,8 @@ public final class IndexDirectory {
         Run run = null;
         try {
             var bytes = new byte[Footer.BYTES];
-            boolean read = Run.readFully(file, bytes, Math.max(0, file.size() - Footer.BYTES));
-            var footer = read ? Footer.decode(bytes) : null;
+            boolean isComplete = Run.readFully(file, bytes, Math.max(0, file.size() - Footer.BYTES));
+            var footer = isComplete ? Footer.decode(bytes) : null;
             var root = footer == null || footer.checksum() != id.checksum() ? null : Run.read(file, footer.root());
             run = footer == null || root == null ? null : new Run(this, id.number(), file, footer, root);
             return run;
@@ -129,17 +129,17 @@ public final class IndexDirectory {
     }
 
     /// Deletes all files except those with the given numbers. The caller must hold the lock on the backend.
-    void deleteAllBut(Collection<Long> kept) throws IOException {
+    void deleteAllExcept(Collection<Long> keptNumbers) throws IOException {
         for (var name : disk.exists(path) ? disk.list(path) : Set.<String>of()) {
-            if (NAME.matcher(name).matches()) {
+            if (RUN_NAME_PATTERN.matcher(name).matches()) {
                 long number = HexFormat.fromHexDigitsToLong(name, 0, name.length() - SUFFIX.length());
                 nextNumber.accumulateAndGet(number + 1, Math::max);
-                if (!kept.contains(number)) {
+                if (!keptNumbers.contains(number)) {
                     disk.delete(path.resolve(name));
                 }
             }
         }
-        if (!kept.contains(LOAD_STATE)) {
+        if (!keptNumbers.contains(LOAD_STATE)) {
             delete(LOAD_STATE);
         }
     }
@@ -154,30 +154,30 @@ public final class IndexDirectory {
     }
 
     /// Records that a block is unreadable or has a wrong checksum, and returns the exception to throw.
-    CorruptionException damaged(Path file, long offset) {
-        var found = new CorruptionException(
+    CorruptionException markDamaged(Path file, long offset) {
+        var corruption = new CorruptionException(
                 file, offset, "read error or checksum mismatch in the key index; the next start rebuilds it");
-        damage = found;
+        damage = corruption;
         if (damagedFiles.add(file)) {
             try {
                 disk.delete(file);
-            } catch (IOException failed) {
-                found.addSuppressed(failed);
+            } catch (IOException e) {
+                corruption.addSuppressed(e);
             }
         }
-        return found;
+        return corruption;
     }
 
-    /// Like [#damaged(Path,long)], for a run that cannot be opened.
-    CorruptionException damaged(long number) {
-        return damaged(file(number), -1);
+    /// Like [#markDamaged(Path,long)], for a run that cannot be opened.
+    CorruptionException markDamaged(long number) {
+        return markDamaged(file(number), -1);
     }
 
     /// Throws if any thread has found a damaged block.
     void requireIntact() throws CorruptionException {
-        var found = damage;
-        if (found != null) {
-            throw found;
+        var corruption = damage;
+        if (corruption != null) {
+            throw corruption;
         }
     }
 
@@ -208,7 +208,7 @@ public final class IndexDirectory {
         private final long number;
         private final DiskFile file;
         private RunWriter writer;
-        private boolean done;
+        private boolean closed;
 
         private NewRun(long number, DiskFile file) {
             this.number = number;
@@ -219,7 +219,7 @@ public final class IndexDirectory {
         private NewRun(Run existing) throws IOException {
             this.number = existing.number();
             this.file = existing.file();
-            this.writer = RunWriter.continuing(existing, file, limits.blockBytes());
+            this.writer = RunWriter.appendingTo(existing, file, limits.blockBytes());
         }
 
         long number() {
@@ -235,7 +235,7 @@ public final class IndexDirectory {
         /// result borrows the file and must not be released. There must be an entry.
         Run checkpoint() throws IOException {
             var run = Objects.requireNonNull(complete(true));
-            writer = RunWriter.continuing(run, file, limits.blockBytes());
+            writer = RunWriter.appendingTo(run, file, limits.blockBytes());
             return run;
         }
 
@@ -249,42 +249,42 @@ public final class IndexDirectory {
             return finish(true);
         }
 
-        /// @param synced false for a run that no checkpoint will name
+        /// @param sync false for a run that no checkpoint will name
         @Nullable
-        Run finish(boolean synced) throws IOException {
-            var run = complete(synced);
-            done = run != null;
+        Run finish(boolean sync) throws IOException {
+            var run = complete(sync);
+            closed = run != null;
             return run;
         }
 
-        private @Nullable Run complete(boolean synced) throws IOException {
+        private @Nullable Run complete(boolean sync) throws IOException {
             var footer = writer.finish();
             if (footer == null) {
                 return null;
             }
-            if (synced) {
+            if (sync) {
                 file.sync();
                 disk.syncDirectory(path);
             }
             var root = Run.read(file, footer.root());
             if (root == null) {
-                throw damaged(file.path(), footer.root().offset());
+                throw markDamaged(file.path(), footer.root().offset());
             }
             return new Run(IndexDirectory.this, number, file, footer, root);
         }
 
         /// Closes the file but leaves it for the next start to delete, because a failed member writes nothing.
         void abandon() throws IOException {
-            if (!done) {
-                done = true;
+            if (!closed) {
+                closed = true;
                 file.close();
             }
         }
 
         @Override
         public void close() throws IOException {
-            if (!done) {
-                done = true;
+            if (!closed) {
+                closed = true;
                 try (file) {
                     delete(number);
                 }

@@ -24,21 +24,21 @@ public final class IndexMaintenance {
 
     /// A merge in progress.
     ///
-    /// @param obsolete the estimate of obsolete entries at its start
-    private record Job(List<Run> inputs, IndexDirectory.NewRun output, Merge merge, long obsolete) {}
+    /// @param obsoleteEntries the estimate of obsolete entries at its start
+    private record MergeJob(List<Run> inputs, IndexDirectory.NewRun output, Merge merge, long obsoleteEntries) {}
 
     private final IndexDirectory directory;
-    private final Supplier<List<Frozen>> frozen;
+    private final Supplier<List<FrozenMemTable>> frozenTables;
 
     /// A stack: each merge has only newer runs than those below it, and goes first because it is smaller.
-    private final ArrayDeque<Job> jobs = new ArrayDeque<>();
+    private final ArrayDeque<MergeJob> jobs = new ArrayDeque<>();
 
     /// The files that the committed checkpoint may still name, but the next one does not.
-    private final List<Long> retired = new ArrayList<>();
+    private final List<Long> retiredFiles = new ArrayList<>();
 
     private volatile RunSet runs;
     private volatile long irregularRevision;
-    private long obsolete;
+    private long obsoleteEntries;
 
     /// The most entries that a merge may read, for the next `limitedSteps` steps.
     private long mergeLimit = Long.MAX_VALUE;
@@ -55,12 +55,16 @@ public final class IndexMaintenance {
 
     private boolean closed;
 
-    IndexMaintenance(IndexDirectory directory, Checkpoint checkpoint, List<Run> runs, Supplier<List<Frozen>> frozen) {
+    IndexMaintenance(
+            IndexDirectory directory,
+            Checkpoint checkpoint,
+            List<Run> runs,
+            Supplier<List<FrozenMemTable>> frozenTables) {
         this.directory = directory;
-        this.frozen = frozen;
+        this.frozenTables = frozenTables;
         this.runs = new RunSet(runs, checkpoint.revision(), checkpoint.purgedRevision());
         this.irregularRevision = checkpoint.irregularRevision();
-        this.obsolete = checkpoint.obsolete();
+        this.obsoleteEntries = checkpoint.obsoleteEntries();
         // A merge before the backend is attached must not delete the runs that it names.
         this.uncommitted = !runs.isEmpty();
     }
@@ -87,11 +91,11 @@ public final class IndexMaintenance {
 
     /// Deletes the [LoadState] once a commit names the run that it describes.
     void retireLoadState() {
-        retired.add(IndexDirectory.LOAD_STATE);
+        retiredFiles.add(IndexDirectory.LOAD_STATE);
     }
 
     /// Records what a rebuild has found; see [Checkpoint].
-    public void rebuilt(long purgedRevision, long newIrregularRevision) {
+    public void onRebuilt(long purgedRevision, long newIrregularRevision) {
         irregularRevision = newIrregularRevision;
         publish(runs.runs(), runs.revision(), purgedRevision, sums -> sums);
     }
@@ -115,12 +119,12 @@ public final class IndexMaintenance {
             mergeLimit = Long.MAX_VALUE;
         }
         try {
-            boolean worked = commit();
-            worked |= flush();
-            worked |= merge();
-            worked |= commit();
-            return worked;
-        } catch (DiskFullException full) {
+            boolean didWork = commit();
+            didWork |= flush();
+            didWork |= merge();
+            didWork |= commit();
+            return didWork;
+        } catch (DiskFullException e) {
             // Unfinished merges may be what fills the disk. Smaller ones keep the number of runs down in the meantime.
             if (!jobs.isEmpty()) {
                 mergeLimit = entries(jobs.getLast().inputs) / 2;
@@ -128,35 +132,35 @@ public final class IndexMaintenance {
             }
             cancelMerges();
             deleteRetired();
-            throw full;
+            throw e;
         }
     }
 
     /// Commits the latest checkpoint, and deletes the files that it no longer names.
     private boolean commit() throws IOException {
-        boolean worked = uncommitted;
+        boolean didWork = uncommitted;
         if (uncommitted && backend != null) {
             backend.commit();
             uncommitted = false;
         }
         deleteRetired();
-        return worked;
+        return didWork;
     }
 
     private void deleteRetired() throws IOException {
-        while (!uncommitted && !retired.isEmpty()) {
-            directory.delete(retired.getLast());
-            retired.removeLast();
+        while (!uncommitted && !retiredFiles.isEmpty()) {
+            directory.delete(retiredFiles.getLast());
+            retiredFiles.removeLast();
         }
     }
 
     /// Writes the frozen memtables whose records are committed to one run, which the next commit names.
     boolean flush() throws IOException {
-        long committed = backend == null ? Long.MAX_VALUE : backend.committedRevision();
+        long committedRevision = backend == null ? Long.MAX_VALUE : backend.committedRevision();
         var roots = new ArrayList<MemTable.Root>();
         var flushedSums = new ArrayList<RecordSums>();
-        for (var table : frozen.get()) {
-            if (table.root().maxRevision() > runs.revision() && table.root().maxRevision() <= committed) {
+        for (var table : frozenTables.get()) {
+            if (table.root().maxRevision() > runs.revision() && table.root().maxRevision() <= committedRevision) {
                 roots.add(table.root());
                 flushedSums.add(table.sums());
             }
@@ -198,43 +202,45 @@ public final class IndexMaintenance {
         return job != null;
     }
 
-    private static long entries(List<Run> some) {
-        return some.stream().mapToLong(run -> run.footer().entries()).sum();
+    private static long entries(List<Run> runList) {
+        return runList.stream().mapToLong(run -> run.footer().entries()).sum();
     }
 
     /// Merges each run with all newer ones once these are together as large. There are then about log n runs, and each
     /// entry is written about log n times.
     private void startMerge() throws IOException {
-        var all = runs.runs();
-        var idle = jobs.isEmpty()
-                ? all
-                : all.subList(0, all.indexOf(jobs.element().inputs.getFirst()));
+        var allRuns = runs.runs();
+        var idleRuns = jobs.isEmpty()
+                ? allRuns
+                : allRuns.subList(0, allRuns.indexOf(jobs.element().inputs.getFirst()));
         int count = 0;
-        long newer = 0;
-        for (int i = 0; i < idle.size() && newer + idle.get(i).footer().entries() <= mergeLimit; i++) {
-            long entries = idle.get(i).footer().entries();
-            count = newer >= entries ? i + 1 : count;
-            newer += entries;
+        long newerEntries = 0;
+        for (int i = 0;
+                i < idleRuns.size() && newerEntries + idleRuns.get(i).footer().entries() <= mergeLimit;
+                i++) {
+            long entries = idleRuns.get(i).footer().entries();
+            count = newerEntries >= entries ? i + 1 : count;
+            newerEntries += entries;
         }
-        if (jobs.isEmpty() && newer == runs.entries() && obsolete * OBSOLETE_DIVISOR >= newer) {
-            count = all.size();
-        } else if (jobs.isEmpty() && all.size() >= Checkpoint.MAX_RUNS) {
+        if (jobs.isEmpty() && newerEntries == runs.entries() && obsoleteEntries * OBSOLETE_DIVISOR >= newerEntries) {
+            count = allRuns.size();
+        } else if (jobs.isEmpty() && allRuns.size() >= Checkpoint.MAX_RUNS) {
             count = Math.max(count, 2);
         }
         if (count > 0) {
-            var inputs = List.copyOf(idle.subList(0, count));
+            var inputs = List.copyOf(idleRuns.subList(0, count));
             var output = directory.create();
-            jobs.push(new Job(inputs, output, new Merge(inputs, output, runs.purgedRevision()), obsolete));
+            jobs.push(new MergeJob(inputs, output, new Merge(inputs, output, runs.purgedRevision()), obsoleteEntries));
         }
     }
 
-    private void finish(Job job) throws IOException {
+    private void finish(MergeJob job) throws IOException {
         var merged = job.output.finish();
         jobs.pop().output.close();
-        long dropped =
+        long droppedEntries =
                 entries(job.inputs) - (merged == null ? 0 : merged.footer().entries());
         boolean includesOldest = job.inputs.contains(runs.runs().getLast());
-        obsolete = Math.max(0, obsolete - (includesOldest ? job.obsolete : dropped));
+        obsoleteEntries = Math.max(0, obsoleteEntries - (includesOldest ? job.obsoleteEntries : droppedEntries));
         replace(job.inputs, merged, runs.revision(), sums -> sums);
     }
 
@@ -246,14 +252,14 @@ public final class IndexMaintenance {
 
     /// Puts a new run in the place of adjacent ones, or first if there are none.
     private void replace(List<Run> inputs, @Nullable Run output, long revision, UnaryOperator<RecordSums> unflushed) {
-        var next = new ArrayList<>(runs.runs());
-        int at = inputs.isEmpty() ? 0 : next.indexOf(inputs.getFirst());
-        next.subList(at, at + inputs.size()).clear();
-        inputs.forEach(run -> retired.add(run.number()));
+        var nextRuns = new ArrayList<>(runs.runs());
+        int index = inputs.isEmpty() ? 0 : nextRuns.indexOf(inputs.getFirst());
+        nextRuns.subList(index, index + inputs.size()).clear();
+        inputs.forEach(run -> retiredFiles.add(run.number()));
         if (output != null) {
-            next.add(at, output);
+            nextRuns.add(index, output);
         }
-        publish(next, revision, runs.purgedRevision(), unflushed);
+        publish(nextRuns, revision, runs.purgedRevision(), unflushed);
         if (output != null) {
             output.release();
         }
@@ -261,15 +267,15 @@ public final class IndexMaintenance {
 
     /// Records that a compaction has finished in the backend.
     ///
-    /// @param removed the number of records that it removed
-    public void purged(long revision, long removed) {
-        obsolete += removed;
+    /// @param removedRecords the number of records that it removed
+    public void onPurged(long revision, long removedRecords) {
+        obsoleteEntries += removedRecords;
         publish(runs.runs(), runs.revision(), Math.max(revision, runs.purgedRevision()), sums -> sums);
     }
 
-    private void publish(List<Run> next, long revision, long purgedRevision, UnaryOperator<RecordSums> unflushed) {
+    private void publish(List<Run> nextRuns, long revision, long purgedRevision, UnaryOperator<RecordSums> unflushed) {
         var previous = runs;
-        runs = new RunSet(next, revision, purgedRevision);
+        runs = new RunSet(nextRuns, revision, purgedRevision);
         previous.release();
         annotate(unflushed);
     }
@@ -277,10 +283,12 @@ public final class IndexMaintenance {
     private void annotate(UnaryOperator<RecordSums> unflushed) {
         if (backend != null) {
             var files = runs.runs().stream().map(Run::id).toList();
-            var checkpoint =
-                    new Checkpoint(runs.revision(), runs.purgedRevision(), irregularRevision, obsolete, files).encode();
+            var checkpoint = new Checkpoint(
+                            runs.revision(), runs.purgedRevision(), irregularRevision, obsoleteEntries, files)
+                    .encode();
             uncommitted = backend.annotate(
-                    generation, before -> before.withCheckpoint(checkpoint, unflushed.apply(before.unindexed())));
+                    generation,
+                    annotation -> annotation.withCheckpoint(checkpoint, unflushed.apply(annotation.unindexedSums())));
         }
     }
 
@@ -288,8 +296,8 @@ public final class IndexMaintenance {
     public void discard() throws IOException {
         try {
             cancelMerges();
-            runs.runs().forEach(run -> retired.add(run.number()));
-            for (long number : retired) {
+            runs.runs().forEach(run -> retiredFiles.add(run.number()));
+            for (long number : retiredFiles) {
                 directory.delete(number);
             }
         } finally {

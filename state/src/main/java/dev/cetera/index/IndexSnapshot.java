@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 /// Results are right for revisions from [#purgedRevision] on. Older entries may be present or absent.
 public final class IndexSnapshot {
     private final MemTable.Root active;
-    private final Layer[] older;
+    private final Layer[] olderLayers;
     private final RunSet runs;
     private final IndexLimits limits;
 
-    IndexSnapshot(MemTable.Root active, Layer[] older, RunSet runs, IndexLimits limits) {
+    IndexSnapshot(MemTable.Root active, Layer[] olderLayers, RunSet runs, IndexLimits limits) {
         this.active = active;
-        this.older = older;
+        this.olderLayers = olderLayers;
         this.runs = runs;
         this.limits = limits;
     }
@@ -47,39 +47,39 @@ public final class IndexSnapshot {
     }
 
     /// Returns the key's newest version at or before a main revision, which may be a tombstone; or null.
-    public @Nullable KeyVersion asOf(byte[] key, long main) throws IOException {
+    public @Nullable KeyVersion versionAsOf(byte[] key, long main) throws IOException {
         return floor(key, main, Integer.MAX_VALUE, -1);
     }
 
     /// Returns the version of the key that precedes a revision, or null.
-    public @Nullable KeyVersion before(byte[] key, long main, int sub) throws IOException {
+    public @Nullable KeyVersion versionBefore(byte[] key, long main, int sub) throws IOException {
         return floor(key, main, sub - 1, -1);
     }
 
     /// Returns the key's version at exactly this revision, or null.
-    public @Nullable KeyVersion at(byte[] key, long main, int sub) throws IOException {
+    public @Nullable KeyVersion versionAt(byte[] key, long main, int sub) throws IOException {
         var version = floor(key, main, sub, main);
         return version != null && version.isAt(main, sub) ? version : null;
     }
 
     /// Searches the layers that have revisions in `[since, main]`.
-    private @Nullable KeyVersion floor(byte[] key, long main, int sub, long since) throws IOException {
-        var found = active.minRevision() <= main ? active.floor(key, main, sub) : null;
-        for (int i = 0; found == null && i < older.length && older[i].maxRevision() >= since; i++) {
-            found = older[i].minRevision() <= main ? older[i].floor(key, main, sub) : null;
+    private @Nullable KeyVersion floor(byte[] key, long main, int sub, long minRevision) throws IOException {
+        var version = active.minRevision() <= main ? active.floor(key, main, sub) : null;
+        for (int i = 0; version == null && i < olderLayers.length && olderLayers[i].maxRevision() >= minRevision; i++) {
+            version = olderLayers[i].minRevision() <= main ? olderLayers[i].floor(key, main, sub) : null;
         }
-        return found;
+        return version;
     }
 
     /// Counts the keys in `[first, end)` that are live at a revision. A null bound is open. It takes logarithmic time,
-    /// plus a scan of the blocks in the range that have revisions both before and after `at`.
-    public KeyCount count(byte @Nullable [] first, byte @Nullable [] end, long at) throws IOException {
+    /// plus a scan of the blocks in the range that have revisions both before and after `revision`.
+    public KeyCount count(byte @Nullable [] first, byte @Nullable [] end, long revision) throws IOException {
         var count = new KeyCount();
         if (first == null || end == null || Arrays.compareUnsigned(first, end) < 0) {
-            active.count(first, end, at, count);
-            for (var layer : older) {
-                if (layer.minRevision() <= at) {
-                    layer.count(first, end, at, count);
+            active.count(first, end, revision, count);
+            for (var layer : olderLayers) {
+                if (layer.minRevision() <= revision) {
+                    layer.count(first, end, revision, count);
                 }
             }
         }
@@ -87,39 +87,50 @@ public final class IndexSnapshot {
     }
 
     /// Returns a cursor over the keys in `[first, end)` that are live at a revision.
-    public KeyCursor live(byte[] first, byte[] end, long at) {
-        return live(first, end, at, Integer.MAX_VALUE);
+    public KeyCursor liveKeys(byte[] first, byte[] end, long revision) {
+        return liveKeys(first, end, revision, Integer.MAX_VALUE);
     }
 
-    /// Like [#live(byte[],byte[],long)], but sees the changes of revision `at` only up to a sub revision.
-    public KeyCursor live(byte[] first, byte[] end, long at, int lastSub) {
-        return new KeyCursor(this, new MergingCursor(layers(-1, at)), first, end, at, lastSub, skipAfter(at, lastSub));
+    /// Like [#live(byte[],byte[],long)], but sees the changes of revision `revision` only up to a sub revision.
+    public KeyCursor liveKeys(byte[] first, byte[] end, long revision, int lastSub) {
+        return new KeyCursor(
+                this,
+                new MergingCursor(layers(-1, revision)),
+                first,
+                end,
+                revision,
+                lastSub,
+                skipThreshold(revision, lastSub));
     }
 
     /// Like [#live(byte[],byte[],long,int)], in descending order.
-    public DescendingKeyCursor liveDescending(byte[] first, byte[] end, long at, int lastSub) {
-        return new DescendingKeyCursor(this, layers(-1, at), first, end, at, lastSub, skipAfter(at, lastSub));
+    public DescendingKeyCursor liveKeysDescending(byte[] first, byte[] end, long revision, int lastSub) {
+        return new DescendingKeyCursor(
+                this, layers(-1, revision), first, end, revision, lastSub, skipThreshold(revision, lastSub));
     }
 
     /// Skipping relies on counts, which cover whole revisions and are cheap only at the newest one.
-    private int skipAfter(long at, int lastSub) {
-        long newest = Math.max(active.maxRevision(), older.length == 0 ? -1 : older[0].maxRevision());
-        return at >= newest && lastSub == Integer.MAX_VALUE ? limits.scannedTombstones() : Integer.MAX_VALUE;
+    private int skipThreshold(long revision, int lastSub) {
+        long newestRevision =
+                Math.max(active.maxRevision(), olderLayers.length == 0 ? -1 : olderLayers[0].maxRevision());
+        return revision >= newestRevision && lastSub == Integer.MAX_VALUE
+                ? limits.scannedTombstones()
+                : Integer.MAX_VALUE;
     }
 
     /// Returns a cursor over the newest versions of the keys in `[first, end)`, including tombstones. It has at least
-    /// the keys that changed at or after revision `since`.
-    public KeyCursor changedSince(byte[] first, byte[] end, long since) {
-        var entries = new MergingCursor(layers(since, Long.MAX_VALUE));
+    /// the keys that changed at or after revision `minRevision`.
+    public KeyCursor changedSince(byte[] first, byte[] end, long minRevision) {
+        var entries = new MergingCursor(layers(minRevision, Long.MAX_VALUE));
         return new KeyCursor(this, entries, first, end, Long.MAX_VALUE, Integer.MAX_VALUE, KeyCursor.ALL_KEYS);
     }
 
     /// Returns the layers that have revisions in `[lowest, highest]`, newest first.
-    private List<Layer> layers(long lowest, long highest) {
-        var layers = new ArrayList<Layer>(older.length + 1);
+    private List<Layer> layers(long minRevision, long maxRevision) {
+        var layers = new ArrayList<Layer>(olderLayers.length + 1);
         layers.add(active);
-        layers.addAll(Arrays.asList(older));
-        layers.removeIf(layer -> layer.maxRevision() < lowest || layer.minRevision() > highest);
+        layers.addAll(Arrays.asList(olderLayers));
+        layers.removeIf(layer -> layer.maxRevision() < minRevision || layer.minRevision() > maxRevision);
         return layers;
     }
 }

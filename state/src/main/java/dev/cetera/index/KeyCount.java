@@ -16,8 +16,8 @@ public final class KeyCount {
         return keyBytes;
     }
 
-    void add(long moreKeys, long moreKeyBytes) {
-        keys += moreKeys;
-        keyBytes += moreKeyBytes;
+    void add(long keysDelta, long keyBytesDelta) {
+        keys += keysDelta;
+        keyBytes += keyBytesDelta;
     }
 }

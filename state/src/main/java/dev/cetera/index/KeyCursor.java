@@ -6,35 +6,35 @@ import java.util.Arrays;
 /// Iterates over the keys of a range in order, each with its newest version at a revision. Confined to one thread at a
 /// time. Its [IndexSnapshot] must stay retained.
 public final class KeyCursor {
-    /// The value of `skipAfter` for a cursor that also returns deleted keys.
+    /// The value of `skipThreshold` for a cursor that also returns deleted keys.
     static final int ALL_KEYS = 0;
 
     private final IndexSnapshot snapshot;
     private final MergingCursor entries;
     private final byte[] first;
     private final EntryKey end;
-    private final long at;
+    private final long revision;
     private final int lastSub;
-    private final int skipAfter;
+    private final int skipThreshold;
     private boolean started;
 
-    /// @param lastSub the last sub revision of `at` that it sees
-    /// @param skipAfter the number of consecutive deleted keys after which it tries to skip ahead
+    /// @param lastSub the last sub revision of `revision` that it sees
+    /// @param skipThreshold the number of consecutive deleted keys after which it tries to skip ahead
     KeyCursor(
             IndexSnapshot snapshot,
             MergingCursor entries,
             byte[] first,
             byte[] end,
-            long at,
+            long revision,
             int lastSub,
-            int skipAfter) {
+            int skipThreshold) {
         this.snapshot = snapshot;
         this.entries = entries;
         this.first = first;
         this.end = EntryKey.of(end);
-        this.at = at;
+        this.revision = revision;
         this.lastSub = lastSub;
-        this.skipAfter = skipAfter;
+        this.skipThreshold = skipThreshold;
     }
 
     /// Moves to the first or next key. Returns false at the end of the range.
@@ -45,12 +45,12 @@ public final class KeyCursor {
         } else if (isInRange()) {
             skipKey();
         }
-        for (int deleted = 0; isInRange(); ) {
-            if (entries.version().isAfter(at, lastSub)) {
-                entries.advance(entries.key(), at, lastSub);
-            } else if (!entries.version().tombstone() || skipAfter == ALL_KEYS) {
+        for (int deletedCount = 0; isInRange(); ) {
+            if (entries.version().isAfter(revision, lastSub)) {
+                entries.advance(entries.key(), revision, lastSub);
+            } else if (!entries.version().tombstone() || skipThreshold == ALL_KEYS) {
                 return true;
-            } else if (++deleted % skipAfter != 0 || !skipDeletedPrefix()) {
+            } else if (++deletedCount % skipThreshold != 0 || !skipDeletedPrefix()) {
                 skipKey();
             }
         }
@@ -90,7 +90,7 @@ public final class KeyCursor {
         int high = key.length + 1;
         while (low < high) {
             int middle = (low + high) >>> 1;
-            if (snapshot.count(key, endOfPrefix(key, middle), at).keys() == 0) {
+            if (snapshot.count(key, endOfPrefix(key, middle), revision).keys() == 0) {
                 high = middle;
             } else {
                 low = middle + 1;
@@ -107,9 +107,9 @@ public final class KeyCursor {
     private byte[] endOfPrefix(byte[] key, int length) throws IOException {
         for (int i = length - 1; i >= 0; i--) {
             if (key[i] != (byte) 0xff) {
-                var after = Arrays.copyOf(key, i + 1);
-                after[i]++;
-                return Arrays.compareUnsigned(after, end.bytes()) < 0 ? after : end.bytes();
+                var successor = Arrays.copyOf(key, i + 1);
+                successor[i]++;
+                return Arrays.compareUnsigned(successor, end.bytes()) < 0 ? successor : end.bytes();
             }
         }
         return end.bytes();

@@ -27,9 +27,9 @@ public final class KeyIndex {
 
     /// The memtable as it was between two revisions.
     public static final class Savepoint {
-        private final Frozen table;
+        private final FrozenMemTable table;
 
-        private Savepoint(Frozen table) {
+        private Savepoint(FrozenMemTable table) {
             this.table = table;
         }
     }
@@ -43,7 +43,7 @@ public final class KeyIndex {
     private RecordSums activeSums = RecordSums.EMPTY;
 
     /// Newest first.
-    private volatile List<Frozen> frozen = List.of();
+    private volatile List<FrozenMemTable> frozenTables = List.of();
 
     /// The runs in use, which may be older than those of the maintenance.
     private RunSet runs;
@@ -51,21 +51,21 @@ public final class KeyIndex {
     private @Nullable StagedRuns staged;
 
     /// The staged runs, the frozen memtables and the runs, newest first.
-    private Layer[] older = {};
+    private Layer[] olderLayers = {};
 
     private volatile long frozenBytes;
     private volatile long heapBytes;
     private long runBytes;
     private boolean closed;
 
-    private KeyIndex(IndexDirectory directory, Checkpoint checkpoint, List<Run> opened) {
+    private KeyIndex(IndexDirectory directory, Checkpoint checkpoint, List<Run> openedRuns) {
         this.directory = directory;
         limits = directory.limits();
-        maintenance = new IndexMaintenance(directory, checkpoint, opened, () -> frozen);
+        maintenance = new IndexMaintenance(directory, checkpoint, openedRuns, () -> frozenTables);
         active = new MemTable(limits.fanout());
         runs = maintenance.runs();
         var _ = runs.retain();
-        layersChanged();
+        rebuildLayers();
     }
 
     /// Returns an index without entries.
@@ -88,7 +88,7 @@ public final class KeyIndex {
         var index = open(directory, checkpoint, OpenMode.WRITE, VERIFIED_BYTES);
         if (index != null) {
             try {
-                directory.deleteAllBut(
+                directory.deleteAllExcept(
                         index.runs.runs().stream().map(Run::number).toList());
             } catch (IOException e) {
                 index.close();
@@ -104,33 +104,33 @@ public final class KeyIndex {
     }
 
     /// Opens files that were verified already, and leaves all others.
-    static @Nullable KeyIndex openBeside(IndexDirectory directory, ByteString checkpoint) throws IOException {
+    static @Nullable KeyIndex openVerified(IndexDirectory directory, ByteString checkpoint) throws IOException {
         return open(directory, checkpoint, OpenMode.WRITE, 0);
     }
 
-    private static @Nullable KeyIndex open(IndexDirectory directory, ByteString bytes, OpenMode mode, long verified)
-            throws IOException {
+    private static @Nullable KeyIndex open(
+            IndexDirectory directory, ByteString bytes, OpenMode mode, long maxVerifiedBytes) throws IOException {
         var checkpoint = Checkpoint.decode(bytes);
         if (checkpoint == null) {
             return null;
         }
-        var opened = new ArrayList<Run>();
+        var openedRuns = new ArrayList<Run>();
         try {
-            long total = 0;
+            long totalBytes = 0;
             for (var id : checkpoint.files()) {
                 var run = directory.open(id, mode);
                 if (run == null) {
                     return null;
                 }
-                opened.add(run);
-                total += run.fileBytes();
-                if (total <= verified && !run.isIntact()) {
+                openedRuns.add(run);
+                totalBytes += run.fileBytes();
+                if (totalBytes <= maxVerifiedBytes && !run.isIntact()) {
                     return null;
                 }
             }
-            return new KeyIndex(directory, checkpoint, opened);
+            return new KeyIndex(directory, checkpoint, openedRuns);
         } finally {
-            opened.forEach(Run::release);
+            openedRuns.forEach(Run::release);
         }
     }
 
@@ -147,7 +147,7 @@ public final class KeyIndex {
 
     /// Returns the checksum of the records whose entries are in memtables.
     private RecordSums unflushedSums() {
-        return frozen.stream().map(Frozen::sums).reduce(activeSums, RecordSums::plus);
+        return frozenTables.stream().map(FrozenMemTable::sums).reduce(activeSums, RecordSums::plus);
     }
 
     /// Adds the entry for a backend record. The key must not be modified afterward.
@@ -166,11 +166,11 @@ public final class KeyIndex {
     ///
     /// @return whether the memtable was full, and is now frozen
     public boolean endRevision() {
-        boolean full = activeBytes() >= limits.memTableBytes();
-        if (full) {
+        boolean isFull = activeBytes() >= limits.memTableBytes();
+        if (isFull) {
             freeze();
         }
-        return full;
+        return isFull;
     }
 
     /// Freezes the memtable if it has entries up to `revision`. Must be called between revisions.
@@ -180,8 +180,8 @@ public final class KeyIndex {
         if (active.peek().minRevision() <= revision) {
             freeze();
         }
-        var current = frozen;
-        return current.isEmpty() ? runs.revision() : current.getFirst().root().maxRevision();
+        var tables = frozenTables;
+        return tables.isEmpty() ? runs.revision() : tables.getFirst().root().maxRevision();
     }
 
     /// Writes the memtables whose records are committed, unless they are so small that a start adds them in no time.
@@ -198,13 +198,13 @@ public final class KeyIndex {
     }
 
     private void freeze() {
-        freeze(new Frozen(active.root(), activeBytes(), activeSums));
+        freeze(new FrozenMemTable(active.root(), activeBytes(), activeSums));
     }
 
-    private void freeze(Frozen table) {
-        var more = new ArrayList<>(frozen);
-        more.addFirst(table);
-        frozen = List.copyOf(more);
+    private void freeze(FrozenMemTable table) {
+        var tables = new ArrayList<>(frozenTables);
+        tables.addFirst(table);
+        frozenTables = List.copyOf(tables);
         resetActive();
     }
 
@@ -212,12 +212,12 @@ public final class KeyIndex {
         active = new MemTable(limits.fanout());
         activeRecordBytes = 0;
         activeSums = RecordSums.EMPTY;
-        layersChanged();
+        rebuildLayers();
     }
 
     /// Returns the state to which [#rollBack] can return. No entry may have been added since the last [#snapshot].
     public Savepoint savepoint() {
-        return new Savepoint(new Frozen(active.peek(), activeBytes(), activeSums));
+        return new Savepoint(new FrozenMemTable(active.peek(), activeBytes(), activeSums));
     }
 
     /// Returns whether the current revision has made the memtable as large as all memtables may be together.
@@ -247,7 +247,7 @@ public final class KeyIndex {
     public void finishStaging() throws IOException {
         stage();
         requireStaged().mergeAll();
-        layersChanged();
+        rebuildLayers();
     }
 
     /// Makes the staged run part of the index, once the revision's records are committed. Writes nothing.
@@ -261,15 +261,15 @@ public final class KeyIndex {
 
     /// Discards all entries that were added after a savepoint, and deletes the staged runs.
     public void rollBack(Savepoint savepoint) throws IOException {
-        var discarded = staged;
+        var discardedRuns = staged;
         staged = null;
         if (savepoint.table.bytes() > 0) {
             freeze(savepoint.table);
         } else {
             resetActive();
         }
-        if (discarded != null) {
-            discarded.delete();
+        if (discardedRuns != null) {
+            discardedRuns.delete();
         }
     }
 
@@ -298,10 +298,10 @@ public final class KeyIndex {
             return false;
         }
         runs = latest;
-        frozen = frozen.stream()
+        frozenTables = frozenTables.stream()
                 .filter(table -> table.root().maxRevision() > latest.revision())
                 .toList();
-        layersChanged();
+        rebuildLayers();
         publish.run();
         previous.release();
         return true;
@@ -312,12 +312,12 @@ public final class KeyIndex {
         return refresh(() -> {});
     }
 
-    private void layersChanged() {
+    private void rebuildLayers() {
         var layers = new ArrayList<Layer>(staged == null ? List.of() : staged.runs());
-        frozen.forEach(table -> layers.add(table.root()));
+        frozenTables.forEach(table -> layers.add(table.root()));
         layers.addAll(runs.runs());
-        older = layers.toArray(Layer[]::new);
-        frozenBytes = frozen.stream().mapToLong(Frozen::bytes).sum();
+        olderLayers = layers.toArray(Layer[]::new);
+        frozenBytes = frozenTables.stream().mapToLong(FrozenMemTable::bytes).sum();
         runBytes = runs.fileBytes();
     }
 
@@ -327,12 +327,12 @@ public final class KeyIndex {
         if (bytes != heapBytes) {
             heapBytes = bytes;
         }
-        return new IndexSnapshot(active.root(), older, runs, limits);
+        return new IndexSnapshot(active.root(), olderLayers, runs, limits);
     }
 
     /// Returns the current contents without taking a snapshot. Valid until the next change.
     public IndexSnapshot peek() {
-        return new IndexSnapshot(active.peek(), older, runs, limits);
+        return new IndexSnapshot(active.peek(), olderLayers, runs, limits);
     }
 
     /// Returns the heap that the index may use at its current size, which has a fixed maximum. Thread-safe.

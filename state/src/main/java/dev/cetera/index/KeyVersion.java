@@ -27,7 +27,7 @@ public record KeyVersion(
     }
 
     boolean isAfter(long otherMain, int otherSub) {
-        return order(main, sub, otherMain, otherSub) < 0;
+        return compareRevisions(main, sub, otherMain, otherSub) < 0;
     }
 
     /// Returns the change in the number of live keys: 1, 0 or -1.
@@ -40,7 +40,7 @@ public record KeyVersion(
     }
 
     /// Compares two revisions in index order, in which the newer one comes first.
-    static int order(long main, int sub, long otherMain, int otherSub) {
+    static int compareRevisions(long main, int sub, long otherMain, int otherSub) {
         return main != otherMain ? Long.compare(otherMain, main) : Integer.compare(otherSub, sub);
     }
 }

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param source identifies the data that is being loaded
 /// @param position the caller's description of how far it is
-/// @param sorted the temporary runs that wait for the next merge pass
+/// @param sortedRuns the temporary runs that wait for the next merge pass
 /// @param inputs the temporary runs of the current merge pass
 /// @param output the result so far, or null before the first checkpoint of the merge
 /// @param outputBytes the size of `output`, after which its file may have an incomplete continuation
 record LoadState(
         ByteString source,
         ByteString position,
-        List<RunId> sorted,
+        List<RunId> sortedRuns,
         List<RunId> inputs,
         @Nullable RunId output,
         long outputBytes) {
@@ -40,7 +40,7 @@ record LoadState(
         for (var string : List.of(source, position)) {
             out.varint(string.size()).bytes(string.toByteArray(), 0, string.size());
         }
-        for (var runs : List.of(sorted, inputs)) {
+        for (var runs : List.of(sortedRuns, inputs)) {
             out.varint(runs.size());
             runs.forEach(run -> out.varint(run.number()).fixed32(run.checksum()));
         }
@@ -59,21 +59,21 @@ record LoadState(
             return null;
         }
         var in = new ByteReader(bytes, 1);
-        var source = string(bytes, in);
-        var position = string(bytes, in);
-        var sorted = runs(in);
-        var inputs = runs(in);
+        var source = readByteString(bytes, in);
+        var position = readByteString(bytes, in);
+        var sortedRuns = readRuns(in);
+        var inputs = readRuns(in);
         long outputBytes = in.varint();
         var output = outputBytes == 0 ? null : new RunId(in.varint(), in.fixed32());
-        return new LoadState(source, position, sorted, inputs, output, outputBytes);
+        return new LoadState(source, position, sortedRuns, inputs, output, outputBytes);
     }
 
-    private static ByteString string(byte[] bytes, ByteReader in) {
+    private static ByteString readByteString(byte[] bytes, ByteReader in) {
         int length = (int) in.varint();
         return ByteString.copyFrom(bytes, in.skip(length), length);
     }
 
-    private static List<RunId> runs(ByteReader in) {
+    private static List<RunId> readRuns(ByteReader in) {
         var runs = new ArrayList<RunId>();
         for (long count = in.varint(); count > 0; count--) {
             runs.add(new RunId(in.varint(), in.fixed32()));

@@ -20,7 +20,7 @@ final class MemTable {
     private long epoch;
     private long bytes;
     private long minRevision = Long.MAX_VALUE;
-    private Node top = new Leaf(0, SortedKeys.NONE, new VersionList[0]);
+    private Node rootNode = new Leaf(0, SortedKeys.NONE, new VersionList[0]);
 
     /// The right half of the node that the last insertion split. The next field is its separator key.
     private @Nullable Node splitRight;
@@ -39,7 +39,7 @@ final class MemTable {
 
     /// Returns the current contents without taking a snapshot. Valid until the next change.
     Root peek() {
-        return new Root(top, minRevision);
+        return new Root(rootNode, minRevision);
     }
 
     /// Returns the estimated heap usage, which is 0 only if there is no entry.
@@ -51,17 +51,18 @@ final class MemTable {
     void add(byte[] key, KeyVersion version) {
         bytes += ENTRY_BYTES;
         minRevision = Math.min(minRevision, version.main());
-        top = add(top, key, version);
+        rootNode = add(rootNode, key, version);
         if (splitRight != null) {
-            top = new Branch(epoch, SortedKeys.of(splitSeparator), new Node[] {top, splitRight}).summarized();
+            rootNode =
+                    new Branch(epoch, SortedKeys.of(splitSeparator), new Node[] {rootNode, splitRight}).computeSums();
             splitRight = null;
         }
     }
 
     private Node add(Node node, byte[] key, KeyVersion version) {
-        var owned = node.epoch == epoch ? node : node.copy(epoch);
-        owned.include(version.delta(), (long) version.delta() * key.length, version.main());
-        switch (owned) {
+        var writable = node.epoch == epoch ? node : node.copy(epoch);
+        writable.include(version.delta(), (long) version.delta() * key.length, version.main());
+        switch (writable) {
             case Leaf leaf -> addTo(leaf, key, version);
             case Branch branch -> {
                 int i = branch.childFor(key);
@@ -71,7 +72,7 @@ final class MemTable {
                 }
             }
         }
-        return owned;
+        return writable;
     }
 
     private void addTo(Leaf leaf, byte[] key, KeyVersion version) {
@@ -87,7 +88,7 @@ final class MemTable {
         if (size > fanout) {
             int half = size / 2;
             splitRight = new Leaf(epoch, leaf.keys.between(half, size), Arrays.copyOfRange(leaf.lists, half, size))
-                    .summarized();
+                    .computeSums();
             splitSeparator = leaf.keys.get(half);
             leaf.keys = leaf.keys.between(0, half);
             leaf.lists = Arrays.copyOf(leaf.lists, half);
@@ -95,15 +96,15 @@ final class MemTable {
         }
     }
 
-    private void insertChild(Branch branch, int at, Node child) {
+    private void insertChild(Branch branch, int index, Node child) {
         splitRight = null;
-        branch.children = inserted(branch.children, at, child);
-        branch.keys = branch.keys.with(at - 1, splitSeparator);
+        branch.children = inserted(branch.children, index, child);
+        branch.keys = branch.keys.with(index - 1, splitSeparator);
         int size = branch.children.length;
         if (size > fanout) {
             int half = size / 2;
-            var moved = Arrays.copyOfRange(branch.children, half, size);
-            splitRight = new Branch(epoch, branch.keys.between(half, size - 1), moved).summarized();
+            var rightChildren = Arrays.copyOfRange(branch.children, half, size);
+            splitRight = new Branch(epoch, branch.keys.between(half, size - 1), rightChildren).computeSums();
             splitSeparator = branch.keys.get(half - 1);
             branch.keys = branch.keys.between(0, half - 1);
             branch.children = Arrays.copyOf(branch.children, half);
@@ -111,20 +112,20 @@ final class MemTable {
         }
     }
 
-    private static <T> T[] inserted(T[] old, int at, T item) {
-        var grown = Arrays.copyOf(old, old.length + 1);
-        System.arraycopy(old, at, grown, at + 1, old.length - at);
-        grown[at] = item;
+    private static <T> T[] inserted(T[] array, int index, T item) {
+        var grown = Arrays.copyOf(array, array.length + 1);
+        System.arraycopy(array, index, grown, index + 1, array.length - index);
+        grown[index] = item;
         return grown;
     }
 
     /// A point-in-time snapshot of a memtable. Immutable.
     static final class Root implements Layer {
-        private final Node top;
+        private final Node rootNode;
         private final long minRevision;
 
-        private Root(Node top, long minRevision) {
-            this.top = top;
+        private Root(Node rootNode, long minRevision) {
+            this.rootNode = rootNode;
             this.minRevision = minRevision;
         }
 
@@ -135,12 +136,12 @@ final class MemTable {
 
         @Override
         public long maxRevision() {
-            return top.maxRevision;
+            return rootNode.maxRevision;
         }
 
         @Override
         public @Nullable KeyVersion floor(byte[] key, long main, int sub) {
-            var node = top;
+            var node = rootNode;
             while (node instanceof Branch branch) {
                 node = branch.children[branch.childFor(key)];
             }
@@ -150,30 +151,36 @@ final class MemTable {
         }
 
         @Override
-        public void count(byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) {
-            count(top, first, end, at, into);
+        public void count(byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total) {
+            count(rootNode, first, end, revision, total);
         }
 
-        private static void count(Node node, byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) {
-            if (first == null && end == null && node.maxRevision <= at) {
-                into.add(node.delta, node.deltaBytes);
+        private static void count(
+                Node node, byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total) {
+            if (first == null && end == null && node.maxRevision <= revision) {
+                total.add(node.delta, node.deltaBytes);
                 return;
             }
             switch (node) {
                 case Leaf leaf -> {
-                    int stop = end == null ? leaf.lists.length : leaf.position(end);
-                    for (int i = first == null ? 0 : leaf.position(first); i < stop; i++) {
-                        var list = leaf.lists[i].floor(at, Integer.MAX_VALUE);
+                    int endIndex = end == null ? leaf.lists.length : leaf.position(end);
+                    for (int i = first == null ? 0 : leaf.position(first); i < endIndex; i++) {
+                        var list = leaf.lists[i].floor(revision, Integer.MAX_VALUE);
                         if (list != null) {
-                            into.add(list.delta, (long) list.delta * leaf.keys.get(i).length);
+                            total.add(list.delta, (long) list.delta * leaf.keys.get(i).length);
                         }
                     }
                 }
                 case Branch branch -> {
                     int start = first == null ? 0 : branch.childFor(first);
-                    int stop = end == null ? branch.children.length - 1 : branch.childFor(end);
-                    for (int i = start; i <= stop; i++) {
-                        count(branch.children[i], i == start ? first : null, i == stop ? end : null, at, into);
+                    int endIndex = end == null ? branch.children.length - 1 : branch.childFor(end);
+                    for (int i = start; i <= endIndex; i++) {
+                        count(
+                                branch.children[i],
+                                i == start ? first : null,
+                                i == endIndex ? end : null,
+                                revision,
+                                total);
                     }
                 }
             }
@@ -181,14 +188,14 @@ final class MemTable {
 
         @Override
         public LayerCursor cursor() {
-            return new Cursor(top);
+            return new Cursor(rootNode);
         }
     }
 
     private static final class Cursor extends LayerCursor {
         private record Step(Branch branch, int child) {}
 
-        private final Node top;
+        private final Node rootNode;
 
         /// The branches above the current leaf.
         private final List<Step> path = new ArrayList<>();
@@ -198,17 +205,17 @@ final class MemTable {
         private int position;
         private @Nullable VersionList list;
 
-        Cursor(Node top) {
-            this.top = top;
+        Cursor(Node rootNode) {
+            this.rootNode = rootNode;
         }
 
         @Override
         void seek(byte[] target, long main, int sub) {
             path.clear();
-            descend(top, target);
-            int found = keys.search(target);
-            position = found >= 0 ? found : ~found - 1;
-            moveToList(found >= 0 ? lists[found].floor(main, sub) : null);
+            descend(rootNode, target);
+            int index = keys.search(target);
+            position = index >= 0 ? index : ~index - 1;
+            moveToList(index >= 0 ? lists[index].floor(main, sub) : null);
         }
 
         @Override
@@ -219,9 +226,9 @@ final class MemTable {
         @Override
         void seekBefore(byte[] end) {
             path.clear();
-            descend(top, end);
-            int found = keys.search(end);
-            position = found >= 0 ? found : ~found;
+            descend(rootNode, end);
+            int index = keys.search(end);
+            position = index >= 0 ? index : ~index;
             previousKey();
         }
 
@@ -254,8 +261,8 @@ final class MemTable {
         }
 
         /// Moves to the head of a list of the current key, or to the next key if the list is null.
-        private void moveToList(@Nullable VersionList rest) {
-            list = rest == null ? nextKey() : rest;
+        private void moveToList(@Nullable VersionList versions) {
+            list = versions == null ? nextKey() : versions;
             if (list == null) {
                 invalidate();
             } else {
@@ -309,9 +316,9 @@ final class MemTable {
             this.keys = keys;
         }
 
-        final void include(int moreDelta, long moreDeltaBytes, long revision) {
-            delta += moreDelta;
-            deltaBytes += moreDeltaBytes;
+        final void include(int addedDelta, long addedDeltaBytes, long revision) {
+            delta += addedDelta;
+            deltaBytes += addedDeltaBytes;
             maxRevision = Math.max(maxRevision, revision);
         }
 
@@ -339,7 +346,7 @@ final class MemTable {
         }
 
         /// Computes the sums of a new leaf.
-        Leaf summarized() {
+        Leaf computeSums() {
             for (int i = 0; i < lists.length; i++) {
                 include(lists[i].delta, (long) lists[i].delta * keys.get(i).length, lists[i].version.main());
             }
@@ -362,7 +369,7 @@ final class MemTable {
         }
 
         /// Computes the sums of a new branch.
-        Branch summarized() {
+        Branch computeSums() {
             for (var child : children) {
                 include(child.delta, child.deltaBytes, child.maxRevision);
             }

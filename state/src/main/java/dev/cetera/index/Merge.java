@@ -20,9 +20,9 @@ final class Merge {
     private boolean started;
 
     /// The newest entry at or below the purged revision, until all older ones of its key have been read.
-    private @Nullable KeyVersion held;
+    private @Nullable KeyVersion pendingVersion;
 
-    private EntryKey heldKey = EntryKey.EMPTY;
+    private EntryKey pendingKey = EntryKey.EMPTY;
 
     Merge(List<? extends Layer> inputs, IndexDirectory.NewRun output, long purgedRevision) {
         this.entries = new MergingCursor(inputs);
@@ -30,13 +30,13 @@ final class Merge {
         this.purgedRevision = purgedRevision;
     }
 
-    /// Reads up to `most` entries. Returns true once all are copied.
-    boolean step(long most) throws IOException {
+    /// Reads up to `maxEntries` entries. Returns true once all are copied.
+    boolean step(long maxEntries) throws IOException {
         if (!started) {
             entries.seek(new byte[0]);
             started = true;
         }
-        for (long i = 0; i < most && entries.isValid(); i++) {
+        for (long i = 0; i < maxEntries && entries.isValid(); i++) {
             i += entries.key().length() / KEY_BYTES_PER_ENTRY;
             copy(entries.key(), entries.version());
             entries.next();
@@ -44,28 +44,31 @@ final class Merge {
         if (entries.isValid()) {
             return false;
         }
-        writeHeld();
+        writePending();
         return true;
     }
 
     private void copy(EntryKey key, KeyVersion version) throws IOException {
-        if (held != null && key.isSameAs(heldKey)) {
-            held = held.withWasLive(version.wasLive());
+        if (pendingVersion != null && key.isSameAs(pendingKey)) {
+            pendingVersion = pendingVersion.withWasLive(version.wasLive());
             return;
         }
-        writeHeld();
+        writePending();
         if (version.main() > purgedRevision) {
             output.add(key, version);
         } else {
-            heldKey = key;
-            held = version;
+            pendingKey = key;
+            pendingVersion = version;
         }
     }
 
-    private void writeHeld() throws IOException {
-        if (held != null && (!held.tombstone() || held.wasLive() || held.main() == purgedRevision)) {
-            output.add(heldKey, held);
+    private void writePending() throws IOException {
+        if (pendingVersion != null
+                && (!pendingVersion.tombstone()
+                        || pendingVersion.wasLive()
+                        || pendingVersion.main() == purgedRevision)) {
+            output.add(pendingKey, pendingVersion);
         }
-        held = null;
+        pendingVersion = null;
     }
 }

@@ -15,32 +15,32 @@ final class MergeReader {
     private static final int BATCHES_PER_MEM_TABLE = 8;
 
     /// An entry and the preceding version of its key, or null if there is none.
-    record Entry(EntryKey key, KeyVersion version, @Nullable KeyVersion older) {}
+    record Entry(EntryKey key, KeyVersion version, @Nullable KeyVersion olderVersion) {}
 
     private final MergingCursor cursor;
     private final Workers workers;
     private final long batchBytes;
-    private Future<List<Entry>> next;
+    private Future<List<Entry>> nextBatch;
 
-    /// @param after the entry after which to start, or null to start at the first
-    MergeReader(List<Run> runs, RunWriter.@Nullable Position after, Workers workers, IndexLimits limits)
+    /// @param startAfter the entry after which to start, or null to start at the first
+    MergeReader(List<Run> runs, RunWriter.@Nullable Position startAfter, Workers workers, IndexLimits limits)
             throws IOException {
         this.workers = workers;
         this.batchBytes = Math.ceilDiv(limits.memTableBytes(), BATCHES_PER_MEM_TABLE);
         cursor = new MergingCursor(runs);
-        if (after == null) {
+        if (startAfter == null) {
             cursor.seek(new byte[0]);
         } else {
-            cursor.seek(after.key().bytes(), after.main(), after.sub() - 1);
+            cursor.seek(startAfter.key().bytes(), startAfter.main(), startAfter.sub() - 1);
         }
-        next = workers.submit(this::read);
+        nextBatch = workers.submit(this::read);
     }
 
     /// Returns the next entries; none at the end.
     List<Entry> next() throws IOException {
-        var batch = Workers.join(next);
+        var batch = Workers.join(nextBatch);
         if (!batch.isEmpty()) {
-            next = workers.submit(this::read);
+            nextBatch = workers.submit(this::read);
         }
         return batch;
     }

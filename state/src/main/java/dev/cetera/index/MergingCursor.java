@@ -24,14 +24,14 @@ final class MergingCursor extends EntryCursor {
             cursors[i].seek(target, main, sub);
             reorder(i);
         }
-        takeFirst();
+        moveToSmallest();
     }
 
     @Override
     void next() throws IOException {
         cursors[0].next();
         reorder(0);
-        takeFirst();
+        moveToSmallest();
     }
 
     /// Like [#seek], but only moves forward, and is cheap for a short distance.
@@ -46,34 +46,31 @@ final class MergingCursor extends EntryCursor {
                 }
             }
             reorder(0);
-            takeFirst();
+            moveToSmallest();
         }
     }
 
     /// Moves the cursor at `from` to its place among the following ones, which are sorted.
     private void reorder(int from) throws IOException {
         var moved = cursors[from];
-        int at = from;
+        int index = from;
         // The next cursor is tried first, because one layer often has many consecutive entries.
-        for (int last = cursors.length - 1, probe = from + 1; at < last; probe = (at + last + 1) >>> 1) {
+        for (int last = cursors.length - 1, probe = from + 1; index < last; probe = (index + last + 1) >>> 1) {
             if (precedes(cursors[probe], moved)) {
-                at = probe;
+                index = probe;
             } else {
                 last = probe - 1;
             }
         }
-        System.arraycopy(cursors, from + 1, cursors, from, at - from);
-        cursors[at] = moved;
+        System.arraycopy(cursors, from + 1, cursors, from, index - from);
+        cursors[index] = moved;
     }
 
-    private static boolean precedes(EntryCursor one, EntryCursor other) throws IOException {
-        return other.isValid()
-                ? one.isBefore(
-                        other.key(), other.version().main(), other.version().sub())
-                : one.isValid();
+    private static boolean precedes(EntryCursor a, EntryCursor b) throws IOException {
+        return b.isValid() ? a.isBefore(b.key(), b.version().main(), b.version().sub()) : a.isValid();
     }
 
-    private void takeFirst() {
+    private void moveToSmallest() {
         if (cursors.length > 0 && cursors[0].isValid()) {
             moveTo(cursors[0].key(), cursors[0].version());
         } else {

@@ -19,10 +19,12 @@ public final class OutgoingRuns implements AutoCloseable {
 
     /// Retains the latest runs of an index, or returns null if they are not those of the checkpoint.
     public static @Nullable OutgoingRuns retain(IndexMaintenance index, ByteString checkpoint) {
-        var named = Checkpoint.decode(checkpoint);
-        var latest = index.runs();
-        var ids = latest.runs().stream().map(Run::id).toList();
-        return named != null && named.files().equals(ids) && latest.retain() ? new OutgoingRuns(latest) : null;
+        var decoded = Checkpoint.decode(checkpoint);
+        var latestRuns = index.runs();
+        var ids = latestRuns.runs().stream().map(Run::id).toList();
+        return decoded != null && decoded.files().equals(ids) && latestRuns.retain()
+                ? new OutgoingRuns(latestRuns)
+                : null;
     }
 
     /// Returns the sizes of the files, in the order of the checkpoint.
@@ -34,13 +36,14 @@ public final class OutgoingRuns implements AutoCloseable {
     /// receiver then rejects the file and rebuilds the index, but keeps the database.
     ///
     /// @return the number of bytes, or -1 at the end
-    public int read(long position, ByteBuffer into) throws IOException {
+    public int read(long position, ByteBuffer buffer) throws IOException {
         long offset = position;
         for (var run : runs.runs()) {
             if (offset < run.fileBytes()) {
-                var target = into.slice(into.position(), (int) Math.min(into.remaining(), run.fileBytes() - offset));
+                var target =
+                        buffer.slice(buffer.position(), (int) Math.min(buffer.remaining(), run.fileBytes() - offset));
                 fill(target, run, offset);
-                into.position(into.position() + target.capacity());
+                buffer.position(buffer.position() + target.capacity());
                 return target.capacity();
             }
             offset -= run.fileBytes();

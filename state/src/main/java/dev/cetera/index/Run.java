@@ -42,16 +42,16 @@ final class Run implements Layer {
     /// Reads a block, or returns null if it is unreadable or its checksum is wrong.
     static @Nullable Block read(DiskFile file, BlockPointer pointer) throws IOException {
         var bytes = new byte[pointer.length()];
-        boolean read = readFully(file, bytes, pointer.offset());
+        boolean isComplete = readFully(file, bytes, pointer.offset());
         var crc = new CRC32C();
         crc.update(bytes);
-        return read && (int) crc.getValue() == pointer.checksum() ? new Block(bytes) : null;
+        return isComplete && (int) crc.getValue() == pointer.checksum() ? new Block(bytes) : null;
     }
 
     /// Returns false at the end of the file and at a disk error, which a rebuild can repair.
-    static boolean readFully(DiskFile file, byte[] into, long offset) throws IOException {
+    static boolean readFully(DiskFile file, byte[] buffer, long offset) throws IOException {
         try {
-            return file.read(ByteBuffer.wrap(into), offset) == into.length;
+            return file.read(ByteBuffer.wrap(buffer), offset) == buffer.length;
         } catch (FileSystemException _) {
             return false;
         }
@@ -115,22 +115,22 @@ final class Run implements Layer {
         return block != null;
     }
 
-    /// @param retain whether to add the block to the cache; scans do not
-    private Block block(BlockPointer pointer, boolean retain) throws IOException {
+    /// @param fillCache whether to add the block to the cache; scans do not
+    private Block block(BlockPointer pointer, boolean fillCache) throws IOException {
         var block = directory.cache().get(this, pointer.offset());
         if (block == null) {
-            block = abridged(stored(pointer), pointer);
-            if (retain) {
+            block = abridged(readStored(pointer), pointer);
+            if (fillCache) {
                 directory.cache().put(this, pointer, block);
             }
         }
         return block;
     }
 
-    private Block stored(BlockPointer pointer) throws IOException {
+    private Block readStored(BlockPointer pointer) throws IOException {
         var block = read(file, pointer);
         if (block == null) {
-            throw directory.damaged(file.path(), pointer.offset());
+            throw directory.markDamaged(file.path(), pointer.offset());
         }
         return block;
     }
@@ -143,7 +143,7 @@ final class Run implements Layer {
     /// Returns the form of a block that can be searched for a key. The caller must not retain it.
     private Block searchable(Block block, byte[] key) throws IOException {
         var original = block.originalFor(key.length);
-        return original == null ? block : stored(original);
+        return original == null ? block : readStored(original);
     }
 
     /// Returns the blocks from the last leaf up to the root.
@@ -161,14 +161,14 @@ final class Run implements Layer {
         var original = length == head.length ? null : block.originalFor(length);
         return original == null
                 ? EntryKey.of(head)
-                : new EntryKey(head, length, () -> stored(original).key(i));
+                : new EntryKey(head, length, () -> readStored(original).key(i));
     }
 
     @Override
     public @Nullable KeyVersion floor(byte[] key, long main, int sub) throws IOException {
         var block = searchable(root, key);
         while (!block.isLeaf()) {
-            var child = block.childWith(block.childFor(key, main, sub), key);
+            var child = block.childIfMayContain(block.childFor(key, main, sub), key);
             if (child == null) {
                 return null;
             }
@@ -188,34 +188,35 @@ final class Run implements Layer {
     }
 
     @Override
-    public void count(byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into) throws IOException {
-        if (first == null && end == null && maxRevision() <= at) {
-            into.add(footer.root().delta(), footer.root().deltaBytes());
+    public void count(byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total)
+            throws IOException {
+        if (first == null && end == null && maxRevision() <= revision) {
+            total.add(footer.root().delta(), footer.root().deltaBytes());
         } else {
-            count(root, first, end, at, into);
+            count(root, first, end, revision, total);
         }
     }
 
-    private void count(Block block, byte @Nullable [] first, byte @Nullable [] end, long at, KeyCount into)
+    private void count(Block block, byte @Nullable [] first, byte @Nullable [] end, long revision, KeyCount total)
             throws IOException {
         if (block.isLeaf()) {
-            int stop = end == null ? block.count() : position(block, end);
-            for (int i = first == null ? 0 : position(block, first); i < stop; i++) {
-                block.count(i, at, into);
+            int endIndex = end == null ? block.count() : position(block, end);
+            for (int i = first == null ? 0 : position(block, first); i < endIndex; i++) {
+                block.count(i, revision, total);
             }
             return;
         }
         int start = first == null ? 0 : position(block, first);
-        int stop = end == null ? block.count() - 1 : position(block, end);
-        for (int i = start; i <= stop; i++) {
+        int endIndex = end == null ? block.count() - 1 : position(block, end);
+        for (int i = start; i <= endIndex; i++) {
             var child = block.child(i);
             var childFirst = i == start ? first : null;
-            var childEnd = i == stop ? end : null;
-            boolean whole = childFirst == null && childEnd == null;
-            if (whole && child.maxRevision() <= at) {
-                into.add(child.delta(), child.deltaBytes());
-            } else if (child.minRevision() <= at) {
-                count(block(child, !whole), childFirst, childEnd, at, into);
+            var childEnd = i == endIndex ? end : null;
+            boolean isFullyCovered = childFirst == null && childEnd == null;
+            if (isFullyCovered && child.maxRevision() <= revision) {
+                total.add(child.delta(), child.deltaBytes());
+            } else if (child.minRevision() <= revision) {
+                count(block(child, !isFullyCovered), childFirst, childEnd, revision, total);
             }
         }
     }
@@ -226,8 +227,8 @@ final class Run implements Layer {
 
     /// Returns a leaf's first element at or after a position, or the child of a branch that contains the position.
     private int position(Block block, byte[] key, long main, int sub) throws IOException {
-        var searched = searchable(block, key);
-        return block.isLeaf() ? searched.ceiling(key, main, sub) : searched.childFor(key, main, sub);
+        var searchBlock = searchable(block, key);
+        return block.isLeaf() ? searchBlock.ceiling(key, main, sub) : searchBlock.childFor(key, main, sub);
     }
 
     @Override
@@ -260,7 +261,7 @@ final class Run implements Layer {
         private int[] positions = {0};
 
         /// In a backward scan, the key of the entry at the position, which precedes the current key; null at the start.
-        private @Nullable EntryKey earlier;
+        private @Nullable EntryKey precedingKey;
 
         @Override
         void seek(byte[] target, long main, int sub) throws IOException {
@@ -287,7 +288,7 @@ final class Run implements Layer {
 
         @Override
         void previousKey() throws IOException {
-            var key = earlier;
+            var key = precedingKey;
             if (key == null) {
                 invalidate();
                 return;
@@ -299,7 +300,7 @@ final class Run implements Layer {
                 }
                 moveTo(key, path[path.length - 1].version(positions[path.length - 1]));
                 stepBack();
-            } while (earlier != null && earlier.isSameAs(key));
+            } while (precedingKey != null && precedingKey.isSameAs(key));
         }
 
         /// Moves the position to the previous entry.
@@ -308,7 +309,7 @@ final class Run implements Layer {
             int depth = leaf;
             while (positions[depth] == 0) {
                 if (depth-- == 0) {
-                    earlier = null;
+                    precedingKey = null;
                     return;
                 }
             }
@@ -317,7 +318,7 @@ final class Run implements Layer {
                 descend(depth++, false);
                 positions[depth] = path[depth].count() - 1;
             }
-            earlier = Run.this.key(path[leaf], positions[leaf]);
+            precedingKey = Run.this.key(path[leaf], positions[leaf]);
         }
 
         @Override
@@ -343,12 +344,12 @@ final class Run implements Layer {
             moveTo(Run.this.key(path[leaf], positions[leaf]), path[leaf].version(positions[leaf]));
         }
 
-        private void descend(int depth, boolean retain) throws IOException {
+        private void descend(int depth, boolean fillCache) throws IOException {
             if (depth + 1 == path.length) {
                 path = Arrays.copyOf(path, depth + 2);
                 positions = Arrays.copyOf(positions, depth + 2);
             }
-            path[depth + 1] = block(path[depth].child(positions[depth]), retain);
+            path[depth + 1] = block(path[depth].child(positions[depth]), fillCache);
             positions[depth + 1] = 0;
         }
     }

@@ -47,9 +47,9 @@ final class RunWriter {
     /// The only long key that stays in memory.
     private EntryKey lastKey = EntryKey.EMPTY;
     private @Nullable KeyVersion lastVersion;
-    private long entries;
-    private long written;
-    private long synced;
+    private long entryCount;
+    private long writtenBytes;
+    private long syncedBytes;
 
     RunWriter(DiskFile file, int blockBytes) {
         this.file = file;
@@ -58,10 +58,10 @@ final class RunWriter {
 
     /// Returns a writer that appends to the file of a run. It reopens the last block of each level, whose stored form
     /// stays in the file unused, so the run is intact up to its footer whatever happens to the writer.
-    static RunWriter continuing(Run run, DiskFile file, int blockBytes) throws IOException {
+    static RunWriter appendingTo(Run run, DiskFile file, int blockBytes) throws IOException {
         var writer = new RunWriter(file, blockBytes);
-        writer.written = run.fileBytes();
-        writer.synced = writer.written;
+        writer.writtenBytes = run.fileBytes();
+        writer.syncedBytes = writer.writtenBytes;
         var path = run.lastPath();
         for (var branch : path.subList(1, path.size())) {
             var level = new Level(Block.BRANCH);
@@ -80,16 +80,16 @@ final class RunWriter {
         for (int i = 1; i < leaf.count(); i++) {
             writer.add(run.key(leaf, i), leaf.version(i));
         }
-        writer.entries = run.footer().entries();
+        writer.entryCount = run.footer().entries();
         return writer;
     }
 
     private static Position separator(Run run, Block branch, int i) {
         var body = new ByteReader(branch.body(i).array(), 0);
-        long stored = body.varint();
-        return stored == 0
+        long encodedMain = body.varint();
+        return encodedMain == 0
                 ? new Position(run.key(branch, i), Long.MAX_VALUE, Integer.MAX_VALUE)
-                : new Position(run.key(branch, i), stored - 1, (int) body.varint());
+                : new Position(run.key(branch, i), encodedMain - 1, (int) body.varint());
     }
 
     /// Adds the next entry. The key must stay readable until the run is finished.
@@ -97,27 +97,27 @@ final class RunWriter {
         var leaf = levels.getFirst();
         body.clear();
         Block.encodeVersion(body, version);
-        var loaded = key.loaded();
-        boolean sameKey = entries > 0 && loaded.isSameAs(lastKey);
-        if (leaf.builder.count() > 0 && !leaf.builder.fits(loaded, body, blockBytes)) {
+        var loadedKey = key.loaded();
+        boolean sameKey = entryCount > 0 && loadedKey.isSameAs(lastKey);
+        if (leaf.builder.count() > 0 && !leaf.builder.fits(loadedKey, body, blockBytes)) {
             finishBlock(0);
         }
         if (leaf.builder.count() == 0) {
             leaf.separator = sameKey
                     ? new Position(key, version.main(), version.sub())
-                    : shortestSeparator(key, lastKey.commonPrefix(loaded));
+                    : shortestSeparator(key, lastKey.commonPrefix(loadedKey));
         }
         if (!sameKey || hashCount == 0) {
             if (hashCount == hashes.length) {
                 hashes = Arrays.copyOf(hashes, 2 * hashCount);
             }
-            hashes[hashCount++] = BloomFilter.hash(loaded.bytes());
+            hashes[hashCount++] = BloomFilter.hash(loadedKey.bytes());
         }
         int delta = version.delta();
         leaf.builder.add(key, body, delta, (long) delta * key.length(), version.main(), version.main());
-        lastKey = loaded;
+        lastKey = loadedKey;
         lastVersion = version;
-        entries++;
+        entryCount++;
     }
 
     /// Returns the position of the last entry, or null.
@@ -158,20 +158,20 @@ final class RunWriter {
     }
 
     private BlockPointer write(Level level) throws IOException {
-        var pointer = level.builder.finish(buffer, written + buffer.size());
+        var pointer = level.builder.finish(buffer, writtenBytes + buffer.size());
         if (buffer.size() >= BUFFER_BYTES) {
             flush();
-            if (written - synced >= SYNC_BYTES) {
+            if (writtenBytes - syncedBytes >= SYNC_BYTES) {
                 file.sync();
-                synced = written;
+                syncedBytes = writtenBytes;
             }
         }
         return pointer;
     }
 
     private void flush() throws IOException {
-        file.write(ByteBuffer.wrap(buffer.array(), 0, buffer.size()), written);
-        written += buffer.size();
+        file.write(ByteBuffer.wrap(buffer.array(), 0, buffer.size()), writtenBytes);
+        writtenBytes += buffer.size();
         buffer.clear();
         if (buffer.array().length > 4 * BUFFER_BYTES) {
             buffer = new ByteWriter(); // a long key has enlarged it
@@ -181,13 +181,13 @@ final class RunWriter {
     /// Completes the file, without a final sync. Returns null, without writing anything, if no entry was added.
     @Nullable
     Footer finish() throws IOException {
-        if (entries == 0) {
+        if (entryCount == 0) {
             return null;
         }
         for (int height = 0; height < levels.size() - 1; height++) {
             finishBlock(height);
         }
-        var footer = new Footer(entries, write(levels.getLast()));
+        var footer = new Footer(entryCount, write(levels.getLast()));
         buffer.bytes(footer.encode(), 0, Footer.BYTES);
         flush();
         return footer;

@@ -31,10 +31,10 @@ final class SortBuffer {
         }
     }
 
-    private static int compare(Entry one, Entry other) {
-        int order = Arrays.compareUnsigned(one.key, other.key);
+    private static int compare(Entry a, Entry b) {
+        int order = Arrays.compareUnsigned(a.key, b.key);
         return order != 0
                 ? order
-                : KeyVersion.order(one.version.main(), one.version.sub(), other.version.main(), other.version.sub());
+                : KeyVersion.compareRevisions(a.version.main(), a.version.sub(), b.version.main(), b.version.sub());
     }
 }

@@ -73,8 +73,8 @@ final class SortedKeys {
             }
         }
         // The heads give the insertion point only if the key has the common prefix.
-        var before = prefixLength == 0 ? 0 : compareToPrefix(key);
-        return before == 0 ? ~low : before < 0 ? ~0 : ~keys.length;
+        var prefixOrder = prefixLength == 0 ? 0 : compareToPrefix(key);
+        return prefixOrder == 0 ? ~low : prefixOrder < 0 ? ~0 : ~keys.length;
     }
 
     /// Compares a key with the common prefix: negative if it sorts before all keys with that prefix, positive if after.
@@ -84,17 +84,17 @@ final class SortedKeys {
 
     /// Returns a copy with one key inserted.
     ///
-    /// @param at the insertion point, from [#search]
-    SortedKeys with(int at, byte[] key) {
-        var more = inserted(keys, at, key);
-        var newPrefixLength = at > 0 && at < keys.length ? prefixLength : commonPrefixLength(more);
+    /// @param index the insertion point, from [#search]
+    SortedKeys with(int index, byte[] key) {
+        var newKeys = inserted(keys, index, key);
+        var newPrefixLength = index > 0 && index < keys.length ? prefixLength : commonPrefixLength(newKeys);
         if (newPrefixLength != prefixLength) {
-            return new SortedKeys(more, newPrefixLength);
+            return new SortedKeys(newKeys, newPrefixLength);
         }
-        var moreHeads = Arrays.copyOf(heads, more.length);
-        System.arraycopy(heads, at, moreHeads, at + 1, heads.length - at);
-        moreHeads[at] = head(key, prefixLength);
-        return new SortedKeys(more, prefixLength, moreHeads);
+        var newHeads = Arrays.copyOf(heads, newKeys.length);
+        System.arraycopy(heads, index, newHeads, index + 1, heads.length - index);
+        newHeads[index] = head(key, prefixLength);
+        return new SortedKeys(newKeys, prefixLength, newHeads);
     }
 
     /// Returns the keys at the positions `[first, end)`.
@@ -102,10 +102,10 @@ final class SortedKeys {
         return new SortedKeys(Arrays.copyOfRange(keys, first, end));
     }
 
-    private static byte[][] inserted(byte[][] old, int at, byte[] key) {
-        var grown = Arrays.copyOf(old, old.length + 1);
-        System.arraycopy(old, at, grown, at + 1, old.length - at);
-        grown[at] = key;
+    private static byte[][] inserted(byte[][] array, int index, byte[] key) {
+        var grown = Arrays.copyOf(array, array.length + 1);
+        System.arraycopy(array, index, grown, index + 1, array.length - index);
+        grown[index] = key;
         return grown;
     }
 
@@ -115,8 +115,8 @@ final class SortedKeys {
             return 0;
         }
         var first = keys[0];
-        var mismatchAt = Arrays.mismatch(first, keys[keys.length - 1]);
-        return mismatchAt < 0 ? first.length : mismatchAt;
+        var mismatchIndex = Arrays.mismatch(first, keys[keys.length - 1]);
+        return mismatchIndex < 0 ? first.length : mismatchIndex;
     }
 
     private static long[] heads(byte[][] keys, int prefixLength) {

@@ -17,7 +17,7 @@ final class StagedRuns {
     /// Newest first.
     private final List<Run> runs = new ArrayList<>();
 
-    private long added;
+    private long addedCount;
 
     StagedRuns(IndexDirectory directory) {
         this.directory = directory;
@@ -31,7 +31,7 @@ final class StagedRuns {
     /// Writes a memtable, which must have an entry of the revision.
     void add(MemTable.Root table) throws IOException {
         runs.addFirst(write(List.of(table), false));
-        for (long count = ++added; count % FAN_IN == 0; count /= FAN_IN) {
+        for (long count = ++addedCount; count % FAN_IN == 0; count /= FAN_IN) {
             mergeNewest(FAN_IN, false);
         }
     }
@@ -41,17 +41,17 @@ final class StagedRuns {
         mergeNewest(runs.size(), true);
     }
 
-    private void mergeNewest(int count, boolean synced) throws IOException {
-        runs.add(count, write(runs.subList(0, count), synced));
+    private void mergeNewest(int count, boolean sync) throws IOException {
+        runs.add(count, write(runs.subList(0, count), sync));
         for (int i = 0; i < count; i++) {
             deleteNewest();
         }
     }
 
-    private Run write(List<? extends Layer> inputs, boolean synced) throws IOException {
+    private Run write(List<? extends Layer> inputs, boolean sync) throws IOException {
         try (var output = directory.create()) {
             var _ = new Merge(inputs, output, NOTHING_PURGED).step(Long.MAX_VALUE);
-            var run = output.finish(synced);
+            var run = output.finish(sync);
             if (run == null) {
                 throw new IllegalStateException("a staged run has no entry");
             }

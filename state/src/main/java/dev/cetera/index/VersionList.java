@@ -25,10 +25,10 @@ final class VersionList {
             jump = null;
             depth = 0;
         } else {
-            var once = older.jump == null ? older : older.jump;
-            var twice = once.jump == null ? once : once.jump;
+            var firstJump = older.jump == null ? older : older.jump;
+            var secondJump = firstJump.jump == null ? firstJump : firstJump.jump;
             delta = older.delta + version.delta();
-            jump = older.depth - once.depth == once.depth - twice.depth ? twice : older;
+            jump = older.depth - firstJump.depth == firstJump.depth - secondJump.depth ? secondJump : older;
             depth = older.depth + 1;
         }
     }
@@ -36,11 +36,11 @@ final class VersionList {
     /// Returns the part of the list that starts with the newest version at or before a revision, or null.
     @Nullable
     VersionList floor(long main, int sub) {
-        var at = this;
-        while (at != null && at.isAfter(main, sub)) {
-            at = at.jump != null && at.jump.isAfter(main, sub) ? at.jump : at.older;
+        var node = this;
+        while (node != null && node.isAfter(main, sub)) {
+            node = node.jump != null && node.jump.isAfter(main, sub) ? node.jump : node.older;
         }
-        return at;
+        return node;
     }
 
     private boolean isAfter(long main, int sub) {

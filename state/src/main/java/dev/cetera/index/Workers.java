@@ -48,12 +48,12 @@ final class Workers implements AutoCloseable {
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the rebuild of the key index was interrupted");
-        } catch (ExecutionException failed) {
-            switch (failed.getCause()) {
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
                 case IOException cause -> throw cause;
                 case RuntimeException cause -> throw cause;
                 case Error cause -> throw cause;
-                case null, default -> throw new IllegalStateException(failed);
+                case null, default -> throw new IllegalStateException(e);
             }
         }
     }

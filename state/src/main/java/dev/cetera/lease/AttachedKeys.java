@@ -13,12 +13,12 @@ public interface AttachedKeys {
         }
 
         @Override
-        public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) {
+        public List<byte[]> keys(long leaseId, long afterRevision, byte[] from, int maxKeys) {
             return List.of();
         }
 
         @Override
-        public long count(long lease) {
+        public long count(long leaseId) {
             return 0;
         }
     };
@@ -27,8 +27,8 @@ public interface AttachedKeys {
     long revision();
 
     /// Returns, in order, the first keys at or after `from` that were attached to a lease after a revision: at most
-    /// `most`, and at least one if there is any.
-    List<byte[]> keys(long lease, long afterRevision, byte[] from, int most);
+    /// `maxKeys`, and at least one if there is any.
+    List<byte[]> keys(long leaseId, long afterRevision, byte[] from, int maxKeys);
 
-    long count(long lease);
+    long count(long leaseId);
 }

@@ -10,5 +10,5 @@ public sealed interface GrantResult {
     /// @param row the row to write to the bucket `lease`
     record Granted(long id, long ttlSeconds, LeaseRow row) implements GrantResult {}
 
-    record Refused(Refusal why) implements GrantResult {}
+    record Refused(Refusal reason) implements GrantResult {}
 }

@@ -33,10 +33,10 @@ final class Lease {
     long checkpointRound;
 
     /// Whether its revocation is in flight.
-    boolean ended;
+    boolean revoking;
 
     /// Position in [LeaseExpiryHeap], which alone writes it.
-    int slot = NOT_QUEUED;
+    int heapIndex = NOT_QUEUED;
 
     Lease(long id, long ttlSeconds, long grantRevision) {
         this.id = id;
@@ -45,17 +45,17 @@ final class Lease {
     }
 
     /// Returns the TTL from which a new primary counts down.
-    long startSeconds() {
+    long initialTtlSeconds() {
         return checkpointSeconds > 0 ? Math.min(checkpointSeconds, ttlSeconds) : ttlSeconds;
     }
 
     /// Returns whether the deadline has passed.
-    boolean due(long nowNanos) {
+    boolean isDue(long nowNanos) {
         return deadlineNanos != FOREVER && deadlineNanos <= nowNanos;
     }
 
     /// Returns whether the lease must be revoked and can no longer be renewed.
-    boolean expired(long nowNanos) {
-        return ended || (due(nowNanos) && heldUntilNanos <= nowNanos);
+    boolean isExpired(long nowNanos) {
+        return revoking || (isDue(nowNanos) && heldUntilNanos <= nowNanos);
     }
 }

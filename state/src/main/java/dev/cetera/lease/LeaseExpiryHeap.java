@@ -17,7 +17,7 @@ final class LeaseExpiryHeap {
 
     /// The leases examined per requested lease. This bounds the scan, since pending renewals may hold any number of
     /// the earliest ones.
-    static final int LOOKS_PER_LEASE = 10;
+    static final int MAX_VISITS_PER_LEASE = 10;
 
     private Lease[] heap = new Lease[16];
     private int size;
@@ -29,7 +29,7 @@ final class LeaseExpiryHeap {
     /// Sets the deadline of a lease, and adds it to the heap if it is absent.
     void schedule(Lease lease, long deadlineNanos) {
         lease.deadlineNanos = deadlineNanos;
-        if (lease.slot == Lease.NOT_QUEUED) {
+        if (lease.heapIndex == Lease.NOT_QUEUED) {
             if (size == heap.length) {
                 heap = Arrays.copyOf(heap, size + (size >> 1));
             }
@@ -40,14 +40,14 @@ final class LeaseExpiryHeap {
     }
 
     void remove(Lease lease) {
-        if (lease.slot == Lease.NOT_QUEUED) {
+        if (lease.heapIndex == Lease.NOT_QUEUED) {
             return;
         }
         var last = heap[--size];
-        var gap = lease.slot;
-        lease.slot = Lease.NOT_QUEUED;
+        var freedSlot = lease.heapIndex;
+        lease.heapIndex = Lease.NOT_QUEUED;
         if (last != lease) {
-            place(last, gap);
+            place(last, freedSlot);
             siftUp(last);
             siftDown(last);
         }
@@ -61,14 +61,14 @@ final class LeaseExpiryHeap {
         heap = sorted.toArray(new Lease[Math.max(16, sorted.size())]);
         size = sorted.size();
         for (int i = 0; i < size; i++) {
-            heap[i].slot = i;
+            heap[i].heapIndex = i;
         }
     }
 
     /// Empties the heap. The leases keep their deadlines.
     void clear() {
         for (int i = 0; i < size; i++) {
-            heap[i].slot = Lease.NOT_QUEUED;
+            heap[i].heapIndex = Lease.NOT_QUEUED;
         }
         heap = new Lease[16];
         size = 0;
@@ -77,32 +77,32 @@ final class LeaseExpiryHeap {
     /// Returns up to `limit` expired leases, earliest deadline first, without removing them. Takes O(limit · log
     /// limit) regardless of the heap size, so leases behind too many held ones are not found until those holds end.
     List<Lease> expired(long nowNanos, int limit) {
-        var found = new ArrayList<Lease>();
+        var expiredLeases = new ArrayList<Lease>();
         // The slots whose parents have been visited. The next lease in order is always among them.
         var frontier = new PriorityQueue<Integer>((a, b) -> EARLIEST_FIRST.compare(heap[a], heap[b]));
         addIfDue(frontier, 0, nowNanos);
-        for (long remainingVisits = (long) limit * LOOKS_PER_LEASE;
-                remainingVisits > 0 && found.size() < limit && !frontier.isEmpty();
+        for (long remainingVisits = (long) limit * MAX_VISITS_PER_LEASE;
+                remainingVisits > 0 && expiredLeases.size() < limit && !frontier.isEmpty();
                 remainingVisits--) {
             int slot = frontier.remove();
-            if (heap[slot].expired(nowNanos)) {
-                found.add(heap[slot]);
+            if (heap[slot].isExpired(nowNanos)) {
+                expiredLeases.add(heap[slot]);
             }
             addIfDue(frontier, 2 * slot + 1, nowNanos);
             addIfDue(frontier, 2 * slot + 2, nowNanos);
         }
-        return found;
+        return expiredLeases;
     }
 
     private void addIfDue(Collection<Integer> frontier, int slot, long nowNanos) {
-        if (slot < size && heap[slot].due(nowNanos)) {
+        if (slot < size && heap[slot].isDue(nowNanos)) {
             frontier.add(slot);
         }
     }
 
     private void siftUp(Lease lease) {
-        while (lease.slot > 0) {
-            var parent = heap[(lease.slot - 1) / 2];
+        while (lease.heapIndex > 0) {
+            var parent = heap[(lease.heapIndex - 1) / 2];
             if (EARLIEST_FIRST.compare(parent, lease) <= 0) {
                 return;
             }
@@ -112,7 +112,7 @@ final class LeaseExpiryHeap {
 
     private void siftDown(Lease lease) {
         while (true) {
-            int child = 2 * lease.slot + 1;
+            int child = 2 * lease.heapIndex + 1;
             if (child >= size) {
                 return;
             }
@@ -127,18 +127,18 @@ final class LeaseExpiryHeap {
     }
 
     private void swap(Lease a, Lease b) {
-        int slot = a.slot;
-        place(a, b.slot);
+        int slot = a.heapIndex;
+        place(a, b.heapIndex);
         place(b, slot);
     }
 
     private void place(Lease lease, int slot) {
         heap[slot] = lease;
-        lease.slot = slot;
+        lease.heapIndex = slot;
     }
 
     /// Clears the first unused slot, so that its lease can be garbage-collected.
-    private void clearSlot(int used) {
-        Arrays.fill(heap, used, used + 1, null);
+    private void clearSlot(int slot) {
+        Arrays.fill(heap, slot, slot + 1, null);
     }
 }

@@ -3,12 +3,14 @@ package dev.cetera.lease;
 /// Settings for lease checkpoints, and for spreading out expiries after a new leader has refreshed all leases at once.
 /// Immutable.
 ///
-/// @param spreadFrom the number of leases from which expiries are spread; fewer than can be revoked in a second cause
+/// @param spreadThreshold the number of leases from which expiries are spread; fewer than can be revoked in a second
+/// cause
 ///     no pileup
-/// @param endingPerSecond the maximum number of expiries scheduled within one second
-/// @param checkpointSeconds the interval between checkpoints; shorter leases get none
+/// @param maxExpiriesPerSecond the maximum number of expiries scheduled within one second
+/// @param checkpointIntervalSeconds the interval between checkpoints; shorter leases get none
 /// @param persistCheckpoints whether checkpoints are stored in the backend at every cluster version
-public record LeaseLimits(int spreadFrom, int endingPerSecond, long checkpointSeconds, boolean persistCheckpoints) {
+public record LeaseLimits(
+        int spreadThreshold, int maxExpiriesPerSecond, long checkpointIntervalSeconds, boolean persistCheckpoints) {
     /// As in etcd.
     private static final long CHECKPOINT_SECONDS = 300;
 
@@ -17,21 +19,21 @@ public record LeaseLimits(int spreadFrom, int endingPerSecond, long checkpointSe
     public static final LeaseLimits DEFAULTS = new LeaseLimits(1000, 750);
 
     public LeaseLimits {
-        if (endingPerSecond < 1) {
+        if (maxExpiriesPerSecond < 1) {
             throw new IllegalArgumentException("lease limits would prevent all expiry");
         }
     }
 
     /// Uses etcd's checkpoint settings.
-    public LeaseLimits(int spreadFrom, int endingPerSecond) {
-        this(spreadFrom, endingPerSecond, CHECKPOINT_SECONDS, false);
+    public LeaseLimits(int spreadThreshold, int maxExpiriesPerSecond) {
+        this(spreadThreshold, maxExpiriesPerSecond, CHECKPOINT_SECONDS, false);
     }
 
-    public LeaseLimits withCheckpointSeconds(long seconds) {
-        return new LeaseLimits(spreadFrom, endingPerSecond, seconds, persistCheckpoints);
+    public LeaseLimits withCheckpointIntervalSeconds(long seconds) {
+        return new LeaseLimits(spreadThreshold, maxExpiriesPerSecond, seconds, persistCheckpoints);
     }
 
     public LeaseLimits withPersistCheckpoints(boolean persist) {
-        return new LeaseLimits(spreadFrom, endingPerSecond, checkpointSeconds, persist);
+        return new LeaseLimits(spreadThreshold, maxExpiriesPerSecond, checkpointIntervalSeconds, persist);
     }
 }

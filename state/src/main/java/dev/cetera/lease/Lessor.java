@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Holds a member's leases. Their keys are in the store, which it reads through [AttachedKeys], never under its lock.
 ///
-/// Guarded by its own lock, so any thread may call any method. Replicated state ([#grant], [#forget],
+/// Guarded by its own lock, so any thread may call any method. Replicated state ([#grant], [#remove],
 /// [#checkpoint], [#restore]) is changed only by the applier thread, in log order. Keep-alives, listings and
 /// the expiry check run on other threads. Methods hold the lock for at most O(log n), except [#promote], [#demote],
 /// [#restore], [#checkpoints], the copy in [#list] and the expiry check.
@@ -51,7 +51,7 @@ public final class Lessor {
 
     private final long minTtlSeconds;
     private final LeaseLimits limits;
-    private final AttachedKeys attached;
+    private final AttachedKeys attachedKeys;
 
     @GuardedBy("this")
     private final HashMap<Long, Lease> leases = new HashMap<>();
@@ -77,10 +77,10 @@ public final class Lessor {
     /// Creates an empty lessor that is not primary.
     ///
     /// @param minTtlSeconds shorter TTLs are raised to this; see [#minTtlSeconds]
-    public Lessor(long minTtlSeconds, LeaseLimits limits, AttachedKeys attached) {
+    public Lessor(long minTtlSeconds, LeaseLimits limits, AttachedKeys attachedKeys) {
         this.minTtlSeconds = minTtlSeconds;
         this.limits = limits;
-        this.attached = attached;
+        this.attachedKeys = attachedKeys;
     }
 
     /// Returns the shortest TTL that survives a leader change: one and a half election timeouts, rounded down to
@@ -106,7 +106,7 @@ public final class Lessor {
         if (leases.containsKey(id)) {
             return new GrantResult.Refused(Refusal.LEASE_EXISTS);
         }
-        var lease = new Lease(id, Math.max(ttlSeconds, minTtlSeconds), attached.revision());
+        var lease = new Lease(id, Math.max(ttlSeconds, minTtlSeconds), attachedKeys.revision());
         leases.put(id, lease);
         bytes.addAndGet(LEASE_BYTES);
         if (primary) {
@@ -121,12 +121,12 @@ public final class Lessor {
         return () -> new PagedKeys(from -> keys(id, from, KEYS_PER_PAGE));
     }
 
-    private List<byte[]> keys(long id, byte[] from, int most) {
+    private List<byte[]> keys(long id, byte[] from, int maxKeys) {
         Lease lease;
         synchronized (this) {
             lease = leases.get(id);
         }
-        return lease == null ? List.of() : attached.keys(id, lease.grantRevision, from, most);
+        return lease == null ? List.of() : attachedKeys.keys(id, lease.grantRevision, from, maxKeys);
     }
 
     /// Returns the revision after which keys can have been attached to a lease, or null if it does not exist.
@@ -143,7 +143,7 @@ public final class Lessor {
     }
 
     /// Completes a revocation by removing the lease, after the caller has deleted its keys and its row.
-    public synchronized void forget(long id) {
+    public synchronized void remove(long id) {
         var lease = leases.remove(id);
         if (lease != null) {
             leaseExpiryHeap.remove(lease);
@@ -162,11 +162,11 @@ public final class Lessor {
             return null;
         }
         lease.checkpointSeconds = Math.max(0, remainingSeconds);
-        long stored = persist || limits.persistCheckpoints() ? lease.checkpointSeconds : 0;
+        long storedSeconds = persist || limits.persistCheckpoints() ? lease.checkpointSeconds : 0;
         // A stored checkpoint is removed even if persistence is off now: after a restart it would shorten the lease.
-        boolean changed = stored > 0 || lease.checkpointStored;
-        lease.checkpointStored = stored > 0;
-        return changed ? LeaseRow.of(id, lease.ttlSeconds, stored) : null;
+        boolean changed = storedSeconds > 0 || lease.checkpointStored;
+        lease.checkpointStored = storedSeconds > 0;
+        return changed ? LeaseRow.of(id, lease.ttlSeconds, storedSeconds) : null;
     }
 
     /// Clears the checkpoints of all leases, and returns the rows that change.
@@ -220,11 +220,11 @@ public final class Lessor {
         bytes.set(LEASE_BYTES * restored.size());
     }
 
-    private static void decode(Rows rows, long minTtlSeconds, Consumer<Lease> each) throws IOException {
+    private static void decode(Rows rows, long minTtlSeconds, Consumer<Lease> consumer) throws IOException {
         try {
-            rows.forEach((key, value) -> each.accept(decode(new LeaseRow(key, value), minTtlSeconds)));
-        } catch (UncheckedIOException malformed) {
-            throw malformed.getCause();
+            rows.forEach((key, value) -> consumer.accept(decode(new LeaseRow(key, value), minTtlSeconds)));
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
         }
     }
 
@@ -235,8 +235,8 @@ public final class Lessor {
             lease.checkpointSeconds = Math.max(0, stored.getRemainingTTL());
             lease.checkpointStored = lease.checkpointSeconds > 0;
             return lease;
-        } catch (InvalidProtocolBufferException malformed) {
-            throw new UncheckedIOException(malformed);
+        } catch (InvalidProtocolBufferException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -254,25 +254,25 @@ public final class Lessor {
     /// @param fromCheckpoints whether a lease with a checkpoint starts from its remaining TTL instead
     public synchronized void promote(long nowNanos, long extendNanos, boolean fromCheckpoints) {
         primary = true;
-        var all = new ArrayList<>(leases.values());
-        for (var lease : all) {
+        var sortedLeases = new ArrayList<>(leases.values());
+        for (var lease : sortedLeases) {
             lease.deadlineNanos =
-                    deadline(fromCheckpoints ? lease.startSeconds() : lease.ttlSeconds, nowNanos, extendNanos);
+                    deadline(fromCheckpoints ? lease.initialTtlSeconds() : lease.ttlSeconds, nowNanos, extendNanos);
             lease.checkpointRound = 0;
             lease.heldUntilNanos = Lease.NOT_HELD;
-            lease.ended = false;
+            lease.revoking = false;
         }
-        all.sort(LeaseExpiryHeap.EARLIEST_FIRST);
-        if (all.size() >= limits.spreadFrom()) {
-            spread(all);
+        sortedLeases.sort(LeaseExpiryHeap.EARLIEST_FIRST);
+        if (sortedLeases.size() >= limits.spreadThreshold()) {
+            spreadExpiries(sortedLeases);
         }
-        leaseExpiryHeap.replaceAll(all);
+        leaseExpiryHeap.replaceAll(sortedLeases);
     }
 
-    /// Delays each lease to at least one second after the lease [LeaseLimits#endingPerSecond] positions before it,
+    /// Delays each lease to at least one second after the lease [LeaseLimits#maxExpiriesPerSecond] positions before it,
     /// so that no one-second window contains more expiries than that. Preserves the order.
-    private void spread(List<Lease> sorted) {
-        int perSecond = limits.endingPerSecond();
+    private void spreadExpiries(List<Lease> sorted) {
+        int perSecond = limits.maxExpiriesPerSecond();
         for (int i = perSecond; i < sorted.size(); i++) {
             var lease = sorted.get(i);
             var earliest = saturatedAdd(sorted.get(i - perSecond).deadlineNanos, NANOS_PER_SECOND);
@@ -297,9 +297,9 @@ public final class Lessor {
     ///
     /// @param untilNanos when the renewal times out
     /// @return false if not primary
-    public synchronized boolean hold(long id, long nowNanos, long untilNanos) {
+    public synchronized boolean deferExpiry(long id, long nowNanos, long untilNanos) {
         var lease = leases.get(id);
-        if (primary && lease != null && !lease.due(nowNanos)) {
+        if (primary && lease != null && !lease.isDue(nowNanos)) {
             lease.heldUntilNanos = Math.max(lease.heldUntilNanos, untilNanos);
         }
         return primary;
@@ -317,7 +317,7 @@ public final class Lessor {
         if (lease == null) {
             return new RenewResult.NotFound();
         }
-        if (lease.expired(nowNanos)) {
+        if (lease.isExpired(nowNanos)) {
             return new RenewResult.Expired();
         }
         if (lease.heldUntilNanos <= untilNanos) {
@@ -337,29 +337,31 @@ public final class Lessor {
 
     /// Like [#expiredAt], for the caller that proposes the revocations. The returned leases can no longer be
     /// renewed, not even by a renewal that read the clock earlier.
-    public List<Long> endAt(long nowNanos, int limit) {
-        var sizes = new HashMap<Long, Long>();
+    public List<Long> beginRevocations(long nowNanos, int limit) {
+        var keyCounts = new HashMap<Long, Long>();
         for (long id : expiredAt(nowNanos, limit)) {
-            sizes.put(id, attached.count(id));
+            keyCounts.put(id, attachedKeys.count(id));
         }
-        return endAt(nowNanos, limit, lease -> sizes.getOrDefault(lease.id, 0L));
+        return beginRevocations(nowNanos, limit, lease -> keyCounts.getOrDefault(lease.id, 0L));
     }
 
-    private synchronized List<Long> endAt(long nowNanos, int limit, ToLongFunction<Lease> size) {
+    private synchronized List<Long> beginRevocations(long nowNanos, int limit, ToLongFunction<Lease> keyCounter) {
         var expired = leaseExpiryHeap.expired(nowNanos, limit);
-        long keys =
-                expired.stream().filter(lease -> lease.ended).mapToLong(size).sum();
-        var ended = new ArrayList<Lease>();
+        long revokingKeys = expired.stream()
+                .filter(lease -> lease.revoking)
+                .mapToLong(keyCounter)
+                .sum();
+        var revoking = new ArrayList<Lease>();
         for (var lease : expired) {
-            if (!lease.ended && keys <= MAX_REVOKING_KEYS) {
-                lease.ended = true;
-                keys += size.applyAsLong(lease);
+            if (!lease.revoking && revokingKeys <= MAX_REVOKING_KEYS) {
+                lease.revoking = true;
+                revokingKeys += keyCounter.applyAsLong(lease);
             }
-            if (lease.ended) {
-                ended.add(lease);
+            if (lease.revoking) {
+                revoking.add(lease);
             }
         }
-        return ids(ended);
+        return ids(revoking);
     }
 
     private static List<Long> ids(List<Lease> selected) {
@@ -369,7 +371,7 @@ public final class Lessor {
     // Checkpoints (primary only)
 
     public long checkpointIntervalNanos() {
-        return limits.checkpointSeconds() * NANOS_PER_SECOND;
+        return limits.checkpointIntervalSeconds() * NANOS_PER_SECOND;
     }
 
     /// Starts a round of checkpoints. Returns the remaining TTL, rounded up, of each lease that a new primary would
@@ -381,12 +383,14 @@ public final class Lessor {
         checkpointRound++;
         var checkpoints = new ArrayList<LeaseCheckpoint>();
         for (var lease : leases.values()) {
-            long remaining = Math.ceilDiv(lease.deadlineNanos - nowNanos, NANOS_PER_SECOND);
-            if (lease.startSeconds() > limits.checkpointSeconds() && remaining > 0 && remaining < lease.ttlSeconds) {
+            long remainingSeconds = Math.ceilDiv(lease.deadlineNanos - nowNanos, NANOS_PER_SECOND);
+            if (lease.initialTtlSeconds() > limits.checkpointIntervalSeconds()
+                    && remainingSeconds > 0
+                    && remainingSeconds < lease.ttlSeconds) {
                 lease.checkpointRound = checkpointRound;
                 checkpoints.add(LeaseCheckpoint.newBuilder()
                         .setID(lease.id)
-                        .setRemainingTTL(remaining)
+                        .setRemainingTTL(remainingSeconds)
                         .build());
             }
         }
@@ -407,7 +411,7 @@ public final class Lessor {
     /// Records that an entry that clears the lease's checkpoint was applied.
     ///
     /// @param round the last round proposed before that entry
-    public synchronized void checkpointCleared(long id, long round) {
+    public synchronized void onCheckpointCleared(long id, long round) {
         var lease = leases.get(id);
         if (lease != null && lease.checkpointRound <= round) {
             lease.checkpointRound = 0;
@@ -431,24 +435,26 @@ public final class Lessor {
         if (lease == null) {
             return TimeToLive.missing(id);
         }
-        var remaining = lease.deadlineNanos == Lease.FOREVER
+        var remainingSeconds = lease.deadlineNanos == Lease.FOREVER
                 ? TimeToLive.FOREVER_SECONDS
                 : (lease.deadlineNanos - nowNanos) / NANOS_PER_SECOND;
         // Only an expired lease reports a negative TTL, and a held lease has not expired.
-        long left = lease.expired(nowNanos) ? remaining : Math.max(0, remaining);
-        return new TimeToLive(lease.id, left, lease.ttlSeconds, keys);
+        long reportedSeconds = lease.isExpired(nowNanos) ? remainingSeconds : Math.max(0, remainingSeconds);
+        return new TimeToLive(lease.id, reportedSeconds, lease.ttlSeconds, keys);
     }
 
     /// Returns all lease IDs, ordered by deadline and then by ID (so by ID alone if not primary).
     public List<Long> list() {
-        record Listed(long deadlineNanos, long id) {}
-        var listed = new ArrayList<Listed>();
+        record LeaseDeadline(long deadlineNanos, long id) {}
+        var deadlines = new ArrayList<LeaseDeadline>();
         synchronized (this) {
-            listed.ensureCapacity(leases.size());
-            leases.values().forEach(lease -> listed.add(new Listed(lease.deadlineNanos, lease.id)));
+            deadlines.ensureCapacity(leases.size());
+            leases.values().forEach(lease -> deadlines.add(new LeaseDeadline(lease.deadlineNanos, lease.id)));
         }
-        listed.sort(Comparator.comparingLong(Listed::deadlineNanos).thenComparingLong(Listed::id));
-        long[] ids = listed.stream().mapToLong(Listed::id).toArray(); // boxed IDs would take three times the memory
+        deadlines.sort(Comparator.comparingLong(LeaseDeadline::deadlineNanos).thenComparingLong(LeaseDeadline::id));
+        long[] ids = deadlines.stream()
+                .mapToLong(LeaseDeadline::id)
+                .toArray(); // boxed IDs would take three times the memory
         return new AbstractList<>() {
             @Override
             public Long get(int index) {
@@ -467,8 +473,8 @@ public final class Lessor {
     }
 
     /// Adds a non-negative duration, saturating just below [Lease#FOREVER].
-    private static long saturatedAdd(long nanos, long span) {
-        var sum = nanos + span;
+    private static long saturatedAdd(long nanos, long durationNanos) {
+        var sum = nanos + durationNanos;
         return sum < nanos || sum == Lease.FOREVER ? Lease.FOREVER - 1 : sum;
     }
 }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads which keys are attached to which leases, from the latest view of a store. Thread-safe.
 public final class Attachments {
-    private static final byte[] FIRST = {};
+    private static final byte[] FIRST_KEY = {};
     private static final long MAX_PAGE_BYTES = 32 << 10;
 
     private final Store store;
@@ -17,26 +17,28 @@ public final class Attachments {
     }
 
     /// Returns, in order, the first keys at or after `from` that are attached to a lease: at least one if there is any,
-    /// and at most `most`, or fewer if they are long.
+    /// and at most `maxKeys`, or fewer if they are long.
     ///
     /// @param afterRevision keys that were last put at or before this revision are left out
-    public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) throws IOException {
-        return store.withView(view -> keys(view, view.revision(), lease, afterRevision, from, most));
+    public List<byte[]> keys(long leaseId, long afterRevision, byte[] from, int maxKeys) throws IOException {
+        return store.withView(view -> keys(view, view.revision(), leaseId, afterRevision, from, maxKeys));
     }
 
     /// Like `keys`, at a revision. Returns null once that revision is compacted.
-    public @Nullable List<byte[]> keysAt(long revision, long lease, long afterRevision, byte[] from, int most)
+    public @Nullable List<byte[]> keysAt(long revision, long leaseId, long afterRevision, byte[] from, int maxKeys)
             throws IOException {
-        return store.<@Nullable List<byte[]>>withView(
-                view -> view.refusal(revision) != null ? null : keys(view, revision, lease, afterRevision, from, most));
+        return store.<@Nullable List<byte[]>>withView(view -> view.checkRevision(revision) != null
+                ? null
+                : keys(view, revision, leaseId, afterRevision, from, maxKeys));
     }
 
-    private static List<byte[]> keys(View view, long at, long lease, long afterRevision, byte[] from, int most)
-            throws IOException {
+    private static List<byte[]> keys(
+            View view, long revision, long leaseId, long afterRevision, byte[] from, int maxKeys) throws IOException {
         var keys = new ArrayList<byte[]>();
-        var cursor = view.index().live(IndexKeys.attachment(lease, from), IndexKeys.attachmentsEnd(lease), at);
+        var cursor =
+                view.index().liveKeys(IndexKeys.attachment(leaseId, from), IndexKeys.attachmentsEnd(leaseId), revision);
         long bytes = 0;
-        while (keys.size() < most && bytes < MAX_PAGE_BYTES && cursor.next()) {
+        while (keys.size() < maxKeys && bytes < MAX_PAGE_BYTES && cursor.next()) {
             if (cursor.version().main() > afterRevision) {
                 keys.add(IndexKeys.strip(cursor.key(), IndexKeys.LEASE_PREFIX_BYTES));
                 bytes += keys.getLast().length;
@@ -46,13 +48,13 @@ public final class Attachments {
     }
 
     /// Returns the size of a lease's keys, in logarithmic time.
-    public RangeSize size(long lease) throws IOException {
-        return size(IndexKeys.attachment(lease, FIRST), IndexKeys.attachmentsEnd(lease));
+    public RangeSize size(long leaseId) throws IOException {
+        return size(IndexKeys.attachment(leaseId, FIRST_KEY), IndexKeys.attachmentsEnd(leaseId));
     }
 
     /// Returns the size of the keys of all leases.
     public RangeSize size() throws IOException {
-        return size(IndexKeys.attachment(0, FIRST), IndexKeys.attachmentsEnd(-1));
+        return size(IndexKeys.attachment(0, FIRST_KEY), IndexKeys.attachmentsEnd(-1));
     }
 
     private RangeSize size(byte[] first, byte[] end) throws IOException {

@@ -8,5 +8,5 @@ import java.util.function.Consumer;
 public interface ChangeListener extends Consumer<Changes> {
     /// Called when the store has advanced to `revision`, which is already visible, by changes that are not in memory:
     /// a snapshot has replaced it, or a transaction has spilled. The listener can read them from the store.
-    default void restart(long revision) {}
+    default void onResync(long revision) {}
 }

@@ -53,7 +53,7 @@ public final class Compaction {
     private final @Nullable CompactionHasher hasher;
 
     /// The key of the next record to scan; null before the first batch.
-    private byte @Nullable [] next;
+    private byte @Nullable [] nextKey;
 
     private long removedRecords;
     private boolean finished;
@@ -73,13 +73,13 @@ public final class Compaction {
     }
 
     /// Returns the number of records removed so far.
-    public long removed() {
+    public long removedRecords() {
         return removedRecords;
     }
 
     /// Returns whether the backend was replaced, which aborts this compaction. The new backend records its own
     /// compaction progress.
-    public boolean isOverthrown() {
+    public boolean isAborted() {
         return backend.generation() != generation;
     }
 
@@ -88,20 +88,20 @@ public final class Compaction {
     ///
     /// @return true if there is more to do
     public boolean step() throws IOException {
-        return step(store.limits().compactedRevisions());
+        return step(store.limits().compactionBatchRevisions());
     }
 
-    boolean step(int records) throws IOException {
+    boolean step(int maxRecords) throws IOException {
         store.maintenanceLock().lock();
         try {
-            return removeBatch(records);
+            return removeBatch(maxRecords);
         } finally {
             store.maintenanceLock().unlock();
         }
     }
 
-    private boolean removeBatch(int records) throws IOException {
-        if (finished || isOverthrown()) {
+    private boolean removeBatch(int maxRecords) throws IOException {
+        if (finished || isAborted()) {
             return false;
         }
         if (backend.isDefragmenting()) {
@@ -119,17 +119,18 @@ public final class Compaction {
                 return true;
             }
         }
-        var batch = store.withView(view -> scan(view, records));
-        var end = batch.isLast ? new Revision(revision, 0) : null;
-        if (batch.resumeKey == null || !backend.purge(generation, List.copyOf(batch.removed), batch.sums, end)) {
+        var batch = store.withView(view -> scan(view, maxRecords));
+        var finishedRevision = batch.isLast ? new Revision(revision, 0) : null;
+        if (batch.resumeKey == null
+                || !backend.purge(generation, List.copyOf(batch.removedKeys), batch.sums, finishedRevision)) {
             return true;
         }
-        removedRecords += batch.removed.size();
+        removedRecords += batch.removedKeys.size();
         // Advance only after the purge, so that a step that failed for lack of disk space can be retried.
-        next = batch.resumeKey;
+        nextKey = batch.resumeKey;
         if (batch.isLast) {
             finished = true;
-            maintenance.purged(revision, removedRecords);
+            maintenance.onPurged(revision, removedRecords);
             if (hasher != null) {
                 hasher.finish();
             }
@@ -139,7 +140,7 @@ public final class Compaction {
 
     /// The result of scanning some records.
     private static final class Batch {
-        final TreeSet<byte[]> removed = new TreeSet<>(Arrays::compareUnsigned);
+        final TreeSet<byte[]> removedKeys = new TreeSet<>(Arrays::compareUnsigned);
         final Set<Revision> leaves = new HashSet<>();
         RecordSums sums = RecordSums.EMPTY;
         long bytes;
@@ -156,7 +157,7 @@ public final class Compaction {
             var key = version.tombstone()
                     ? Revision.tombstoneKey(version.main(), version.sub())
                     : Revision.putKey(version.main(), version.sub());
-            if (records.seek(key) && Arrays.equals(records.key(), key) && removed.add(key)) {
+            if (records.seek(key) && Arrays.equals(records.key(), key) && removedKeys.add(key)) {
                 sums = sums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
                 long main = version.sub() == 0 ? version.main() - version.main() % RECORDS_PER_LEAF : version.main();
                 var leaf = new Revision(main, version.sub() / RECORDS_PER_LEAF);
@@ -165,19 +166,21 @@ public final class Compaction {
         }
     }
 
-    private Batch scan(View view, int most) throws IOException {
+    private Batch scan(View view, int maxRecords) throws IOException {
         var batch = new Batch();
         try (var snapshot = backend.snapshot()) {
             if (snapshot.generation() != generation || !view.isOf(snapshot)) {
                 return batch;
             }
-            long first = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
-            var resumeKey = next == null ? Revision.putKey(first, 0) : next;
+            long firstRevision = hasher == null ? Math.max(0, maintenance.purgedRevision()) : 0;
+            var resumeKey = nextKey == null ? Revision.putKey(firstRevision, 0) : nextKey;
             var cursor = snapshot.cursor(Bucket.KEY);
-            var lookups = snapshot.lookups(Bucket.KEY);
-            long maxBytes = store.limits().compactedBytes();
-            int seen = 0;
-            for (var more = cursor.seek(resumeKey); more && seen < most && batch.bytes < maxBytes; seen++) {
+            var lookups = snapshot.lookupCursor(Bucket.KEY);
+            long maxBytes = store.limits().compactionBatchBytes();
+            int scanned = 0;
+            for (var hasNext = cursor.seek(resumeKey);
+                    hasNext && scanned < maxRecords && batch.bytes < maxBytes;
+                    scanned++) {
                 var key = cursor.key();
                 if (!Revision.isKey(key)) {
                     throw store.verifier().corrupt("invalid revision in bucket key");
@@ -188,21 +191,21 @@ public final class Compaction {
                 resumeKey = Revision.putKey(Revision.mainOf(key), Revision.subOf(key) + 1);
                 var record = KeyValue.of(cursor.value());
                 batch.bytes += record.encoded().length;
-                examine(view.index(), key, record, batch, lookups);
-                more = cursor.next();
+                examineRecord(view.index(), key, record, batch, lookups);
+                hasNext = cursor.next();
             }
-            batch.isLast = seen < most && batch.bytes < maxBytes;
+            batch.isLast = scanned < maxRecords && batch.bytes < maxBytes;
             batch.resumeKey = resumeKey;
         }
         return batch;
     }
 
-    private void examine(IndexSnapshot index, byte[] revisionKey, KeyValue record, Batch batch, Cursor lookups)
+    private void examineRecord(IndexSnapshot index, byte[] revisionKey, KeyValue record, Batch batch, Cursor lookups)
             throws IOException {
         long main = Revision.mainOf(revisionKey);
         boolean createsKey = !Revision.isTombstone(revisionKey)
                 && main > maintenance.irregularRevision()
-                && record.isSound()
+                && record.isWellFormed()
                 && record.version() == 1;
         if (createsKey && hasher == null) {
             return; // its predecessor is at most a tombstone, which removes itself
@@ -210,7 +213,7 @@ public final class Compaction {
         var version = store.verifier().verify(index, revisionKey, record);
         var key = IndexKeys.of(record.key());
         if (main > maintenance.purgedRevision()) {
-            batch.remove(index.before(key, main, version.sub()), lookups);
+            batch.remove(index.versionBefore(key, main, version.sub()), lookups);
         }
         if (version.tombstone() && !isRetained(index, key, version)) {
             batch.remove(version, lookups);
@@ -224,7 +227,7 @@ public final class Compaction {
         if (version.tombstone() && version.main() != revision) {
             return false;
         }
-        var newest = index.asOf(key, revision);
+        var newest = index.versionAsOf(key, revision);
         return newest != null && newest.isAt(version.main(), version.sub());
     }
 

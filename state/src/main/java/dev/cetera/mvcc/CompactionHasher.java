@@ -11,17 +11,17 @@ import java.util.zip.CRC32C;
 final class CompactionHasher {
     private final CRC32C crc = new CRC32C();
     private final long revision;
-    private final long previous;
-    private final CompactionHashes results;
+    private final long previousCompactRevision;
+    private final CompactionHashes hashes;
 
     private byte[] lastKey = {};
-    private boolean anyLiveKey;
+    private boolean hasLiveKey;
 
-    /// @param previous the revision of the previous compaction; -1 for none
-    CompactionHasher(long revision, long previous, CompactionHashes results) {
+    /// @param previousCompactRevision the revision of the previous compaction; -1 for none
+    CompactionHasher(long revision, long previousCompactRevision, CompactionHashes hashes) {
         this.revision = revision;
-        this.previous = previous;
-        this.results = results;
+        this.previousCompactRevision = previousCompactRevision;
+        this.hashes = hashes;
         crc.update(Bucket.KEY.bytes());
     }
 
@@ -33,8 +33,8 @@ final class CompactionHasher {
             return;
         }
         lastKey = revisionKey;
-        anyLiveKey |= retained && !Revision.isTombstone(revisionKey);
-        if (retained || Revision.mainOf(revisionKey) > previous) {
+        hasLiveKey |= retained && !Revision.isTombstone(revisionKey);
+        if (retained || Revision.mainOf(revisionKey) > previousCompactRevision) {
             crc.update(revisionKey);
             crc.update(record);
         }
@@ -43,6 +43,7 @@ final class CompactionHasher {
     /// Publishes the hash. An [ambiguous][KvHash#ambiguous] one equals that of etcd 3.5.16 and later, which retain a
     /// tombstone at the compaction's revision. It is served to clients, but not compared with peers.
     void finish() {
-        results.add(new KvHash((int) crc.getValue(), revision, previous, !anyLiveKey && previous > 0));
+        hashes.add(new KvHash(
+                (int) crc.getValue(), revision, previousCompactRevision, !hasLiveKey && previousCompactRevision > 0));
     }
 }

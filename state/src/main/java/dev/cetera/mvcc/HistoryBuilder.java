@@ -12,48 +12,48 @@ final class HistoryBuilder {
     private final History.Limits limits;
     private final List<Changes> changes = new ArrayList<>();
     private List<Event> events = new ArrayList<>();
-    private long main;
-    private long next;
+    private long currentRevision;
+    private long nextRevision;
     private long bytes;
     private long revisionBytes;
 
     HistoryBuilder(long revision, History.Limits limits) {
         this.revision = revision;
         this.limits = limits;
-        next = revision + 1;
+        nextRevision = revision + 1;
     }
 
     /// Adds the log's current change. Returns false if its revision is beyond the limits, and omits that revision.
     boolean add(RevisionLog log) {
-        if (log.main() != main) {
-            if (!events.isEmpty() && (changes.size() + 1 >= limits.revisions() || bytes >= limits.bytes())) {
-                next = log.main();
+        if (log.main() != currentRevision) {
+            if (!events.isEmpty() && (changes.size() + 1 >= limits.maxRevisions() || bytes >= limits.maxBytes())) {
+                nextRevision = log.main();
                 return false;
             }
             closeRevision();
-            main = log.main();
+            currentRevision = log.main();
         }
         var event = log.event();
         long eventBytes = CHANGE_OVERHEAD_BYTES + event.kv().encoded().length;
         bytes += eventBytes;
         revisionBytes += eventBytes;
-        if (revisionBytes > limits.revisionBytes()) {
+        if (revisionBytes > limits.maxRevisionBytes()) {
             events.clear();
-            next = main;
+            nextRevision = currentRevision;
             return false;
         }
         events.add(event);
         return true;
     }
 
-    History history() {
+    History build() {
         closeRevision();
-        return new History(List.copyOf(changes), next, revision);
+        return new History(List.copyOf(changes), nextRevision, revision);
     }
 
     private void closeRevision() {
         if (!events.isEmpty()) {
-            changes.add(new Changes(main, List.copyOf(events)));
+            changes.add(new Changes(currentRevision, List.copyOf(events)));
             events = new ArrayList<>();
             revisionBytes = 0;
         }

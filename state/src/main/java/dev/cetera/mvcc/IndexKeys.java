@@ -56,7 +56,7 @@ final class IndexKeys {
     /// Adds the entries for a backend record to both key spaces.
     ///
     /// @param indexKey the record's key, from [#of]
-    /// @param live the key's previous version; null if there is none or it is a tombstone
+    /// @param previousLive the key's previous version; null if there is none or it is a tombstone
     static KeyVersion add(
             KeyIndex index,
             byte[] indexKey,
@@ -64,11 +64,11 @@ final class IndexKeys {
             int sub,
             boolean tombstone,
             KeyValue record,
-            @Nullable KeyVersion live) {
-        var version = version(main, sub, tombstone, record, live != null);
+            @Nullable KeyVersion previousLive) {
+        var version = version(main, sub, tombstone, record, previousLive != null);
         index.addRecord(indexKey, version);
-        if (version.lease() != 0 || (live != null && live.lease() != 0)) {
-            addAttachments(record.key(), version, live, index::addMarker);
+        if (version.lease() != 0 || (previousLive != null && previousLive.lease() != 0)) {
+            addAttachments(record.key(), version, previousLive, index::addMarker);
         }
         return version;
     }
@@ -90,13 +90,13 @@ final class IndexKeys {
 
     /// Passes the entries of the lease key space that a version causes to `markers`.
     ///
-    /// @param live see [#add]
+    /// @param previousLive see [#add]
     static void addAttachments(
-            byte[] key, KeyVersion version, @Nullable KeyVersion live, BiConsumer<byte[], KeyVersion> markers) {
+            byte[] key, KeyVersion version, @Nullable KeyVersion previousLive, BiConsumer<byte[], KeyVersion> markers) {
         long main = version.main();
         int sub = version.sub();
         long lease = version.lease();
-        long oldLease = live == null ? 0 : live.lease();
+        long oldLease = previousLive == null ? 0 : previousLive.lease();
         if (oldLease != 0 && oldLease != lease) {
             markers.accept(attachment(oldLease, key), KeyVersion.marker(main, sub, true, true));
         }
@@ -110,7 +110,7 @@ final class IndexKeys {
     }
 
     /// Returns the version, or null if it is null or a tombstone.
-    static @Nullable KeyVersion live(@Nullable KeyVersion version) {
+    static @Nullable KeyVersion liveOrNull(@Nullable KeyVersion version) {
         return version == null || version.tombstone() ? null : version;
     }
 }

@@ -14,13 +14,13 @@ import java.io.IOException;
 /// Provides the key index of a backend file: it adds the recent records to the stored index, or rebuilds the index.
 /// Confined to one thread.
 final class IndexLoader {
-    private final Snapshot file;
+    private final Snapshot snapshot;
     private final Annotation annotation;
     private final IndexDirectory directory;
     private final IndexSettings settings;
 
-    private IndexLoader(Snapshot file, Annotation annotation, IndexDirectory directory, IndexSettings settings) {
-        this.file = file;
+    private IndexLoader(Snapshot snapshot, Annotation annotation, IndexDirectory directory, IndexSettings settings) {
+        this.snapshot = snapshot;
         this.annotation = annotation;
         this.directory = directory;
         this.settings = settings;
@@ -29,25 +29,26 @@ final class IndexLoader {
     /// Opens the index that the backend names, continues an interrupted rebuild, or starts one.
     static LoadedIndex open(Backend backend, IndexDirectory directory, IndexSettings settings) throws IOException {
         Annotation annotation;
-        try (var file = backend.snapshot()) {
-            annotation = file.verifyRows();
-            var loader = new IndexLoader(file, annotation, directory, settings);
+        try (var snapshot = backend.snapshot()) {
+            annotation = snapshot.verifyRows();
+            var loader = new IndexLoader(snapshot, annotation, directory, settings);
             var index = KeyIndex.open(directory, annotation.checkpoint());
             if (index != null) {
                 return loader.update(index);
             }
-            try (var load = BulkLoad.resume(directory, IndexRebuild.source(file, annotation), settings.threads())) {
+            try (var load =
+                    BulkLoad.resume(directory, IndexRebuild.sourceId(snapshot, annotation), settings.threads())) {
                 if (load != null) {
                     settings.log()
-                            .accept("resuming the rebuild of the key index up to revision " + file.lastRevision());
+                            .accept("resuming the rebuild of the key index up to revision " + snapshot.lastRevision());
                     return loader.rebuild(load);
                 }
             }
         }
         // Otherwise each interrupted start would walk the whole file again before it continues the rebuild.
         backend.storePageMap();
-        try (var file = backend.snapshot()) {
-            return new IndexLoader(file, annotation, directory, settings)
+        try (var snapshot = backend.snapshot()) {
+            return new IndexLoader(snapshot, annotation, directory, settings)
                     .rebuild(
                             annotation.hasRecordSums()
                                     ? "its files are missing, damaged or of another format"
@@ -56,14 +57,15 @@ final class IndexLoader {
     }
 
     /// Completes the index that another member has sent with its file.
-    static LoadedIndex ofSent(Snapshot file, KeyIndex index, IndexDirectory directory, IndexSettings settings)
-            throws IOException {
-        return new IndexLoader(file, file.verifyRows(), directory, settings).update(index);
+    static LoadedIndex completeReceived(
+            Snapshot snapshot, KeyIndex index, IndexDirectory directory, IndexSettings settings) throws IOException {
+        return new IndexLoader(snapshot, snapshot.verifyRows(), directory, settings).update(index);
     }
 
     /// Builds an index for a file from another member, beside the current one.
-    static LoadedIndex ofReceived(Snapshot file, IndexDirectory directory, IndexSettings settings) throws IOException {
-        return new IndexLoader(file, file.verifyRows(), directory, settings).rebuild("a snapshot was received");
+    static LoadedIndex rebuildForReceived(Snapshot snapshot, IndexDirectory directory, IndexSettings settings)
+            throws IOException {
+        return new IndexLoader(snapshot, snapshot.verifyRows(), directory, settings).rebuild("a snapshot was received");
     }
 
     /// Adds the records that are newer than the runs of an index.
@@ -71,9 +73,9 @@ final class IndexLoader {
         LoadedIndex loaded = null;
         try {
             var summary = new RecordSummary();
-            var scan = new RecordScan(file, new Revision(index.maintenance().flushedRevision() + 1, 0));
+            var scan = new RecordScan(snapshot, new Revision(index.maintenance().flushedRevision() + 1, 0));
             for (var item = scan.next(); item != null; item = scan.next()) {
-                if (item.main() != summary.last.main()) {
+                if (item.main() != summary.lastRevision.main()) {
                     endRevision(index);
                 }
                 add(index, item, summary);
@@ -85,8 +87,8 @@ final class IndexLoader {
                 }
             }
             endRevision(index);
-            RecordCheck.requireEqual(file, annotation.unindexed(), summary.sums, file.lastRevision());
-            loaded = LoadedIndex.of(file, index, annotation.records());
+            RecordCheck.requireEqual(snapshot, annotation.unindexedSums(), summary.sums, snapshot.lastRevision());
+            loaded = LoadedIndex.of(snapshot, index, annotation.recordSums());
             return loaded;
         } finally {
             if (loaded == null) {
@@ -97,11 +99,11 @@ final class IndexLoader {
 
     private static void add(KeyIndex index, RecordScan.Item item, RecordSummary summary) throws IOException {
         var key = IndexKeys.of(item.record().key());
-        var older = index.peek().asOf(key, item.main());
-        var live = IndexKeys.live(older);
-        var version = IndexKeys.add(index, key, item.main(), item.sub(), item.tombstone(), item.record(), live);
+        var olderVersion = index.peek().versionAsOf(key, item.main());
+        var previousLive = IndexKeys.liveOrNull(olderVersion);
+        var version = IndexKeys.add(index, key, item.main(), item.sub(), item.tombstone(), item.record(), previousLive);
         summary.add(version);
-        summary.addPredecessor(version, older);
+        summary.addPredecessor(version, olderVersion);
     }
 
     private static void endRevision(KeyIndex index) throws IOException {
@@ -115,14 +117,14 @@ final class IndexLoader {
 
     /// Rebuilds in memtables if they suffice, which works on a full disk too.
     private LoadedIndex rebuild(String reason) throws IOException {
-        if (file.lastRevision() > 0) {
-            settings.log().accept("rebuilding the key index up to revision " + file.lastRevision() + ": " + reason);
+        if (snapshot.lastRevision() > 0) {
+            settings.log().accept("rebuilding the key index up to revision " + snapshot.lastRevision() + ": " + reason);
         }
         var index = KeyIndex.empty(directory);
         var summary = new RecordSummary();
-        var scan = new RecordScan(file, null);
+        var scan = new RecordScan(snapshot, null);
         for (var item = scan.next(); item != null; item = scan.next()) {
-            if (item.main() != summary.last.main()) {
+            if (item.main() != summary.lastRevision.main()) {
                 var _ = index.endRevision();
             }
             add(index, item, summary);
@@ -135,13 +137,13 @@ final class IndexLoader {
             return finishRebuild(index, summary);
         }
         index.close();
-        try (var load = new BulkLoad(directory, IndexRebuild.source(file, annotation), settings.threads())) {
+        try (var load = new BulkLoad(directory, IndexRebuild.sourceId(snapshot, annotation), settings.threads())) {
             return rebuild(load);
         }
     }
 
     private LoadedIndex rebuild(BulkLoad load) throws IOException {
-        var rebuild = new IndexRebuild(file, load, settings.progress());
+        var rebuild = new IndexRebuild(snapshot, load, settings.progress());
         return finishRebuild(rebuild.run(), rebuild.summary());
     }
 
@@ -149,15 +151,16 @@ final class IndexLoader {
         LoadedIndex loaded = null;
         try {
             if (annotation.hasRecordSums()) {
-                RecordCheck.requireEqual(file, annotation.records(), summary.sums, file.lastRevision());
+                RecordCheck.requireEqual(snapshot, annotation.recordSums(), summary.sums, snapshot.lastRevision());
             }
             // Another program's compaction may have left obsolete records, which the next one must find.
-            long purged = Math.min(file.compaction(MetaKey.FINISHED_COMPACTION), summary.firstSuperseding - 1);
-            index.maintenance().rebuilt(purged, summary.irregularRevision);
-            if (summary.records > 0) {
-                settings.log().accept("rebuilt the key index from " + summary.records + " records");
+            long purgedRevision = Math.min(
+                    snapshot.compactRevision(MetaKey.FINISHED_COMPACTION), summary.firstSupersedingRevision - 1);
+            index.maintenance().onRebuilt(purgedRevision, summary.irregularRevision);
+            if (summary.recordCount > 0) {
+                settings.log().accept("rebuilt the key index from " + summary.recordCount + " records");
             }
-            loaded = LoadedIndex.of(file, index, summary.sums);
+            loaded = LoadedIndex.of(snapshot, index, summary.sums);
             return loaded;
         } finally {
             if (loaded == null) {

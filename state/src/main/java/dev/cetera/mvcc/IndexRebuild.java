@@ -22,21 +22,21 @@ import org.jspecify.annotations.Nullable;
 /// versions of a key are adjacent. That includes the lease attachments, which are sorted in a second pass.
 final class IndexRebuild implements BulkLoad.Resolver {
     /// The scan's share of the time of a rebuild; the merge takes the rest.
-    private static final double SCAN_SHARE = 0.6;
+    private static final double SCAN_FRACTION = 0.6;
 
     /// The reported progress stays below this until the index is complete.
     private static final double MAX_ESTIMATE = 0.999;
 
     private static final long BYTES_PER_REPORT = 4 << 20;
 
-    private final Snapshot file;
+    private final Snapshot snapshot;
     private final BulkLoad load;
     private final DoubleConsumer progress;
     private final RecordSummary summary;
-    private double reported;
+    private double reportedFraction;
 
-    IndexRebuild(Snapshot file, BulkLoad load, DoubleConsumer progress) {
-        this.file = file;
+    IndexRebuild(Snapshot snapshot, BulkLoad load, DoubleConsumer progress) {
+        this.snapshot = snapshot;
         this.load = load;
         this.progress = progress;
         this.summary = RecordSummary.decode(load.position());
@@ -45,12 +45,12 @@ final class IndexRebuild implements BulkLoad.Resolver {
     /// Identifies one commit of one file. Every writer raises the transaction ID. A restore or a defragmentation starts
     /// it anew, so the file's size, its last record and the rows outside [Bucket#KEY] count too; those include the
     /// consistent index, the compact revisions and the members.
-    static ByteString source(Snapshot file, Annotation annotation) throws IOException {
+    static ByteString sourceId(Snapshot snapshot, Annotation annotation) throws IOException {
         var source = ByteBuffer.allocate(5 * Long.BYTES);
-        source.putLong(file.txid()).putLong(file.size()).putLong(annotation.rows());
-        var cursor = file.cursor(Bucket.KEY);
+        source.putLong(snapshot.txid()).putLong(snapshot.size()).putLong(annotation.rowsChecksum());
+        var cursor = snapshot.cursor(Bucket.KEY);
         if (cursor.last()) {
-            source.putLong(file.lastRevision()).putLong(RecordSums.checksum(cursor.value()));
+            source.putLong(snapshot.lastRevision()).putLong(RecordSums.checksum(cursor.value()));
         }
         return ByteString.copyFrom(source.flip());
     }
@@ -65,27 +65,28 @@ final class IndexRebuild implements BulkLoad.Resolver {
             scan();
             KeyIndex index;
             do {
-                double merged = (double) summary.merged / (summary.records + summary.leased);
-                report(Math.min(MAX_ESTIMATE, SCAN_SHARE + (1 - SCAN_SHARE) * merged));
+                double mergedFraction = (double) summary.mergedCount / (summary.recordCount + summary.leasedCount);
+                report(Math.min(MAX_ESTIMATE, SCAN_FRACTION + (1 - SCAN_FRACTION) * mergedFraction));
                 index = load.merge(this);
             } while (index == null);
             progress.accept(1);
             return index;
-        } catch (DiskFullException full) {
+        } catch (DiskFullException e) {
             load.discard();
-            throw full;
+            throw e;
         }
     }
 
     /// Reports a higher fraction each time, so that work which the estimate omits is not taken for a stall.
     private void report(double estimate) {
-        reported = Math.max(estimate, Math.nextUp(reported));
-        progress.accept(reported);
+        reportedFraction = Math.max(estimate, Math.nextUp(reportedFraction));
+        progress.accept(reportedFraction);
     }
 
     private void scan() throws IOException {
-        var last = summary.last;
-        var scan = new RecordScan(file, summary.records == 0 ? null : new Revision(last.main(), last.sub() + 1));
+        var last = summary.lastRevision;
+        var scan =
+                new RecordScan(snapshot, summary.recordCount == 0 ? null : new Revision(last.main(), last.sub() + 1));
         long unreportedBytes = BYTES_PER_REPORT;
         for (var item = scan.next(); item != null; item = scan.next()) {
             var version = IndexKeys.version(item.main(), item.sub(), item.tombstone(), item.record(), false);
@@ -96,24 +97,25 @@ final class IndexRebuild implements BulkLoad.Resolver {
             }
             unreportedBytes += version.bytes();
             if (unreportedBytes >= BYTES_PER_REPORT) {
-                report(SCAN_SHARE * scan.fraction());
+                report(SCAN_FRACTION * scan.fraction());
                 unreportedBytes = 0;
             }
         }
     }
 
     @Override
-    public KeyVersion resolve(byte[] key, KeyVersion version, @Nullable KeyVersion older) {
-        summary.merged++;
+    public KeyVersion resolve(byte[] key, KeyVersion version, @Nullable KeyVersion olderVersion) {
+        summary.mergedCount++;
         if (IndexKeys.isAttachment(key)) {
             return version;
         }
-        summary.addPredecessor(version, older);
-        var live = IndexKeys.live(older);
-        if (version.lease() != 0 || (live != null && live.lease() != 0)) {
-            IndexKeys.addAttachments(IndexKeys.strip(key, IndexKeys.KEY_PREFIX_BYTES), version, live, load::add);
+        summary.addPredecessor(version, olderVersion);
+        var previousLive = IndexKeys.liveOrNull(olderVersion);
+        if (version.lease() != 0 || (previousLive != null && previousLive.lease() != 0)) {
+            IndexKeys.addAttachments(
+                    IndexKeys.strip(key, IndexKeys.KEY_PREFIX_BYTES), version, previousLive, load::add);
         }
-        return live == null ? version : version.withWasLive(true);
+        return previousLive == null ? version : version.withWasLive(true);
     }
 
     @Override

@@ -18,7 +18,7 @@ public record IndexSettings(Path directory, Consumer<String> log, int threads, D
     }
 
     /// Returns the settings for a backend outside a member's directory: a sibling of the file, and no log.
-    public static IndexSettings beside(Backend backend) {
+    public static IndexSettings besideBackend(Backend backend) {
         return new IndexSettings(backend.path().resolveSibling(backend.path().getFileName() + ".index"), _ -> {});
     }
 }

@@ -18,16 +18,16 @@ public final class KeySizes {
         this.store = store;
     }
 
-    public long current(byte[] key) throws IOException {
+    public long currentSize(byte[] key) throws IOException {
         return store.withView(view -> size(key.length, view.liveAt(key, view.revision())));
     }
 
     /// Returns the size that a key had before a change. Only a [ChangeListener] may call it, for its revision.
     ///
     /// @param sub the position of the change among those of the revision
-    public long before(byte[] key, long revision, int sub) throws IOException {
+    public long sizeBefore(byte[] key, long revision, int sub) throws IOException {
         return store.withView(view ->
-                size(key.length, IndexKeys.live(view.index().before(IndexKeys.of(key), revision, sub))));
+                size(key.length, IndexKeys.liveOrNull(view.index().versionBefore(IndexKeys.of(key), revision, sub))));
     }
 
     /// Starts a scan of the keys with a prefix, at the latest revision.
@@ -35,11 +35,16 @@ public final class KeySizes {
         return new Scan(store.retainView(), prefix);
     }
 
-    private static long size(int keyBytes, @Nullable KeyVersion live) {
-        return live == null
+    private static long size(int keyBytes, @Nullable KeyVersion version) {
+        return version == null
                 ? ABSENT
                 : KeyValue.contentBytes(
-                        live.bytes(), keyBytes, live.createRevision(), live.main(), live.version(), live.lease());
+                        version.bytes(),
+                        keyBytes,
+                        version.createRevision(),
+                        version.main(),
+                        version.version(),
+                        version.lease());
     }
 
     /// Iterates over keys in order. It keeps the index files open until it is closed. Confined to one thread.
@@ -49,10 +54,10 @@ public final class KeySizes {
 
         private Scan(View view, byte[] prefix) {
             this.view = view;
-            this.cursor = view.live(prefix, end(prefix), view.revision());
+            this.cursor = view.liveKeys(prefix, prefixEnd(prefix), view.revision());
         }
 
-        private static byte @Nullable [] end(byte[] prefix) {
+        private static byte @Nullable [] prefixEnd(byte[] prefix) {
             for (int i = prefix.length - 1; i >= 0; i--) {
                 if (prefix[i] != (byte) 0xff) {
                     var end = Arrays.copyOf(prefix, i + 1);

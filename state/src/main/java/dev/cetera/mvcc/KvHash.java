@@ -24,7 +24,7 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
     /// the compact revision.
     ///
     /// @param tombstoneFirst see [#hasLiveKey]
-    static KvHash over(RevisionLog log, View view, long revision, boolean tombstoneFirst) throws IOException {
+    static KvHash compute(RevisionLog log, View view, long revision, boolean tombstoneFirst) throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
         boolean anyLiveKey = hasLiveKey(view, revision, tombstoneFirst);
@@ -52,11 +52,11 @@ public record KvHash(int hash, long revision, long compactRevision, boolean ambi
     /// @param tombstoneFirst whether a key that the revision deletes and then creates again counts as deleted, as
     ///     from etcd 3.4.34 and 3.5.16 on
     private static boolean hasLiveKey(View view, long revision, boolean tombstoneFirst) throws IOException {
-        var live = view.live(new byte[0], null, revision);
+        var live = view.liveKeys(new byte[0], null, revision);
         while (live.next()) {
             var version = live.version();
             boolean mayBeRecreated = tombstoneFirst && version.main() == revision && revision > view.compactRevision();
-            var older = mayBeRecreated ? view.index().before(live.key(), revision, version.sub()) : null;
+            var older = mayBeRecreated ? view.index().versionBefore(live.key(), revision, version.sub()) : null;
             if (older == null || older.main() != revision) {
                 return true;
             }

@@ -11,7 +11,7 @@ public final class LoadedIndex {
     final KeyIndex index;
 
     /// The checksum of all records of the file.
-    final RecordSums records;
+    final RecordSums recordSums;
 
     final long revision;
 
@@ -22,23 +22,23 @@ public final class LoadedIndex {
     final long scheduledCompaction;
 
     private LoadedIndex(
-            KeyIndex index, RecordSums records, long revision, long finishedCompaction, long scheduledCompaction) {
+            KeyIndex index, RecordSums recordSums, long revision, long finishedCompaction, long scheduledCompaction) {
         this.index = index;
-        this.records = records;
+        this.recordSums = recordSums;
         this.revision = revision;
         this.finishedCompaction = finishedCompaction;
         this.scheduledCompaction = scheduledCompaction;
     }
 
     /// Describes an index that has all records of a file.
-    static LoadedIndex of(Snapshot file, KeyIndex index, RecordSums records) throws IOException {
-        long finished = file.compaction(MetaKey.FINISHED_COMPACTION);
-        long scheduled = file.compaction(MetaKey.SCHEDULED_COMPACTION);
+    static LoadedIndex of(Snapshot snapshot, KeyIndex index, RecordSums recordSums) throws IOException {
+        long finished = snapshot.compactRevision(MetaKey.FINISHED_COMPACTION);
+        long scheduled = snapshot.compactRevision(MetaKey.SCHEDULED_COMPACTION);
         // A scheduled compaction may already have removed the tombstones that were the newest revisions.
-        long revision = Math.max(Math.max(1, file.lastRevision()), Math.max(finished, scheduled));
+        long revision = Math.max(Math.max(1, snapshot.lastRevision()), Math.max(finished, scheduled));
         if (revision < index.maintenance().flushedRevision()) {
-            throw file.corrupt("revision " + index.maintenance().flushedRevision() + " is missing");
+            throw snapshot.corruptionError("revision " + index.maintenance().flushedRevision() + " is missing");
         }
-        return new LoadedIndex(index, records, revision, finished, scheduled);
+        return new LoadedIndex(index, recordSums, revision, finished, scheduled);
     }
 }

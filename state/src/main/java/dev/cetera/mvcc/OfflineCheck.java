@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// Compares a stopped member's key index with its backend, and changes neither. Confined to one thread.
 ///
 /// @param directory the directory of the index's files, which need not exist
-public record OfflineCheck(Disk disk, Snapshot file, Path directory) {
+public record OfflineCheck(Disk disk, Snapshot snapshot, Path directory) {
     /// Returns whether the backend names an index whose files are all present and intact.
     public boolean isIndexIntact() throws IOException {
         var index = inspect();
@@ -44,16 +44,16 @@ public record OfflineCheck(Disk disk, Snapshot file, Path directory) {
 
     private List<Revision> damagedRevisions(KeyIndex index, int limit) throws IOException {
         var damaged = new ArrayList<Revision>();
-        var entries = index.peek();
+        var indexSnapshot = index.peek();
         var verifier = new RecordVerifier(directory);
-        long indexed = index.maintenance().flushedRevision();
-        var cursor = file.cursor(Bucket.KEY);
+        long indexedRevision = index.maintenance().flushedRevision();
+        var cursor = snapshot.cursor(Bucket.KEY);
         while (damaged.size() < limit && cursor.next()) {
             var key = cursor.key();
-            if (Revision.isKey(key) && Revision.mainOf(key) <= indexed) {
+            if (Revision.isKey(key) && Revision.mainOf(key) <= indexedRevision) {
                 var record = KeyValue.of(cursor.value());
                 try {
-                    var _ = verifier.verify(entries, key, record);
+                    var _ = verifier.verify(indexSnapshot, key, record);
                 } catch (CorruptionException _) {
                     damaged.add(Revision.of(key));
                 }
@@ -63,7 +63,7 @@ public record OfflineCheck(Disk disk, Snapshot file, Path directory) {
     }
 
     private @Nullable KeyIndex inspect() throws IOException {
-        var annotation = file.annotation();
+        var annotation = snapshot.annotation();
         return annotation == null
                 ? null
                 : KeyIndex.inspect(new IndexDirectory(disk, directory, IndexLimits.DEFAULTS), annotation.checkpoint());

@@ -5,10 +5,10 @@ import dev.cetera.api.Refusal;
 /// The result of applying an entry or of reading at a revision. Every member must reach the same result, so an error is
 /// a value rather than an exception.
 public sealed interface Outcome<T> {
-    record Done<T>(T value) implements Outcome<T> {}
+    record Success<T>(T value) implements Outcome<T> {}
 
     /// The operation was rejected.
     ///
-    /// @param why the error; [Refusal#COMPACTED] or [Refusal#FUTURE_REVISION] for an unreadable revision
-    record Refused<T>(Refusal why) implements Outcome<T> {}
+    /// @param reason the error; [Refusal#COMPACTED] or [Refusal#FUTURE_REVISION] for an unreadable revision
+    record Refused<T>(Refusal reason) implements Outcome<T> {}
 }

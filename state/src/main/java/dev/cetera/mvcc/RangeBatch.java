@@ -35,29 +35,29 @@ public final class RangeBatch {
 
     /// Reads a range as a transaction sees it now, or defers that. A deferred read does not see later changes.
     public Outcome<Result> read(WriteTxn txn, RangeSpec spec) throws IOException {
-        boolean seesChanges = spec.query().revision() <= 0 && txn.changes() > 0;
-        return read(txn.peek(), spec, seesChanges ? txn.changes() - 1 : RangePosition.ALL_CHANGES);
+        boolean seesChanges = spec.query().revision() <= 0 && txn.changeCount() > 0;
+        return read(txn.peek(), spec, seesChanges ? txn.changeCount() - 1 : RangePosition.ALL_CHANGES);
     }
 
     private Outcome<Result> read(View view, RangeSpec spec, int lastSub) throws IOException {
-        var position = RangePosition.in(view, spec);
-        var refusal = view.refusal(position.at());
+        var position = RangePosition.of(view, spec);
+        var refusal = view.checkRevision(position.revision());
         if (refusal != null) {
             return new Outcome.Refused<>(refusal);
         }
         if (!view.index().retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        try (var reader = new RecordReader(store, view, position.at())) {
+        try (var reader = new RecordReader(store, view, position.revision())) {
             var result = spec.query().isOneKey() ? readKey(view, reader, position) : readRange(view, reader, position);
             if (result.deferred) {
-                deferred.add(new RangePosition(spec, position.at(), lastSub, result.count));
+                deferred.add(new RangePosition(spec, position.revision(), lastSub, result.count));
             }
             for (var kv : result.kvs) {
-                remainingBytes -= kv.listedBytes();
+                remainingBytes -= kv.repeatedFieldBytes();
             }
-            return new Outcome.Done<>(result);
-        } catch (RecordReader.GoneException _) {
+            return new Outcome.Success<>(result);
+        } catch (RecordReader.StaleViewException _) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         } finally {
             view.index().release();
@@ -65,15 +65,15 @@ public final class RangeBatch {
     }
 
     private Result readKey(View view, RecordReader reader, RangePosition position)
-            throws IOException, RecordReader.GoneException {
+            throws IOException, RecordReader.StaleViewException {
         var spec = position.spec();
-        var version = view.liveAt(spec.query().key(), position.at());
+        var version = view.liveAt(spec.query().key(), position.revision());
         if (version == null
                 || spec.maxVisited() == 0
                 || (spec.filter() != null && !spec.filter().test(version))) {
             return new Result(List.of(), false, version == null ? 0 : 1, view.revision(), false);
         }
-        if (KeyValue.listedBytes(version.bytes()) > remainingBytes) {
+        if (KeyValue.repeatedFieldBytes(version.bytes()) > remainingBytes) {
             return new Result(List.of(), false, 1, view.revision(), true);
         }
         var kv = reader.read(version);
@@ -81,7 +81,7 @@ public final class RangeBatch {
     }
 
     private Result readRange(View view, RecordReader reader, RangePosition position)
-            throws IOException, RecordReader.GoneException {
+            throws IOException, RecordReader.StaleViewException {
         var scan = new RangeScan(view, RangeCursor.completeRecords(reader), position, () -> false);
         if (position.spec().maxVisited() == 0) {
             return new Result(List.of(), false, scan.count(), view.revision(), false);

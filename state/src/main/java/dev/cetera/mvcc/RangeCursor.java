@@ -2,7 +2,7 @@ package dev.cetera.mvcc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.cetera.api.Refusal;
-import dev.cetera.mvcc.RecordReader.GoneException;
+import dev.cetera.mvcc.RecordReader.StaleViewException;
 import dev.cetera.schema.KeyValue;
 import java.io.Closeable;
 import java.io.IOException;
@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 public final class RangeCursor implements Closeable {
     /// The size of one range's result.
     ///
-    /// @param number the number of key-values
-    /// @param bytes the sum of their [KeyValue#listedBytes]
+    /// @param kvCount the number of key-values
+    /// @param bytes the sum of their [KeyValue#repeatedFieldBytes]
     /// @param more whether the limit truncates the result
     /// @param count the number of keys in the range, before the filter and the limit
-    public record Part(long number, long bytes, boolean more, long count) {}
+    public record Part(long kvCount, long bytes, boolean more, long count) {}
 
     private final View view;
     private final RecordReader reader;
@@ -34,19 +34,19 @@ public final class RangeCursor implements Closeable {
 
     // State confined to the thread that reads; the lock taken before and after each read publishes it
     private final List<Part> parts = new ArrayList<>();
-    private @Nullable List<KeyValue> whole;
-    private long number;
+    private @Nullable List<KeyValue> allKvs;
+    private long kvCount;
     private long bytes;
     private long sortBytes;
 
     /// The range being read, and (next fields) its iteration and the number of its key-values not yet returned.
-    private int current = -1;
+    private int currentPart = -1;
 
     private Versions versions = () -> null;
     private long remainingInPart;
 
     /// The number of key-values not yet returned.
-    private long remaining;
+    private long remainingKvs;
 
     @GuardedBy("this")
     private Runnable releaseSortMemory = () -> {};
@@ -75,8 +75,8 @@ public final class RangeCursor implements Closeable {
         return version -> {
             try {
                 return reader.read(version);
-            } catch (GoneException impossible) {
-                throw new IllegalStateException("data is missing from a backend snapshot", impossible);
+            } catch (StaleViewException e) {
+                throw new IllegalStateException("data is missing from a backend snapshot", e);
             }
         };
     }
@@ -85,28 +85,28 @@ public final class RangeCursor implements Closeable {
     ///
     /// @param spec must not be count-only
     public static Outcome<RangeCursor> open(Store store, RangeSpec spec) throws IOException {
-        return store.read(view -> open(store, view, List.of(RangePosition.in(view, spec))));
+        return store.read(view -> open(store, view, List.of(RangePosition.of(view, spec))));
     }
 
     static Outcome<RangeCursor> open(Store store, View view, List<RangePosition> ranges) throws IOException {
-        long oldest = Long.MAX_VALUE;
+        long oldestRevision = Long.MAX_VALUE;
         for (var range : ranges) {
-            var refusal = view.refusal(range.at());
+            var refusal = view.checkRevision(range.revision());
             if (refusal != null) {
                 return new Outcome.Refused<>(refusal);
             }
-            oldest = Math.min(oldest, range.at());
+            oldestRevision = Math.min(oldestRevision, range.revision());
         }
         if (!view.index().retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var reader = new RecordReader(store, view, oldest);
+        var reader = new RecordReader(store, view, oldestRevision);
         RangeCursor cursor = null;
         try {
             reader.requireComplete();
             cursor = new RangeCursor(view, reader, ranges);
-            return new Outcome.Done<>(cursor);
-        } catch (GoneException _) {
+            return new Outcome.Success<>(cursor);
+        } catch (StaleViewException _) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         } finally {
             if (cursor == null) {
@@ -123,36 +123,36 @@ public final class RangeCursor implements Closeable {
 
     /// Returns the memory with which each sort takes one scan; 0 if all ranges are in key order. Must precede any
     /// close.
-    public long wantedSortBytes() throws IOException {
-        long most = 0;
+    public long preferredSortBytes() throws IOException {
+        long maxSortBytes = 0;
         for (var scan : scans) {
-            most = Math.max(most, scan.sortBytes());
+            maxSortBytes = Math.max(maxSortBytes, scan.sortBytes());
         }
-        return most;
+        return maxSortBytes;
     }
 
     /// Computes the size of the result. Must be called once, before any close and before the methods below.
     ///
-    /// @param keep the size up to which the result is read at once; see [#whole]
+    /// @param maxInlineBytes the size up to which the result is read at once; see [#allKvs]
     /// @param grantedSortBytes the memory that sorts may use
     /// @param release run when the cursor no longer uses that memory
-    public void measure(long keep, long grantedSortBytes, Runnable release) throws IOException {
+    public void measure(long maxInlineBytes, long grantedSortBytes, Runnable release) throws IOException {
         synchronized (this) {
             releaseSortMemory = release;
             reading = true;
         }
         try {
             sortBytes = grantedSortBytes;
-            var kept = new ArrayList<KeyValue>();
+            var inlineKvs = new ArrayList<KeyValue>();
             for (var scan : scans) {
-                var summary = scan.summarize(keep - bytes, sortBytes);
-                parts.add(new Part(summary.number(), summary.bytes(), summary.more(), scan.count()));
-                number += summary.number();
+                var summary = scan.summarize(maxInlineBytes - bytes, sortBytes);
+                parts.add(new Part(summary.kvCount(), summary.bytes(), summary.more(), scan.count()));
+                kvCount += summary.kvCount();
                 bytes += summary.bytes();
-                kept.addAll(Objects.requireNonNullElse(summary.kvs(), List.of()));
+                inlineKvs.addAll(Objects.requireNonNullElse(summary.kvs(), List.of()));
             }
-            whole = bytes <= keep ? kept : null;
-            remaining = whole == null ? number : 0;
+            allKvs = bytes <= maxInlineBytes ? inlineKvs : null;
+            remainingKvs = allKvs == null ? kvCount : 0;
         } finally {
             endRead();
         }
@@ -164,24 +164,24 @@ public final class RangeCursor implements Closeable {
     }
 
     /// Returns the total number of key-values.
-    public long number() {
-        return number;
+    public long kvCount() {
+        return kvCount;
     }
 
-    /// Returns the sum of [KeyValue#listedBytes] over all key-values.
+    /// Returns the sum of [KeyValue#repeatedFieldBytes] over all key-values.
     public long bytes() {
         return bytes;
     }
 
     /// Returns all key-values if their size is within `keep`, otherwise null. If it is not null, the cursor is
     /// already closed.
-    public @Nullable List<KeyValue> whole() {
-        return whole;
+    public @Nullable List<KeyValue> allKvs() {
+        return allKvs;
     }
 
-    /// Returns the next chunk: at least one key-value, and as many as it takes to reach `most` bytes. Returns an
+    /// Returns the next chunk: at least one key-value, and as many as it takes to reach `maxBytes` bytes. Returns an
     /// empty list after the last chunk and once the cursor is closed, never a partial chunk.
-    public List<KeyValue> next(long most) throws IOException {
+    public List<KeyValue> next(long maxBytes) throws IOException {
         synchronized (this) {
             if (closed) {
                 return List.of();
@@ -189,7 +189,7 @@ public final class RangeCursor implements Closeable {
             reading = true;
         }
         try {
-            return readChunk(most);
+            return readChunk(maxBytes);
         } finally {
             endRead();
         }
@@ -197,19 +197,19 @@ public final class RangeCursor implements Closeable {
 
     private synchronized void endRead() {
         reading = false;
-        if (closed || remaining == 0) {
+        if (closed || remainingKvs == 0) {
             close();
         }
     }
 
-    private List<KeyValue> readChunk(long most) throws IOException {
+    private List<KeyValue> readChunk(long maxBytes) throws IOException {
         var chunk = new ArrayList<KeyValue>();
-        for (long total = 0; total < most && remaining > 0; remaining--) {
+        for (long chunkBytes = 0; chunkBytes < maxBytes && remainingKvs > 0; remainingKvs--) {
             var kv = nextExpected();
             if (kv == null) {
                 return List.of();
             }
-            total += kv.listedBytes();
+            chunkBytes += kv.repeatedFieldBytes();
             chunk.add(kv);
         }
         return chunk;
@@ -218,8 +218,8 @@ public final class RangeCursor implements Closeable {
     /// Returns the next key-value of the result, which must exist. Returns null once the cursor is closed.
     private @Nullable KeyValue nextExpected() throws IOException {
         while (remainingInPart == 0) {
-            remainingInPart = parts.get(++current).number();
-            versions = scans.get(current).inOrder(sortBytes);
+            remainingInPart = parts.get(++currentPart).kvCount();
+            versions = scans.get(currentPart).inOrder(sortBytes);
         }
         remainingInPart--;
         var version = versions.next();
@@ -229,7 +229,7 @@ public final class RangeCursor implements Closeable {
         if (version == null) {
             throw new IllegalStateException("data is missing from a store view");
         }
-        return scans.get(current).read(version);
+        return scans.get(currentPart).read(version);
     }
 
     /// Releases the backend snapshot, the index and the sort's memory, or leaves that to a read in progress. Unread

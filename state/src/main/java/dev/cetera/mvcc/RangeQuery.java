@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// @param end empty for a single key, a single zero byte for all keys from `key` on, otherwise the exclusive end
 /// @param revision 0 or less for the latest
 /// @param limit the maximum number of key-values to return; 0 or less for all
-public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Projection want) {
+public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Projection projection) {
     /// What a query returns in addition to the key count.
     public enum Projection {
         KEY_VALUES,
@@ -17,22 +17,22 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Proj
         COUNT
     }
 
-    private static final byte[] NONE = {};
+    private static final byte[] NO_END = {};
 
-    public static RangeQuery one(byte[] key) {
-        return new RangeQuery(key, NONE, 0, 0, Projection.KEY_VALUES);
+    public static RangeQuery singleKey(byte[] key) {
+        return new RangeQuery(key, NO_END, 0, 0, Projection.KEY_VALUES);
     }
 
     public static RangeQuery between(byte[] key, byte[] end) {
         return new RangeQuery(key, end, 0, 0, Projection.KEY_VALUES);
     }
 
-    public RangeQuery at(long newRevision) {
-        return new RangeQuery(key, end, newRevision, limit, want);
+    public RangeQuery atRevision(long newRevision) {
+        return new RangeQuery(key, end, newRevision, limit, projection);
     }
 
     public RangeQuery withLimit(long newLimit) {
-        return new RangeQuery(key, end, revision, newLimit, want);
+        return new RangeQuery(key, end, revision, newLimit, projection);
     }
 
     public RangeQuery numbersOnly() {
@@ -60,6 +60,6 @@ public record RangeQuery(byte[] key, byte[] end, long revision, long limit, Proj
     }
 
     long maxKeyValues() {
-        return want == Projection.COUNT ? 0 : limit <= 0 ? Long.MAX_VALUE : limit;
+        return projection == Projection.COUNT ? 0 : limit <= 0 ? Long.MAX_VALUE : limit;
     }
 }

@@ -13,11 +13,14 @@ import org.jspecify.annotations.Nullable;
 final class RangeScan {
     /// The size of a result.
     ///
-    /// @param bytes the sum of [KeyValue#listedBytes]
+    /// @param bytes the sum of [KeyValue#repeatedFieldBytes]
     /// @param more whether the limit truncates the result
     /// @param kvs the result, if it was small enough to be kept
     record Summary(
-            long number, long bytes, boolean more, @Nullable List<KeyValue> kvs) {}
+            long kvCount,
+            long bytes,
+            boolean more,
+            @Nullable List<KeyValue> kvs) {}
 
     private final View view;
     private final SortedVersions.Records records;
@@ -43,7 +46,8 @@ final class RangeScan {
     /// Returns the number of keys in the range, before the filter and the limit.
     long count() throws IOException {
         if (count == RangePosition.NOT_COUNTED) {
-            count = view.count(query.key(), query.exclusiveEnd(), position.at()).keys();
+            count = view.count(query.key(), query.exclusiveEnd(), position.revision())
+                    .keys();
         }
         return count;
     }
@@ -55,58 +59,58 @@ final class RangeScan {
 
     /// Returns whether the records that a read visits have at most this size in all. Reads only the index.
     boolean visitsAtMost(long bytes) throws IOException {
-        var versions = live();
+        var versions = liveVersions();
         long sum = 0;
-        for (long rest = spec.maxVisited(); rest > 0 && sum <= bytes; rest--) {
+        for (long remaining = spec.maxVisited(); remaining > 0 && sum <= bytes; remaining--) {
             var version = versions.next();
             if (version == null) {
                 break;
             }
-            sum += KeyValue.listedBytes(version.bytes());
+            sum += KeyValue.repeatedFieldBytes(version.bytes());
         }
         return sum <= bytes;
     }
 
     /// Computes the size of the result. For unmodified key-values the index suffices.
     ///
-    /// @param keep the size up to which the result is read and kept
-    Summary summarize(long keep, long sortBytes) throws IOException {
+    /// @param maxInlineBytes the size up to which the result is read and kept
+    Summary summarize(long maxInlineBytes, long sortBytes) throws IOException {
         if (spec.needsSort() && count() <= query.maxKeyValues()) {
             // The limit drops nothing, so the size does not depend on the order.
             var unsorted = summarize(candidates(), -1);
-            if (unsorted.bytes > keep) {
+            if (unsorted.bytes > maxInlineBytes) {
                 return unsorted;
             }
         }
-        return summarize(inOrder(sortBytes), keep);
+        return summarize(inOrder(sortBytes), maxInlineBytes);
     }
 
-    private Summary summarize(Versions versions, long keep) throws IOException {
-        long most = query.maxKeyValues();
-        long number = 0;
+    private Summary summarize(Versions versions, long maxInlineBytes) throws IOException {
+        long maxKvs = query.maxKeyValues();
+        long kvCount = 0;
         long bytes = 0;
         var unread = new ArrayList<KeyVersion>();
         var kvs = new ArrayList<KeyValue>();
         var version = versions.next();
-        for (; version != null && number < most; version = versions.next()) {
-            var trimmed = spec.keysOnly() ? read(version) : null;
-            number++;
-            bytes += trimmed == null ? KeyValue.listedBytes(version.bytes()) : trimmed.listedBytes();
-            if (bytes <= keep) {
-                var _ = trimmed == null ? unread.add(version) : kvs.add(trimmed);
+        for (; version != null && kvCount < maxKvs; version = versions.next()) {
+            var keyOnlyKv = spec.keysOnly() ? read(version) : null;
+            kvCount++;
+            bytes += keyOnlyKv == null ? KeyValue.repeatedFieldBytes(version.bytes()) : keyOnlyKv.repeatedFieldBytes();
+            if (bytes <= maxInlineBytes) {
+                var _ = keyOnlyKv == null ? unread.add(version) : kvs.add(keyOnlyKv);
             }
         }
         boolean more = version != null;
-        if (!more && spec.filter() == null && number < spec.order().candidates()) {
-            count = number;
+        if (!more && spec.filter() == null && kvCount < spec.order().candidates()) {
+            count = kvCount;
         }
-        if (bytes > keep) {
-            return new Summary(number, bytes, more, null);
+        if (bytes > maxInlineBytes) {
+            return new Summary(kvCount, bytes, more, null);
         }
-        for (var each : unread) {
-            kvs.add(read(each));
+        for (var unreadVersion : unread) {
+            kvs.add(read(unreadVersion));
         }
-        return new Summary(number, bytes, more, kvs);
+        return new Summary(kvCount, bytes, more, kvs);
     }
 
     /// Starts an iteration in the order of the result, which continues beyond the limit.
@@ -122,17 +126,17 @@ final class RangeScan {
 
     /// Starts an iteration over the versions that pass the filter, up to the number of candidates.
     private Versions candidates() {
-        var live = live();
+        var live = liveVersions();
         var filter = spec.filter();
         return new Versions() {
-            private long rest = spec.order().candidates();
+            private long remaining = spec.order().candidates();
 
             @Override
             public @Nullable KeyVersion next() throws IOException {
-                while (rest > 0 && !cancelled.getAsBoolean()) {
+                while (remaining > 0 && !cancelled.getAsBoolean()) {
                     var version = live.next();
                     if (version == null || filter == null || filter.test(version)) {
-                        rest--;
+                        remaining--;
                         return version;
                     }
                 }
@@ -142,14 +146,14 @@ final class RangeScan {
     }
 
     /// Starts an iteration in ascending key order, or in descending key order if that is the order of the result.
-    private Versions live() {
+    private Versions liveVersions() {
         var first = IndexKeys.of(query.key());
         var end = IndexKeys.end(query.exclusiveEnd());
         if (spec.order().descending() && !spec.needsSort()) {
-            var keys = view.index().liveDescending(first, end, position.at(), position.lastSub());
+            var keys = view.index().liveKeysDescending(first, end, position.revision(), position.lastSub());
             return () -> keys.next() ? keys.version() : null;
         }
-        var keys = view.index().live(first, end, position.at(), position.lastSub());
+        var keys = view.index().liveKeys(first, end, position.revision(), position.lastSub());
         return () -> keys.next() ? keys.version() : null;
     }
 }

@@ -13,80 +13,78 @@ import org.jspecify.annotations.Nullable;
 /// It opens a backend snapshot on first use and holds it until it is closed. Confined to one thread at a time.
 final class RecordReader implements AutoCloseable {
     /// Thrown if a compaction or a backend replacement happened between taking the view and opening the snapshot.
-    static final class GoneException extends Exception {
+    static final class StaleViewException extends Exception {
         private static final long serialVersionUID = 1;
 
-        GoneException() {
+        StaleViewException() {
             super("compacted", null, false, false);
         }
     }
 
     /// A longer record is read with readahead.
-    private static final int SHORT_BYTES = 32 << 10;
+    private static final int READAHEAD_THRESHOLD_BYTES = 32 << 10;
 
     private final Store store;
     private final View view;
-    private final long at;
-    private @Nullable Snapshot file;
+    private final long revision;
+    private @Nullable Snapshot snapshot;
 
     /// Reused, because adjacent keys were often written consecutively.
-    private @Nullable Cursor records;
+    private @Nullable Cursor cursor;
 
-    RecordReader(Store store, View view, long at) {
+    RecordReader(Store store, View view, long revision) {
         this.store = store;
         this.view = view;
-        this.at = at;
+        this.revision = revision;
     }
 
-    KeyValue read(KeyVersion version) throws IOException, GoneException {
+    KeyValue read(KeyVersion version) throws IOException, StaleViewException {
         var tail = view.tail();
-        var recent = version.main() >= tail.firstMain() ? tail.find(version.main(), version.sub()) : null;
-        if (recent != null) {
-            return recent;
+        var tailKv = version.main() >= tail.firstMain() ? tail.find(version.main(), version.sub()) : null;
+        if (tailKv != null) {
+            return tailKv;
         }
-        var stored = view.isOf(file()) ? stored(version) : null;
-        if (stored == null) {
+        var record = view.isOf(snapshot()) ? readStored(version) : null;
+        if (record == null) {
             requireComplete();
             throw store.verifier().missing(version.main(), version.sub());
         }
-        return store.verifier().verify(version, stored);
+        return store.verifier().verify(version, record);
     }
 
-    private byte @Nullable [] stored(KeyVersion version) throws IOException {
+    private byte @Nullable [] readStored(KeyVersion version) throws IOException {
         var key = Revision.putKey(version.main(), version.sub());
-        return version.bytes() > SHORT_BYTES
-                ? file().get(Bucket.KEY, key)
-                : records().get(key);
+        return version.bytes() > READAHEAD_THRESHOLD_BYTES ? snapshot().get(Bucket.KEY, key) : cursor().get(key);
     }
 
     /// Opens the snapshot, and checks that it has all records of the revision. A compaction is published in a view
     /// before it removes any record.
-    void requireComplete() throws GoneException {
-        if (!view.isOf(file()) || at < store.view().compactRevision()) {
-            throw new GoneException();
+    void requireComplete() throws StaleViewException {
+        if (!view.isOf(snapshot()) || revision < store.view().compactRevision()) {
+            throw new StaleViewException();
         }
     }
 
-    private Snapshot file() {
-        if (file == null) {
-            file = view.openBackend();
+    private Snapshot snapshot() {
+        if (snapshot == null) {
+            snapshot = view.openBackend();
         }
-        return file;
+        return snapshot;
     }
 
-    private Cursor records() throws IOException {
-        if (records == null) {
-            records = file().lookups(Bucket.KEY);
+    private Cursor cursor() throws IOException {
+        if (cursor == null) {
+            cursor = snapshot().lookupCursor(Bucket.KEY);
         }
-        return records;
+        return cursor;
     }
 
     @Override
     public void close() {
-        if (file != null) {
-            file.close();
-            file = null;
-            records = null;
+        if (snapshot != null) {
+            snapshot.close();
+            snapshot = null;
+            cursor = null;
         }
     }
 }

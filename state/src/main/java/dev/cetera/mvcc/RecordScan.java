@@ -13,46 +13,46 @@ final class RecordScan {
     /// One record of [Bucket#KEY].
     record Item(long main, int sub, boolean tombstone, KeyValue record) {}
 
-    private final Snapshot file;
+    private final Snapshot snapshot;
     private final Cursor cursor;
     private @Nullable Revision previous;
-    private boolean more;
+    private boolean hasNext;
 
     /// @param first the revision at which to start, or null for the whole bucket
-    RecordScan(Snapshot file, @Nullable Revision first) throws IOException {
-        this.file = file;
-        cursor = file.cursor(Bucket.KEY);
-        more = first == null ? cursor.first() : cursor.seek(first.key());
+    RecordScan(Snapshot snapshot, @Nullable Revision first) throws IOException {
+        this.snapshot = snapshot;
+        cursor = snapshot.cursor(Bucket.KEY);
+        hasNext = first == null ? cursor.first() : cursor.seek(first.key());
     }
 
     /// Returns null at the end.
     @Nullable
     Item next() throws IOException {
-        if (!more) {
+        if (!hasNext) {
             return null;
         }
         var key = cursor.key();
         if (!Revision.isKey(key) || (previous != null && Revision.of(key).compareTo(previous) <= 0)) {
-            throw file.corrupt(
+            throw snapshot.corruptionError(
                     "invalid revision in bucket key after revision " + (previous == null ? 1 : previous.main()));
         }
         var revision = Revision.of(key);
         var record = KeyValue.of(cursor.value());
-        if (!record.isSound()) {
-            throw file.corrupt(
+        if (!record.isWellFormed()) {
+            throw snapshot.corruptionError(
                     "invalid key-value record in bucket key at key revision " + revision.main() + "_" + revision.sub());
         }
         previous = revision;
-        more = cursor.next();
+        hasNext = cursor.next();
         return new Item(revision.main(), (int) revision.sub(), Revision.isTombstone(key), record);
     }
 
     boolean hasNext() {
-        return more;
+        return hasNext;
     }
 
     /// Estimates the fraction of the bucket that precedes the next record.
     double fraction() {
-        return more ? cursor.fraction() : 1;
+        return hasNext ? cursor.fraction() : 1;
     }
 }

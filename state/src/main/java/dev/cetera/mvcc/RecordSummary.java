@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
 /// Confined to one thread.
 final class RecordSummary {
     RecordSums sums = RecordSums.EMPTY;
-    long records;
+    long recordCount;
 
     /// The number of records with a lease.
-    long leased;
+    long leasedCount;
 
     /// The number of entries that the merge of a rebuild has written.
-    long merged;
+    long mergedCount;
 
     /// The revision of the last record. Revision 1 has no changes.
-    Revision last = new Revision(1, 0);
+    Revision lastRevision = new Revision(1, 0);
 
     /// The first revision that makes a record obsolete.
-    long firstSuperseding = Long.MAX_VALUE;
+    long firstSupersedingRevision = Long.MAX_VALUE;
 
     /// See [dev.cetera.index.IndexMaintenance#irregularRevision].
     long irregularRevision = -1;
@@ -33,38 +33,38 @@ final class RecordSummary {
     void add(KeyVersion version) {
         var revision = new Revision(version.main(), version.sub());
         sums = sums.plus(version.main(), version.sub(), version.tombstone(), version.checksum());
-        records++;
-        leased += version.lease() != 0 ? 1 : 0;
+        recordCount++;
+        leasedCount += version.lease() != 0 ? 1 : 0;
         if (!version.tombstone() && version.version() < 1 && version.bytes() > 0) {
             irregularRevision = Long.MAX_VALUE; // the next put of this key may get version 1
-        } else if (!revision.follows(last)) {
+        } else if (!revision.follows(lastRevision)) {
             irregularRevision = Math.max(irregularRevision, version.main());
         }
-        last = revision;
+        lastRevision = revision;
     }
 
     /// Accounts for a record's predecessor, in any order.
     ///
-    /// @param older the preceding version of the record's key, or null
-    void addPredecessor(KeyVersion version, @Nullable KeyVersion older) {
-        if (older != null || version.tombstone()) {
-            firstSuperseding = Math.min(firstSuperseding, version.main());
+    /// @param olderVersion the preceding version of the record's key, or null
+    void addPredecessor(KeyVersion version, @Nullable KeyVersion olderVersion) {
+        if (olderVersion != null || version.tombstone()) {
+            firstSupersedingRevision = Math.min(firstSupersedingRevision, version.main());
         }
-        if (IndexKeys.live(older) != null && version.version() == 1) {
+        if (IndexKeys.liveOrNull(olderVersion) != null && version.version() == 1) {
             irregularRevision = Math.max(irregularRevision, version.main());
         }
     }
 
     ByteString encode() {
         long[] fields = {
-            sums.plain(),
-            sums.weighted(),
-            records,
-            leased,
-            merged,
-            last.main(),
-            last.sub(),
-            firstSuperseding,
+            sums.plainSum(),
+            sums.weightedSum(),
+            recordCount,
+            leasedCount,
+            mergedCount,
+            lastRevision.main(),
+            lastRevision.sub(),
+            firstSupersedingRevision,
             irregularRevision
         };
         var out = ByteBuffer.allocate(fields.length * Long.BYTES);
@@ -78,11 +78,11 @@ final class RecordSummary {
         if (!bytes.isEmpty()) {
             var in = bytes.asReadOnlyByteBuffer();
             summary.sums = new RecordSums(in.getLong(), in.getLong());
-            summary.records = in.getLong();
-            summary.leased = in.getLong();
-            summary.merged = in.getLong();
-            summary.last = new Revision(in.getLong(), in.getLong());
-            summary.firstSuperseding = in.getLong();
+            summary.recordCount = in.getLong();
+            summary.leasedCount = in.getLong();
+            summary.mergedCount = in.getLong();
+            summary.lastRevision = new Revision(in.getLong(), in.getLong());
+            summary.firstSupersedingRevision = in.getLong();
             summary.irregularRevision = in.getLong();
         }
         return summary;

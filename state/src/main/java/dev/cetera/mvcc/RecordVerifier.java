@@ -23,13 +23,13 @@ final class RecordVerifier {
 
     /// Returns the key-value of a record that was read for a version.
     KeyValue verify(KeyVersion version, byte[] record) throws CorruptionException {
-        int found = RecordSums.checksum(record);
-        if (found != version.checksum() || record.length != version.bytes()) {
+        int actualChecksum = RecordSums.checksum(record);
+        if (actualChecksum != version.checksum() || record.length != version.bytes()) {
             throw mismatch(
                     version.main(),
                     version.sub(),
                     "expected " + HexFormat.of().toHexDigits(version.checksum()) + ", found "
-                            + HexFormat.of().toHexDigits(found));
+                            + HexFormat.of().toHexDigits(actualChecksum));
         }
         return KeyValue.of(record);
     }
@@ -40,7 +40,7 @@ final class RecordVerifier {
     KeyVersion verify(IndexSnapshot index, byte[] revisionKey, KeyValue record) throws IOException {
         long main = Revision.mainOf(revisionKey);
         int sub = (int) Revision.subOf(revisionKey);
-        var version = record.isSound() ? index.at(IndexKeys.of(record.key()), main, sub) : null;
+        var version = record.isWellFormed() ? index.versionAt(IndexKeys.of(record.key()), main, sub) : null;
         if (version == null || version.tombstone() != Revision.isTombstone(revisionKey)) {
             throw mismatch(main, sub, "the key index has no such record");
         }
@@ -57,17 +57,17 @@ final class RecordVerifier {
         return corrupt("revision " + main + "_" + sub + " is missing");
     }
 
-    CorruptionException corrupt(String what) {
-        var found = new CorruptionException(file, -1, what);
-        damage = found;
-        return found;
+    CorruptionException corrupt(String message) {
+        var corruption = new CorruptionException(file, -1, message);
+        damage = corruption;
+        return corruption;
     }
 
     /// Throws if any thread has found damage.
     void requireIntact() throws CorruptionException {
-        var found = damage;
-        if (found != null) {
-            throw found;
+        var corruption = damage;
+        if (corruption != null) {
+            throw corruption;
         }
     }
 }

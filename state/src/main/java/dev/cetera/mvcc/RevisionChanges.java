@@ -17,13 +17,14 @@ public interface RevisionChanges extends AutoCloseable {
         boolean visit(long position, Event event) throws IOException;
     }
 
-    /// Visits the changes from a position on, until the visitor stops or `steps` keys and records have been examined.
+    /// Visits the changes from a position on, until the visitor stops or `maxSteps` keys and records have been
+    /// examined.
     ///
     /// @return the position at which to continue, or [#END]
-    long scan(long position, int steps, Visitor visitor) throws IOException;
+    long scan(long position, int maxSteps, Visitor visitor) throws IOException;
 
     /// Returns the number of keys and records that all scans have examined.
-    long examined();
+    long examinedCount();
 
     /// Returns the version that a key had before the revision; null if there was none, or if it was compacted when
     /// this object was opened.

@@ -20,7 +20,7 @@ final class RevisionLog implements Closeable {
     private final View view;
     private final RecordVerifier verifier;
     private final Snapshot snapshot;
-    private final byte[] from;
+    private final byte[] startKey;
 
     /// The last main revision to read from the backend.
     private final long lastInBackend;
@@ -49,18 +49,18 @@ final class RevisionLog implements Closeable {
         this.snapshot = snapshot;
         var first = start.main();
         verifier = store.verifier();
-        from = start.key();
+        startKey = start.key();
         var tail = view.tail();
         nextInTail = (int) Math.min(tail.position(first) + start.sub(), tail.position(first + 1));
         lastInBackend = Math.min(view.revision(), tail.firstMain() - 1);
-        long incomplete = Math.max(store.view().compactRevision(), store.irregularRevision());
-        firstComplete = Math.max(first, Math.clamp(incomplete, 1, Long.MAX_VALUE - 1) + 1);
+        long lastIncomplete = Math.max(store.view().compactRevision(), store.irregularRevision());
+        firstComplete = Math.max(first, Math.clamp(lastIncomplete, 1, Long.MAX_VALUE - 1) + 1);
         cursor = first <= lastInBackend ? snapshot.cursor(Bucket.KEY) : null;
     }
 
     /// Returns false if the backend was replaced after the view was taken, in which case this log is invalid.
-    boolean isOf(View which) {
-        return which.isOf(snapshot);
+    boolean isOf(View readerView) {
+        return readerView.isOf(snapshot);
     }
 
     /// Advances to the next change. Returns false if there is none up to the view's revision.
@@ -80,47 +80,50 @@ final class RevisionLog implements Closeable {
     }
 
     private boolean nextInBackend(Cursor records) throws IOException {
-        var before = previous;
-        boolean more = before == null ? seek(records) : records.next();
-        var found = more ? records.key() : Revision.putKey(lastInBackend + 1, 0);
-        if (!Revision.isKey(found) || Arrays.compareUnsigned(found, before == null ? from : key) < 0) {
-            throw verifier.corrupt("invalid revision in bucket key after revision " + (before == null ? 0 : main()));
+        var previousRevision = previous;
+        boolean hasNext = previousRevision == null ? seek(records) : records.next();
+        var nextKey = hasNext ? records.key() : Revision.putKey(lastInBackend + 1, 0);
+        if (!Revision.isKey(nextKey)
+                || Arrays.compareUnsigned(nextKey, previousRevision == null ? startKey : key) < 0) {
+            throw verifier.corrupt(
+                    "invalid revision in bucket key after revision " + (previousRevision == null ? 0 : main()));
         }
-        var revision = Revision.of(found);
+        var revision = Revision.of(nextKey);
         if (revision.main() <= lastInBackend) {
             current = KeyValue.of(records.value());
-            var _ = verifier.verify(view.index(), found, current);
+            var _ = verifier.verify(view.index(), nextKey, current);
         }
-        var last = before == null ? beforeStart() : before;
+        var last = previousRevision == null ? beforeStart() : previousRevision;
         var expected = last.main() < firstComplete ? new Revision(firstComplete - 1, 0) : last;
         if (revision.main() >= firstComplete && firstComplete <= lastInBackend && !revision.follows(expected)) {
             throw revision.main() == expected.main()
                     ? verifier.missing(expected.main(), expected.sub() + 1)
                     : verifier.missing(expected.main() + 1, 0);
         }
-        key = found;
+        key = nextKey;
         previous = revision;
         return revision.main() <= lastInBackend;
     }
 
     /// Returns a revision that the first record may follow.
     private Revision beforeStart() {
-        var start = Revision.of(from);
+        var start = Revision.of(startKey);
         return start.sub() == 0 ? new Revision(start.main() - 1, 0) : new Revision(start.main(), start.sub() - 1);
     }
 
     /// Where gaps are normal, a damaged revision could hide a record just before the start. That one is verified too.
     private boolean seek(Cursor records) throws IOException {
-        if (Revision.mainOf(from) < firstComplete) {
-            var _ = records.seek(from);
+        if (Revision.mainOf(startKey) < firstComplete) {
+            var _ = records.seek(startKey);
             if (records.prev()) {
                 if (!Revision.isKey(records.key())) {
-                    throw verifier.corrupt("invalid revision in bucket key before revision " + Revision.mainOf(from));
+                    throw verifier.corrupt(
+                            "invalid revision in bucket key before revision " + Revision.mainOf(startKey));
                 }
                 var _ = verifier.verify(view.index(), records.key(), KeyValue.of(records.value()));
             }
         }
-        return records.seek(from);
+        return records.seek(startKey);
     }
 
     long main() {
@@ -150,7 +153,7 @@ final class RevisionLog implements Closeable {
         if (!isTombstone()) {
             return new Event(Event.Type.PUT, current);
         }
-        return new Event(Event.Type.DELETE, cursor == null ? current : KeyValue.deleted(current.key(), main()));
+        return new Event(Event.Type.DELETE, cursor == null ? current : KeyValue.deleteEvent(current.key(), main()));
     }
 
     @Override

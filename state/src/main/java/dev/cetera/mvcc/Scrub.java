@@ -11,39 +11,39 @@ public final class Scrub {
 
     private final Store store;
     private final long lastRevision;
-    private Revision next = new Revision(0, 0);
+    private Revision nextRevision = new Revision(0, 0);
 
     public Scrub(Store store) {
         this.store = store;
         this.lastRevision = store.view().revision();
     }
 
-    /// Verifies records until they amount to `bytes`.
+    /// Verifies records until they amount to `maxBytes`.
     ///
     /// @return true if there is more to do
     /// @throws dev.cetera.disk.CorruptionException at a mismatch
-    public boolean step(long bytes) throws IOException {
-        next = store.withView(view -> verify(view, bytes));
-        if (next.main() <= lastRevision) {
+    public boolean step(long maxBytes) throws IOException {
+        nextRevision = store.withView(view -> verify(view, maxBytes));
+        if (nextRevision.main() <= lastRevision) {
             return true;
         }
-        try (var file = store.snapshot()) {
-            var _ = file.verifyRows();
+        try (var snapshot = store.snapshot()) {
+            var _ = snapshot.verifyRows();
         }
         return false;
     }
 
     /// Returns the revision at which to continue.
-    private Revision verify(View view, long bytes) throws IOException {
-        try (var log = new RevisionLog(view, store, store.snapshot(), next)) {
+    private Revision verify(View view, long maxBytes) throws IOException {
+        try (var log = new RevisionLog(view, store, store.snapshot(), nextRevision)) {
             if (!log.isOf(view)) {
-                return next;
+                return nextRevision;
             }
-            for (long read = 0; log.next(); ) {
-                if (read > 0 && read >= bytes) {
+            for (long readBytes = 0; log.next(); ) {
+                if (readBytes > 0 && readBytes >= maxBytes) {
                     return new Revision(log.main(), log.sub());
                 }
-                read += RECORD_OVERHEAD_BYTES + log.stored().encoded().length;
+                readBytes += RECORD_OVERHEAD_BYTES + log.stored().encoded().length;
             }
             return new Revision(Long.MAX_VALUE, 0);
         }

@@ -34,15 +34,15 @@ final class SortedVersions implements Versions {
 
     private static final byte[] NO_HEAD = {};
 
-    /// @param number the sort key, unless values are sorted
+    /// @param sortKey the sort key, unless values are sorted
     /// @param position the position in key order
-    private record Item(long number, byte[] valueHead, int position, long main, int sub, int bytes, int checksum) {
+    private record Item(long sortKey, byte[] valueHead, int position, long main, int sub, int bytes, int checksum) {
         KeyVersion version() {
             return new KeyVersion(main, sub, false, false, 0, 0, 0, bytes, checksum);
         }
     }
 
-    private final Supplier<Versions> scans;
+    private final Supplier<Versions> scanFactory;
     private final RangeSpec.Order order;
     private final Records records;
 
@@ -50,22 +50,22 @@ final class SortedVersions implements Versions {
     private final int capacity;
 
     /// The number of items that stay when a full batch is cut.
-    private final int retained;
+    private final int retainedCount;
 
     private final List<Item> batch = new ArrayList<>();
-    private int returned;
+    private int returnedCount;
 
     /// Whether no version sorts after the batch.
     private boolean lastBatch;
 
-    /// @param scans starts a scan in key order; each must return the same versions
+    /// @param scanFactory starts a scan in key order; each must return the same versions
     /// @param memoryBytes less than [#memoryFor] costs further scans
-    SortedVersions(Supplier<Versions> scans, RangeSpec spec, Records records, long memoryBytes) {
-        this.scans = scans;
+    SortedVersions(Supplier<Versions> scanFactory, RangeSpec spec, Records records, long memoryBytes) {
+        this.scanFactory = scanFactory;
         this.order = spec.order();
         this.records = records;
         this.capacity = Math.clamp(Math.min(usefulItems(spec), memoryBytes / itemBytes(order)), 2, 1 << 29);
-        this.retained = Math.clamp(wantedItems(spec), 1, capacity * 3 / 4);
+        this.retainedCount = Math.clamp(neededItems(spec), 1, capacity * 3 / 4);
     }
 
     /// Returns the memory with which a range of this many keys takes one scan.
@@ -74,11 +74,11 @@ final class SortedVersions implements Versions {
     }
 
     private static long usefulItems(RangeSpec spec) {
-        return Math.min(spec.order().candidates(), Math.max(MIN_BATCH, 2 * wantedItems(spec)));
+        return Math.min(spec.order().candidates(), Math.max(MIN_BATCH, 2 * neededItems(spec)));
     }
 
     /// One item beyond the limit shows whether the limit truncates the result.
-    private static long wantedItems(RangeSpec spec) {
+    private static long neededItems(RangeSpec spec) {
         return Math.min(spec.query().maxKeyValues(), Integer.MAX_VALUE) + 1;
     }
 
@@ -88,22 +88,22 @@ final class SortedVersions implements Versions {
 
     @Override
     public @Nullable KeyVersion next() throws IOException {
-        if (returned == batch.size() && !lastBatch) {
+        if (returnedCount == batch.size() && !lastBatch) {
             try {
                 selectBatch(batch.isEmpty() ? null : batch.getLast());
-            } catch (UncheckedIOException unreadable) {
-                throw unreadable.getCause();
+            } catch (UncheckedIOException e) {
+                throw e.getCause();
             }
         }
-        return returned < batch.size() ? batch.get(returned++).version() : null;
+        return returnedCount < batch.size() ? batch.get(returnedCount++).version() : null;
     }
 
     /// Replaces the batch with the first items that sort after `previous`.
     private void selectBatch(@Nullable Item previous) throws IOException {
         batch.clear();
-        returned = 0;
+        returnedCount = 0;
         Item cutoff = null;
-        var scan = scans.get();
+        var scan = scanFactory.get();
         int position = 0;
         for (var version = scan.next(); version != null; version = scan.next()) {
             var item = item(version, position++);
@@ -112,7 +112,7 @@ final class SortedVersions implements Versions {
             }
             if (batch.size() == capacity) {
                 batch.sort(this::compare);
-                batch.subList(retained, capacity).clear();
+                batch.subList(retainedCount, capacity).clear();
                 cutoff = batch.getLast();
             }
             if (cutoff == null || compare(item, cutoff) < 0) {
@@ -124,7 +124,7 @@ final class SortedVersions implements Versions {
     }
 
     private Item item(KeyVersion version, int position) throws IOException {
-        long number = switch (order.target()) {
+        long sortKey = switch (order.target()) {
             case VERSION -> version.version();
             case CREATE_REVISION -> version.createRevision();
             case MOD_REVISION -> version.main();
@@ -135,26 +135,26 @@ final class SortedVersions implements Versions {
             var value = records.read(version).value();
             head = value.length > VALUE_HEAD_BYTES ? Arrays.copyOf(value, VALUE_HEAD_BYTES) : value;
         }
-        return new Item(number, head, position, version.main(), version.sub(), version.bytes(), version.checksum());
+        return new Item(sortKey, head, position, version.main(), version.sub(), version.bytes(), version.checksum());
     }
 
-    private int compare(Item one, Item other) {
-        int bySortKey = order.descending() ? compareSortKeys(other, one) : compareSortKeys(one, other);
-        return bySortKey != 0 ? bySortKey : Integer.compare(one.position, other.position);
+    private int compare(Item a, Item b) {
+        int bySortKey = order.descending() ? compareSortKeys(b, a) : compareSortKeys(a, b);
+        return bySortKey != 0 ? bySortKey : Integer.compare(a.position, b.position);
     }
 
-    private int compareSortKeys(Item one, Item other) {
+    private int compareSortKeys(Item a, Item b) {
         if (order.target() != RangeSpec.Target.VALUE) {
-            return Long.compare(one.number, other.number);
+            return Long.compare(a.sortKey, b.sortKey);
         }
-        int byHead = Arrays.compareUnsigned(one.valueHead, other.valueHead);
-        if (byHead != 0 || one.valueHead.length < VALUE_HEAD_BYTES) {
+        int byHead = Arrays.compareUnsigned(a.valueHead, b.valueHead);
+        if (byHead != 0 || a.valueHead.length < VALUE_HEAD_BYTES) {
             return byHead;
         }
         try {
-            return records.read(one.version()).compareValue(records.read(other.version()));
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException(unreadable);
+            return records.read(a.version()).compareValue(records.read(b.version()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

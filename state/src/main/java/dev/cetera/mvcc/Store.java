@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class Store implements Closeable {
     /// A store restored from the backend.
     ///
-    /// @param unfinished a compaction that had not finished when the member stopped, which the caller must resume;
-    ///     or null
-    public record Restored(Store store, @Nullable Compaction unfinished) {}
+    /// @param unfinishedCompaction a compaction that had not finished when the member stopped, which the caller
+    ///     must resume; or null
+    public record Restored(Store store, @Nullable Compaction unfinishedCompaction) {}
 
     private final Backend backend;
     private final StoreLimits limits;
@@ -46,7 +46,7 @@ public final class Store implements Closeable {
     private final IncomingRuns incomingRuns;
 
     /// The indexes of replaced backend files, whose files [#maintain] deletes.
-    private final Queue<IndexMaintenance> replaced = new ConcurrentLinkedQueue<>();
+    private final Queue<IndexMaintenance> replacedIndexes = new ConcurrentLinkedQueue<>();
 
     /// Held by the thread that writes the files of the index. Acquired before any lock of the backend.
     private final Lock maintenanceLock = new ReentrantLock();
@@ -78,7 +78,7 @@ public final class Store implements Closeable {
 
     /// Like [#restore(Backend,StoreLimits,IndexSettings)], with the default limits and the index beside the file.
     public static Restored restore(Backend backend) throws IOException {
-        return restore(backend, StoreLimits.DEFAULTS, IndexSettings.beside(backend));
+        return restore(backend, StoreLimits.DEFAULTS, IndexSettings.besideBackend(backend));
     }
 
     /// Restores the store from the backend and its key index, and rebuilds the index if necessary. An empty backend
@@ -87,17 +87,19 @@ public final class Store implements Closeable {
         var directory = new IndexDirectory(backend.disk(), settings.directory(), limits.index());
         var loaded = IndexLoader.open(backend, directory, settings);
         var store = new Store(backend, limits, directory, settings, loaded);
-        return new Restored(store, store.unfinished(loaded));
+        return new Restored(store, store.resumeCompaction(loaded));
     }
 
     private KeyIndex attach(LoadedIndex loaded) {
-        var _ = backend.annotate(backend.generation(), annotation -> annotation.withRecords(loaded.records));
+        var _ = backend.annotate(backend.generation(), annotation -> annotation.withRecordSums(loaded.recordSums));
         loaded.index.attach(backend);
         return loaded.index;
     }
 
-    private @Nullable Compaction unfinished(LoadedIndex loaded) {
-        return loaded.scheduledCompaction > loaded.finishedCompaction ? accept(loaded.scheduledCompaction) : null;
+    private @Nullable Compaction resumeCompaction(LoadedIndex loaded) {
+        return loaded.scheduledCompaction > loaded.finishedCompaction
+                ? acceptCompaction(loaded.scheduledCompaction)
+                : null;
     }
 
     // Methods confined to the applier
@@ -124,9 +126,9 @@ public final class Store implements Closeable {
 
     /// Like [#compact(long)], optionally computing a hash.
     ///
-    /// @param hashed whether the compaction adds its hash to [#compactionHashes] when it finishes, provided that
-    ///     the backend is within [StoreLimits#hashedBytes]
-    public Outcome<Compaction> compact(long revision, boolean hashed) {
+    /// @param computeHash whether the compaction adds its hash to [#compactionHashes] when it finishes, provided
+    ///     that the backend is within [StoreLimits#maxHashedBackendBytes]
+    public Outcome<Compaction> compact(long revision, boolean computeHash) {
         if (revision <= view.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
@@ -134,46 +136,47 @@ public final class Store implements Closeable {
             return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
         }
         backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(revision, 0));
-        var hasher = hashed && backend.size() <= limits.hashedBytes()
+        var hasher = computeHash && backend.size() <= limits.maxHashedBackendBytes()
                 ? new CompactionHasher(revision, view.compactRevision(), compactionHashes)
                 : null;
-        return new Outcome.Done<>(accept(revision, hasher));
+        return new Outcome.Success<>(acceptCompaction(revision, hasher));
     }
 
-    /// Returns the index of a file that is about to replace the backend: the one that was sent with it, or a new one.
-    public LoadedIndex index(Snapshot received) throws IOException {
-        var annotation = received.annotation();
-        var sent = annotation == null ? null : incomingRuns.take(annotation.checkpoint());
-        if (sent != null) {
-            return IndexLoader.ofSent(received, sent, directory, settings);
+    /// Returns the index of a file that is about to replace the backend: the one that was sent with it, or a new
+    /// one.
+    public LoadedIndex index(Snapshot snapshot) throws IOException {
+        var annotation = snapshot.annotation();
+        var receivedIndex = annotation == null ? null : incomingRuns.take(annotation.checkpoint());
+        if (receivedIndex != null) {
+            return IndexLoader.completeReceived(snapshot, receivedIndex, directory, settings);
         }
-        return IndexLoader.ofReceived(received, directory, settings);
+        return IndexLoader.rebuildForReceived(snapshot, directory, settings);
     }
 
-    /// Switches to the index of the file that is replacing the backend (see [Backend#replaceBy]). Older views
+    /// Switches to the index of the file that is replacing the backend (see [Backend#replaceWith]). Older views
     /// detect the replacement when they read from the backend.
     ///
     /// @return a compaction that the caller must resume, or null
-    public @Nullable Compaction replaceBy(LoadedIndex loaded) {
-        var old = index;
+    public @Nullable Compaction replaceWith(LoadedIndex loaded) {
+        var oldIndex = index;
         compactionHashes = new CompactionHashes();
         index = attach(loaded);
         tail = new Tail();
         // An unfinished compaction may already have removed records, so the index must never be visible without its
         // compact revision.
-        var compacted = Math.max(loaded.finishedCompaction, loaded.scheduledCompaction);
-        view = new View(this, index.snapshot(), tail.slice(), loaded.revision, compacted);
-        old.release();
-        replaced.add(old.maintenance());
-        return unfinished(loaded);
+        var compactRevision = Math.max(loaded.finishedCompaction, loaded.scheduledCompaction);
+        view = new View(this, index.snapshot(), tail.slice(), loaded.revision, compactRevision);
+        oldIndex.release();
+        replacedIndexes.add(oldIndex.maintenance());
+        return resumeCompaction(loaded);
     }
 
     /// Accepts a resumed compaction. It computes no hash, because it may already have removed records.
-    Compaction accept(long revision) {
-        return accept(revision, null);
+    Compaction acceptCompaction(long revision) {
+        return acceptCompaction(revision, null);
     }
 
-    private Compaction accept(long revision, @Nullable CompactionHasher hasher) {
+    private Compaction acceptCompaction(long revision, @Nullable CompactionHasher hasher) {
         long indexRevision = index.freezeThrough(revision);
         view = new View(this, index.snapshot(), tail.slice(), view.revision(), revision);
         return new Compaction(this, backend, revision, indexRevision, hasher);
@@ -181,7 +184,7 @@ public final class Store implements Closeable {
 
     /// Frees the memory and files that commits and [#maintain] have made obsolete. Each write transaction does this
     /// too; call this method when the applier is idle.
-    public void tidy() {
+    public void releaseObsolete() {
         if (!index.refresh(this::republish) && tail.trim(backend.committedRevision())) {
             republish();
         }
@@ -212,7 +215,7 @@ public final class Store implements Closeable {
         tail.add(version.main(), version.sub(), version.tombstone(), event);
     }
 
-    void end(long revision) {
+    void endTxn(long revision) {
         if (revision != view.revision()) {
             var _ = index.endRevision();
             publish(revision);
@@ -224,12 +227,12 @@ public final class Store implements Closeable {
         return new TxnSpill(backend, index, maintenanceLock);
     }
 
-    void setSpilling(boolean now) {
-        spilling = now;
+    void setSpilling(boolean isSpilling) {
+        spilling = isSpilling;
     }
 
     /// Empties the tail, after the current transaction has written all of it to the backend file.
-    void spilled() {
+    void onSpilled() {
         spillSteps.incrementAndGet();
         tail = new Tail();
     }
@@ -256,8 +259,8 @@ public final class Store implements Closeable {
         verifier.requireIntact();
         maintenanceLock.lock();
         try {
-            for (var old = replaced.poll(); old != null; old = replaced.poll()) {
-                old.discard();
+            for (var oldIndex = replacedIndexes.poll(); oldIndex != null; oldIndex = replacedIndexes.poll()) {
+                oldIndex.discard();
             }
             return index.maintenance().step();
         } finally {
@@ -269,8 +272,8 @@ public final class Store implements Closeable {
         return maintenanceLock;
     }
 
-    /// Commits the backend and writes the recent entries of the index, which shortens the next start. The applier and
-    /// the maintenance must have stopped.
+    /// Commits the backend and writes the recent entries of the index, which shortens the next start. The applier
+    /// and the maintenance must have stopped.
     public void commitForClose() throws IOException {
         backend.commit();
         try {
@@ -286,8 +289,8 @@ public final class Store implements Closeable {
     public void close() throws IOException {
         closed = true;
         index.close();
-        for (var old : replaced) {
-            old.close();
+        for (var oldIndex : replacedIndexes) {
+            oldIndex.close();
         }
     }
 
@@ -299,8 +302,8 @@ public final class Store implements Closeable {
     }
 
     /// Retains the index files that a snapshot of the backend names. Returns null if the index has moved on.
-    public @Nullable OutgoingRuns outgoingRuns(Snapshot file) {
-        var annotation = file.annotation();
+    public @Nullable OutgoingRuns outgoingRuns(Snapshot snapshot) {
+        var annotation = snapshot.annotation();
         return annotation == null ? null : OutgoingRuns.retain(index.maintenance(), annotation.checkpoint());
     }
 
@@ -345,23 +348,26 @@ public final class Store implements Closeable {
 
     /// Returns the number of readable revisions in the index, which equals that in the backend once all compactions
     /// and commits have finished. Looks up every one of them.
-    public long indexed() throws IOException {
-        return withView(current -> {
+    public long countIndexedRevisions() throws IOException {
+        return withView(currentView -> {
             long sum = 0;
-            var keys = current.index().changedSince(IndexKeys.of(new byte[0]), IndexKeys.end(null), 0);
+            var keys = currentView.index().changedSince(IndexKeys.of(new byte[0]), IndexKeys.end(null), 0);
             while (keys.next()) {
                 var version = keys.version();
-                for (; version != null && version.main() > current.compactRevision(); sum++) {
-                    version = current.index().before(keys.key(), version.main(), version.sub());
+                for (; version != null && version.main() > currentView.compactRevision(); sum++) {
+                    version = currentView.index().versionBefore(keys.key(), version.main(), version.sub());
                 }
-                sum += version != null && (!version.tombstone() || version.main() == current.compactRevision()) ? 1 : 0;
+                sum += version != null && (!version.tombstone() || version.main() == currentView.compactRevision())
+                        ? 1
+                        : 0;
             }
             return sum;
         });
     }
 
-    /// Returns the number of changes in the in-memory tail, which is 0 once all are committed and [#tidy] has run.
-    public int remembered() {
+    /// Returns the number of changes in the in-memory tail, which is 0 once all are committed and
+    /// [#releaseObsolete] has run.
+    public int tailSize() {
         return view.tail().size();
     }
 
@@ -370,7 +376,7 @@ public final class Store implements Closeable {
     /// @param <T> the result type
     @FunctionalInterface
     public interface Reader<T> {
-        Outcome<T> from(View view) throws IOException;
+        Outcome<T> read(View view) throws IOException;
     }
 
     @FunctionalInterface
@@ -380,28 +386,28 @@ public final class Store implements Closeable {
 
     /// Calls a function with the latest view, whose index files stay open until it returns.
     <T extends @Nullable Object> T withView(ViewFunction<T> function) throws IOException {
-        var current = retainView();
+        var currentView = retainView();
         try {
-            return function.apply(current);
+            return function.apply(currentView);
         } finally {
-            current.index().release();
+            currentView.index().release();
         }
     }
 
     /// Returns the latest view. The caller must release its index.
     View retainView() throws IOException {
-        var current = view;
-        while (!current.index().retain()) {
+        var currentView = view;
+        while (!currentView.index().retain()) {
             if (closed) {
                 throw new IOException("the store is closed");
             }
-            current = view;
+            currentView = view;
         }
-        return current;
+        return currentView;
     }
 
     /// Like [#withView], but repeats the call until it returns a result.
-    private <T> T untilDone(ViewFunction<@Nullable T> attempt) throws IOException {
+    private <T> T retryUntilResult(ViewFunction<@Nullable T> attempt) throws IOException {
         while (true) {
             var result = withView(attempt);
             if (result != null) {
@@ -413,46 +419,46 @@ public final class Store implements Closeable {
     /// Reads from the latest view. Retries with a newer view if a concurrent compaction or snapshot installation
     /// removed data that the view needed.
     public <T> Outcome<T> read(Reader<T> reader) throws IOException {
-        return untilDone(current -> {
-            var result = reader.from(current);
-            boolean compacted = result instanceof Outcome.Refused<T>(var reason) && reason == Refusal.COMPACTED;
-            return compacted && current.isOvertaken() ? null : result;
+        return retryUntilResult(currentView -> {
+            var result = reader.read(currentView);
+            boolean isCompacted = result instanceof Outcome.Refused<T>(var reason) && reason == Refusal.COMPACTED;
+            return isCompacted && currentView.isStale() ? null : result;
         });
     }
 
     /// Returns the version of a key that precedes the given one, for an event's `prev_kv`. Returns null if there
     /// was none or it is compacted.
-    public @Nullable KeyValue before(KeyValue kv) throws IOException {
-        Optional<KeyValue> result = untilDone(current -> {
-            var found = current.before(kv);
-            return found != null || current.isCurrent() ? Optional.ofNullable(found) : null;
+    public @Nullable KeyValue previousKv(KeyValue kv) throws IOException {
+        Optional<KeyValue> result = retryUntilResult(currentView -> {
+            var previous = currentView.previousKv(kv);
+            return previous != null || currentView.isCurrent() ? Optional.ofNullable(previous) : null;
         });
         return result.orElse(null);
     }
 
-    /// Returns the first revision at or after `from` that changes a key in the range, or the store's revision plus
-    /// one if there is none. Uses only the index, which has all changes from the compact revision on, including
-    /// deletions.
+    /// Returns the first revision at or after `fromRevision` that changes a key in the range, or the store's
+    /// revision plus one if there is none. Uses only the index, which has all changes from the compact revision on,
+    /// including deletions.
     ///
     /// @param end as in [RangeQuery]
-    /// @param most the maximum number of keys to visit; if there are more, or `from` is compacted, the result is
-    ///     `from`
-    public long firstChange(byte[] key, byte[] end, long from, int most) throws IOException {
-        return withView(current -> current.firstChange(key, end, from, most));
+    /// @param maxKeys the maximum number of keys to visit; if there are more, or `fromRevision` is compacted, the
+    ///     result is `fromRevision`
+    public long firstChange(byte[] key, byte[] end, long fromRevision, int maxKeys) throws IOException {
+        return withView(currentView -> currentView.firstChange(key, end, fromRevision, maxKeys));
     }
 
     /// Like [View#range], on the latest view.
     public Outcome<RangeResult> range(RangeQuery query) throws IOException {
-        return read(current -> current.range(query));
+        return read(currentView -> currentView.range(query));
     }
 
-    /// Returns the changes from a revision on, within limits. The cost is proportional to the result, however old it
-    /// is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an
+    /// Returns the changes from a revision on, within limits. The cost is proportional to the result, however old
+    /// it is. Fails as compacted below the compact revision, which itself is readable. A future revision gives an
     /// empty result.
-    public Outcome<History> history(long fromRevision, History.Limits bounds) throws IOException {
-        return untilDone(current -> {
-            var result = history(current, fromRevision, bounds);
-            return current.isCurrent() ? result : null;
+    public Outcome<History> history(long fromRevision, History.Limits historyLimits) throws IOException {
+        return retryUntilResult(currentView -> {
+            var result = history(currentView, fromRevision, historyLimits);
+            return currentView.isCurrent() ? result : null;
         });
     }
 
@@ -460,23 +466,24 @@ public final class Store implements Closeable {
     ///
     /// @param end as in [RangeQuery]
     public Outcome<RevisionChanges> changes(long revision, byte[] key, byte[] end) throws IOException {
-        return read(current -> StoredRevision.open(this, current, revision, key, RangeQuery.exclusiveEnd(key, end)));
+        return read(currentView ->
+                StoredRevision.open(this, currentView, revision, key, RangeQuery.exclusiveEnd(key, end)));
     }
 
     /// Reads the history from one view. The result is invalid if the view is no longer current afterward.
-    Outcome<History> history(View current, long fromRevision, History.Limits bounds) throws IOException {
-        if (fromRevision < current.compactRevision()) {
+    Outcome<History> history(View currentView, long fromRevision, History.Limits historyLimits) throws IOException {
+        if (fromRevision < currentView.compactRevision()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var historyBuilder = new HistoryBuilder(current.revision(), bounds);
-        try (var changes = new RevisionLog(current, this, fromRevision)) {
+        var historyBuilder = new HistoryBuilder(currentView.revision(), historyLimits);
+        try (var changes = new RevisionLog(currentView, this, fromRevision)) {
             // A compaction accepted after the view was taken may have removed records before the log was opened.
             if (fromRevision < view.compactRevision()) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            while (changes.isOf(current) && changes.next() && historyBuilder.add(changes)) {}
+            while (changes.isOf(currentView) && changes.next() && historyBuilder.add(changes)) {}
         }
-        return new Outcome.Done<>(historyBuilder.history());
+        return new Outcome.Success<>(historyBuilder.build());
     }
 
     /// Returns the hash of all changes up to a revision.
@@ -486,22 +493,27 @@ public final class Store implements Closeable {
         return hashKv(revision, false);
     }
 
-    /// Like [#hashKv(long)], optionally by the rules of the releases that retain a tombstone at the compact revision.
+    /// Like [#hashKv(long)], optionally by the rules of the releases that retain a tombstone at the compact
+    /// revision.
     ///
-    /// @param atCompacted whether those rules apply; `revision` may then be the compact revision itself
-    public Outcome<KvHash> hashKv(long revision, boolean atCompacted) throws IOException {
-        return untilDone(current -> {
-            var at = revision == 0 ? current.revision() : revision;
-            if (at > current.revision()) {
+    /// @param allowCompactRevision whether those rules apply; `revision` may then be the compact revision itself
+    public Outcome<KvHash> hashKv(long revision, boolean allowCompactRevision) throws IOException {
+        return retryUntilResult(currentView -> {
+            var hashRevision = revision == 0 ? currentView.revision() : revision;
+            if (hashRevision > currentView.revision()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
             }
-            if (revision > 0 && (atCompacted ? at < current.compactRevision() : at <= current.compactRevision())) {
+            if (revision > 0
+                    && (allowCompactRevision
+                            ? hashRevision < currentView.compactRevision()
+                            : hashRevision <= currentView.compactRevision())) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            try (var changes = new RevisionLog(current, this, 0)) {
+            try (var changes = new RevisionLog(currentView, this, 0)) {
                 // A compaction accepted after the view was taken may already have removed records that must be hashed.
-                return changes.isOf(current) && view.compactRevision() == current.compactRevision()
-                        ? new Outcome.Done<>(KvHash.over(changes, current, at, atCompacted))
+                return changes.isOf(currentView) && view.compactRevision() == currentView.compactRevision()
+                        ? new Outcome.Success<>(
+                                KvHash.compute(changes, currentView, hashRevision, allowCompactRevision))
                         : null;
             }
         });

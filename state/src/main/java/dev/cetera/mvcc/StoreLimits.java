@@ -6,19 +6,21 @@ import dev.cetera.index.IndexLimits;
 
 /// The batch and node sizes of a [Store]. Immutable.
 ///
-/// @param compactedRevisions the number of revisions that a [Compaction] scans in one step, which is one bolt
+/// @param compactionBatchRevisions the number of revisions that a [Compaction] scans in one step, which is one bolt
 ///     transaction of a few milliseconds
-/// @param compactedBytes the bytes that one step scans and rewrites, since a bolt transaction keeps modified leaves in
+/// @param compactionBatchBytes the bytes that one step scans and rewrites, since a bolt transaction keeps modified
+/// leaves in
 ///     memory, including their values
-/// @param listedBytes the size up to which a range is served from memory; a larger one is read again in chunks
-/// @param hashedBytes the backend size up to which a compaction computes etcd's hash, which scans the whole backend
+/// @param inlineRangeBytes the size up to which a range is served from memory; a larger one is read again in chunks
+/// @param maxHashedBackendBytes the backend size up to which a compaction computes etcd's hash, which scans the whole
+/// backend
 /// @param txnBytes the estimated heap usage of a transaction's changes above which they spill to disk
 public record StoreLimits(
         IndexLimits index,
-        int compactedRevisions,
-        long compactedBytes,
-        long listedBytes,
-        long hashedBytes,
+        int compactionBatchRevisions,
+        long compactionBatchBytes,
+        long inlineRangeBytes,
+        long maxHashedBackendBytes,
         long txnBytes) {
     /// The other half of the budget is for applied entries that exceed the backend's. A larger transaction would be no
     /// faster in memory.
@@ -28,24 +30,33 @@ public record StoreLimits(
             new StoreLimits(IndexLimits.DEFAULTS, 10_000, 16 << 20, 256 << 10, 16 << 20, TXN_BYTES);
 
     public StoreLimits {
-        if (compactedRevisions < 1 || compactedBytes < 1 || listedBytes < 0 || txnBytes < 1) {
+        if (compactionBatchRevisions < 1 || compactionBatchBytes < 1 || inlineRangeBytes < 0 || txnBytes < 1) {
             throw new IllegalArgumentException("store limits are too small");
         }
     }
 
-    public StoreLimits withIndex(IndexLimits other) {
-        return new StoreLimits(other, compactedRevisions, compactedBytes, listedBytes, hashedBytes, txnBytes);
+    public StoreLimits withIndex(IndexLimits indexLimits) {
+        return new StoreLimits(
+                indexLimits,
+                compactionBatchRevisions,
+                compactionBatchBytes,
+                inlineRangeBytes,
+                maxHashedBackendBytes,
+                txnBytes);
     }
 
-    public StoreLimits withCompactedRevisions(int revisions) {
-        return new StoreLimits(index, revisions, compactedBytes, listedBytes, hashedBytes, txnBytes);
+    public StoreLimits withCompactionBatchRevisions(int revisions) {
+        return new StoreLimits(
+                index, revisions, compactionBatchBytes, inlineRangeBytes, maxHashedBackendBytes, txnBytes);
     }
 
-    public StoreLimits withHashedBytes(long bytes) {
-        return new StoreLimits(index, compactedRevisions, compactedBytes, listedBytes, bytes, txnBytes);
+    public StoreLimits withMaxHashedBackendBytes(long bytes) {
+        return new StoreLimits(
+                index, compactionBatchRevisions, compactionBatchBytes, inlineRangeBytes, bytes, txnBytes);
     }
 
     public StoreLimits withTxnBytes(long bytes) {
-        return new StoreLimits(index, compactedRevisions, compactedBytes, listedBytes, hashedBytes, bytes);
+        return new StoreLimits(
+                index, compactionBatchRevisions, compactionBatchBytes, inlineRangeBytes, maxHashedBackendBytes, bytes);
     }
 }

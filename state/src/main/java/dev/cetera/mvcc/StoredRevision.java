@@ -3,7 +3,7 @@ package dev.cetera.mvcc;
 import dev.cetera.api.Refusal;
 import dev.cetera.index.KeyCursor;
 import dev.cetera.index.KeyVersion;
-import dev.cetera.mvcc.RecordReader.GoneException;
+import dev.cetera.mvcc.RecordReader.StaleViewException;
 import dev.cetera.schema.Bucket;
 import dev.cetera.schema.KeyValue;
 import dev.cetera.schema.Revision;
@@ -36,12 +36,12 @@ final class StoredRevision implements RevisionChanges {
     private @Nullable RecordReader previousRecords;
 
     /// Null once the span is final.
-    private @Nullable KeyCursor search;
+    private @Nullable KeyCursor searchCursor;
 
     private long searchBudget;
     private long firstSub = END;
     private long lastSub = -1;
-    private long examined;
+    private long examinedCount;
 
     private StoredRevision(Store store, View view, long revision, byte[] first, byte @Nullable [] end) {
         this.store = store;
@@ -57,17 +57,17 @@ final class StoredRevision implements RevisionChanges {
     /// @param end exclusive; null if there is none
     static Outcome<RevisionChanges> open(Store store, View view, long revision, byte[] first, byte @Nullable [] end)
             throws IOException {
-        var refusal = view.refusal(revision);
+        var refusal = view.checkRevision(revision);
         if (refusal != null || !view.index().retain()) {
             return new Outcome.Refused<>(refusal == null ? Refusal.COMPACTED : refusal);
         }
         var changes = new StoredRevision(store, view, revision, first, end);
-        boolean complete = false;
+        boolean isComplete = false;
         try {
-            complete = changes.begin();
-            return complete ? new Outcome.Done<>(changes) : new Outcome.Refused<>(Refusal.COMPACTED);
+            isComplete = changes.begin();
+            return isComplete ? new Outcome.Success<>(changes) : new Outcome.Refused<>(Refusal.COMPACTED);
         } finally {
-            if (!complete) {
+            if (!isComplete) {
                 changes.close();
             }
         }
@@ -79,13 +79,13 @@ final class StoredRevision implements RevisionChanges {
         try {
             reader.requireComplete();
             previousRecords = reader;
-        } catch (GoneException _) {
+        } catch (StaleViewException _) {
             reader.close();
         }
         if (!view.isOf(snapshot) || !view.isCurrent() || revision < store.view().compactRevision()) {
             return false;
         }
-        search = view.index().changedSince(IndexKeys.of(first), IndexKeys.end(end), revision);
+        searchCursor = view.index().changedSince(IndexKeys.of(first), IndexKeys.end(end), revision);
         searchBudget = COST_PER_RECORD * countRecords();
         return true;
     }
@@ -102,26 +102,26 @@ final class StoredRevision implements RevisionChanges {
     }
 
     @Override
-    public long scan(long position, int steps, Visitor visitor) throws IOException {
-        long stop = examined + steps;
-        for (var keys = search; keys != null; keys = search) {
-            if (examined >= stop) {
+    public long scan(long position, int maxSteps, Visitor visitor) throws IOException {
+        long examinedLimit = examinedCount + maxSteps;
+        for (var keys = searchCursor; keys != null; keys = searchCursor) {
+            if (examinedCount >= examinedLimit) {
                 return position;
             }
-            examined++;
+            examinedCount++;
             searchNextKey(keys);
         }
-        long next = Math.max(position, firstSub);
-        if (next > lastSub) {
+        long nextSub = Math.max(position, firstSub);
+        if (nextSub > lastSub) {
             return END;
         }
-        var log = new RevisionLog(view, store, snapshot, new Revision(revision, next));
-        while (next <= lastSub && log.next() && log.main() == revision) {
+        var log = new RevisionLog(view, store, snapshot, new Revision(revision, nextSub));
+        while (nextSub <= lastSub && log.next() && log.main() == revision) {
             var event = log.event();
-            if (examined++ >= stop || (isInRange(event.kv().key()) && !visitor.visit(log.sub(), event))) {
+            if (examinedCount++ >= examinedLimit || (isInRange(event.kv().key()) && !visitor.visit(log.sub(), event))) {
                 return log.sub();
             }
-            next = log.sub() + 1;
+            nextSub = log.sub() + 1;
         }
         return END;
     }
@@ -130,19 +130,19 @@ final class StoredRevision implements RevisionChanges {
         if (searchBudget-- <= 0) {
             firstSub = 0;
             lastSub = Revision.MAX_SUB;
-            search = null;
+            searchCursor = null;
         } else if (!keys.next()) {
-            search = null;
+            searchCursor = null;
         } else if (keys.version().main() >= revision) {
             searchBudget -= LOOKUP_COST;
             var key = keys.key();
             var version = keys.version().main() == revision
                     ? keys.version()
-                    : view.index().asOf(key, revision);
+                    : view.index().versionAsOf(key, revision);
             while (version != null && version.main() == revision) {
                 firstSub = Math.min(firstSub, version.sub());
                 lastSub = Math.max(lastSub, version.sub());
-                version = view.index().before(key, revision, version.sub());
+                version = view.index().versionBefore(key, revision, version.sub());
             }
         }
     }
@@ -152,8 +152,8 @@ final class StoredRevision implements RevisionChanges {
     }
 
     @Override
-    public long examined() {
-        return examined;
+    public long examinedCount() {
+        return examinedCount;
     }
 
     @Override
@@ -161,7 +161,7 @@ final class StoredRevision implements RevisionChanges {
         var version = previousVersion(key);
         try {
             return version == null || previousRecords == null ? null : previousRecords.read(version);
-        } catch (GoneException _) {
+        } catch (StaleViewException _) {
             throw store.verifier().missing(revision, 0); // the snapshot was complete when it was opened
         }
     }

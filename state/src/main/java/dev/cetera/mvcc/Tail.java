@@ -13,65 +13,65 @@ import org.jspecify.annotations.Nullable;
 final class Tail {
     private static final int MIN_CAPACITY = 64;
 
-    private long[] mains = new long[MIN_CAPACITY];
+    private long[] mainRevisions = new long[MIN_CAPACITY];
     /// The sub revisions, shifted left past the tombstone flag.
-    private int[] subs = new int[MIN_CAPACITY];
+    private int[] subRevisions = new int[MIN_CAPACITY];
 
     private KeyValue[] kvs = new KeyValue[MIN_CAPACITY];
     private int size;
 
     void add(long main, long sub, boolean tombstone, KeyValue kv) {
-        if (size == mains.length) {
-            move(0, size * 2);
+        if (size == mainRevisions.length) {
+            reallocate(0, size * 2);
         }
-        mains[size] = main;
-        subs[size] = (int) sub << 1 | (tombstone ? 1 : 0);
+        mainRevisions[size] = main;
+        subRevisions[size] = (int) sub << 1 | (tombstone ? 1 : 0);
         kvs[size] = kv;
         size++;
     }
 
     Slice slice() {
-        return new Slice(mains, subs, kvs, size);
+        return new Slice(mainRevisions, subRevisions, kvs, size);
     }
 
     /// Drops the changes that are committed to the backend.
     ///
-    /// @param committed the last committed main revision
+    /// @param committedRevision the last committed main revision
     /// @return whether any change was dropped
-    boolean trim(long committed) {
-        if (size == 0 || mains[0] > committed) {
+    boolean trim(long committedRevision) {
+        if (size == 0 || mainRevisions[0] > committedRevision) {
             return false;
         }
-        var first = firstFrom(mains, size, committed + 1);
-        move(first, Math.max(MIN_CAPACITY, (size - first) * 2));
+        var first = lowerBound(mainRevisions, size, committedRevision + 1);
+        reallocate(first, Math.max(MIN_CAPACITY, (size - first) * 2));
         return true;
     }
 
     /// Drops the changes from a main revision on, which no published slice may have.
     void truncate(long main) {
-        size = firstFrom(mains, size, main);
+        size = lowerBound(mainRevisions, size, main);
     }
 
-    private void move(int first, int capacity) {
+    private void reallocate(int first, int capacity) {
         // The range may extend beyond the array, in which case the copy is padded.
-        mains = Arrays.copyOfRange(mains, first, first + capacity);
-        subs = Arrays.copyOfRange(subs, first, first + capacity);
+        mainRevisions = Arrays.copyOfRange(mainRevisions, first, first + capacity);
+        subRevisions = Arrays.copyOfRange(subRevisions, first, first + capacity);
         kvs = Arrays.copyOfRange(kvs, first, first + capacity);
         size -= first;
     }
 
     /// Returns the position of the first element whose main revision is at least `main`.
-    private static int firstFrom(long[] mains, int size, long main) {
+    private static int lowerBound(long[] mainRevisions, int size, long main) {
         // Fast path: most revisions have one change, so the position usually follows from the revision.
-        var guess = size == 0 ? 0 : Math.clamp(main - mains[0], 0, size - 1);
-        if (size > 0 && mains[guess] == main && (guess == 0 || mains[guess - 1] < main)) {
+        var guess = size == 0 ? 0 : Math.clamp(main - mainRevisions[0], 0, size - 1);
+        if (size > 0 && mainRevisions[guess] == main && (guess == 0 || mainRevisions[guess - 1] < main)) {
             return guess;
         }
         var low = 0;
         var high = size;
         while (low < high) {
             var middle = (low + high) >>> 1;
-            if (mains[middle] < main) {
+            if (mainRevisions[middle] < main) {
                 low = middle + 1;
             } else {
                 high = middle;
@@ -82,14 +82,14 @@ final class Tail {
 
     /// A point-in-time snapshot of the tail. Immutable.
     static final class Slice {
-        private final long[] mains;
-        private final int[] subs;
+        private final long[] mainRevisions;
+        private final int[] subRevisions;
         private final KeyValue[] kvs;
         private final int size;
 
-        private Slice(long[] mains, int[] subs, KeyValue[] kvs, int size) {
-            this.mains = mains;
-            this.subs = subs;
+        private Slice(long[] mainRevisions, int[] subRevisions, KeyValue[] kvs, int size) {
+            this.mainRevisions = mainRevisions;
+            this.subRevisions = subRevisions;
             this.kvs = kvs;
             this.size = size;
         }
@@ -100,24 +100,24 @@ final class Tail {
 
         /// Returns the first main revision in the tail. All earlier ones are in the backend.
         long firstMain() {
-            return size == 0 ? Long.MAX_VALUE : mains[0];
+            return size == 0 ? Long.MAX_VALUE : mainRevisions[0];
         }
 
         /// Returns the position of the first change at or after a main revision, or [#size] if there is none.
         int position(long main) {
-            return firstFrom(mains, size, main);
+            return lowerBound(mainRevisions, size, main);
         }
 
         long main(int position) {
-            return mains[position];
+            return mainRevisions[position];
         }
 
         int sub(int position) {
-            return subs[position] >>> 1;
+            return subRevisions[position] >>> 1;
         }
 
         boolean isTombstone(int position) {
-            return (subs[position] & 1) != 0;
+            return (subRevisions[position] & 1) != 0;
         }
 
         /// Returns the key-value at a position. For a tombstone, this is the form sent in a watch event.
@@ -141,8 +141,10 @@ final class Tail {
             if (first == size || sub < sub(first)) {
                 return null;
             }
-            long at = first + sub - sub(first);
-            return at < size && mains[(int) at] == main && sub((int) at) == sub ? kvs[(int) at] : null;
+            long index = first + sub - sub(first);
+            return index < size && mainRevisions[(int) index] == main && sub((int) index) == sub
+                    ? kvs[(int) index]
+                    : null;
         }
     }
 }

@@ -19,7 +19,7 @@ final class TxnSpill implements AutoCloseable {
     private final Lock maintenanceLock;
 
     /// Null until the first step has committed the earlier entries.
-    private @Nullable WriteThrough file;
+    private @Nullable WriteThrough writeThrough;
 
     TxnSpill(Backend backend, KeyIndex index, Lock maintenanceLock) {
         this.backend = backend;
@@ -30,19 +30,19 @@ final class TxnSpill implements AutoCloseable {
 
     /// Moves the transaction's changes so far out of memory.
     void write() throws IOException {
-        if (file == null) {
+        if (writeThrough == null) {
             // In this order: the index flushes only committed records, and its merges commit the backend.
             backend.commit();
             index.beginStaging();
-            file = backend.writeThrough();
+            writeThrough = backend.writeThrough();
         }
-        file.writeAhead();
+        writeThrough.writeAhead();
         index.stage();
     }
 
     @Nullable
-    WriteThrough file() {
-        return file;
+    WriteThrough writeThrough() {
+        return writeThrough;
     }
 
     /// Commits the transaction together with the index of its entry. If the member stops before a later commit names
@@ -50,11 +50,11 @@ final class TxnSpill implements AutoCloseable {
     ///
     /// @param publish makes the revision visible
     void commit(long entryIndex, long revision, Runnable publish) throws IOException {
-        if (file == null) {
+        if (writeThrough == null) {
             throw new IllegalStateException("the transaction has written nothing");
         }
         index.finishStaging();
-        file.commit(entryIndex, revision);
+        writeThrough.commit(entryIndex, revision);
         index.adoptStaged(publish);
     }
 
@@ -62,8 +62,8 @@ final class TxnSpill implements AutoCloseable {
     @Override
     public void close() {
         try {
-            if (file != null) {
-                file.close();
+            if (writeThrough != null) {
+                writeThrough.close();
             }
         } finally {
             maintenanceLock.unlock();

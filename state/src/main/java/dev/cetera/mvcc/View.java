@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// When the backend is replaced by another member's, the generation that views and snapshots both carry prevents mixing
 /// an old view with the new backend.
 public final class View {
-    private static final byte[] NONE = {};
+    private static final byte[] EMPTY = {};
 
     private final Store store;
     private final IndexSnapshot index;
@@ -66,7 +66,7 @@ public final class View {
 
     /// Returns whether a compaction, an index merge or a backend replacement may have removed data that this view
     /// refers to.
-    public boolean isOvertaken() {
+    public boolean isStale() {
         return store.view().compactRevision > revision || !isCurrent() || index.isReleased();
     }
 
@@ -96,27 +96,27 @@ public final class View {
         var kvs = new ArrayList<KeyValue>();
         return switch (range(query, kvs::add)) {
             case Outcome.Refused<RangeSummary>(var reason) -> new Outcome.Refused<>(reason);
-            case Outcome.Done<RangeSummary>(var rangeSummary) ->
-                new Outcome.Done<>(new RangeResult(kvs, rangeSummary.count(), rangeSummary.revision()));
+            case Outcome.Success<RangeSummary>(var rangeSummary) ->
+                new Outcome.Success<>(new RangeResult(kvs, rangeSummary.count(), rangeSummary.revision()));
         };
     }
 
     /// Like [#range(RangeQuery)], but passes the key-values to a consumer one at a time, without retaining them.
     ///
-    /// @param taker returns false to stop; it must discard what it received if the result is an error
-    public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
-        var at = query.revision() <= 0 ? revision : query.revision();
-        var refusal = refusal(at);
+    /// @param visitor returns false to stop; it must discard what it received if the result is an error
+    public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> visitor) throws IOException {
+        var readRevision = query.revision() <= 0 ? revision : query.revision();
+        var refusal = checkRevision(readRevision);
         if (refusal != null) {
             return new Outcome.Refused<>(refusal);
         }
         if (!index.retain()) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        try (var reader = new RecordReader(store, this, at)) {
-            long count = read(query, at, reader, taker);
-            return new Outcome.Done<>(new RangeSummary(count, revision));
-        } catch (RecordReader.GoneException _) {
+        try (var reader = new RecordReader(store, this, readRevision)) {
+            long count = read(query, readRevision, reader, visitor);
+            return new Outcome.Success<>(new RangeSummary(count, revision));
+        } catch (RecordReader.StaleViewException _) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         } finally {
             index.release();
@@ -124,80 +124,81 @@ public final class View {
     }
 
     /// Returns the number of keys in the range.
-    private long read(RangeQuery query, long at, RecordReader reader, Predicate<KeyValue> taker)
-            throws IOException, RecordReader.GoneException {
-        long most = query.maxKeyValues();
+    private long read(RangeQuery query, long readRevision, RecordReader reader, Predicate<KeyValue> visitor)
+            throws IOException, RecordReader.StaleViewException {
+        long maxKvs = query.maxKeyValues();
         if (query.isOneKey()) {
-            var version = liveAt(query.key(), at);
-            if (version != null && most > 0) {
-                var _ = taker.test(project(query, version, reader));
+            var version = liveAt(query.key(), readRevision);
+            if (version != null && maxKvs > 0) {
+                var _ = visitor.test(project(query, version, reader));
             }
             return version == null ? 0 : 1;
         }
-        if (most > 0) {
-            var live = live(query.key(), query.exclusiveEnd(), at);
-            long taken = 0;
+        if (maxKvs > 0) {
+            var cursor = liveKeys(query.key(), query.exclusiveEnd(), readRevision);
+            long visited = 0;
             do {
-                if (!live.next()) {
-                    return taken;
+                if (!cursor.next()) {
+                    return visited;
                 }
-            } while (taker.test(project(query, live.version(), reader)) && ++taken < most);
+            } while (visitor.test(project(query, cursor.version(), reader)) && ++visited < maxKvs);
         }
-        return count(query.key(), query.exclusiveEnd(), at).keys();
+        return count(query.key(), query.exclusiveEnd(), readRevision).keys();
     }
 
     private static KeyValue project(RangeQuery query, KeyVersion version, RecordReader reader)
-            throws IOException, RecordReader.GoneException {
-        return query.want() == RangeQuery.Projection.NUMBERS
-                ? KeyValue.put(NONE, version.createRevision(), version.main(), version.version(), NONE, 0)
+            throws IOException, RecordReader.StaleViewException {
+        return query.projection() == RangeQuery.Projection.NUMBERS
+                ? KeyValue.put(EMPTY, version.createRevision(), version.main(), version.version(), EMPTY, 0)
                 : reader.read(version);
     }
 
     // The following methods require the applier's thread, or a view from Store.withView.
 
-    /// See [Store#before]. Returns null also if this view is no longer current.
+    /// See [Store#previousKv]. Returns null also if this view is no longer current.
     @Nullable
-    KeyValue before(KeyValue kv) throws IOException {
-        var at = kv.modRevision() - 1;
-        var version = at < compactRevision ? null : liveAt(kv.key(), at);
-        try (var reader = new RecordReader(store, this, at)) {
+    KeyValue previousKv(KeyValue kv) throws IOException {
+        var readRevision = kv.modRevision() - 1;
+        var version = readRevision < compactRevision ? null : liveAt(kv.key(), readRevision);
+        try (var reader = new RecordReader(store, this, readRevision)) {
             return version == null ? null : reader.read(version);
-        } catch (RecordReader.GoneException _) {
+        } catch (RecordReader.StaleViewException _) {
             return null;
         }
     }
 
     /// See [Store#firstChange].
-    long firstChange(byte[] key, byte[] end, long from, int most) throws IOException {
-        if (from < compactRevision) {
-            return from;
+    long firstChange(byte[] key, byte[] end, long fromRevision, int maxKeys) throws IOException {
+        if (fromRevision < compactRevision) {
+            return fromRevision;
         }
         long first = revision + 1;
-        var keys = index.changedSince(IndexKeys.of(key), IndexKeys.end(RangeQuery.exclusiveEnd(key, end)), from);
-        for (int seen = 1; first > from && keys.next(); seen++) {
-            if (seen > most) {
-                return from;
+        var keys =
+                index.changedSince(IndexKeys.of(key), IndexKeys.end(RangeQuery.exclusiveEnd(key, end)), fromRevision);
+        for (int visited = 1; first > fromRevision && keys.next(); visited++) {
+            if (visited > maxKeys) {
+                return fromRevision;
             }
-            if (keys.version().main() >= from) {
-                first = firstChange(keys.key(), from, first);
+            if (keys.version().main() >= fromRevision) {
+                first = firstChange(keys.key(), fromRevision, first);
             }
         }
         return first;
     }
 
     /// Returns the first revision in `[from, limit)` that changes a key, or `limit`, by binary search.
-    private long firstChange(byte[] indexKey, long from, long limit) throws IOException {
-        long low = from;
-        long found = limit;
-        for (long probe = limit - 1; low < found; probe = (low + found - 1) >>> 1) {
-            var version = index.asOf(indexKey, probe);
-            if (version != null && version.main() >= from) {
-                found = version.main();
+    private long firstChange(byte[] indexKey, long fromRevision, long limit) throws IOException {
+        long low = fromRevision;
+        long earliest = limit;
+        for (long probe = limit - 1; low < earliest; probe = (low + earliest - 1) >>> 1) {
+            var version = index.versionAsOf(indexKey, probe);
+            if (version != null && version.main() >= fromRevision) {
+                earliest = version.main();
             } else {
                 low = probe + 1;
             }
         }
-        return found;
+        return earliest;
     }
 
     IndexSnapshot index() {
@@ -214,33 +215,34 @@ public final class View {
         var version = liveAt(key, revision);
         try (var reader = new RecordReader(store, this, revision)) {
             return version == null ? null : reader.read(version);
-        } catch (RecordReader.GoneException impossible) {
-            throw new IllegalStateException("a key's current version is compacted", impossible);
+        } catch (RecordReader.StaleViewException e) {
+            throw new IllegalStateException("a key's current version is compacted", e);
         }
     }
 
     /// Returns the version that a key has at a revision, or null if it does not exist then.
     @Nullable
-    KeyVersion liveAt(byte[] key, long at) throws IOException {
-        return IndexKeys.live(index.asOf(IndexKeys.of(key), at));
+    KeyVersion liveAt(byte[] key, long readRevision) throws IOException {
+        return IndexKeys.liveOrNull(index.versionAsOf(IndexKeys.of(key), readRevision));
     }
 
     /// Returns a cursor over the keys of a range that are live at a revision. A null `end` is unbounded.
-    KeyCursor live(byte[] first, byte @Nullable [] end, long at) {
-        return index.live(IndexKeys.of(first), IndexKeys.end(end), at);
+    KeyCursor liveKeys(byte[] first, byte @Nullable [] end, long readRevision) {
+        return index.liveKeys(IndexKeys.of(first), IndexKeys.end(end), readRevision);
     }
 
     /// Counts the keys of a range that are live at a revision.
-    RangeSize count(byte[] first, byte @Nullable [] end, long at) throws IOException {
-        return RangeSize.of(index.count(IndexKeys.of(first), IndexKeys.end(end), at), IndexKeys.KEY_PREFIX_BYTES);
+    RangeSize count(byte[] first, byte @Nullable [] end, long readRevision) throws IOException {
+        return RangeSize.of(
+                index.count(IndexKeys.of(first), IndexKeys.end(end), readRevision), IndexKeys.KEY_PREFIX_BYTES);
     }
 
     /// Returns the error for a read at a revision, or null if it is readable.
     @Nullable
-    Refusal refusal(long at) {
-        if (at > revision) {
+    Refusal checkRevision(long readRevision) {
+        if (readRevision > revision) {
             return Refusal.FUTURE_REVISION;
         }
-        return at < compactRevision ? Refusal.COMPACTED : null;
+        return readRevision < compactRevision ? Refusal.COMPACTED : null;
     }
 }

@@ -35,7 +35,7 @@ public final class WriteTxn implements AutoCloseable {
     /// The events of all changes; empty once the transaction has spilled.
     private final List<Event> events = new ArrayList<>(1);
 
-    private int changes;
+    private int changeCount;
 
     /// The estimated heap usage of the changes that are in memory.
     private long bytes;
@@ -52,17 +52,17 @@ public final class WriteTxn implements AutoCloseable {
 
     /// Returns the store as this transaction sees it. Valid until the next change.
     View peek() {
-        return store.peek(revision(), spill == null ? null : spill.file());
+        return store.peek(revision(), spill == null ? null : spill.writeThrough());
     }
 
     /// Returns the number of changes so far, which is the sub revision of the next one.
-    int changes() {
-        return changes;
+    int changeCount() {
+        return changeCount;
     }
 
     /// Returns the revision that this transaction sees: the starting revision, plus one once it has made a change.
     public long revision() {
-        return changes == 0 ? startRevision : startRevision + 1;
+        return changeCount == 0 ? startRevision : startRevision + 1;
     }
 
     /// Returns the current version of a key, or null if it does not exist.
@@ -76,8 +76,8 @@ public final class WriteTxn implements AutoCloseable {
     }
 
     /// Like [View#range(RangeQuery, Predicate)].
-    public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> taker) throws IOException {
-        return peek().range(query, taker);
+    public Outcome<RangeSummary> range(RangeQuery query, Predicate<KeyValue> visitor) throws IOException {
+        return peek().range(query, visitor);
     }
 
     /// Puts a key. The arrays must not be modified afterward.
@@ -86,11 +86,11 @@ public final class WriteTxn implements AutoCloseable {
     public void put(byte[] key, byte[] value, long lease) throws IOException {
         var main = startRevision + 1;
         var indexKey = IndexKeys.of(key);
-        var alive = IndexKeys.live(store.index().peek().asOf(indexKey, main));
-        var createRevision = alive == null ? main : alive.createRevision();
-        var version = alive == null ? 1 : alive.version() + 1;
+        var liveVersion = IndexKeys.liveOrNull(store.index().peek().versionAsOf(indexKey, main));
+        var createRevision = liveVersion == null ? main : liveVersion.createRevision();
+        var version = liveVersion == null ? 1 : liveVersion.version() + 1;
         var kv = KeyValue.put(key, createRevision, main, version, value, lease);
-        add(indexKey, alive, kv, new Event(Event.Type.PUT, kv));
+        add(indexKey, liveVersion, kv, new Event(Event.Type.PUT, kv));
     }
 
     /// Deletes the keys of a range, with `end` as in [RangeQuery]. Writes one tombstone for each, in key order.
@@ -104,45 +104,47 @@ public final class WriteTxn implements AutoCloseable {
             }
             return version == null ? 0 : 1;
         }
-        int before = changes;
+        int changesBefore = changeCount;
         var exclusiveEnd = RangeQuery.exclusiveEnd(key, end);
         for (var from = key; from != null; ) {
             from = deleteBatch(from, exclusiveEnd);
         }
-        return changes - before;
+        return changeCount - changesBefore;
     }
 
     /// Deletes the first keys of a range. They are collected first, because a change invalidates the cursor.
     ///
     /// @return the key at which to continue, or null if none is left
     private byte @Nullable [] deleteBatch(byte[] from, byte @Nullable [] end) throws IOException {
-        record Found(byte[] indexKey, KeyVersion version) {}
-        var found = new ArrayList<Found>();
-        var live = peek().live(from, end, revision());
-        boolean more = live.next();
-        for (long size = 0; more && size < Math.min(maxBytes, DELETE_BATCH_BYTES); more = live.next()) {
-            found.add(new Found(live.key(), live.version()));
-            size += CHANGE_BYTES + live.keyLength();
+        record LiveKey(byte[] indexKey, KeyVersion version) {}
+        var batch = new ArrayList<LiveKey>();
+        var cursor = peek().liveKeys(from, end, revision());
+        boolean hasNext = cursor.next();
+        for (long size = 0; hasNext && size < Math.min(maxBytes, DELETE_BATCH_BYTES); hasNext = cursor.next()) {
+            batch.add(new LiveKey(cursor.key(), cursor.version()));
+            size += CHANGE_BYTES + cursor.keyLength();
         }
-        var next = more ? IndexKeys.strip(live.key(), IndexKeys.KEY_PREFIX_BYTES) : null;
-        for (var each : found) {
-            delete(each.indexKey, each.version);
+        var nextKey = hasNext ? IndexKeys.strip(cursor.key(), IndexKeys.KEY_PREFIX_BYTES) : null;
+        for (var liveKey : batch) {
+            delete(liveKey.indexKey, liveKey.version);
         }
-        return next;
+        return nextKey;
     }
 
-    private void delete(byte[] indexKey, KeyVersion alive) throws IOException {
+    private void delete(byte[] indexKey, KeyVersion liveVersion) throws IOException {
         var key = IndexKeys.strip(indexKey, IndexKeys.KEY_PREFIX_BYTES);
-        var event = new Event(Event.Type.DELETE, KeyValue.deleted(key, startRevision + 1));
-        add(indexKey, alive, KeyValue.tombstone(key), event);
+        var event = new Event(Event.Type.DELETE, KeyValue.deleteEvent(key, startRevision + 1));
+        add(indexKey, liveVersion, KeyValue.tombstone(key), event);
     }
 
-    private void add(byte[] indexKey, @Nullable KeyVersion alive, KeyValue stored, Event event) throws IOException {
-        if (changes > Revision.MAX_SUB) {
+    private void add(byte[] indexKey, @Nullable KeyVersion liveVersion, KeyValue stored, Event event)
+            throws IOException {
+        if (changeCount > Revision.MAX_SUB) {
             throw new IllegalStateException("a transaction with more than " + Revision.MAX_SUB + " changes");
         }
         boolean tombstone = event.type() == Event.Type.DELETE;
-        var version = IndexKeys.add(store.index(), indexKey, startRevision + 1, changes++, tombstone, stored, alive);
+        var version = IndexKeys.add(
+                store.index(), indexKey, startRevision + 1, changeCount++, tombstone, stored, liveVersion);
         store.add(version, stored, event.kv());
         if (spill == null) {
             events.add(event);
@@ -161,7 +163,7 @@ public final class WriteTxn implements AutoCloseable {
             spill = store.beginSpill();
         }
         spill.write();
-        store.spilled();
+        store.onSpilled();
         bytes = 0;
     }
 
@@ -199,7 +201,7 @@ public final class WriteTxn implements AutoCloseable {
         if (spill != null) {
             throw new IllegalStateException("the transaction has spilled");
         }
-        store.end(revision());
+        store.endTxn(revision());
         return new Changes(revision(), List.copyOf(events));
     }
 }

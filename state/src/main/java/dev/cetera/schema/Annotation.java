@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 /// version u8 | rows u64 | records 2 x u64 | unindexed 2 x u64 | index checkpoint
 /// ```
 ///
-/// @param rows the sum of the checksums of all rows outside [Bucket#KEY]
-/// @param records the checksum of all records of [Bucket#KEY]; see [#hasRecordSums]
-/// @param unindexed the checksum of the records that are newer than the index checkpoint
+/// @param rowsChecksum the sum of the checksums of all rows outside [Bucket#KEY]
+/// @param recordSums the checksum of all records of [Bucket#KEY]; see [#hasRecordSums]
+/// @param unindexedSums the checksum of the records that are newer than the index checkpoint
 /// @param checkpoint the key index's description of its files; empty if it has none
-public record Annotation(long rows, RecordSums records, RecordSums unindexed, ByteString checkpoint) {
+public record Annotation(long rowsChecksum, RecordSums recordSums, RecordSums unindexedSums, ByteString checkpoint) {
     private static final byte VERSION = 3;
     private static final int HEADER_BYTES = 1 + 5 * Long.BYTES;
 
@@ -27,23 +27,23 @@ public record Annotation(long rows, RecordSums records, RecordSums unindexed, By
 
     /// Returns the annotation with another index checkpoint.
     public Annotation withCheckpoint(ByteString newCheckpoint, RecordSums newUnindexed) {
-        return new Annotation(rows, records, newUnindexed, newCheckpoint);
+        return new Annotation(rowsChecksum, recordSums, newUnindexed, newCheckpoint);
     }
 
-    public Annotation withRecords(RecordSums newRecords) {
-        return new Annotation(rows, newRecords, unindexed, checkpoint);
+    public Annotation withRecordSums(RecordSums newRecordSums) {
+        return new Annotation(rowsChecksum, newRecordSums, unindexedSums, checkpoint);
     }
 
     /// Accounts for a new record of [Bucket#KEY].
     Annotation withRecord(byte[] revisionKey, byte[] record) {
         var added = RecordSums.EMPTY.plus(revisionKey, record);
-        return new Annotation(rows, records.plus(added), unindexed.plus(added), checkpoint);
+        return new Annotation(rowsChecksum, recordSums.plus(added), unindexedSums.plus(added), checkpoint);
     }
 
     /// Accounts for a change in another bucket. A null value is an absent row.
-    Annotation withRow(Bucket bucket, byte[] key, byte @Nullable [] before, byte @Nullable [] after) {
-        long sum = rows - rowChecksum(bucket, key, before) + rowChecksum(bucket, key, after);
-        return new Annotation(sum, records, unindexed, checkpoint);
+    Annotation withRow(Bucket bucket, byte[] key, byte @Nullable [] oldValue, byte @Nullable [] newValue) {
+        long sum = rowsChecksum - rowChecksum(bucket, key, oldValue) + rowChecksum(bucket, key, newValue);
+        return new Annotation(sum, recordSums, unindexedSums, checkpoint);
     }
 
     static long rowChecksum(Bucket bucket, byte[] key, byte @Nullable [] value) {
@@ -60,11 +60,11 @@ public record Annotation(long rows, RecordSums records, RecordSums unindexed, By
     ByteBuffer encode() {
         return ByteBuffer.allocate(HEADER_BYTES + checkpoint.size())
                 .put(VERSION)
-                .putLong(rows)
-                .putLong(records.plain())
-                .putLong(records.weighted())
-                .putLong(unindexed.plain())
-                .putLong(unindexed.weighted())
+                .putLong(rowsChecksum)
+                .putLong(recordSums.plainSum())
+                .putLong(recordSums.weightedSum())
+                .putLong(unindexedSums.plainSum())
+                .putLong(unindexedSums.weightedSum())
                 .put(checkpoint.asReadOnlyByteBuffer())
                 .flip();
     }

@@ -66,7 +66,7 @@ public final class Backend implements Closeable {
     private volatile Annotation annotation;
 
     /// Whether the annotation has changed since the last commit. Guarded by `commitLock`.
-    private boolean annotated;
+    private boolean annotationDirty;
 
     /// Whether a defragmentation is copying the file. Set under `commitLock`, so no purge overlaps the copy.
     private volatile boolean defragmenting;
@@ -82,7 +82,7 @@ public final class Backend implements Closeable {
         for (var bucket : Bucket.values()) {
             overlay.put(bucket, new ConcurrentSkipListMap<>(Arrays::compareUnsigned));
         }
-        var position = Position.of(bolt);
+        var position = BackendPosition.of(bolt);
         committedIndex = position.index();
         committedRevision = position.revision();
         annotation = position.annotation();
@@ -95,11 +95,11 @@ public final class Backend implements Closeable {
     }
 
     /// Opens the file, creating it and any missing buckets.
-    public static Backend open(Disk disk, Path path, ShrinkPolicy shrinking) throws IOException {
-        var options = BoltOptions.DEFAULTS.withShrinking(shrinking);
-        var bolt = Bolt.open(disk, path, options);
+    public static Backend open(Disk disk, Path path, ShrinkPolicy shrinkPolicy) throws IOException {
+        var options = BoltOptions.DEFAULTS.withShrinkPolicy(shrinkPolicy);
+        var bolt = Bolt.openCount(disk, path, options);
         try {
-            makeBuckets(bolt);
+            createBuckets(bolt);
             return new Backend(disk, path, options, bolt);
         } catch (IOException | RuntimeException e) {
             bolt.close();
@@ -107,7 +107,7 @@ public final class Backend implements Closeable {
         }
     }
 
-    static void makeBuckets(Bolt bolt) throws IOException {
+    static void createBuckets(Bolt bolt) throws IOException {
         var existing = new TreeSet<byte[]>(Arrays::compareUnsigned);
         try (var tx = bolt.read()) {
             existing.addAll(tx.buckets());
@@ -138,8 +138,8 @@ public final class Backend implements Closeable {
     }
 
     /// Returns the policy for releasing unused space. A replacement file should use the same policy.
-    public ShrinkPolicy shrinking() {
-        return options.shrinking();
+    public ShrinkPolicy shrinkPolicy() {
+        return options.shrinkPolicy();
     }
 
     // In-memory writes, confined to the applier
@@ -158,7 +158,7 @@ public final class Backend implements Closeable {
         var change = new Change(bucket, key, value);
         pending.add(change);
         if (change.bucket != Bucket.KEY) {
-            uncommitted(change.bucket).put(change.key, change);
+            overlayOf(change.bucket).put(change.key, change);
         }
     }
 
@@ -166,20 +166,20 @@ public final class Backend implements Closeable {
     /// next commit writes them together with this index. Must be called for every entry, even one that changes
     /// nothing, and, with the unchanged index, after changes made outside any entry.
     public void consistentIndex(long index) {
-        pending.end(index);
+        pending.endEntry(index);
     }
 
     /// Commits all ended entries, and begins to write the open entry directly to the file. Other commits wait until the
     /// result is closed.
     public WriteThrough writeThrough() throws IOException {
         commitLock.lock();
-        WriteThrough begun = null;
+        WriteThrough writeThrough = null;
         try {
             commit();
-            begun = new WriteThrough(this, write(), pending, annotation);
-            return begun;
+            writeThrough = new WriteThrough(this, write(), pending, annotation);
+            return writeThrough;
         } finally {
-            if (begun == null) {
+            if (writeThrough == null) {
                 commitLock.unlock();
             }
         }
@@ -190,7 +190,7 @@ public final class Backend implements Closeable {
         commit(tx, result);
         committedRevision = revision;
         committedIndex = index;
-        pending.end(index);
+        pending.endEntry(index);
     }
 
     /// Releases the lock of a [WriteThrough], whose changes are now in the file or rolled back.
@@ -212,7 +212,7 @@ public final class Backend implements Closeable {
     }
 
     /// Returns the generation of the current file, which each [Snapshot] of it carries. It changes when
-    /// [#replaceBy] swaps the file.
+    /// [#replaceWith] swaps the file.
     public long generation() {
         return generation;
     }
@@ -238,7 +238,7 @@ public final class Backend implements Closeable {
     }
 
     /// Returns the number of uncommitted changes in the overlay, which excludes [Bucket#KEY].
-    public int shownChanges() {
+    public int overlaySize() {
         return overlay.values().stream().mapToInt(Map::size).sum();
     }
 
@@ -258,7 +258,7 @@ public final class Backend implements Closeable {
         commitLock.lock();
         try {
             var batch = pending.take();
-            if (batch.changes().isEmpty() && batch.index() == committedIndex && !annotated) {
+            if (batch.changes().isEmpty() && batch.index() == committedIndex && !annotationDirty) {
                 return;
             }
             var written = false;
@@ -270,7 +270,7 @@ public final class Backend implements Closeable {
                     pending.putBack(batch);
                 }
             }
-            committed(batch);
+            onCommitted(batch);
         } finally {
             commitLock.unlock();
         }
@@ -302,9 +302,9 @@ public final class Backend implements Closeable {
     }
 
     /// Writes changes and a consistent index, and returns the annotation that describes the result.
-    static Annotation write(WriteTx tx, List<Change> changes, long consistentIndex, Annotation before)
+    static Annotation write(WriteTx tx, List<Change> changes, long consistentIndex, Annotation oldAnnotation)
             throws IOException {
-        var result = before;
+        var result = oldAnnotation;
         for (var bucket : Bucket.values()) {
             var writer = tx.createBucket(bucket.bytes());
             if (bucket == Bucket.KEY) {
@@ -323,94 +323,99 @@ public final class Backend implements Closeable {
         return result;
     }
 
-    private static Annotation write(BucketWriter writer, Change change, Annotation before) throws IOException {
-        var after = before;
+    private static Annotation write(BucketWriter writer, Change change, Annotation oldAnnotation) throws IOException {
+        var newAnnotation = oldAnnotation;
         if (change.bucket != Bucket.KEY) {
-            after = before.withRow(change.bucket, change.key, writer.get(change.key), change.value);
+            newAnnotation = oldAnnotation.withRow(change.bucket, change.key, writer.get(change.key), change.value);
         } else if (change.value != null) {
-            after = before.withRecord(change.key, change.value);
+            newAnnotation = oldAnnotation.withRecord(change.key, change.value);
         }
         if (change.value == null) {
             writer.delete(change.key);
         } else {
             writer.put(change.key, change.value);
         }
-        return after;
+        return newAnnotation;
     }
 
     private void commit(WriteTx tx, Annotation result) throws IOException {
         tx.annotate(result.encode());
         tx.commit();
         annotation = result;
-        annotated = false;
+        annotationDirty = false;
         commitObserver.accept(bolt.lastCommit());
     }
 
     /// Changes the annotation in memory. The next commit or purge writes it.
     ///
-    /// @param readIn the generation of the file that the change refers to
+    /// @param expectedGeneration the generation of the file that the change refers to
     /// @return false, without changing anything, if that file was replaced
-    public boolean annotate(long readIn, UnaryOperator<Annotation> change) {
+    public boolean annotate(long expectedGeneration, UnaryOperator<Annotation> change) {
         commitLock.lock();
         try {
-            if (readIn != generation) {
+            if (expectedGeneration != generation) {
                 return false;
             }
             annotation = change.apply(annotation);
-            annotated = true;
+            annotationDirty = true;
             return true;
         } finally {
             commitLock.unlock();
         }
     }
 
-    private void committed(PendingChanges.Batch batch) {
+    private void onCommitted(PendingChanges.Batch batch) {
         var revision = committedRevision;
         for (var change : batch.changes()) {
             if (change.bucket == Bucket.KEY) {
                 revision = Math.max(revision, Revision.mainOf(change.key));
             } else {
-                uncommitted(change.bucket).remove(change.key, change);
+                overlayOf(change.bucket).remove(change.key, change);
             }
         }
         committedRevision = revision;
         committedIndex = batch.index();
-        pending.written(batch);
+        pending.onCommitted(batch);
     }
 
     /// Deletes revisions that a compaction found to be superseded, in a separate bolt transaction. They must
     /// already be committed. The last batch also records the finished compact revision.
     ///
-    /// @param readIn the generation of the file in which they were found
-    /// @param removed the checksum of these records
+    /// @param expectedGeneration the generation of the file in which they were found
+    /// @param removedSums the checksum of these records
     /// @return false, without changing anything, if that file was replaced or is being defragmented
-    public boolean purge(long readIn, List<byte[]> revisionKeys, RecordSums removed, @Nullable Revision finished)
+    public boolean purge(
+            long expectedGeneration,
+            List<byte[]> revisionKeys,
+            RecordSums removedSums,
+            @Nullable Revision finishedRevision)
             throws IOException {
-        if (revisionKeys.isEmpty() && finished == null) {
-            return readIn == generation;
+        if (revisionKeys.isEmpty() && finishedRevision == null) {
+            return expectedGeneration == generation;
         }
         commitLock.lock();
         try {
-            if (readIn != generation || defragmenting) {
+            if (expectedGeneration != generation || defragmenting) {
                 return false;
             }
-            purge(revisionKeys, removed, finished);
+            purge(revisionKeys, removedSums, finishedRevision);
             return true;
         } finally {
             commitLock.unlock();
         }
     }
 
-    private void purge(List<byte[]> revisionKeys, RecordSums removed, @Nullable Revision finished) throws IOException {
+    private void purge(List<byte[]> revisionKeys, RecordSums removedSums, @Nullable Revision finishedRevision)
+            throws IOException {
         try (var tx = write()) {
             var revisions = tx.createBucket(Bucket.KEY.bytes());
             revisions.setFillPercent(ASCENDING_FILL);
             for (var key : revisionKeys) {
                 revisions.delete(key);
             }
-            var result = annotation.withRecords(annotation.records().minus(removed));
-            if (finished != null) {
-                var change = new Change(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), finished.key());
+            var result = annotation.withRecordSums(annotation.recordSums().minus(removedSums));
+            if (finishedRevision != null) {
+                var change = new Change(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), finishedRevision.key());
                 result = write(tx.createBucket(Bucket.META.bytes()), change, result);
             }
             commit(tx, result);
@@ -429,7 +434,7 @@ public final class Backend implements Closeable {
 
     /// Returns the last applied value of a key, or null. Not for [Bucket#KEY], which `mvcc` reads.
     public byte @Nullable [] get(Bucket bucket, byte[] key) throws IOException {
-        var change = uncommitted(bucket).get(key);
+        var change = overlayOf(bucket).get(key);
         if (change != null) {
             return change.value;
         }
@@ -442,12 +447,12 @@ public final class Backend implements Closeable {
     /// applier is between entries. Not for [Bucket#KEY].
     public void forEach(Bucket bucket, BiConsumer<byte[], byte[]> visitor) throws IOException {
         // A commit may remove changes during the copy, so it must not rely on the map's size. The snapshot has those.
-        var later = List.copyOf(uncommitted(bucket).values());
+        var overlayChanges = List.copyOf(overlayOf(bucket).values());
         try (var snapshot = snapshot()) {
             var cursor = snapshot.cursor(bucket);
-            boolean more = cursor.first();
-            for (var change : later) {
-                for (; more && Arrays.compareUnsigned(cursor.key(), change.key) <= 0; more = cursor.next()) {
+            boolean hasNext = cursor.first();
+            for (var change : overlayChanges) {
+                for (; hasNext && Arrays.compareUnsigned(cursor.key(), change.key) <= 0; hasNext = cursor.next()) {
                     if (!Arrays.equals(cursor.key(), change.key)) {
                         visitor.accept(cursor.key(), cursor.value());
                     }
@@ -456,13 +461,13 @@ public final class Backend implements Closeable {
                     visitor.accept(change.key, change.value);
                 }
             }
-            for (; more; more = cursor.next()) {
+            for (; hasNext; hasNext = cursor.next()) {
                 visitor.accept(cursor.key(), cursor.value());
             }
         }
     }
 
-    private NavigableMap<byte[], Change> uncommitted(Bucket bucket) {
+    private NavigableMap<byte[], Change> overlayOf(Bucket bucket) {
         var changes = overlay.get(bucket);
         if (changes == null) {
             throw new IllegalStateException("no bucket " + bucket);
@@ -504,7 +509,7 @@ public final class Backend implements Closeable {
     }
 
     /// Returns the number of open transactions and views of the file.
-    public int transactions() {
+    public int openTransactions() {
         swapLock.readLock().lock();
         try {
             return bolt.transactions();
@@ -517,22 +522,22 @@ public final class Backend implements Closeable {
     /// Commits wait only for the last step, and must add to [Bucket#KEY] in ascending order; purges are deferred.
     /// Concurrent calls are serialized. A crash at any point leaves either the old or the new file.
     ///
-    /// If [#replaceBy] swaps the file meanwhile, the copy is discarded and the call returns normally: the outcome
+    /// If [#replaceWith] swaps the file meanwhile, the copy is discarded and the call returns normally: the outcome
     /// is that of a defragmentation just before the swap.
     ///
     /// @throws ClosedChannelException if [#stopDefragmenting] or [#close] was called
     public void defragment() throws IOException {
         defragmentLock.lock();
         try {
-            long source = beginDefragmentation();
+            long sourceGeneration = beginDefragmentation();
             try (var copy = Defragmentation.begin(disk, path, options)) {
-                for (var more = true; more; ) {
+                for (var hasNext = true; hasNext; ) {
                     requireNotStopped();
                     try (var snapshot = snapshot()) {
-                        more = snapshot.generation() == source && copy.catchUp(snapshot);
+                        hasNext = snapshot.generation() == sourceGeneration && copy.catchUp(snapshot);
                     }
                 }
-                finishDefragmentation(copy, source);
+                finishDefragmentation(copy, sourceGeneration);
             }
         } finally {
             defragmenting = false;
@@ -553,35 +558,35 @@ public final class Backend implements Closeable {
         }
     }
 
-    private void finishDefragmentation(Defragmentation copy, long source) throws IOException {
+    private void finishDefragmentation(Defragmentation copy, long sourceGeneration) throws IOException {
         commitLock.lock();
         try {
-            if (generation != source) {
+            if (generation != sourceGeneration) {
                 return;
             }
             write().close(); // fails if a commit has left the file's state unknown
             try (var snapshot = snapshot()) {
                 copy.finish(snapshot, annotation);
             }
-            Bolt fresh;
+            Bolt newBolt;
             try {
-                fresh = copy.exchange();
+                newBolt = copy.renameOverOriginal();
             } catch (IOException e) {
                 // A restart could find either file, so neither may receive further commits.
                 failure = e;
                 throw e;
             }
-            Bolt old;
+            Bolt oldBolt;
             swapLock.writeLock().lock();
             try {
-                old = bolt;
-                bolt = fresh;
+                oldBolt = bolt;
+                bolt = newBolt;
             } finally {
                 swapLock.writeLock().unlock();
             }
             defragmenting = false;
             // Snapshots of the old file remain valid until they are closed.
-            old.close();
+            oldBolt.close();
         } finally {
             commitLock.unlock();
         }
@@ -607,37 +612,37 @@ public final class Backend implements Closeable {
     /// contains them. Must be called on the applier, between entries. Waits for commits, but not for readers,
     /// and aborts a defragmentation. A crash at any point leaves either the old or the new file.
     ///
-    /// @param shown runs during the swap: snapshots opened before it see the old file, and those opened after it
+    /// @param onSwap runs during the swap: snapshots opened before it see the old file, and those opened after it
     ///     the new one
-    public void replaceBy(Replacement other, Runnable shown) throws IOException {
+    public void replaceWith(Replacement replacement, Runnable onSwap) throws IOException {
         commitLock.lock();
         try {
             requireWritable();
             try {
-                disk.rename(other.path(), path);
+                disk.rename(replacement.path(), path);
                 disk.syncDirectory(path.resolveSibling(""));
             } catch (IOException e) {
                 // A restart could find either file, so neither may receive further commits.
                 failure = e;
                 throw e;
             }
-            Bolt old;
+            Bolt oldBolt;
             swapLock.writeLock().lock();
             try {
-                old = bolt;
-                bolt = other.take();
+                oldBolt = bolt;
+                bolt = replacement.take();
                 long nextGeneration = generation + 1;
                 generation = nextGeneration;
-                pending.restart(other.position().index());
+                pending.reset(replacement.position().index());
                 overlay.values().forEach(NavigableMap::clear);
-                committedIndex = other.position().index();
-                committedRevision = other.position().revision();
-                annotation = other.position().annotation();
-                shown.run();
+                committedIndex = replacement.position().index();
+                committedRevision = replacement.position().revision();
+                annotation = replacement.position().annotation();
+                onSwap.run();
             } finally {
                 swapLock.writeLock().unlock();
             }
-            old.close();
+            oldBolt.close();
         } finally {
             commitLock.unlock();
         }
@@ -661,7 +666,7 @@ public final class Backend implements Closeable {
     }
 
     /// Sets the observer of each commit and purge, for metrics. It runs on the committing thread. Thread-safe.
-    public void observeCommits(Consumer<CommitPhases> observer) {
+    public void setCommitObserver(Consumer<CommitPhases> observer) {
         commitObserver = observer;
     }
 

@@ -23,16 +23,16 @@ import java.util.Arrays;
 /// removes.
 final class Defragmentation implements Closeable {
     /// The marker of temporary files, which etcd also removes at startup.
-    private static final String PREFIX = ".tmp";
+    private static final String TEMP_MARKER = ".tmp";
 
     /// The maximum number of puts per transaction.
-    private static final int BATCH = 10_000;
+    private static final int MAX_BATCH_ROWS = 10_000;
 
     /// The maximum value bytes per transaction. They stay in memory until the commit, and WAL syncs wait for that
     /// commit.
     private static final long BATCH_BYTES = 4 << 20;
 
-    private static final double FILL = 0.9;
+    private static final double FILL_PERCENT = 0.9;
 
     /// Precedes all keys, because bolt has no empty key.
     private static final byte[] NO_KEY = {};
@@ -40,7 +40,7 @@ final class Defragmentation implements Closeable {
     /// A bucket and the last key that was copied from it.
     private static final class Progress {
         final byte[] bucket;
-        byte[] last = NO_KEY;
+        byte[] lastKey = NO_KEY;
 
         Progress(byte[] bucket) {
             this.bucket = bucket;
@@ -49,42 +49,42 @@ final class Defragmentation implements Closeable {
 
     private final Disk disk;
     private final Path path;
-    private final Bolt fresh;
+    private final Bolt newBolt;
     private final Progress revisions = new Progress(Bucket.KEY.bytes());
 
     // The size of the open transaction
-    private int rows;
-    private long bytes;
+    private int batchRows;
+    private long batchBytes;
 
     /// The newest revision when the current round began. A round copies what was committed during the one before.
     private byte[] roundEnd = NO_KEY;
 
     private long roundBatches;
     private long previousRoundBatches = Long.MAX_VALUE;
-    private boolean exchanged;
+    private boolean renamed;
 
-    private Defragmentation(Disk disk, Path path, Bolt fresh) {
+    private Defragmentation(Disk disk, Path path, Bolt newBolt) {
         this.disk = disk;
         this.path = path;
-        this.fresh = fresh;
+        this.newBolt = newBolt;
     }
 
     /// Creates the temporary file.
     static Defragmentation begin(Disk disk, Path path, BoltOptions options) throws IOException {
-        removeLeftovers(disk, path);
+        deleteTempFiles(disk, path);
         try {
-            var temporary = path.resolveSibling(path.getFileName() + PREFIX + ".0");
-            return new Defragmentation(disk, path, Bolt.open(disk, temporary, options));
+            var temporary = path.resolveSibling(path.getFileName() + TEMP_MARKER + ".0");
+            return new Defragmentation(disk, path, Bolt.openCount(disk, temporary, options));
         } catch (IOException | RuntimeException e) {
-            removeLeftovers(disk, path);
+            deleteTempFiles(disk, path);
             throw e;
         }
     }
 
-    private static void removeLeftovers(Disk disk, Path path) throws IOException {
+    private static void deleteTempFiles(Disk disk, Path path) throws IOException {
         var directory = path.resolveSibling("");
         for (var name : disk.list(directory)) {
-            if (name.startsWith(path.getFileName() + PREFIX)) {
+            if (name.startsWith(path.getFileName() + TEMP_MARKER)) {
                 disk.delete(directory.resolve(name));
             }
         }
@@ -94,18 +94,18 @@ final class Defragmentation implements Closeable {
     ///
     /// @return false if it is time to [#finish]: a round took a single batch, or no fewer than the round before, in
     ///     which case the copy catches up only if commits wait
-    boolean catchUp(Snapshot from) throws IOException {
+    boolean catchUp(Snapshot source) throws IOException {
         if (roundBatches == 0) {
-            var cursor = from.cursor(Bucket.KEY);
+            var cursor = source.cursor(Bucket.KEY);
             roundEnd = cursor.last() ? cursor.key() : NO_KEY;
         }
-        boolean more;
+        boolean hasMore;
         try (var tx = beginBatch()) {
-            more = copy(from, revisions, tx);
+            hasMore = copy(source, revisions, tx);
             tx.commit();
         }
         roundBatches++;
-        if (more && Arrays.compareUnsigned(revisions.last, roundEnd) < 0) {
+        if (hasMore && Arrays.compareUnsigned(revisions.lastKey, roundEnd) < 0) {
             return true;
         }
         boolean converging = roundBatches > 1 && roundBatches < previousRoundBatches;
@@ -115,14 +115,14 @@ final class Defragmentation implements Closeable {
     }
 
     /// Completes the copy from the original's final commit: the remaining revisions and all other buckets.
-    void finish(Snapshot from, Annotation annotation) throws IOException {
+    void finish(Snapshot source, Annotation annotation) throws IOException {
         var remaining = new ArrayDeque<Progress>();
-        for (var name : from.bucketNames()) {
+        for (var name : source.bucketNames()) {
             remaining.add(Arrays.equals(name, revisions.bucket) ? revisions : new Progress(name));
         }
         while (!remaining.isEmpty()) {
             try (var tx = beginBatch()) {
-                while (!remaining.isEmpty() && !copy(from, remaining.getFirst(), tx)) {
+                while (!remaining.isEmpty() && !copy(source, remaining.getFirst(), tx)) {
                     remaining.removeFirst();
                 }
                 if (remaining.isEmpty()) {
@@ -134,34 +134,35 @@ final class Defragmentation implements Closeable {
     }
 
     private WriteTx beginBatch() throws IOException {
-        rows = 0;
-        bytes = 0;
-        return fresh.write();
+        batchRows = 0;
+        batchBytes = 0;
+        return newBolt.write();
     }
 
     /// Copies rows until the batch is full.
     ///
     /// @return whether the bucket has more
-    private boolean copy(Snapshot from, Progress progress, WriteTx tx) throws IOException {
+    private boolean copy(Snapshot source, Progress progress, WriteTx tx) throws IOException {
         var target = tx.createBucket(progress.bucket);
-        target.setFillPercent(FILL);
-        var cursor = from.cursor(progress.bucket);
-        if (progress.last.length > 0 && !(cursor.seek(progress.last) && Arrays.equals(cursor.key(), progress.last))) {
+        target.setFillPercent(FILL_PERCENT);
+        var cursor = source.cursor(progress.bucket);
+        if (progress.lastKey.length > 0
+                && !(cursor.seek(progress.lastKey) && Arrays.equals(cursor.key(), progress.lastKey))) {
             throw outOfOrder(progress);
         }
         while (cursor.next()) {
             var key = cursor.key();
-            if (Arrays.compareUnsigned(progress.last, key) >= 0) {
+            if (Arrays.compareUnsigned(progress.lastKey, key) >= 0) {
                 throw outOfOrder(progress);
             }
-            if (rows >= BATCH || bytes >= BATCH_BYTES) {
+            if (batchRows >= MAX_BATCH_ROWS || batchBytes >= BATCH_BYTES) {
                 return true;
             }
             var value = cursor.value();
             target.put(key, value);
-            progress.last = key;
-            rows++;
-            bytes += value.length;
+            progress.lastKey = key;
+            batchRows++;
+            batchBytes += value.length;
         }
         return false;
     }
@@ -174,25 +175,25 @@ final class Defragmentation implements Closeable {
 
     /// Renames the finished copy over the original, and passes it to the caller. After an error, a restart could
     /// find either file.
-    Bolt exchange() throws IOException {
-        exchanged = true;
+    Bolt renameOverOriginal() throws IOException {
+        renamed = true;
         try {
-            disk.rename(fresh.path(), path);
+            disk.rename(newBolt.path(), path);
             disk.syncDirectory(path.resolveSibling(""));
-            return fresh;
+            return newBolt;
         } catch (IOException e) {
-            fresh.close();
+            newBolt.close();
             throw e;
         }
     }
 
-    /// Removes the temporary file, unless [#exchange] was called.
+    /// Removes the temporary file, unless [#renameOverOriginal] was called.
     @Override
     public void close() throws IOException {
-        if (!exchanged) {
+        if (!renamed) {
             // A file that is deleted while it is open has its space released gradually.
-            try (fresh) {
-                removeLeftovers(disk, path);
+            try (newBolt) {
+                deleteTempFiles(disk, path);
             }
         }
     }

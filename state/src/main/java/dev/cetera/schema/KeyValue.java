@@ -42,12 +42,12 @@ public final class KeyValue {
                 + bytesSize(value)
                 + varintFieldSize(lease);
         var out = new byte[size];
-        var at = writeBytes(out, 0, KEY, key);
-        at = writeVarint(out, at, CREATE_REVISION, createRevision);
-        at = writeVarint(out, at, MOD_REVISION, modRevision);
-        at = writeVarint(out, at, VERSION, version);
-        at = writeBytes(out, at, VALUE, value);
-        writeVarint(out, at, LEASE, lease);
+        var offset = writeBytes(out, 0, KEY, key);
+        offset = writeVarint(out, offset, CREATE_REVISION, createRevision);
+        offset = writeVarint(out, offset, MOD_REVISION, modRevision);
+        offset = writeVarint(out, offset, VERSION, version);
+        offset = writeBytes(out, offset, VALUE, value);
+        writeVarint(out, offset, LEASE, lease);
         return new KeyValue(out);
     }
 
@@ -57,7 +57,7 @@ public final class KeyValue {
     }
 
     /// Returns the key-value of a delete event.
-    public static KeyValue deleted(byte[] key, long modRevision) {
+    public static KeyValue deleteEvent(byte[] key, long modRevision) {
         return put(key, 0, modRevision, 0, EMPTY, 0);
     }
 
@@ -67,12 +67,12 @@ public final class KeyValue {
     }
 
     /// Returns the encoded size as an element of a repeated field whose number is below 16.
-    public int listedBytes() {
-        return listedBytes(encoded.length);
+    public int repeatedFieldBytes() {
+        return repeatedFieldBytes(encoded.length);
     }
 
-    /// Like [#listedBytes()], for a key-value whose [#encoded] form has the given length.
-    public static int listedBytes(int length) {
+    /// Like [#repeatedFieldBytes()], for a key-value whose [#encoded] form has the given length.
+    public static int repeatedFieldBytes(int length) {
         return length == 0 ? 0 : 1 + varintSize(length) + length;
     }
 
@@ -97,8 +97,8 @@ public final class KeyValue {
     }
 
     private int compare(KeyValue other, int field) {
-        int from = contentOf(field);
-        int otherFrom = other.contentOf(field);
+        int from = contentOffset(field);
+        int otherFrom = other.contentOffset(field);
         return Arrays.compareUnsigned(
                 encoded, from, from + lengthOf(field), other.encoded, otherFrom, otherFrom + other.lengthOf(field));
     }
@@ -112,13 +112,13 @@ public final class KeyValue {
     public static long contentBytes(
             int encodedBytes, int keyBytes, long createRevision, long modRevision, long version, long lease) {
         int valueField = encodedBytes
-                - listedBytes(keyBytes)
+                - repeatedFieldBytes(keyBytes)
                 - varintFieldSize(createRevision)
                 - varintFieldSize(modRevision)
                 - varintFieldSize(version)
                 - varintFieldSize(lease);
         int valueBytes = Math.max(0, valueField - 2);
-        while (valueBytes > 0 && listedBytes(valueBytes) > valueField) {
+        while (valueBytes > 0 && repeatedFieldBytes(valueBytes) > valueField) {
             valueBytes--; // the length takes more than one byte
         }
         return (long) keyBytes + valueBytes;
@@ -149,7 +149,7 @@ public final class KeyValue {
     /// Returns whether the bytes are a well-formed message with a key, or are empty. `etcdutl snapshot restore
     /// --bump-revision` writes an empty record to advance the store's revision. It is treated as a record of the
     /// empty key, which no request can reach.
-    public boolean isSound() {
+    public boolean isWellFormed() {
         try {
             return encoded.length == 0 || (find(KEY) >= 0 && find(Integer.MAX_VALUE) < 0);
         } catch (IllegalStateException _) {
@@ -174,63 +174,63 @@ public final class KeyValue {
     }
 
     private int lengthOf(int field) {
-        var at = find(field);
-        return at < 0 ? 0 : Math.toIntExact(varintAt(at));
+        var offset = find(field);
+        return offset < 0 ? 0 : Math.toIntExact(varintAt(offset));
     }
 
-    private int contentOf(int field) {
-        var at = find(field);
-        return at < 0 ? 0 : skipVarint(at);
+    private int contentOffset(int field) {
+        var offset = find(field);
+        return offset < 0 ? 0 : skipVarint(offset);
     }
 
     private byte[] bytesOf(int field) {
-        var at = find(field);
-        if (at < 0) {
+        var offset = find(field);
+        if (offset < 0) {
             return EMPTY;
         }
-        var length = Math.toIntExact(varintAt(at));
-        var from = skipVarint(at);
+        var length = Math.toIntExact(varintAt(offset));
+        var from = skipVarint(offset);
         return Arrays.copyOfRange(encoded, from, from + length);
     }
 
     private long varintOf(int field) {
-        var at = find(field);
-        return at < 0 ? 0 : varintAt(at);
+        var offset = find(field);
+        return offset < 0 ? 0 : varintAt(offset);
     }
 
     /// Returns the offset of a field's content (of its length, for a bytes field), or -1 if the field is absent.
     private int find(int field) {
-        var at = 0;
-        while (at < encoded.length) {
-            var tag = varintAt(at);
-            at = skipVarint(at);
+        var offset = 0;
+        while (offset < encoded.length) {
+            var tag = varintAt(offset);
+            offset = skipVarint(offset);
             if (tag >>> 3 == 0 || tag >>> 32 != 0) {
                 throw malformed();
             }
             if (tag >>> 3 == field && (tag & 7) == (field == KEY || field == VALUE ? BYTES : VARINT)) {
-                return at;
+                return offset;
             }
-            at = switch ((int) (tag & 7)) {
-                case VARINT -> skipVarint(at);
-                case BYTES -> skipBytes(at);
+            offset = switch ((int) (tag & 7)) {
+                case VARINT -> skipVarint(offset);
+                case BYTES -> skipBytes(offset);
                 default -> throw malformed();
             };
         }
         return -1;
     }
 
-    private int skipBytes(int at) {
-        var length = varintAt(at);
-        var from = skipVarint(at);
+    private int skipBytes(int offset) {
+        var length = varintAt(offset);
+        var from = skipVarint(offset);
         if (length < 0 || length > encoded.length - from) {
             throw malformed();
         }
         return from + (int) length;
     }
 
-    private long varintAt(int at) {
+    private long varintAt(int offset) {
         var value = 0L;
-        for (int i = at, shift = 0; i < encoded.length && shift < 64; i++, shift += 7) {
+        for (int i = offset, shift = 0; i < encoded.length && shift < 64; i++, shift += 7) {
             value |= (encoded[i] & 0x7fL) << shift;
             if (encoded[i] >= 0) {
                 return value;
@@ -240,9 +240,9 @@ public final class KeyValue {
     }
 
     private int skipVarint(int from) {
-        for (var at = from; at < encoded.length && at < from + MAX_VARINT; at++) {
-            if (encoded[at] >= 0) {
-                return at + 1;
+        for (var offset = from; offset < encoded.length && offset < from + MAX_VARINT; offset++) {
+            if (encoded[offset] >= 0) {
+                return offset + 1;
             }
         }
         throw malformed();
@@ -253,7 +253,7 @@ public final class KeyValue {
     }
 
     private static int bytesSize(byte[] bytes) {
-        return listedBytes(bytes.length);
+        return repeatedFieldBytes(bytes.length);
     }
 
     private static int varintFieldSize(long value) {
@@ -269,9 +269,9 @@ public final class KeyValue {
             return from;
         }
         out[from] = (byte) (field << 3 | BYTES);
-        var at = writeRaw(out, from + 1, bytes.length);
-        System.arraycopy(bytes, 0, out, at, bytes.length);
-        return at + bytes.length;
+        var offset = writeRaw(out, from + 1, bytes.length);
+        System.arraycopy(bytes, 0, out, offset, bytes.length);
+        return offset + bytes.length;
     }
 
     private static int writeVarint(byte[] out, int from, int field, long value) {
@@ -283,13 +283,13 @@ public final class KeyValue {
     }
 
     private static int writeRaw(byte[] out, int from, long value) {
-        var at = from;
+        var offset = from;
         var rest = value;
         while ((rest & ~0x7fL) != 0) {
-            out[at++] = (byte) (rest | 0x80);
+            out[offset++] = (byte) (rest | 0x80);
             rest >>>= 7;
         }
-        out[at++] = (byte) rest;
-        return at;
+        out[offset++] = (byte) rest;
+        return offset;
     }
 }

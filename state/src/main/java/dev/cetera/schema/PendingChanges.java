@@ -12,20 +12,20 @@ final class PendingChanges {
     record Batch(List<Change> changes, long bytes, long index) {}
 
     // State confined to the applier
-    private final List<Change> open = new ArrayList<>();
+    private final List<Change> openChanges = new ArrayList<>();
     private long openBytes;
 
     private final Object lock = new Object();
 
     @GuardedBy("lock")
-    private List<Change> ended = new ArrayList<>();
+    private List<Change> endedChanges = new ArrayList<>();
 
     @GuardedBy("lock")
     private long endedBytes;
 
     /// The size of the batches that are being committed, which are still in memory.
     @GuardedBy("lock")
-    private long takenBytes;
+    private long committingBytes;
 
     @GuardedBy("lock")
     private long index;
@@ -35,67 +35,67 @@ final class PendingChanges {
     }
 
     void add(Change change) {
-        open.add(change);
+        openChanges.add(change);
         openBytes += change.bytes();
     }
 
-    void end(long newIndex) {
+    void endEntry(long newIndex) {
         synchronized (lock) {
             if (newIndex < index) {
                 throw new IllegalStateException("consistent index would decrease from " + index + " to " + newIndex);
             }
-            ended.addAll(open);
+            endedChanges.addAll(openChanges);
             endedBytes += openBytes;
             index = newIndex;
         }
-        open.clear();
+        openChanges.clear();
         openBytes = 0;
     }
 
     /// Removes and returns the changes of the open entry.
     List<Change> takeOpen() {
-        var taken = List.copyOf(open);
-        open.clear();
+        var changes = List.copyOf(openChanges);
+        openChanges.clear();
         openBytes = 0;
-        return taken;
+        return changes;
     }
 
     Batch take() {
         synchronized (lock) {
-            var batch = new Batch(ended, endedBytes, index);
-            ended = new ArrayList<>();
-            takenBytes += endedBytes;
+            var batch = new Batch(endedChanges, endedBytes, index);
+            endedChanges = new ArrayList<>();
+            committingBytes += endedBytes;
             endedBytes = 0;
             return batch;
         }
     }
 
     /// Records that a batch from [#take] is committed.
-    void written(Batch batch) {
+    void onCommitted(Batch batch) {
         synchronized (lock) {
-            takenBytes -= batch.bytes;
+            committingBytes -= batch.bytes;
         }
     }
 
     /// Discards all changes, after the file was replaced by one that contains the entries up to `newIndex`.
-    void restart(long newIndex) {
+    void reset(long newIndex) {
         synchronized (lock) {
-            ended = new ArrayList<>();
+            endedChanges = new ArrayList<>();
             endedBytes = 0;
-            takenBytes = 0;
+            committingBytes = 0;
             index = newIndex;
         }
-        open.clear();
+        openChanges.clear();
         openBytes = 0;
     }
 
     /// Undoes a [#take] whose batch could not be written.
     void putBack(Batch batch) {
         synchronized (lock) {
-            batch.changes.addAll(ended);
-            ended = batch.changes;
+            batch.changes.addAll(endedChanges);
+            endedChanges = batch.changes;
             endedBytes += batch.bytes;
-            takenBytes -= batch.bytes;
+            committingBytes -= batch.bytes;
         }
     }
 
@@ -107,14 +107,14 @@ final class PendingChanges {
 
     int count() {
         synchronized (lock) {
-            return ended.size();
+            return endedChanges.size();
         }
     }
 
     /// Returns the size of all uncommitted changes, excluding the open entry.
     long bytes() {
         synchronized (lock) {
-            return endedBytes + takenBytes;
+            return endedBytes + committingBytes;
         }
     }
 }

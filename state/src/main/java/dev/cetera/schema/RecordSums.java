@@ -6,9 +6,9 @@ import java.util.zip.CRC32C;
 /// An order-independent checksum over a set of records of [Bucket#KEY]. If exactly one record differs between two sets,
 /// the two sums identify its revision. Immutable.
 ///
-/// @param plain the sum of one term per record, which covers its checksum, sub revision and tombstone mark
-/// @param weighted the sum of the terms, each multiplied by its main revision
-public record RecordSums(long plain, long weighted) {
+/// @param plainSum the sum of one term per record, which covers its checksum, sub revision and tombstone mark
+/// @param weightedSum the sum of the terms, each multiplied by its main revision
+public record RecordSums(long plainSum, long weightedSum) {
     public static final RecordSums EMPTY = new RecordSums(0, 0);
 
     /// Returns the checksum of one stored key-value: CRC-32C.
@@ -26,7 +26,7 @@ public record RecordSums(long plain, long weighted) {
         // folded into the remaining 30 bits.
         long foldedSub = sub ^ (sub >>> 30) ^ (sub >>> 60);
         long term = 1 | Integer.toUnsignedLong(checksum) << 1 | (tombstone ? 1L << 33 : 0) | foldedSub << 34;
-        return new RecordSums(plain + term, weighted + term * main);
+        return new RecordSums(plainSum + term, weightedSum + term * main);
     }
 
     RecordSums plus(byte[] revisionKey, byte[] record) {
@@ -37,29 +37,30 @@ public record RecordSums(long plain, long weighted) {
                 checksum(record));
     }
 
-    public RecordSums plus(RecordSums others) {
-        return new RecordSums(plain + others.plain, weighted + others.weighted);
+    public RecordSums plus(RecordSums other) {
+        return new RecordSums(plainSum + other.plainSum, weightedSum + other.weightedSum);
     }
 
     public RecordSums minus(RecordSums subset) {
-        return new RecordSums(plain - subset.plain, weighted - subset.weighted);
+        return new RecordSums(plainSum - subset.plainSum, weightedSum - subset.weightedSum);
     }
 
-    /// Returns the main revision up to `last` at which one changed record explains the difference between the two sums,
+    /// Returns the main revision up to `maxRevision` at which one changed record explains the difference between the
+    /// two sums,
     /// or -1 if there is none.
-    long differingRevision(RecordSums other, long last) {
+    long differingRevision(RecordSums other, long maxRevision) {
         var difference = minus(other);
-        if (difference.plain == 0) {
+        if (difference.plainSum == 0) {
             return -1;
         }
         // Solves plain * main = weighted modulo 2^64.
-        int zeros = Long.numberOfTrailingZeros(difference.plain);
-        var modulus = BigInteger.ONE.shiftLeft(Long.SIZE - zeros);
-        long main = BigInteger.valueOf(difference.plain >> zeros)
+        int trailingZeros = Long.numberOfTrailingZeros(difference.plainSum);
+        var modulus = BigInteger.ONE.shiftLeft(Long.SIZE - trailingZeros);
+        long main = BigInteger.valueOf(difference.plainSum >> trailingZeros)
                 .modInverse(modulus)
-                .multiply(BigInteger.valueOf(difference.weighted >> zeros))
+                .multiply(BigInteger.valueOf(difference.weightedSum >> trailingZeros))
                 .mod(modulus)
                 .longValue();
-        return main >= 0 && main <= last && difference.plain * main == difference.weighted ? main : -1;
+        return main >= 0 && main <= maxRevision && difference.plainSum * main == difference.weightedSum ? main : -1;
     }
 }

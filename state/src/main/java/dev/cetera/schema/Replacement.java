@@ -9,15 +9,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// A backend file received from another member, which will replace the local one ([Backend#replaceBy]). It can be read
+/// A backend file received from another member, which will replace the local one ([Backend#replaceWith]). It can be
+/// read
 /// beforehand, so that in-memory state can be rebuilt before the swap. Not thread-safe.
 public final class Replacement implements Closeable {
     private final Path path;
     private final Bolt bolt;
-    private final Position position;
-    private boolean taken;
+    private final BackendPosition position;
+    private boolean released;
 
-    private Replacement(Path path, Bolt bolt, Position position) {
+    private Replacement(Path path, Bolt bolt, BackendPosition position) {
         this.path = path;
         this.bolt = bolt;
         this.position = position;
@@ -25,12 +26,12 @@ public final class Replacement implements Closeable {
 
     /// Opens the file and creates any missing buckets.
     ///
-    /// @param shrinking the policy of the backend that it will replace
-    public static Replacement open(Disk disk, Path path, ShrinkPolicy shrinking) throws IOException {
-        var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS.withShrinking(shrinking));
+    /// @param shrinkPolicy the policy of the backend that it will replace
+    public static Replacement open(Disk disk, Path path, ShrinkPolicy shrinkPolicy) throws IOException {
+        var bolt = Bolt.openCount(disk, path, BoltOptions.DEFAULTS.withShrinkPolicy(shrinkPolicy));
         try {
-            Backend.makeBuckets(bolt);
-            return new Replacement(path, bolt, Position.of(bolt));
+            Backend.createBuckets(bolt);
+            return new Replacement(path, bolt, BackendPosition.of(bolt));
         } catch (IOException | RuntimeException e) {
             bolt.close();
             throw e;
@@ -41,7 +42,7 @@ public final class Replacement implements Closeable {
     ///
     /// @param annotation null to remove it, so that the key index is rebuilt
     public static void annotate(Disk disk, Path path, @Nullable Annotation annotation) throws IOException {
-        try (var bolt = Bolt.open(disk, path, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, path, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             if (annotation != null) {
                 tx.annotate(annotation.encode());
@@ -59,21 +60,21 @@ public final class Replacement implements Closeable {
         return path;
     }
 
-    Position position() {
+    BackendPosition position() {
         return position;
     }
 
     /// Transfers ownership of the file to the backend.
     Bolt take() {
-        taken = true;
+        released = true;
         return bolt;
     }
 
     /// Closes the file, unless the backend has taken it over.
     @Override
     public void close() throws IOException {
-        if (!taken) {
-            taken = true;
+        if (!released) {
+            released = true;
             bolt.close();
         }
     }

@@ -41,8 +41,12 @@ public record Revision(long main, long sub) implements Comparable<Revision> {
 
     /// Returns whether the bytes are a put or tombstone key with a revision in the valid range.
     public static boolean isKey(byte[] key) {
-        boolean form = key.length == PUT_LENGTH || (key.length == TOMBSTONE_LENGTH && key[PUT_LENGTH] == 't');
-        return form && key[8] == '_' && mainOf(key) >>> MAIN_BITS == 0 && subOf(key) >= 0 && subOf(key) <= MAX_SUB;
+        boolean hasValidLength = key.length == PUT_LENGTH || (key.length == TOMBSTONE_LENGTH && key[PUT_LENGTH] == 't');
+        return hasValidLength
+                && key[8] == '_'
+                && mainOf(key) >>> MAIN_BITS == 0
+                && subOf(key) >= 0
+                && subOf(key) <= MAX_SUB;
     }
 
     public static Revision of(byte[] key) {

@@ -24,7 +24,7 @@ public final class Snapshot implements Closeable {
     /// The generation of a file that does not belong to a backend.
     static final long NO_GENERATION = -1;
 
-    private static final List<MetaKey> UNHASHED =
+    private static final List<MetaKey> UNHASHED_KEYS =
             List.of(MetaKey.CONSISTENT_INDEX, MetaKey.TERM, MetaKey.STORAGE_VERSION);
 
     private final ReadTx tx;
@@ -64,7 +64,7 @@ public final class Snapshot implements Closeable {
         }
         long index = ByteBuffer.wrap(bytes).getLong();
         if (index < 0) {
-            throw corrupt("consistent index " + Long.toUnsignedString(index) + " is out of range");
+            throw corruptionError("consistent index " + Long.toUnsignedString(index) + " is out of range");
         }
         return index;
     }
@@ -76,7 +76,7 @@ public final class Snapshot implements Closeable {
             return 0;
         }
         if (!Revision.isKey(cursor.key())) {
-            throw corrupt("invalid revision in bucket key");
+            throw corruptionError("invalid revision in bucket key");
         }
         return Revision.mainOf(cursor.key());
     }
@@ -84,20 +84,20 @@ public final class Snapshot implements Closeable {
     /// Returns the main revision stored under a compaction meta key, or -1 if there is none.
     ///
     /// @throws CorruptionException if the value is not a revision key
-    public long compaction(MetaKey which) throws IOException {
-        var revision = get(Bucket.META, which.bytes());
+    public long compactRevision(MetaKey metaKey) throws IOException {
+        var revision = get(Bucket.META, metaKey.bytes());
         if (revision == null) {
             return -1;
         }
         if (!Revision.isKey(revision)) {
-            throw corrupt(which + " in bucket meta is not a revision");
+            throw corruptionError(metaKey + " in bucket meta is not a revision");
         }
         return Revision.mainOf(revision);
     }
 
     /// Returns whether a compaction is scheduled but not finished.
     public boolean isCompacting() throws IOException {
-        return compaction(MetaKey.SCHEDULED_COMPACTION) > compaction(MetaKey.FINISHED_COMPACTION);
+        return compactRevision(MetaKey.SCHEDULED_COMPACTION) > compactRevision(MetaKey.FINISHED_COMPACTION);
     }
 
     /// Returns the ID of this commit, which every writer raises.
@@ -114,27 +114,31 @@ public final class Snapshot implements Closeable {
     ///
     /// @return the file's annotation, or a new one without an index checkpoint
     public Annotation verifyRows() throws IOException {
-        long rows = 0;
+        long rowsChecksum = 0;
         for (var bucket : Bucket.values()) {
             if (bucket != Bucket.KEY && has(bucket)) {
                 var cursor = cursor(bucket);
                 while (cursor.next()) {
                     cursor.checkBranchKeys();
-                    rows += Annotation.rowChecksum(bucket, cursor.key(), cursor.value());
+                    rowsChecksum += Annotation.rowChecksum(bucket, cursor.key(), cursor.value());
                 }
             }
         }
-        var stored = annotation();
-        if (stored != null && stored.rows() != rows) {
-            throw corrupt("checksum mismatch in the leases, users, roles, members, alarms or metadata: expected "
-                    + Long.toHexString(stored.rows()) + ", found " + Long.toHexString(rows));
+        var storedAnnotation = annotation();
+        if (storedAnnotation != null && storedAnnotation.rowsChecksum() != rowsChecksum) {
+            throw corruptionError(
+                    "checksum mismatch in the leases, users, roles, members, alarms or metadata: expected "
+                            + Long.toHexString(storedAnnotation.rowsChecksum()) + ", found "
+                            + Long.toHexString(rowsChecksum));
         }
-        return stored != null ? stored : new Annotation(rows, RecordSums.EMPTY, RecordSums.EMPTY, ByteString.EMPTY);
+        return storedAnnotation != null
+                ? storedAnnotation
+                : new Annotation(rowsChecksum, RecordSums.EMPTY, RecordSums.EMPTY, ByteString.EMPTY);
     }
 
     /// Returns an exception that names this file.
-    public CorruptionException corrupt(String what) {
-        return new CorruptionException(tx.path(), -1, what);
+    public CorruptionException corruptionError(String message) {
+        return new CorruptionException(tx.path(), -1, message);
     }
 
     /// Returns the value of a key, or null.
@@ -148,9 +152,9 @@ public final class Snapshot implements Closeable {
     }
 
     /// Like [#cursor(Bucket)], for scattered reads instead of a scan.
-    public Cursor lookups(Bucket bucket) throws IOException {
-        var found = tx.bucketForLookups(bucket.bytes());
-        return found == null ? cursor(bucket) : found.cursor();
+    public Cursor lookupCursor(Bucket bucket) throws IOException {
+        var boltBucket = tx.bucketForLookups(bucket.bytes());
+        return boltBucket == null ? cursor(bucket) : boltBucket.cursor();
     }
 
     Cursor cursor(byte[] name) throws IOException {
@@ -167,11 +171,11 @@ public final class Snapshot implements Closeable {
         var crc = new CRC32C();
         for (var name : tx.buckets()) {
             crc.update(name);
-            boolean meta = Arrays.equals(name, Bucket.META.bytes());
+            boolean isMeta = Arrays.equals(name, Bucket.META.bytes());
             var cursor = cursor(name);
-            for (var more = cursor.first(); more; more = cursor.next()) {
+            for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
                 var key = cursor.key();
-                if (!meta || UNHASHED.stream().noneMatch(skipped -> Arrays.equals(key, skipped.bytes()))) {
+                if (!isMeta || UNHASHED_KEYS.stream().noneMatch(skipped -> Arrays.equals(key, skipped.bytes()))) {
                     crc.update(key);
                     crc.update(cursor.value());
                 }
@@ -188,15 +192,15 @@ public final class Snapshot implements Closeable {
     /// Reads a chunk of the bolt file as of this snapshot, so that a sender can proceed at the receiver's pace.
     ///
     /// @return the number of bytes read, or -1 at the end
-    public int readCopy(long position, byte[] into, int offset, int length) {
-        return tx.readCopy(position, into, offset, length);
+    public int readCopy(long position, byte[] buffer, int offset, int length) {
+        return tx.readCopy(position, buffer, offset, length);
     }
 
     /// Like [#readCopy(long,byte\[\],int,int)], into the remaining space of a buffer.
     ///
-    /// @param annotated whether the copy keeps the [#annotation], for a receiver that also gets the key index
-    public int readCopy(long position, ByteBuffer into, boolean annotated) {
-        return tx.readCopy(position, into, annotated);
+    /// @param keepAnnotation whether the copy keeps the [#annotation], for a receiver that also gets the key index
+    public int readCopy(long position, ByteBuffer buffer, boolean keepAnnotation) {
+        return tx.readCopy(position, buffer, keepAnnotation);
     }
 
     @Override
@@ -205,10 +209,10 @@ public final class Snapshot implements Closeable {
     }
 
     private dev.cetera.bolt.Bucket requireBucket(byte[] name) throws IOException {
-        var found = tx.bucket(name);
-        if (found == null) {
-            throw corrupt("the backend has no bucket " + new String(name, ISO_8859_1));
+        var boltBucket = tx.bucket(name);
+        if (boltBucket == null) {
+            throw corruptionError("the backend has no bucket " + new String(name, ISO_8859_1));
         }
-        return found;
+        return boltBucket;
     }
 }

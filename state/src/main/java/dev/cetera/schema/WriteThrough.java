@@ -29,7 +29,7 @@ public final class WriteThrough implements AutoCloseable {
 
     /// Returns the file as of the last [#writeAhead]. The caller must close it before it closes this object.
     public Snapshot snapshot() {
-        return new Snapshot(tx.readAhead(), backend.generation());
+        return new Snapshot(tx.readUncommitted(), backend.generation());
     }
 
     /// Ends the entry, and makes all its changes durable together with its index.

@@ -83,7 +83,7 @@ final class TreeNode {
         return path.substring(path.lastIndexOf('/') + 1);
     }
 
-    boolean hidden() {
+    boolean isHidden() {
         return path.startsWith("_", path.lastIndexOf('/') + 1);
     }
 
@@ -92,8 +92,8 @@ final class TreeNode {
         return children == null ? null : children.get(V2Path.child(path, name));
     }
 
-    TreeNode withExpiration(@Nullable Instant time) {
-        return new TreeNode(path, createdIndex, modifiedIndex, value, time, children, bytes);
+    TreeNode withExpiration(@Nullable Instant newExpiration) {
+        return new TreeNode(path, createdIndex, modifiedIndex, value, newExpiration, children, bytes);
     }
 
     TreeNode withModifiedIndex(long index) {
@@ -109,10 +109,10 @@ final class TreeNode {
         return withChildren(Objects.requireNonNull(children, path).without(childPath), childPath, 0);
     }
 
-    private TreeNode withChildren(Children changed, String childPath, long childBytes) {
-        var old = Objects.requireNonNull(children).get(childPath);
-        long total = bytes + childBytes - (old == null ? 0 : old.bytes);
-        return new TreeNode(path, createdIndex, modifiedIndex, value, expiration, changed, total);
+    private TreeNode withChildren(Children newChildren, String childPath, long childBytes) {
+        var oldChild = Objects.requireNonNull(children).get(childPath);
+        long totalBytes = bytes + childBytes - (oldChild == null ? 0 : oldChild.bytes);
+        return new TreeNode(path, createdIndex, modifiedIndex, value, expiration, newChildren, totalBytes);
     }
 
     /// Returns a copy of this root with one directory changed.
@@ -121,7 +121,7 @@ final class TreeNode {
     TreeNode update(V2Path directory, long index, UnaryOperator<TreeNode> change) {
         var ancestors = new ArrayDeque<TreeNode>();
         var node = this;
-        for (var name : directory.names()) {
+        for (var name : directory.segments()) {
             ancestors.push(node);
             var child = node.child(name);
             node = child != null ? child : directory(V2Path.child(node.path, name), index);
@@ -135,19 +135,19 @@ final class TreeNode {
 
     /// Visits this node and its descendants, parents first.
     void walk(Consumer<TreeNode> visitor) {
-        var left = new ArrayDeque<TreeNode>();
-        left.push(this);
-        while (!left.isEmpty()) {
-            var node = left.pop();
+        var stack = new ArrayDeque<TreeNode>();
+        stack.push(this);
+        while (!stack.isEmpty()) {
+            var node = stack.pop();
             visitor.accept(node);
             if (node.children != null) {
-                node.children.forEach(left::push);
+                node.children.forEach(stack::push);
             }
         }
     }
 
     /// Returns the node as clients see it, without children.
-    V2Node view(Instant now) {
+    V2Node toV2Node(Instant now) {
         return new V2Node(
                 path,
                 isDirectory() ? null : value,
@@ -164,7 +164,7 @@ final class TreeNode {
         if (expiration == null) {
             return 0;
         }
-        var left = Duration.between(now, expiration);
-        return left.getSeconds() + (left.getNano() > 0 ? 1 : 0);
+        var remaining = Duration.between(now, expiration);
+        return remaining.getSeconds() + (remaining.getNano() > 0 ? 1 : 0);
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public record V2Event(
         V2Action action, V2Node node, @Nullable V2Node previous, boolean refresh, long index) {
     /// Returns whether the response has the status "201 Created".
-    public boolean created() {
+    public boolean isCreated() {
         return action == V2Action.CREATE || (action == V2Action.SET && previous == null);
     }
 }

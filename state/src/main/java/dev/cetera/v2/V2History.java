@@ -52,10 +52,10 @@ final class V2History {
     /// Replaces the contents.
     ///
     /// @param events oldest first; if there are too many, the newest are kept
-    /// @param start the slot of the oldest event
-    void replace(List<V2Event> events, int start, long newLastIndex) {
+    /// @param frontSlot the slot of the oldest event
+    void replace(List<V2Event> events, int frontSlot, long newLastIndex) {
         Arrays.fill(slots, null);
-        front = Math.floorMod(start, CAPACITY);
+        front = Math.floorMod(frontSlot, CAPACITY);
         size = 0;
         bytes = 0;
         events.forEach(this::add);

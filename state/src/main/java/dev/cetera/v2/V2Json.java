@@ -19,7 +19,7 @@ package dev.cetera.v2;
 /// case-insensitively, and skips unknown ones. Neither recurses, since users control the depth of the tree.
 final class V2Json {
     /// Go's zero time, which means "no expiration".
-    static final String ZERO_TIME = "0001-01-01T00:00:00Z";
+    static final String GO_ZERO_TIME = "0001-01-01T00:00:00Z";
 
     /// The complete persisted state of the v2 store.
     record State(TreeNode root, V2History history, long index, V2Stats stats) {}
@@ -27,13 +27,13 @@ final class V2Json {
     private V2Json() {}
 
     static byte[] write(State state) {
-        return new V2JsonWriter().state(state);
+        return new V2JsonWriter().writeState(state);
     }
 
     /// Parses the output of [#write] or of an etcd member.
     ///
     /// @throws V2FormatException if the JSON is malformed
     static State read(byte[] json) throws V2FormatException {
-        return V2JsonReader.state(json);
+        return V2JsonReader.readState(json);
     }
 }

@@ -39,9 +39,9 @@ final class V2JsonReader {
         in.setNestingLimit(Integer.MAX_VALUE);
     }
 
-    static V2Json.State state(byte[] json) throws V2FormatException {
+    static V2Json.State readState(byte[] json) throws V2FormatException {
         try {
-            return new V2JsonReader(json).state();
+            return new V2JsonReader(json).readState();
         } catch (V2FormatException e) {
             throw e;
         } catch (IOException | IllegalStateException | NumberFormatException | DateTimeException e) {
@@ -50,13 +50,13 @@ final class V2JsonReader {
         }
     }
 
-    private V2Json.State state() throws IOException {
-        object(name -> {
+    private V2Json.State readState() throws IOException {
+        readObject(name -> {
             switch (name) {
-                case "root" -> root = tree();
-                case "watcherhub" -> object(this::watcherHub);
-                case "currentindex" -> index = unsigned();
-                case "stats" -> object(counter -> stats.set(counter, unsigned()));
+                case "root" -> root = readTree();
+                case "watcherhub" -> readObject(this::readWatcherHub);
+                case "currentindex" -> index = readUnsigned();
+                case "stats" -> readObject(counter -> stats.set(counter, readUnsigned()));
                 default -> in.skipValue();
             }
         });
@@ -72,7 +72,7 @@ final class V2JsonReader {
     // Nodes
 
     /// A partially parsed node.
-    private static final class Open {
+    private static final class PartialNode {
         final String path;
         long createdIndex;
         long modifiedIndex;
@@ -87,11 +87,11 @@ final class V2JsonReader {
 
         boolean inChildren;
 
-        Open(String path) {
+        PartialNode(String path) {
             this.path = path;
         }
 
-        TreeNode close() {
+        TreeNode build() {
             var node = children == null
                     ? TreeNode.file(path, value, createdIndex)
                     : TreeNode.directory(path, createdIndex);
@@ -105,35 +105,35 @@ final class V2JsonReader {
     }
 
     /// Parses a node and its descendants. Paths are derived from the position in the tree; the `Path` field is ignored.
-    private @Nullable TreeNode tree() throws IOException {
-        if (skippedNull()) {
+    private @Nullable TreeNode readTree() throws IOException {
+        if (skipNull()) {
             return null;
         }
-        var open = new ArrayDeque<Open>();
+        var stack = new ArrayDeque<PartialNode>();
         in.beginObject();
-        open.push(new Open("/"));
+        stack.push(new PartialNode("/"));
         while (true) {
-            var top = open.element();
+            var top = stack.element();
             if (top.inChildren) {
                 if (in.hasNext()) {
-                    var path = child(top.path, in.nextName());
-                    if (!skippedNull()) {
+                    var path = childPath(top.path, in.nextName());
+                    if (!skipNull()) {
                         in.beginObject();
-                        open.push(new Open(path));
+                        stack.push(new PartialNode(path));
                     }
                 } else {
                     in.endObject();
                     top.inChildren = false;
                 }
             } else if (in.hasNext()) {
-                field(top, lowerCase(in.nextName()));
+                readField(top, lowerCase(in.nextName()));
             } else {
                 in.endObject();
-                var node = open.pop().close();
-                if (open.isEmpty()) {
+                var node = stack.pop().build();
+                if (stack.isEmpty()) {
                     return node;
                 }
-                var siblings = open.element().children;
+                var siblings = stack.element().children;
                 if (siblings == null) {
                     throw new IllegalStateException(node.path + " has no parent");
                 }
@@ -142,7 +142,7 @@ final class V2JsonReader {
         }
     }
 
-    private String child(String parent, String name) throws V2FormatException {
+    private String childPath(String parent, String name) throws V2FormatException {
         if (name.isEmpty() || name.indexOf('/') >= 0 || name.equals(".") || name.equals("..")) {
             throw new V2FormatException("the v2 store has a node with the invalid name '" + name + "'");
         }
@@ -154,14 +154,14 @@ final class V2JsonReader {
         return path;
     }
 
-    private void field(Open node, String name) throws IOException {
+    private void readField(PartialNode node, String name) throws IOException {
         switch (name) {
-            case "createdindex" -> node.createdIndex = unsigned();
-            case "modifiedindex" -> node.modifiedIndex = unsigned();
-            case "expiretime" -> node.expiration = time();
-            case "value" -> node.value = string();
+            case "createdindex" -> node.createdIndex = readUnsigned();
+            case "modifiedindex" -> node.modifiedIndex = readUnsigned();
+            case "expiretime" -> node.expiration = readTime();
+            case "value" -> node.value = readString();
             case "children" -> {
-                if (!skippedNull()) {
+                if (!skipNull()) {
                     in.beginObject();
                     node.children = new ArrayList<>();
                     node.inChildren = true;
@@ -173,36 +173,36 @@ final class V2JsonReader {
 
     // Events
 
-    private void watcherHub(String name) throws IOException {
+    private void readWatcherHub(String name) throws IOException {
         if (!name.equals("eventhistory")) {
             in.skipValue();
             return;
         }
-        var queue = new Queue();
-        object(field -> {
+        var queue = new SavedQueue();
+        readObject(field -> {
             switch (field) {
-                case "queue" -> object(queue::field);
-                case "lastindex" -> queue.lastIndex = unsigned();
+                case "queue" -> readObject(queue::readField);
+                case "lastindex" -> queue.lastIndex = readUnsigned();
                 default -> in.skipValue();
             }
         });
-        history.replace(queue.oldestFirst(), queue.start(), queue.lastIndex);
+        history.replace(queue.oldestFirst(), queue.frontSlot(), queue.lastIndex);
     }
 
     /// The saved ring buffer, which may have any capacity.
-    private final class Queue {
+    private final class SavedQueue {
         private final List<@Nullable V2Event> slots = new ArrayList<>();
         private int size;
         private int front;
         long lastIndex;
 
-        void field(String name) throws IOException {
+        void readField(String name) throws IOException {
             switch (name) {
                 case "events" -> {
-                    if (!skippedNull()) {
+                    if (!skipNull()) {
                         in.beginArray();
                         while (in.hasNext()) {
-                            slots.add(event());
+                            slots.add(readEvent());
                         }
                         in.endArray();
                     }
@@ -225,12 +225,12 @@ final class V2JsonReader {
         }
 
         /// Returns the slot of the oldest event. The saved layout is preserved only if the capacity matches.
-        int start() {
+        int frontSlot() {
             return slots.size() == V2History.CAPACITY ? front : 0;
         }
     }
 
-    private @Nullable V2Event event() throws IOException {
+    private @Nullable V2Event readEvent() throws IOException {
         var event = new Object() {
             @Nullable
             V2Action action;
@@ -243,15 +243,15 @@ final class V2JsonReader {
 
             boolean refresh;
         };
-        if (skippedNull()) {
+        if (skipNull()) {
             return null;
         }
-        object(name -> {
+        readObject(name -> {
             switch (name) {
-                case "action" -> event.action = V2Action.of(string());
-                case "node" -> event.node = eventNode();
-                case "prevnode" -> event.previous = eventNode();
-                case "refresh" -> event.refresh = bool();
+                case "action" -> event.action = V2Action.of(readString());
+                case "node" -> event.node = readEventNode();
+                case "prevnode" -> event.previous = readEventNode();
+                case "refresh" -> event.refresh = readBoolean();
                 default -> in.skipValue();
             }
         });
@@ -261,7 +261,7 @@ final class V2JsonReader {
         return new V2Event(event.action, event.node, event.previous, event.refresh, event.node.modifiedIndex());
     }
 
-    private @Nullable V2Node eventNode() throws IOException {
+    private @Nullable V2Node readEventNode() throws IOException {
         var node = new Object() {
             String key = "";
 
@@ -277,18 +277,18 @@ final class V2JsonReader {
             long modifiedIndex;
             long createdIndex;
         };
-        if (skippedNull()) {
+        if (skipNull()) {
             return null;
         }
-        object(name -> {
+        readObject(name -> {
             switch (name) {
-                case "key" -> node.key = string();
-                case "value" -> node.value = skippedNull() ? null : in.nextString();
-                case "dir" -> node.dir = bool();
-                case "expiration" -> node.expiration = time();
-                case "ttl" -> node.ttl = skippedNull() ? 0 : in.nextLong();
-                case "modifiedindex" -> node.modifiedIndex = unsigned();
-                case "createdindex" -> node.createdIndex = unsigned();
+                case "key" -> node.key = readString();
+                case "value" -> node.value = skipNull() ? null : in.nextString();
+                case "dir" -> node.dir = readBoolean();
+                case "expiration" -> node.expiration = readTime();
+                case "ttl" -> node.ttl = skipNull() ? 0 : in.nextLong();
+                case "modifiedindex" -> node.modifiedIndex = readUnsigned();
+                case "createdindex" -> node.createdIndex = readUnsigned();
                 default -> in.skipValue();
             }
         });
@@ -299,13 +299,13 @@ final class V2JsonReader {
     // Values
 
     @FunctionalInterface
-    private interface Field {
+    private interface FieldReader {
         /// Reads or skips the value of a field, given its name in lowercase.
         void read(String name) throws IOException;
     }
 
-    private void object(Field field) throws IOException {
-        if (skippedNull()) {
+    private void readObject(FieldReader field) throws IOException {
+        if (skipNull()) {
             return;
         }
         in.beginObject();
@@ -319,7 +319,7 @@ final class V2JsonReader {
         return name.toLowerCase(Locale.ROOT);
     }
 
-    private boolean skippedNull() throws IOException {
+    private boolean skipNull() throws IOException {
         if (in.peek() != JsonToken.NULL) {
             return false;
         }
@@ -327,24 +327,24 @@ final class V2JsonReader {
         return true;
     }
 
-    private long unsigned() throws IOException {
-        return skippedNull() ? 0 : Long.parseUnsignedLong(in.nextString());
+    private long readUnsigned() throws IOException {
+        return skipNull() ? 0 : Long.parseUnsignedLong(in.nextString());
     }
 
-    private String string() throws IOException {
-        return skippedNull() ? "" : in.nextString();
+    private String readString() throws IOException {
+        return skipNull() ? "" : in.nextString();
     }
 
-    private boolean bool() throws IOException {
-        return !skippedNull() && in.nextBoolean();
+    private boolean readBoolean() throws IOException {
+        return !skipNull() && in.nextBoolean();
     }
 
-    private @Nullable Instant time() throws IOException {
-        if (skippedNull()) {
+    private @Nullable Instant readTime() throws IOException {
+        if (skipNull()) {
             return null;
         }
         var text = in.nextString();
-        if (text.equals(V2Json.ZERO_TIME)) {
+        if (text.equals(V2Json.GO_ZERO_TIME)) {
             return null;
         }
         var time = OffsetDateTime.parse(text).withOffsetSameInstant(ZoneOffset.UTC);

@@ -17,64 +17,64 @@ final class V2JsonWriter {
     private final List<ByteString> chunks = new ArrayList<>();
     private final StringBuilder out = new StringBuilder(8192);
 
-    byte[] state(V2Json.State state) {
+    byte[] writeState(V2Json.State state) {
         out.append("{\"Root\":");
-        tree(state.root());
+        writeTree(state.root());
         out.append(",\"WatcherHub\":{\"EventHistory\":");
-        history(state.history());
+        writeHistory(state.history());
         out.append("},\"CurrentIndex\":").append(Long.toUnsignedString(state.index()));
         out.append(",\"Stats\":");
-        stats(state.stats());
+        writeStats(state.stats());
         out.append(",\"CurrentVersion\":2}");
         chunks.add(ByteString.copyFromUtf8(out.toString()));
         return ByteString.copyFrom(chunks).toByteArray();
     }
 
-    private void encodeIfLong() {
+    private void flushChunkIfFull() {
         if (out.length() > CHUNK_CHARS) {
             chunks.add(ByteString.copyFromUtf8(out.toString()));
             out.setLength(0);
         }
     }
 
-    private void tree(TreeNode root) {
-        var open = new ArrayDeque<Iterator<TreeNode>>();
-        node(root, open);
-        while (!open.isEmpty()) {
-            var left = open.element();
-            if (!left.hasNext()) {
+    private void writeTree(TreeNode root) {
+        var stack = new ArrayDeque<Iterator<TreeNode>>();
+        writeNode(root, stack);
+        while (!stack.isEmpty()) {
+            var siblings = stack.element();
+            if (!siblings.hasNext()) {
                 out.append("}}");
-                open.pop();
+                stack.pop();
                 continue;
             }
-            var child = left.next();
+            var child = siblings.next();
             if (out.charAt(out.length() - 1) != '{') {
                 out.append(',');
             }
-            encodeIfLong();
+            flushChunkIfFull();
             GoJson.quote(out, child.name()).append(':');
-            node(child, open);
+            writeNode(child, stack);
         }
     }
 
     /// Writes a file completely, or a directory up to its children, which the caller writes.
-    private void node(TreeNode node, ArrayDeque<Iterator<TreeNode>> open) {
+    private void writeNode(TreeNode node, ArrayDeque<Iterator<TreeNode>> stack) {
         GoJson.quote(out.append("{\"Path\":"), node.path);
-        number(",\"CreatedIndex\":", node.createdIndex);
-        number(",\"ModifiedIndex\":", node.modifiedIndex);
+        writeNumber(",\"CreatedIndex\":", node.createdIndex);
+        writeNumber(",\"ModifiedIndex\":", node.modifiedIndex);
         out.append(",\"ExpireTime\":\"")
-                .append(node.expiration == null ? V2Json.ZERO_TIME : GoTime.text(node.expiration))
+                .append(node.expiration == null ? V2Json.GO_ZERO_TIME : GoTime.format(node.expiration))
                 .append('"');
         GoJson.quote(out.append(",\"Value\":"), node.value);
         if (node.children == null) {
             out.append(",\"Children\":null}");
         } else {
             out.append(",\"Children\":{");
-            open.push(node.children.iterator());
+            stack.push(node.children.iterator());
         }
     }
 
-    private void history(V2History history) {
+    private void writeHistory(V2History history) {
         out.append("{\"Queue\":{\"Events\":[");
         for (int i = 0; i < V2History.CAPACITY; i++) {
             if (i > 0) {
@@ -84,31 +84,31 @@ final class V2JsonWriter {
             if (event == null) {
                 out.append("null");
             } else {
-                event(event);
-                encodeIfLong();
+                writeEvent(event);
+                flushChunkIfFull();
             }
         }
-        number("],\"Size\":", history.size());
-        number(",\"Front\":", history.front());
-        number(",\"Back\":", history.back());
-        number(",\"Capacity\":", V2History.CAPACITY);
-        number("},\"StartIndex\":", history.startIndex());
-        number(",\"LastIndex\":", history.lastIndex());
+        writeNumber("],\"Size\":", history.size());
+        writeNumber(",\"Front\":", history.front());
+        writeNumber(",\"Back\":", history.back());
+        writeNumber(",\"Capacity\":", V2History.CAPACITY);
+        writeNumber("},\"StartIndex\":", history.startIndex());
+        writeNumber(",\"LastIndex\":", history.lastIndex());
         out.append('}');
     }
 
-    private void event(V2Event event) {
+    private void writeEvent(V2Event event) {
         out.append("{\"action\":\"").append(event.action().text()).append("\",\"node\":");
-        node(event.node());
+        writeNode(event.node());
         if (event.previous() != null) {
             out.append(",\"prevNode\":");
-            node(event.previous());
+            writeNode(event.previous());
         }
         out.append(event.refresh() ? ",\"refresh\":true}" : "}");
     }
 
     /// Writes a node in the client format. The nodes of events have no children.
-    private void node(V2Node node) {
+    private void writeNode(V2Node node) {
         GoJson.quote(out.append("{\"key\":"), node.key());
         if (node.value() != null) {
             GoJson.quote(out.append(",\"value\":"), node.value());
@@ -118,31 +118,31 @@ final class V2JsonWriter {
         }
         if (node.expiration() != null) {
             out.append(",\"expiration\":\"")
-                    .append(GoTime.text(node.expiration()))
+                    .append(GoTime.format(node.expiration()))
                     .append('"');
         }
-        numberUnlessZero(",\"ttl\":", Long.toString(node.ttlSeconds()));
-        numberUnlessZero(",\"modifiedIndex\":", Long.toUnsignedString(node.modifiedIndex()));
-        numberUnlessZero(",\"createdIndex\":", Long.toUnsignedString(node.createdIndex()));
+        writeNumberUnlessZero(",\"ttl\":", Long.toString(node.ttlSeconds()));
+        writeNumberUnlessZero(",\"modifiedIndex\":", Long.toUnsignedString(node.modifiedIndex()));
+        writeNumberUnlessZero(",\"createdIndex\":", Long.toUnsignedString(node.createdIndex()));
         out.append('}');
     }
 
-    private void stats(V2Stats stats) {
+    private void writeStats(V2Stats stats) {
         var separator = '{';
         for (var counter : V2Stats.Counter.values()) {
-            number(separator + "\"" + counter.text + "\":", stats.get(counter));
+            writeNumber(separator + "\"" + counter.text + "\":", stats.get(counter));
             separator = ',';
         }
         out.append('}');
     }
 
-    private void number(String before, long number) {
-        out.append(before).append(Long.toUnsignedString(number));
+    private void writeNumber(String prefix, long number) {
+        out.append(prefix).append(Long.toUnsignedString(number));
     }
 
-    private void numberUnlessZero(String before, String number) {
+    private void writeNumberUnlessZero(String prefix, String number) {
         if (!number.equals("0")) {
-            out.append(before).append(number);
+            out.append(prefix).append(number);
         }
     }
 }

@@ -27,7 +27,7 @@ public final class V2Listing {
 
     /// Returns the node without its children.
     public V2Node node() {
-        return node.view(now);
+        return node.toV2Node(now);
     }
 
     /// Returns the children in key order, without hidden ones; none below the depth of the read.
@@ -36,38 +36,38 @@ public final class V2Listing {
             return Collections.emptyIterator();
         }
         return StreamSupport.stream(node.children.spliterator(), false)
-                .filter(child -> !child.hidden())
+                .filter(child -> !child.isHidden())
                 .map(child -> new V2Listing(child, levels - 1, now))
                 .iterator();
     }
 
     /// A node whose children are being copied.
-    private record Open(V2Listing listing, Iterator<V2Listing> remaining, List<V2Node> copied) {
-        Open(V2Listing listing) {
+    private record PartialNode(V2Listing listing, Iterator<V2Listing> remaining, List<V2Node> copiedChildren) {
+        PartialNode(V2Listing listing) {
             this(listing, listing.children(), new ArrayList<>());
         }
 
-        V2Node close() {
+        V2Node build() {
             var node = listing.node();
-            return node.dir() && listing.levels > 0 ? node.withNodes(copied) : node;
+            return node.dir() && listing.levels > 0 ? node.withNodes(copiedChildren) : node;
         }
     }
 
     /// Copies the node and its descendants, down to the depth of the read.
     V2Node copy() {
-        var open = new ArrayDeque<Open>();
-        open.push(new Open(this));
+        var stack = new ArrayDeque<PartialNode>();
+        stack.push(new PartialNode(this));
         while (true) {
-            var remaining = open.element().remaining;
+            var remaining = stack.element().remaining;
             if (remaining.hasNext()) {
-                open.push(new Open(remaining.next()));
+                stack.push(new PartialNode(remaining.next()));
                 continue;
             }
-            var finished = open.pop().close();
-            if (open.isEmpty()) {
-                return finished;
+            var finishedNode = stack.pop().build();
+            if (stack.isEmpty()) {
+                return finishedNode;
             }
-            open.element().copied.add(finished);
+            stack.element().copiedChildren.add(finishedNode);
         }
     }
 }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /// A normalized v2 store path: the names from the root down, none of which is empty, `.` or `..`. Immutable.
-record V2Path(List<String> names) {
+record V2Path(List<String> segments) {
     private static final V2Path ROOT = new V2Path(List.of());
 
     /// Parses any text as a path from the root. A `..` at the root is ignored.
@@ -13,19 +13,19 @@ record V2Path(List<String> names) {
         if (isClean(text)) {
             return new V2Path(Arrays.asList(text.substring(1).split("/", -1)));
         }
-        var names = new ArrayList<String>();
+        var segments = new ArrayList<String>();
         for (var name : text.split("/", -1)) {
             switch (name) {
                 case "", "." -> {}
                 case ".." -> {
-                    if (!names.isEmpty()) {
-                        names.removeLast();
+                    if (!segments.isEmpty()) {
+                        segments.removeLast();
                     }
                 }
-                default -> names.add(name);
+                default -> segments.add(name);
             }
         }
-        return names.isEmpty() ? ROOT : new V2Path(names);
+        return segments.isEmpty() ? ROOT : new V2Path(segments);
     }
 
     private static boolean isClean(String text) {
@@ -37,21 +37,21 @@ record V2Path(List<String> names) {
     }
 
     /// Returns whether this is the root or one of the two namespaces, which cannot be changed or removed.
-    boolean readOnly() {
-        return names.isEmpty() || (names.size() == 1 && (names.contains("0") || names.contains("1")));
+    boolean isReadOnly() {
+        return segments.isEmpty() || (segments.size() == 1 && (segments.contains("0") || segments.contains("1")));
     }
 
     String name() {
-        return names.getLast();
+        return segments.getLast();
     }
 
     V2Path parent() {
-        return new V2Path(names.subList(0, names.size() - 1));
+        return new V2Path(segments.subList(0, segments.size() - 1));
     }
 
     @Override
     public String toString() {
-        return "/" + String.join("/", names);
+        return "/" + String.join("/", segments);
     }
 
     /// Returns the path of a child.

@@ -12,9 +12,9 @@ public interface V2Reader {
     /// Starts a watch, which the caller must close.
     ///
     /// @param stream whether the watcher continues after its first event
-    /// @param since the index of the first event of interest; 0 for the next one
-    /// @throws V2Watcher.HistoryClearedException if `since` is older than the history
-    V2Watcher watch(String path, boolean recursive, boolean stream, long since)
+    /// @param sinceIndex the index of the first event of interest; 0 for the next one
+    /// @throws V2Watcher.HistoryClearedException if `sinceIndex` is older than the history
+    V2Watcher watch(String path, boolean recursive, boolean stream, long sinceIndex)
             throws V2Watcher.HistoryClearedException;
 
     /// Returns whether the store has keys, users or roles, which etcd 3.6 rejects. The directories for users and

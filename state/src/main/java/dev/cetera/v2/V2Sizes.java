@@ -17,10 +17,13 @@ public final class V2Sizes {
         this.index = index;
     }
 
-    /// Returns the normalized key of a path below [V2Store#KEYS], which is empty for that directory itself.
+    /// Returns the normalized key of a path below [V2Store#KEYS_PREFIX], which is empty for that directory itself.
     public static ByteString key(String path) {
-        var clean = V2Path.of(path).toString();
-        return RawText.bytes(clean.startsWith(V2Store.KEYS) ? clean.substring(V2Store.KEYS.length()) : clean);
+        var normalized = V2Path.of(path).toString();
+        return RawText.bytes(
+                normalized.startsWith(V2Store.KEYS_PREFIX)
+                        ? normalized.substring(V2Store.KEYS_PREFIX.length())
+                        : normalized);
     }
 
     public static long of(V2Node node) {
@@ -37,9 +40,9 @@ public final class V2Sizes {
     }
 
     /// Returns the size of a key, or 0 if it does not exist.
-    public long current(ByteString key) {
+    public long sizeOf(ByteString key) {
         var node = root;
-        for (var name : V2Path.of(V2Store.KEYS + RawText.of(key)).names()) {
+        for (var name : V2Path.of(V2Store.KEYS_PREFIX + RawText.of(key)).segments()) {
             node = node.child(name);
             if (node == null) {
                 return 0;
@@ -48,12 +51,12 @@ public final class V2Sizes {
         return size(node.path, node.value);
     }
 
-    /// Passes the size of each key with a prefix to `sizes`.
-    public void scan(ByteString prefix, LongConsumer sizes) {
+    /// Passes the size of each key with a prefix to `consumer`.
+    public void scan(ByteString prefix, LongConsumer consumer) {
         var directories = new ArrayDeque<TreeNode>();
-        var keys = root.child(V2Store.KEYS.substring(1));
-        if (keys != null) {
-            directories.push(keys);
+        var keysRoot = root.child(V2Store.KEYS_PREFIX.substring(1));
+        if (keysRoot != null) {
+            directories.push(keysRoot);
         }
         while (!directories.isEmpty()) {
             var children = directories.pop().children;
@@ -63,7 +66,7 @@ public final class V2Sizes {
             for (var node : children) {
                 var key = key(node.path);
                 if (key.startsWith(prefix)) {
-                    sizes.accept(size(node.path, node.value));
+                    consumer.accept(size(node.path, node.value));
                 }
                 if (node.isDirectory() && (key.startsWith(prefix) || prefix.startsWith(key))) {
                     directories.push(node);

@@ -13,8 +13,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The v2 store. Only the applier modifies it; any thread may call the methods of [V2Reader], [#hasEnded], [#bytes] and
-/// [#growth]. Readers use the last published [View]. The lock orders new watchers against events.
+/// The v2 store. Only the applier modifies it; any thread may call the methods of [V2Reader], [#hasExpiredKeys],
+/// [#bytes] and
+/// [#growthBytes]. Readers use the last published [View]. The lock orders new watchers against events.
 ///
 /// Every successful change increments the index and assigns it to the changed node and to any parent directories that
 /// were created implicitly. A rejected request changes nothing.
@@ -33,13 +34,13 @@ public final class V2Store implements V2Reader {
     }
 
     /// Namespace of the cluster's own keys.
-    public static final String CLUSTER = "/0";
+    public static final String CLUSTER_PREFIX = "/0";
 
     /// Namespace of the client keys.
-    public static final String KEYS = "/1";
+    public static final String KEYS_PREFIX = "/1";
 
     /// Namespace of the users and roles of v2 auth.
-    public static final String AUTH = "/2";
+    public static final String AUTH_PREFIX = "/2";
 
     /// A new node whose expiration is before this time is permanent; clients use such a time to mean "no expiration".
     private static final Instant EARLIEST_EXPIRATION = Instant.parse("2000-01-01T00:00:00Z");
@@ -57,28 +58,28 @@ public final class V2Store implements V2Reader {
     }
 
     /// The result of a path lookup.
-    private sealed interface Found {
-        record Node(TreeNode node) implements Found {}
+    private sealed interface LookupResult {
+        record Node(TreeNode node) implements LookupResult {}
 
-        record Nothing(V2Error why) implements Found {}
+        record Failure(V2Error error) implements LookupResult {}
     }
 
     /// The tree at one index. Immutable.
     private record View(TreeNode root, long index) {
-        Found find(V2Path path) {
+        LookupResult find(V2Path path) {
             var node = root;
-            for (var name : path.names()) {
+            for (var name : path.segments()) {
                 if (!node.isDirectory()) {
-                    return new Found.Nothing(new V2Error(V2Error.Code.NOT_A_DIRECTORY, node.path, index));
+                    return new LookupResult.Failure(new V2Error(V2Error.Code.NOT_A_DIRECTORY, node.path, index));
                 }
                 var child = node.child(name);
                 if (child == null) {
-                    var missing = V2Path.child(node.path, name);
-                    return new Found.Nothing(new V2Error(V2Error.Code.KEY_NOT_FOUND, missing, index));
+                    var missingPath = V2Path.child(node.path, name);
+                    return new LookupResult.Failure(new V2Error(V2Error.Code.KEY_NOT_FOUND, missingPath, index));
                 }
                 node = child;
             }
-            return new Found.Node(node);
+            return new LookupResult.Node(node);
         }
     }
 
@@ -98,7 +99,9 @@ public final class V2Store implements V2Reader {
     public V2Store() {}
 
     static TreeNode emptyTree() {
-        return TreeNode.directory("/", 0).with(TreeNode.directory(CLUSTER, 0)).with(TreeNode.directory(KEYS, 0));
+        return TreeNode.directory("/", 0)
+                .with(TreeNode.directory(CLUSTER_PREFIX, 0))
+                .with(TreeNode.directory(KEYS_PREFIX, 0));
     }
 
     private static Instant expirationOf(TreeNode node) {
@@ -122,7 +125,7 @@ public final class V2Store implements V2Reader {
             case "QGET" -> read(key(request), request.getRecursive() ? Depth.TREE : Depth.CHILDREN, nowUnixNanos);
             case "SYNC" -> {
                 expire(request.getTime());
-                yield new V2Outcome.Silent();
+                yield new V2Outcome.NoResponse();
             }
             default -> new V2Outcome.UnknownMethod();
         };
@@ -130,12 +133,12 @@ public final class V2Store implements V2Reader {
 
     private V2Outcome put(Request request, Instant now) {
         var path = V2Path.of(key(request));
-        boolean compares =
+        boolean hasCondition =
                 request.getPrevIndex() != 0 || !request.getPrevValueBytes().isEmpty();
         if (request.hasPrevExist() && !request.getPrevExist()) {
             return create(path, kind(request), value(request), ttlOf(request), now);
         }
-        if (compares) {
+        if (hasCondition) {
             return compareAndSwap(path, request, now);
         }
         return request.hasPrevExist()
@@ -148,16 +151,18 @@ public final class V2Store implements V2Reader {
         if (request.getPrevIndex() != 0 || !request.getPrevValueBytes().isEmpty()) {
             return compareAndDelete(path, request, now);
         }
-        var removal = request.getRecursive() ? Removal.TREE : request.getDir() ? Removal.EMPTY_DIRECTORY : Removal.FILE;
-        return delete(path, removal, now);
+        var deleteMode = request.getRecursive()
+                ? DeleteMode.TREE
+                : request.getDir() ? DeleteMode.EMPTY_DIRECTORY : DeleteMode.FILE;
+        return delete(path, deleteMode, now);
     }
 
-    private enum Kind {
+    private enum NodeKind {
         FILE,
         DIRECTORY
     }
 
-    private enum Removal {
+    private enum DeleteMode {
         FILE,
         /// An empty directory or a file.
         EMPTY_DIRECTORY,
@@ -172,8 +177,8 @@ public final class V2Store implements V2Reader {
         return RawText.of(request.getValBytes());
     }
 
-    private static Kind kind(Request request) {
-        return request.getDir() ? Kind.DIRECTORY : Kind.FILE;
+    private static NodeKind kind(Request request) {
+        return request.getDir() ? NodeKind.DIRECTORY : NodeKind.FILE;
     }
 
     private static Ttl ttlOf(Request request) {
@@ -194,12 +199,12 @@ public final class V2Store implements V2Reader {
 
     /// Creates or replaces a permanent file.
     public V2Outcome set(String path, String value) {
-        return set(V2Path.of(path), Kind.FILE, value, Ttl.PERMANENT, Instant.EPOCH);
+        return set(V2Path.of(path), NodeKind.FILE, value, Ttl.PERMANENT, Instant.EPOCH);
     }
 
     /// Creates a permanent file.
     public V2Outcome create(String path, String value) {
-        return create(V2Path.of(path), Kind.FILE, value, Ttl.PERMANENT, Instant.EPOCH);
+        return create(V2Path.of(path), NodeKind.FILE, value, Ttl.PERMANENT, Instant.EPOCH);
     }
 
     /// Replaces the value of a file, which becomes permanent.
@@ -209,22 +214,22 @@ public final class V2Store implements V2Reader {
 
     /// Deletes a file, or a directory recursively.
     public V2Outcome delete(String path) {
-        return delete(V2Path.of(path), Removal.TREE, Instant.EPOCH);
+        return delete(V2Path.of(path), DeleteMode.TREE, Instant.EPOCH);
     }
 
     // Reads
 
     @Override
     public boolean hasUserKeys() {
-        return Stream.of(KEYS, AUTH + "/users", AUTH + "/roles")
-                .anyMatch(path -> find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren());
+        return Stream.of(KEYS_PREFIX, AUTH_PREFIX + "/users", AUTH_PREFIX + "/roles")
+                .anyMatch(path -> find(V2Path.of(path)) instanceof LookupResult.Node(var node) && node.hasChildren());
     }
 
-    /// Like [#read], but returns a copy of the result as [V2Outcome.Done].
+    /// Like [#read], but returns a copy of the result as [V2Outcome.Success].
     public V2Outcome get(String path, Depth depth, long nowUnixNanos) {
         var outcome = read(path, depth, nowUnixNanos);
         return outcome instanceof V2Outcome.Listed(var listing, long index)
-                ? new V2Outcome.Done(new V2Event(V2Action.GET, listing.copy(), null, false, index))
+                ? new V2Outcome.Success(new V2Event(V2Action.GET, listing.copy(), null, false, index))
                 : outcome;
     }
 
@@ -234,22 +239,22 @@ public final class V2Store implements V2Reader {
         return recordStats(
                 V2Action.GET,
                 switch (current.find(V2Path.of(path))) {
-                    case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-                    case Found.Node(var node) ->
+                    case LookupResult.Failure(var error) -> new V2Outcome.Refused(error);
+                    case LookupResult.Node(var node) ->
                         new V2Outcome.Listed(new V2Listing(node, depth, instant(nowUnixNanos)), current.index);
                 });
     }
 
     @Override
-    public V2Watcher watch(String path, boolean recursive, boolean stream, long since)
+    public V2Watcher watch(String path, boolean recursive, boolean stream, long sinceIndex)
             throws V2Watcher.HistoryClearedException {
-        var clean = V2Path.of(path).toString();
+        var normalized = V2Path.of(path).toString();
         synchronized (lock) {
-            long first = since == 0 ? index() + 1 : since;
-            if (Long.compareUnsigned(first, history.startIndex()) < 0) {
-                throw new V2Watcher.HistoryClearedException(history.startIndex(), first, index());
+            long firstIndex = sinceIndex == 0 ? index() + 1 : sinceIndex;
+            if (Long.compareUnsigned(firstIndex, history.startIndex()) < 0) {
+                throw new V2Watcher.HistoryClearedException(history.startIndex(), firstIndex, index());
             }
-            var watcher = new V2Watcher(clean, recursive, stream, first, index(), this::unregister);
+            var watcher = new V2Watcher(normalized, recursive, stream, firstIndex, index(), this::unregister);
             watchers.add(watcher, history);
             return watcher;
         }
@@ -263,42 +268,42 @@ public final class V2Store implements V2Reader {
 
     @Override
     public Map<String, Long> stats() {
-        var all = new LinkedHashMap<String, Long>();
+        var counts = new LinkedHashMap<String, Long>();
         for (var counter : V2Stats.Counter.values()) {
-            all.put(counter.text, stats.get(counter));
+            counts.put(counter.text, stats.get(counter));
         }
         synchronized (lock) {
-            all.put(V2Stats.Counter.WATCHERS.text, (long) watchers.size());
+            counts.put(V2Stats.Counter.WATCHERS.text, (long) watchers.size());
         }
-        return all;
+        return counts;
     }
 
     /// Estimates the heap usage of the keys, users and roles, including their share of a snapshot. The membership
     /// is not counted, and the history has its own bound.
     public long bytes() {
         var root = view.root;
-        var cluster = root.child(CLUSTER.substring(1));
-        long fixed = TreeNode.bytes("/", "") + TreeNode.bytes(KEYS, "");
-        return Math.max(0, root.bytes - fixed - (cluster == null ? 0 : cluster.bytes));
+        var cluster = root.child(CLUSTER_PREFIX.substring(1));
+        long fixedBytes = TreeNode.bytes("/", "") + TreeNode.bytes(KEYS_PREFIX, "");
+        return Math.max(0, root.bytes - fixedBytes - (cluster == null ? 0 : cluster.bytes));
     }
 
     /// Returns how much a request would add to [#bytes] if it were applied now.
-    public long growth(Request request) {
+    public long growthBytes(Request request) {
         if (request.getMethod().equals("DELETE") || request.getRefresh()) {
             return 0;
         }
         var path = request.getMethod().equals("POST") ? nextInOrderPath(key(request)) : V2Path.of(key(request));
         long valueLength = GoJson.escapedLength(value(request));
-        long growth = 0;
+        long addedBytes = 0;
         long pathLength = 0;
         var node = view.root;
-        for (var name : path.names()) {
+        for (var name : path.segments()) {
             pathLength += 1 + GoJson.escapedLength(name);
             node = node == null ? null : node.child(name);
-            growth += node == null ? TreeNode.bytes(pathLength) : 0;
+            addedBytes += node == null ? TreeNode.bytes(pathLength) : 0;
         }
         return node == null
-                ? growth + TreeNode.bytes(valueLength) - TreeNode.bytes(0)
+                ? addedBytes + TreeNode.bytes(valueLength) - TreeNode.bytes(0)
                 : Math.max(0, TreeNode.bytes(pathLength + valueLength) - node.bytes);
     }
 
@@ -310,7 +315,7 @@ public final class V2Store implements V2Reader {
 
     /// Returns whether a directory has children. Unlike a read, this includes hidden ones.
     public boolean hasChildren(String path) {
-        return find(V2Path.of(path)) instanceof Found.Node(var node) && node.hasChildren();
+        return find(V2Path.of(path)) instanceof LookupResult.Node(var node) && node.hasChildren();
     }
 
     /// Returns the store index, which each change increments.
@@ -319,48 +324,48 @@ public final class V2Store implements V2Reader {
     }
 
     /// Returns whether any key has expired, in which case the leader proposes a [#sync]. Thread-safe.
-    public boolean hasEnded(long nowUnixNanos) {
-        var next = expirations.iterator();
-        return next.hasNext() && !expirationOf(next.next()).isAfter(instant(nowUnixNanos));
+    public boolean hasExpiredKeys(long nowUnixNanos) {
+        var iterator = expirations.iterator();
+        return iterator.hasNext() && !expirationOf(iterator.next()).isAfter(instant(nowUnixNanos));
     }
 
-    private Found find(V2Path path) {
+    private LookupResult find(V2Path path) {
         return view.find(path);
     }
 
     // Writes
 
-    private V2Outcome create(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
+    private V2Outcome create(V2Path path, NodeKind kind, String value, Ttl ttl, Instant now) {
         return recordStats(V2Action.CREATE, tryCreate(path, kind, value, ttl, now));
     }
 
-    private V2Outcome tryCreate(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
-        if (path.readOnly()) {
-            return readOnly();
+    private V2Outcome tryCreate(V2Path path, NodeKind kind, String value, Ttl ttl, Instant now) {
+        if (path.isReadOnly()) {
+            return readOnlyError();
         }
         return switch (find(path)) {
-            case Found.Nothing(var why) ->
-                why.code() == V2Error.Code.KEY_NOT_FOUND
+            case LookupResult.Failure(var error) ->
+                error.code() == V2Error.Code.KEY_NOT_FOUND
                         ? write(V2Action.CREATE, path, kind, value, ttl.withoutRefresh(), null, now)
-                        : new V2Outcome.Refused(why);
-            case Found.Node _ -> refuse(V2Error.Code.KEY_EXISTS, path.toString());
+                        : new V2Outcome.Refused(error);
+            case LookupResult.Node _ -> refuse(V2Error.Code.KEY_EXISTS, path.toString());
         };
     }
 
-    private V2Outcome set(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
+    private V2Outcome set(V2Path path, NodeKind kind, String value, Ttl ttl, Instant now) {
         return recordStats(V2Action.SET, trySet(path, kind, value, ttl, now));
     }
 
-    private V2Outcome trySet(V2Path path, Kind kind, String value, Ttl ttl, Instant now) {
-        if (path.readOnly()) {
-            return readOnly();
+    private V2Outcome trySet(V2Path path, NodeKind kind, String value, Ttl ttl, Instant now) {
+        if (path.isReadOnly()) {
+            return readOnlyError();
         }
         return switch (find(path)) {
-            case Found.Nothing(var why) ->
-                why.code() == V2Error.Code.KEY_NOT_FOUND && !ttl.refresh()
+            case LookupResult.Failure(var error) ->
+                error.code() == V2Error.Code.KEY_NOT_FOUND && !ttl.refresh()
                         ? write(V2Action.SET, path, kind, value, ttl, null, now)
-                        : new V2Outcome.Refused(why);
-            case Found.Node(var node) ->
+                        : new V2Outcome.Refused(error);
+            case LookupResult.Node(var node) ->
                 node.isDirectory()
                         ? refuse(V2Error.Code.NOT_A_FILE, path.toString())
                         : write(V2Action.SET, path, kind, ttl.refresh() ? node.value : value, ttl, node, now);
@@ -369,9 +374,15 @@ public final class V2Store implements V2Reader {
 
     /// Writes a new node and creates its missing parent directories. The caller has checked that no ancestor is a file.
     private V2Outcome write(
-            V2Action action, V2Path path, Kind kind, String value, Ttl ttl, @Nullable TreeNode replaced, Instant now) {
+            V2Action action,
+            V2Path path,
+            NodeKind kind,
+            String value,
+            Ttl ttl,
+            @Nullable TreeNode replaced,
+            Instant now) {
         long index = index() + 1;
-        var node = kind == Kind.DIRECTORY
+        var node = kind == NodeKind.DIRECTORY
                 ? TreeNode.directory(path.toString(), index)
                 : TreeNode.file(path.toString(), value, index);
         var expiration = ttl.expiration();
@@ -388,10 +399,10 @@ public final class V2Store implements V2Reader {
             expirations.add(node);
         }
         long index = index() + 1;
-        var previous = replaced == null ? null : replaced.view(now);
+        var previous = replaced == null ? null : replaced.toV2Node(now);
         return publish(
                 view.root.update(path.parent(), index, parent -> parent.with(node)),
-                new V2Event(action, node.view(now).withModifiedIndex(index), previous, ttl.refresh(), index),
+                new V2Event(action, node.toV2Node(now).withModifiedIndex(index), previous, ttl.refresh(), index),
                 null);
     }
 
@@ -400,12 +411,12 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome tryUpdate(V2Path path, String value, Ttl ttl, Instant now) {
-        if (path.readOnly()) {
-            return readOnly();
+        if (path.isReadOnly()) {
+            return readOnlyError();
         }
         return switch (find(path)) {
-            case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-            case Found.Node(var node) ->
+            case LookupResult.Failure(var error) -> new V2Outcome.Refused(error);
+            case LookupResult.Node(var node) ->
                 node.isDirectory() && !value.isEmpty()
                         ? refuse(V2Error.Code.NOT_A_FILE, path.toString())
                         : overwrite(V2Action.UPDATE, node, value, ttl, now);
@@ -417,12 +428,12 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome tryCompareAndSwap(V2Path path, Request request, Instant now) {
-        if (path.readOnly()) {
-            return readOnly();
+        if (path.isReadOnly()) {
+            return readOnlyError();
         }
         return switch (findMatching(path, request)) {
-            case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-            case Found.Node(var node) ->
+            case LookupResult.Failure(var error) -> new V2Outcome.Refused(error);
+            case LookupResult.Node(var node) ->
                 overwrite(V2Action.COMPARE_AND_SWAP, node, value(request), ttlOf(request), now);
         };
     }
@@ -430,28 +441,28 @@ public final class V2Store implements V2Reader {
     /// Updates an existing node. For a directory only the TTL changes, and its modified index stays the same
     /// although the store index increases.
     private V2Outcome overwrite(V2Action action, TreeNode node, String value, Ttl ttl, Instant now) {
-        var changed = node.isDirectory()
+        var updated = node.isDirectory()
                 ? node
                 : TreeNode.file(node.path, ttl.refresh() ? node.value : value, node.createdIndex)
                         .withModifiedIndex(index() + 1);
-        return store(action, V2Path.of(node.path), changed.withExpiration(ttl.expiration()), node, ttl, now);
+        return store(action, V2Path.of(node.path), updated.withExpiration(ttl.expiration()), node, ttl, now);
     }
 
-    private V2Outcome delete(V2Path path, Removal removal, Instant now) {
-        return recordStats(V2Action.DELETE, tryDelete(path, removal, now));
+    private V2Outcome delete(V2Path path, DeleteMode deleteMode, Instant now) {
+        return recordStats(V2Action.DELETE, tryDelete(path, deleteMode, now));
     }
 
-    private V2Outcome tryDelete(V2Path path, Removal removal, Instant now) {
-        if (path.readOnly()) {
-            return readOnly();
+    private V2Outcome tryDelete(V2Path path, DeleteMode deleteMode, Instant now) {
+        if (path.isReadOnly()) {
+            return readOnlyError();
         }
         return switch (find(path)) {
-            case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-            case Found.Node(var node) -> {
-                if (node.isDirectory() && removal == Removal.FILE) {
+            case LookupResult.Failure(var error) -> new V2Outcome.Refused(error);
+            case LookupResult.Node(var node) -> {
+                if (node.isDirectory() && deleteMode == DeleteMode.FILE) {
                     yield refuse(V2Error.Code.NOT_A_FILE, node.path);
                 }
-                if (node.hasChildren() && removal != Removal.TREE) {
+                if (node.hasChildren() && deleteMode != DeleteMode.TREE) {
                     yield refuse(V2Error.Code.DIRECTORY_NOT_EMPTY, node.path);
                 }
                 yield remove(V2Action.DELETE, node, now);
@@ -463,8 +474,8 @@ public final class V2Store implements V2Reader {
         return recordStats(
                 V2Action.COMPARE_AND_DELETE,
                 switch (findMatching(path, request)) {
-                    case Found.Nothing(var why) -> new V2Outcome.Refused(why);
-                    case Found.Node(var node) -> remove(V2Action.COMPARE_AND_DELETE, node, now);
+                    case LookupResult.Failure(var error) -> new V2Outcome.Refused(error);
+                    case LookupResult.Node(var node) -> remove(V2Action.COMPARE_AND_DELETE, node, now);
                 });
     }
 
@@ -473,7 +484,7 @@ public final class V2Store implements V2Reader {
         var cutoff = instant(cutoffUnixNanos);
         while (!expirations.isEmpty() && !expirationOf(expirations.first()).isAfter(cutoff)) {
             var path = V2Path.of(expirations.first().path);
-            if (!(find(path) instanceof Found.Node(var node))) {
+            if (!(find(path) instanceof LookupResult.Node(var node))) {
                 throw new IllegalStateException("the v2 key " + path + " is due to expire but does not exist");
             }
             recordStats(V2Action.EXPIRE, remove(V2Action.EXPIRE, node, cutoff));
@@ -481,47 +492,47 @@ public final class V2Store implements V2Reader {
     }
 
     private V2Outcome remove(V2Action action, TreeNode node, Instant now) {
-        node.walk(below -> {
-            if (below.expiration != null) {
-                expirations.remove(below);
+        node.walk(descendant -> {
+            if (descendant.expiration != null) {
+                expirations.remove(descendant);
             }
         });
-        var before = view;
-        long index = before.index + 1;
+        var previousView = view;
+        long index = previousView.index + 1;
         var deleted = new V2Node(node.path, null, node.isDirectory(), null, 0, null, index, node.createdIndex);
         return publish(
-                before.root.update(V2Path.of(node.path).parent(), index, parent -> parent.without(node.path)),
-                new V2Event(action, deleted, node.view(now), false, index),
-                node.hasChildren() ? path -> before.find(V2Path.of(path)) instanceof Found.Node : null);
+                previousView.root.update(V2Path.of(node.path).parent(), index, parent -> parent.without(node.path)),
+                new V2Event(action, deleted, node.toV2Node(now), false, index),
+                node.hasChildren() ? path -> previousView.find(V2Path.of(path)) instanceof LookupResult.Node : null);
     }
 
     // Comparisons and results
 
     /// Finds a file that matches the request's previous index and value. An index of 0 and an empty value match
     /// anything.
-    private Found findMatching(V2Path path, Request request) {
-        var found = find(path);
-        if (!(found instanceof Found.Node(var node))) {
-            return found;
+    private LookupResult findMatching(V2Path path, Request request) {
+        var result = find(path);
+        if (!(result instanceof LookupResult.Node(var node))) {
+            return result;
         }
         if (node.isDirectory()) {
-            return new Found.Nothing(error(V2Error.Code.NOT_A_FILE, path.toString()));
+            return new LookupResult.Failure(error(V2Error.Code.NOT_A_FILE, path.toString()));
         }
         var value = RawText.of(request.getPrevValueBytes());
-        var modified = request.getPrevIndex();
+        var prevIndex = request.getPrevIndex();
         boolean valueMatches = value.isEmpty() || value.equals(node.value);
-        boolean indexMatches = modified == 0 || modified == node.modifiedIndex;
+        boolean indexMatches = prevIndex == 0 || prevIndex == node.modifiedIndex;
         if (valueMatches && indexMatches) {
-            return found;
+            return result;
         }
-        var values = mismatch(value, node.value);
-        var indices = mismatch(Long.toUnsignedString(modified), Long.toUnsignedString(node.modifiedIndex));
-        var detail = valueMatches ? indices : indexMatches ? values : values + " " + indices;
-        return new Found.Nothing(error(V2Error.Code.COMPARE_FAILED, detail));
+        var valueMismatch = mismatch(value, node.value);
+        var indexMismatch = mismatch(Long.toUnsignedString(prevIndex), Long.toUnsignedString(node.modifiedIndex));
+        var detail = valueMatches ? indexMismatch : indexMatches ? valueMismatch : valueMismatch + " " + indexMismatch;
+        return new LookupResult.Failure(error(V2Error.Code.COMPARE_FAILED, detail));
     }
 
-    private static String mismatch(String given, String actual) {
-        return "[" + given + " != " + actual + "]";
+    private static String mismatch(String expected, String actual) {
+        return "[" + expected + " != " + actual + "]";
     }
 
     /// @param existed see [WatcherHub#publish]
@@ -531,7 +542,7 @@ public final class V2Store implements V2Reader {
             history.add(event);
             watchers.publish(event, existed);
         }
-        return new V2Outcome.Done(event);
+        return new V2Outcome.Success(event);
     }
 
     private V2Outcome recordStats(V2Action action, V2Outcome outcome) {
@@ -539,7 +550,7 @@ public final class V2Store implements V2Reader {
         return outcome;
     }
 
-    private V2Outcome readOnly() {
+    private V2Outcome readOnlyError() {
         return refuse(V2Error.Code.ROOT_IS_READ_ONLY, "/");
     }
 

@@ -19,8 +19,12 @@ public final class V2Watcher implements AutoCloseable {
 
         private final long index;
 
-        HistoryClearedException(long oldest, long since, long index) {
-            super("the requested history has been cleared [" + oldest + "/" + since + "]", null, false, false);
+        HistoryClearedException(long oldestIndex, long sinceIndex, long index) {
+            super(
+                    "the requested history has been cleared [" + oldestIndex + "/" + sinceIndex + "]",
+                    null,
+                    false,
+                    false);
             this.index = index;
         }
 
@@ -31,16 +35,16 @@ public final class V2Watcher implements AutoCloseable {
 
     final String path;
     final boolean recursive;
-    final long since;
+    final long sinceIndex;
     private final boolean stream;
     private final long startIndex;
     private final Consumer<V2Watcher> unregister;
 
     @GuardedBy("this")
-    private final Queue<V2Event> unread = new ArrayDeque<>(1);
+    private final Queue<V2Event> queue = new ArrayDeque<>(1);
 
     @GuardedBy("this")
-    private long unreadBytes;
+    private long queuedBytes;
 
     @GuardedBy("this")
     private boolean ended;
@@ -51,13 +55,13 @@ public final class V2Watcher implements AutoCloseable {
             String path,
             boolean recursive,
             boolean stream,
-            long since,
+            long sinceIndex,
             long startIndex,
             Consumer<V2Watcher> unregister) {
         this.path = path;
         this.recursive = recursive;
         this.stream = stream;
-        this.since = since;
+        this.sinceIndex = sinceIndex;
         this.startIndex = startIndex;
         this.unregister = unregister;
     }
@@ -75,38 +79,39 @@ public final class V2Watcher implements AutoCloseable {
 
     /// Returns the next event, or null if there is none now.
     public synchronized @Nullable V2Event poll() {
-        var event = unread.poll();
+        var event = queue.poll();
         if (event != null) {
-            unreadBytes -= V2History.bytes(event);
+            queuedBytes -= V2History.bytes(event);
         }
         return event;
     }
 
     /// Returns whether [#poll] will never return another event.
     public synchronized boolean isFinished() {
-        return ended && unread.isEmpty();
+        return ended && queue.isEmpty();
     }
 
     /// Queues an event, and returns whether the watcher accepts more. The queue has the same bounds as the history,
     /// so it rarely holds an event that the history has dropped.
     boolean offer(V2Event event) {
-        boolean wake;
-        boolean more;
+        boolean wasEmpty;
+        boolean acceptsMore;
         synchronized (this) {
-            wake = unread.isEmpty();
+            wasEmpty = queue.isEmpty();
             long bytes = V2History.bytes(event);
-            boolean fits = wake || (unread.size() < V2History.CAPACITY && unreadBytes + bytes <= V2History.MAX_BYTES);
+            boolean fits =
+                    wasEmpty || (queue.size() < V2History.CAPACITY && queuedBytes + bytes <= V2History.MAX_BYTES);
             if (fits) {
-                unread.add(event);
-                unreadBytes += bytes;
+                queue.add(event);
+                queuedBytes += bytes;
             }
-            more = fits && stream;
-            ended = !more;
+            acceptsMore = fits && stream;
+            ended = !acceptsMore;
         }
-        if (wake) {
+        if (wasEmpty) {
             listener.run();
         }
-        return more;
+        return acceptsMore;
     }
 
     void end() {

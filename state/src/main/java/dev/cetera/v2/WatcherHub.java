@@ -19,7 +19,7 @@ final class WatcherHub {
 
     /// Delivers the matching events from the history to a new watcher, and registers it if it accepts more.
     void add(V2Watcher watcher, V2History history) {
-        if (Long.compareUnsigned(watcher.since, history.lastIndex()) <= 0) {
+        if (Long.compareUnsigned(watcher.sinceIndex, history.lastIndex()) <= 0) {
             for (var event : history.events()) {
                 if (matchesHistory(watcher, event) && !offer(watcher, event)) {
                     return;
@@ -33,9 +33,9 @@ final class WatcherHub {
     /// The history does not record what a deleted directory contained, so all watchers below it match.
     private static boolean matchesHistory(V2Watcher watcher, V2Event event) {
         var node = event.node();
-        boolean removed = event.action() == V2Action.DELETE || event.action() == V2Action.EXPIRE;
+        boolean isRemoval = event.action() == V2Action.DELETE || event.action() == V2Action.EXPIRE;
         return !event.refresh()
-                && (covers(watcher, node.key()) || (removed && node.dir() && isBelow(watcher.path, node.key())));
+                && (covers(watcher, node.key()) || (isRemoval && node.dir() && isBelow(watcher.path, node.key())));
     }
 
     private static boolean covers(V2Watcher watcher, String key) {
@@ -48,7 +48,7 @@ final class WatcherHub {
     }
 
     private static boolean offer(V2Watcher watcher, V2Event event) {
-        return Long.compareUnsigned(event.node().modifiedIndex(), watcher.since) < 0 || watcher.offer(event);
+        return Long.compareUnsigned(event.node().modifiedIndex(), watcher.sinceIndex) < 0 || watcher.offer(event);
     }
 
     void remove(V2Watcher watcher) {
@@ -74,8 +74,8 @@ final class WatcherHub {
         }
         if (existed != null) {
             // '0' is the character after '/'.
-            var below = byPath.subMap(key + "/", key + "0").keySet();
-            below.stream().filter(existed).toList().forEach(path -> deliver(path, event, _ -> true));
+            var descendantPaths = byPath.subMap(key + "/", key + "0").keySet();
+            descendantPaths.stream().filter(existed).toList().forEach(path -> deliver(path, event, _ -> true));
         }
     }
 
@@ -84,9 +84,9 @@ final class WatcherHub {
         if (watchers == null) {
             return;
         }
-        int before = watchers.size();
+        int sizeBefore = watchers.size();
         watchers.removeIf(watcher -> matches.test(watcher) && !offer(watcher, event));
-        size -= before - watchers.size();
+        size -= sizeBefore - watchers.size();
         if (watchers.isEmpty()) {
             byPath.remove(path);
         }

@@ -7,7 +7,7 @@ import java.util.List;
 final class Batch {
     private final long revision;
     private final List<Change> changes;
-    private final long weight;
+    private final long heapBytes;
 
     Batch(Changes changes) {
         this.revision = changes.revision();
@@ -16,10 +16,10 @@ final class Batch {
         long sum = 64;
         for (int i = 0; i < converted.length; i++) {
             converted[i] = new Change(events.get(i));
-            sum += converted[i].weight();
+            sum += converted[i].heapBytes();
         }
         this.changes = List.of(converted);
-        this.weight = sum;
+        this.heapBytes = sum;
     }
 
     long revision() {
@@ -31,7 +31,7 @@ final class Batch {
     }
 
     /// Returns the estimated heap size retained by this batch.
-    long weight() {
-        return weight;
+    long heapBytes() {
+        return heapBytes;
     }
 }

@@ -23,7 +23,7 @@ final class CatchUp extends StoreRead {
     /// The watchers of one stream that need the same events.
     static final class Group {
         final WatcherGroup watcherGroup;
-        final long next;
+        final long nextRevision;
         final List<Watcher> watchers = new ArrayList<>(1);
         private final EventCollector eventCollector = new EventCollector();
 
@@ -34,30 +34,30 @@ final class CatchUp extends StoreRead {
         /// Whether the events exceed a page even alone, so that each watcher needs a [Transfer].
         boolean needsTransfer;
 
-        Group(WatcherGroup watcherGroup, long next) {
+        Group(WatcherGroup watcherGroup, long nextRevision) {
             this.watcherGroup = watcherGroup;
-            this.next = next;
+            this.nextRevision = nextRevision;
         }
     }
 
-    private record GroupKey(WatcherGroup watcherGroup, long next) {}
+    private record GroupKey(WatcherGroup watcherGroup, long nextRevision) {}
 
     private final EventRing ring;
     private final HistorySource historySource;
     private final WatchLimits limits;
     private final EventBudget eventBudget;
     private final List<Group> groups;
-    private final long from;
+    private final long fromRevision;
     /// The last revision that the page may cover.
-    private final long to;
+    private final long maxRevision;
     /// The last revision that may be read for this page.
-    private final long last;
+    private final long lastReadableRevision;
 
     private final boolean startsAtLargeRevision;
 
     // Results of read()
-    private long end;
-    private long compacted;
+    private long endRevision;
+    private long compactRevision;
     private long bytes;
     private long largeRevision = WatchStream.NO_REVISION;
 
@@ -68,7 +68,7 @@ final class CatchUp extends StoreRead {
             EventRing ring,
             HistorySource historySource,
             WatchLimits limits,
-            long to,
+            long maxRevision,
             long budgetBytes) {
         super(watchers.getFirst().stream);
         this.ring = ring;
@@ -79,44 +79,46 @@ final class CatchUp extends StoreRead {
         Map<GroupKey, Group> byKey = new LinkedHashMap<>();
         long earliest = Long.MAX_VALUE;
         for (var watcher : watchers) {
-            earliest = Math.min(earliest, watcher.next);
+            earliest = Math.min(earliest, watcher.nextRevision);
             byKey.computeIfAbsent(
-                            new GroupKey(watcher.watcherGroup, watcher.next),
-                            need -> new Group(need.watcherGroup, need.next))
+                            new GroupKey(watcher.watcherGroup, watcher.nextRevision),
+                            groupKey -> new Group(groupKey.watcherGroup, groupKey.nextRevision))
                     .watchers
                     .add(watcher);
         }
         this.groups = List.copyOf(byKey.values());
-        this.from = earliest;
-        this.to = to;
-        long large = largeRevisions.firstFrom(earliest);
-        this.startsAtLargeRevision = large == earliest;
-        this.last = Math.min(Math.min(to, earliest + limits.pageRevisions() - 1), Math.max(earliest, large - 1));
-        this.end = earliest - 1;
+        this.fromRevision = earliest;
+        this.maxRevision = maxRevision;
+        long firstLargeRevision = largeRevisions.firstAtOrAfter(earliest);
+        this.startsAtLargeRevision = firstLargeRevision == earliest;
+        this.lastReadableRevision = Math.min(
+                Math.min(maxRevision, earliest + limits.pageRevisions() - 1),
+                Math.max(earliest, firstLargeRevision - 1));
+        this.endRevision = earliest - 1;
     }
 
     @Override
     public void read() throws IOException {
-        if (ring.get(from) == null) {
-            end = lastSkippableRevision();
+        if (ring.get(fromRevision) == null) {
+            endRevision = lastSkippableRevision();
         }
-        if (startsAtLargeRevision && end < from) {
+        if (startsAtLargeRevision && endRevision < fromRevision) {
             readLargeRevision();
             return;
         }
         var matcher = new KeyMatcher<Group>();
         for (var group : groups) {
-            if (group.next <= last) {
+            if (group.nextRevision <= lastReadableRevision) {
                 matcher.add(group.watcherGroup.range(), group);
             }
         }
-        long skippedTo = end;
+        long skippedTo = endRevision;
         readRing(matcher);
-        if (end == skippedTo && end < last) {
+        if (endRevision == skippedTo && endRevision < lastReadableRevision) {
             readHistory(matcher);
         }
         for (var group : groups) {
-            long tooLargeAt = group.eventCollector.tooLargeAt();
+            long tooLargeAt = group.eventCollector.overflowRevision();
             group.events = tooLargeAt == WatchStream.NO_REVISION ? group.eventCollector.events() : null;
             largeRevision = Math.min(largeRevision, tooLargeAt);
         }
@@ -125,26 +127,29 @@ final class CatchUp extends StoreRead {
     /// Reads the groups in turn until the page is full. The first one has the whole page, so it is either served or
     /// needs a transfer.
     private void readLargeRevision() throws IOException {
-        end = from;
-        long examined = 0;
+        endRevision = fromRevision;
+        long examinedCount = 0;
         for (var group : groups) {
-            if (group.next != from || examined >= limits.scanSteps() || bytes >= limits.pageBytes()) {
+            if (group.nextRevision != fromRevision
+                    || examinedCount >= limits.scanSteps()
+                    || bytes >= limits.pageBytes()) {
                 continue;
             }
             var range = group.watcherGroup.range();
-            if (!(historySource.changes(from, range) instanceof Outcome.Done<RevisionChanges>(var changes))) {
-                compacted = historySource.compacted();
+            if (!(historySource.changes(fromRevision, range)
+                    instanceof Outcome.Success<RevisionChanges>(var changes))) {
+                compactRevision = historySource.compactRevision();
                 return;
             }
-            try (var events = new RevisionEvents(changes, group.watcherGroup.view())) {
-                var found = events.next(limits.pageBytes() - bytes, limits.scanSteps());
+            try (var events = new RevisionEvents(changes, group.watcherGroup.filter())) {
+                var groupEvents = events.next(limits.pageBytes() - bytes, limits.scanSteps());
                 if (!events.isAtEnd()) {
-                    group.needsTransfer = examined == 0;
+                    group.needsTransfer = examinedCount == 0;
                     return;
                 }
-                group.events = found;
-                bytes += found.size();
-                examined += 1 + events.examined();
+                group.events = groupEvents;
+                bytes += groupEvents.size();
+                examinedCount += 1 + events.examinedCount();
             }
         }
     }
@@ -152,39 +157,42 @@ final class CatchUp extends StoreRead {
     /// Returns the last revision before the first one that may affect any group. Not worth calling for revisions in
     /// the ring, which are just as fast to read.
     private long lastSkippableRevision() throws IOException {
-        int keys = limits.pageKeys() / groups.size();
-        long change = to + 1;
+        int maxKeysPerGroup = limits.pageKeys() / groups.size();
+        long firstChange = maxRevision + 1;
         for (var group : groups) {
-            if (change > from) {
-                change = Math.min(change, historySource.firstChange(group.watcherGroup.range(), group.next, keys));
+            if (firstChange > fromRevision) {
+                firstChange = Math.min(
+                        firstChange,
+                        historySource.firstChange(group.watcherGroup.range(), group.nextRevision, maxKeysPerGroup));
             }
         }
-        return change - 1;
+        return firstChange - 1;
     }
 
     private void readRing(KeyMatcher<Group> matcher) throws IOException {
-        while (end < last && bytes < limits.pageBytes()) {
-            var batch = ring.get(end + 1);
+        while (endRevision < lastReadableRevision && bytes < limits.pageBytes()) {
+            var batch = ring.get(endRevision + 1);
             if (batch == null) {
                 return;
             }
             collectEvents(batch, matcher);
-            end = batch.revision();
+            endRevision = batch.revision();
         }
     }
 
     private void readHistory(KeyMatcher<Group> matcher) throws IOException {
-        var bounds = new History.Limits((int) (last - end), limits.pageBytes(), limits.mostBytes() / 2);
-        switch (historySource.history(end + 1, bounds)) {
-            case Outcome.Refused<History> _ -> compacted = historySource.compacted();
-            case Outcome.Done<History>(var history) -> {
-                if (history.changes().isEmpty() && history.next() <= history.revision()) {
-                    largeRevision = history.next();
+        var historyLimits = new History.Limits(
+                (int) (lastReadableRevision - endRevision), limits.pageBytes(), limits.maxBufferedBytes() / 2);
+        switch (historySource.history(endRevision + 1, historyLimits)) {
+            case Outcome.Refused<History> _ -> compactRevision = historySource.compactRevision();
+            case Outcome.Success<History>(var history) -> {
+                if (history.changes().isEmpty() && history.nextRevision() <= history.revision()) {
+                    largeRevision = history.nextRevision();
                 }
-                end = Math.min(last, history.next() - 1);
+                endRevision = Math.min(lastReadableRevision, history.nextRevision() - 1);
                 for (var changes : history.changes()) {
-                    if (changes.revision() > last || bytes >= limits.pageBytes()) {
-                        end = changes.revision() - 1;
+                    if (changes.revision() > lastReadableRevision || bytes >= limits.pageBytes()) {
+                        endRevision = changes.revision() - 1;
                         break;
                     }
                     collectEvents(new Batch(changes), matcher);
@@ -194,13 +202,13 @@ final class CatchUp extends StoreRead {
     }
 
     private void collectEvents(Batch batch, KeyMatcher<Group> matcher) throws IOException {
-        bytes += batch.weight();
+        bytes += batch.heapBytes();
         for (var change : batch.changes()) {
             var matched = new ArrayList<Group>(0);
             matcher.match(change.key(), matched::add);
             for (var group : matched) {
-                var eventFilter = group.watcherGroup.view();
-                if (batch.revision() >= group.next && eventFilter.shows(change.type())) {
+                var eventFilter = group.watcherGroup.filter();
+                if (batch.revision() >= group.nextRevision && eventFilter.accepts(change.type())) {
                     bytes += group.eventCollector.add(change, eventFilter, historySource, eventBudget);
                 }
             }
@@ -212,13 +220,13 @@ final class CatchUp extends StoreRead {
     }
 
     /// Returns the last revision that the page covers, or the one before its start if it covers none.
-    long end() {
-        return end;
+    long endRevision() {
+        return endRevision;
     }
 
     /// Returns the compact revision if a compaction prevented reading the page, otherwise 0.
-    long compacted() {
-        return compacted;
+    long compactRevision() {
+        return compactRevision;
     }
 
     /// Returns the first revision that turned out to be large, or [WatchStream#NO_REVISION].

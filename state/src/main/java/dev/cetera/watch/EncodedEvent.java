@@ -17,50 +17,50 @@ final class EncodedEvent {
     private static final byte TYPE = 1 << 3;
     private static final byte KV = 2 << 3 | 2;
     private static final byte PREV_KV = 3 << 3 | 2;
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
-    private final byte[] head;
+    private final byte[] header;
     private final byte[] kv;
-    private final byte[] middle;
+    private final byte[] prevKvHeader;
     private final byte[] previous;
 
-    private EncodedEvent(byte[] head, byte[] kv, byte[] middle, byte[] previous) {
-        this.head = head;
+    private EncodedEvent(byte[] header, byte[] kv, byte[] prevKvHeader, byte[] previous) {
+        this.header = header;
         this.kv = kv;
-        this.middle = middle;
+        this.prevKvHeader = prevKvHeader;
         this.previous = previous;
     }
 
     static EncodedEvent of(Event.Type type, KeyValue keyValue, @Nullable KeyValue previous) {
         var kv = keyValue.encoded();
-        var last = previous == null ? NOTHING : previous.encoded();
-        var middle = previous == null ? NOTHING : new byte[1 + varintSize(last.length)];
-        if (middle.length > 0) {
-            middle[0] = PREV_KV;
-            putVarint(middle, 1, last.length);
+        var prevKvBytes = previous == null ? EMPTY : previous.encoded();
+        var prevKvHeader = previous == null ? EMPTY : new byte[1 + varintSize(prevKvBytes.length)];
+        if (prevKvHeader.length > 0) {
+            prevKvHeader[0] = PREV_KV;
+            putVarint(prevKvHeader, 1, prevKvBytes.length);
         }
         int typeSize = type == Event.Type.DELETE ? 2 : 0;
-        int body =
-                Math.toIntExact((long) typeSize + 1 + varintSize(kv.length) + kv.length + middle.length + last.length);
+        int bodySize = Math.toIntExact(
+                (long) typeSize + 1 + varintSize(kv.length) + kv.length + prevKvHeader.length + prevKvBytes.length);
 
-        var head = new byte[1 + varintSize(body) + typeSize + 1 + varintSize(kv.length)];
-        head[0] = RESPONSE_EVENTS;
-        int at = putVarint(head, 1, body);
+        var header = new byte[1 + varintSize(bodySize) + typeSize + 1 + varintSize(kv.length)];
+        header[0] = RESPONSE_EVENTS;
+        int offset = putVarint(header, 1, bodySize);
         if (typeSize > 0) {
-            head[at++] = TYPE;
-            head[at++] = 1;
+            header[offset++] = TYPE;
+            header[offset++] = 1;
         }
-        head[at++] = KV;
-        putVarint(head, at, kv.length);
-        return new EncodedEvent(head, kv, middle, last);
+        header[offset++] = KV;
+        putVarint(header, offset, kv.length);
+        return new EncodedEvent(header, kv, prevKvHeader, prevKvBytes);
     }
 
     /// Returns the size of an event without encoding it.
     ///
     /// @param previousBytes 0 if there is no previous key-value
     static long size(Event.Type type, int kvBytes, int previousBytes) {
-        int body = (type == Event.Type.DELETE ? 2 : 0) + fieldSize(kvBytes);
-        return fieldSize(previousBytes == 0 ? body : body + fieldSize(previousBytes));
+        int bodySize = (type == Event.Type.DELETE ? 2 : 0) + fieldSize(kvBytes);
+        return fieldSize(previousBytes == 0 ? bodySize : bodySize + fieldSize(previousBytes));
     }
 
     private static int fieldSize(int length) {
@@ -72,14 +72,14 @@ final class EncodedEvent {
     }
 
     long size() {
-        return (long) head.length + kv.length + middle.length + previous.length;
+        return (long) header.length + kv.length + prevKvHeader.length + previous.length;
     }
 
     void writeTo(OutputStream out) throws IOException {
-        out.write(head);
+        out.write(header);
         out.write(kv);
-        if (middle.length > 0) {
-            out.write(middle);
+        if (prevKvHeader.length > 0) {
+            out.write(prevKvHeader);
             out.write(previous);
         }
     }
@@ -89,14 +89,14 @@ final class EncodedEvent {
     }
 
     /// Writes a varint and returns the position after it.
-    private static int putVarint(byte[] into, int from, int value) {
-        int at = from;
+    private static int putVarint(byte[] buffer, int from, int value) {
+        int offset = from;
         int rest = value;
         while ((rest & ~0x7f) != 0) {
-            into[at++] = (byte) (rest | 0x80);
+            buffer[offset++] = (byte) (rest | 0x80);
             rest >>>= 7;
         }
-        into[at++] = (byte) rest;
-        return at;
+        buffer[offset++] = (byte) rest;
+        return offset;
     }
 }

@@ -4,23 +4,23 @@ package dev.cetera.watch;
 /// and the copies of short events that each response holds. Summed over all watchers, these could exceed the heap for a
 /// single delete. Confined to one thread.
 final class EventBudget {
-    private long remaining;
+    private long remainingBytes;
 
     EventBudget(long bytes) {
-        this.remaining = bytes;
+        this.remainingBytes = bytes;
     }
 
     /// Reserves bytes. Returns false and reserves nothing if they are not available.
     boolean tryReserve(long bytes) {
-        if (bytes > remaining) {
+        if (bytes > remainingBytes) {
             return false;
         }
-        remaining -= bytes;
+        remainingBytes -= bytes;
         return true;
     }
 
     /// Resets the budget for the next round.
-    void renew(long bytes) {
-        remaining = bytes;
+    void reset(long bytes) {
+        remainingBytes = bytes;
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 /// events may exceed the budget; in that case none are kept. Confined to one thread.
 final class EventCollector {
     private final List<EncodedEvent> events = new ArrayList<>();
-    private long tooLargeAt = WatchStream.NO_REVISION;
+    private long overflowRevision = WatchStream.NO_REVISION;
 
     /// Adds a change in the encoding for the filter, as long as the budget lasts. Dropped events do not return their
     /// bytes, so the budget also bounds how much is read from the store.
@@ -16,23 +16,23 @@ final class EventCollector {
     /// @return the bytes that the event uses in addition to the change itself
     long add(Change change, EventFilter eventFilter, HistorySource historySource, EventBudget eventBudget)
             throws IOException {
-        if (tooLargeAt != WatchStream.NO_REVISION) {
+        if (overflowRevision != WatchStream.NO_REVISION) {
             return 0;
         }
         var event = change.encoded(eventFilter, historySource);
-        long unsharedBytes = eventFilter.previous() || event.size() < Events.SHARED_BYTES ? event.size() : 0;
+        long unsharedBytes = eventFilter.prevKv() || event.size() < Events.SHARED_BYTES ? event.size() : 0;
         if (eventBudget.tryReserve(unsharedBytes)) {
             events.add(event);
         } else {
-            tooLargeAt = change.revision();
+            overflowRevision = change.revision();
             events.clear();
         }
-        return eventFilter.previous() ? event.size() : 0;
+        return eventFilter.prevKv() ? event.size() : 0;
     }
 
     /// Returns the revision at which the events became too large, or [WatchStream#NO_REVISION] if they are kept.
-    long tooLargeAt() {
-        return tooLargeAt;
+    long overflowRevision() {
+        return overflowRevision;
     }
 
     Events events() {

@@ -6,11 +6,11 @@ import dev.cetera.mvcc.Event;
 ///
 /// @param puts whether put events are delivered
 /// @param deletes whether delete events are delivered
-/// @param previous whether events include the previous key-value
-public record EventFilter(boolean puts, boolean deletes, boolean previous) {
+/// @param prevKv whether events include the previous key-value
+public record EventFilter(boolean puts, boolean deletes, boolean prevKv) {
     public static final EventFilter ALL = new EventFilter(true, true, false);
 
-    boolean shows(Event.Type type) {
+    boolean accepts(Event.Type type) {
         return switch (type) {
             case PUT -> puts;
             case DELETE -> deletes;

@@ -24,11 +24,11 @@ public final class EventRing {
     // State confined to the appending thread
     private long bytes;
     /// The lowest revision in the ring; `newest + 1` if it is empty.
-    private long oldest;
+    private long oldestRevision;
 
     /// The highest revision appended. Written after its slot, so a reader that sees it finds that batch or a later
     /// one in the slot.
-    private volatile long newest;
+    private volatile long newestRevision;
 
     /// Creates a ring with the default limits.
     ///
@@ -49,8 +49,8 @@ public final class EventRing {
         this.slots = new AtomicReferenceArray<>(size);
         this.mask = size - 1;
         this.maxBytes = maxBytes;
-        this.newest = revision;
-        this.oldest = revision + 1;
+        this.newestRevision = revision;
+        this.oldestRevision = revision + 1;
     }
 
     /// Appends the changes of the next revision. The revision must already be visible in the store, and must not
@@ -60,42 +60,43 @@ public final class EventRing {
     public void append(Changes changes) {
         var batch = new Batch(changes);
         long revision = batch.revision();
-        if (revision != newest + 1) {
-            throw new IllegalStateException("revision " + revision + " cannot follow " + newest + " in the event ring");
+        if (revision != newestRevision + 1) {
+            throw new IllegalStateException(
+                    "revision " + revision + " cannot follow " + newestRevision + " in the event ring");
         }
-        if (revision - oldest > mask) {
+        if (revision - oldestRevision > mask) {
             dropOldest();
         }
-        bytes += batch.weight();
+        bytes += batch.heapBytes();
         slots.setRelease(slot(revision), batch);
-        while (bytes > maxBytes && oldest < revision) {
+        while (bytes > maxBytes && oldestRevision < revision) {
             dropOldest();
         }
-        newest = revision;
+        newestRevision = revision;
     }
 
     /// Drops the revisions that no watcher needs, but keeps a sixteenth of the ring's size, because watches often
     /// start slightly in the past. Must be called on the appending thread.
     ///
-    /// @param needed the first revision that is still needed
-    public void trim(long needed) {
-        long first = Math.min(needed - 1 - (mask >> 4), newest);
-        while (oldest < first) {
+    /// @param firstNeeded the first revision that is still needed
+    public void trim(long firstNeeded) {
+        long first = Math.min(firstNeeded - 1 - (mask >> 4), newestRevision);
+        while (oldestRevision < first) {
             dropOldest();
         }
     }
 
     /// Empties the ring and continues after `revision`. The revisions up to there are only in the store.
-    public void restart(long revision) {
-        while (oldest <= newest) {
+    public void reset(long revision) {
+        while (oldestRevision <= newestRevision) {
             dropOldest();
         }
-        oldest = revision + 1;
-        newest = revision;
+        oldestRevision = revision + 1;
+        newestRevision = revision;
     }
 
-    public long newest() {
-        return newest;
+    public long newestRevision() {
+        return newestRevision;
     }
 
     /// Returns the batch of a revision, or null if it was dropped or has not been appended yet.
@@ -106,13 +107,13 @@ public final class EventRing {
     }
 
     private void dropOldest() {
-        var dropped = slots.getPlain(slot(oldest));
+        var dropped = slots.getPlain(slot(oldestRevision));
         if (dropped == null) {
-            throw new IllegalStateException("the event ring has lost revision " + oldest);
+            throw new IllegalStateException("the event ring has lost revision " + oldestRevision);
         }
-        bytes -= dropped.weight();
-        slots.setRelease(slot(oldest), null);
-        oldest++;
+        bytes -= dropped.heapBytes();
+        slots.setRelease(slot(oldestRevision), null);
+        oldestRevision++;
     }
 
     private int slot(long revision) {

@@ -16,11 +16,11 @@ public final class Events {
 
     static final Events NONE = new Events(List.of());
 
-    private final List<EncodedEvent> list;
+    private final List<EncodedEvent> events;
     private final long size;
 
     /// The arrays that [#writeTo] writes for a large response. Created lazily; a race creates equal copies.
-    private volatile @Nullable List<byte[]> joined;
+    private volatile @Nullable List<byte[]> joinedArrays;
 
     /// The result of [#split], cached in the same way.
     private volatile @Nullable List<Events> parts;
@@ -28,10 +28,10 @@ public final class Events {
     /// The result of [#firstKey], cached in the same way.
     private volatile byte @Nullable [] firstKey;
 
-    Events(List<EncodedEvent> list) {
-        this.list = List.copyOf(list);
+    Events(List<EncodedEvent> events) {
+        this.events = List.copyOf(events);
         long sum = 0;
-        for (var event : this.list) {
+        for (var event : this.events) {
             sum += event.size();
         }
         this.size = sum;
@@ -39,22 +39,22 @@ public final class Events {
 
     /// Returns the events of several parts, in order.
     public static Events concat(List<Events> parts) {
-        return new Events(parts.stream().flatMap(part -> part.list.stream()).toList());
+        return new Events(parts.stream().flatMap(part -> part.events.stream()).toList());
     }
 
     public int count() {
-        return list.size();
+        return events.size();
     }
 
     public boolean isEmpty() {
-        return list.isEmpty();
+        return events.isEmpty();
     }
 
     /// Returns the key of the first event, which the caller must not modify.
     public byte[] firstKey() {
         var key = firstKey;
         if (key == null) {
-            key = list.getFirst().key();
+            key = events.getFirst().key();
             firstKey = key;
         }
         return key;
@@ -70,25 +70,25 @@ public final class Events {
     /// on every call.
     public void writeTo(OutputStream out) throws IOException {
         if (size < SHARED_BYTES) {
-            for (var event : list) {
+            for (var event : events) {
                 event.writeTo(out);
             }
         } else {
-            for (var array : joined()) {
+            for (var array : joinedArrays()) {
                 out.write(array);
             }
         }
     }
 
-    private List<byte[]> joined() throws IOException {
-        var result = joined;
+    private List<byte[]> joinedArrays() throws IOException {
+        var result = joinedArrays;
         if (result == null) {
             var joiner = new Joiner();
-            for (var event : list) {
+            for (var event : events) {
                 event.writeTo(joiner);
             }
-            result = joiner.take();
-            joined = result;
+            result = joiner.finish();
+            joinedArrays = result;
         }
         return result;
     }
@@ -99,17 +99,17 @@ public final class Events {
     List<Events> split(long limit) {
         var result = parts;
         if (result == null) {
-            result = divide(limit);
+            result = computeFragments(limit);
             parts = result;
         }
         return result;
     }
 
-    private List<Events> divide(long limit) {
+    private List<Events> computeFragments(long limit) {
         var parts = new ArrayList<Events>();
         var part = new ArrayList<EncodedEvent>();
         long bytes = 0;
-        for (var event : list) {
+        for (var event : events) {
             if (!part.isEmpty() && bytes + event.size() >= limit) {
                 parts.add(new Events(part));
                 part.clear();
@@ -128,35 +128,35 @@ public final class Events {
         private static final int JOINED_BYTES = 64 << 10;
 
         private final List<byte[]> arrays = new ArrayList<>();
-        private final ByteArrayOutputStream small = new ByteArrayOutputStream();
+        private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
 
         @Override
-        public void write(int one) {
-            small.write(one);
+        public void write(int b) {
+            buffer.write(b);
         }
 
         @Override
-        public void write(byte[] from, int first, int length) {
-            if (length >= SHARED_BYTES && length == from.length) {
-                join();
-                arrays.add(from);
+        public void write(byte[] source, int offset, int length) {
+            if (length >= SHARED_BYTES && length == source.length) {
+                flushBuffer();
+                arrays.add(source);
                 return;
             }
-            small.write(from, first, length);
-            if (small.size() >= JOINED_BYTES) {
-                join();
+            buffer.write(source, offset, length);
+            if (buffer.size() >= JOINED_BYTES) {
+                flushBuffer();
             }
         }
 
-        private void join() {
-            if (small.size() > 0) {
-                arrays.add(small.toByteArray());
-                small.reset();
+        private void flushBuffer() {
+            if (buffer.size() > 0) {
+                arrays.add(buffer.toByteArray());
+                buffer.reset();
             }
         }
 
-        List<byte[]> take() {
-            join();
+        List<byte[]> finish() {
+            flushBuffer();
             return arrays;
         }
     }

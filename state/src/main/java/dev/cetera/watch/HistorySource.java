@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// The read access to the store that watches need. Thread-safe; no call waits for the applier or blocks it.
 public interface HistorySource {
     /// Returns the store's compact revision; -1 if it was never compacted.
-    long compacted();
+    long compactRevision();
 
     /// See [Store#history].
     Outcome<History> history(long fromRevision, History.Limits limits) throws IOException;
@@ -20,16 +20,16 @@ public interface HistorySource {
     Outcome<RevisionChanges> changes(long revision, KeyRange range) throws IOException;
 
     /// See [Store#firstChange].
-    long firstChange(KeyRange range, long fromRevision, int mostKeys) throws IOException;
+    long firstChange(KeyRange range, long fromRevision, int maxKeys) throws IOException;
 
     /// Returns the version of a key that precedes the given one; null if there was none or it is compacted.
     @Nullable
-    KeyValue before(KeyValue kv) throws IOException;
+    KeyValue previousKv(KeyValue kv) throws IOException;
 
     static HistorySource of(Store store) {
         return new HistorySource() {
             @Override
-            public long compacted() {
+            public long compactRevision() {
                 return store.view().compactRevision();
             }
 
@@ -44,13 +44,13 @@ public interface HistorySource {
             }
 
             @Override
-            public long firstChange(KeyRange range, long fromRevision, int mostKeys) throws IOException {
-                return store.firstChange(range.key(), range.rangeEnd(), fromRevision, mostKeys);
+            public long firstChange(KeyRange range, long fromRevision, int maxKeys) throws IOException {
+                return store.firstChange(range.key(), range.rangeEnd(), fromRevision, maxKeys);
             }
 
             @Override
-            public @Nullable KeyValue before(KeyValue kv) throws IOException {
-                return store.before(kv);
+            public @Nullable KeyValue previousKv(KeyValue kv) throws IOException {
+                return store.previousKv(kv);
             }
         };
     }

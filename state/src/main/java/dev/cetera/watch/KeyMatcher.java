@@ -10,14 +10,14 @@ import java.util.function.Consumer;
 /// thread-safe.
 final class KeyMatcher<T> {
     /// The lists are immutable, which makes that of a single item one small object.
-    private final Map<KeyRange, List<T>> singles = new HashMap<>();
+    private final Map<KeyRange, List<T>> singleKeyItems = new HashMap<>();
 
     private final RangeTree<T> ranges = new RangeTree<>();
     private int size;
 
     /// Returns the items of exactly this range.
     List<T> get(KeyRange range) {
-        return range.isSingle() ? singles.getOrDefault(range, List.of()) : ranges.get(range);
+        return range.isSingle() ? singleKeyItems.getOrDefault(range, List.of()) : ranges.get(range);
     }
 
     void add(KeyRange range, T item) {
@@ -39,18 +39,18 @@ final class KeyMatcher<T> {
         if (!range.isSingle()) {
             ranges.put(range, items);
         } else if (items.isEmpty()) {
-            singles.remove(range);
+            singleKeyItems.remove(range);
         } else {
-            singles.put(range, items);
+            singleKeyItems.put(range, items);
         }
     }
 
-    void match(byte[] key, Consumer<T> found) {
-        var items = singles.get(KeyRange.single(key));
+    void match(byte[] key, Consumer<T> consumer) {
+        var items = singleKeyItems.get(KeyRange.single(key));
         if (items != null) {
-            items.forEach(found);
+            items.forEach(consumer);
         }
-        ranges.match(key, found);
+        ranges.match(key, consumer);
     }
 
     int size() {

@@ -28,8 +28,8 @@ public final class KeyRange implements Comparable<KeyRange> {
         if (rangeEnd.length == 0) {
             return new KeyRange(from, null, true);
         }
-        boolean open = rangeEnd.length == 1 && rangeEnd[0] == 0;
-        return new KeyRange(from, open ? null : rangeEnd, false);
+        boolean isUnbounded = rangeEnd.length == 1 && rangeEnd[0] == 0;
+        return new KeyRange(from, isUnbounded ? null : rangeEnd, false);
     }
 
     static KeyRange single(byte[] key) {
@@ -55,7 +55,7 @@ public final class KeyRange implements Comparable<KeyRange> {
         if (single) {
             return Arrays.equals(from, key);
         }
-        return Arrays.compareUnsigned(from, key) <= 0 && before(key, to);
+        return Arrays.compareUnsigned(from, key) <= 0 && isBeforeEnd(key, to);
     }
 
     boolean isSingle() {
@@ -71,7 +71,7 @@ public final class KeyRange implements Comparable<KeyRange> {
     }
 
     /// Returns whether `key` is before `end`. A null `end` is after all keys.
-    static boolean before(byte[] key, byte @Nullable [] end) {
+    static boolean isBeforeEnd(byte[] key, byte @Nullable [] end) {
         return end == null || Arrays.compareUnsigned(key, end) < 0;
     }
 

@@ -23,8 +23,8 @@ final class LargeRevisions {
     }
 
     /// Returns the first large revision at or after `from`, or [WatchStream#NO_REVISION].
-    long firstFrom(long from) {
-        var found = sorted.ceiling(from);
-        return found == null ? WatchStream.NO_REVISION : found;
+    long firstAtOrAfter(long from) {
+        var revision = sorted.ceiling(from);
+        return revision == null ? WatchStream.NO_REVISION : revision;
     }
 }

@@ -25,24 +25,24 @@ final class RangeTree<T> {
         @Nullable
         Node<T> right;
         /// The maximum end in this subtree; null if unbounded.
-        byte @Nullable [] furthest;
+        byte @Nullable [] maxEnd;
 
         Node(KeyRange range, int priority, List<T> items) {
             this.items = items;
             this.range = range;
             this.priority = priority;
-            this.furthest = range.to();
+            this.maxEnd = range.to();
         }
 
         void update() {
             var end = range.to();
             if (left != null) {
-                end = laterEnd(end, left.furthest);
+                end = laterEnd(end, left.maxEnd);
             }
             if (right != null) {
-                end = laterEnd(end, right.furthest);
+                end = laterEnd(end, right.maxEnd);
             }
-            furthest = end;
+            maxEnd = end;
         }
     }
 
@@ -63,8 +63,8 @@ final class RangeTree<T> {
         root = items.isEmpty() ? remove(root, range) : add(root, range, items);
     }
 
-    void match(byte[] key, Consumer<T> found) {
-        match(root, key, found);
+    void match(byte[] key, Consumer<T> consumer) {
+        match(root, key, consumer);
     }
 
     private Node<T> add(@Nullable Node<T> node, KeyRange range, List<T> items) {
@@ -72,7 +72,7 @@ final class RangeTree<T> {
             return new Node<>(range, priorities.nextInt(), items);
         }
         int order = range.compareTo(node.range);
-        var top = node;
+        var newRoot = node;
         if (order == 0) {
             node.items = items;
         } else if (order < 0) {
@@ -81,7 +81,7 @@ final class RangeTree<T> {
             if (child.priority > node.priority) {
                 node.left = child.right;
                 child.right = node;
-                top = child;
+                newRoot = child;
             }
         } else {
             var child = add(node.right, range, items);
@@ -89,12 +89,12 @@ final class RangeTree<T> {
             if (child.priority > node.priority) {
                 node.right = child.left;
                 child.left = node;
-                top = child;
+                newRoot = child;
             }
         }
         node.update();
-        top.update();
-        return top;
+        newRoot.update();
+        return newRoot;
     }
 
     private @Nullable Node<T> remove(@Nullable Node<T> node, KeyRange range) {
@@ -131,15 +131,15 @@ final class RangeTree<T> {
         return right;
     }
 
-    private static <T> void match(@Nullable Node<T> start, byte[] key, Consumer<T> found) {
+    private static <T> void match(@Nullable Node<T> start, byte[] key, Consumer<T> consumer) {
         var node = start;
-        while (node != null && KeyRange.before(key, node.furthest)) {
-            match(node.left, key, found);
+        while (node != null && KeyRange.isBeforeEnd(key, node.maxEnd)) {
+            match(node.left, key, consumer);
             if (Arrays.compareUnsigned(node.range.from(), key) > 0) {
                 return; // this range and all to its right start after the key
             }
-            if (KeyRange.before(key, node.range.to())) {
-                node.items.forEach(found);
+            if (KeyRange.isBeforeEnd(key, node.range.to())) {
+                node.items.forEach(consumer);
             }
             node = node.right;
         }

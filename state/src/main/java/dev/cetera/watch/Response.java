@@ -21,7 +21,7 @@ public record Response(
         return new Response(revision, watchId, true, false, 0, "", false, Events.NONE);
     }
 
-    static Response refused(long revision, String reason) {
+    static Response createRejected(long revision, String reason) {
         return new Response(revision, NO_WATCH, true, true, 0, reason, false, Events.NONE);
     }
 

@@ -16,7 +16,7 @@ final class RevisionEvents implements AutoCloseable {
     private long position;
 
     /// The position of the last event that [#next] has found, while it is withheld.
-    private long withheld = RevisionChanges.END;
+    private long withheldPosition = RevisionChanges.END;
 
     /// The position of the first change that [#measure] has not examined.
     private long measuredPosition;
@@ -26,7 +26,7 @@ final class RevisionEvents implements AutoCloseable {
     // The part that is being read
     private final List<EncodedEvent> part = new ArrayList<>();
     private long partBytes;
-    private boolean partIsFull;
+    private boolean isPartFull;
 
     RevisionEvents(RevisionChanges changes, EventFilter filter) {
         this.changes = changes;
@@ -35,15 +35,15 @@ final class RevisionEvents implements AutoCloseable {
 
     /// Returns the next events: fewer than `maxBytes` unless there is only one, and possibly none. If there are any
     /// and [#isAtEnd] is false, at least one more follows, so the last fragment of a response is never empty.
-    Events next(long maxBytes, int steps) throws IOException {
+    Events next(long maxBytes, int maxSteps) throws IOException {
         partBytes = 0;
-        partIsFull = false;
-        if (withheld != RevisionChanges.END) {
-            var _ = changes.scan(withheld, 1, (at, event) -> add(at, event, maxBytes));
+        isPartFull = false;
+        if (withheldPosition != RevisionChanges.END) {
+            var _ = changes.scan(withheldPosition, 1, (eventPosition, event) -> add(eventPosition, event, maxBytes));
         }
-        position = changes.scan(position, steps, (at, event) -> add(at, event, maxBytes));
-        if (isAtEnd() || partIsFull) {
-            withheld = RevisionChanges.END;
+        position = changes.scan(position, maxSteps, (eventPosition, event) -> add(eventPosition, event, maxBytes));
+        if (isAtEnd() || isPartFull) {
+            withheldPosition = RevisionChanges.END;
         } else if (!part.isEmpty()) {
             part.removeLast();
         }
@@ -52,23 +52,23 @@ final class RevisionEvents implements AutoCloseable {
         return events;
     }
 
-    private boolean add(long at, Event event, long maxBytes) throws IOException {
-        if (!filter.shows(event.type())) {
+    private boolean add(long eventPosition, Event event, long maxBytes) throws IOException {
+        if (!filter.accepts(event.type())) {
             return true;
         }
         var kv = event.kv();
         var encoded = EncodedEvent.of(event.type(), kv, hasPrevious(event) ? changes.previous(kv.key()) : null);
-        partIsFull = !part.isEmpty() && partBytes + encoded.size() >= maxBytes;
-        if (!partIsFull) {
+        isPartFull = !part.isEmpty() && partBytes + encoded.size() >= maxBytes;
+        if (!isPartFull) {
             part.add(encoded);
             partBytes += encoded.size();
-            withheld = at;
+            withheldPosition = eventPosition;
         }
-        return !partIsFull;
+        return !isPartFull;
     }
 
     private boolean hasPrevious(Event event) {
-        return filter.previous() && !Change.createsKey(event.type(), event.kv());
+        return filter.prevKv() && !Change.createsKey(event.type(), event.kv());
     }
 
     boolean isAtEnd() {
@@ -76,9 +76,9 @@ final class RevisionEvents implements AutoCloseable {
     }
 
     /// Adds more events to [#measuredBytes], without reading previous values. Returns whether all are included.
-    boolean measure(int steps) throws IOException {
-        measuredPosition = changes.scan(measuredPosition, steps, (_, event) -> {
-            if (filter.shows(event.type())) {
+    boolean measure(int maxSteps) throws IOException {
+        measuredPosition = changes.scan(measuredPosition, maxSteps, (_, event) -> {
+            if (filter.accepts(event.type())) {
                 var kv = event.kv();
                 int previousBytes = hasPrevious(event) ? changes.previousBytes(kv.key()) : 0;
                 measuredBytes += EncodedEvent.size(event.type(), kv.encoded().length, previousBytes);
@@ -92,9 +92,9 @@ final class RevisionEvents implements AutoCloseable {
         return measuredBytes;
     }
 
-    /// See [RevisionChanges#examined].
-    long examined() {
-        return changes.examined();
+    /// See [RevisionChanges#examinedCount].
+    long examinedCount() {
+        return changes.examinedCount();
     }
 
     @Override

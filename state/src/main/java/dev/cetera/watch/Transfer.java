@@ -26,7 +26,7 @@ final class Transfer extends StoreRead {
 
     // Results of read()
     private Events part = Events.NONE;
-    private long compacted;
+    private long compactRevision;
 
     @GuardedBy("this")
     private boolean reading;
@@ -37,7 +37,7 @@ final class Transfer extends StoreRead {
     Transfer(Watcher watcher, HistorySource historySource, WatchLimits limits) {
         super(watcher.stream);
         this.watcher = watcher;
-        this.revision = watcher.next;
+        this.revision = watcher.nextRevision;
         this.historySource = historySource;
         this.limits = limits;
         this.maxResponseBytes = watcher.stream.sink.maxEventBytes();
@@ -67,11 +67,12 @@ final class Transfer extends StoreRead {
     private void readPart() throws IOException {
         if (events == null) {
             var group = watcher.watcherGroup;
-            if (!(historySource.changes(revision, group.range()) instanceof Outcome.Done<RevisionChanges>(var found))) {
-                compacted = historySource.compacted();
+            if (!(historySource.changes(revision, group.range())
+                    instanceof Outcome.Success<RevisionChanges>(var changes))) {
+                compactRevision = historySource.compactRevision();
                 return;
             }
-            events = new RevisionEvents(found, group.view());
+            events = new RevisionEvents(changes, group.filter());
         }
         if (measured) {
             part = events.next(limits.partBytes(), limits.scanSteps());
@@ -81,8 +82,8 @@ final class Transfer extends StoreRead {
     }
 
     /// Returns the compact revision if a compaction prevented the first read, otherwise 0.
-    long compacted() {
-        return compacted;
+    long compactRevision() {
+        return compactRevision;
     }
 
     /// Returns whether the events exceed what the stream can send as one message.
@@ -102,10 +103,10 @@ final class Transfer extends StoreRead {
 
     /// Returns the events of the last read, which may be none.
     Events takePart() {
-        var taken = part;
+        var result = part;
         part = Events.NONE;
-        sentBytes += taken.size();
-        return taken;
+        sentBytes += result.size();
+        return result;
     }
 
     /// Returns whether all parts have been taken.

@@ -23,7 +23,7 @@ public final class WatchHub {
 
     /// The maximum number of watchers in a page. A page may be able to deliver to only a few of them, so its cost must
     /// not depend on how many the stream has.
-    private static final int PAGE_WATCHERS = 1024;
+    private static final int MAX_PAGE_WATCHERS = 1024;
 
     private final EventRing ring;
     private final HistorySource historySource;
@@ -31,11 +31,11 @@ public final class WatchHub {
     private final WatchCounters counters;
 
     /// All changes up to this revision have been sent to every synced watcher. Never above the ring's newest revision.
-    private long dispatched;
+    private long dispatchedRevision;
 
     private final KeyMatcher<WatcherGroup> matcher = new KeyMatcher<>();
     /// The watchers of future revisions, by start revision. All keys are above `dispatched + 1`.
-    private final TreeMap<Long, WatcherList> waiting = new TreeMap<>();
+    private final TreeMap<Long, WatcherList> futureWatchers = new TreeMap<>();
     /// All open streams, ordered by when their next progress notification is due.
     private final LinkedHashSet<WatchStream> streams = new LinkedHashSet<>();
     /// The streams waiting for a catch-up page, served round-robin.
@@ -47,14 +47,14 @@ public final class WatchHub {
     private final EventBudget eventBudget = new EventBudget(0);
     private final LargeRevisions largeRevisions = new LargeRevisions();
     /// The streams that need a catch-up page because their events were too large for the current round.
-    private final Set<WatchStream> postponed = new LinkedHashSet<>();
+    private final Set<WatchStream> postponedStreams = new LinkedHashSet<>();
 
     public WatchHub(EventRing ring, HistorySource historySource, WatchLimits limits, WatchCounters counters) {
         this.ring = ring;
         this.historySource = historySource;
         this.limits = limits;
         this.counters = counters;
-        this.dispatched = ring.newest();
+        this.dispatchedRevision = ring.newestRevision();
     }
 
     // Stream requests
@@ -64,7 +64,7 @@ public final class WatchHub {
         stream.progressDueNanos = nowNanos + limits.progressIntervalNanos();
         streams.add(stream);
         counters.streams.increment();
-        stream.requestOpen = true;
+        stream.requestInProgress = true;
         flush(stream);
         return stream;
     }
@@ -74,26 +74,26 @@ public final class WatchHub {
         if (stream.closed) {
             return;
         }
-        stream.requestOpen = true;
-        long revision = ring.newest();
+        stream.requestInProgress = true;
+        long revision = ring.newestRevision();
         if (spec.range().isEmpty()) {
-            stream.pendingResponses.add(Response.refused(revision, ""));
+            stream.pendingResponses.add(Response.createRejected(revision, ""));
         } else if (isIdInUse(stream, spec.watchId())) {
-            stream.pendingResponses.add(Response.refused(revision, DUPLICATE_ID));
+            stream.pendingResponses.add(Response.createRejected(revision, DUPLICATE_ID));
         } else {
-            start(stream, spec, spec.watchId() == 0 ? freeId(stream) : spec.watchId(), revision);
+            startWatcher(stream, spec, spec.watchId() == 0 ? allocateWatchId(stream) : spec.watchId(), revision);
         }
         flush(stream);
         catchUp(stream);
     }
 
     /// Rejects a create request with the given reason.
-    public void refuse(WatchStream stream, String reason) {
+    public void rejectCreate(WatchStream stream, String reason) {
         if (stream.closed) {
             return;
         }
-        stream.requestOpen = true;
-        stream.pendingResponses.add(Response.refused(ring.newest(), reason));
+        stream.requestInProgress = true;
+        stream.pendingResponses.add(Response.createRejected(ring.newestRevision(), reason));
         flush(stream);
     }
 
@@ -102,63 +102,63 @@ public final class WatchHub {
         if (stream.closed) {
             return;
         }
-        stream.requestOpen = true;
-        boolean hadEnded = stream.ended.remove(watchId);
+        stream.requestInProgress = true;
+        boolean wasCanceledByServer = stream.canceledIds.remove(watchId);
         var watcher = stream.watchers.remove(watchId);
         if (watcher != null) {
             detach(watcher);
-            stream.pendingResponses.add(Response.canceled(watchId, ring.newest()));
-        } else if (hadEnded) {
-            stream.pendingResponses.add(Response.canceled(watchId, ring.newest()));
+            stream.pendingResponses.add(Response.canceled(watchId, ring.newestRevision()));
+        } else if (wasCanceledByServer) {
+            stream.pendingResponses.add(Response.canceled(watchId, ring.newestRevision()));
         }
         flush(stream);
         respondToProgress(stream);
     }
 
     /// Cancels, with the given reason, the watches of a stream whose ranges are no longer permitted.
-    public void revoke(WatchStream stream, Predicate<KeyRange> may, String reason) {
+    public void revoke(WatchStream stream, Predicate<KeyRange> isPermitted, String reason) {
         if (stream.closed) {
             return;
         }
         for (var watcher : List.copyOf(stream.watchers.values())) {
-            if (!may.test(watcher.watcherGroup.range())) {
-                end(watcher, Response.revoked(watcher.id, ring.newest(), reason));
+            if (!isPermitted.test(watcher.watcherGroup.range())) {
+                cancelWithResponse(watcher, Response.revoked(watcher.id, ring.newestRevision(), reason));
             }
         }
         flush(stream);
         respondToProgress(stream);
     }
 
-    private void end(Watcher watcher, Response last) {
+    private void cancelWithResponse(Watcher watcher, Response finalResponse) {
         watcher.stream.watchers.remove(watcher.id);
         detach(watcher);
-        watcher.stream.end(last);
+        watcher.stream.cancelWatch(finalResponse);
     }
 
     /// Requests the revision up to which all watchers of the stream have received all events. The response is sent
     /// once that reaches the current revision, and a second request before then shares it. Watchers of a future
     /// revision are excluded; if there are any, each of the others gets its own response.
-    public void progress(WatchStream stream) {
+    public void requestProgress(WatchStream stream) {
         if (stream.closed) {
             return;
         }
-        stream.requestOpen = true;
-        stream.progressAt = ring.newest();
+        stream.requestInProgress = true;
+        stream.progressRevision = ring.newestRevision();
         awaitingProgress.add(stream);
         flush(stream);
         respondToProgress(stream);
     }
 
     /// Skips a request of an unknown type.
-    public void ignore(WatchStream stream) {
+    public void skipRequest(WatchStream stream) {
         if (!stream.closed) {
-            stream.requestOpen = true;
+            stream.requestInProgress = true;
             flush(stream);
         }
     }
 
     /// Called when the transport is writable again.
-    public void ready(WatchStream stream) throws IOException {
+    public void onWritable(WatchStream stream) throws IOException {
         if (!stream.closed) {
             flush(stream);
             catchUp(stream);
@@ -187,24 +187,24 @@ public final class WatchHub {
         return List.copyOf(streams);
     }
 
-    private static boolean isIdInUse(WatchStream stream, long wanted) {
-        return wanted != 0 && stream.watchers.containsKey(wanted);
+    private static boolean isIdInUse(WatchStream stream, long watchId) {
+        return watchId != 0 && stream.watchers.containsKey(watchId);
     }
 
-    private static long freeId(WatchStream stream) {
+    private static long allocateWatchId(WatchStream stream) {
         while (stream.watchers.containsKey(stream.nextId)) {
             stream.nextId++;
         }
         return stream.nextId++;
     }
 
-    private void start(WatchStream stream, WatchSpec spec, long id, long revision) {
+    private void startWatcher(WatchStream stream, WatchSpec spec, long id, long revision) {
         stream.pendingResponses.add(Response.created(id, revision));
-        long from = spec.startRevision() == 0 ? revision + 1 : spec.startRevision();
-        long compacted = historySource.compacted();
+        long fromRevision = spec.startRevision() == 0 ? revision + 1 : spec.startRevision();
+        long compactRevision = historySource.compactRevision();
         // As in etcd, this includes a start below -1, the compact revision of a store that was never compacted.
-        if (from < compacted) {
-            stream.end(Response.compacted(id, compacted));
+        if (fromRevision < compactRevision) {
+            stream.cancelWatch(Response.compacted(id, compactRevision));
             return;
         }
         var watcherGroup = groupOf(spec);
@@ -212,22 +212,22 @@ public final class WatchHub {
         var watcher = new Watcher(stream, id, watcherGroup, spec);
         stream.watchers.put(id, watcher);
         counters.watchers.increment();
-        account(stream, spec.heapBytes());
-        place(watcher, Math.max(1, from));
+        addWatcherBytes(stream, spec.heapBytes());
+        addToState(watcher, Math.max(1, fromRevision));
     }
 
     private WatcherGroup groupOf(WatchSpec spec) {
         for (var existing : matcher.get(spec.range())) {
-            if (existing.view().equals(spec.view())) {
+            if (existing.filter().equals(spec.filter())) {
                 return existing;
             }
         }
-        var created = new WatcherGroup(spec.range(), spec.view());
+        var created = new WatcherGroup(spec.range(), spec.filter());
         matcher.add(spec.range(), created);
         return created;
     }
 
-    private void account(WatchStream stream, long bytes) {
+    private void addWatcherBytes(WatchStream stream, long bytes) {
         stream.watcherBytes += bytes;
         counters.watcherBytes.add(bytes);
     }
@@ -235,52 +235,52 @@ public final class WatchHub {
     // Watcher states
 
     /// Makes an unplaced watcher synced, unsynced or waiting, depending on its next revision.
-    private void place(Watcher watcher, long next) {
-        watcher.next = next;
-        if (next <= dispatched) {
-            watcher.place = Watcher.Source.BEHIND;
+    private void addToState(Watcher watcher, long nextRevision) {
+        watcher.nextRevision = nextRevision;
+        if (nextRevision <= dispatchedRevision) {
+            watcher.state = Watcher.State.UNSYNCED;
             watcher.stream.unsynced.add(watcher);
             counters.slowWatchers.increment();
-        } else if (next == dispatched + 1) {
-            watcher.place = Watcher.Source.IN_STEP;
+        } else if (nextRevision == dispatchedRevision + 1) {
+            watcher.state = Watcher.State.SYNCED;
             watcher.watcherGroup.add(watcher);
         } else {
-            watcher.place = Watcher.Source.WAITING;
-            watcher.stream.waiting++;
-            waiting.computeIfAbsent(next, _ -> new WatcherList()).add(watcher);
+            watcher.state = Watcher.State.WAITING;
+            watcher.stream.futureWatcherCount++;
+            futureWatchers.computeIfAbsent(nextRevision, _ -> new WatcherList()).add(watcher);
         }
     }
 
-    private void displace(Watcher watcher) {
-        switch (watcher.place) {
-            case IN_STEP -> watcher.watcherGroup.remove(watcher);
+    private void removeFromState(Watcher watcher) {
+        switch (watcher.state) {
+            case SYNCED -> watcher.watcherGroup.remove(watcher);
             case WAITING -> {
-                waiting.computeIfPresent(watcher.next, (_, sameRevision) -> {
+                futureWatchers.computeIfPresent(watcher.nextRevision, (_, sameRevision) -> {
                     sameRevision.remove(watcher);
                     return sameRevision.isEmpty() ? null : sameRevision;
                 });
-                watcher.stream.waiting--;
+                watcher.stream.futureWatcherCount--;
             }
-            case BEHIND -> {
+            case UNSYNCED -> {
                 watcher.stream.unsynced.remove(watcher);
                 counters.slowWatchers.decrement();
             }
-            case GONE -> throw new IllegalStateException("watcher " + watcher.id + " is gone already");
+            case CANCELED -> throw new IllegalStateException("watcher " + watcher.id + " is gone already");
         }
-        watcher.place = Watcher.Source.GONE;
+        watcher.state = Watcher.State.CANCELED;
     }
 
-    private void move(Watcher watcher, long next) {
-        displace(watcher);
-        place(watcher, next);
+    private void moveTo(Watcher watcher, long nextRevision) {
+        removeFromState(watcher);
+        addToState(watcher, nextRevision);
     }
 
     /// Removes a watcher permanently. The caller removes it from its stream.
     private void detach(Watcher watcher) {
-        displace(watcher);
+        removeFromState(watcher);
         counters.watchers.decrement();
         var watcherGroup = watcher.watcherGroup;
-        account(watcher.stream, -WatchSpec.heapBytes(watcherGroup.range()));
+        addWatcherBytes(watcher.stream, -WatchSpec.heapBytes(watcherGroup.range()));
         if (--watcherGroup.watcherCount == 0) {
             matcher.remove(watcherGroup.range(), watcherGroup);
         }
@@ -291,39 +291,41 @@ public final class WatchHub {
     /// Sends the next revisions of the ring to the synced watchers: one revision if the hub is keeping up, or
     /// several per response if it is lagging.
     ///
-    /// @param newest a recent value of [#newest]
-    /// @param room see [#nextCatchUp]
+    /// @param newestRevision a recent value of [#newestRevision]
+    /// @param budgetBytes see [#nextCatchUp]
     /// @return whether any work was done, in which case there may be more
-    public boolean dispatch(long newest, long room) throws IOException {
-        if (newest == dispatched) {
+    public boolean dispatch(long newestRevision, long budgetBytes) throws IOException {
+        if (newestRevision == dispatchedRevision) {
             return false;
         }
-        eventBudget.renew(Math.min(room, limits.mostBytes()));
-        long from = dispatched + 1;
-        long last = Math.min(newest, dispatched + limits.pageRevisions());
-        if (!waiting.isEmpty()) {
-            last = Math.min(last, waiting.firstKey() - 1); // waiting watchers must be synced before their revision
+        eventBudget.reset(Math.min(budgetBytes, limits.maxBufferedBytes()));
+        long fromRevision = dispatchedRevision + 1;
+        long lastRevision = Math.min(newestRevision, dispatchedRevision + limits.pageRevisions());
+        if (!futureWatchers.isEmpty()) {
+            lastRevision = Math.min(
+                    lastRevision,
+                    futureWatchers.firstKey() - 1); // waiting watchers must be synced before their revision
         }
         long bytes = 0;
-        long end = dispatched;
-        while (end < last && bytes < limits.pageBytes()) {
-            var batch = ring.get(end + 1);
+        long endRevision = dispatchedRevision;
+        while (endRevision < lastRevision && bytes < limits.pageBytes()) {
+            var batch = ring.get(endRevision + 1);
             if (batch == null) {
                 break;
             }
-            bytes += batch.weight() + collectEvents(batch);
-            end++;
+            bytes += batch.heapBytes() + collectEvents(batch);
+            endRevision++;
         }
-        if (end < from) {
-            unsyncAll(newest);
+        if (endRevision < fromRevision) {
+            unsyncAll(newestRevision);
         } else {
-            dispatched = end;
-            deliver(from);
+            dispatchedRevision = endRevision;
+            deliver(fromRevision);
             syncWaiting();
-            for (var stream : postponed) {
+            for (var stream : postponedStreams) {
                 catchUp(stream);
             }
-            postponed.clear();
+            postponedStreams.clear();
         }
         List.copyOf(awaitingProgress).forEach(this::respondToProgress);
         return true;
@@ -332,39 +334,39 @@ public final class WatchHub {
     /// Collects the events of a batch for the matching groups. Returns the bytes used in addition to the changes
     /// themselves.
     private long collectEvents(Batch batch) throws IOException {
-        long more = 0;
+        long extraBytes = 0;
         for (var change : batch.changes()) {
             var matched = new ArrayList<WatcherGroup>(2);
             matcher.match(change.key(), matched::add);
             for (var watcherGroup : matched) {
-                if (!watcherGroup.isEmpty() && watcherGroup.view().shows(change.type())) {
+                if (!watcherGroup.isEmpty() && watcherGroup.filter().accepts(change.type())) {
                     if (watcherGroup.collector == null) {
                         watcherGroup.collector = new EventCollector();
                         groupsWithEvents.add(watcherGroup);
                     }
-                    more += watcherGroup.collector.add(change, watcherGroup.view(), historySource, eventBudget);
+                    extraBytes += watcherGroup.collector.add(change, watcherGroup.filter(), historySource, eventBudget);
                 }
             }
         }
-        return more;
+        return extraBytes;
     }
 
-    private void deliver(long from) {
+    private void deliver(long fromRevision) {
         for (var watcherGroup : groupsWithEvents) {
             var collector = Objects.requireNonNull(watcherGroup.collector);
             watcherGroup.collector = null;
-            largeRevisions.add(collector.tooLargeAt());
+            largeRevisions.add(collector.overflowRevision());
             var events = collector.events();
             for (var next = watcherGroup.first(); next != null; ) {
                 var watcher = next;
-                next = watcher.after;
-                if (collector.tooLargeAt() != WatchStream.NO_REVISION) {
-                    move(watcher, from);
-                    postponed.add(watcher.stream);
+                next = watcher.nextInList;
+                if (collector.overflowRevision() != WatchStream.NO_REVISION) {
+                    moveTo(watcher, fromRevision);
+                    postponedStreams.add(watcher.stream);
                 } else if (watcher.stream.canSendEvents()) {
-                    send(watcher, events, dispatched);
+                    send(watcher, events, dispatchedRevision);
                 } else {
-                    move(watcher, from);
+                    moveTo(watcher, fromRevision);
                 }
             }
         }
@@ -373,20 +375,21 @@ public final class WatchHub {
 
     /// Syncs the waiting watchers whose start revision is next.
     private void syncWaiting() {
-        while (!waiting.isEmpty() && waiting.firstKey() <= dispatched + 1) {
-            var watcher = Objects.requireNonNull(waiting.firstEntry().getValue().first());
-            move(watcher, watcher.next);
+        while (!futureWatchers.isEmpty() && futureWatchers.firstKey() <= dispatchedRevision + 1) {
+            var watcher = Objects.requireNonNull(
+                    futureWatchers.firstEntry().getValue().first());
+            moveTo(watcher, watcher.nextRevision);
         }
     }
 
     /// Makes all synced watchers unsynced, because the ring no longer holds the next revision.
-    private void unsyncAll(long newest) throws IOException {
-        long next = dispatched + 1;
-        dispatched = newest;
-        for (var open : streams) {
-            for (var watcher : open.watchers.values()) {
-                if (watcher.place == Watcher.Source.IN_STEP) {
-                    move(watcher, next);
+    private void unsyncAll(long newestRevision) throws IOException {
+        long nextRevision = dispatchedRevision + 1;
+        dispatchedRevision = newestRevision;
+        for (var openStream : streams) {
+            for (var watcher : openStream.watchers.values()) {
+                if (watcher.state == Watcher.State.SYNCED) {
+                    moveTo(watcher, nextRevision);
                 }
             }
         }
@@ -412,7 +415,9 @@ public final class WatchHub {
     /// Returns the watchers for a stream's next page. Those that a page has advanced go to the end of the list.
     private static List<Watcher> nextUnsynced(WatchStream stream) {
         var watchers = new ArrayList<Watcher>();
-        for (var next = stream.unsynced.first(); next != null && watchers.size() < PAGE_WATCHERS; next = next.after) {
+        for (var next = stream.unsynced.first();
+                next != null && watchers.size() < MAX_PAGE_WATCHERS;
+                next = next.nextInList) {
             watchers.add(next);
         }
         return watchers;
@@ -422,14 +427,20 @@ public final class WatchHub {
     private boolean catchUpInline(List<Watcher> watchers) throws IOException {
         long earliest = Long.MAX_VALUE;
         for (var watcher : watchers) {
-            earliest = Math.min(earliest, watcher.next);
+            earliest = Math.min(earliest, watcher.nextRevision);
         }
-        boolean isShort = dispatched - earliest < limits.inlineRevisions() && ring.get(earliest) != null;
-        if (!isShort || largeRevisions.firstFrom(earliest) == earliest) {
+        boolean isShort = dispatchedRevision - earliest < limits.inlineRevisions() && ring.get(earliest) != null;
+        if (!isShort || largeRevisions.firstAtOrAfter(earliest) == earliest) {
             return false;
         }
-        var page =
-                new CatchUp(watchers, largeRevisions, ring, historySource, limits, dispatched, limits.mostBytes() / 2);
+        var page = new CatchUp(
+                watchers,
+                largeRevisions,
+                ring,
+                historySource,
+                limits,
+                dispatchedRevision,
+                limits.maxBufferedBytes() / 2);
         page.read();
         accept(page);
         return true;
@@ -438,30 +449,31 @@ public final class WatchHub {
     /// Returns the next read for unsynced watchers, or null. Streams take turns, and each has at most one read in
     /// flight; the caller bounds the total.
     ///
-    /// @param bytes lowers [WatchLimits#pageBytes] for this page
-    /// @param room the [EventBudget] in bytes, capped at [WatchLimits#mostBytes]
-    public @Nullable StoreRead nextCatchUp(long bytes, long room) {
+    /// @param maxPageBytes lowers [WatchLimits#pageBytes] for this page
+    /// @param budgetBytes the [EventBudget] in bytes, capped at [WatchLimits#maxBufferedBytes]
+    public @Nullable StoreRead nextCatchUp(long maxPageBytes, long budgetBytes) {
         while (!catchUpQueue.isEmpty()) {
             var stream = catchUpQueue.remove();
             stream.queuedForCatchUp = false;
             if (stream.canRead()) {
-                stream.reading = true;
-                return stream.transfer != null ? stream.transfer : nextPage(stream, bytes, room);
+                stream.readInFlight = true;
+                return stream.transfer != null ? stream.transfer : nextPage(stream, maxPageBytes, budgetBytes);
             }
         }
         return null;
     }
 
-    private CatchUp nextPage(WatchStream stream, long bytes, long room) {
-        var pageLimits = limits.withPageBytes(Math.min(bytes, limits.pageBytes()));
-        long budget = Math.min(room, limits.mostBytes());
-        return new CatchUp(nextUnsynced(stream), largeRevisions, ring, historySource, pageLimits, dispatched, budget);
+    private CatchUp nextPage(WatchStream stream, long maxPageBytes, long budgetBytes) {
+        var pageLimits = limits.withPageBytes(Math.min(maxPageBytes, limits.pageBytes()));
+        long budget = Math.min(budgetBytes, limits.maxBufferedBytes());
+        return new CatchUp(
+                nextUnsynced(stream), largeRevisions, ring, historySource, pageLimits, dispatchedRevision, budget);
     }
 
     /// Delivers the result of [#nextCatchUp] after it has been read.
-    public void caughtUp(StoreRead read) throws IOException {
+    public void onCatchUpRead(StoreRead read) throws IOException {
         var stream = read.stream;
-        stream.reading = false;
+        stream.readInFlight = false;
         if (stream.closed) {
             return;
         }
@@ -477,12 +489,12 @@ public final class WatchHub {
 
     /// Syncs the watchers of a page if they are nearly there. At their next turn they would be far behind again.
     private void closeGap(CatchUp page) throws IOException {
-        var behind = page.groups().stream()
+        var unsynced = page.groups().stream()
                 .flatMap(group -> group.watchers.stream())
-                .filter(watcher -> stillAt(watcher, page.end() + 1))
+                .filter(watcher -> isUnsyncedAt(watcher, page.endRevision() + 1))
                 .toList();
-        if (!behind.isEmpty() && page.stream.canSendEvents()) {
-            var _ = catchUpInline(behind);
+        if (!unsynced.isEmpty() && page.stream.canSendEvents()) {
+            var _ = catchUpInline(unsynced);
         }
     }
 
@@ -492,19 +504,19 @@ public final class WatchHub {
         for (var group : page.groups()) {
             var events = group.events;
             for (var watcher : group.watchers) {
-                if (!stillAt(watcher, group.next)) {
+                if (!isUnsyncedAt(watcher, group.nextRevision)) {
                     continue;
                 }
-                if (page.compacted() > group.next) {
-                    end(watcher, Response.compacted(watcher.id, page.compacted()));
+                if (page.compactRevision() > group.nextRevision) {
+                    cancelWithResponse(watcher, Response.compacted(watcher.id, page.compactRevision()));
                 } else if (group.needsTransfer && stream.canSendEvents()) {
                     stream.transfer = new Transfer(watcher, historySource, limits);
-                } else if (events != null && group.next <= page.end()) {
+                } else if (events != null && group.nextRevision <= page.endRevision()) {
                     if (events.isEmpty()) {
-                        move(watcher, page.end() + 1);
+                        moveTo(watcher, page.endRevision() + 1);
                     } else if (stream.canSendEvents()) {
-                        send(watcher, events, page.end());
-                        move(watcher, page.end() + 1);
+                        send(watcher, events, page.endRevision());
+                        moveTo(watcher, page.endRevision() + 1);
                     }
                 }
             }
@@ -516,21 +528,21 @@ public final class WatchHub {
     private void accept(Transfer transfer) {
         var watcher = transfer.watcher;
         long revision = transfer.revision;
-        if (!stillAt(watcher, revision) && transfer.sentBytes() == 0) {
-            finish(transfer);
-        } else if (transfer.compacted() > revision) {
-            end(watcher, Response.compacted(watcher.id, transfer.compacted()));
-            finish(transfer);
+        if (!isUnsyncedAt(watcher, revision) && transfer.sentBytes() == 0) {
+            finishTransfer(transfer);
+        } else if (transfer.compactRevision() > revision) {
+            cancelWithResponse(watcher, Response.compacted(watcher.id, transfer.compactRevision()));
+            finishTransfer(transfer);
         } else if (transfer.isTooLarge()) {
-            watcher.stream.sink.tooLarge(revision);
-            end(watcher, Response.skipped(watcher.id, revision, REVISION_TOO_LARGE));
-            finish(transfer);
+            watcher.stream.sink.onRevisionTooLarge(revision);
+            cancelWithResponse(watcher, Response.skipped(watcher.id, revision, REVISION_TOO_LARGE));
+            finishTransfer(transfer);
         } else {
             sendPart(transfer);
             if (transfer.isComplete()) {
-                finish(transfer);
-                if (stillAt(watcher, revision)) {
-                    move(watcher, revision + 1);
+                finishTransfer(transfer);
+                if (isUnsyncedAt(watcher, revision)) {
+                    moveTo(watcher, revision + 1);
                 }
             }
         }
@@ -543,7 +555,7 @@ public final class WatchHub {
         if (part.isEmpty()) {
             return;
         }
-        watcher.quiet = false;
+        watcher.idle = false;
         counters.events.add(part.count());
         var sink = watcher.stream.sink;
         if (!watcher.fragment) {
@@ -555,21 +567,21 @@ public final class WatchHub {
         }
     }
 
-    private static void finish(Transfer transfer) {
+    private static void finishTransfer(Transfer transfer) {
         transfer.close();
         transfer.stream.transfer = null;
         flush(transfer.stream);
     }
 
     /// Returns whether a watcher still needs the page. It may have been canceled while the page was being read.
-    private static boolean stillAt(Watcher watcher, long next) {
-        return watcher.place == Watcher.Source.BEHIND && watcher.next == next;
+    private static boolean isUnsyncedAt(Watcher watcher, long nextRevision) {
+        return watcher.state == Watcher.State.UNSYNCED && watcher.nextRevision == nextRevision;
     }
 
     // Delivery
 
     private void send(Watcher watcher, Events events, long revision) {
-        watcher.quiet = false;
+        watcher.idle = false;
         counters.events.add(events.count());
         var watchSink = watcher.stream.sink;
         if (!watcher.fragment || events.size() < limits.eventBytes()) {
@@ -584,12 +596,12 @@ public final class WatchHub {
     }
 
     private static void flush(WatchStream stream) {
-        while (!stream.pendingResponses.isEmpty() && stream.transfer == null && stream.sink.ready()) {
+        while (!stream.pendingResponses.isEmpty() && stream.transfer == null && stream.sink.isReady()) {
             stream.sink.send(stream.pendingResponses.remove());
         }
-        if (stream.pendingResponses.isEmpty() && stream.requestOpen) {
-            stream.requestOpen = false;
-            stream.sink.nextRequest();
+        if (stream.pendingResponses.isEmpty() && stream.requestInProgress) {
+            stream.requestInProgress = false;
+            stream.sink.requestNext();
         }
     }
 
@@ -598,20 +610,21 @@ public final class WatchHub {
     /// Responds to a pending progress request if it is due. A watcher of a future revision gets no response,
     /// because its client would then resume from too early a revision.
     private void respondToProgress(WatchStream stream) {
-        boolean isDue = dispatched >= stream.progressAt && stream.unsynced.isEmpty() && stream.canSendEvents();
-        boolean allWait = stream.waiting > 0 && stream.waiting == stream.watchers.size();
-        if (!isDue || allWait) {
+        boolean isDue =
+                dispatchedRevision >= stream.progressRevision && stream.unsynced.isEmpty() && stream.canSendEvents();
+        boolean allWaiting = stream.futureWatcherCount > 0 && stream.futureWatcherCount == stream.watchers.size();
+        if (!isDue || allWaiting) {
             return;
         }
-        stream.progressAt = WatchStream.NO_PROGRESS;
+        stream.progressRevision = WatchStream.NO_PROGRESS;
         awaitingProgress.remove(stream);
-        if (stream.waiting == 0) {
-            stream.sink.send(Response.progress(Response.NO_WATCH, dispatched));
+        if (stream.futureWatcherCount == 0) {
+            stream.sink.send(Response.progress(Response.NO_WATCH, dispatchedRevision));
             return;
         }
         for (var watcher : stream.watchers.values()) {
-            if (watcher.place == Watcher.Source.IN_STEP) {
-                stream.pendingResponses.add(Response.progress(watcher.id, dispatched));
+            if (watcher.state == Watcher.State.SYNCED) {
+                stream.pendingResponses.add(Response.progress(watcher.id, dispatchedRevision));
             }
         }
         flush(stream);
@@ -626,12 +639,12 @@ public final class WatchHub {
             streams.add(stream);
             for (var watcher : stream.watchers.values()) {
                 if (watcher.progressNotify
-                        && watcher.quiet
-                        && watcher.place == Watcher.Source.IN_STEP
+                        && watcher.idle
+                        && watcher.state == Watcher.State.SYNCED
                         && stream.canSendEvents()) {
-                    stream.sink.send(Response.progress(watcher.id, dispatched));
+                    stream.sink.send(Response.progress(watcher.id, dispatchedRevision));
                 }
-                watcher.quiet = true;
+                watcher.idle = true;
             }
         }
     }
@@ -639,29 +652,29 @@ public final class WatchHub {
     // Methods for the driving thread
 
     /// Returns the highest revision available for dispatch.
-    public long newest() {
-        return ring.newest();
+    public long newestRevision() {
+        return ring.newestRevision();
     }
 
     /// Returns the highest revision sent to all synced watchers.
-    public long dispatched() {
-        return dispatched;
+    public long dispatchedRevision() {
+        return dispatchedRevision;
     }
 
     /// Returns the first revision of the ring that may still be needed; 0 while any watcher is unsynced.
-    public long needed() {
-        return counters.slowWatchers() > 0 ? 0 : dispatched + 1;
+    public long firstNeededRevision() {
+        return counters.slowWatchers() > 0 ? 0 : dispatchedRevision + 1;
     }
 
     /// Returns the number of ranges that each change is matched against. Watchers with the same range and filter
     /// share one, so this never exceeds the number of watchers.
-    public int ranges() {
+    public int rangeCount() {
         return matcher.size();
     }
 
     /// Returns the number of streams with a pending progress request. Each is checked on every dispatch, and the
     /// number never exceeds that of the open streams.
-    public int asking() {
+    public int pendingProgressRequests() {
         return awaitingProgress.size();
     }
 

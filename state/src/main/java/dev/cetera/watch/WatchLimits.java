@@ -12,7 +12,8 @@ import dev.cetera.heap.HeapPlan.Budget;
 /// @param inlineRevisions the largest gap that the hub closes inline from the ring, which guarantees that a watcher
 ///     catches up under continuous writes
 /// @param responseBytes the size above which responses are fragmented for watchers that allow it
-/// @param mostBytes the most that one round or page holds of previous values and copied events; a revision that needs
+/// @param maxBufferedBytes the most that one round or page holds of previous values and copied events; a revision that
+/// needs
 ///     more, or whose changes alone take half of it, is large: it is read for each watcher separately, in parts
 /// @param progressIntervalNanos the interval between the progress notifications of a stream
 public record WatchLimits(
@@ -21,7 +22,7 @@ public record WatchLimits(
         int pageKeys,
         int inlineRevisions,
         long responseBytes,
-        long mostBytes,
+        long maxBufferedBytes,
         long progressIntervalNanos) {
     /// The maximum size of a header of four ten-byte varints, the watch ID and the flags, including their tags.
     private static final int HEADER_BYTES = 64;
@@ -45,21 +46,28 @@ public record WatchLimits(
 
     WatchLimits withPageBytes(long bytes) {
         return new WatchLimits(
-                pageRevisions, bytes, pageKeys, inlineRevisions, responseBytes, mostBytes, progressIntervalNanos);
+                pageRevisions,
+                bytes,
+                pageKeys,
+                inlineRevisions,
+                responseBytes,
+                maxBufferedBytes,
+                progressIntervalNanos);
     }
 
-    public WatchLimits withMostBytes(long bytes) {
+    public WatchLimits withMaxBufferedBytes(long bytes) {
         return new WatchLimits(
                 pageRevisions, pageBytes, pageKeys, inlineRevisions, responseBytes, bytes, progressIntervalNanos);
     }
 
     public WatchLimits withResponseBytes(long bytes) {
         return new WatchLimits(
-                pageRevisions, pageBytes, pageKeys, inlineRevisions, bytes, mostBytes, progressIntervalNanos);
+                pageRevisions, pageBytes, pageKeys, inlineRevisions, bytes, maxBufferedBytes, progressIntervalNanos);
     }
 
     public WatchLimits withProgressIntervalNanos(long nanos) {
-        return new WatchLimits(pageRevisions, pageBytes, pageKeys, inlineRevisions, responseBytes, mostBytes, nanos);
+        return new WatchLimits(
+                pageRevisions, pageBytes, pageKeys, inlineRevisions, responseBytes, maxBufferedBytes, nanos);
     }
 
     /// Returns the bytes available for events in a response of the maximum size, after the header and the watch ID.

@@ -2,11 +2,11 @@ package dev.cetera.watch;
 
 /// The destination of the responses on one watch stream. Called only on the hub's thread.
 public interface WatchSink {
-    /// Returns whether the transport is writable. After it has returned false, [WatchHub#ready] is called once the
+    /// Returns whether the transport is writable. After it has returned false, [WatchHub#onWritable] is called once the
     /// transport is writable again.
-    boolean ready();
+    boolean isReady();
 
-    /// Sends one response. Allowed at any time, but once [#ready] is false the hub only completes responses that
+    /// Sends one response. Allowed at any time, but once [#isReady] is false the hub only completes responses that
     /// belong together.
     void send(Response response);
 
@@ -21,8 +21,8 @@ public interface WatchSink {
     long maxEventBytes();
 
     /// Called before a watch is canceled because the events of a revision exceed [#maxEventBytes].
-    void tooLarge(long revision);
+    void onRevisionTooLarge(long revision);
 
     /// Called when the last request has been handled, so the stream may submit its next one.
-    void nextRequest();
+    void requestNext();
 }

@@ -9,7 +9,12 @@ import dev.cetera.heap.HeapSize;
 /// @param progressNotify whether an idle watcher receives periodic progress notifications
 /// @param fragment whether large responses are split
 public record WatchSpec(
-        KeyRange range, EventFilter view, long startRevision, long watchId, boolean progressNotify, boolean fragment) {
+        KeyRange range,
+        EventFilter filter,
+        long startRevision,
+        long watchId,
+        boolean progressNotify,
+        boolean fragment) {
     /// The watch ID -1 is reserved, so requesting it assigns an ID automatically.
     public WatchSpec {
         watchId = watchId == Response.NO_WATCH ? 0 : watchId;
@@ -19,24 +24,24 @@ public record WatchSpec(
         return new WatchSpec(range, EventFilter.ALL, 0, 0, false, false);
     }
 
-    public WatchSpec withView(EventFilter newView) {
-        return new WatchSpec(range, newView, startRevision, watchId, progressNotify, fragment);
+    public WatchSpec withFilter(EventFilter newFilter) {
+        return new WatchSpec(range, newFilter, startRevision, watchId, progressNotify, fragment);
     }
 
     public WatchSpec startingAt(long revision) {
-        return new WatchSpec(range, view, revision, watchId, progressNotify, fragment);
+        return new WatchSpec(range, filter, revision, watchId, progressNotify, fragment);
     }
 
     public WatchSpec withId(long id) {
-        return new WatchSpec(range, view, startRevision, id, progressNotify, fragment);
+        return new WatchSpec(range, filter, startRevision, id, progressNotify, fragment);
     }
 
     public WatchSpec withProgressNotify() {
-        return new WatchSpec(range, view, startRevision, watchId, true, fragment);
+        return new WatchSpec(range, filter, startRevision, watchId, true, fragment);
     }
 
     public WatchSpec withFragments() {
-        return new WatchSpec(range, view, startRevision, watchId, progressNotify, true);
+        return new WatchSpec(range, filter, startRevision, watchId, progressNotify, true);
     }
 
     /// The heap overhead of a watcher whose range no other watcher shares.

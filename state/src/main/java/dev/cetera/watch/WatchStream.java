@@ -15,32 +15,32 @@ public final class WatchStream {
 
     static final long NO_REVISION = Long.MAX_VALUE;
 
-    private static final int MAX_ENDED = 1_000;
+    private static final int MAX_CANCELED_IDS = 1_000;
 
     final WatchSink sink;
     final Map<Long, Watcher> watchers = new HashMap<>();
     /// In the order in which they are served.
     final WatcherList unsynced = new WatcherList();
     /// The number of [#watchers] that wait for a future revision.
-    int waiting;
+    int futureWatcherCount;
     /// Control responses waiting for the transport, which are sent before any events. Bounded: the next request is
     /// read and progress is reported only when this is empty, and each watcher ends at most once.
     final Deque<Response> pendingResponses = new ArrayDeque<>();
 
     /// The most recent watches that the member canceled and the client has not. As with etcd, the client may still
     /// cancel them and wait for the response.
-    final SequencedSet<Long> ended = new LinkedHashSet<>();
+    final SequencedSet<Long> canceledIds = new LinkedHashSet<>();
 
     long nextId;
 
     long watcherBytes;
     /// Whether a request is being handled. The next one is requested once [#pendingResponses] is empty.
-    boolean requestOpen;
+    boolean requestInProgress;
     /// The revision that must be dispatched before the pending progress request gets its response.
-    long progressAt = NO_PROGRESS;
+    long progressRevision = NO_PROGRESS;
     long progressDueNanos;
     /// Whether a [StoreRead] is in flight for this stream.
-    boolean reading;
+    boolean readInFlight;
     /// The large revision that is being sent. Nothing else is sent until it ends: its parts are one message, or
     /// fragments, which Go's client joins without regard to their watch.
     @Nullable
@@ -60,22 +60,22 @@ public final class WatchStream {
 
     /// Queues the response with which the member cancels one of the watches.
     ///
-    /// @param last the watch's final response
-    void end(Response last) {
-        pendingResponses.add(last);
-        ended.add(last.watchId());
-        if (ended.size() > MAX_ENDED) {
-            ended.removeFirst();
+    /// @param finalResponse the watch's final response
+    void cancelWatch(Response finalResponse) {
+        pendingResponses.add(finalResponse);
+        canceledIds.add(finalResponse.watchId());
+        if (canceledIds.size() > MAX_CANCELED_IDS) {
+            canceledIds.removeFirst();
         }
     }
 
     /// Returns whether there is something to read from the store, and the client can take it.
     boolean canRead() {
-        return !closed && !reading && (transfer != null ? sink.ready() : !unsynced.isEmpty() && canSendEvents());
+        return !closed && !readInFlight && (transfer != null ? sink.isReady() : !unsynced.isEmpty() && canSendEvents());
     }
 
     /// Returns whether events can be sent now.
     boolean canSendEvents() {
-        return transfer == null && pendingResponses.isEmpty() && sink.ready();
+        return transfer == null && pendingResponses.isEmpty() && sink.isReady();
     }
 }

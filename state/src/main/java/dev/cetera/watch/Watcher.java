@@ -5,15 +5,15 @@ import org.jspecify.annotations.Nullable;
 /// One watcher of one stream. [WatchSpec#heapBytes] counts its fields. Confined to the hub's thread.
 final class Watcher {
     /// The source of a watcher's next events.
-    enum Source {
+    enum State {
         /// Synced: fed by each dispatch. Its next revision is implicitly the hub's dispatched revision + 1.
-        IN_STEP,
+        SYNCED,
         /// Waiting for a future revision.
         WAITING,
         /// Unsynced: fed by catch-up pages.
-        BEHIND,
+        UNSYNCED,
         /// Canceled.
-        GONE
+        CANCELED
     }
 
     final WatchStream stream;
@@ -22,17 +22,17 @@ final class Watcher {
     final boolean progressNotify;
     final boolean fragment;
 
-    Source place = Source.GONE;
+    State state = State.CANCELED;
     /// The next revision not yet sent to the stream. Valid while WAITING or BEHIND.
-    long next;
+    long nextRevision;
     // Its neighbors in a WatcherList
     @Nullable
-    Watcher before;
+    Watcher prevInList;
 
     @Nullable
-    Watcher after;
+    Watcher nextInList;
     /// Whether no events were sent since the last progress notification was due.
-    boolean quiet = true;
+    boolean idle = true;
 
     Watcher(WatchStream stream, long id, WatcherGroup group, WatchSpec spec) {
         this.stream = stream;

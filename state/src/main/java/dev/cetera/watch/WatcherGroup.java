@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// and the filter.
 final class WatcherGroup extends WatcherList {
     private final KeyRange range;
-    private final EventFilter view;
+    private final EventFilter filter;
 
     /// The number of watchers in this group, in any state.
     int watcherCount;
@@ -15,16 +15,16 @@ final class WatcherGroup extends WatcherList {
     @Nullable
     EventCollector collector;
 
-    WatcherGroup(KeyRange range, EventFilter view) {
+    WatcherGroup(KeyRange range, EventFilter filter) {
         this.range = range;
-        this.view = view;
+        this.filter = filter;
     }
 
     KeyRange range() {
         return range;
     }
 
-    EventFilter view() {
-        return view;
+    EventFilter filter() {
+        return filter;
     }
 }

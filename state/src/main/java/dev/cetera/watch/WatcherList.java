@@ -3,7 +3,7 @@ package dev.cetera.watch;
 import org.jspecify.annotations.Nullable;
 
 /// A doubly linked list whose links are fields of the watchers, so that it takes no memory of its own for them. A
-/// watcher is in one list at a time, which its [Watcher.Source] determines. Confined to the hub's thread.
+/// watcher is in one list at a time, which its [Watcher.State] determines. Confined to the hub's thread.
 class WatcherList {
     private @Nullable Watcher first;
     private @Nullable Watcher last;
@@ -12,33 +12,33 @@ class WatcherList {
         return first == null;
     }
 
-    /// Returns the first watcher; [Watcher#after] leads to the others.
+    /// Returns the first watcher; [Watcher#nextInList] leads to the others.
     final @Nullable Watcher first() {
         return first;
     }
 
     final void add(Watcher watcher) {
-        watcher.before = last;
+        watcher.prevInList = last;
         if (last == null) {
             first = watcher;
         } else {
-            last.after = watcher;
+            last.nextInList = watcher;
         }
         last = watcher;
     }
 
     final void remove(Watcher watcher) {
-        if (watcher.before == null) {
-            first = watcher.after;
+        if (watcher.prevInList == null) {
+            first = watcher.nextInList;
         } else {
-            watcher.before.after = watcher.after;
+            watcher.prevInList.nextInList = watcher.nextInList;
         }
-        if (watcher.after == null) {
-            last = watcher.before;
+        if (watcher.nextInList == null) {
+            last = watcher.prevInList;
         } else {
-            watcher.after.before = watcher.before;
+            watcher.nextInList.prevInList = watcher.prevInList;
         }
-        watcher.before = null;
-        watcher.after = null;
+        watcher.prevInList = null;
+        watcher.nextInList = null;
     }
 }

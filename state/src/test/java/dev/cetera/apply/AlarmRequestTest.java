@@ -28,48 +28,48 @@ class AlarmRequestTest {
 
     private final FakeDisk disk = new FakeDisk(1);
     private Backend backend = Backend.open(disk, DB);
-    private StateMachine machine = machine();
+    private StateMachine machine = openMachine();
     private long index;
 
     AlarmRequestTest() throws IOException {}
 
     @Test
-    void anAlarmStaysRaisedOverARestartUntilItIsDisarmed() throws IOException {
-        assertThat(ask(AlarmAction.ACTIVATE, 1, 7)).containsExactly(alarm(1, 7));
-        assertThat(ask(AlarmAction.ACTIVATE, 1, 7)).containsExactly(alarm(1, 7));
+    void alarmSurvivesRestartUntilDisarmed() throws IOException {
+        assertThat(applyAlarm(AlarmAction.ACTIVATE, 1, 7)).containsExactly(alarm(1, 7));
+        assertThat(applyAlarm(AlarmAction.ACTIVATE, 1, 7)).containsExactly(alarm(1, 7));
         reopen();
-        assertThat(machine.alarms().raised(AlarmType.NOSPACE)).isTrue();
-        assertThat(ask(AlarmAction.DEACTIVATE, 1, 7)).containsExactly(alarm(1, 7));
-        assertThat(ask(AlarmAction.DEACTIVATE, 1, 7)).isEmpty();
-        reopen();
-        assertThat(machine.alarms().list()).isEmpty();
-    }
-
-    @Test
-    void anAlarmOfALaterVersionIsKeptAsItIs() throws IOException {
-        assertThat(ask(AlarmAction.ACTIVATE, 9, 7)).containsExactly(alarm(9, 7));
-        reopen();
-        assertThat(ask(AlarmAction.GET, 0, 0)).containsExactly(alarm(9, 7));
-        assertThat(ask(AlarmAction.GET, 9, 0)).containsExactly(alarm(9, 7));
-        assertThat(ask(AlarmAction.GET, 8, 0)).isEmpty();
-        assertThat(ask(AlarmAction.DEACTIVATE, 9, 7)).containsExactly(alarm(9, 7));
-    }
-
-    @Test
-    void noAlarmOfNobodyIsNotRaised() throws IOException {
-        assertThat(ask(AlarmAction.ACTIVATE, 0, 0)).isEmpty();
+        assertThat(machine.alarms().isActive(AlarmType.NOSPACE)).isTrue();
+        assertThat(applyAlarm(AlarmAction.DEACTIVATE, 1, 7)).containsExactly(alarm(1, 7));
+        assertThat(applyAlarm(AlarmAction.DEACTIVATE, 1, 7)).isEmpty();
         reopen();
         assertThat(machine.alarms().list()).isEmpty();
     }
 
     @Test
-    void anActionOfALaterVersionDoesNothing() throws IOException {
+    void unknownAlarmTypeIsPreserved() throws IOException {
+        assertThat(applyAlarm(AlarmAction.ACTIVATE, 9, 7)).containsExactly(alarm(9, 7));
+        reopen();
+        assertThat(applyAlarm(AlarmAction.GET, 0, 0)).containsExactly(alarm(9, 7));
+        assertThat(applyAlarm(AlarmAction.GET, 9, 0)).containsExactly(alarm(9, 7));
+        assertThat(applyAlarm(AlarmAction.GET, 8, 0)).isEmpty();
+        assertThat(applyAlarm(AlarmAction.DEACTIVATE, 9, 7)).containsExactly(alarm(9, 7));
+    }
+
+    @Test
+    void alarmNoneWithMemberIdZeroIsIgnored() throws IOException {
+        assertThat(applyAlarm(AlarmAction.ACTIVATE, 0, 0)).isEmpty();
+        reopen();
+        assertThat(machine.alarms().list()).isEmpty();
+    }
+
+    @Test
+    void unknownAlarmActionIsIgnored() throws IOException {
         var request = AlarmRequest.newBuilder().setActionValue(9).setAlarm(AlarmType.NOSPACE);
         assertThat(apply(request)).isEmpty();
         assertThat(machine.alarms().list()).isEmpty();
     }
 
-    private List<AlarmMember> ask(AlarmAction action, int type, long member) throws IOException {
+    private List<AlarmMember> applyAlarm(AlarmAction action, int type, long member) throws IOException {
         return apply(
                 AlarmRequest.newBuilder().setAction(action).setAlarmValue(type).setMemberID(member));
     }
@@ -77,32 +77,32 @@ class AlarmRequestTest {
     private List<AlarmMember> apply(AlarmRequest.Builder request) throws IOException {
         index++;
         var entry = InternalRaftRequest.newBuilder().setID(index).setAlarm(request);
-        var applied = machine.apply(
+        var result = machine.apply(
                 new Entry(1, index, EntryType.NORMAL, entry.build().toByteArray()), 0, 0);
-        assertThat(applied).isInstanceOf(ApplyResult.Request.class);
-        var outcome = ((ApplyResult.Request) applied).outcome();
-        assertThat(outcome).isInstanceOf(Outcome.Done.class);
-        return ((AlarmResponse) ((Outcome.Done<?>) outcome).value()).getAlarmsList();
+        assertThat(result).isInstanceOf(ApplyResult.Request.class);
+        var outcome = ((ApplyResult.Request) result).outcome();
+        assertThat(outcome).isInstanceOf(Outcome.Success.class);
+        return ((AlarmResponse) ((Outcome.Success<?>) outcome).value()).getAlarmsList();
     }
 
     private void reopen() throws IOException {
         backend.commit();
         backend.close();
         backend = Backend.open(disk, DB);
-        machine = machine();
+        machine = openMachine();
     }
 
-    private StateMachine machine() throws IOException {
-        var legacy = new V2Store();
+    private StateMachine openMachine() throws IOException {
+        var v2Store = new V2Store();
         var release = new Version(3, 3, 27);
         return StateMachine.open(
                         backend,
-                        legacy,
-                        new Members(legacy),
+                        v2Store,
+                        new Members(v2Store),
                         1,
                         Long.MAX_VALUE,
                         release,
-                        CredentialProviders.withoutSessions(),
+                        CredentialProviders.withoutTokens(),
                         _ -> {})
                 .machine();
     }

@@ -55,11 +55,11 @@ import org.junit.jupiter.api.Test;
 
 /// Tests log entries that change users, roles and permissions.
 class AuthApplierTest {
-    private Machine machine;
+    private ApplyFixture machine;
 
     @BeforeEach
     void open() throws IOException {
-        machine = new Machine();
+        machine = new ApplyFixture();
     }
 
     // Requests
@@ -85,19 +85,20 @@ class AuthApplierTest {
         return request().setAuthRoleDelete(AuthRoleDeleteRequest.newBuilder().setRole(name));
     }
 
-    private static InternalRaftRequest.Builder give(String user, String role) {
+    private static InternalRaftRequest.Builder grantRole(String user, String role) {
         return request()
                 .setAuthUserGrantRole(
                         AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role));
     }
 
-    private static InternalRaftRequest.Builder take(String user, String role) {
+    private static InternalRaftRequest.Builder revokeRole(String user, String role) {
         return request()
                 .setAuthUserRevokeRole(
                         AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role));
     }
 
-    private static InternalRaftRequest.Builder allow(String role, Permission.Type type, String key, String end) {
+    private static InternalRaftRequest.Builder grantPermission(
+            String role, Permission.Type type, String key, String end) {
         return request()
                 .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
                         .setName(role)
@@ -107,7 +108,7 @@ class AuthApplierTest {
                                 .setRangeEnd(ByteString.copyFromUtf8(end))));
     }
 
-    private static InternalRaftRequest.Builder forbid(String role, String key, String end) {
+    private static InternalRaftRequest.Builder revokePermission(String role, String key, String end) {
         return request()
                 .setAuthRoleRevokePermission(AuthRoleRevokePermissionRequest.newBuilder()
                         .setRole(role)
@@ -123,24 +124,24 @@ class AuthApplierTest {
         return request().setAuthDisable(AuthDisableRequest.getDefaultInstance());
     }
 
-    private void done(InternalRaftRequest.Builder... requests) throws IOException {
+    private void applyOk(InternalRaftRequest.Builder... requests) throws IOException {
         for (var request : requests) {
-            assertThat(machine.outcome(request)).isInstanceOf(Outcome.Done.class);
+            assertThat(machine.applyForOutcome(request)).isInstanceOf(Outcome.Success.class);
         }
     }
 
-    private long revision() {
-        return machine.state.accounts().now().revision();
+    private long authRevision() {
+        return machine.state.authStore().current().revision();
     }
 
     /// Enables authentication, and sends all later requests as root.
-    private void enabled() throws IOException {
-        done(addUser("root", "rootpw"), give("root", "root"), enable());
-        root();
+    private void enableAuthAsRoot() throws IOException {
+        applyOk(addUser("root", "rootpw"), grantRole("root", "root"), enable());
+        actAsRoot();
     }
 
-    private void root() {
-        machine.as(new AuthInfo("root", revision()));
+    private void actAsRoot() {
+        machine.actAs(new AuthInfo("root", authRevision()));
     }
 
     private Map<String, String> rows(Bucket bucket) throws IOException {
@@ -157,24 +158,24 @@ class AuthApplierTest {
     // Stored rows
 
     @Test
-    void aNewDatabaseIsAtTheFirstRevision() throws IOException {
-        assertThat(revision()).isEqualTo(1);
+    void authRevisionStartsAtOne() throws IOException {
+        assertThat(authRevision()).isEqualTo(1);
         assertThat(rows(Bucket.AUTH)).containsExactly(Map.entry("authRevision", "0000000000000001"));
     }
 
     /// Applies the requests that produced the golden database, and compares the rows.
     @Test
-    void theRowsAreThoseOfEtcdByteForByte() throws IOException {
-        done(
+    void authRowsMatchEtcdByteForByte() throws IOException {
+        applyOk(
                 addUser("root", "rootpw"),
                 addUser("alice", "alicepw"),
                 addRole("root"),
                 addRole("readers"),
-                allow("readers", Permission.Type.READ, "dir/", "dir0"),
-                allow("readers", Permission.Type.WRITE, "exact", ""),
-                allow("readers", Permission.Type.READWRITE, "\0", "\0"),
-                give("root", "root"),
-                give("alice", "readers"),
+                grantPermission("readers", Permission.Type.READ, "dir/", "dir0"),
+                grantPermission("readers", Permission.Type.WRITE, "exact", ""),
+                grantPermission("readers", Permission.Type.READWRITE, "\0", "\0"),
+                grantRole("root", "root"),
+                grantRole("alice", "readers"),
                 enable());
         assertThat(rows(Bucket.AUTH))
                 .containsExactly(Map.entry("authEnabled", "01"), Map.entry("authRevision", "000000000000000a"));
@@ -184,34 +185,39 @@ class AuthApplierTest {
                                 "readers",
                                 "0a0772656164657273120808021201001a0100120c12046469722f1a04646972301209080112056578616374"),
                         Map.entry("root", "0a04726f6f74"));
-        assertThat(withoutPassword("alice")).isEqualTo("0a05616c696365123c" + "1a0772656164657273");
-        assertThat(withoutPassword("root")).isEqualTo("0a04726f6f74123c" + "1a04726f6f74");
+        assertThat(userRowWithoutHash("alice")).isEqualTo("0a05616c696365123c" + "1a0772656164657273");
+        assertThat(userRowWithoutHash("root")).isEqualTo("0a04726f6f74123c" + "1a04726f6f74");
     }
 
-    private String withoutPassword(String user) throws IOException {
+    private String userRowWithoutHash(String user) throws IOException {
         var row = Objects.requireNonNull(rows(Bucket.AUTH_USERS).get(user));
-        int at = row.indexOf("123c") + 4;
-        assertThat(new String(HexFormat.of().parseHex(row.substring(at, at + 14)), UTF_8))
+        int hashOffset = row.indexOf("123c") + 4;
+        assertThat(new String(HexFormat.of().parseHex(row.substring(hashOffset, hashOffset + 14)), UTF_8))
                 .isEqualTo("$2a$10$");
-        return row.substring(0, at) + row.substring(at + 120);
+        return row.substring(0, hashOffset) + row.substring(hashOffset + 120);
     }
 
     @Test
-    void whatIsStoredIsThereAfterARestart() throws IOException {
+    void authStateSurvivesRestart() throws IOException {
         var disk = new FakeDisk(1);
-        machine = new Machine(disk, Long.MAX_VALUE);
-        done(addRole("r"), allow("r", Permission.Type.READ, "a", "b"), addUser("u", "pw"), give("u", "r"));
-        enabled();
+        machine = new ApplyFixture(disk, Long.MAX_VALUE);
+        applyOk(
+                addRole("r"),
+                grantPermission("r", Permission.Type.READ, "a", "b"),
+                addUser("u", "pw"),
+                grantRole("u", "r"));
+        enableAuthAsRoot();
         machine.state.backend().commit();
         machine.state.backend().close();
-        long before = revision();
-        machine = new Machine(disk, Long.MAX_VALUE);
-        assertThat(revision()).isEqualTo(before);
-        var authSnapshot = machine.state.accounts().now();
-        assertThat(authSnapshot.enabled()).isTrue();
-        var access = Authorization.door(authSnapshot, new AuthInfo("u", before), (_, _) -> null, null);
-        assertThat(access.watch(bytes("a"), bytes(""))).isNull();
-        assertThat(access.watch(bytes("b"), bytes(""))).isEqualTo(Refusal.PERMISSION_DENIED);
+        long revisionBefore = authRevision();
+        machine = new ApplyFixture(disk, Long.MAX_VALUE);
+        assertThat(authRevision()).isEqualTo(revisionBefore);
+        var authSnapshot = machine.state.authStore().current();
+        assertThat(authSnapshot.isEnabled()).isTrue();
+        var authorization =
+                Authorization.atAdmission(authSnapshot, new AuthInfo("u", revisionBefore), (_, _) -> null, null);
+        assertThat(authorization.checkWatch(bytes("a"), bytes(""))).isNull();
+        assertThat(authorization.checkWatch(bytes("b"), bytes(""))).isEqualTo(Refusal.PERMISSION_DENIED);
     }
 
     private static byte[] bytes(String text) {
@@ -220,9 +226,9 @@ class AuthApplierTest {
 
     /// All members store a hash from the proposer unchanged.
     @Test
-    void aPasswordThatComesHashedIsStoredAsItComes() throws IOException {
+    void hashedPasswordIsStoredUnchanged() throws IOException {
         var hashed = Base64.getEncoder().encodeToString("$2a$10$hash".getBytes(UTF_8));
-        done(request()
+        applyOk(request()
                 .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName("u").setHashedPassword(hashed)));
         var user =
                 User.parseFrom(HexFormat.of().parseHex(rows(Bucket.AUTH_USERS).get("u")));
@@ -231,24 +237,24 @@ class AuthApplierTest {
 
     /// Members of etcd 3.4 propose such a user with the empty password.
     @Test
-    void aUserWithoutAPasswordIsNotLetInWithTheEmptyOne() throws IOException {
-        done(request()
+    void emptyPasswordDoesNotMatchNoPasswordUser() throws IOException {
+        applyOk(request()
                 .setAuthUserAdd(AuthUserAddRequest.newBuilder()
                         .setName("u")
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true))));
-        var hash = Objects.requireNonNull(machine.state.accounts().now().passwordHash("u"));
+        var hash = Objects.requireNonNull(machine.state.authStore().current().passwordHash("u"));
         assertThat(new Bcrypt(4, new SecureRandom()).matches(hash, "")).isFalse();
     }
 
     /// Go sorts roles by their UTF-8 bytes, which differs from the order of Java's strings.
     @Test
-    void aUserIsWrittenWithWhatEtcd33KnowsOfIt() throws IOException {
-        done(
+    void userRolesAreStoredInByteOrder() throws IOException {
+        applyOk(
                 addUser("u", "pw"),
                 addRole("\uff21"),
                 addRole("\ud83d\ude00"),
-                give("u", "\ud83d\ude00"),
-                give("u", "\uff21"));
+                grantRole("u", "\ud83d\ude00"),
+                grantRole("u", "\uff21"));
         var user =
                 User.parseFrom(HexFormat.of().parseHex(rows(Bucket.AUTH_USERS).get("u")));
         assertThat(user.getRolesList()).containsExactly("\uff21", "\ud83d\ude00"); // by their bytes
@@ -257,131 +263,143 @@ class AuthApplierTest {
     // Revisions
 
     @Test
-    void everyChangeRaisesTheRevisionByOneAndEnablingDoesNot() throws IOException {
-        done(addUser("root", "x"));
-        assertThat(revision()).isEqualTo(2);
-        done(give("root", "root"), give("root", "root")); // the second changes nothing
-        assertThat(revision()).isEqualTo(3);
-        done(enable());
-        assertThat(revision()).isEqualTo(3);
-        root();
-        done(enable());
-        assertThat(revision()).isEqualTo(3);
-        done(disable());
-        assertThat(revision()).isEqualTo(4);
-        machine.as(AuthInfo.NOBODY);
-        done(disable());
-        assertThat(revision()).isEqualTo(4);
-        assertThat(machine.refused(addUser("root", "x"))).isEqualTo(Refusal.USER_EXISTS);
-        assertThat(revision()).isEqualTo(4);
-        done(request()
+    void everyChangeExceptEnableIncrementsAuthRevision() throws IOException {
+        applyOk(addUser("root", "x"));
+        assertThat(authRevision()).isEqualTo(2);
+        applyOk(grantRole("root", "root"), grantRole("root", "root")); // the second changes nothing
+        assertThat(authRevision()).isEqualTo(3);
+        applyOk(enable());
+        assertThat(authRevision()).isEqualTo(3);
+        actAsRoot();
+        applyOk(enable());
+        assertThat(authRevision()).isEqualTo(3);
+        applyOk(disable());
+        assertThat(authRevision()).isEqualTo(4);
+        machine.actAs(AuthInfo.ANONYMOUS);
+        applyOk(disable());
+        assertThat(authRevision()).isEqualTo(4);
+        assertThat(machine.applyRejected(addUser("root", "x"))).isEqualTo(Refusal.USER_EXISTS);
+        assertThat(authRevision()).isEqualTo(4);
+        applyOk(request()
                 .setAuthUserChangePassword(AuthUserChangePasswordRequest.newBuilder()
                         .setName("root")
                         .setPassword("y")));
-        assertThat(revision()).isEqualTo(5);
-        done(addRole("r"), allow("r", Permission.Type.READ, "a", ""), forbid("r", "a", ""), give("root", "r"));
-        assertThat(revision()).isEqualTo(9);
-        done(deleteRole("r"), take("root", "root"), deleteUser("root"));
-        assertThat(revision()).isEqualTo(12);
+        assertThat(authRevision()).isEqualTo(5);
+        applyOk(
+                addRole("r"),
+                grantPermission("r", Permission.Type.READ, "a", ""),
+                revokePermission("r", "a", ""),
+                grantRole("root", "r"));
+        assertThat(authRevision()).isEqualTo(9);
+        applyOk(deleteRole("r"), revokeRole("root", "root"), deleteUser("root"));
+        assertThat(authRevision()).isEqualTo(12);
     }
 
     // Errors
 
     @Test
-    void enablingNeedsARootWithTheRootRole() throws IOException {
-        assertThat(machine.refused(enable())).isEqualTo(Refusal.ROOT_USER_MISSING);
-        done(addUser("root", "x"));
-        assertThat(machine.refused(enable())).isEqualTo(Refusal.ROOT_ROLE_MISSING);
-        done(give("root", "root"), enable());
+    void authEnableRequiresRootUserWithRootRole() throws IOException {
+        assertThat(machine.applyRejected(enable())).isEqualTo(Refusal.ROOT_USER_MISSING);
+        applyOk(addUser("root", "x"));
+        assertThat(machine.applyRejected(enable())).isEqualTo(Refusal.ROOT_ROLE_MISSING);
+        applyOk(grantRole("root", "root"), enable());
     }
 
     @Test
-    void whatIsNotThereOrThereAlreadyIsRefused() throws IOException {
-        done(addUser("u", "x"), addRole("r"));
-        assertThat(machine.refused(addUser("", "x"))).isEqualTo(Refusal.USER_EMPTY);
-        assertThat(machine.refused(addRole(""))).isEqualTo(Refusal.ROLE_EMPTY);
-        assertThat(machine.refused(addRole("r"))).isEqualTo(Refusal.ROLE_EXISTS);
-        assertThat(machine.refused(deleteUser("v"))).isEqualTo(Refusal.USER_NOT_FOUND);
-        assertThat(machine.refused(deleteRole("s"))).isEqualTo(Refusal.ROLE_NOT_FOUND);
-        assertThat(machine.refused(give("v", "r"))).isEqualTo(Refusal.USER_NOT_FOUND);
-        assertThat(machine.refused(give("u", "s"))).isEqualTo(Refusal.ROLE_NOT_FOUND);
-        assertThat(machine.refused(take("u", "r"))).isEqualTo(Refusal.ROLE_NOT_GRANTED);
-        assertThat(machine.refused(forbid("r", "a", ""))).isEqualTo(Refusal.PERMISSION_NOT_GRANTED);
-        assertThat(machine.refused(forbid("s", "a", ""))).isEqualTo(Refusal.ROLE_NOT_FOUND);
-        assertThat(machine.refused(allow("s", Permission.Type.READ, "a", ""))).isEqualTo(Refusal.ROLE_NOT_FOUND);
-        assertThat(machine.refused(request()
+    void missingOrDuplicateUsersRolesAndPermissionsAreRejected() throws IOException {
+        applyOk(addUser("u", "x"), addRole("r"));
+        assertThat(machine.applyRejected(addUser("", "x"))).isEqualTo(Refusal.USER_EMPTY);
+        assertThat(machine.applyRejected(addRole(""))).isEqualTo(Refusal.ROLE_EMPTY);
+        assertThat(machine.applyRejected(addRole("r"))).isEqualTo(Refusal.ROLE_EXISTS);
+        assertThat(machine.applyRejected(deleteUser("v"))).isEqualTo(Refusal.USER_NOT_FOUND);
+        assertThat(machine.applyRejected(deleteRole("s"))).isEqualTo(Refusal.ROLE_NOT_FOUND);
+        assertThat(machine.applyRejected(grantRole("v", "r"))).isEqualTo(Refusal.USER_NOT_FOUND);
+        assertThat(machine.applyRejected(grantRole("u", "s"))).isEqualTo(Refusal.ROLE_NOT_FOUND);
+        assertThat(machine.applyRejected(revokeRole("u", "r"))).isEqualTo(Refusal.ROLE_NOT_GRANTED);
+        assertThat(machine.applyRejected(revokePermission("r", "a", ""))).isEqualTo(Refusal.PERMISSION_NOT_GRANTED);
+        assertThat(machine.applyRejected(revokePermission("s", "a", ""))).isEqualTo(Refusal.ROLE_NOT_FOUND);
+        assertThat(machine.applyRejected(grantPermission("s", Permission.Type.READ, "a", "")))
+                .isEqualTo(Refusal.ROLE_NOT_FOUND);
+        assertThat(machine.applyRejected(request()
                         .setAuthRoleGrantPermission(
                                 AuthRoleGrantPermissionRequest.newBuilder().setName("r"))))
                 .isEqualTo(Refusal.PERMISSION_NOT_GIVEN);
-        assertThat(machine.refused(
+        assertThat(machine.applyRejected(
                         request().setAuthUserGet(AuthUserGetRequest.newBuilder().setName("v"))))
                 .isEqualTo(Refusal.USER_NOT_FOUND);
-        assertThat(machine.refused(
+        assertThat(machine.applyRejected(
                         request().setAuthRoleGet(AuthRoleGetRequest.newBuilder().setRole("s"))))
                 .isEqualTo(Refusal.ROLE_NOT_FOUND);
     }
 
     /// Committing such a key would fail, and again after every restart.
     @Test
-    void aNameThatTheFileDoesNotTakeIsRefused() throws IOException {
-        var longest = "\u00e9".repeat(16_384); // two bytes each
-        assertThat(machine.refused(addUser(longest + "x", "x"))).isEqualTo(Refusal.REQUEST_TOO_LARGE);
-        assertThat(machine.refused(addRole(longest + "x"))).isEqualTo(Refusal.REQUEST_TOO_LARGE);
-        done(addUser(longest, "x"), addRole(longest));
+    void nameLongerThanBoltKeyLimitIsRejected() throws IOException {
+        var longestName = "\u00e9".repeat(16_384); // two bytes each
+        assertThat(machine.applyRejected(addUser(longestName + "x", "x"))).isEqualTo(Refusal.REQUEST_TOO_LARGE);
+        assertThat(machine.applyRejected(addRole(longestName + "x"))).isEqualTo(Refusal.REQUEST_TOO_LARGE);
+        applyOk(addUser(longestName, "x"), addRole(longestName));
         machine.state.backend().commit();
-        assertThat(rows(Bucket.AUTH_ROLES)).containsOnlyKeys(longest);
+        assertThat(rows(Bucket.AUTH_ROLES)).containsOnlyKeys(longestName);
     }
 
     /// Applies a request as a Go member proposes Latin-1 input: each question mark becomes an invalid UTF-8 byte.
-    private void doneInLatin(InternalRaftRequest.Builder request) throws IOException {
+    private void applyOkAsLatin1(InternalRaftRequest.Builder request) throws IOException {
         byte[] data = request.build().toByteArray();
         for (int i = 0; i < data.length; i++) {
             data[i] = data[i] == '?' ? (byte) 0xfc : data[i];
         }
-        assertThat(machine.entry(data))
+        assertThat(machine.apply(data))
                 .isInstanceOfSatisfying(
-                        ApplyResult.Account.class,
-                        it -> assertThat(it.outcome()).isInstanceOf(Outcome.Done.class));
+                        ApplyResult.AuthRequest.class,
+                        result -> assertThat(result.outcome()).isInstanceOf(Outcome.Success.class));
     }
 
     @Test
-    void namesAndPasswordsThatAreNoTextAreWhatTheyAreToGo() throws IOException {
+    void nonUtf8NamesAndPasswordsKeepTheirBytes() throws IOException {
         var disk = new FakeDisk(1);
-        machine = new Machine(disk, Long.MAX_VALUE);
-        doneInLatin(addUser("m?ller", "?"));
-        doneInLatin(addRole("r?le"));
-        doneInLatin(give("m?ller", "r?le"));
-        done(addUser("m\u00fcller", "\u00fc"));
-        assertThat(revision()).isEqualTo(5);
+        machine = new ApplyFixture(disk, Long.MAX_VALUE);
+        applyOkAsLatin1(addUser("m?ller", "?"));
+        applyOkAsLatin1(addRole("r?le"));
+        applyOkAsLatin1(grantRole("m?ller", "r?le"));
+        applyOk(addUser("m\u00fcller", "\u00fc"));
+        assertThat(authRevision()).isEqualTo(5);
         assertThat(machine.state.backend().get(Bucket.AUTH_USERS, "m\u00fcller".getBytes(ISO_8859_1)))
                 .endsWith(3 << 3 | 2, 4, 'r', 0xfc, 'l', 'e');
         machine.state.backend().commit();
         machine.state.backend().close();
 
-        machine = new Machine(disk, Long.MAX_VALUE);
-        var authStore = machine.state.accounts();
+        machine = new ApplyFixture(disk, Long.MAX_VALUE);
+        var authStore = machine.state.authStore();
         assertThat(authStore.userNames()).hasSize(2).startsWith("m\u00fcller");
         var name = authStore.userNames().getLast();
         assertThat(authStore.rolesOf(name)).isEqualTo(authStore.roleNames()).hasSize(1);
-        var hash = Objects.requireNonNull(authStore.now().passwordHash(name)).toByteArray();
+        var hash =
+                Objects.requireNonNull(authStore.current().passwordHash(name)).toByteArray();
         assertThat(BCrypt.verifyer().verify(new byte[] {(byte) 0xfc}, hash).verified)
                 .isTrue();
     }
 
     @Test
-    void rootStaysRootWhileAccessControlIsOn() throws IOException {
-        enabled();
-        done(addRole("root"));
-        root();
-        assertThat(machine.refused(deleteUser("root"))).isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT);
-        assertThat(machine.refused(deleteRole("root"))).isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT);
-        assertThat(machine.refused(take("root", "root"))).isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT);
+    void rootUserAndRoleCannotBeRemovedWhileAuthIsEnabled() throws IOException {
+        enableAuthAsRoot();
+        applyOk(addRole("root"));
+        actAsRoot();
+        assertThat(machine.applyRejected(deleteUser("root"))).isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT);
+        assertThat(machine.applyRejected(deleteRole("root"))).isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT);
+        assertThat(machine.applyRejected(revokeRole("root", "root"))).isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT);
     }
 
     @Test
-    void aRoleThatIsDeletedIsTakenFromAllWhoHaveIt() throws IOException {
-        done(addUser("u", "x"), addRole("r"), addRole("s"), give("u", "s"), give("u", "r"), deleteRole("r"));
-        assertThat(machine.done(
+    void deletedRoleIsRevokedFromUsers() throws IOException {
+        applyOk(
+                addUser("u", "x"),
+                addRole("r"),
+                addRole("s"),
+                grantRole("u", "s"),
+                grantRole("u", "r"),
+                deleteRole("r"));
+        assertThat(machine.applyOk(
                                 request()
                                         .setAuthUserGet(
                                                 AuthUserGetRequest.newBuilder().setName("u")),
@@ -391,61 +409,62 @@ class AuthApplierTest {
     }
 
     @Test
-    void listsAreInTheOrderOfBytes() throws IOException {
+    void userAndRoleListsAreInByteOrder() throws IOException {
         for (var name : new String[] {"b", "\ud83d\ude00", "a", "\uff21", "B"}) {
-            done(addUser(name, "x"), addRole(name));
+            applyOk(addUser(name, "x"), addRole(name));
         }
-        var users = machine.done(
+        var users = machine.applyOk(
                 request().setAuthUserList(AuthUserListRequest.getDefaultInstance()), AuthUserListResponse.class);
-        var roles = machine.done(
+        var roles = machine.applyOk(
                 request().setAuthRoleList(AuthRoleListRequest.getDefaultInstance()), AuthRoleListResponse.class);
         assertThat(users.getUsersList()).containsExactly("B", "a", "b", "\uff21", "\ud83d\ude00");
         assertThat(roles.getRolesList()).isEqualTo(users.getUsersList());
     }
 
     @Test
-    void aGrantReplacesTheFirstOfItsKeyOnly() throws IOException {
-        done(
+    void grantReplacesOnlyFirstPermissionWithSameKey() throws IOException {
+        applyOk(
                 addRole("r"),
-                allow("r", Permission.Type.READ, "a", "b"),
-                allow("r", Permission.Type.WRITE, "a", "b"),
-                allow("r", Permission.Type.READ, "a", ""),
-                allow("r", Permission.Type.READWRITE, "a", ""));
-        assertThat(granted("r")).containsExactly("WRITE a..b", "READ a..", "READWRITE a..");
+                grantPermission("r", Permission.Type.READ, "a", "b"),
+                grantPermission("r", Permission.Type.WRITE, "a", "b"),
+                grantPermission("r", Permission.Type.READ, "a", ""),
+                grantPermission("r", Permission.Type.READWRITE, "a", ""));
+        assertThat(permissionsOf("r")).containsExactly("WRITE a..b", "READ a..", "READWRITE a..");
     }
 
-    private List<String> granted(String role) throws IOException {
-        var answer = machine.done(
+    private List<String> permissionsOf(String role) throws IOException {
+        var response = machine.applyOk(
                 request().setAuthRoleGet(AuthRoleGetRequest.newBuilder().setRole(role)), AuthRoleGetResponse.class);
-        return answer.getPermList().stream()
-                .map(each -> each.getPermType() + " " + each.getKey().toStringUtf8() + ".."
-                        + each.getRangeEnd().toStringUtf8())
+        return response.getPermList().stream()
+                .map(permission ->
+                        permission.getPermType() + " " + permission.getKey().toStringUtf8() + ".."
+                                + permission.getRangeEnd().toStringUtf8())
                 .toList();
     }
 
     /// The order matters because a later grant can replace only the first permission with its key.
     @Test
-    void permissionsOfOneKeyStandAsGoSortsThem() throws IOException {
-        done(addRole("r"), allow("r", Permission.Type.READWRITE, "b", "z"));
+    void permissionsWithEqualKeysFollowGoSortOrder() throws IOException {
+        applyOk(addRole("r"), grantPermission("r", Permission.Type.READWRITE, "b", "z"));
         for (var key : List.of("b", "c", "d", "e", "f", "a")) {
-            done(allow("r", Permission.Type.READ, key, ""));
+            applyOk(grantPermission("r", Permission.Type.READ, key, ""));
         }
-        assertThat(granted("r"))
+        assertThat(permissionsOf("r"))
                 .containsExactly(
                         "READ a..", "READ b..", "READWRITE b..z", "READ c..", "READ d..", "READ e..", "READ f..");
-        done(allow("r", Permission.Type.READ, "b", "z"));
-        assertThat(granted("r")).startsWith("READ a..", "READ b..", "READWRITE b..z", "READ b..z", "READ c..");
+        applyOk(grantPermission("r", Permission.Type.READ, "b", "z"));
+        assertThat(permissionsOf("r")).startsWith("READ a..", "READ b..", "READWRITE b..z", "READ b..z", "READ c..");
     }
 
     // Tokens
 
     @Test
-    void aTokenIsWhatItsProposerDrewAndTheIndexOfTheEntry() throws IOException {
-        assertThat(machine.refused(authenticate("root"))).isEqualTo(Refusal.AUTH_NOT_ENABLED);
-        enabled();
-        assertThat(machine.refused(authenticate("nobody"))).isEqualTo(Refusal.AUTH_FAILED);
-        var token =
-                machine.done(authenticate("root"), AuthenticateResponse.class).getToken();
+    void simpleTokenIsProposerPrefixPlusEntryIndex() throws IOException {
+        assertThat(machine.applyRejected(authenticate("root"))).isEqualTo(Refusal.AUTH_NOT_ENABLED);
+        enableAuthAsRoot();
+        assertThat(machine.applyRejected(authenticate("nobody"))).isEqualTo(Refusal.AUTH_FAILED);
+        var token = machine.applyOk(authenticate("root"), AuthenticateResponse.class)
+                .getToken();
         assertThat(token).isEqualTo("letters." + machine.state.backend().consistentIndex());
     }
 
@@ -458,51 +477,62 @@ class AuthApplierTest {
     // Permission checks at apply time
 
     @Test
-    void entriesAreJudgedByTheRightsTheyWereProposedUnder() throws IOException {
-        done(addUser("u", "x"), addRole("r"), allow("r", Permission.Type.READWRITE, "k", "l"), give("u", "r"));
-        enabled();
-        machine.as(AuthInfo.NOBODY);
-        assertThat(machine.refused(Machine.ask(Machine.put("k", "v")))).isEqualTo(Refusal.USER_EMPTY);
-        machine.as(new AuthInfo("u", revision()));
-        done(Machine.ask(Machine.put("k", "v")));
-        assertThat(machine.refused(Machine.ask(Machine.put("x", "v")))).isEqualTo(Refusal.PERMISSION_DENIED);
-        assertThat(machine.refused(Machine.ask(Machine.delete("k", "m")))).isEqualTo(Refusal.PERMISSION_DENIED);
-        assertThat(machine.refused(addRole("s"))).isEqualTo(Refusal.PERMISSION_DENIED);
-        long old = revision();
-        root();
-        done(addRole("t"));
-        machine.as(new AuthInfo("u", old));
-        assertThat(machine.refused(Machine.ask(Machine.put("k", "v")))).isEqualTo(Refusal.OLD_AUTH_REVISION);
-        machine.as(new AuthInfo("ghost", revision()));
-        assertThat(machine.refused(Machine.ask(Machine.put("k", "v")))).isEqualTo(Refusal.PERMISSION_DENIED);
+    void applyChecksUserAndAuthRevisionOfRequestHeader() throws IOException {
+        applyOk(
+                addUser("u", "x"),
+                addRole("r"),
+                grantPermission("r", Permission.Type.READWRITE, "k", "l"),
+                grantRole("u", "r"));
+        enableAuthAsRoot();
+        machine.actAs(AuthInfo.ANONYMOUS);
+        assertThat(machine.applyRejected(ApplyFixture.raftRequest(ApplyFixture.put("k", "v"))))
+                .isEqualTo(Refusal.USER_EMPTY);
+        machine.actAs(new AuthInfo("u", authRevision()));
+        applyOk(ApplyFixture.raftRequest(ApplyFixture.put("k", "v")));
+        assertThat(machine.applyRejected(ApplyFixture.raftRequest(ApplyFixture.put("x", "v"))))
+                .isEqualTo(Refusal.PERMISSION_DENIED);
+        assertThat(machine.applyRejected(ApplyFixture.raftRequest(ApplyFixture.delete("k", "m"))))
+                .isEqualTo(Refusal.PERMISSION_DENIED);
+        assertThat(machine.applyRejected(addRole("s"))).isEqualTo(Refusal.PERMISSION_DENIED);
+        long oldRevision = authRevision();
+        actAsRoot();
+        applyOk(addRole("t"));
+        machine.actAs(new AuthInfo("u", oldRevision));
+        assertThat(machine.applyRejected(ApplyFixture.raftRequest(ApplyFixture.put("k", "v"))))
+                .isEqualTo(Refusal.OLD_AUTH_REVISION);
+        machine.actAs(new AuthInfo("ghost", authRevision()));
+        assertThat(machine.applyRejected(ApplyFixture.raftRequest(ApplyFixture.put("k", "v"))))
+                .isEqualTo(Refusal.PERMISSION_DENIED);
     }
 
     /// etcd 3.3 members apply a nested transaction without a permission check, so this member must too. Its own
     /// clients' requests are checked at admission.
     @Test
-    void transactionsInTransactionsAreAppliedAsEtcd33AppliesThem() throws IOException {
-        done(addUser("u", "x"));
-        enabled();
-        machine.as(new AuthInfo("u", revision()));
-        var inner = TxnRequest.newBuilder().addSuccess(Machine.op(Machine.put("x", "v")));
+    void nestedTxnSkipsPermissionCheckAsInEtcd33() throws IOException {
+        applyOk(addUser("u", "x"));
+        enableAuthAsRoot();
+        machine.actAs(new AuthInfo("u", authRevision()));
+        var inner = TxnRequest.newBuilder().addSuccess(ApplyFixture.op(ApplyFixture.put("x", "v")));
         var nested = TxnRequest.newBuilder()
                 .addSuccess(dev.cetera.api.etcdserverpb.RequestOp.newBuilder().setRequestTxn(inner));
-        done(Machine.ask(nested));
-        assertThat(machine.refused(Machine.ask(inner))).isEqualTo(Refusal.PERMISSION_DENIED);
+        applyOk(ApplyFixture.raftRequest(nested));
+        assertThat(machine.applyRejected(ApplyFixture.raftRequest(inner))).isEqualTo(Refusal.PERMISSION_DENIED);
     }
 
     /// An etcd 3.2 leader revokes expired leases without a user in the header.
     @Test
-    void withMembersOf32NobodyLooksAtTheKeysOfALease() throws IOException {
-        enabled();
-        done(Machine.grant(7, 60), Machine.ask(Machine.put("a", "1").setLease(7)));
-        machine.as(AuthInfo.NOBODY);
+    void leaseRevokeSkipsPermissionCheckAtClusterVersion32() throws IOException {
+        enableAuthAsRoot();
+        applyOk(
+                ApplyFixture.grant(7, 60),
+                ApplyFixture.raftRequest(ApplyFixture.put("a", "1").setLease(7)));
+        machine.actAs(AuthInfo.ANONYMOUS);
         var revocation =
                 request().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7));
-        assertThat(machine.refused(revocation)).isEqualTo(Refusal.USER_EMPTY);
-        machine.entry(Members.setVersion(1, new Version(3, 2, 0)).toByteArray());
-        long before = machine.revision();
-        done(revocation);
-        assertThat(machine.revision()).isEqualTo(before + 1);
+        assertThat(machine.applyRejected(revocation)).isEqualTo(Refusal.USER_EMPTY);
+        machine.apply(Members.setVersion(1, new Version(3, 2, 0)).toByteArray());
+        long revisionBefore = machine.revision();
+        applyOk(revocation);
+        assertThat(machine.revision()).isEqualTo(revisionBefore + 1);
     }
 }

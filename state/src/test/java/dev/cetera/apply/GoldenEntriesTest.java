@@ -37,36 +37,36 @@ class GoldenEntriesTest {
         return Wal.read(disk, WAL, Wal.SnapshotMark.NONE).entries();
     }
 
-    private static KvHash hash(Machine machine) throws IOException {
-        if (machine.state.store().hashKv(0) instanceof Outcome.Done<KvHash>(var found)) {
-            return found;
+    private static KvHash hash(ApplyFixture machine) throws IOException {
+        if (machine.state.store().hashKv(0) instanceof Outcome.Success<KvHash>(var kvHash)) {
+            return kvHash;
         }
         throw new AssertionError("no hash");
     }
 
     @Test
-    void aLogAppliedFromTheBeginningGivesTheStateThatEtcdHad() throws IOException {
-        var fromLog = new Machine();
+    void replayingEtcdWalReproducesEtcdBackendState() throws IOException {
+        var fromLog = new ApplyFixture();
         var disk = new FakeDisk(1);
-        disk.put(Machine.DB, golden("fresh-3.3.db"));
-        var fromFile = new Machine(disk, Long.MAX_VALUE);
-        long contained = fromFile.state.backend().consistentIndex();
-        assertThat(contained).isEqualTo(10);
+        disk.put(ApplyFixture.DB, golden("fresh-3.3.db"));
+        var fromBackend = new ApplyFixture(disk, Long.MAX_VALUE);
+        long consistentIndex = fromBackend.state.backend().consistentIndex();
+        assertThat(consistentIndex).isEqualTo(10);
         for (var entry : entries("fresh-3.3")) {
             fromLog.state.apply(entry, 0, 0);
-            var applied = fromFile.state.apply(entry, 0, 0);
-            if (entry.index() > 4 && entry.index() <= contained) {
-                assertThat(applied).as("entry " + entry.index()).isEqualTo(new ApplyResult.Nothing());
+            var result = fromBackend.state.apply(entry, 0, 0);
+            if (entry.index() > 4 && entry.index() <= consistentIndex) {
+                assertThat(result).as("entry " + entry.index()).isEqualTo(new ApplyResult.NoOp());
             }
         }
-        assertThat(hash(fromLog)).isEqualTo(hash(fromFile));
-        assertThat(fromLog.state.leases().list())
-                .isEqualTo(fromFile.state.leases().list())
+        assertThat(hash(fromLog)).isEqualTo(hash(fromBackend));
+        assertThat(fromLog.state.lessor().list())
+                .isEqualTo(fromBackend.state.lessor().list())
                 .hasSize(1);
-        long lease = fromLog.state.leases().list().getFirst();
-        assertThat(fromLog.state.leases().timeToLiveWithKeys(lease, 0).keys()).hasSize(1);
-        for (var machine : List.of(fromLog, fromFile)) {
-            var members = machine.state.members().now();
+        long lease = fromLog.state.lessor().list().getFirst();
+        assertThat(fromLog.state.lessor().timeToLiveWithKeys(lease, 0).keys()).hasSize(1);
+        for (var machine : List.of(fromLog, fromBackend)) {
+            var members = machine.state.members().current();
             assertThat(members.members()).hasSize(1);
             assertThat(members.members().getFirst().name()).isNotEmpty();
             assertThat(members.version()).hasToString("3.3.0");
@@ -74,36 +74,36 @@ class GoldenEntriesTest {
     }
 
     @Test
-    void aLogWithUsersGivesThoseThatEtcdHad() throws IOException {
-        var fromLog = new Machine();
+    void replayingEtcdWalReproducesUsersAndRoles() throws IOException {
+        var fromLog = new ApplyFixture();
         for (var entry : entries("rich-3.3")) {
             fromLog.state.apply(entry, 0, 0);
         }
         var disk = new FakeDisk(1);
-        disk.put(Machine.DB, golden("rich-3.3.db"));
-        var fromFile = new Machine(disk, Long.MAX_VALUE);
-        assertThat(hash(fromLog)).isEqualTo(hash(fromFile));
+        disk.put(ApplyFixture.DB, golden("rich-3.3.db"));
+        var fromBackend = new ApplyFixture(disk, Long.MAX_VALUE);
+        assertThat(hash(fromLog)).isEqualTo(hash(fromBackend));
         assertThat(fromLog.state.store().view().compactRevision()).isEqualTo(9);
         for (var bucket : List.of(Bucket.AUTH, Bucket.AUTH_ROLES, Bucket.ALARM)) {
-            assertThat(rows(fromLog, bucket)).as(bucket.name()).isEqualTo(rows(fromFile, bucket));
+            assertThat(rows(fromLog, bucket)).as(bucket.name()).isEqualTo(rows(fromBackend, bucket));
         }
-        for (var machine : List.of(fromLog, fromFile)) {
-            var authSnapshot = machine.state.accounts().now();
-            assertThat(authSnapshot.enabled()).isTrue();
+        for (var machine : List.of(fromLog, fromBackend)) {
+            var authSnapshot = machine.state.authStore().current();
+            assertThat(authSnapshot.isEnabled()).isTrue();
             assertThat(authSnapshot.revision()).isEqualTo(10);
-            assertThat(fits(authSnapshot, "root", "rootpw")).isTrue();
-            assertThat(fits(authSnapshot, "alice", "alicepw")).isTrue();
-            assertThat(fits(authSnapshot, "alice", "rootpw")).isFalse();
-            assertThat(machine.state.accounts().rolesOf("alice")).containsExactly("readers");
+            assertThat(passwordMatches(authSnapshot, "root", "rootpw")).isTrue();
+            assertThat(passwordMatches(authSnapshot, "alice", "alicepw")).isTrue();
+            assertThat(passwordMatches(authSnapshot, "alice", "rootpw")).isFalse();
+            assertThat(machine.state.authStore().rolesOf("alice")).containsExactly("readers");
         }
     }
 
-    private static boolean fits(AuthSnapshot authSnapshot, String user, String password) {
+    private static boolean passwordMatches(AuthSnapshot authSnapshot, String user, String password) {
         var hash = Objects.requireNonNull(authSnapshot.passwordHash(user));
         return new Bcrypt(4, new SecureRandom()).matches(hash, password);
     }
 
-    private static Map<ByteString, ByteString> rows(Machine machine, Bucket bucket) throws IOException {
+    private static Map<ByteString, ByteString> rows(ApplyFixture machine, Bucket bucket) throws IOException {
         var rows = new HashMap<ByteString, ByteString>();
         machine.state
                 .backend()

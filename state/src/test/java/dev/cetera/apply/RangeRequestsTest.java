@@ -1,8 +1,8 @@
 package dev.cetera.apply;
 
-import static dev.cetera.apply.Machine.ask;
-import static dev.cetera.apply.Machine.bytes;
-import static dev.cetera.apply.Machine.put;
+import static dev.cetera.apply.ApplyFixture.bytes;
+import static dev.cetera.apply.ApplyFixture.put;
+import static dev.cetera.apply.ApplyFixture.raftRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.RangeRequest;
@@ -23,12 +23,13 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 final class RangeRequestsTest {
-    private static RangeRequest.Builder all() {
+    private static RangeRequest.Builder rangeAll() {
         return RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l"));
     }
 
-    private static RangeRequest any(Random random) {
-        var request = all().setSortOrderValue(random.nextInt(3))
+    private static RangeRequest randomRequest(Random random) {
+        var request = rangeAll()
+                .setSortOrderValue(random.nextInt(3))
                 .setSortTargetValue(random.nextInt(5))
                 .setKeysOnly(random.nextInt(4) == 0);
         if (random.nextBoolean()) {
@@ -41,11 +42,11 @@ final class RangeRequestsTest {
     }
 
     /// Computes the result with the same steps as etcd.
-    private static RangeBatch.Result expected(RangeResult all, RangeRequest request) {
-        var kvs = new ArrayList<>(all.kvs());
+    private static RangeBatch.Result expectedResult(RangeResult allKeys, RangeRequest request) {
+        var kvs = new ArrayList<>(allKeys.kvs());
         long limit = request.getLimit() <= 0 ? Integer.MAX_VALUE : request.getLimit();
-        boolean filters = request.getMinModRevision() != 0 || request.getMaxCreateRevision() != 0;
-        if (request.getSortOrder() == SortOrder.NONE && !filters) {
+        boolean hasFilters = request.getMinModRevision() != 0 || request.getMaxCreateRevision() != 0;
+        if (request.getSortOrder() == SortOrder.NONE && !hasFilters) {
             kvs = new ArrayList<>(kvs.subList(0, (int) Math.min(kvs.size(), limit + 1)));
         }
         kvs.removeIf(kv -> kv.modRevision() < request.getMinModRevision()
@@ -58,87 +59,90 @@ final class RangeRequestsTest {
             case VALUE -> Comparator.comparing(KeyValue::value, Arrays::compareUnsigned);
         };
         kvs.sort(request.getSortOrder() == SortOrder.DESCEND ? order.reversed() : order);
-        var first = kvs.stream()
+        var limited = kvs.stream()
                 .limit(limit)
                 .map(kv -> request.getKeysOnly() ? kv.withoutValue() : kv)
                 .toList();
-        return new RangeBatch.Result(first, kvs.size() > limit, all.count(), all.revision(), false);
+        return new RangeBatch.Result(limited, kvs.size() > limit, allKeys.count(), allKeys.revision(), false);
     }
 
     private static <T> T value(Outcome<T> outcome) {
-        return ((Outcome.Done<T>) outcome).value();
+        return ((Outcome.Success<T>) outcome).value();
     }
 
-    private static RangeCursor open(Machine machine, RangeRequest request) throws IOException {
+    private static RangeCursor open(ApplyFixture machine, RangeRequest request) throws IOException {
         return value(RangeCursor.open(machine.state.store(), RangeRequests.spec(request)));
     }
 
     @Test
-    void theResultIsThatOfEtcdWhateverMemoryASortHas() {
+    void rangeResultMatchesEtcdForAnySortMemory() {
         Seeds.forEach(20, seed -> {
             var random = new Random(seed);
-            var machine = new Machine();
+            var machine = new ApplyFixture();
             for (int i = random.nextInt(400); i > 0; i--) {
                 // Some values differ only after the part that a sort holds.
                 var value = "v".repeat(random.nextBoolean() ? 0 : random.nextInt(46, 50)) + random.nextInt(5);
-                machine.entry(ask(put("k" + random.nextInt(250), value)));
+                machine.apply(raftRequest(put("k" + random.nextInt(250), value)));
             }
             var query = RangeQuery.between(new byte[1], new byte[1]);
-            var all = value(machine.state.store().range(query));
+            var allKeys = value(machine.state.store().range(query));
             for (int i = 0; i < 40; i++) {
-                var request = any(random);
-                var expected = expected(all, request);
+                var request = randomRequest(random);
+                var expected = expectedResult(allKeys, request);
                 assertThat(value(machine.state.read(RangeRequests.spec(request))))
                         .as("%s", request)
                         .isEqualTo(expected);
 
                 var cursor = open(machine, request);
-                cursor.measure(-1, random.nextLong(cursor.wantedSortBytes() + 1), () -> {});
-                long bytes =
-                        expected.kvs().stream().mapToLong(KeyValue::listedBytes).sum();
+                cursor.measure(-1, random.nextLong(cursor.preferredSortBytes() + 1), () -> {});
+                long bytes = expected.kvs().stream()
+                        .mapToLong(KeyValue::repeatedFieldBytes)
+                        .sum();
                 assertThat(cursor.parts())
                         .as("%s", request)
                         .containsExactly(
-                                new RangeCursor.Part(expected.kvs().size(), bytes, expected.more(), all.count()));
+                                new RangeCursor.Part(expected.kvs().size(), bytes, expected.more(), allKeys.count()));
                 var streamed = new ArrayList<KeyValue>();
                 for (var chunk = cursor.next(100); !chunk.isEmpty(); chunk = cursor.next(100)) {
                     streamed.addAll(chunk);
                 }
                 assertThat(streamed).as("%s", request).isEqualTo(expected.kvs());
             }
-            assertThat(machine.state.backend().transactions()).isZero();
+            assertThat(machine.state.backend().openTransactions()).isZero();
         });
     }
 
     @Test
-    void theMemoryOfASortFollowsItsLimitAndNotItsValues() throws IOException {
-        var machine = new Machine();
+    void sortMemoryDependsOnLimitNotValueSize() throws IOException {
+        var machine = new ApplyFixture();
         for (int i = 0; i < 500; i++) {
-            machine.entry(ask(put("k" + i, "v".repeat(2_000))));
+            machine.apply(raftRequest(put("k" + i, "v".repeat(2_000))));
         }
-        var descending = all().setSortOrder(SortOrder.DESCEND);
+        var descending = rangeAll().setSortOrder(SortOrder.DESCEND);
         assertThat(wantedSortBytes(machine, descending)).isZero();
         assertThat(wantedSortBytes(machine, descending.setSortTarget(SortTarget.VALUE)))
                 .isBetween(1L, 500 * 128L);
         assertThat(wantedSortBytes(machine, descending.setLimit(1))).isBetween(1L, 64 * 128L);
     }
 
-    private static long wantedSortBytes(Machine machine, RangeRequest.Builder request) throws IOException {
+    private static long wantedSortBytes(ApplyFixture machine, RangeRequest.Builder request) throws IOException {
         try (var cursor = open(machine, request.build())) {
-            return cursor.wantedSortBytes();
+            return cursor.preferredSortBytes();
         }
     }
 
     @Test
-    void aLimitBoundsTheScanOnlyInKeyOrder() {
-        assertThat(maxVisited(all().setLimit(3))).isEqualTo(3);
-        assertThat(maxVisited(all().setLimit(3).setSortOrder(SortOrder.DESCEND)))
+    void limitBoundsScanOnlyInKeyOrder() {
+        assertThat(maxVisited(rangeAll().setLimit(3))).isEqualTo(3);
+        assertThat(maxVisited(rangeAll().setLimit(3).setSortOrder(SortOrder.DESCEND)))
                 .isEqualTo(3);
-        assertThat(maxVisited(all().setLimit(3).setSortTarget(SortTarget.MOD))).isEqualTo(4);
-        assertThat(maxVisited(all().setLimit(3).setSortTarget(SortTarget.MOD).setSortOrder(SortOrder.ASCEND)))
+        assertThat(maxVisited(rangeAll().setLimit(3).setSortTarget(SortTarget.MOD)))
+                .isEqualTo(4);
+        assertThat(maxVisited(
+                        rangeAll().setLimit(3).setSortTarget(SortTarget.MOD).setSortOrder(SortOrder.ASCEND)))
                 .isEqualTo(Long.MAX_VALUE);
-        assertThat(maxVisited(all().setLimit(3).setMinModRevision(2))).isEqualTo(Long.MAX_VALUE);
-        assertThat(maxVisited(all())).isEqualTo(Long.MAX_VALUE);
+        assertThat(maxVisited(rangeAll().setLimit(3).setMinModRevision(2))).isEqualTo(Long.MAX_VALUE);
+        assertThat(maxVisited(rangeAll())).isEqualTo(Long.MAX_VALUE);
     }
 
     private static long maxVisited(RangeRequest.Builder request) {

@@ -52,15 +52,15 @@ public class StateMachineBench {
     @Setup
     public void open() throws IOException {
         disk = new NoSyncDisk();
-        var legacy = new V2Store();
+        var v2Store = new V2Store();
         machine = StateMachine.open(
                         Backend.open(disk, disk.directory().resolve("db")),
-                        legacy,
-                        new Members(legacy),
+                        v2Store,
+                        new Members(v2Store),
                         2,
                         Long.MAX_VALUE,
-                        Machine.RELEASE,
-                        CredentialProviders.withoutSessions(),
+                        ApplyFixture.RELEASE,
+                        CredentialProviders.withoutTokens(),
                         _ -> {})
                 .machine();
         for (int i = 0; i < KEYS; i++) {
@@ -81,41 +81,41 @@ public class StateMachineBench {
 
     @Benchmark
     @OperationsPerInvocation(KEYS)
-    public void put(Blackhole out) throws IOException {
-        applyAll(puts, out);
+    public void put(Blackhole blackhole) throws IOException {
+        applyAll(puts, blackhole);
     }
 
     /// A comparison and a put.
     @Benchmark
     @OperationsPerInvocation(KEYS)
-    public void txn(Blackhole out) throws IOException {
-        applyAll(txns, out);
+    public void txn(Blackhole blackhole) throws IOException {
+        applyAll(txns, blackhole);
     }
 
     /// Applies as many random requests as there are keys, and then compacts, which restores the store's size.
-    private void applyAll(byte[][] requests, Blackhole out) throws IOException {
+    private void applyAll(byte[][] requests, Blackhole blackhole) throws IOException {
         for (int i = 1; i <= KEYS; i++) {
-            out.consume(apply(requests[random.nextInt(KEYS)]));
+            blackhole.consume(apply(requests[random.nextInt(KEYS)]));
             if (i % COMMIT_EVERY == 0) {
                 machine.backend().commit();
             }
         }
-        compact(out);
+        compact(blackhole);
     }
 
     private ApplyResult apply(byte[] data) throws IOException {
         return machine.apply(new Entry(1, ++index, EntryType.NORMAL, data), 0, 0);
     }
 
-    private void compact(Blackhole out) throws IOException {
+    private void compact(Blackhole blackhole) throws IOException {
         var request = CompactionRequest.newBuilder()
                 .setRevision(machine.store().view().revision());
-        var applied = apply(encoded(InternalRaftRequest.newBuilder().setCompaction(request)));
-        if (!(applied instanceof ApplyResult.Compacting compacting)) {
-            throw new IllegalStateException("the compaction was refused: " + applied);
+        var result = apply(encoded(InternalRaftRequest.newBuilder().setCompaction(request)));
+        if (!(result instanceof ApplyResult.Compacting compacting)) {
+            throw new IllegalStateException("the compaction was refused: " + result);
         }
-        while (compacting.physicalHalf().step()) {
-            out.consume(index);
+        while (compacting.compaction().step()) {
+            blackhole.consume(index);
         }
     }
 

@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 class AuthorizationTest {
     private static final long REVISION = 7;
 
-    private final TreeSet<byte[]> leased = new TreeSet<>(Arrays::compareUnsigned);
-    private int lookUps;
+    private final TreeSet<byte[]> leasedKeys = new TreeSet<>(Arrays::compareUnsigned);
+    private int lookupCount;
 
-    private static Permission write(String key, String end) {
+    private static Permission writePermission(String key, String end) {
         return Permission.newBuilder()
                 .setPermType(Permission.Type.WRITE)
                 .setKey(ByteString.copyFromUtf8(key))
@@ -28,47 +28,47 @@ class AuthorizationTest {
                 .build();
     }
 
-    private void lease(String key) {
-        leased.add(key.getBytes(StandardCharsets.UTF_8));
+    private void attachKey(String key) {
+        leasedKeys.add(key.getBytes(StandardCharsets.UTF_8));
     }
 
-    private @Nullable Refusal refused(String user, long revision) {
+    private @Nullable Refusal checkLease(String user, long revision) {
         var root = User.newBuilder().addRoles("root").build();
         var writer = User.newBuilder().addRoles("role").build();
         var role = Role.newBuilder()
-                .addKeyPermission(write("k", "l"))
-                .addKeyPermission(write("m", "n"))
+                .addKeyPermission(writePermission("k", "l"))
+                .addKeyPermission(writePermission("m", "n"))
                 .build();
         var authSnapshot =
                 new AuthSnapshot(true, REVISION, Map.of("root", root, "writer", writer), Map.of("role", role));
-        lookUps = 0;
-        return Authorization.log(
+        lookupCount = 0;
+        return Authorization.atApply(
                         authSnapshot,
                         new AuthInfo(user, revision),
                         (_, from) -> {
-                            lookUps++;
-                            return leased.ceiling(from);
+                            lookupCount++;
+                            return leasedKeys.ceiling(from);
                         },
                         _ -> false)
-                .lease(1);
+                .checkLease(1);
     }
 
     @Test
-    void ofALeaseWithManyKeysOnlyThoseAreLookedForThatMayNotBeWritten() {
-        assertThat(refused("nobody", REVISION)).isNull();
+    void leaseCheckLooksUpOneKeyPerGrantedRange() {
+        assertThat(checkLease("nobody", REVISION)).isNull();
         for (int i = 0; i < 1_000; i++) {
-            lease("k" + i);
-            lease("m" + i);
+            attachKey("k" + i);
+            attachKey("m" + i);
         }
-        assertThat(refused("root", REVISION)).isNull();
-        assertThat(lookUps).isEqualTo(1);
-        assertThat(refused("root", REVISION - 1)).isEqualTo(Refusal.OLD_AUTH_REVISION);
-        assertThat(refused("writer", REVISION)).isNull();
-        assertThat(lookUps).isEqualTo(3);
-        assertThat(refused("nobody", REVISION)).isEqualTo(Refusal.PERMISSION_DENIED);
+        assertThat(checkLease("root", REVISION)).isNull();
+        assertThat(lookupCount).isEqualTo(1);
+        assertThat(checkLease("root", REVISION - 1)).isEqualTo(Refusal.OLD_AUTH_REVISION);
+        assertThat(checkLease("writer", REVISION)).isNull();
+        assertThat(lookupCount).isEqualTo(3);
+        assertThat(checkLease("nobody", REVISION)).isEqualTo(Refusal.PERMISSION_DENIED);
 
-        lease("l");
-        assertThat(refused("root", REVISION)).isNull();
-        assertThat(refused("writer", REVISION)).isEqualTo(Refusal.PERMISSION_DENIED);
+        attachKey("l");
+        assertThat(checkLease("root", REVISION)).isNull();
+        assertThat(checkLease("writer", REVISION)).isEqualTo(Refusal.PERMISSION_DENIED);
     }
 }

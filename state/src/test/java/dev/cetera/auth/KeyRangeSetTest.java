@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Test;
 class KeyRangeSetTest {
     private record Range(byte[] key, byte[] end) {
         /// Returns whether this range contains a key.
-        boolean has(byte[] asked) {
+        boolean contains(byte[] candidate) {
             if (end.length == 0) {
-                return Arrays.equals(key, asked);
+                return Arrays.equals(key, candidate);
             }
-            boolean open = end.length == 1 && end[0] == 0;
+            boolean isUnbounded = end.length == 1 && end[0] == 0;
             return key.length > 0
-                    && Arrays.compareUnsigned(key, asked) <= 0
-                    && (open || Arrays.compareUnsigned(asked, end) < 0);
+                    && Arrays.compareUnsigned(key, candidate) <= 0
+                    && (isUnbounded || Arrays.compareUnsigned(candidate, end) < 0);
         }
     }
 
@@ -35,53 +35,53 @@ class KeyRangeSetTest {
         return builder.build();
     }
 
-    private static boolean covers(KeyRangeSet spans, String key, String end) {
-        return spans.covers(bytes(key), bytes(end));
+    private static boolean covers(KeyRangeSet rangeSet, String key, String end) {
+        return rangeSet.covers(bytes(key), bytes(end));
     }
 
     @Test
-    void rangesOfDifferentRolesThatTouchAddUp() {
-        var spans = of("a", "c", "c", "e", "g", "");
-        assertThat(covers(spans, "a", "e")).isTrue();
-        assertThat(covers(spans, "a", "f")).isFalse();
-        assertThat(covers(spans, "b", "d")).isTrue();
-        assertThat(covers(spans, "g", "")).isTrue();
-        assertThat(covers(spans, "g", "h")).isFalse();
-        assertThat(covers(spans, "g", "g\0")).isTrue();
+    void adjacentRangesAreMerged() {
+        var rangeSet = of("a", "c", "c", "e", "g", "");
+        assertThat(covers(rangeSet, "a", "e")).isTrue();
+        assertThat(covers(rangeSet, "a", "f")).isFalse();
+        assertThat(covers(rangeSet, "b", "d")).isTrue();
+        assertThat(covers(rangeSet, "g", "")).isTrue();
+        assertThat(covers(rangeSet, "g", "h")).isFalse();
+        assertThat(covers(rangeSet, "g", "g\0")).isTrue();
     }
 
     @Test
-    void aGrantOfOneKeyIsNoGrantOfAllThatFollow() {
-        var spans = of("k", "");
-        assertThat(covers(spans, "k", "")).isTrue();
-        assertThat(covers(spans, "k", "\0")).isFalse();
-        assertThat(covers(spans, "k", "l")).isFalse();
+    void singleKeyGrantDoesNotCoverFollowingKeys() {
+        var rangeSet = of("k", "");
+        assertThat(covers(rangeSet, "k", "")).isTrue();
+        assertThat(covers(rangeSet, "k", "\0")).isFalse();
+        assertThat(covers(rangeSet, "k", "l")).isFalse();
     }
 
     @Test
-    void aGrantWithoutAnEndCoversWhatHasNone() {
-        var spans = of("k", "\0");
-        assertThat(covers(spans, "k", "\0")).isTrue();
-        assertThat(covers(spans, "z", "\0")).isTrue();
-        assertThat(covers(spans, "j", "\0")).isFalse();
+    void unboundedGrantCoversUnboundedRange() {
+        var rangeSet = of("k", "\0");
+        assertThat(covers(rangeSet, "k", "\0")).isTrue();
+        assertThat(covers(rangeSet, "z", "\0")).isTrue();
+        assertThat(covers(rangeSet, "j", "\0")).isFalse();
         assertThat(covers(of("\0", "\0"), "\0", "\0")).isTrue();
     }
 
     @Test
-    void whatIsInvertedOrBeginsNowhereCoversNothing() {
+    void invertedRangeOrEmptyKeyCoversNothing() {
         assertThat(covers(of("b", "a"), "b", "")).isFalse();
         assertThat(covers(of("", "\0"), "a", "")).isFalse();
         assertThat(covers(of("a", "z"), "", "\0")).isFalse();
     }
 
     @Test
-    void anInvertedRequestCountsAsItsFirstKey() {
+    void invertedRequestCountsAsItsFirstKey() {
         assertThat(covers(of("b", "c"), "b", "a")).isTrue();
         assertThat(covers(of("b", "c"), "c", "a")).isFalse();
     }
 
     @Test
-    void agreesWithAskingForEachKey() {
+    void coversAgreesWithPerKeyCheck() {
         for (long seed : Seeds.range(0, 3_000)) {
             var random = new Random(seed);
             var granted = new ArrayList<Range>();
@@ -91,32 +91,32 @@ class KeyRangeSetTest {
                 granted.add(range);
                 builder.add(range.key(), range.end());
             }
-            var spans = builder.build();
+            var rangeSet = builder.build();
             for (int i = 0; i < 20; i++) {
-                var asked = new Range(key(random), end(random));
-                assertThat(spans.covers(asked.key(), asked.end()))
+                var requested = new Range(key(random), end(random));
+                assertThat(rangeSet.covers(requested.key(), requested.end()))
                         .as(
                                 "seed %d: %s of %s",
                                 seed,
-                                shown(asked),
-                                granted.stream().map(KeyRangeSetTest::shown).toList())
-                        .isEqualTo(obviously(granted, asked));
+                                format(requested),
+                                granted.stream().map(KeyRangeSetTest::format).toList())
+                        .isEqualTo(coversByBruteForce(granted, requested));
             }
         }
     }
 
     /// Checks each key separately. The candidates are all possible range bounds of this test, and keys between them.
-    private static boolean obviously(List<Range> granted, Range asked) {
-        var inside = new ArrayList<byte[]>();
+    private static boolean coversByBruteForce(List<Range> granted, Range requested) {
+        var keysInRange = new ArrayList<byte[]>();
         for (var key : KEYS) {
-            if (asked.has(key)) {
-                inside.add(key);
+            if (requested.contains(key)) {
+                keysInRange.add(key);
             }
         }
-        if (inside.isEmpty()) {
-            inside.add(asked.key());
+        if (keysInRange.isEmpty()) {
+            keysInRange.add(requested.key());
         }
-        return inside.stream().allMatch(key -> granted.stream().anyMatch(range -> range.has(key)));
+        return keysInRange.stream().allMatch(key -> granted.stream().anyMatch(range -> range.contains(key)));
     }
 
     private static final List<String> LETTERS = List.of("a", "b", "c", "d");
@@ -124,22 +124,22 @@ class KeyRangeSetTest {
 
     private static List<byte[]> keys() {
         var keys = new ArrayList<byte[]>();
-        for (var one : LETTERS) {
-            keys.add(bytes(one));
-            for (var two : LETTERS) {
-                keys.add(bytes(one + two));
-                keys.add(bytes(one + two + "\0"));
-                keys.add(bytes(one + two + "\u00ff"));
+        for (var firstLetter : LETTERS) {
+            keys.add(bytes(firstLetter));
+            for (var secondLetter : LETTERS) {
+                keys.add(bytes(firstLetter + secondLetter));
+                keys.add(bytes(firstLetter + secondLetter + "\0"));
+                keys.add(bytes(firstLetter + secondLetter + "\u00ff"));
             }
-            keys.add(bytes(one + "\0"));
-            keys.add(bytes(one + "\u00ff"));
+            keys.add(bytes(firstLetter + "\0"));
+            keys.add(bytes(firstLetter + "\u00ff"));
         }
         return keys;
     }
 
     private static byte[] key(Random random) {
-        var one = LETTERS.get(random.nextInt(LETTERS.size()));
-        return bytes(random.nextBoolean() ? one : one + LETTERS.get(random.nextInt(LETTERS.size())));
+        var firstLetter = LETTERS.get(random.nextInt(LETTERS.size()));
+        return bytes(random.nextBoolean() ? firstLetter : firstLetter + LETTERS.get(random.nextInt(LETTERS.size())));
     }
 
     private static byte[] end(Random random) {
@@ -150,7 +150,7 @@ class KeyRangeSetTest {
         };
     }
 
-    private static String shown(Range range) {
+    private static String format(Range range) {
         return Arrays.toString(range.key()) + ".." + Arrays.toString(range.end());
     }
 }

@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 final class MembersTest {
-    private static final long A = 0x4322a6e98c4b738bL;
-    private static final long B = 0xb502705207e59593L;
+    private static final long ID_A = 0x4322a6e98c4b738bL;
+    private static final long ID_B = 0xb502705207e59593L;
     private static final String URL_A = "http://127.0.0.1:31133";
     private static final String URL_B = "http://127.0.0.1:31131";
 
@@ -28,92 +28,94 @@ final class MembersTest {
         return new ConfChange(1, type, id, context.getBytes(StandardCharsets.UTF_8));
     }
 
-    private void addBoth() throws V2FormatException {
-        members.apply(Members.add(1, Member.of(B, List.of(URL_B), "")));
-        members.apply(Members.add(2, Member.of(A, List.of(URL_A), "")));
+    private void addTwoMembers() throws V2FormatException {
+        members.apply(Members.add(1, Member.of(ID_B, List.of(URL_B), "")));
+        members.apply(Members.add(2, Member.of(ID_A, List.of(URL_A), "")));
     }
 
-    private String value(String path) {
-        return store.get(path, V2Store.Depth.CHILDREN, 0) instanceof V2Outcome.Done(var event)
+    private String v2Value(String path) {
+        return store.get(path, V2Store.Depth.CHILDREN, 0) instanceof V2Outcome.Success(var event)
                 ? Objects.requireNonNull(event.node().value())
                 : "(nothing)";
     }
 
-    private static String text(BucketWrite write) {
+    private static String format(BucketWrite write) {
         var value = write.value() == null ? "(deleted)" : new String(write.value(), StandardCharsets.UTF_8);
         return write.table() + " " + new String(write.key(), StandardCharsets.UTF_8) + " " + value;
     }
 
-    private void refused(ConfChange change, MembershipRefusal why) throws V2FormatException {
-        var before = store.index();
-        assertThat(members.validate(change)).isEqualTo(why);
-        assertThat(members.apply(change)).isEqualTo(new MembershipChange.Refused(why));
-        assertThat(store.index()).isEqualTo(before);
+    private void assertRejected(ConfChange change, MembershipRefusal reason) throws V2FormatException {
+        var indexBefore = store.index();
+        assertThat(members.validate(change)).isEqualTo(reason);
+        assertThat(members.apply(change)).isEqualTo(new MembershipChange.Refused(reason));
+        assertThat(store.index()).isEqualTo(indexBefore);
     }
 
     @Test
-    void addedMembersStandInTheTreeAndInTheBucketByAscendingId() throws V2FormatException {
-        var change = (MembershipChange.Added) members.apply(Members.add(1, Member.of(B, List.of(URL_B), "m1")));
-        assertThat(change.writes().stream().map(MembersTest::text))
+    void addedMemberIsWrittenToV2StoreAndBucket() throws V2FormatException {
+        var change = (MembershipChange.Added) members.apply(Members.add(1, Member.of(ID_B, List.of(URL_B), "m1")));
+        assertThat(change.writes().stream().map(MembersTest::format))
                 .containsExactly("MEMBERS b502705207e59593 {\"id\":13043110968440493459,\"peerURLs\":[\"" + URL_B
                         + "\"],\"name\":\"m1\"}");
-        members.apply(Members.add(2, Member.of(A, List.of(URL_A), "")));
-        assertThat(members.now().ids()).containsExactly(A, B);
-        assertThat(value("/0/members/b502705207e59593/raftAttributes")).isEqualTo("{\"peerURLs\":[\"" + URL_B + "\"]}");
-        assertThat(value("/0/members/b502705207e59593/attributes")).isEqualTo("(nothing)");
+        members.apply(Members.add(2, Member.of(ID_A, List.of(URL_A), "")));
+        assertThat(members.current().ids()).containsExactly(ID_A, ID_B);
+        assertThat(v2Value("/0/members/b502705207e59593/raftAttributes"))
+                .isEqualTo("{\"peerURLs\":[\"" + URL_B + "\"]}");
+        assertThat(v2Value("/0/members/b502705207e59593/attributes")).isEqualTo("(nothing)");
         assertThat(store.index()).isEqualTo(2);
     }
 
     @Test
-    void aRemovedMemberNeverComesBack() throws V2FormatException {
-        addBoth();
-        var change = (MembershipChange.Removed) members.apply(Members.remove(3, A));
-        assertThat(change.writes().stream().map(MembersTest::text))
+    void removedMemberIdCannotBeReused() throws V2FormatException {
+        addTwoMembers();
+        var change = (MembershipChange.Removed) members.apply(Members.remove(3, ID_A));
+        assertThat(change.writes().stream().map(MembersTest::format))
                 .containsExactly("MEMBERS 4322a6e98c4b738b (deleted)", "MEMBERS_REMOVED 4322a6e98c4b738b removed");
         assertThat(store.index()).isEqualTo(4);
-        assertThat(value("/0/removed_members/4322a6e98c4b738b")).isEmpty();
-        refused(Members.add(4, Member.of(A, List.of("http://x:1"), "")), MembershipRefusal.ID_REMOVED);
-        refused(Members.remove(5, A), MembershipRefusal.ID_REMOVED);
-        refused(Members.update(6, A, List.of(URL_A)), MembershipRefusal.ID_REMOVED);
+        assertThat(v2Value("/0/removed_members/4322a6e98c4b738b")).isEmpty();
+        assertRejected(Members.add(4, Member.of(ID_A, List.of("http://x:1"), "")), MembershipRefusal.ID_REMOVED);
+        assertRejected(Members.remove(5, ID_A), MembershipRefusal.ID_REMOVED);
+        assertRejected(Members.update(6, ID_A, List.of(URL_A)), MembershipRefusal.ID_REMOVED);
     }
 
     @Test
-    void everyRefusalHasItsReason() throws V2FormatException {
-        addBoth();
-        refused(Members.add(3, Member.of(A, List.of("http://x:1"), "")), MembershipRefusal.ID_EXISTS);
-        refused(Members.add(4, Member.of(9, List.of("http://x:1", URL_B), "")), MembershipRefusal.PEER_URL_EXISTS);
-        refused(Members.update(5, A, List.of(URL_B)), MembershipRefusal.PEER_URL_EXISTS);
-        refused(Members.update(6, 9, List.of("http://x:1")), MembershipRefusal.ID_NOT_FOUND);
-        refused(Members.remove(7, 9), MembershipRefusal.ID_NOT_FOUND);
-        refused(
+    void invalidConfChangesAreRejectedWithReason() throws V2FormatException {
+        addTwoMembers();
+        assertRejected(Members.add(3, Member.of(ID_A, List.of("http://x:1"), "")), MembershipRefusal.ID_EXISTS);
+        assertRejected(
+                Members.add(4, Member.of(9, List.of("http://x:1", URL_B), "")), MembershipRefusal.PEER_URL_EXISTS);
+        assertRejected(Members.update(5, ID_A, List.of(URL_B)), MembershipRefusal.PEER_URL_EXISTS);
+        assertRejected(Members.update(6, 9, List.of("http://x:1")), MembershipRefusal.ID_NOT_FOUND);
+        assertRejected(Members.remove(7, 9), MembershipRefusal.ID_NOT_FOUND);
+        assertRejected(
                 change(
                         ConfChange.Type.ADD_NODE,
-                        A,
+                        ID_A,
                         "{\"id\":4837612471760679819,\"peerURLs\":null,\"isPromote\":true}"),
                 MembershipRefusal.NOT_A_LEARNER);
-        assertThat(members.apply(Members.update(8, A, List.of(URL_A, "http://x:1"))))
+        assertThat(members.apply(Members.update(8, ID_A, List.of(URL_A, "http://x:1"))))
                 .isInstanceOf(MembershipChange.Updated.class);
-        assertThat(value("/0/members/4322a6e98c4b738b/raftAttributes"))
+        assertThat(v2Value("/0/members/4322a6e98c4b738b/raftAttributes"))
                 .isEqualTo("{\"peerURLs\":[\"" + URL_A + "\",\"http://x:1\"]}");
     }
 
     @Test
-    void aLearnerIsAddedOnceAndPromoted() throws V2FormatException {
-        addBoth();
+    void onlyOneLearnerIsAddedAndCanBePromoted() throws V2FormatException {
+        addTwoMembers();
         var learner = new Member(7, List.of("http://127.0.0.1:31405"), "", List.of(), true);
         assertThat(new String(Members.add(1, learner).context(), StandardCharsets.UTF_8))
                 .isEqualTo("{\"id\":7,\"peerURLs\":[\"http://127.0.0.1:31405\"],\"isLearner\":true}");
         assertThat(members.apply(Members.add(1, learner))).isInstanceOf(MembershipChange.Added.class);
-        refused(
+        assertRejected(
                 Members.add(2, new Member(8, List.of("http://y:1"), "", List.of(), true)),
                 MembershipRefusal.TOO_MANY_LEARNERS);
         var promotion = change(ConfChange.Type.ADD_NODE, 7, "{\"id\":7,\"peerURLs\":null,\"isPromote\":true}");
         assertThat(members.apply(promotion)).isInstanceOf(MembershipChange.Promoted.class);
-        assertThat(value("/0/members/7/raftAttributes")).isEqualTo("{\"peerURLs\":[\"http://127.0.0.1:31405\"]}");
+        assertThat(v2Value("/0/members/7/raftAttributes")).isEqualTo("{\"peerURLs\":[\"http://127.0.0.1:31405\"]}");
     }
 
     @Test
-    void aContextThatDescribesNobodyOrSomebodyElseStopsTheMember() {
+    void malformedOrMismatchedConfChangeContextThrows() {
         for (var context : List.of("", "x", "[]", "{\"id\":5}", "{\"id\":9,\"peerURLs\":3}", "{\"id\":9} {}")) {
             assertThatThrownBy(() -> members.apply(change(ConfChange.Type.ADD_NODE, 9, context)))
                     .as(context)
@@ -123,23 +125,24 @@ final class MembersTest {
     }
 
     @Test
-    void aMemberPublishesItself() throws V2FormatException {
-        addBoth();
+    void publishSetsMemberAttributes() throws V2FormatException {
+        addTwoMembers();
         var attributes = new Member.Attributes("m2", List.of("http://127.0.0.1:32011"));
-        var request = Members.publish(5, A, attributes);
+        var request = Members.publish(5, ID_A, attributes);
         assertThat(request.getPath()).isEqualTo("/0/members/4322a6e98c4b738b/attributes");
         assertThat(request.getVal()).isEqualTo("{\"name\":\"m2\",\"clientURLs\":[\"http://127.0.0.1:32011\"]}");
         var change = Objects.requireNonNull(members.apply(request));
         assertThat(change).isInstanceOfSatisfying(MembershipChange.Published.class, published -> {
-            assertThat(published.member().started()).isTrue();
-            assertThat(text(published.writes().getFirst()))
+            assertThat(published.member().isStarted()).isTrue();
+            assertThat(format(published.writes().getFirst()))
                     .isEqualTo("MEMBERS 4322a6e98c4b738b {\"id\":4837612471760679819,\"peerURLs\":[\"" + URL_A
                             + "\"],\"name\":\"m2\",\"clientURLs\":[\"http://127.0.0.1:32011\"]}");
         });
-        assertThat(Objects.requireNonNull(members.now().member(A)).name()).isEqualTo("m2");
+        assertThat(Objects.requireNonNull(members.current().member(ID_A)).name())
+                .isEqualTo("m2");
 
-        members.apply(Members.remove(3, A));
-        assertThat(members.apply(request)).isEqualTo(new MembershipChange.PublishedByRemoved(A));
+        members.apply(Members.remove(3, ID_A));
+        assertThat(members.apply(request)).isEqualTo(new MembershipChange.PublishedByRemoved(ID_A));
         assertThatThrownBy(() -> members.apply(Members.publish(6, 0xabcL, attributes)))
                 .hasMessage("error updating attributes of unknown member abc");
         var garbage = request.toBuilder().setVal("x").build();
@@ -147,7 +150,7 @@ final class MembersTest {
     }
 
     @Test
-    void aPublishIsTheRequestThatGoSends() {
+    void publishRequestEncodingMatchesGo() {
         var bytes = Members.publish(
                         0x21cda2054c3ba501L,
                         0xa658211b07521cdL,
@@ -162,23 +165,23 @@ final class MembersTest {
     }
 
     @Test
-    void theVersionIsSetByARequest() throws V2FormatException {
+    void v2RequestSetsClusterVersion() throws V2FormatException {
         var version = new Version(3, 3, 0);
         var change = Objects.requireNonNull(members.apply(Members.setVersion(1, version)));
-        assertThat(change).isInstanceOfSatisfying(MembershipChange.VersionSet.class, set -> {
-            assertThat(set.before()).isNull();
-            assertThat(text(set.writes().getFirst())).isEqualTo("CLUSTER clusterVersion 3.3.0");
+        assertThat(change).isInstanceOfSatisfying(MembershipChange.VersionSet.class, versionSet -> {
+            assertThat(versionSet.previous()).isNull();
+            assertThat(format(versionSet.writes().getFirst())).isEqualTo("CLUSTER clusterVersion 3.3.0");
         });
-        assertThat(members.now().version()).isEqualTo(version);
-        assertThat(value("/0/version")).isEqualTo("3.3.0");
+        assertThat(members.current().version()).isEqualTo(version);
+        assertThat(v2Value("/0/version")).isEqualTo("3.3.0");
         var garbage = Members.setVersion(2, version).toBuilder().setVal("3.3").build();
         assertThatThrownBy(() -> members.apply(garbage)).isInstanceOf(V2FormatException.class);
     }
 
     @Test
-    void ordinaryRequestsAreLeftToTheTree() throws V2FormatException {
-        addBoth();
-        var publish = Members.publish(5, A, new Member.Attributes("m2", List.of()));
+    void nonMembershipV2RequestsAreLeftToV2Store() throws V2FormatException {
+        addTwoMembers();
+        var publish = Members.publish(5, ID_A, new Member.Attributes("m2", List.of()));
         for (var request : List.of(
                 Request.newBuilder().setMethod("PUT").setPath("/1/k").build(),
                 publish.toBuilder().setMethod("DELETE").build(),
@@ -193,39 +196,39 @@ final class MembersTest {
     }
 
     @Test
-    void aRealSnapshotHasItsMembers() throws IOException {
+    void loadsMembersFromEtcdSnapshot() throws IOException {
         try (var in = V2Store.class.getResourceAsStream("v2data-removed-member-3.3.json")) {
             store.recover(Objects.requireNonNull(in).readAllBytes());
         }
         members.load();
-        var now = members.now();
-        assertThat(now.members())
+        var membership = members.current();
+        assertThat(membership.members())
                 .containsExactly(new Member(
                         0x42061ccd36c94ccfL,
                         List.of("http://127.0.0.1:31041"),
                         "m1",
                         List.of("http://127.0.0.1:31040"),
                         false));
-        assertThat(now.isRemoved(0x72e5fa39c23d252L)).isTrue();
-        assertThat(now.version()).isEqualTo(new Version(3, 3, 0));
+        assertThat(membership.isRemoved(0x72e5fa39c23d252L)).isTrue();
+        assertThat(membership.version()).isEqualTo(new Version(3, 3, 0));
     }
 
     @Test
-    void loadingReadsBackWhatWasApplied() throws V2FormatException {
-        addBoth();
-        members.apply(Members.publish(5, A, new Member.Attributes("<m>", List.of("http://c:1"))));
+    void membershipSurvivesV2StoreSaveAndLoad() throws V2FormatException {
+        addTwoMembers();
+        members.apply(Members.publish(5, ID_A, new Member.Attributes("<m>", List.of("http://c:1"))));
         members.apply(Members.setVersion(6, new Version(3, 2, 0)));
         members.apply(Members.add(7, new Member(7, List.of("http://l:1"), "", List.of(), true)));
-        members.apply(Members.remove(8, B));
+        members.apply(Members.remove(8, ID_B));
         var copy = new V2Store();
         copy.recover(store.save());
         var loaded = new Members(copy);
         loaded.load();
-        assertThat(loaded.now()).isEqualTo(members.now());
+        assertThat(loaded.current()).isEqualTo(members.current());
     }
 
     @Test
-    void whatIsNoMemberIsTold() {
+    void loadRejectsMalformedMemberNodes() {
         store.set("/0/members/abc/other", "x");
         assertThatThrownBy(members::load)
                 .hasMessage("nodeToMember should never fail: unknown key \"/0/members/abc/other\"");
@@ -236,8 +239,8 @@ final class MembersTest {
     }
 
     @Test
-    void theTreeOfAFoundedClusterIsTheOneThatEtcdMakes() throws Exception {
-        var resolved = InitialCluster.parse("n1=" + URL_B + ",n2=" + URL_A).found("tk");
+    void bootstrappedV2StoreMatchesEtcd() throws Exception {
+        var resolved = InitialCluster.parse("n1=" + URL_B + ",n2=" + URL_A).bootstrap("tk");
         for (var change : resolved.confChanges()) {
             members.apply(change);
         }

@@ -35,12 +35,12 @@ final class EntryPayloadTest {
     }
 
     @Test
-    void nothingIsNothing() throws InvalidProtocolBufferException {
+    void emptyDataDecodesAsEmptyPayload() throws InvalidProtocolBufferException {
         assertThat(EntryPayload.decode(new byte[0])).isEqualTo(new EntryPayload.Empty());
     }
 
     @Test
-    void aRealPutIsAV3Request() throws InvalidProtocolBufferException {
+    void etcdPutEntryDecodesAsV3Request() throws InvalidProtocolBufferException {
         assertThat(decode(PUT)).isInstanceOfSatisfying(EntryPayload.V3.class, v3 -> {
             assertThat(v3.request().getPut().getKey().toStringUtf8()).isEqualTo("foo");
             assertThat(Long.toHexString(v3.id())).isEqualTo("2020a2054d617505");
@@ -48,7 +48,7 @@ final class EntryPayloadTest {
     }
 
     @Test
-    void realV2RequestsAreRecognised() throws InvalidProtocolBufferException {
+    void etcdV2EntriesDecodeAsV2Requests() throws InvalidProtocolBufferException {
         assertThat(decode(ATTRIBUTES))
                 .isInstanceOfSatisfying(
                         EntryPayload.V2.class,
@@ -60,9 +60,9 @@ final class EntryPayloadTest {
     }
 
     @Test
-    void everyMethodOfAV2RequestIsRecognised() throws InvalidProtocolBufferException {
+    void everyV2MethodDecodesAsV2Request() throws InvalidProtocolBufferException {
         for (var method : List.of("PUT", "POST", "DELETE", "QGET", "SYNC")) {
-            var full = Request.newBuilder()
+            var request = Request.newBuilder()
                     .setID(-1)
                     .setMethod(method)
                     .setPath(method.equals("SYNC") ? "" : "/1/k")
@@ -73,7 +73,7 @@ final class EntryPayloadTest {
                     .setExpiration(0)
                     .setTime(5)
                     .build();
-            assertThat(EntryPayload.decode(full.toByteArray())).as(method).isEqualTo(new EntryPayload.V2(full));
+            assertThat(EntryPayload.decode(request.toByteArray())).as(method).isEqualTo(new EntryPayload.V2(request));
         }
     }
 
@@ -85,28 +85,29 @@ final class EntryPayloadTest {
     }
 
     @Test
-    void unknownFieldsAreSkippedWhateverTheirForm() throws InvalidProtocolBufferException {
+    void unknownFieldsOfAnyWireTypeAreSkipped() throws InvalidProtocolBufferException {
         // field 3000 as varint, fixed64, bytes, fixed32, and a group that holds a varint
         var unknown = "c0bb0105" + "c1bb010102030405060708" + "c2bb01020102" + "c5bb0101020304" + "c3bb010807c4bb01";
         assertThat(decode(PUT + unknown)).isInstanceOf(EntryPayload.V3.class);
     }
 
     @Test
-    void aWrongWireTypeIsNotOverlookedAtAnyDepth() throws InvalidProtocolBufferException {
+    void wrongWireTypeIsDetectedAtAnyDepth() throws InvalidProtocolBufferException {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
         // field 3 of a put, the lease, as bytes
         var badPut = put.toByteString().concat(ByteString.copyFrom(new byte[] {0x1a, 0}));
-        var op = message(2, badPut);
-        var txn = message(2, op);
+        var op = lengthDelimited(2, badPut);
+        var txn = lengthDelimited(2, op);
         // These are valid v2 requests with one string field each, so they decode as v2.
-        assertThat(decode(message(4, badPut))).isInstanceOf(EntryPayload.V2.class);
-        assertThat(decode(message(6, txn))).isInstanceOf(EntryPayload.V2.class);
-        assertThat(decode(message(6, message(2, message(4, txn))))).isInstanceOf(EntryPayload.V2.class);
+        assertThat(decode(lengthDelimited(4, badPut))).isInstanceOf(EntryPayload.V2.class);
+        assertThat(decode(lengthDelimited(6, txn))).isInstanceOf(EntryPayload.V2.class);
+        assertThat(decode(lengthDelimited(6, lengthDelimited(2, lengthDelimited(4, txn)))))
+                .isInstanceOf(EntryPayload.V2.class);
         // A lease grant stands where a v2 request has a boolean.
-        assertGarbage(message(8, ByteString.EMPTY).concat(message(4, badPut)));
-        assertGarbage(ByteString.copyFrom(new byte[] {0x20, 1}));
-        assertGarbage(ByteString.copyFrom(new byte[] {0x24}));
-        assertGarbage(ByteString.copyFrom(new byte[] {0}));
+        assertUndecodable(lengthDelimited(8, ByteString.EMPTY).concat(lengthDelimited(4, badPut)));
+        assertUndecodable(ByteString.copyFrom(new byte[] {0x20, 1}));
+        assertUndecodable(ByteString.copyFrom(new byte[] {0x24}));
+        assertUndecodable(ByteString.copyFrom(new byte[] {0}));
     }
 
     private static EntryPayload decode(ByteString data) throws InvalidProtocolBufferException {
@@ -123,7 +124,7 @@ final class EntryPayloadTest {
     }
 
     @Test
-    void aDeepTransactionIsAccepted() throws InvalidProtocolBufferException {
+    void deeplyNestedTxnIsDecoded() throws InvalidProtocolBufferException {
         var request = InternalRaftRequest.newBuilder()
                 .setHeader(RequestHeader.newBuilder().setID(7))
                 .setTxn(deepTransaction())
@@ -131,33 +132,33 @@ final class EntryPayloadTest {
         assertThat(EntryPayload.decode(request.toByteArray())).isEqualTo(new EntryPayload.V3(request));
     }
 
-    private static ByteString message(int field, ByteString body) {
+    private static ByteString lengthDelimited(int field, ByteString body) {
         return ByteString.copyFrom(new byte[] {(byte) (field << 3 | 2), (byte) body.size()})
                 .concat(body);
     }
 
-    private static void assertGarbage(ByteString data) {
+    private static void assertUndecodable(ByteString data) {
         assertThatThrownBy(() -> EntryPayload.decode(data.toByteArray()))
                 .isInstanceOf(InvalidProtocolBufferException.class);
     }
 
     @Test
-    void everyCutAndEveryFlippedByteIsAPayloadOrATypedError() {
+    void truncatedOrCorruptEntryDecodesOrThrowsTypedError() {
         for (var hex : List.of(PUT, ATTRIBUTES, VERSION)) {
-            var good = HexFormat.of().parseHex(hex);
-            for (int length = 1; length < good.length; length++) {
-                decodeAnything(Arrays.copyOf(good, length));
+            var valid = HexFormat.of().parseHex(hex);
+            for (int length = 1; length < valid.length; length++) {
+                assertDecodesOrThrowsTypedError(Arrays.copyOf(valid, length));
             }
             var random = new Random(hex.length());
             for (int i = 0; i < 20_000; i++) {
-                var bad = good.clone();
-                bad[random.nextInt(bad.length)] = (byte) random.nextInt(256);
-                decodeAnything(bad);
+                var mutated = valid.clone();
+                mutated[random.nextInt(mutated.length)] = (byte) random.nextInt(256);
+                assertDecodesOrThrowsTypedError(mutated);
             }
         }
     }
 
-    private static void decodeAnything(byte[] data) {
+    private static void assertDecodesOrThrowsTypedError(byte[] data) {
         EntryPayload payload;
         try {
             payload = EntryPayload.decode(data);
@@ -170,23 +171,24 @@ final class EntryPayloadTest {
 
     /// Any client can make a Go member propose such a name, and the entry must not stop the other members.
     @Test
-    void aNameThatIsNoTextStopsNobody() throws InvalidProtocolBufferException {
+    void nonUtf8UserNameIsDecoded() throws InvalidProtocolBufferException {
         assertThat(decode("a20602" + "084d" + "f244" + "04" + "0a02fffe"))
                 .isInstanceOfSatisfying(EntryPayload.V3.class, v3 -> {
                     assertThat(v3.id()).isEqualTo(77);
-                    assertThat(GoString.shown(v3.request().getAuthUserGet().getName()))
+                    assertThat(GoString.toDisplayString(
+                                    v3.request().getAuthUserGet().getName()))
                             .isEqualTo("\ufffd\ufffd");
                 });
         assertThat(decode("a20605" + "084d" + "1201fc" + "220a0a03666f6f1203626172"))
                 .isInstanceOfSatisfying(EntryPayload.V3.class, v3 -> {
-                    assertThat(GoString.shown(v3.request().getHeader().getUsername()))
+                    assertThat(GoString.toDisplayString(v3.request().getHeader().getUsername()))
                             .isEqualTo("\ufffd");
                     assertThat(v3.request().getPut().getKey().toStringUtf8()).isEqualTo("foo");
                 });
     }
 
     @Test
-    void aDeepTransactionOfSomebodyWhoseNameIsNoTextIsAccepted() throws InvalidProtocolBufferException {
+    void deeplyNestedTxnWithNonUtf8UserNameIsDecoded() throws InvalidProtocolBufferException {
         var txn = deepTransaction();
         var request = InternalRaftRequest.newBuilder().setTxn(txn).build();
         assertThat(decode(ByteString.fromHex("a20605" + "084d" + "1201fc").concat(request.toByteString())))

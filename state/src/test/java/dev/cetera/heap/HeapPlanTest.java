@@ -12,23 +12,27 @@ class HeapPlanTest {
 
     @Test
     void allBudgetsFitIntoSevenEighthsOfTheHeap() {
-        for (long heap = HeapPlan.MIN_HEAP_BYTES; heap < 1L << 40; heap += heap / 100) {
-            var plan = new HeapPlan(heap);
-            assertThat(plan.memberBytes()).as("member with %d bytes", heap).isLessThanOrEqualTo(heap - heap / 8);
-            assertThat(plan.proxyBytes()).as("proxy with %d bytes", heap).isLessThanOrEqualTo(heap - heap / 8);
+        for (long heapBytes = HeapPlan.MIN_HEAP_BYTES; heapBytes < 1L << 40; heapBytes += heapBytes / 100) {
+            var plan = new HeapPlan(heapBytes);
+            assertThat(plan.memberBytes())
+                    .as("member with %d bytes", heapBytes)
+                    .isLessThanOrEqualTo(heapBytes - heapBytes / 8);
+            assertThat(plan.proxyBytes())
+                    .as("proxy with %d bytes", heapBytes)
+                    .isLessThanOrEqualTo(heapBytes - heapBytes / 8);
         }
     }
 
     @Test
-    void theyDoNotFitBelowTheSmallestHeap() {
-        long heap = HeapPlan.MIN_HEAP_BYTES - MIB;
-        assertThat(new HeapPlan(heap).memberBytes()).isGreaterThan(heap - heap / 8);
+    void budgetsDoNotFitBelowMinimumHeap() {
+        long heapBytes = HeapPlan.MIN_HEAP_BYTES - MIB;
+        assertThat(new HeapPlan(heapBytes).memberBytes()).isGreaterThan(heapBytes - heapBytes / 8);
     }
 
     @Test
     void everyBudgetCanReachItsMaximumAlone() {
-        for (long heap : new long[] {64 * MIB, 256 * MIB, 2048 * MIB, 65_536 * MIB}) {
-            var plan = new HeapPlan(heap);
+        for (long heapBytes : new long[] {64 * MIB, 256 * MIB, 2048 * MIB, 65_536 * MIB}) {
+            var plan = new HeapPlan(heapBytes);
             for (var budget : Budget.values()) {
                 var share = plan.newShare(budget);
                 plan.newPool().add(share, () -> 0);
@@ -39,8 +43,8 @@ class HeapPlanTest {
 
     @Test
     void nestedLimitsFitIntoTheBudgetsThatCountThem() {
-        for (long heap = 32 * MIB; heap < 1L << 40; heap *= 2) {
-            var plan = new HeapPlan(heap);
+        for (long heapBytes = 32 * MIB; heapBytes < 1L << 40; heapBytes *= 2) {
+            var plan = new HeapPlan(heapBytes);
             assertThat(plan.bytes(Budget.CATCH_UP_LOG)).isLessThanOrEqualTo(plan.bytes(Budget.RETAINED_LOG));
             assertThat(plan.bytes(Budget.UNREAD_EVENTS)).isLessThanOrEqualTo(plan.bytes(Budget.EVENTS));
             assertThat(plan.bytes(Budget.REVISION_EVENTS)).isLessThanOrEqualTo(plan.bytes(Budget.EVENTS));
@@ -50,14 +54,14 @@ class HeapPlanTest {
     }
 
     @Test
-    void theKeyIndexFitsIntoTheGuaranteeOfTheState() {
+    void keyIndexFitsIntoGuaranteedStateBudget() {
         var plan = new HeapPlan(HeapPlan.MIN_HEAP_BYTES);
         assertThat(plan.bytes(Budget.INDEX_CHANGES) + plan.bytes(Budget.INDEX_CACHE))
                 .isLessThan(plan.guaranteedBytes(Budget.STATE));
     }
 
     @Test
-    void oneKindOfLoadCanUseMostOfTheHeapOfAContainerOfOneGibibyte() {
+    void singleBudgetCanUseMostOfHeapInOneGibContainer() {
         var plan = new HeapPlan(614 * MIB);
         for (var budget : List.of(Budget.WATCHERS, Budget.CONNECTIONS, Budget.STREAMS, Budget.STATE)) {
             assertThat(plan.bytes(budget)).as("%s", budget).isGreaterThan(plan.heapBytes() / 2);
@@ -66,10 +70,10 @@ class HeapPlanTest {
 
     @Test
     void noBudgetShrinksWhenTheHeapGrows() {
-        for (long heap = 32 * MIB; heap < 4096 * MIB; heap += 16 * MIB) {
+        for (long heapBytes = 32 * MIB; heapBytes < 4096 * MIB; heapBytes += 16 * MIB) {
             for (var budget : Budget.values()) {
-                assertThat(new HeapPlan(heap + 16 * MIB).bytes(budget))
-                        .isGreaterThanOrEqualTo(new HeapPlan(heap).bytes(budget));
+                assertThat(new HeapPlan(heapBytes + 16 * MIB).bytes(budget))
+                        .isGreaterThanOrEqualTo(new HeapPlan(heapBytes).bytes(budget));
             }
         }
     }
@@ -87,7 +91,7 @@ class HeapPlanTest {
     }
 
     @Test
-    void aShareHasItsGuaranteeAndWhatOthersLeaveOfThePool() {
+    void shareLimitIsGuaranteePlusUnborrowedPoolBytes() {
         var pool = new HeapPool(100);
         var first = new HeapShare(10, 110);
         var second = new HeapShare(20, 80);

@@ -12,32 +12,34 @@ import org.junit.jupiter.api.Test;
 
 class SortedKeysTest {
     @Test
-    void searchesAndChangesAgreeWithAPlainList() {
+    void searchInsertAndSliceAgreeWithSortedList() {
         for (long seed : Seeds.range(0, 2_000)) {
             var random = new Random(seed);
-            var beginning = bytes(random, random.nextInt(20));
-            var twin = new ArrayList<byte[]>();
+            var prefix = randomBytes(random, random.nextInt(20));
+            var reference = new ArrayList<byte[]>();
             var keys = SortedKeys.NONE;
             for (var step = 0; step < 60; step++) {
                 // Most keys share a prefix, so that their heads often tie.
-                var key = random.nextInt(8) == 0 ? bytes(random, random.nextInt(24)) : joined(beginning, random);
-                var at = Collections.binarySearch(twin, key, Arrays::compareUnsigned);
-                assertThat(keys.search(key)).as("seed %s", seed).isEqualTo(at);
-                if (at < 0) {
-                    keys = keys.with(~at, key);
-                    twin.add(~at, key);
+                var key = random.nextInt(8) == 0
+                        ? randomBytes(random, random.nextInt(24))
+                        : withRandomSuffix(prefix, random);
+                var index = Collections.binarySearch(reference, key, Arrays::compareUnsigned);
+                assertThat(keys.search(key)).as("seed %s", seed).isEqualTo(index);
+                if (index < 0) {
+                    keys = keys.with(~index, key);
+                    reference.add(~index, key);
                 }
                 if (random.nextInt(10) == 0) {
-                    var middle = random.nextInt(twin.size() + 1);
+                    var middle = random.nextInt(reference.size() + 1);
                     keys = keys.between(middle, keys.size());
-                    twin.subList(0, middle).clear();
+                    reference.subList(0, middle).clear();
                 }
-                assertThat(content(keys)).as("seed %s", seed).isEqualTo(twin);
+                assertThat(toList(keys)).as("seed %s", seed).isEqualTo(reference);
             }
         }
     }
 
-    private static List<byte[]> content(SortedKeys keys) {
+    private static List<byte[]> toList(SortedKeys keys) {
         var content = new ArrayList<byte[]>();
         for (var i = 0; i < keys.size(); i++) {
             content.add(keys.get(i));
@@ -45,15 +47,15 @@ class SortedKeysTest {
         return content;
     }
 
-    private static byte[] joined(byte[] beginning, Random random) {
-        var rest = bytes(random, random.nextInt(11));
-        var key = Arrays.copyOf(beginning, beginning.length + rest.length);
-        System.arraycopy(rest, 0, key, beginning.length, rest.length);
+    private static byte[] withRandomSuffix(byte[] prefix, Random random) {
+        var suffix = randomBytes(random, random.nextInt(11));
+        var key = Arrays.copyOf(prefix, prefix.length + suffix.length);
+        System.arraycopy(suffix, 0, key, prefix.length, suffix.length);
         return key;
     }
 
     /// Returns bytes from a small alphabet that includes 0 and 0xff.
-    private static byte[] bytes(Random random, int length) {
+    private static byte[] randomBytes(Random random, int length) {
         var bytes = new byte[length];
         for (var i = 0; i < length; i++) {
             bytes[i] = (byte) new int[] {0, 1, 0x7f, 0xff}[random.nextInt(4)];

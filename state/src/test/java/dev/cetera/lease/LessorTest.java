@@ -25,7 +25,7 @@ final class LessorTest {
     }
 
     @Test
-    void theMinimumIsOneAndAHalfElectionTimeoutsInFullSeconds() {
+    void minTtlIsOneAndAHalfElectionTimeoutsRoundedUp() {
         assertThat(Lessor.minTtlSeconds(10, 100)).isEqualTo(2);
         assertThat(Lessor.minTtlSeconds(7, 100)).isEqualTo(1);
         assertThat(Lessor.minTtlSeconds(11, 100)).isEqualTo(2);
@@ -33,7 +33,7 @@ final class LessorTest {
     }
 
     @Test
-    void aShortLeaseIsGrantedAsTheMinimum() {
+    void shortTtlIsRaisedToMinimum() {
         for (long ttl : new long[] {2, 1, 0, -1, Long.MIN_VALUE}) {
             var id = 100 - Math.max(ttl, -50);
             assertThat(lessor.grant(id, ttl, 0))
@@ -44,7 +44,7 @@ final class LessorTest {
     }
 
     @Test
-    void refusalsNameWhatIsWrong() {
+    void grantRejectsDuplicateIdZeroIdAndExcessiveTtl() {
         assertThat(lessor.grant(7, 10, 0)).isInstanceOf(GrantResult.Granted.class);
         assertThat(lessor.grant(7, 20, 0)).isEqualTo(new GrantResult.Refused(Refusal.LEASE_EXISTS));
         assertThat(lessor.grant(8, Lessor.MAX_TTL_SECONDS + 1, 0))
@@ -58,7 +58,7 @@ final class LessorTest {
     }
 
     @Test
-    void theRowIsEtcds() throws InvalidProtocolBufferException {
+    void leaseRowEncodingMatchesEtcd() throws InvalidProtocolBufferException {
         var id = Long.parseUnsignedLong("66f6a20559bc2a09", 16);
         var row = ((GrantResult.Granted) lessor.grant(id, 600, 0)).row();
         assertThat(HexFormat.of().formatHex(row.key())).isEqualTo("66f6a20559bc2a09");
@@ -67,18 +67,18 @@ final class LessorTest {
     }
 
     @Test
-    void forgettingEndsARevokedLease() {
+    void removedLeaseIdCanBeGrantedAgain() {
         lessor.grant(1, 10, 0);
         assertThat(lessor.keys(1)).isEmpty();
         assertThat(lessor.exists(1)).isTrue();
-        lessor.forget(1);
+        lessor.remove(1);
         assertThat(lessor.exists(1)).isFalse();
         assertThat(lessor.grant(1, 10, 0)).isInstanceOf(GrantResult.Granted.class);
         assertThat(lessor.keys(1)).isEmpty();
     }
 
     @Test
-    void onlyThePrimaryCountsDown() {
+    void onlyPrimaryLessorRenewsAndExpiresLeases() {
         lessor.grant(1, 10, 0);
         assertThat(renew(1, 0)).isEqualTo(new RenewResult.NotPrimary());
         assertThat(lessor.expiredAt(Long.MAX_VALUE, 500)).isEmpty();
@@ -98,60 +98,60 @@ final class LessorTest {
     }
 
     @Test
-    void anExpiredLeaseIsNotRenewedButNamedUntilItIsRevoked() {
+    void expiredLeaseIsNotRenewedAndIsListedUntilRevoked() {
         lessor.promote(0, 0);
         lessor.grant(1, 10, 0);
         assertThat(renew(1, 10 * SECOND)).isEqualTo(new RenewResult.Expired());
         assertThat(lessor.expiredAt(11 * SECOND, 500)).containsExactly(1L);
         assertThat(lessor.expiredAt(12 * SECOND, 500)).containsExactly(1L);
         assertThat(lessor.timeToLive(1, 12 * SECOND).remainingSeconds()).isEqualTo(-2);
-        lessor.forget(1);
+        lessor.remove(1);
         assertThat(lessor.expiredAt(13 * SECOND, 500)).isEmpty();
         assertThat(renew(1, 13 * SECOND)).isEqualTo(new RenewResult.NotFound());
     }
 
     @Test
-    void aRenewalThatCameInTimeMayCountLater() {
+    void renewalReceivedBeforeDeadlineSucceedsAfterIt() {
         lessor.promote(0, 0);
         lessor.grant(1, 10, 0);
         lessor.grant(2, 11, 0);
-        assertThat(lessor.hold(1, 9 * SECOND, 16 * SECOND)).isTrue();
+        assertThat(lessor.deferExpiry(1, 9 * SECOND, 16 * SECOND)).isTrue();
         assertThat(lessor.expiredAt(15 * SECOND, 1)).containsExactly(2L);
         assertThat(renew(1, 15 * SECOND)).isEqualTo(new RenewResult.Renewed(10));
         assertThat(lessor.timeToLive(1, 15 * SECOND).remainingSeconds()).isEqualTo(10);
-        assertThat(lessor.hold(1, 15 * SECOND, 22 * SECOND)).isTrue();
+        assertThat(lessor.deferExpiry(1, 15 * SECOND, 22 * SECOND)).isTrue();
         assertThat(lessor.expiredAt(25 * SECOND, 500)).containsExactly(2L, 1L);
     }
 
     @Test
-    void aLeaseThatIsHeldIsNotSaidToHaveEnded() {
+    void leaseWithPendingRenewalReportsNoNegativeTtl() {
         lessor.promote(0, 0);
         lessor.grant(1, 10, 0);
-        assertThat(lessor.hold(1, 9 * SECOND, 16 * SECOND)).isTrue();
+        assertThat(lessor.deferExpiry(1, 9 * SECOND, 16 * SECOND)).isTrue();
         assertThat(lessor.timeToLive(1, 12 * SECOND).remainingSeconds()).isEqualTo(0);
         assertThat(lessor.timeToLive(1, 16 * SECOND).remainingSeconds()).isEqualTo(-6);
     }
 
     @Test
-    void renewalsThatNeverCountKeepNoLeaseAlive() {
+    void unconfirmedRenewalsDoNotKeepLeaseAlive() {
         lessor.promote(0, 0);
         lessor.grant(1, 10, 0);
-        for (long now = 0; now < 16 * SECOND; now += SECOND) {
-            assertThat(lessor.expiredAt(now, 500)).isEmpty();
-            assertThat(lessor.hold(1, now, now + 7 * SECOND)).isTrue();
+        for (long nowNanos = 0; nowNanos < 16 * SECOND; nowNanos += SECOND) {
+            assertThat(lessor.expiredAt(nowNanos, 500)).isEmpty();
+            assertThat(lessor.deferExpiry(1, nowNanos, nowNanos + 7 * SECOND)).isTrue();
         }
         assertThat(lessor.expiredAt(16 * SECOND, 500)).containsExactly(1L);
         assertThat(renew(1, 16 * SECOND)).isEqualTo(new RenewResult.Expired());
         lessor.demote();
-        assertThat(lessor.hold(1, 0, SECOND)).isFalse();
+        assertThat(lessor.deferExpiry(1, 0, SECOND)).isFalse();
     }
 
     @Test
-    void whatARenewalHoldsIsNotLetGoByTheOneBeforeIt() {
+    void earlierRenewalKeepsExpiryDeferredForLaterRenewal() {
         lessor.promote(0, 0);
         lessor.grant(1, 2, 0);
-        assertThat(lessor.hold(1, SECOND, 8 * SECOND)).isTrue();
-        assertThat(lessor.hold(1, 3 * SECOND / 2, 9 * SECOND)).isTrue();
+        assertThat(lessor.deferExpiry(1, SECOND, 8 * SECOND)).isTrue();
+        assertThat(lessor.deferExpiry(1, 3 * SECOND / 2, 9 * SECOND)).isTrue();
         assertThat(lessor.renew(1, 3 * SECOND / 2, 8 * SECOND)).isEqualTo(new RenewResult.Renewed(2));
         assertThat(lessor.expiredAt(5 * SECOND, 500)).isEmpty();
         assertThat(lessor.renew(1, 5 * SECOND, 9 * SECOND)).isEqualTo(new RenewResult.Renewed(2));
@@ -160,20 +160,20 @@ final class LessorTest {
 
     /// A renewal may read the clock before the expiry check, and get the lock after it.
     @Test
-    void noRenewalCountsOnceTheRevocationIsOnItsWay() {
+    void renewalFailsOnceRevocationIsInFlight() {
         lessor.promote(0, 0);
         lessor.grant(1, 10, 0);
-        assertThat(lessor.endAt(10 * SECOND, 500)).containsExactly(1L);
-        assertThat(lessor.hold(1, 9 * SECOND, 16 * SECOND)).isTrue();
+        assertThat(lessor.beginRevocations(10 * SECOND, 500)).containsExactly(1L);
+        assertThat(lessor.deferExpiry(1, 9 * SECOND, 16 * SECOND)).isTrue();
         assertThat(renew(1, 9 * SECOND)).isEqualTo(new RenewResult.Expired());
-        assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(1L);
+        assertThat(lessor.beginRevocations(11 * SECOND, 500)).containsExactly(1L);
         lessor.promote(11 * SECOND, 0);
         assertThat(renew(1, 12 * SECOND)).isEqualTo(new RenewResult.Renewed(10));
     }
 
     /// Deleting their keys delays every client request that is queued behind the revocations.
     @Test
-    void leasesWithManyKeysEndAFewAtATime() {
+    void revocationsInFlightAreLimitedByKeyCount() {
         var lessor = new Lessor(MIN_TTL, LeaseLimits.DEFAULTS, new AttachedKeys() {
             @Override
             public long revision() {
@@ -181,7 +181,7 @@ final class LessorTest {
             }
 
             @Override
-            public List<byte[]> keys(long lease, long afterRevision, byte[] from, int most) {
+            public List<byte[]> keys(long lease, long afterRevision, byte[] from, int maxKeys) {
                 throw new AssertionError("the expiry check reads no keys");
             }
 
@@ -195,19 +195,19 @@ final class LessorTest {
             lessor.grant(id, id == 1 ? 9 : 10, 0);
         }
         // The earliest lease has a pending renewal, so others are revoked before it.
-        assertThat(lessor.hold(1, 0, 11 * SECOND)).isTrue();
-        assertThat(lessor.endAt(10 * SECOND, 500)).containsExactly(2L, 3L, 4L);
-        assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(2L, 3L, 4L);
-        lessor.forget(3);
-        assertThat(lessor.endAt(11 * SECOND, 500)).containsExactly(1L, 2L, 4L);
+        assertThat(lessor.deferExpiry(1, 0, 11 * SECOND)).isTrue();
+        assertThat(lessor.beginRevocations(10 * SECOND, 500)).containsExactly(2L, 3L, 4L);
+        assertThat(lessor.beginRevocations(11 * SECOND, 500)).containsExactly(2L, 3L, 4L);
+        lessor.remove(3);
+        assertThat(lessor.beginRevocations(11 * SECOND, 500)).containsExactly(1L, 2L, 4L);
     }
 
     @Test
-    void manyThatAreHeldDoNotMakeTheCheckLong() {
+    void expiryScanIsBoundedDespitePendingRenewals() {
         lessor.promote(0, 0);
-        for (long id = 1; id <= LeaseExpiryHeap.LOOKS_PER_LEASE; id++) {
+        for (long id = 1; id <= LeaseExpiryHeap.MAX_VISITS_PER_LEASE; id++) {
             lessor.grant(id, 10, 0);
-            assertThat(lessor.hold(id, 0, 16 * SECOND)).isTrue();
+            assertThat(lessor.deferExpiry(id, 0, 16 * SECOND)).isTrue();
         }
         lessor.grant(100, 11, 0);
         assertThat(lessor.expiredAt(11 * SECOND, 1)).isEmpty();
@@ -216,7 +216,7 @@ final class LessorTest {
     }
 
     @Test
-    void theLongestLeaseOnALateClockDoesNotOverflow() {
+    void maxTtlDoesNotOverflowDeadline() {
         lessor.promote(0, 0);
         lessor.grant(1, Lessor.MAX_TTL_SECONDS, Long.MAX_VALUE / 2);
         assertThat(lessor.expiredAt(Long.MAX_VALUE / 2 + 1, 500)).isEmpty();
@@ -224,7 +224,7 @@ final class LessorTest {
     }
 
     @Test
-    void restoredLeasesKeepTheirTimeAndWaitForAPrimary() throws IOException {
+    void restoreKeepsTtlsAndDemotesLessor() throws IOException {
         var rows = new ArrayList<LeaseRow>();
         for (long id = 1; id <= 3; id++) {
             rows.add(((GrantResult.Granted) lessor.grant(id, 100 * id, 0)).row());
@@ -242,9 +242,9 @@ final class LessorTest {
 
     @Test
     void aMalformedRowIsReported() {
-        var elsewhere = new LeaseRow(LeaseRow.key(3), LeaseRow.of(2, 10).value());
-        var torn = new LeaseRow(LeaseRow.key(2), new byte[] {8});
-        for (var row : List.of(elsewhere, torn)) {
+        var wrongKeyRow = new LeaseRow(LeaseRow.key(3), LeaseRow.of(2, 10).value());
+        var truncatedRow = new LeaseRow(LeaseRow.key(2), new byte[] {8});
+        for (var row : List.of(wrongKeyRow, truncatedRow)) {
             Lessor.Rows rows = visitor -> visitor.accept(row.key(), row.value());
             assertThatThrownBy(() -> Lessor.check(rows)).isInstanceOf(InvalidProtocolBufferException.class);
             assertThatThrownBy(() -> lessor.restore(rows)).isInstanceOf(InvalidProtocolBufferException.class);
@@ -252,22 +252,23 @@ final class LessorTest {
     }
 
     @Test
-    void aNewLeaderLetsNoMoreEndInASecondThanItRevokes() {
+    void promoteSpreadsExpiriesToRevokeRate() {
         for (long id = 1; id <= 5_000; id++) {
             lessor.grant(id, id % 3 == 0 ? 60 : 61, 0);
         }
         lessor.promote(0, SECOND);
         // Counts per half second, so that windows that straddle a full second are checked too.
-        int before = 0;
-        int inLastHalf = 0;
-        for (long half = 0; half < 150; half++) {
-            int ended = lessor.expiredAt(half * SECOND / 2, 10_000).size();
-            int inHalf = ended - before;
-            assertThat(inHalf + inLastHalf).isLessThanOrEqualTo(LeaseLimits.DEFAULTS.endingPerSecond());
-            before = ended;
-            inLastHalf = inHalf;
+        int previousTotal = 0;
+        int previousHalfSecondCount = 0;
+        for (long halfSecond = 0; halfSecond < 150; halfSecond++) {
+            int expiredTotal = lessor.expiredAt(halfSecond * SECOND / 2, 10_000).size();
+            int halfSecondCount = expiredTotal - previousTotal;
+            assertThat(halfSecondCount + previousHalfSecondCount)
+                    .isLessThanOrEqualTo(LeaseLimits.DEFAULTS.maxExpiriesPerSecond());
+            previousTotal = expiredTotal;
+            previousHalfSecondCount = halfSecondCount;
         }
-        assertThat(before).isEqualTo(5_000);
+        assertThat(previousTotal).isEqualTo(5_000);
         assertThat(lessor.expiredAt(61 * SECOND - 1, 10)).isEmpty();
         assertThat(lessor.expiredAt(61 * SECOND, 10)).hasSize(10);
         assertThat(lessor.expiredAt(62 * SECOND - 1, 10_000)).allMatch(id -> id % 3 == 0);
@@ -275,67 +276,73 @@ final class LessorTest {
     }
 
     @Test
-    void fewLeasesEndExactlyWhenTheyShould() {
-        for (long id = 1; id < LeaseLimits.DEFAULTS.spreadFrom(); id++) {
+    void expiriesAreNotSpreadBelowThreshold() {
+        for (long id = 1; id < LeaseLimits.DEFAULTS.spreadThreshold(); id++) {
             lessor.grant(id, 60, 0);
         }
         lessor.promote(0, 0);
         assertThat(lessor.expiredAt(60 * SECOND - 1, 10_000)).isEmpty();
-        assertThat(lessor.expiredAt(60 * SECOND, 10_000)).hasSize(LeaseLimits.DEFAULTS.spreadFrom() - 1);
+        assertThat(lessor.expiredAt(60 * SECOND, 10_000)).hasSize(LeaseLimits.DEFAULTS.spreadThreshold() - 1);
         assertThat(lessor.expiredAt(60 * SECOND, Lessor.EXPIRED_PER_CHECK)).hasSize(500);
     }
 
     @Test
-    void everySequenceOfCallsAgreesWithTheObviousVersion() {
+    void randomCallsAgreeWithReferenceLessor() {
         for (long seed : Seeds.range(0, 3_000)) {
             var random = new Random(seed);
-            var fast = new Lessor(MIN_TTL);
-            var slow = new ReferenceLessor(MIN_TTL);
-            long now = random.nextInt(1000) * SECOND;
+            var actual = new Lessor(MIN_TTL);
+            var reference = new ReferenceLessor(MIN_TTL);
+            long nowNanos = random.nextInt(1000) * SECOND;
             for (int step = 0; step < 60; step++) {
-                now += random.nextInt(3) * SECOND / 2;
-                var where = "seed " + seed + ", step " + step;
+                nowNanos += random.nextInt(3) * SECOND / 2;
+                var context = "seed " + seed + ", step " + step;
                 long id = random.nextInt(12) - 3L;
                 switch (random.nextInt(10)) {
                     case 0, 1 -> {
                         long ttl = random.nextInt(15) - 2L;
-                        assertThat(fast.grant(id, ttl, now) instanceof GrantResult.Granted)
-                                .as(where)
-                                .isEqualTo(slow.grant(id, ttl, now));
+                        assertThat(actual.grant(id, ttl, nowNanos) instanceof GrantResult.Granted)
+                                .as(context)
+                                .isEqualTo(reference.grant(id, ttl, nowNanos));
                     }
                     case 2 -> {
-                        fast.forget(id);
-                        slow.forget(id);
+                        actual.remove(id);
+                        reference.remove(id);
                     }
                     case 3, 4, 5, 6 -> {
-                        long until = now + random.nextInt(8) * SECOND;
-                        assertThat(fast.renew(id, now, until)).as(where).isEqualTo(slow.renew(id, now, until));
+                        long untilNanos = nowNanos + random.nextInt(8) * SECOND;
+                        assertThat(actual.renew(id, nowNanos, untilNanos))
+                                .as(context)
+                                .isEqualTo(reference.renew(id, nowNanos, untilNanos));
                     }
                     case 7 -> {
-                        fast.promote(now, SECOND);
-                        slow.promote(now, SECOND);
+                        actual.promote(nowNanos, SECOND);
+                        reference.promote(nowNanos, SECOND);
                     }
                     case 8 -> {
-                        long until = now + random.nextInt(8) * SECOND;
-                        assertThat(fast.hold(id, now, until)).as(where).isEqualTo(slow.hold(id, now, until));
+                        long untilNanos = nowNanos + random.nextInt(8) * SECOND;
+                        assertThat(actual.deferExpiry(id, nowNanos, untilNanos))
+                                .as(context)
+                                .isEqualTo(reference.deferExpiry(id, nowNanos, untilNanos));
                     }
                     default -> {
                         if (random.nextInt(3) == 0) {
-                            fast.demote();
-                            slow.demote();
+                            actual.demote();
+                            reference.demote();
                         }
                     }
                 }
                 int limit = 1 + random.nextInt(5);
-                assertThat(fast.expiredAt(now, limit)).as(where).isEqualTo(slow.expiredAt(now, limit));
-                assertThat(fast.list()).as(where).isEqualTo(slow.list());
-                assertThat(fast.timeToLive(id, now)).as(where).isEqualTo(slow.timeToLive(id, now));
+                assertThat(actual.expiredAt(nowNanos, limit))
+                        .as(context)
+                        .isEqualTo(reference.expiredAt(nowNanos, limit));
+                assertThat(actual.list()).as(context).isEqualTo(reference.list());
+                assertThat(actual.timeToLive(id, nowNanos)).as(context).isEqualTo(reference.timeToLive(id, nowNanos));
             }
         }
     }
 
     @Test
-    void aMillionLeasesAreGrantedRenewedAndEndInOrder() {
+    void millionLeasesAreGrantedRenewedAndExpired() {
         lessor.promote(0, 0);
         int count = 1_000_000;
         for (int id = 1; id <= count; id++) {
@@ -349,6 +356,6 @@ final class LessorTest {
         lessor.demote();
         lessor.promote(0, 0);
         assertThat(lessor.list()).hasSize(count);
-        assertThat(lessor.expiredAt(60 * SECOND, 5_000)).hasSize(LeaseLimits.DEFAULTS.endingPerSecond());
+        assertThat(lessor.expiredAt(60 * SECOND, 5_000)).hasSize(LeaseLimits.DEFAULTS.maxExpiriesPerSecond());
     }
 }

@@ -12,8 +12,8 @@ final class ReferenceLessor {
 
     private final long minTtl;
     private final Map<Long, Long> ttls = new TreeMap<>();
-    private final Map<Long, Long> ends = new TreeMap<>();
-    private final Map<Long, Long> holds = new TreeMap<>();
+    private final Map<Long, Long> deadlines = new TreeMap<>();
+    private final Map<Long, Long> deferredUntil = new TreeMap<>();
     private boolean primary;
 
     ReferenceLessor(long minTtl) {
@@ -24,86 +24,87 @@ final class ReferenceLessor {
         return ttls.getOrDefault(id, 0L);
     }
 
-    private long end(long id) {
-        return ends.getOrDefault(id, Long.MAX_VALUE);
+    private long deadline(long id) {
+        return deadlines.getOrDefault(id, Long.MAX_VALUE);
     }
 
-    private boolean expired(long id, long now) {
-        return end(id) <= now && holds.getOrDefault(id, Long.MIN_VALUE) <= now;
+    private boolean isExpired(long id, long nowNanos) {
+        return deadline(id) <= nowNanos && deferredUntil.getOrDefault(id, Long.MIN_VALUE) <= nowNanos;
     }
 
-    boolean grant(long id, long ttl, long now) {
+    boolean grant(long id, long ttl, long nowNanos) {
         if (id == 0 || ttls.containsKey(id)) {
             return false;
         }
         ttls.put(id, Math.max(minTtl, ttl));
         if (primary) {
-            ends.put(id, now + ttl(id) * SECOND);
+            deadlines.put(id, nowNanos + ttl(id) * SECOND);
         }
         return true;
     }
 
-    void forget(long id) {
+    void remove(long id) {
         ttls.remove(id);
-        ends.remove(id);
-        holds.remove(id);
+        deadlines.remove(id);
+        deferredUntil.remove(id);
     }
 
-    boolean hold(long id, long now, long until) {
-        if (primary && ttls.containsKey(id) && end(id) > now) {
-            holds.merge(id, until, Math::max);
+    boolean deferExpiry(long id, long nowNanos, long untilNanos) {
+        if (primary && ttls.containsKey(id) && deadline(id) > nowNanos) {
+            deferredUntil.merge(id, untilNanos, Math::max);
         }
         return primary;
     }
 
-    RenewResult renew(long id, long now, long until) {
+    RenewResult renew(long id, long nowNanos, long untilNanos) {
         if (!primary) {
             return new RenewResult.NotPrimary();
         }
         if (!ttls.containsKey(id)) {
             return new RenewResult.NotFound();
         }
-        if (expired(id, now)) {
+        if (isExpired(id, nowNanos)) {
             return new RenewResult.Expired();
         }
-        if (holds.getOrDefault(id, Long.MIN_VALUE) <= until) {
-            holds.remove(id);
+        if (deferredUntil.getOrDefault(id, Long.MIN_VALUE) <= untilNanos) {
+            deferredUntil.remove(id);
         }
-        ends.put(id, now + ttl(id) * SECOND);
+        deadlines.put(id, nowNanos + ttl(id) * SECOND);
         return new RenewResult.Renewed(ttl(id));
     }
 
-    void promote(long now, long extend) {
+    void promote(long nowNanos, long extendNanos) {
         primary = true;
-        holds.clear();
-        ttls.keySet().forEach(id -> ends.put(id, now + ttl(id) * SECOND + extend));
+        deferredUntil.clear();
+        ttls.keySet().forEach(id -> deadlines.put(id, nowNanos + ttl(id) * SECOND + extendNanos));
     }
 
     void demote() {
         primary = false;
-        ends.clear();
+        deadlines.clear();
     }
 
     List<Long> list() {
         var ids = new ArrayList<>(ttls.keySet());
-        ids.sort(Comparator.<Long>comparingLong(this::end).thenComparingLong(id -> id));
+        ids.sort(Comparator.<Long>comparingLong(this::deadline).thenComparingLong(id -> id));
         return ids;
     }
 
-    List<Long> expiredAt(long now, int limit) {
+    List<Long> expiredAt(long nowNanos, int limit) {
         return list().stream()
-                .filter(id -> end(id) <= now)
-                .limit((long) limit * LeaseExpiryHeap.LOOKS_PER_LEASE)
-                .filter(id -> expired(id, now))
+                .filter(id -> deadline(id) <= nowNanos)
+                .limit((long) limit * LeaseExpiryHeap.MAX_VISITS_PER_LEASE)
+                .filter(id -> isExpired(id, nowNanos))
                 .limit(limit)
                 .toList();
     }
 
-    TimeToLive timeToLive(long id, long now) {
+    TimeToLive timeToLive(long id, long nowNanos) {
         if (!ttls.containsKey(id)) {
             return TimeToLive.missing(id);
         }
-        var left = primary ? (end(id) - now) / SECOND : TimeToLive.FOREVER_SECONDS;
-        return new TimeToLive(id, expired(id, now) ? left : Math.max(0, left), ttl(id), List.of());
+        var remainingSeconds = primary ? (deadline(id) - nowNanos) / SECOND : TimeToLive.FOREVER_SECONDS;
+        return new TimeToLive(
+                id, isExpired(id, nowNanos) ? remainingSeconds : Math.max(0, remainingSeconds), ttl(id), List.of());
     }
 }

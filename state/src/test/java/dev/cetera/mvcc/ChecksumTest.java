@@ -1,7 +1,7 @@
 package dev.cetera.mvcc;
 
 import static dev.cetera.mvcc.IndexFixture.ALL;
-import static dev.cetera.mvcc.IndexFixture.flip;
+import static dev.cetera.mvcc.IndexFixture.flipBit;
 import static dev.cetera.mvcc.IndexFixture.key;
 import static dev.cetera.mvcc.IndexFixture.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -30,20 +30,20 @@ class ChecksumTest {
     }
 
     private void checkRecords() throws IOException {
-        try (var file = fixture.backend.snapshot()) {
-            new RecordCheck(file).finish();
+        try (var snapshot = fixture.backend.snapshot()) {
+            new RecordCheck(snapshot).finish();
         }
     }
 
     @Test
-    void everyKindOfReadFindsADamagedValue() throws IOException {
+    void everyReadPathDetectsCorruptValue() throws IOException {
         checkRecords();
-        flip(fixture.disk, value(40), 3);
+        flipBit(fixture.disk, value(40), 3);
         var store = fixture.store;
-        assertThat(fixture.range(RangeQuery.one(key(41))).count()).isOne();
+        assertThat(fixture.range(RangeQuery.singleKey(key(41))).count()).isOne();
         for (var read : List.<ThrowingCallable>of(
-                () -> store.range(RangeQuery.one(key(40))),
-                () -> Cursors.measured(store, RangeSpec.of(ALL), Long.MAX_VALUE, 0),
+                () -> store.range(RangeQuery.singleKey(key(40))),
+                () -> Cursors.openAndMeasure(store, RangeSpec.of(ALL), Long.MAX_VALUE, 0),
                 () -> store.begin().get(key(40)),
                 () -> store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)),
                 () -> store.hashKv(0),
@@ -55,14 +55,14 @@ class ChecksumTest {
     }
 
     @Test
-    void aDamagedKeyIsFoundByAScan() throws IOException {
-        flip(fixture.disk, key(40), key(40).length - 1);
+    void historyScanDetectsCorruptKey() throws IOException {
+        flipBit(fixture.disk, key(40), key(40).length - 1);
         assertMismatchAt(42, () -> fixture.store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)));
     }
 
     @Test
-    void aDamagedRevisionDoesNotEndTheHistoryEarly() throws IOException {
-        flip(fixture.disk, Revision.putKey(42, 0), 2);
+    void corruptRevisionKeyDoesNotTruncateHistory() throws IOException {
+        flipBit(fixture.disk, Revision.putKey(42, 0), 2);
         assertThatThrownBy(() -> fixture.store.history(2, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)))
                 .hasMessageContaining("revision 42_0 is missing");
     }
@@ -70,7 +70,7 @@ class ChecksumTest {
     @Test
     void aDamagedRevisionDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
         fixture.compact();
-        flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 7);
+        flipBit(fixture.put(300, 303).disk, Revision.putKey(301, 0), 7);
         assertMismatchAt(
                 300, () -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)));
     }
@@ -78,30 +78,30 @@ class ChecksumTest {
     @Test
     void aDamagedSeparatorDoesNotHideTheChangeAtTheCompactRevision() throws IOException {
         fixture.compact();
-        flip(fixture.put(300, 303).disk, Revision.putKey(301, 0), 8);
+        flipBit(fixture.put(300, 303).disk, Revision.putKey(301, 0), 8);
         assertThatThrownBy(() -> fixture.store.history(301, new History.Limits(1000, Long.MAX_VALUE, Long.MAX_VALUE)))
                 .hasMessageContaining("invalid revision in bucket key before revision 301");
     }
 
     @Test
-    void aDamagedLastRevisionDoesNotTurnTheStoreBack() throws IOException {
+    void corruptLastRevisionFailsStartupInsteadOfRollingBack() throws IOException {
         fixture.compact();
         fixture.put(300, 310).store.commitForClose();
-        flip(fixture.disk, Revision.putKey(311, 0), 7);
+        flipBit(fixture.disk, Revision.putKey(311, 0), 7);
         assertThatThrownBy(() -> new IndexFixture(fixture.disk.kill())).hasMessageContaining("revision 311 is missing");
     }
 
     @Test
-    void aCompactionRemovesNothingOnAccountOfADamagedKey() throws IOException {
+    void compactionFailsOnCorruptKey() throws IOException {
         fixture.put(40, 41);
-        flip(fixture.disk, key(40), key(40).length - 1);
+        flipBit(fixture.disk, key(40), key(40).length - 1);
         assertMismatchAt(302, fixture::compact);
     }
 
     @Test
     void aDamagedValueThatIsCompactedAwayLeavesAnIntactStore() throws IOException {
-        flip(fixture.disk, value(40), 3);
-        assertThat(fixture.put(40, 41).compact().removed()).isOne();
+        flipBit(fixture.disk, value(40), 3);
+        assertThat(fixture.put(40, 41).compact().removedRecords()).isOne();
         checkRecords();
     }
 
@@ -109,22 +109,22 @@ class ChecksumTest {
     void aRestartDoesNotGiveADamagedRecentValueANewChecksum() throws IOException {
         fixture.compact();
         fixture.put(300, 303);
-        flip(fixture.disk, value(301), 3);
+        flipBit(fixture.disk, value(301), 3);
         assertMismatchAt(303, () -> new IndexFixture(fixture.disk.kill()));
     }
 
     @Test
     void aRebuildDoesNotGiveADamagedValueANewChecksum() throws IOException {
-        flip(fixture.disk, value(40), 3);
+        flipBit(fixture.disk, value(40), 3);
         fixture.disk.delete(fixture.indexFiles().getFirst());
         assertMismatchAt(42, () -> new IndexFixture(fixture.disk.kill()));
     }
 
     @Test
-    void theOtherBucketsAreVerifiedByTheScrubAndAtStartup() throws IOException {
+    void scrubAndStartupVerifyNonKeyBuckets() throws IOException {
         var role = "a role's permissions".getBytes(UTF_8);
         fixture.backend.put(Bucket.AUTH_ROLES, new byte[] {1}, role);
-        flip(fixture.settle().disk, role, 0);
+        flipBit(fixture.commitAndMaintain().disk, role, 0);
         assertThatThrownBy(() -> new Scrub(fixture.store).step(Long.MAX_VALUE))
                 .hasMessageContaining("checksum mismatch in the leases, users, roles");
         assertThatThrownBy(() -> new IndexFixture(fixture.disk.kill())).isInstanceOf(CorruptionException.class);

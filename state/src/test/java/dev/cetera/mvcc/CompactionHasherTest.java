@@ -12,10 +12,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class CompactionHasherTest {
     private static final byte[] RECORD = {1, 2, 3};
 
-    private final CompactionHashes results = new CompactionHashes();
+    private final CompactionHashes hashes = new CompactionHashes();
 
     private void compactStartingWith(byte[] firstKey) {
-        var hasher = new CompactionHasher(5, 3, results);
+        var hasher = new CompactionHasher(5, 3, hashes);
         hasher.add(firstKey, RECORD, false);
         hasher.add(Revision.putKey(4, 0), RECORD, false);
         hasher.add(Revision.tombstoneKey(5, 0), RECORD, true);
@@ -24,7 +24,7 @@ final class CompactionHasherTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void theHashSkipsTheOlderRecordsAndIsNotComparedWithPeers(boolean tombstone) {
+    void hashWithoutLiveKeysSkipsCompactedRecordsAndIsAmbiguous(boolean tombstone) {
         compactStartingWith(tombstone ? Revision.tombstoneKey(3, 0) : Revision.putKey(3, 0));
 
         var crc = new CRC32C();
@@ -33,7 +33,7 @@ final class CompactionHasherTest {
         crc.update(RECORD);
         crc.update(Revision.tombstoneKey(5, 0));
         crc.update(RECORD);
-        assertThat(results.at(5)).isEqualTo(new KvHash((int) crc.getValue(), 5, 3, true));
-        assertThat(results.after(0)).isEmpty();
+        assertThat(hashes.at(5)).isEqualTo(new KvHash((int) crc.getValue(), 5, 3, true));
+        assertThat(hashes.after(0)).isEmpty();
     }
 }

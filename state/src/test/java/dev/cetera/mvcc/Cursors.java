@@ -9,12 +9,13 @@ import java.util.Comparator;
 final class Cursors {
     private Cursors() {}
 
-    static Outcome<RangeCursor> measured(Store store, RangeSpec spec, long keep, long sortBytes) throws IOException {
-        var opened = RangeCursor.open(store, spec);
-        if (opened instanceof Outcome.Done<RangeCursor>(var cursor)) {
-            cursor.measure(keep, sortBytes, () -> {});
+    static Outcome<RangeCursor> openAndMeasure(Store store, RangeSpec spec, long maxInlineBytes, long sortBytes)
+            throws IOException {
+        var outcome = RangeCursor.open(store, spec);
+        if (outcome instanceof Outcome.Success<RangeCursor>(var cursor)) {
+            cursor.measure(maxInlineBytes, sortBytes, () -> {});
         }
-        return opened;
+        return outcome;
     }
 
     /// Returns a sort order without its rule for ties, which a stable sort of key-values in key order follows.

@@ -27,18 +27,18 @@ class GoldenBackendTest {
     }
 
     private static KvHash hash(Store store, long revision) throws IOException {
-        return ((Outcome.Done<KvHash>) store.hashKv(revision)).value();
+        return ((Outcome.Success<KvHash>) store.hashKv(revision)).value();
     }
 
     private static List<String> keys(Store store) throws IOException {
-        var all = (Outcome.Done<RangeResult>) store.range(RangeQuery.between(new byte[1], new byte[1]));
-        return all.value().kvs().stream()
+        var allKeys = (Outcome.Success<RangeResult>) store.range(RangeQuery.between(new byte[1], new byte[1]));
+        return allKeys.value().kvs().stream()
                 .map(kv -> new String(kv.key(), StandardCharsets.US_ASCII))
                 .toList();
     }
 
     @Test
-    void richFilesRestoreToWhatEtcdServes() throws IOException {
+    void etcdBackendsRestoreToSameRevisionsKeysAndLeases() throws IOException {
         for (var version : List.of("3.2", "3.3", "3.4")) {
             var backend = open("rich-" + version + ".db");
             var restored = Store.restore(backend);
@@ -47,9 +47,9 @@ class GoldenBackendTest {
             assertThat(store.view().compactRevision()).isEqualTo(9);
             assertThat(backend.consistentIndex()).isEqualTo(39);
             assertThat(keys(store)).containsExactly("bin", "dir/b", "fill1", "fill2", "foo", "lk", "t2");
-            assertThat(restored.unfinished()).isNull();
-            var leased =
-                    (Outcome.Done<RangeResult>) store.range(RangeQuery.one("lk".getBytes(StandardCharsets.US_ASCII)));
+            assertThat(restored.unfinishedCompaction()).isNull();
+            var leased = (Outcome.Success<RangeResult>)
+                    store.range(RangeQuery.singleKey("lk".getBytes(StandardCharsets.US_ASCII)));
             var kv = leased.value().kvs().getFirst();
             assertThat(new Attachments(store).size().keys()).isOne();
             assertThat(new Attachments(store).keys(kv.lease(), -1, new byte[0], 2))
@@ -58,7 +58,7 @@ class GoldenBackendTest {
     }
 
     @Test
-    void theKvHashIsEtcds() throws IOException {
+    void hashKvMatchesEtcd() throws IOException {
         assertThat(hash(Store.restore(open("rich-3.3.snapshot.db")).store(), 14))
                 .isEqualTo(new KvHash((int) 3421074416L, 14, 9));
         assertThat(hash(Store.restore(open("rich-3.4.snapshot.db")).store(), 0))
@@ -68,16 +68,16 @@ class GoldenBackendTest {
     }
 
     @Test
-    void theKvHashRefusesWhatIsCompactedOrNotThere() throws IOException {
+    void hashKvRejectsCompactedAndFutureRevisions() throws IOException {
         var store = Store.restore(open("rich-3.3.db")).store();
         assertThat(store.hashKv(9)).isEqualTo(new Outcome.Refused<KvHash>(Refusal.COMPACTED));
         assertThat(store.hashKv(15)).isEqualTo(new Outcome.Refused<KvHash>(Refusal.FUTURE_REVISION));
         // etcd hashes only the bucket's name for a negative revision.
-        assertThat(((Outcome.Done<KvHash>) store.hashKv(-2)).value().hash()).isEqualTo(1084519789);
+        assertThat(((Outcome.Success<KvHash>) store.hashKv(-2)).value().hash()).isEqualTo(1084519789);
     }
 
     @Test
-    void aRestoredClustersFileEndsAtItsTombstone() throws IOException {
+    void revisionOfRestoredSnapshotIncludesFinalTombstone() throws IOException {
         var store = Store.restore(open("restored-2-members-3.3.db")).store();
         assertThat(store.view().revision()).isEqualTo(30);
     }

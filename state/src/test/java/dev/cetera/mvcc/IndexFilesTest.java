@@ -26,10 +26,11 @@ class IndexFilesTest {
 
     IndexFilesTest() throws IOException {}
 
-    private static void assertRebuilt(IndexFixture restarted, int keys) throws IOException {
+    private static void assertRebuilt(IndexFixture restarted, int keyCount) throws IOException {
         assertThat(restarted.log).anyMatch(line -> line.startsWith("rebuilding the key index"));
-        assertThat(restarted.range(ALL).kvs()).hasSize(keys);
-        assertThat(new IndexFixture(restarted.settle().disk.crash()).log).isEmpty();
+        assertThat(restarted.range(ALL).kvs()).hasSize(keyCount);
+        assertThat(new IndexFixture(restarted.commitAndMaintain().disk.crash()).log)
+                .isEmpty();
     }
 
     @Test
@@ -41,7 +42,7 @@ class IndexFilesTest {
     }
 
     @Test
-    void aDirectoryThatAFailedAttemptLeftIsMadeDurable() throws IOException {
+    void existingUnsyncedIndexDirectoryIsMadeDurable() throws IOException {
         for (int seed = 0; seed < 10; seed++) {
             var empty = new IndexFixture(new FakeDisk(seed));
             empty.disk.createDirectories(IndexFixture.INDEX);
@@ -51,7 +52,7 @@ class IndexFilesTest {
     }
 
     @Test
-    void aCleanStopLeavesNothingToRedo() throws IOException {
+    void cleanShutdownFlushesWholeIndex() throws IOException {
         fixture.compact();
         fixture.put(501, 510).store.commitForClose();
         var restarted = new IndexFixture(fixture.disk.crash());
@@ -86,7 +87,7 @@ class IndexFilesTest {
     @Test
     void anotherProgramsCommitCausesARebuild() throws IOException {
         var disk = fixture.disk.kill();
-        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             tx.createBucket(Bucket.KEY.bytes()).delete(Revision.putKey(2, 0));
             tx.commit();
@@ -95,21 +96,21 @@ class IndexFilesTest {
     }
 
     @Test
-    void filesOfAnotherHistoryWithTheSameNamesCauseARebuild() throws IOException {
+    void indexFilesOfDifferentBackendCauseRebuild() throws IOException {
         var other = new IndexFixture().put(1000, 1500);
         assertThat(other.indexFiles()).isEqualTo(fixture.indexFiles());
         var disk = fixture.disk.kill();
         disk.put(DB, other.disk.bytes(DB));
         var restarted = new IndexFixture(disk);
-        assertThat(restarted.range(RangeQuery.one(key(1000))).count()).isOne();
+        assertThat(restarted.range(RangeQuery.singleKey(key(1000))).count()).isOne();
         assertRebuilt(restarted, 500);
     }
 
     @Test
-    void theNextCompactionRemovesWhatAnotherProgramLeft() throws IOException {
+    void compactionRemovesObsoleteRecordsLeftByAnotherProgram() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DB.resolveSibling(""));
-        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             // The tombstone between the two puts is gone, and the first put should be.
             var records = tx.createBucket(Bucket.KEY.bytes());
@@ -122,31 +123,31 @@ class IndexFilesTest {
             tx.createBucket(Bucket.META.bytes()).put(MetaKey.FINISHED_COMPACTION.bytes(), Revision.putKey(5, 0));
             tx.commit();
         }
-        var odd = new IndexFixture(disk).put(1, 2);
-        assertThat(odd.range(ALL.countOnly()).count()).isEqualTo(2);
-        assertThat(odd.compact().removed()).isOne();
-        assertThat(new Scrub(odd.store).step(Long.MAX_VALUE)).isFalse();
+        var foreignWritten = new IndexFixture(disk).put(1, 2);
+        assertThat(foreignWritten.range(ALL.countOnly()).count()).isEqualTo(2);
+        assertThat(foreignWritten.compact().removedRecords()).isOne();
+        assertThat(new Scrub(foreignWritten.store).step(Long.MAX_VALUE)).isFalse();
     }
 
     @Test
     void aCompactionScansOnlyTheRevisionsSinceThePreviousOne() throws IOException {
         fixture.compact();
         fixture.put(100, 103);
-        var compaction = ((Outcome.Done<Compaction>) fixture.store.compact(504)).value();
-        fixture.settle();
+        var compaction = ((Outcome.Success<Compaction>) fixture.store.compact(504)).value();
+        fixture.commitAndMaintain();
         assertThat(compaction.step(5)).isFalse();
-        assertThat(compaction.removed()).isEqualTo(3);
+        assertThat(compaction.removedRecords()).isEqualTo(3);
     }
 
     @Test
-    void obsoleteEntriesLeaveTheFiles() throws IOException {
+    void mergeDropsCompactedIndexEntries() throws IOException {
         fixture.delete(0, 490).put(500, 501).compact();
         assertThat(fixture.store.view().index().storedEntries()).isEqualTo(11);
         assertThat(fixture.indexFiles()).hasSize(1);
     }
 
     @Test
-    void theNumberOfFilesIsLogarithmic() throws IOException {
+    void indexFileCountIsLogarithmic() throws IOException {
         assertThat(fixture.put(500, 5000).indexFiles()).hasSizeLessThanOrEqualTo(7);
     }
 
@@ -158,7 +159,7 @@ class IndexFilesTest {
         var file = fixture.indexFiles().getFirst();
         fixture.disk.flipBit(file, fixture.disk.size(file) / 2, 0);
         assertThat(fixture.range(ALL.withLimit(1)).kvs().getFirst().key()).isEqualTo(key(2999));
-        assertThatThrownBy(() -> fixture.range(ALL.at(3001))).isInstanceOf(CorruptionException.class);
+        assertThatThrownBy(() -> fixture.range(ALL.atRevision(3001))).isInstanceOf(CorruptionException.class);
     }
 
     @Test
@@ -189,7 +190,7 @@ class IndexFilesTest {
                 failures++;
             }
             fixture.disk.limitCapacity(Long.MAX_VALUE);
-            fixture.store.tidy();
+            fixture.store.releaseObsolete();
             assertThat(fixture.store.isIndexBehind()).as("round %s", round).isFalse();
         }
         assertThat(failures).isBetween(1, 8);
@@ -210,6 +211,6 @@ class IndexFilesTest {
         assertThat(fixture.range(ALL).kvs()).hasSize(800);
 
         fixture.disk.limitCapacity(Long.MAX_VALUE);
-        assertThat(fixture.settle().store.isIndexBehind()).isFalse();
+        assertThat(fixture.commitAndMaintain().store.isIndexBehind()).isFalse();
     }
 }

@@ -52,40 +52,41 @@ final class IndexFixture {
         for (int i = first; i < end; i++) {
             Operation.run(store, List.of(new Operation.Put(key(i), value(i), 0)));
             if (i % 50 == 0) {
-                settle();
+                commitAndMaintain();
             }
         }
-        return settle();
+        return commitAndMaintain();
     }
 
     IndexFixture delete(int first, int end) throws IOException {
         Operation.run(store, List.of(new Operation.Delete(key(first), key(end))));
-        return settle();
+        return commitAndMaintain();
     }
 
     Compaction compact() throws IOException {
-        var compaction = ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
-        settle();
+        var compaction =
+                ((Outcome.Success<Compaction>) store.compact(store.view().revision())).value();
+        commitAndMaintain();
         while (compaction.step()) {
-            store.tidy();
+            store.releaseObsolete();
         }
-        settle();
+        commitAndMaintain();
         return compaction;
     }
 
     /// Commits, and finishes all work on the index.
-    IndexFixture settle() throws IOException {
+    IndexFixture commitAndMaintain() throws IOException {
         backend.consistentIndex(backend.consistentIndex() + 1);
         backend.commit();
         while (store.maintain()) {
-            store.tidy();
+            store.releaseObsolete();
         }
-        store.tidy();
+        store.releaseObsolete();
         return this;
     }
 
     RangeResult range(RangeQuery query) throws IOException {
-        return ((Outcome.Done<RangeResult>) store.range(query)).value();
+        return ((Outcome.Success<RangeResult>) store.range(query)).value();
     }
 
     List<Path> indexFiles() throws IOException {
@@ -93,16 +94,17 @@ final class IndexFixture {
     }
 
     /// Flips a bit in every copy of some bytes in the backend file, including those in free pages.
-    static void flip(FakeDisk disk, byte[] wanted, int offset) throws IOException {
+    static void flipBit(FakeDisk disk, byte[] pattern, int offset) throws IOException {
         var file = disk.bytes(DB);
-        var positions = IntStream.rangeClosed(0, file.length - wanted.length)
-                .filter(at -> Arrays.equals(file, at, at + wanted.length, wanted, 0, wanted.length))
+        var positions = IntStream.rangeClosed(0, file.length - pattern.length)
+                .filter(position ->
+                        Arrays.equals(file, position, position + pattern.length, pattern, 0, pattern.length))
                 .toArray();
         if (positions.length == 0) {
             throw new AssertionError("not in the file");
         }
-        for (int at : positions) {
-            disk.flipBit(DB, at + (long) offset, 0);
+        for (int position : positions) {
+            disk.flipBit(DB, position + (long) offset, 0);
         }
     }
 }

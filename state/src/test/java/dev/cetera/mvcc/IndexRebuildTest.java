@@ -28,38 +28,38 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IndexRebuildTest {
     private static final Path DB = Path.of("/data/db");
     private static final Path INDEX = Path.of("/data/index");
-    private static final int KEYS = 300;
-    private static final int REVISIONS = 1_200;
-    private static final int LEASES = 4;
+    private static final int KEY_COUNT = 300;
+    private static final int REVISION_COUNT = 1_200;
+    private static final int LEASE_COUNT = 4;
 
     /// Small enough for about 50 temporary runs, which is above the fan-in of 24.
-    private static final IndexLimits SMALL = new IndexLimits(3, 1_000, 256, 0, 10, 4);
+    private static final IndexLimits SMALL_LIMITS = new IndexLimits(3, 1_000, 256, 0, 10, 4);
 
     private final List<String> log = new ArrayList<>();
     private final List<Double> progress = new ArrayList<>();
     private final List<String> expected;
 
     /// Holds a backend that another program has written last.
-    private final FakeDisk written;
+    private final FakeDisk initialDisk;
 
     IndexRebuildTest() throws IOException {
         var fixture = new IndexFixture();
         var random = new Random(1);
-        for (int i = 0; i < REVISIONS; i++) {
-            int first = random.nextInt(KEYS);
+        for (int i = 0; i < REVISION_COUNT; i++) {
+            int first = random.nextInt(KEY_COUNT);
             Operation.run(
                     fixture.store,
                     List.of(
                             random.nextInt(8) == 0
                                     ? new Operation.Delete(key(first), key(first + 1 + random.nextInt(6)))
-                                    : new Operation.Put(key(first), key(i), random.nextInt(LEASES))));
+                                    : new Operation.Put(key(first), key(i), random.nextInt(LEASE_COUNT))));
             if (i % 50 == 0) {
-                fixture.settle();
+                fixture.commitAndMaintain();
             }
         }
-        expected = entries(fixture.settle().store);
-        written = fixture.disk.kill();
-        commitAsAnotherProgram(written);
+        expected = entries(fixture.commitAndMaintain().store);
+        initialDisk = fixture.disk.kill();
+        commitAsAnotherProgram(initialDisk);
     }
 
     /// Some keys are longer than a block.
@@ -67,10 +67,10 @@ class IndexRebuildTest {
         return ("key/%05d".formatted(number) + "x".repeat(number % 37 == 0 ? 700 : 0)).getBytes(UTF_8);
     }
 
-    private static void commitAsAnotherProgram(FakeDisk disk, byte[]... deleted) throws IOException {
-        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
+    private static void commitAsAnotherProgram(FakeDisk disk, byte[]... deletedKeys) throws IOException {
+        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
-            for (var key : deleted) {
+            for (var key : deletedKeys) {
                 tx.createBucket(Bucket.KEY.bytes()).delete(key);
             }
             tx.commit();
@@ -81,14 +81,14 @@ class IndexRebuildTest {
     private static List<String> entries(Store store) throws IOException {
         var entries = new ArrayList<String>();
         var index = store.index().peek();
-        for (long at = store.view().revision(); at > 0; at -= 97) {
-            entries.add(at + " has " + index.count(null, null, at).keys());
-            var cursor = index.live(new byte[0], new byte[] {-1}, at);
+        for (long revision = store.view().revision(); revision > 0; revision -= 97) {
+            entries.add(revision + " has " + index.count(null, null, revision).keys());
+            var cursor = index.liveKeys(new byte[0], new byte[] {-1}, revision);
             while (cursor.next()) {
                 entries.add(Arrays.hashCode(cursor.key()) + " " + cursor.version());
             }
-            for (int i = 0; i < KEYS; i++) {
-                entries.add(String.valueOf(index.asOf(IndexKeys.of(key(i)), at)));
+            for (int i = 0; i < KEY_COUNT; i++) {
+                entries.add(String.valueOf(index.versionAsOf(IndexKeys.of(key(i)), revision)));
             }
         }
         return entries;
@@ -114,14 +114,14 @@ class IndexRebuildTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void rebuiltIndexEqualsTheAppliedOne(int threads) throws IOException {
-        var store = start(written, threads, SMALL);
+        var store = start(initialDisk, threads, SMALL_LIMITS);
 
         assertThat(entries(store)).isEqualTo(expected);
         assertThat(progress).isSorted().endsWith(1.0).doesNotHaveDuplicates();
         while (store.maintain()) {}
-        assertThat(written.list(INDEX)).singleElement().asString().endsWith(".run");
+        assertThat(initialDisk.list(INDEX)).singleElement().asString().endsWith(".run");
         log.clear();
-        assertThat(entries(start(written.crash(), 1, SMALL))).isEqualTo(expected);
+        assertThat(entries(start(initialDisk.crash(), 1, SMALL_LIMITS))).isEqualTo(expected);
         assertThat(log).isEmpty();
     }
 
@@ -129,7 +129,7 @@ class IndexRebuildTest {
     @ValueSource(booleans = {false, true})
     void rebuildFinishesWhenEveryStartIsInterrupted(boolean powerLoss) throws IOException {
         var random = new Random(2);
-        var disk = written;
+        var disk = initialDisk;
         int starts = 0;
         // The block size may change between starts.
         while (isInterrupted(disk, 20 + random.nextInt(40), new IndexLimits(3, 1_000, 128 << starts % 3, 0, 10, 4))) {
@@ -142,22 +142,22 @@ class IndexRebuildTest {
 
     @Test
     void finishedRebuildIsKeptUntilItIsCommitted() throws IOException {
-        start(written, 1, SMALL);
-        var disk = written.kill();
+        start(initialDisk, 1, SMALL_LIMITS);
+        var disk = initialDisk.kill();
         var files = disk.list(INDEX);
 
-        assertThat(entries(start(disk, 1, SMALL))).isEqualTo(expected);
+        assertThat(entries(start(disk, 1, SMALL_LIMITS))).isEqualTo(expected);
         assertThat(disk.list(INDEX)).isEqualTo(files);
     }
 
     @Test
     void commitOfAnotherProgramDiscardsTheProgress() throws IOException {
-        assertThat(isInterrupted(written, 200, SMALL)).isTrue();
-        var disk = written.kill();
+        assertThat(isInterrupted(initialDisk, 200, SMALL_LIMITS)).isTrue();
+        var disk = initialDisk.kill();
         commitAsAnotherProgram(disk, Revision.putKey(2, 0));
         log.clear();
 
-        var store = start(disk, 1, SMALL);
+        var store = start(disk, 1, SMALL_LIMITS);
 
         assertThat(log.getFirst()).startsWith("rebuilding");
         assertThat(store.index().peek().count(null, null, 2).keys()).isZero();
@@ -167,35 +167,35 @@ class IndexRebuildTest {
     @ParameterizedTest
     @ValueSource(ints = {100, 600})
     void damagedOrMissingProgressIsDiscarded(int operations) throws IOException {
-        assertThat(isInterrupted(written, operations, SMALL)).isTrue();
-        var interrupted = written.kill();
+        assertThat(isInterrupted(initialDisk, operations, SMALL_LIMITS)).isTrue();
+        var interrupted = initialDisk.kill();
         var names = interrupted.list(INDEX);
         for (var name :
                 List.of(names.getFirst(), names.get(names.size() - 3), names.get(names.size() - 2), "rebuild")) {
             var damaged = interrupted.copy();
             damaged.flipBit(INDEX.resolve(name), damaged.size(INDEX.resolve(name)) / 2, 1);
-            assertThat(entries(start(damaged, 1, SMALL))).as(name).isEqualTo(expected);
+            assertThat(entries(start(damaged, 1, SMALL_LIMITS))).as(name).isEqualTo(expected);
             var missing = interrupted.copy();
             missing.delete(INDEX.resolve(name));
-            assertThat(entries(start(missing, 1, SMALL))).as(name).isEqualTo(expected);
+            assertThat(entries(start(missing, 1, SMALL_LIMITS))).as(name).isEqualTo(expected);
         }
     }
 
     @Test
     void rebuildThatFillsTheDiskDeletesItsFiles() throws IOException {
-        long used = 0;
-        for (var file : written.files().keySet()) {
-            used += file.startsWith(INDEX) ? 0 : written.size(file);
+        long usedBytes = 0;
+        for (var file : initialDisk.files().keySet()) {
+            usedBytes += file.startsWith(INDEX) ? 0 : initialDisk.size(file);
         }
-        written.limitCapacity(used + 40_000);
+        initialDisk.limitCapacity(usedBytes + 40_000);
 
-        assertThatThrownBy(() -> start(written, 1, SMALL)).isInstanceOf(DiskFullException.class);
-        assertThat(written.list(INDEX)).isEmpty();
+        assertThatThrownBy(() -> start(initialDisk, 1, SMALL_LIMITS)).isInstanceOf(DiskFullException.class);
+        assertThat(initialDisk.list(INDEX)).isEmpty();
     }
 
     @Test
     void smallStoreIsRebuiltWithoutFiles() throws IOException {
-        assertThat(entries(start(written, 1, IndexLimits.DEFAULTS))).isEqualTo(expected);
-        assertThat(written.list(INDEX)).isEmpty();
+        assertThat(entries(start(initialDisk, 1, IndexLimits.DEFAULTS))).isEqualTo(expected);
+        assertThat(initialDisk.list(INDEX)).isEmpty();
     }
 }

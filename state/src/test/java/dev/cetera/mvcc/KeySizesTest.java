@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class KeySizesTest {
     @Test
-    void sizesAreExactAroundEachLengthOfAVarint() throws IOException {
+    void keySizesAreExactAtVarintLengthBoundaries() throws IOException {
         var fixture = new IndexFixture();
         var sizes = new KeySizes(fixture.store);
         var key = IndexFixture.key(1);
@@ -17,9 +17,10 @@ class KeySizesTest {
         for (int length : new int[] {0, 1, 2, 125, 126, 127, 128, 129, 130, 16_382, 16_383, 16_384, 16_385, 0}) {
             Operation.run(fixture.store, List.of(new Operation.Put(key, new byte[length], length % 2 == 0 ? 0 : -5)));
 
-            assertThat(sizes.before(key, fixture.store.view().revision(), 0)).isEqualTo(previous);
+            assertThat(sizes.sizeBefore(key, fixture.store.view().revision(), 0))
+                    .isEqualTo(previous);
             previous = (long) key.length + length;
-            assertThat(sizes.current(key)).isEqualTo(previous);
+            assertThat(sizes.currentSize(key)).isEqualTo(previous);
         }
     }
 

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the index with keys that are longer than its blocks, which have 512 bytes here.
 final class LongKeysTest {
-    private static final int[] STRETCHES = {0, 1, 126, 127, 128, 400, 1500};
+    private static final int[] PADDING_LENGTHS = {0, 1, 126, 127, 128, 400, 1500};
     private static final byte[] VALUE = {1};
 
     /// Returns one of a few hundred keys, which share prefixes of all lengths around the limits of the index.
-    private static String anyKey(Random random) {
-        return "p".repeat(STRETCHES[random.nextInt(STRETCHES.length)])
+    private static String randomKey(Random random) {
+        return "p".repeat(PADDING_LENGTHS[random.nextInt(PADDING_LENGTHS.length)])
                 + (char) ('n' + random.nextInt(5))
-                + "p".repeat(STRETCHES[random.nextInt(STRETCHES.length)])
+                + "p".repeat(PADDING_LENGTHS[random.nextInt(PADDING_LENGTHS.length)])
                 + "az".substring(random.nextInt(3));
     }
 
@@ -39,9 +39,9 @@ final class LongKeysTest {
             var fixture = new IndexFixture();
             var live = new TreeMap<String, Long>();
             var history = new TreeMap<Long, TreeMap<String, Long>>();
-            var frequent = anyKey(random);
+            var hotKey = randomKey(random);
             for (int i = 0; i < 400; i++) {
-                var key = random.nextInt(4) == 0 ? frequent : anyKey(random);
+                var key = random.nextInt(4) == 0 ? hotKey : randomKey(random);
                 if (random.nextInt(15) == 0) {
                     Operation.run(fixture.store, List.of(new Operation.Delete(bytes(key), bytes(key + "q"))));
                     live.subMap(key, key + "q").clear();
@@ -51,37 +51,38 @@ final class LongKeysTest {
                 }
                 history.put(fixture.store.view().revision(), new TreeMap<>(live));
                 if (i % 20 == 0) {
-                    fixture.settle();
+                    fixture.commitAndMaintain();
                 }
-                long at = random.nextBoolean()
+                long revision = random.nextBoolean()
                         ? history.lastKey()
                         : random.nextLong(history.firstKey(), history.lastKey() + 1);
-                check(fixture.store.view(), at, Objects.requireNonNull(history.get(at)), random);
+                check(fixture.store.view(), revision, Objects.requireNonNull(history.get(revision)), random);
             }
         });
     }
 
-    private static void check(View view, long at, SortedMap<String, Long> live, Random random) throws IOException {
-        var first = anyKey(random);
-        var end = random.nextBoolean() ? "z" : Collections.max(List.of(first, anyKey(random)));
+    private static void check(View view, long revision, SortedMap<String, Long> live, Random random)
+            throws IOException {
+        var first = randomKey(random);
+        var end = random.nextBoolean() ? "z" : Collections.max(List.of(first, randomKey(random)));
         var expected = live.subMap(first, end);
 
-        var version = view.liveAt(bytes(first), at);
+        var version = view.liveAt(bytes(first), revision);
         assertThat(version == null ? null : version.main()).isEqualTo(live.get(first));
-        assertThat(view.count(bytes(first), bytes(end), at))
+        assertThat(view.count(bytes(first), bytes(end), revision))
                 .isEqualTo(new RangeSize(
                         expected.size(),
                         expected.keySet().stream().mapToLong(String::length).sum()));
 
         var ascending = new ArrayList<String>();
-        for (var cursor = view.live(bytes(first), bytes(end), at); cursor.next(); ) {
+        for (var cursor = view.liveKeys(bytes(first), bytes(end), revision); cursor.next(); ) {
             ascending.add(new String(cursor.key(), 1, cursor.keyLength() - 1, UTF_8));
         }
         assertThat(ascending).isEqualTo(List.copyOf(expected.keySet()));
 
         var descending = new ArrayList<KeyVersion>();
         var cursor = view.index()
-                .liveDescending(IndexKeys.of(bytes(first)), IndexKeys.of(bytes(end)), at, Integer.MAX_VALUE);
+                .liveKeysDescending(IndexKeys.of(bytes(first)), IndexKeys.of(bytes(end)), revision, Integer.MAX_VALUE);
         while (cursor.next()) {
             descending.addFirst(cursor.version());
         }
@@ -96,12 +97,12 @@ final class LongKeysTest {
             // Groups with a long common prefix and long distinct suffixes need long separators.
             var key = (i / 3) + "p".repeat(length) + (i % 3) + "s".repeat(length);
             Operation.run(fixture.store, List.of(new Operation.Put(bytes(key), VALUE, 0)));
-            fixture.settle();
+            fixture.commitAndMaintain();
         }
         var view = fixture.store.view();
-        var ascending = view.live(new byte[0], null, view.revision());
+        var ascending = view.liveKeys(new byte[0], null, view.revision());
         var descending = view.index()
-                .liveDescending(IndexKeys.of(new byte[0]), IndexKeys.end(null), view.revision(), Integer.MAX_VALUE);
+                .liveKeysDescending(IndexKeys.of(new byte[0]), IndexKeys.end(null), view.revision(), Integer.MAX_VALUE);
         for (int i = 0; i < 45; i++) {
             assertThat(ascending.next() && descending.next()).isTrue();
             assertThat(ascending.key()).hasSizeGreaterThan(2 * length);
@@ -118,29 +119,29 @@ final class LongKeysTest {
             puts.add(new Operation.Put(bytes("p".repeat(length) + i), VALUE, 0));
         }
         Operation.run(fixture.store, puts);
-        long stored = 0;
-        for (var file : fixture.settle().indexFiles()) {
-            stored += fixture.disk.bytes(file).length;
+        long storedBytes = 0;
+        for (var file : fixture.commitAndMaintain().indexFiles()) {
+            storedBytes += fixture.disk.bytes(file).length;
         }
-        assertThat(stored).isBetween((long) length, 15L * length);
+        assertThat(storedBytes).isBetween((long) length, 15L * length);
     }
 
     /// Returns the size of the byte arrays that can be reached through objects of the index.
     private static long reachableBytes(Object... roots) throws IllegalAccessException {
-        var seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        var open = new ArrayDeque<>(List.of(roots));
+        var visited = Collections.newSetFromMap(new IdentityHashMap<>());
+        var queue = new ArrayDeque<>(List.of(roots));
         long bytes = 0;
-        while (!open.isEmpty()) {
-            var next = open.remove();
-            if (!seen.add(next)) {
+        while (!queue.isEmpty()) {
+            var next = queue.remove();
+            if (!visited.add(next)) {
                 continue;
             }
             switch (next) {
                 case byte[] array -> bytes += array.length;
                 case Object[] array ->
-                    Arrays.stream(array).filter(Objects::nonNull).forEach(open::add);
-                case List<?> list -> open.addAll(list);
-                default -> open.addAll(indexFields(next));
+                    Arrays.stream(array).filter(Objects::nonNull).forEach(queue::add);
+                case List<?> list -> queue.addAll(list);
+                default -> queue.addAll(indexFields(next));
             }
         }
         return bytes;

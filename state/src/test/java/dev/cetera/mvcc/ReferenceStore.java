@@ -28,22 +28,22 @@ final class ReferenceStore {
         for (var operation : operations) {
             switch (operation) {
                 case Operation.Put(var key, var value, var lease) -> {
-                    var old = at(revision + 1).get(key);
+                    var previous = liveKeysAt(revision + 1).get(key);
                     log.add(new Change(
                             main,
                             sub++,
                             key,
                             KeyValue.put(
                                     key,
-                                    old == null ? main : old.createRevision(),
+                                    previous == null ? main : previous.createRevision(),
                                     main,
-                                    old == null ? 1 : old.version() + 1,
+                                    previous == null ? 1 : previous.version() + 1,
                                     value,
                                     lease)));
                 }
                 case Operation.Delete(var key, var end) -> {
-                    for (var each : inRange(at(revision + 1), key, end)) {
-                        log.add(new Change(main, sub++, each.key(), null));
+                    for (var kv : inRange(liveKeysAt(revision + 1), key, end)) {
+                        log.add(new Change(main, sub++, kv.key(), null));
                     }
                 }
             }
@@ -52,91 +52,94 @@ final class ReferenceStore {
     }
 
     @Nullable
-    Refusal compact(long at) {
-        if (at <= compactRevision) {
+    Refusal compact(long atRevision) {
+        if (atRevision <= compactRevision) {
             return Refusal.COMPACTED;
         }
-        if (at > revision) {
+        if (atRevision > revision) {
             return Refusal.FUTURE_REVISION;
         }
-        compactRevision = at;
+        compactRevision = atRevision;
         return null;
     }
 
     /// Returns the keys that are live at a revision.
-    Map<byte[], KeyValue> at(long at) {
-        var living = new TreeMap<byte[], KeyValue>(Arrays::compareUnsigned);
+    Map<byte[], KeyValue> liveKeysAt(long atRevision) {
+        var liveKeys = new TreeMap<byte[], KeyValue>(Arrays::compareUnsigned);
         for (var change : log) {
-            if (change.main <= at && change.kv != null) {
-                living.put(change.key, change.kv);
-            } else if (change.main <= at) {
-                living.remove(change.key);
+            if (change.main <= atRevision && change.kv != null) {
+                liveKeys.put(change.key, change.kv);
+            } else if (change.main <= atRevision) {
+                liveKeys.remove(change.key);
             }
         }
-        return living;
+        return liveKeys;
     }
 
     Outcome<RangeResult> range(RangeQuery query) {
-        var at = query.revision() <= 0 ? revision : query.revision();
-        if (at > revision) {
+        var atRevision = query.revision() <= 0 ? revision : query.revision();
+        if (atRevision > revision) {
             return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
         }
-        if (at < compactRevision) {
+        if (atRevision < compactRevision) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
-        var kvs = inRange(at(at), query.key(), query.end());
-        var most = query.want() == RangeQuery.Projection.COUNT ? 0 : query.limit() <= 0 ? kvs.size() : query.limit();
-        var wanted =
-                kvs.stream().limit(most).map(kv -> query.want() == RangeQuery.Projection.NUMBERS ? numbers(kv) : kv);
-        return new Outcome.Done<>(new RangeResult(wanted.toList(), kvs.size(), revision));
+        var kvs = inRange(liveKeysAt(atRevision), query.key(), query.end());
+        var maxKvs =
+                query.projection() == RangeQuery.Projection.COUNT ? 0 : query.limit() <= 0 ? kvs.size() : query.limit();
+        var projected = kvs.stream()
+                .limit(maxKvs)
+                .map(kv -> query.projection() == RangeQuery.Projection.NUMBERS ? revisionsOnly(kv) : kv);
+        return new Outcome.Success<>(new RangeResult(projected.toList(), kvs.size(), revision));
     }
 
-    private static KeyValue numbers(KeyValue kv) {
+    private static KeyValue revisionsOnly(KeyValue kv) {
         return KeyValue.put(new byte[0], kv.createRevision(), kv.modRevision(), kv.version(), new byte[0], 0);
     }
 
     /// Returns all changes from a revision on, as watch events.
-    List<Changes> history(long from) {
+    List<Changes> history(long fromRevision) {
         var byMain = new TreeMap<Long, List<Event>>();
         for (var change : log) {
-            if (change.main >= from) {
-                byMain.computeIfAbsent(change.main, _ -> new ArrayList<>()).add(told(change));
+            if (change.main >= fromRevision) {
+                byMain.computeIfAbsent(change.main, _ -> new ArrayList<>()).add(toEvent(change));
             }
         }
-        var all = new ArrayList<Changes>();
-        byMain.forEach((main, events) -> all.add(new Changes(main, events)));
-        return all;
+        var history = new ArrayList<Changes>();
+        byMain.forEach((main, events) -> history.add(new Changes(main, events)));
+        return history;
     }
 
-    /// Returns the first revision at or after `from` that changes a key of a range, or the next revision if none does.
-    long firstChange(byte[] key, byte[] end, long from) {
+    /// Returns the first revision at or after `fromRevision` that changes a key of a range, or the next revision if
+    /// none does.
+    long firstChange(byte[] key, byte[] end, long fromRevision) {
         for (var change : log) {
-            if (change.main >= from && isInRange(change.key, key, end)) {
+            if (change.main >= fromRevision && isInRange(change.key, key, end)) {
                 return change.main;
             }
         }
         return revision + 1;
     }
 
-    private static Event told(Change change) {
+    private static Event toEvent(Change change) {
         return change.kv == null
-                ? new Event(Event.Type.DELETE, KeyValue.deleted(change.key, change.main))
+                ? new Event(Event.Type.DELETE, KeyValue.deleteEvent(change.key, change.main))
                 : new Event(Event.Type.PUT, change.kv);
     }
 
     /// Returns null if no key is live at the revision, because etcd's hash then depends on its compaction's progress.
     @Nullable
-    Integer hash(long at) {
-        var living = at(at);
-        if (living.isEmpty()) {
+    Integer hash(long atRevision) {
+        var liveKeys = liveKeysAt(atRevision);
+        if (liveKeys.isEmpty()) {
             return null;
         }
         var crc = new CRC32C();
         crc.update("key".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
         for (var change : log) {
             var skipped = change.main <= compactRevision
-                    && (change.kv == null || !Objects.equals(change.kv, living.get(change.key)));
-            if (change.main <= at && !skipped) {
+                    && (change.kv == null || !Objects.equals(change.kv, liveKeys.get(change.key)));
+            if (change.main <= atRevision && !skipped) {
                 var revision = new Revision(change.main, change.sub);
                 crc.update(change.kv == null ? Revision.tombstoneKey(change.main, change.sub) : revision.key());
                 crc.update((change.kv == null ? KeyValue.tombstone(change.key) : change.kv).encoded());
@@ -145,20 +148,20 @@ final class ReferenceStore {
         return (int) crc.getValue();
     }
 
-    private static List<KeyValue> inRange(Map<byte[], KeyValue> living, byte[] key, byte[] end) {
-        var found = new ArrayList<KeyValue>();
-        living.forEach((each, kv) -> {
-            if (isInRange(each, key, end)) {
-                found.add(kv);
+    private static List<KeyValue> inRange(Map<byte[], KeyValue> liveKeys, byte[] key, byte[] end) {
+        var matches = new ArrayList<KeyValue>();
+        liveKeys.forEach((candidate, kv) -> {
+            if (isInRange(candidate, key, end)) {
+                matches.add(kv);
             }
         });
-        return found;
+        return matches;
     }
 
-    private static boolean isInRange(byte[] each, byte[] key, byte[] end) {
+    private static boolean isInRange(byte[] candidate, byte[] key, byte[] end) {
         return end.length == 0
-                ? Arrays.equals(each, key)
-                : Arrays.compareUnsigned(each, key) >= 0
-                        && (Arrays.equals(end, new byte[1]) || Arrays.compareUnsigned(each, end) < 0);
+                ? Arrays.equals(candidate, key)
+                : Arrays.compareUnsigned(candidate, key) >= 0
+                        && (Arrays.equals(end, new byte[1]) || Arrays.compareUnsigned(candidate, end) < 0);
     }
 }

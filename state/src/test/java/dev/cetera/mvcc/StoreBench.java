@@ -21,10 +21,10 @@ import org.openjdk.jmh.annotations.TearDown;
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 public class StoreBench {
-    static final int LISTED = 1000;
+    static final int RANGE_KEYS = 1000;
 
-    private static final int IN_FILE = 100_000;
-    private static final int IN_MEMORY = 5_000;
+    private static final int BACKEND_KEYS = 100_000;
+    private static final int TAIL_KEYS = 5_000;
 
     private NoSyncDisk disk;
     private Backend backend;
@@ -37,8 +37,8 @@ public class StoreBench {
         backend = Backend.open(disk, disk.directory().resolve("db"));
         store = Store.restore(backend).store();
         var value = new byte[256];
-        for (int i = 0; i < IN_FILE + IN_MEMORY; i++) {
-            if (i == IN_FILE) {
+        for (int i = 0; i < BACKEND_KEYS + TAIL_KEYS; i++) {
+            if (i == BACKEND_KEYS) {
                 backend.consistentIndex(i);
                 backend.commit();
             }
@@ -58,20 +58,20 @@ public class StoreBench {
 
     @Benchmark
     public Outcome<RangeResult> getFromFile() throws IOException {
-        return store.range(RangeQuery.one(key(random.nextInt(IN_FILE))));
+        return store.range(RangeQuery.singleKey(key(random.nextInt(BACKEND_KEYS))));
     }
 
     @Benchmark
     public Outcome<RangeResult> getFromMemory() throws IOException {
-        return store.range(RangeQuery.one(key(IN_FILE + random.nextInt(IN_MEMORY))));
+        return store.range(RangeQuery.singleKey(key(BACKEND_KEYS + random.nextInt(TAIL_KEYS))));
     }
 
     /// An operation is one key of a list of a thousand.
     @Benchmark
-    @OperationsPerInvocation(LISTED)
+    @OperationsPerInvocation(RANGE_KEYS)
     public Outcome<RangeResult> list() throws IOException {
-        int first = random.nextInt(IN_FILE - LISTED);
-        return store.range(RangeQuery.between(key(first), key(first + LISTED)));
+        int first = random.nextInt(BACKEND_KEYS - RANGE_KEYS);
+        return store.range(RangeQuery.between(key(first), key(first + RANGE_KEYS)));
     }
 
     private static byte[] key(int n) {

@@ -40,10 +40,10 @@ class StoreModelTest {
     }
 
     @Test
-    void everyLifeAgreesWithTheTwin() throws IOException {
+    void randomOperationsAgreeWithReferenceStore() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
             try {
-                new Life(seed).live();
+                new Scenario(seed).run();
             } catch (AssertionError | RuntimeException | IOException e) {
                 throw new AssertionError("seed " + seed, e);
             }
@@ -51,27 +51,27 @@ class StoreModelTest {
     }
 
     /// A view that a reader has kept, and the contents that it must return unless it fails as compacted.
-    private record Past(View view, Map<byte[], KeyValue> living, List<ReferenceStore.Change> log) {}
+    private record RetainedView(View view, Map<byte[], KeyValue> liveKeys, List<ReferenceStore.Change> log) {}
 
     /// An open range cursor, and the key-values that it has yet to return.
-    private record Reading(RangeCursor listing, Deque<KeyValue> expected) {}
+    private record OpenRange(RangeCursor cursor, Deque<KeyValue> expected) {}
 
-    private static final class Life {
+    private static final class Scenario {
         private final Random random;
         private final ReferenceStore referenceStore = new ReferenceStore();
         private final List<Entry> entries = new ArrayList<>();
         private final Deque<Compaction> compactions = new ArrayDeque<>();
-        private final int keys;
-        private final List<Past> past = new ArrayList<>();
-        private final List<Reading> readings = new ArrayList<>();
+        private final int keyCount;
+        private final List<RetainedView> retainedViews = new ArrayList<>();
+        private final List<OpenRange> openRanges = new ArrayList<>();
         private final List<String> log = new ArrayList<>();
         private FakeDisk disk;
         private Backend backend;
         private Store store;
 
-        Life(long seed) throws IOException {
+        Scenario(long seed) throws IOException {
             random = new Random(seed);
-            keys = 1 + random.nextInt(random.nextInt(10) == 0 ? 400 : 12);
+            keyCount = 1 + random.nextInt(random.nextInt(10) == 0 ? 400 : 12);
             disk = new FakeDisk(seed);
             disk.createDirectories(DIRECTORY);
             disk.syncDirectory(Path.of("/"));
@@ -92,55 +92,56 @@ class StoreModelTest {
             return Store.restore(backend, limits, new IndexSettings(INDEX, log::add));
         }
 
-        void live() throws IOException {
+        void run() throws IOException {
             for (var step = 0; step < 60; step++) {
                 switch (random.nextInt(19)) {
-                    case 0, 1, 2, 3, 4 -> append(new Entry.Txn(operations()));
+                    case 0, 1, 2, 3, 4 -> append(new Entry.Txn(randomOperations()));
                     case 5 -> append(new Entry.Compact(random.nextLong(-1, referenceStore.revision + 2)));
                     case 6 -> driveCompaction();
                     case 7 -> backend.commit();
-                    case 8 -> store.tidy();
+                    case 8 -> store.releaseObsolete();
                     case 13, 14 -> store.maintain();
                     case 15 -> checkLeases();
                     case 9 -> crash();
                     case 10 -> checkHistory();
                     case 11 -> checkHash();
                     case 12 ->
-                        past.add(new Past(
+                        retainedViews.add(new RetainedView(
                                 store.view(),
-                                referenceStore.at(referenceStore.revision),
+                                referenceStore.liveKeysAt(referenceStore.revision),
                                 List.copyOf(referenceStore.log)));
                     default -> checkRange();
                 }
-                checkPast();
-                readOn();
+                checkRetainedViews();
+                advanceOpenRanges();
             }
             checkAll();
             reopen(disk);
             checkAll();
         }
 
-        private List<Operation> operations() {
+        private List<Operation> randomOperations() {
             var operations = new ArrayList<Operation>();
             for (var i = random.nextInt(5); i >= 0; i--) {
                 operations.add(
                         random.nextInt(3) > 0
-                                ? new Operation.Put(key(), value(), random.nextInt(4) == 0 ? 1 + random.nextInt(3) : 0)
-                                : new Operation.Delete(key(), end()));
+                                ? new Operation.Put(
+                                        randomKey(), randomValue(), random.nextInt(4) == 0 ? 1 + random.nextInt(3) : 0)
+                                : new Operation.Delete(randomKey(), randomEnd()));
             }
             return operations;
         }
 
-        private byte[] key() {
-            var n = random.nextInt(keys);
+        private byte[] randomKey() {
+            var n = random.nextInt(keyCount);
             return n % 3 == 0 ? new byte[] {(byte) n, (byte) (n >> 8), 0} : new byte[] {(byte) n, (byte) (n >> 8)};
         }
 
-        private byte[] end() {
-            return random.nextBoolean() ? new byte[0] : random.nextInt(4) == 0 ? new byte[1] : key();
+        private byte[] randomEnd() {
+            return random.nextBoolean() ? new byte[0] : random.nextInt(4) == 0 ? new byte[1] : randomKey();
         }
 
-        private byte[] value() {
+        private byte[] randomValue() {
             var value = new byte[random.nextInt(random.nextInt(20) == 0 ? 3000 : 20)];
             random.nextBytes(value);
             return value;
@@ -151,8 +152,8 @@ class StoreModelTest {
             switch (entry) {
                 case Entry.Txn(var operations) -> referenceStore.txn(operations);
                 case Entry.Compact(var revision) -> {
-                    var why = referenceStore.compact(revision);
-                    var expected = why == null ? Outcome.Done.class : Outcome.Refused.class;
+                    var refusal = referenceStore.compact(revision);
+                    var expected = refusal == null ? Outcome.Success.class : Outcome.Refused.class;
                     assertThat(apply(entry)).isInstanceOf(expected);
                     return;
                 }
@@ -174,23 +175,23 @@ class StoreModelTest {
                     result = changes;
                 }
                 case Entry.Compact(var revision) -> {
-                    var answer = store.compact(revision);
-                    if (answer instanceof Outcome.Done(var compaction)) {
+                    var outcome = store.compact(revision);
+                    if (outcome instanceof Outcome.Success(var compaction)) {
                         compactions.add(compaction);
                     }
-                    result = answer;
+                    result = outcome;
                 }
             }
             // Entries are numbered from 1. A commit may happen at any time, but never includes part of an entry.
-            applied++;
+            appliedIndex++;
             if (random.nextInt(8) == 0) {
                 backend.commit();
             }
-            backend.consistentIndex(applied);
+            backend.consistentIndex(appliedIndex);
             return result;
         }
 
-        private long applied;
+        private long appliedIndex;
 
         private void driveCompaction() throws IOException {
             if (!compactions.isEmpty() && !compactions.getFirst().step(1 + random.nextInt(10))) {
@@ -217,33 +218,33 @@ class StoreModelTest {
             reopen(disk.crash());
         }
 
-        private void reopen(FakeDisk next) throws IOException {
-            readings.forEach(each -> each.listing.close());
-            readings.clear();
-            if (next == disk) {
+        private void reopen(FakeDisk nextDisk) throws IOException {
+            openRanges.forEach(openRange -> openRange.cursor.close());
+            openRanges.clear();
+            if (nextDisk == disk) {
                 backend.close();
             }
-            disk = next;
+            disk = nextDisk;
             backend = Backend.open(disk, DB);
-            var deleted = random.nextInt(6) == 0 && disk.exists(INDEX);
-            for (var name : deleted ? disk.list(INDEX) : List.<String>of()) {
+            var deleteIndex = random.nextInt(6) == 0 && disk.exists(INDEX);
+            for (var name : deleteIndex ? disk.list(INDEX) : List.<String>of()) {
                 disk.delete(INDEX.resolve(name));
             }
             log.clear();
             var restored = restore();
-            assertThat(deleted || log.isEmpty())
+            assertThat(deleteIndex || log.isEmpty())
                     .as("no crash causes a rebuild: %s", log)
                     .isTrue();
             backend.commit();
             store = restored.store();
             compactions.clear();
-            past.clear();
-            if (restored.unfinished() != null) {
-                compactions.add(restored.unfinished());
+            retainedViews.clear();
+            if (restored.unfinishedCompaction() != null) {
+                compactions.add(restored.unfinishedCompaction());
             }
-            applied = backend.consistentIndex();
-            while (applied < entries.size()) {
-                apply(entries.get((int) applied));
+            appliedIndex = backend.consistentIndex();
+            while (appliedIndex < entries.size()) {
+                apply(entries.get((int) appliedIndex));
             }
             assertThat(store.view().revision()).isEqualTo(referenceStore.revision);
             assertThat(store.view().compactRevision()).isEqualTo(referenceStore.compactRevision);
@@ -256,31 +257,31 @@ class StoreModelTest {
             }
             checkHistory();
             checkHash();
-            checkBefore();
+            checkPreviousKvs();
             checkLeases();
-            checkSettled();
+            checkAfterMaintenance();
         }
 
         /// Once all background work is done, the index and the checksums match the backend.
-        private void checkSettled() throws IOException {
+        private void checkAfterMaintenance() throws IOException {
             backend.commit();
             while (!compactions.isEmpty()) {
                 driveCompaction();
             }
             while (store.maintain()) {
-                store.tidy();
+                store.releaseObsolete();
             }
             var scrub = new Scrub(store);
             while (scrub.step(random.nextInt(2000))) {
-                store.tidy();
+                store.releaseObsolete();
             }
-            try (var file = backend.snapshot()) {
-                new RecordCheck(file).finish();
+            try (var snapshot = backend.snapshot()) {
+                new RecordCheck(snapshot).finish();
                 long records = 0;
-                for (var cursor = file.cursor(Bucket.KEY); cursor.next(); ) {
+                for (var cursor = snapshot.cursor(Bucket.KEY); cursor.next(); ) {
                     records++;
                 }
-                assertThat(store.indexed()).isEqualTo(records);
+                assertThat(store.countIndexedRevisions()).isEqualTo(records);
             }
         }
 
@@ -288,7 +289,7 @@ class StoreModelTest {
             var attachments = new Attachments(store);
             for (long lease = 1; lease <= 3; lease++) {
                 var expected = new ArrayList<byte[]>();
-                for (var kv : referenceStore.at(referenceStore.revision).values()) {
+                for (var kv : referenceStore.liveKeysAt(referenceStore.revision).values()) {
                     if (kv.lease() == lease) {
                         expected.add(kv.key());
                     }
@@ -302,8 +303,8 @@ class StoreModelTest {
 
         private void checkRange() throws IOException {
             checkRange(new RangeQuery(
-                    key(),
-                    end(),
+                    randomKey(),
+                    randomEnd(),
                     random.nextBoolean() ? 0 : random.nextLong(-1, referenceStore.revision + 2),
                     random.nextBoolean() ? 0 : random.nextInt(4),
                     switch (random.nextInt(6)) {
@@ -318,84 +319,86 @@ class StoreModelTest {
             assertThat(store.begin().range(query))
                     .as("%s in a transaction", query)
                     .isEqualTo(referenceStore.range(query));
-            if (query.want() == RangeQuery.Projection.KEY_VALUES) {
-                checkListing(query);
+            if (query.projection() == RangeQuery.Projection.KEY_VALUES) {
+                checkRangeCursor(query);
             }
         }
 
-        private void checkListing(RangeQuery query) throws IOException {
-            var keep = random.nextInt(400) - 1;
-            var odd = random.nextInt(3) == 0;
+        private void checkRangeCursor(RangeQuery query) throws IOException {
+            var maxInlineBytes = random.nextInt(400) - 1;
+            var filterOddVersions = random.nextInt(3) == 0;
             var targets = RangeSpec.Target.values();
             var target = random.nextBoolean() ? RangeSpec.Target.KEY : targets[random.nextInt(targets.length)];
             var order = new RangeSpec.Order(target, random.nextBoolean(), Long.MAX_VALUE);
-            var spec = new RangeSpec(query, order, odd ? version -> version.version() % 2 == 1 : null, odd);
-            switch (Cursors.measured(store, spec, keep, random.nextInt(2_000))) {
-                case Outcome.Refused<RangeCursor>(var why) ->
+            var spec = new RangeSpec(
+                    query, order, filterOddVersions ? version -> version.version() % 2 == 1 : null, filterOddVersions);
+            switch (Cursors.openAndMeasure(store, spec, maxInlineBytes, random.nextInt(2_000))) {
+                case Outcome.Refused<RangeCursor>(var refusal) ->
                     assertThat(referenceStore.range(query))
                             .as("%s as a list", query)
-                            .isEqualTo(new Outcome.Refused<>(why));
-                case Outcome.Done<RangeCursor>(var cursor) -> {
-                    var all = ((Outcome.Done<RangeResult>) referenceStore.range(query.withLimit(0))).value();
-                    var shaped = all.kvs().stream()
-                            .filter(kv -> !odd || kv.version() % 2 == 1)
+                            .isEqualTo(new Outcome.Refused<>(refusal));
+                case Outcome.Success<RangeCursor>(var cursor) -> {
+                    var all = ((Outcome.Success<RangeResult>) referenceStore.range(query.withLimit(0))).value();
+                    var filteredAndSorted = all.kvs().stream()
+                            .filter(kv -> !filterOddVersions || kv.version() % 2 == 1)
                             .sorted(Cursors.comparator(order))
-                            .map(kv -> odd ? kv.withoutValue() : kv)
+                            .map(kv -> filterOddVersions ? kv.withoutValue() : kv)
                             .toList();
-                    var limited = query.limit() > 0 && query.limit() < shaped.size();
-                    var expected = limited ? shaped.subList(0, (int) query.limit()) : shaped;
+                    var limited = query.limit() > 0 && query.limit() < filteredAndSorted.size();
+                    var expected = limited ? filteredAndSorted.subList(0, (int) query.limit()) : filteredAndSorted;
                     assertThat(cursor.parts().getFirst().count()).isEqualTo(all.count());
                     assertThat(cursor.revision()).isEqualTo(all.revision());
                     assertThat(cursor.parts().getFirst().more()).isEqualTo(limited);
-                    assertThat(cursor.number()).isEqualTo(expected.size());
+                    assertThat(cursor.kvCount()).isEqualTo(expected.size());
                     assertThat(cursor.bytes())
                             .isEqualTo(expected.stream()
-                                    .mapToLong(KeyValue::listedBytes)
+                                    .mapToLong(KeyValue::repeatedFieldBytes)
                                     .sum());
-                    var whole = cursor.whole();
-                    assertThat(whole != null).isEqualTo(cursor.bytes() <= keep);
-                    if (whole != null) {
-                        assertThat(whole).isEqualTo(expected);
+                    var allKvs = cursor.allKvs();
+                    assertThat(allKvs != null).isEqualTo(cursor.bytes() <= maxInlineBytes);
+                    if (allKvs != null) {
+                        assertThat(allKvs).isEqualTo(expected);
                         return;
                     }
-                    readings.add(new Reading(cursor, new ArrayDeque<>(expected)));
+                    openRanges.add(new OpenRange(cursor, new ArrayDeque<>(expected)));
                 }
             }
         }
 
         /// Reads a chunk from each open cursor, which must still return the contents from when it was opened.
-        private void readOn() throws IOException {
-            for (var each : readings) {
-                for (var kv : each.listing.next(1 + random.nextInt(200))) {
-                    assertThat(kv).isEqualTo(each.expected.poll());
+        private void advanceOpenRanges() throws IOException {
+            for (var openRange : openRanges) {
+                for (var kv : openRange.cursor.next(1 + random.nextInt(200))) {
+                    assertThat(kv).isEqualTo(openRange.expected.poll());
                 }
-                if (each.expected.isEmpty() || random.nextInt(50) == 0) {
-                    each.listing.close();
-                    each.expected.clear();
-                    assertThat(each.listing.next(1)).isEmpty();
+                if (openRange.expected.isEmpty() || random.nextInt(50) == 0) {
+                    openRange.cursor.close();
+                    openRange.expected.clear();
+                    assertThat(openRange.cursor.next(1)).isEmpty();
                 }
             }
-            readings.removeIf(each -> each.expected.isEmpty());
+            openRanges.removeIf(openRange -> openRange.expected.isEmpty());
         }
 
-        private void checkPast() throws IOException {
-            for (var each : past) {
-                var revision = each.view.revision();
-                if (each.view.range(RangeQuery.between(new byte[0], new byte[1])) instanceof Outcome.Done(var range)) {
-                    assertThat(range.kvs()).isEqualTo(new ArrayList<>(each.living.values()));
+        private void checkRetainedViews() throws IOException {
+            for (var retained : retainedViews) {
+                var revision = retained.view.revision();
+                if (retained.view.range(RangeQuery.between(new byte[0], new byte[1]))
+                        instanceof Outcome.Success(var range)) {
+                    assertThat(range.kvs()).isEqualTo(new ArrayList<>(retained.liveKeys.values()));
                     assertThat(range.revision()).isEqualTo(revision);
                 } else {
-                    assertThat(each.view.isOvertaken()).isTrue();
+                    assertThat(retained.view.isStale()).isTrue();
                 }
-                if (each.view.index().isReleased()) {
+                if (retained.view.index().isReleased()) {
                     continue;
                 }
-                var from = Math.max(1, each.view.compactRevision() + 1);
-                if (store.history(each.view, from, new History.Limits(1000, 1 << 20, Long.MAX_VALUE))
-                        instanceof Outcome.Done(var history)) {
-                    var events = withoutThe(referenceStore.compactRevision, history.changes()).stream()
+                var from = Math.max(1, retained.view.compactRevision() + 1);
+                if (store.history(retained.view, from, new History.Limits(1000, 1 << 20, Long.MAX_VALUE))
+                        instanceof Outcome.Success(var history)) {
+                    var events = withoutRevision(referenceStore.compactRevision, history.changes()).stream()
                             .mapToInt(changes -> changes.events().size());
-                    var expected = each.log.stream()
+                    var expected = retained.log.stream()
                             .filter(change -> change.main() >= from && change.main() != referenceStore.compactRevision)
                             .count();
                     assertThat(events.sum()).isEqualTo((int) expected);
@@ -405,13 +408,13 @@ class StoreModelTest {
             }
         }
 
-        private void checkBefore() throws IOException {
+        private void checkPreviousKvs() throws IOException {
             for (var change : referenceStore.log) {
-                var kv = KeyValue.deleted(change.key(), change.main());
+                var kv = KeyValue.deleteEvent(change.key(), change.main());
                 var expected = change.main() - 1 < referenceStore.compactRevision
                         ? null
-                        : referenceStore.at(change.main() - 1).get(change.key());
-                assertThat(store.before(kv)).isEqualTo(expected);
+                        : referenceStore.liveKeysAt(change.main() - 1).get(change.key());
+                assertThat(store.previousKv(kv)).isEqualTo(expected);
             }
         }
 
@@ -423,22 +426,22 @@ class StoreModelTest {
                         .isInstanceOf(Outcome.Refused.class);
                 return;
             }
-            var seen = new ArrayList<Changes>();
+            var collected = new ArrayList<Changes>();
             for (var next = from; next <= referenceStore.revision; ) {
-                var found = (Outcome.Done<History>) store.history(
+                var outcome = (Outcome.Success<History>) store.history(
                         next, new History.Limits(1 + random.nextInt(5), random.nextInt(100), Long.MAX_VALUE));
-                assertThat(found.value().next()).isGreaterThan(next);
-                seen.addAll(found.value().changes());
-                next = found.value().next();
+                assertThat(outcome.value().nextRevision()).isGreaterThan(next);
+                collected.addAll(outcome.value().changes());
+                next = outcome.value().nextRevision();
             }
             // Changes superseded within the compact revision may be removed. No client's transaction has such changes.
-            assertThat(lastOfEachKeyAt(referenceStore.compactRevision, seen))
+            assertThat(lastOfEachKeyAt(referenceStore.compactRevision, collected))
                     .isEqualTo(lastOfEachKeyAt(referenceStore.compactRevision, referenceStore.history(from)));
         }
 
         private void checkFirstChange(long from) throws IOException {
-            var key = key();
-            var end = end();
+            var key = randomKey();
+            var end = randomEnd();
             var expected = from < referenceStore.compactRevision ? from : referenceStore.firstChange(key, end, from);
             assertThat(store.firstChange(key, end, from, Integer.MAX_VALUE)).isEqualTo(expected);
             assertThat(store.firstChange(key, end, from, random.nextInt(4))).isIn(from, expected);
@@ -446,7 +449,8 @@ class StoreModelTest {
 
         private static List<Changes> lastOfEachKeyAt(long revision, List<Changes> changes) {
             return changes.stream()
-                    .map(each -> each.revision() == revision ? lastOfEachKey(each) : each)
+                    .map(revisionChanges ->
+                            revisionChanges.revision() == revision ? lastOfEachKey(revisionChanges) : revisionChanges)
                     .toList();
         }
 
@@ -456,97 +460,101 @@ class StoreModelTest {
             return new Changes(changes.revision(), List.copyOf(last.values()));
         }
 
-        private static List<Changes> withoutThe(long revision, List<Changes> changes) {
-            return changes.stream().filter(each -> each.revision() != revision).toList();
+        private static List<Changes> withoutRevision(long revision, List<Changes> changes) {
+            return changes.stream()
+                    .filter(revisionChanges -> revisionChanges.revision() != revision)
+                    .toList();
         }
 
         private void checkHash() throws IOException {
-            var at = referenceStore.compactRevision
+            var revision = referenceStore.compactRevision
                     + 1
                     + random.nextLong(Math.max(1, referenceStore.revision - referenceStore.compactRevision));
-            if (at > referenceStore.revision) {
-                at = 0;
+            if (revision > referenceStore.revision) {
+                revision = 0;
             }
-            var expected = referenceStore.hash(at <= 0 ? referenceStore.revision : at);
-            var hash = (Outcome.Done<KvHash>) store.hashKv(at);
+            var expected = referenceStore.hash(revision <= 0 ? referenceStore.revision : revision);
+            var hash = (Outcome.Success<KvHash>) store.hashKv(revision);
             if (expected != null) {
                 assertThat(hash.value())
                         .isEqualTo(new KvHash(
-                                expected, at <= 0 ? referenceStore.revision : at, referenceStore.compactRevision));
+                                expected,
+                                revision <= 0 ? referenceStore.revision : revision,
+                                referenceStore.compactRevision));
             }
         }
     }
 
     @Test
-    void aHalfDoneCompactionDoesNotTurnTheRevisionBack() throws IOException {
-        var life = new Life(1);
-        life.append(new Entry.Txn(List.of(new Operation.Put(new byte[] {1}, new byte[0], 0))));
-        life.append(new Entry.Txn(List.of(new Operation.Delete(new byte[] {1}, new byte[0]))));
-        life.append(new Entry.Compact(3));
-        var compaction = life.compactions.getFirst();
+    void interruptedCompactionDoesNotLowerRevisionAfterRestart() throws IOException {
+        var scenario = new Scenario(1);
+        scenario.append(new Entry.Txn(List.of(new Operation.Put(new byte[] {1}, new byte[0], 0))));
+        scenario.append(new Entry.Txn(List.of(new Operation.Delete(new byte[] {1}, new byte[0]))));
+        scenario.append(new Entry.Compact(3));
+        var compaction = scenario.compactions.getFirst();
         assertThat(compaction.step(1)).isTrue();
         assertThat(compaction.step(1)).isTrue();
 
-        var restored = Store.restore(life.backend);
+        var restored = Store.restore(scenario.backend);
         assertThat(restored.store().view().revision()).isEqualTo(3);
         assertThat(restored.store().view().compactRevision()).isEqualTo(3);
-        var unfinished = Objects.requireNonNull(restored.unfinished());
+        var unfinished = Objects.requireNonNull(restored.unfinishedCompaction());
         assertThat(unfinished.step()).isFalse();
-        assertThat(Store.restore(life.backend).unfinished()).isNull();
+        assertThat(Store.restore(scenario.backend).unfinishedCompaction()).isNull();
     }
 
     @Test
-    void aStepOfACompactionIsBoundedInBytesToo() throws IOException {
-        var life = new Life(1);
+    void compactionStepIsBoundedInBytes() throws IOException {
+        var scenario = new Scenario(1);
         for (var i = 0; i < 20; i++) {
-            Operation.run(life.store, List.of(new Operation.Put(new byte[] {1}, new byte[1 << 20], 0)));
+            Operation.run(scenario.store, List.of(new Operation.Put(new byte[] {1}, new byte[1 << 20], 0)));
         }
-        var compaction = (Outcome.Done<Compaction>) life.store.compact(21);
-        life.backend.consistentIndex(1);
+        var compaction = (Outcome.Success<Compaction>) scenario.store.compact(21);
+        scenario.backend.consistentIndex(1);
         assertThat(compaction.value().step()).isTrue();
-        assertThat(compaction.value().removed()).isBetween(1L, 18L);
+        assertThat(compaction.value().removedRecords()).isBetween(1L, 18L);
         assertThat(compaction.value().step()).isTrue();
         assertThat(compaction.value().step()).isFalse();
-        assertThat(compaction.value().removed()).isEqualTo(19);
+        assertThat(compaction.value().removedRecords()).isEqualTo(19);
     }
 
     /// The applier would wait for the disk at each key of a large lease.
     @Test
-    void changesReadNothingFromTheFile() throws IOException {
-        var life = new Life(1);
+    void writesDoNotReadBackend() throws IOException {
+        var scenario = new Scenario(1);
         byte[] first = {1};
         byte[] second = {2};
         Operation.run(
-                life.store,
+                scenario.store,
                 List.of(new Operation.Put(first, new byte[0], 7), new Operation.Put(second, new byte[0], 7)));
-        life.backend.consistentIndex(1);
-        life.backend.commit();
-        life.store.tidy();
-        assertThat(life.store.remembered()).isZero();
-        life.backend.close();
-        var txn = life.store.begin();
+        scenario.backend.consistentIndex(1);
+        scenario.backend.commit();
+        scenario.store.releaseObsolete();
+        assertThat(scenario.store.tailSize()).isZero();
+        scenario.backend.close();
+        var txn = scenario.store.begin();
         txn.put(first, new byte[0], 0);
         assertThat(txn.deleteRange(first, new byte[1])).isEqualTo(2);
     }
 
     @Test
-    void aCompactionTellsLongKeysApart() throws IOException {
-        var life = new Life(1);
+    void compactionDistinguishesLongKeysWithCommonPrefix() throws IOException {
+        var scenario = new Scenario(1);
         for (var length : new int[] {1, 4_000, 5_000}) {
             var put = new Operation.Put(new byte[length], new byte[10_000], 0);
             var other = new byte[length];
             other[length - 1] = 1;
-            Operation.run(life.store, List.of(put));
-            Operation.run(life.store, List.of(new Operation.Put(other, new byte[10_000], 0)));
-            Operation.run(life.store, List.of(put));
+            Operation.run(scenario.store, List.of(put));
+            Operation.run(scenario.store, List.of(new Operation.Put(other, new byte[10_000], 0)));
+            Operation.run(scenario.store, List.of(put));
         }
-        var compaction = (Outcome.Done<Compaction>) life.store.compact(10);
-        life.backend.consistentIndex(1);
+        var compaction = (Outcome.Success<Compaction>) scenario.store.compact(10);
+        scenario.backend.consistentIndex(1);
         assertThat(compaction.value().step()).isFalse();
-        assertThat(compaction.value().removed()).isEqualTo(3);
-        try (var file = life.backend.snapshot()) {
+        assertThat(compaction.value().removedRecords()).isEqualTo(3);
+        try (var snapshot = scenario.backend.snapshot()) {
             for (var main = 2; main <= 10; main++) {
-                assertThat(file.get(Bucket.KEY, Revision.putKey(main, 0)) == null)
+                assertThat(snapshot.get(Bucket.KEY, Revision.putKey(main, 0)) == null)
                         .as("revision %s is removed", main)
                         .isEqualTo(main % 3 == 2);
             }
@@ -554,27 +562,27 @@ class StoreModelTest {
     }
 
     @Test
-    void aTombstoneAtTheCompactedRevisionStays() throws IOException {
-        var life = new Life(1);
+    void compactionKeepsTombstoneAtCompactRevision() throws IOException {
+        var scenario = new Scenario(1);
         var put = new Operation.Put(new byte[] {1}, new byte[0], 0);
         var delete = new Operation.Delete(new byte[] {1}, new byte[0]);
-        Operation.run(life.store, List.of(put, new Operation.Put(new byte[] {2}, new byte[0], 0)));
-        Operation.run(life.store, List.of(delete));
-        Operation.run(life.store, List.of(put));
-        Operation.run(life.store, List.of(delete));
-        var compaction = (Outcome.Done<Compaction>) life.store.compact(5);
-        life.backend.consistentIndex(1);
+        Operation.run(scenario.store, List.of(put, new Operation.Put(new byte[] {2}, new byte[0], 0)));
+        Operation.run(scenario.store, List.of(delete));
+        Operation.run(scenario.store, List.of(put));
+        Operation.run(scenario.store, List.of(delete));
+        var compaction = (Outcome.Success<Compaction>) scenario.store.compact(5);
+        scenario.backend.consistentIndex(1);
         assertThat(compaction.value().step()).isFalse();
-        try (var file = life.backend.snapshot()) {
-            assertThat(file.get(Bucket.KEY, Revision.putKey(2, 1))).isNotNull();
-            assertThat(file.get(Bucket.KEY, Revision.putKey(4, 0))).isNull();
-            assertThat(file.get(Bucket.KEY, Revision.tombstoneKey(3, 0))).isNull();
-            assertThat(file.get(Bucket.KEY, Revision.tombstoneKey(5, 0))).isNotNull();
+        try (var snapshot = scenario.backend.snapshot()) {
+            assertThat(snapshot.get(Bucket.KEY, Revision.putKey(2, 1))).isNotNull();
+            assertThat(snapshot.get(Bucket.KEY, Revision.putKey(4, 0))).isNull();
+            assertThat(snapshot.get(Bucket.KEY, Revision.tombstoneKey(3, 0))).isNull();
+            assertThat(snapshot.get(Bucket.KEY, Revision.tombstoneKey(5, 0))).isNotNull();
         }
-        var history = (Outcome.Done<History>)
-                Store.restore(life.backend).store().history(5, new History.Limits(10, 100, Long.MAX_VALUE));
+        var history = (Outcome.Success<History>)
+                Store.restore(scenario.backend).store().history(5, new History.Limits(10, 100, Long.MAX_VALUE));
         assertThat(history.value().changes())
                 .containsExactly(new Changes(
-                        5, List.of(new Event(Event.Type.DELETE, KeyValue.deleted(new byte[] {1}, 5)))));
+                        5, List.of(new Event(Event.Type.DELETE, KeyValue.deleteEvent(new byte[] {1}, 5)))));
     }
 }

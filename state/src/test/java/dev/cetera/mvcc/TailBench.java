@@ -21,29 +21,29 @@ public class TailBench {
     private final Tail tail = new Tail();
     private final KeyValue kv = KeyValue.put(new byte[8], 1, 1, 1, new byte[256], 0);
     private final SplittableRandom random = new SplittableRandom(1);
-    private final Tail.Slice full;
-    private long added;
+    private final Tail.Slice fullSlice;
+    private long addedCount;
 
     public TailBench() {
         var filled = new Tail();
         for (int i = 1; i <= CHANGES; i++) {
             filled.add(i, 0, false, kv);
         }
-        full = filled.slice();
+        fullSlice = filled.slice();
     }
 
     /// Adds and publishes one change, including the amortized cost of trimming.
     @Benchmark
     public Tail.Slice add() {
-        tail.add(++added, 0, false, kv);
-        if (added % CHANGES == 0) {
-            tail.trim(added - CHANGES / 2);
+        tail.add(++addedCount, 0, false, kv);
+        if (addedCount % CHANGES == 0) {
+            tail.trim(addedCount - CHANGES / 2);
         }
         return tail.slice();
     }
 
     @Benchmark
     public @Nullable KeyValue find() {
-        return full.find(1 + random.nextInt(CHANGES), 0);
+        return fullSlice.find(1 + random.nextInt(CHANGES), 0);
     }
 }

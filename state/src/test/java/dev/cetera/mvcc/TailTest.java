@@ -15,7 +15,7 @@ class TailTest {
 
     /// Adds revisions of one or more changes, and trims at random. No slice may change afterward.
     @Test
-    void slicesAgreeWithAListForEver() {
+    void slicesMatchReferenceListAfterLaterAddsAndTrims() {
         Seeds.forEach(20, seed -> {
             var random = new Random(seed);
             var tail = new Tail();
@@ -31,8 +31,9 @@ class TailTest {
                     list.add(new Change(main, sub, kv));
                 }
                 if (random.nextInt(10) == 0) {
-                    long committed = main - random.nextInt(10);
-                    assertThat(tail.trim(committed)).isEqualTo(list.removeIf(change -> change.main <= committed));
+                    long committedRevision = main - random.nextInt(10);
+                    assertThat(tail.trim(committedRevision))
+                            .isEqualTo(list.removeIf(change -> change.main <= committedRevision));
                 }
                 slices.add(tail.slice());
                 lists.add(List.copyOf(list));
@@ -43,9 +44,9 @@ class TailTest {
         });
     }
 
-    private static void check(Tail.Slice slice, List<Change> list, long beyond) {
+    private static void check(Tail.Slice slice, List<Change> list, long maxMain) {
         assertThat(slice.size()).isEqualTo(list.size());
-        for (long main = 0; main <= beyond; main++) {
+        for (long main = 0; main <= maxMain; main++) {
             long from = main;
             assertThat(slice.position(main))
                     .isEqualTo(list.stream()

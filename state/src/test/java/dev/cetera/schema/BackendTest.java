@@ -27,7 +27,7 @@ class BackendTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final Path DB = DIRECTORY.resolve("db");
 
-    private static FakeDisk disk(long seed) throws IOException {
+    private static FakeDisk newDisk(long seed) throws IOException {
         var disk = new FakeDisk(seed);
         disk.createDirectories(DIRECTORY);
         disk.syncDirectory(Path.of("/"));
@@ -46,7 +46,7 @@ class BackendTest {
 
     @Test
     void forEachSeesEveryRowWhileAnotherThreadCommits() throws Exception {
-        var disk = disk(1);
+        var disk = newDisk(1);
         try (var backend = Backend.open(disk, DB);
                 var committer = Executors.newSingleThreadExecutor()) {
             for (int round = 1; round <= 200; round++) {
@@ -69,10 +69,10 @@ class BackendTest {
     }
 
     @Test
-    void aNewFileHasAllBuckets() throws IOException {
-        try (var backend = Backend.open(disk(1), DB);
-                var file = backend.snapshot()) {
-            assertThat(file.bucketNames().stream().map(name -> new String(name, US_ASCII)))
+    void newBackendHasAllBuckets() throws IOException {
+        try (var backend = Backend.open(newDisk(1), DB);
+                var snapshot = backend.snapshot()) {
+            assertThat(snapshot.bucketNames().stream().map(name -> new String(name, US_ASCII)))
                     .containsExactly(
                             "alarm",
                             "auth",
@@ -89,8 +89,8 @@ class BackendTest {
     }
 
     @Test
-    void aCommitTakesWholeEntriesWithTheirIndex() throws IOException {
-        var disk = disk(1);
+    void commitWritesOnlyWholeEntriesWithConsistentIndex() throws IOException {
+        var disk = newDisk(1);
         var backend = Backend.open(disk, DB);
         backend.put(Bucket.LEASE, bytes("a"), bytes("1"));
         backend.consistentIndex(7);
@@ -101,26 +101,26 @@ class BackendTest {
         assertThat(backend.pendingBytes()).isZero();
         assertThat(backend.get(Bucket.LEASE, bytes("b"))).isEqualTo(bytes("2"));
 
-        var after = Backend.open(disk.crash(), DB);
-        assertThat(after.consistentIndex()).isEqualTo(7);
-        assertThat(after.get(Bucket.LEASE, bytes("a"))).isEqualTo(bytes("1"));
-        assertThat(after.get(Bucket.LEASE, bytes("b"))).isNull();
+        var reopened = Backend.open(disk.crash(), DB);
+        assertThat(reopened.consistentIndex()).isEqualTo(7);
+        assertThat(reopened.get(Bucket.LEASE, bytes("a"))).isEqualTo(bytes("1"));
+        assertThat(reopened.get(Bucket.LEASE, bytes("b"))).isNull();
     }
 
     @Test
-    void readsSeeTheFileUnderWhatIsNotCommitted() throws IOException {
+    void readsMergeUncommittedChangesWithBackend() throws IOException {
         for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
-            var twin = new TreeMap<String, String>();
-            try (var backend = Backend.open(disk(seed), DB)) {
+            var reference = new TreeMap<String, String>();
+            try (var backend = Backend.open(newDisk(seed), DB)) {
                 for (var i = 1; i < 100; i++) {
                     var key = "k" + random.nextInt(10);
                     if (random.nextInt(3) == 0) {
                         backend.delete(Bucket.AUTH_USERS, bytes(key));
-                        twin.remove(key);
+                        reference.remove(key);
                     } else {
                         backend.put(Bucket.AUTH_USERS, bytes(key), bytes("v" + i));
-                        twin.put(key, "v" + i);
+                        reference.put(key, "v" + i);
                     }
                     if (random.nextInt(3) == 0) {
                         backend.consistentIndex(i);
@@ -131,45 +131,45 @@ class BackendTest {
                     var value = backend.get(Bucket.AUTH_USERS, bytes(key));
                     assertThat(value == null ? null : new String(value, US_ASCII))
                             .as("seed %s", seed)
-                            .isEqualTo(twin.get(key));
+                            .isEqualTo(reference.get(key));
                 }
-                var all = new TreeMap<String, String>();
+                var actual = new TreeMap<String, String>();
                 backend.forEach(
                         Bucket.AUTH_USERS,
-                        (key, value) -> all.put(new String(key, US_ASCII), new String(value, US_ASCII)));
-                assertThat(all).as("seed %s", seed).isEqualTo(twin);
+                        (key, value) -> actual.put(new String(key, US_ASCII), new String(value, US_ASCII)));
+                assertThat(actual).as("seed %s", seed).isEqualTo(reference);
             }
         }
     }
 
     @Test
-    void theHashIsOfAllButTheConsistentIndex() throws IOException {
-        try (var one = Backend.open(disk(1), DB);
-                var other = Backend.open(disk(2), DB)) {
-            one.put(Bucket.LEASE, bytes("a"), bytes("1"));
-            one.consistentIndex(1);
+    void hashExcludesConsistentIndex() throws IOException {
+        try (var first = Backend.open(newDisk(1), DB);
+                var other = Backend.open(newDisk(2), DB)) {
+            first.put(Bucket.LEASE, bytes("a"), bytes("1"));
+            first.consistentIndex(1);
             other.put(Bucket.LEASE, bytes("a"), bytes("1"));
             other.consistentIndex(2);
-            assertThat(one.hash()).isEqualTo(other.hash());
+            assertThat(first.hash()).isEqualTo(other.hash());
             other.put(Bucket.META, bytes("a"), bytes("1"));
             other.consistentIndex(3);
-            assertThat(one.hash()).isNotEqualTo(other.hash());
+            assertThat(first.hash()).isNotEqualTo(other.hash());
         }
     }
 
     @Test
-    void goldenFilesHoldWhatTheirDumpsSay() throws IOException {
+    void etcdBackendFilesMatchTheirDumps() throws IOException {
         for (var name : List.of("fresh-3.3", "rich-3.2", "rich-3.3", "rich-3.4", "restored-2-members-3.3")) {
-            var disk = disk(1);
+            var disk = newDisk(1);
             disk.put(DB, golden(name + ".db"));
-            var found = new ArrayList<String>();
+            var rows = new ArrayList<String>();
             try (var backend = Backend.open(disk, DB);
-                    var file = backend.snapshot()) {
+                    var snapshot = backend.snapshot()) {
                 for (var bucket : Bucket.values()) {
-                    var cursor = file.cursor(bucket);
-                    for (var more = cursor.first(); more; more = cursor.next()) {
+                    var cursor = snapshot.cursor(bucket);
+                    for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
                         var hex = HexFormat.of();
-                        found.add(new String(bucket.bytes(), US_ASCII) + "\t" + hex.formatHex(cursor.key()) + "\t"
+                        rows.add(new String(bucket.bytes(), US_ASCII) + "\t" + hex.formatHex(cursor.key()) + "\t"
                                 + (cursor.value().length > 1000 ? "big" : hex.formatHex(cursor.value())));
                     }
                 }
@@ -179,21 +179,21 @@ class BackendTest {
                     .filter(line -> line.startsWith("kv\t"))
                     .map(line -> line.substring(3).replaceFirst("\tlen=.*", "\tbig"))
                     .toList();
-            assertThat(found).as(name).isEqualTo(dump);
+            assertThat(rows).as(name).isEqualTo(dump);
         }
     }
 
     @Test
-    void recordsOfGoldenFilesAreEncodedAsWeWould() throws IOException {
+    void keyValueEncodingMatchesEtcd() throws IOException {
         for (var name : List.of("fresh-3.3", "rich-3.3")) {
-            var disk = disk(1);
+            var disk = newDisk(1);
             disk.put(DB, golden(name + ".db"));
             try (var backend = Backend.open(disk, DB);
-                    var file = backend.snapshot()) {
-                var cursor = file.cursor(Bucket.KEY);
-                for (var more = cursor.first(); more; more = cursor.next()) {
+                    var snapshot = backend.snapshot()) {
+                var cursor = snapshot.cursor(Bucket.KEY);
+                for (var hasNext = cursor.first(); hasNext; hasNext = cursor.next()) {
                     var kv = KeyValue.of(cursor.value());
-                    assertThat(kv.isSound()).isTrue();
+                    assertThat(kv.isWellFormed()).isTrue();
                     assertThat(KeyValue.put(
                                             kv.key(),
                                             kv.createRevision(),
@@ -209,10 +209,10 @@ class BackendTest {
     }
 
     @Test
-    void aCrashDuringDefragmentationLeavesTheOldFileOrTheNew() throws IOException {
+    void crashDuringDefragmentationLeavesOldOrNewFile() throws IOException {
         for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
-            var disk = disk(seed);
+            var disk = newDisk(seed);
             var backend = Backend.open(disk, DB);
             for (var i = 0; i < 200; i++) {
                 backend.put(Bucket.MEMBERS, bytes("m" + i), new byte[random.nextInt(100)]);
@@ -231,38 +231,40 @@ class BackendTest {
             } catch (SimulatedCrash _) {
                 // The injected fault.
             }
-            var disk2 = disk.crash();
-            var after = Backend.open(disk2, DB);
-            assertThat(after.consistentIndex()).as("seed %s", seed).isGreaterThanOrEqualTo(index);
-            if (after.consistentIndex() == 1) {
-                assertThat(after.hash()).as("seed %s", seed).isEqualTo(hash);
+            var crashedDisk = disk.crash();
+            var reopened = Backend.open(crashedDisk, DB);
+            assertThat(reopened.consistentIndex()).as("seed %s", seed).isGreaterThanOrEqualTo(index);
+            if (reopened.consistentIndex() == 1) {
+                assertThat(reopened.hash()).as("seed %s", seed).isEqualTo(hash);
             } else {
-                assertThat(after.get(Bucket.ALARM, bytes("later"))).isNotNull();
+                assertThat(reopened.get(Bucket.ALARM, bytes("later"))).isNotNull();
             }
             // A leftover temporary file does not block the next defragmentation.
-            after.defragment();
-            assertThat(disk2.list(DIRECTORY)).as("seed %s", seed).containsExactly("db");
+            reopened.defragment();
+            assertThat(crashedDisk.list(DIRECTORY)).as("seed %s", seed).containsExactly("db");
         }
     }
 
     @Test
-    void aDefragmentationWithoutRoomLeavesNothingBehind() throws IOException {
-        for (int room : new int[] {0, 4096, 40_000}) {
-            var disk = disk(1);
+    void defragmentationOnFullDiskLeavesNoTempFile() throws IOException {
+        for (int freeBytes : new int[] {0, 4096, 40_000}) {
+            var disk = newDisk(1);
             var backend = Backend.open(disk, DB);
             backend.put(Bucket.MEMBERS, bytes("m"), new byte[100_000]);
             backend.consistentIndex(1);
             backend.commit();
-            disk.limitCapacity(disk.usedBytes() + room);
-            assertThatThrownBy(backend::defragment).as("%s bytes free", room).isInstanceOf(DiskFullException.class);
-            assertThat(disk.list(DIRECTORY)).as("%s bytes free", room).containsExactly("db");
+            disk.limitCapacity(disk.usedBytes() + freeBytes);
+            assertThatThrownBy(backend::defragment)
+                    .as("%s bytes free", freeBytes)
+                    .isInstanceOf(DiskFullException.class);
+            assertThat(disk.list(DIRECTORY)).as("%s bytes free", freeBytes).containsExactly("db");
             assertThat(backend.get(Bucket.MEMBERS, bytes("m"))).hasSize(100_000);
         }
     }
 
     @Test
-    void defragmentationFreesPagesAndSnapshotsOfTheOldFileStayGood() throws IOException {
-        var backend = Backend.open(disk(1), DB);
+    void defragmentationFreesPagesAndKeepsOpenSnapshotsValid() throws IOException {
+        var backend = Backend.open(newDisk(1), DB);
         for (var i = 0; i < 500; i++) {
             backend.put(Bucket.MEMBERS, bytes("m" + i), new byte[100]);
         }
@@ -273,20 +275,20 @@ class BackendTest {
         }
         backend.consistentIndex(2);
         backend.commit();
-        var before = backend.size();
-        try (var old = backend.snapshot()) {
+        var sizeBefore = backend.size();
+        try (var oldSnapshot = backend.snapshot()) {
             backend.defragment();
-            assertThat(backend.size()).isLessThan(before / 2);
-            assertThat(old.get(Bucket.MEMBERS, bytes("m495"))).hasSize(100);
-            var copy = new byte[Math.toIntExact(old.size())];
-            assertThat(old.readCopy(0, copy, 0, copy.length)).isEqualTo(copy.length);
+            assertThat(backend.size()).isLessThan(sizeBefore / 2);
+            assertThat(oldSnapshot.get(Bucket.MEMBERS, bytes("m495"))).hasSize(100);
+            var copy = new byte[Math.toIntExact(oldSnapshot.size())];
+            assertThat(oldSnapshot.readCopy(0, copy, 0, copy.length)).isEqualTo(copy.length);
         }
         assertThat(backend.get(Bucket.MEMBERS, bytes("m495"))).hasSize(100);
     }
 
     /// The number of the last transaction in a defragmented file with 20 values of this size.
-    private static long lastTransaction(int valueBytes) throws IOException {
-        var disk = disk(1);
+    private static long lastTxidAfterDefragment(int valueBytes) throws IOException {
+        var disk = newDisk(1);
         try (var backend = Backend.open(disk, DB)) {
             for (var i = 0; i < 20; i++) {
                 backend.put(Bucket.KEY, Revision.putKey(2 + i, 0), new byte[valueBytes]);
@@ -296,21 +298,21 @@ class BackendTest {
             backend.defragment();
             assertThat(backend.hash()).isEqualTo(hash);
         }
-        try (var file = Bolt.view(disk, DB)) {
-            return file.txid();
+        try (var snapshot = Bolt.view(disk, DB)) {
+            return snapshot.txid();
         }
     }
 
     @Test
-    void aDefragmentationHoldsFewLargeValuesAtATime() throws IOException {
-        assertThat(lastTransaction(1 << 20)).isGreaterThan(lastTransaction(1));
+    void defragmentationBatchesAreBoundedInBytes() throws IOException {
+        assertThat(lastTxidAfterDefragment(1 << 20)).isGreaterThan(lastTxidAfterDefragment(1));
     }
 
     @Test
-    void anExchangeThatIsNotDurableEndsAllWriting() throws IOException {
-        var disk = disk(1);
+    void failedSyncOfDefragmentationRenameMakesBackendUnwritable() throws IOException {
+        var disk = newDisk(1);
         var backend = Backend.open(disk, DB);
-        var probe = disk(1);
+        var probe = newDisk(1);
         var operations = probe.operations();
         try (var other = Backend.open(probe, DB)) {
             operations = probe.operations();
@@ -325,8 +327,8 @@ class BackendTest {
     }
 
     @Test
-    void aCommitThatFindsTheDiskFullCanBeTriedAgain() throws IOException {
-        var disk = disk(1);
+    void commitCanBeRetriedAfterDiskFull() throws IOException {
+        var disk = newDisk(1);
         var backend = Backend.open(disk, DB);
         backend.put(Bucket.LEASE, bytes("a"), bytes("1"));
         backend.consistentIndex(1);
@@ -338,43 +340,44 @@ class BackendTest {
         assertThat(backend.committedIndex()).isZero();
         backend.commit();
 
-        var after = Backend.open(disk.crash(), DB);
-        assertThat(after.consistentIndex()).isEqualTo(2);
-        assertThat(after.get(Bucket.LEASE, bytes("a"))).isEqualTo(bytes("1"));
-        assertThat(after.get(Bucket.LEASE, bytes("b"))).isEqualTo(bytes("2"));
+        var reopened = Backend.open(disk.crash(), DB);
+        assertThat(reopened.consistentIndex()).isEqualTo(2);
+        assertThat(reopened.get(Bucket.LEASE, bytes("a"))).isEqualTo(bytes("1"));
+        assertThat(reopened.get(Bucket.LEASE, bytes("b"))).isEqualTo(bytes("2"));
     }
 
     @Test
-    void whatIsBeingWrittenCountsUntilItIsInTheFile() {
+    void pendingBytesIncludeBatchUntilCommitted() {
         var pending = new PendingChanges(0);
         pending.add(new Change(Bucket.LEASE, bytes("a"), new byte[1_000]));
-        pending.end(1);
-        long waiting = pending.bytes();
-        assertThat(waiting).isGreaterThan(1_000);
+        pending.endEntry(1);
+        long pendingBytes = pending.bytes();
+        assertThat(pendingBytes).isGreaterThan(1_000);
         pending.putBack(pending.take());
-        assertThat(pending.bytes()).isEqualTo(waiting);
-        var taken = pending.take();
-        assertThat(pending.bytes()).isEqualTo(waiting);
+        assertThat(pending.bytes()).isEqualTo(pendingBytes);
+        var batch = pending.take();
+        assertThat(pending.bytes()).isEqualTo(pendingBytes);
         pending.add(new Change(Bucket.LEASE, bytes("b"), new byte[1_000]));
-        pending.end(2);
-        pending.written(taken);
-        assertThat(pending.bytes()).isEqualTo(waiting);
+        pending.endEntry(2);
+        pending.onCommitted(batch);
+        assertThat(pending.bytes()).isEqualTo(pendingBytes);
     }
 
     @Test
-    void bytesThatAreNoRecordAreNotSound() {
-        assertThat(KeyValue.put(bytes("k"), 2, 3, 1, bytes("v"), -1).isSound()).isTrue();
+    void malformedKeyValueRecordsAreDetected() {
+        assertThat(KeyValue.put(bytes("k"), 2, 3, 1, bytes("v"), -1).isWellFormed())
+                .isTrue();
         assertThat(KeyValue.put(bytes("k"), 2, 3, 1, bytes("v"), -1).lease()).isEqualTo(-1);
-        assertThat(KeyValue.of(new byte[0]).isSound()).isTrue();
-        for (var wrong : List.of("0a", "0a05", "0a0161ff", "0a016110", "0a01611080", "0a01610b", "1001")) {
-            assertThat(KeyValue.of(HexFormat.of().parseHex(wrong)).isSound())
-                    .as(wrong)
+        assertThat(KeyValue.of(new byte[0]).isWellFormed()).isTrue();
+        for (var malformedHex : List.of("0a", "0a05", "0a0161ff", "0a016110", "0a01611080", "0a01610b", "1001")) {
+            assertThat(KeyValue.of(HexFormat.of().parseHex(malformedHex)).isWellFormed())
+                    .as(malformedHex)
                     .isFalse();
         }
     }
 
     @Test
-    void revisionKeysOrderAsRevisions() {
+    void revisionKeysSortInRevisionOrder() {
         assertThat(HexFormat.of().formatHex(Revision.tombstoneKey(7, 2)))
                 .isEqualTo("00000000000000075f000000000000000274");
         assertThat(Arrays.compareUnsigned(Revision.putKey(7, 255), Revision.putKey(8, 0)))

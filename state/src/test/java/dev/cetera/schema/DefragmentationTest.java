@@ -33,10 +33,10 @@ import org.junit.jupiter.api.Test;
 class DefragmentationTest {
     private static final Path DIRECTORY = Path.of("/data");
     private static final Path DB = DIRECTORY.resolve("db");
-    private static final byte[] LEASE = {1};
+    private static final byte[] LEASE_KEY = {1};
 
     /// The number of rows in a batch.
-    private static final int BATCH = 10_000;
+    private static final int BATCH_ROWS = 10_000;
 
     @FunctionalInterface
     private interface Action {
@@ -47,17 +47,17 @@ class DefragmentationTest {
     private Backend backend;
     private long revision;
 
-    /// Runs on the defragmenting thread when it has committed a batch, with the number of batches in `batches`.
+    /// Runs on the defragmenting thread when it has committed a batch, with the number of batches in `batchCount`.
     private Action afterBatch = () -> {};
 
-    private int batches;
+    private int batchCount;
 
     @BeforeEach
     void open() throws IOException {
         disk.createDirectories(DIRECTORY);
         disk.syncDirectory(Path.of("/"));
-        backend = Backend.open(observed(), DB);
-        append(3 * BATCH);
+        backend = Backend.open(withBatchHook(), DB);
+        append(3 * BATCH_ROWS);
     }
 
     @AfterEach
@@ -66,21 +66,21 @@ class DefragmentationTest {
     }
 
     /// Returns the disk, with `afterBatch` attached to the temporary file.
-    private Disk observed() {
+    private Disk withBatchHook() {
         return proxy(Disk.class, disk, (method, arguments, result) -> {
             if (method.equals("open") && OpenMode.CREATE.equals(arguments[1]) && !DB.equals(arguments[0])) {
-                return observed((DiskFile) result);
+                return withBatchHook((DiskFile) result);
             }
             return result;
         });
     }
 
-    private DiskFile observed(DiskFile file) {
+    private DiskFile withBatchHook(DiskFile file) {
         int[] syncs = {0};
         return proxy(DiskFile.class, file, (method, _, result) -> {
             // Creating the file takes two syncs, and so does each commit.
             if (method.equals("sync") && ++syncs[0] > 2 && syncs[0] % 2 == 0) {
-                batches++;
+                batchCount++;
                 afterBatch.run();
             }
             return result;
@@ -89,13 +89,13 @@ class DefragmentationTest {
 
     @FunctionalInterface
     private interface Observer {
-        Object returned(String method, Object[] arguments, Object result) throws Exception;
+        Object onReturn(String method, Object[] arguments, Object result) throws Exception;
     }
 
     private static <T> T proxy(Class<T> type, T target, Observer observer) {
         InvocationHandler handler = (_, method, arguments) -> {
             try {
-                return observer.returned(method.getName(), arguments, method.invoke(target, arguments));
+                return observer.onReturn(method.getName(), arguments, method.invoke(target, arguments));
             } catch (InvocationTargetException e) {
                 throw e.getCause();
             }
@@ -107,7 +107,7 @@ class DefragmentationTest {
         for (int i = 0; i < rows; i++) {
             backend.put(Bucket.KEY, Revision.putKey(++revision, 0), new byte[] {(byte) revision});
         }
-        backend.put(Bucket.LEASE, LEASE, Revision.putKey(revision, 0));
+        backend.put(Bucket.LEASE, LEASE_KEY, Revision.putKey(revision, 0));
         backend.consistentIndex(revision);
         backend.commit();
     }
@@ -115,13 +115,13 @@ class DefragmentationTest {
     /// Runs an action on another thread after the given batch. It fails if the defragmentation blocks it.
     private void afterBatch(int batch, Action action) {
         afterBatch = () -> {
-            if (batches == batch) {
-                concurrently(action);
+            if (batchCount == batch) {
+                runConcurrently(action);
             }
         };
     }
 
-    private static void concurrently(Action action) throws Exception {
+    private static void runConcurrently(Action action) throws Exception {
         var task = task(action);
         Thread.ofPlatform().start(task);
         assertThat(task.get(60, TimeUnit.SECONDS)).isTrue();
@@ -138,7 +138,7 @@ class DefragmentationTest {
     /// Starts a task after the first batch, and continues the defragmentation once that task waits for it.
     private void startAfterFirstBatch(FutureTask<Boolean> task) {
         afterBatch = () -> {
-            if (batches == 1) {
+            if (batchCount == 1) {
                 var thread = Thread.ofPlatform().start(task);
                 Await.await("it waits", Duration.ofSeconds(60), () -> thread.getState() == Thread.State.WAITING);
             }
@@ -149,68 +149,69 @@ class DefragmentationTest {
         assertThat(backend.isDefragmenting()).isFalse();
         assertThat(disk.list(DIRECTORY)).containsExactly("db");
         try (var restarted = Backend.open(disk.copy().crash(), DB);
-                var file = restarted.snapshot()) {
-            long found = 0;
-            for (var cursor = file.cursor(Bucket.KEY); cursor.next(); ) {
-                found++;
-                assertThat(Revision.mainOf(cursor.key())).isEqualTo(found);
+                var snapshot = restarted.snapshot()) {
+            long recordCount = 0;
+            for (var cursor = snapshot.cursor(Bucket.KEY); cursor.next(); ) {
+                recordCount++;
+                assertThat(Revision.mainOf(cursor.key())).isEqualTo(recordCount);
             }
-            assertThat(found).isEqualTo(revision);
-            assertThat(file.get(Bucket.LEASE, LEASE)).isEqualTo(Revision.putKey(revision, 0));
-            assertThat(file.consistentIndex()).isEqualTo(revision);
-            assertThat(file.check()).isEmpty();
+            assertThat(recordCount).isEqualTo(revision);
+            assertThat(snapshot.get(Bucket.LEASE, LEASE_KEY)).isEqualTo(Revision.putKey(revision, 0));
+            assertThat(snapshot.consistentIndex()).isEqualTo(revision);
+            assertThat(snapshot.check()).isEmpty();
         }
     }
 
     @Test
-    void commitsContinueAndReachTheNewFile() throws IOException {
+    void commitsDuringDefragmentationReachNewFile() throws IOException {
         var checkpoint = ByteString.copyFromUtf8("checkpoint");
         afterBatch = () -> {
-            if (batches <= 4) {
-                concurrently(() -> {
-                    assertThat(backend.annotate(0, old -> old.withCheckpoint(checkpoint, old.unindexed())))
+            if (batchCount <= 4) {
+                runConcurrently(() -> {
+                    assertThat(backend.annotate(
+                                    0, annotation -> annotation.withCheckpoint(checkpoint, annotation.unindexedSums())))
                             .isTrue();
                     append(100);
                 });
             }
         };
         backend.defragment();
-        assertThat(batches).as("two rounds and the last step").isEqualTo(5);
+        assertThat(batchCount).as("two rounds and the last step").isEqualTo(5);
         assertCompleteAfterPowerLoss();
-        try (var file = backend.snapshot()) {
-            assertThat(file.verifyRows().checkpoint()).isEqualTo(checkpoint);
+        try (var snapshot = backend.snapshot()) {
+            assertThat(snapshot.verifyRows().checkpoint()).isEqualTo(checkpoint);
         }
     }
 
     @Test
-    void itFinishesAlthoughWritesAreAsFastAsTheCopy() throws IOException {
+    void defragmentationFinishesWhenWritesAreAsFastAsCopy() throws IOException {
         afterBatch = () -> {
-            if (batches <= 6) {
-                concurrently(() -> append(BATCH));
-            } else if (batches == 7) {
+            if (batchCount <= 6) {
+                runConcurrently(() -> append(BATCH_ROWS));
+            } else if (batchCount == 7) {
                 var commit = Thread.ofPlatform().start(task(backend::commit));
                 Await.await("commits wait", Duration.ofSeconds(60), () -> commit.getState() == Thread.State.WAITING);
             }
         };
         backend.defragment();
-        assertThat(revision).isEqualTo(9 * BATCH);
+        assertThat(revision).isEqualTo(9 * BATCH_ROWS);
         assertCompleteAfterPowerLoss();
     }
 
     @Test
-    void purgesAreDeferred() throws IOException {
-        var first = List.of(Revision.putKey(1, 0));
+    void defragmentationDefersCompactionPurges() throws IOException {
+        var revisionKeys = List.of(Revision.putKey(1, 0));
         afterBatch(2, () -> {
             assertThat(backend.isDefragmenting()).isTrue();
-            assertThat(backend.purge(0, first, RecordSums.EMPTY, null)).isFalse();
+            assertThat(backend.purge(0, revisionKeys, RecordSums.EMPTY, null)).isFalse();
         });
         backend.defragment();
         assertCompleteAfterPowerLoss();
-        assertThat(backend.purge(0, first, RecordSums.EMPTY, null)).isTrue();
+        assertThat(backend.purge(0, revisionKeys, RecordSums.EMPTY, null)).isTrue();
     }
 
     @Test
-    void aReplacementAbortsIt() throws IOException {
+    void backendReplacementAbortsDefragmentation() throws IOException {
         // The last batch before commits wait, and an earlier one.
         for (int batch : new int[] {5, 1}) {
             var received = DIRECTORY.resolve("received");
@@ -218,41 +219,41 @@ class DefragmentationTest {
             var replacement = Replacement.open(disk, received, ShrinkPolicy.NEVER);
             long receivedRevision = revision;
             append(10);
-            batches = 0;
-            afterBatch(batch, () -> backend.replaceBy(replacement, () -> {}));
+            batchCount = 0;
+            afterBatch(batch, () -> backend.replaceWith(replacement, () -> {}));
             backend.defragment();
-            assertThat(batches).isEqualTo(batch);
+            assertThat(batchCount).isEqualTo(batch);
             revision = receivedRevision;
             assertCompleteAfterPowerLoss();
-            append(BATCH);
+            append(BATCH_ROWS);
         }
     }
 
     @Test
-    void closingAbortsItAndWaitsForTheCleanup() throws Exception {
-        var closing = task(() -> {
+    void closeAbortsDefragmentationAndWaitsForCleanup() throws Exception {
+        var closeTask = task(() -> {
             backend.close();
             assertThat(disk.list(DIRECTORY)).containsExactly("db");
         });
-        startAfterFirstBatch(closing);
+        startAfterFirstBatch(closeTask);
         assertThatThrownBy(backend::defragment).isInstanceOf(ClosedChannelException.class);
-        assertThat(closing.get()).isTrue();
-        assertThat(batches).isEqualTo(1);
+        assertThat(closeTask.get()).isTrue();
+        assertThat(batchCount).isEqualTo(1);
         assertCompleteAfterPowerLoss();
     }
 
     @Test
-    void aSecondOneWaitsForTheFirst() throws Exception {
+    void concurrentDefragmentationsAreSerialized() throws Exception {
         var second = task(backend::defragment);
         startAfterFirstBatch(second);
         backend.defragment();
         assertThat(second.get()).isTrue();
-        assertThat(batches).isEqualTo(10);
+        assertThat(batchCount).isEqualTo(10);
         assertCompleteAfterPowerLoss();
     }
 
     @Test
-    void aFullDiskAbortsItAndCommitsContinue() throws IOException {
+    void fullDiskAbortsDefragmentationAndCommitsContinue() throws IOException {
         afterBatch(1, () -> disk.limitCapacity(disk.usedBytes()));
         assertThatThrownBy(backend::defragment).isInstanceOf(DiskFullException.class);
         append(10);
@@ -260,13 +261,13 @@ class DefragmentationTest {
     }
 
     @Test
-    void aDamagedKeyAtTheEndOfABatchDoesNotSkipRows() throws IOException {
+    void corruptKeyAtBatchBoundaryFailsDefragmentation() throws IOException {
         backend.close();
         var file = disk.bytes(DB);
-        var key = Revision.putKey(BATCH, 0);
-        for (int at = 0; at + key.length <= file.length; at++) {
-            if (Arrays.equals(file, at, at + key.length, key, 0, key.length)) {
-                ByteBuffer.wrap(file).putLong(at, 2 * BATCH);
+        var key = Revision.putKey(BATCH_ROWS, 0);
+        for (int offset = 0; offset + key.length <= file.length; offset++) {
+            if (Arrays.equals(file, offset, offset + key.length, key, 0, key.length)) {
+                ByteBuffer.wrap(file).putLong(offset, 2 * BATCH_ROWS);
             }
         }
         disk.put(DB, file);

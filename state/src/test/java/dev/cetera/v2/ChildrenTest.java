@@ -36,7 +36,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void staysBalancedAsAQueue() {
+    void avlTreeStaysBalancedUnderFifoInsertsAndDeletes() {
         var children = Children.NONE;
         for (int i = 10_000; i < 20_000; i++) {
             children = children.with(TreeNode.file("/" + i, "", i)).without("/" + (i - 1_000));

@@ -14,7 +14,7 @@ final class V2ReaderTest {
 
     private void set(String... keys) {
         for (var key : keys) {
-            assertThat(store.set(key, "v")).isInstanceOf(V2Outcome.Done.class);
+            assertThat(store.set(key, "v")).isInstanceOf(V2Outcome.Success.class);
         }
     }
 
@@ -27,7 +27,7 @@ final class V2ReaderTest {
     }
 
     @Test
-    void aStreamContinuesFromTheHistoryWithoutGapOrRepetition() throws Exception {
+    void streamWatchContinuesFromHistoryWithoutGapOrDuplicate() throws Exception {
         set("/1/d/a", "/1/d/b", "/1/other", "/1/d/_hidden", "/1/d/c");
         var watcher = store.watch("/1/d", true, true, 2);
         set("/1/d/e", "/1/d/_hidden", "/1/dd");
@@ -40,21 +40,21 @@ final class V2ReaderTest {
     }
 
     @Test
-    void aWaitGetsOneEventFromItsIndexOn() throws Exception {
+    void oneShotWatchGetsFirstEventFromWaitIndex() throws Exception {
         var watcher = store.watch("/1/a", false, false, 3);
-        var woken = new AtomicInteger();
-        watcher.onChange(woken::incrementAndGet);
+        var notifications = new AtomicInteger();
+        watcher.onChange(notifications::incrementAndGet);
         set("/1/a", "/1/a");
-        assertThat(woken).hasValue(0);
+        assertThat(notifications).hasValue(0);
         set("/1/a", "/1/a");
-        assertThat(woken).hasValue(1);
+        assertThat(notifications).hasValue(1);
         assertThat(watcher.poll()).extracting(V2Event::index).isEqualTo(3L);
         assertThat(watcher.isFinished()).isTrue();
         assertThat(store.stats()).containsEntry("watchers", 0L);
     }
 
     @Test
-    void aDeletedDirectoryMatchesOnlyPathsBelowIt() throws Exception {
+    void directoryDeleteNotifiesOnlyWatchersBelowIt() throws Exception {
         set("/1/hid/a");
         var _ = store.delete("/1/hid");
         assertThat(drain(store.watch("/1/hid/a", false, false, 2))).containsExactly("delete /1/hid");
@@ -62,7 +62,7 @@ final class V2ReaderTest {
     }
 
     @Test
-    void aStreamThatIsNotReadEndsAfterItsQueuedEvents() throws Exception {
+    void slowStreamWatcherEndsAfterQueuedEvents() throws Exception {
         var watcher = store.watch("/1/a", false, true, 0);
         for (int i = 0; i < V2History.CAPACITY + 5; i++) {
             set("/1/a");
@@ -104,7 +104,7 @@ final class V2ReaderTest {
     }
 
     @Test
-    void growthPredictsTheMemoryEstimateWhichSurvivesASnapshot() throws Exception {
+    void memoryEstimateMatchesPredictedGrowthAndSurvivesSnapshot() throws Exception {
         set("/0/version");
         assertThat(store.bytes()).isZero();
         for (var write : List.of("PUT /1/a/b/c 1", "PUT /1/a/b/c <longer>", "POST /1/a/q 世", "PUT /1/a/b/c <longer>")) {
@@ -113,7 +113,7 @@ final class V2ReaderTest {
                     .setPath(words[1])
                     .setVal(words[2])
                     .build();
-            long expected = store.bytes() + store.growth(request);
+            long expected = store.bytes() + store.growthBytes(request);
             var _ = store.apply(request, 0);
             assertThat(store.bytes()).as(write).isPositive().isEqualTo(expected);
         }

@@ -11,26 +11,26 @@ import org.jspecify.annotations.Nullable;
 
 /// An event as a client decodes it.
 record DecodedEvent(Event event, @Nullable KeyValue previous) {
-    static List<DecodedEvent> in(Events events) {
+    static List<DecodedEvent> decodeAll(Events events) {
         var out = new ByteArrayOutputStream();
         try {
             events.writeTo(out);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         if (out.size() != events.size()) {
             throw new AssertionError("size " + events.size() + " but " + out.size() + " bytes");
         }
         var reader = new Reader(out.toByteArray());
-        var list = new ArrayList<DecodedEvent>();
-        while (reader.more()) {
+        var decoded = new ArrayList<DecodedEvent>();
+        while (reader.hasRemaining()) {
             reader.expect(11 << 3 | 2);
-            list.add(one(new Reader(reader.bytes())));
+            decoded.add(decodeOne(new Reader(reader.bytes())));
         }
-        return list;
+        return decoded;
     }
 
-    private static DecodedEvent one(Reader reader) {
+    private static DecodedEvent decodeOne(Reader reader) {
         var type = Event.Type.PUT;
         int tag = reader.varint();
         if (tag == 1 << 3) {
@@ -41,7 +41,7 @@ record DecodedEvent(Event event, @Nullable KeyValue previous) {
             throw new AssertionError("tag " + tag + " is not that of kv");
         }
         var kv = KeyValue.of(reader.bytes());
-        if (!reader.more()) {
+        if (!reader.hasRemaining()) {
             return new DecodedEvent(new Event(type, kv), null);
         }
         reader.expect(3 << 3 | 2);
@@ -50,27 +50,27 @@ record DecodedEvent(Event event, @Nullable KeyValue previous) {
 
     private static final class Reader {
         private final byte[] data;
-        private int at;
+        private int position;
 
         Reader(byte[] data) {
             this.data = data;
         }
 
-        boolean more() {
-            return at < data.length;
+        boolean hasRemaining() {
+            return position < data.length;
         }
 
         void expect(int tag) {
-            int found = varint();
-            if (found != tag) {
-                throw new AssertionError("tag " + found + " where " + tag + " was due");
+            int actual = varint();
+            if (actual != tag) {
+                throw new AssertionError("tag " + actual + " where " + tag + " was due");
             }
         }
 
         int varint() {
             int value = 0;
             for (int shift = 0; ; shift += 7) {
-                byte b = data[at++];
+                byte b = data[position++];
                 value |= (b & 0x7f) << shift;
                 if (b >= 0) {
                     return value;
@@ -80,8 +80,8 @@ record DecodedEvent(Event event, @Nullable KeyValue previous) {
 
         byte[] bytes() {
             int length = varint();
-            at += length;
-            return java.util.Arrays.copyOfRange(data, at - length, at);
+            position += length;
+            return java.util.Arrays.copyOfRange(data, position - length, position);
         }
     }
 }

@@ -23,9 +23,9 @@ import org.openjdk.jmh.annotations.State;
 public class EventBench {
     static final int BATCH = 50;
 
-    private final KeyValue before = KeyValue.put(new byte[8], 5_000_000, 6_000_000, 2, new byte[256], 0);
-    private final KeyValue after = KeyValue.put(new byte[8], 5_000_000, 7_000_000, 3, new byte[256], 0);
-    private final List<Event> changed = List.of(new Event(Event.Type.PUT, after));
+    private final KeyValue previousKv = KeyValue.put(new byte[8], 5_000_000, 6_000_000, 2, new byte[256], 0);
+    private final KeyValue currentKv = KeyValue.put(new byte[8], 5_000_000, 7_000_000, 3, new byte[256], 0);
+    private final List<Event> putEvents = List.of(new Event(Event.Type.PUT, currentKv));
     private final EventRing ring = new EventRing(0);
     private final HistorySource historySource = new MemoryStore();
     private final Sink sink = new Sink();
@@ -35,7 +35,7 @@ public class EventBench {
     public EventBench() {
         var events = new ArrayList<EncodedEvent>();
         for (int i = 0; i < BATCH; i++) {
-            events.add(EncodedEvent.of(Event.Type.PUT, after, null));
+            events.add(EncodedEvent.of(Event.Type.PUT, currentKv, null));
         }
         page = new Events(events);
     }
@@ -43,14 +43,14 @@ public class EventBench {
     /// The applier's cost for each revision.
     @Benchmark
     public long append() {
-        ring.append(new Changes(++revision, changed));
-        return ring.newest();
+        ring.append(new Changes(++revision, putEvents));
+        return ring.newestRevision();
     }
 
     /// Also includes the encoding for the first watcher, which later watchers reuse.
     @Benchmark
     public long appendAndEncode() throws IOException {
-        ring.append(new Changes(++revision, changed));
+        ring.append(new Changes(++revision, putEvents));
         var batch = ring.get(revision);
         return batch == null
                 ? 0
@@ -62,12 +62,12 @@ public class EventBench {
 
     @Benchmark
     public EncodedEvent encode() {
-        return EncodedEvent.of(Event.Type.PUT, after, null);
+        return EncodedEvent.of(Event.Type.PUT, currentKv, null);
     }
 
     @Benchmark
     public EncodedEvent encodeWithPrevious() {
-        return EncodedEvent.of(Event.Type.PUT, after, before);
+        return EncodedEvent.of(Event.Type.PUT, currentKv, previousKv);
     }
 
     /// The cost for each watcher, excluding its transport.
@@ -81,7 +81,7 @@ public class EventBench {
     /// Copies the bytes, as writing a frame would.
     private static final class Sink extends OutputStream {
         private final byte[] frame = new byte[64 << 10];
-        private int at;
+        private int position;
         private long bytes;
 
         @Override
@@ -91,11 +91,11 @@ public class EventBench {
 
         @Override
         public void write(byte[] from, int offset, int length) {
-            if (at + length > frame.length) {
-                at = 0;
+            if (position + length > frame.length) {
+                position = 0;
             }
-            System.arraycopy(from, offset, frame, at, length);
-            at += length;
+            System.arraycopy(from, offset, frame, position, length);
+            position += length;
             bytes += length;
         }
     }

@@ -16,12 +16,12 @@ class EventRingTest {
     }
 
     @Test
-    void itHoldsTheNewestRevisionsAndNoOthers() {
+    void ringKeepsOnlyNewestRevisions() {
         var ring = new EventRing(4, 1 << 20, 1);
-        assertThat(ring.newest()).isEqualTo(1);
+        assertThat(ring.newestRevision()).isEqualTo(1);
         for (long revision = 2; revision <= 20; revision++) {
             ring.append(changes(revision, 10));
-            assertThat(ring.newest()).isEqualTo(revision);
+            assertThat(ring.newestRevision()).isEqualTo(revision);
             for (long r = 0; r <= revision + 4; r++) {
                 assertThat(ring.get(r) != null).isEqualTo(r >= Math.max(2, revision - 3) && r <= revision);
             }
@@ -29,7 +29,7 @@ class EventRingTest {
     }
 
     @Test
-    void itLetsGoOfWhatNobodyNeedsButALittle() {
+    void trimDropsUnneededRevisionsButKeepsMargin() {
         var ring = new EventRing(64, 1 << 20, 1);
         for (long revision = 2; revision <= 40; revision++) {
             ring.append(changes(revision, 10));
@@ -45,7 +45,7 @@ class EventRingTest {
     }
 
     @Test
-    void itHoldsNoMoreBytesThanAllowedButAlwaysTheNewest() {
+    void ringEnforcesByteLimitButKeepsNewestRevision() {
         var ring = new EventRing(16, 3000, 1);
         for (long revision = 2; revision <= 9; revision++) {
             ring.append(changes(revision, 1000));
@@ -61,18 +61,18 @@ class EventRingTest {
     }
 
     @Test
-    void itForgetsEverythingWhenTheStoreIsReplaced() {
+    void resetEmptiesRing() {
         var ring = new EventRing(8, 1 << 20, 1);
         ring.append(changes(2, 10));
-        ring.restart(40);
-        assertThat(ring.newest()).isEqualTo(40);
+        ring.reset(40);
+        assertThat(ring.newestRevision()).isEqualTo(40);
         assertThat(ring.get(2)).isNull();
         ring.append(changes(41, 10));
         assertThat(ring.get(41)).isNotNull();
     }
 
     @Test
-    void aGapIsRefused() {
+    void appendRejectsRevisionGap() {
         var ring = new EventRing(8, 1 << 20, 1);
         assertThatThrownBy(() -> ring.append(changes(3, 10))).isInstanceOf(IllegalStateException.class);
     }

@@ -15,45 +15,45 @@ class KeyMatcherTest {
     private record Item(int number, KeyRange range) {}
 
     @Test
-    void whatMatchesAgreesWithAskingEveryRange() {
+    void matchAgreesWithLinearScanOfRanges() {
         for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
             var matcher = new KeyMatcher<Item>();
-            var all = new ArrayList<Item>();
+            var items = new ArrayList<Item>();
             for (int step = 0; step < 120; step++) {
-                if (random.nextInt(3) > 0 || all.isEmpty()) {
-                    var item = new Item(step, someRange(random));
+                if (random.nextInt(3) > 0 || items.isEmpty()) {
+                    var item = new Item(step, randomRange(random));
                     if (!item.range.isEmpty()) {
-                        all.add(item);
+                        items.add(item);
                         matcher.add(item.range, item);
                     }
                 } else {
-                    var item = all.remove(random.nextInt(all.size()));
+                    var item = items.remove(random.nextInt(items.size()));
                     matcher.remove(item.range, item);
                 }
-                var key = someKey(random);
-                var found = new ArrayList<Item>();
-                matcher.match(key, found::add);
+                var key = randomKey(random);
+                var matches = new ArrayList<Item>();
+                matcher.match(key, matches::add);
                 var expected =
-                        all.stream().filter(item -> item.range.contains(key)).toList();
-                assertThat(found).as("seed " + seed).hasSameSizeAs(expected);
-                assertThat(new HashSet<>(found)).as("seed " + seed).isEqualTo(new HashSet<>(expected));
-                assertThat(matcher.size()).as("seed " + seed).isEqualTo(all.size());
+                        items.stream().filter(item -> item.range.contains(key)).toList();
+                assertThat(matches).as("seed " + seed).hasSameSizeAs(expected);
+                assertThat(new HashSet<>(matches)).as("seed " + seed).isEqualTo(new HashSet<>(expected));
+                assertThat(matcher.size()).as("seed " + seed).isEqualTo(items.size());
             }
         }
     }
 
-    private static KeyRange someRange(Random random) {
+    private static KeyRange randomRange(Random random) {
         return switch (random.nextInt(4)) {
-            case 0 -> KeyRange.of(someKey(random), new byte[0]);
-            case 1 -> KeyRange.of(someKey(random), new byte[1]);
-            default -> KeyRange.of(someKey(random), someKey(random));
+            case 0 -> KeyRange.of(randomKey(random), new byte[0]);
+            case 1 -> KeyRange.of(randomKey(random), new byte[1]);
+            default -> KeyRange.of(randomKey(random), randomKey(random));
         };
     }
 
     /// Returns a short key from a small alphabet, so that ranges touch, nest and coincide. Bytes above 127 test the
     /// unsigned order.
-    private static byte[] someKey(Random random) {
+    private static byte[] randomKey(Random random) {
         var key = new byte[1 + random.nextInt(2)];
         for (int i = 0; i < key.length; i++) {
             key[i] = (byte) (random.nextInt(7) * 40 + 1);
@@ -63,7 +63,7 @@ class KeyMatcherTest {
 
     /// Inserts the ranges in the order that would degrade a treap whose priorities come from a known seed.
     @Test
-    void noOrderOfRangesMakesTheTreeDeep() {
+    void adversarialInsertOrderDoesNotDegradeRangeTree() {
         var random = new SplittableRandom(1);
         var priorities = random.longs(50_000).toArray();
         var sorted = priorities.clone();
@@ -71,14 +71,14 @@ class KeyMatcherTest {
         var matcher = new KeyMatcher<Integer>();
         for (long priority : priorities) {
             int rank = Arrays.binarySearch(sorted, priority);
-            matcher.add(KeyRange.of(number(rank), number(rank + 1)), rank);
+            matcher.add(KeyRange.of(keyOf(rank), keyOf(rank + 1)), rank);
         }
-        var found = new ArrayList<Integer>();
-        matcher.match(number(77), found::add);
-        assertThat(found).containsExactly(77);
+        var matches = new ArrayList<Integer>();
+        matcher.match(keyOf(77), matches::add);
+        assertThat(matches).containsExactly(77);
     }
 
-    private static byte[] number(int number) {
+    private static byte[] keyOf(int number) {
         return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
     }
 }

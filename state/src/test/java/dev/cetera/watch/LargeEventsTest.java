@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests that previous values count against the memory limits: a delete event is short, but its `prev_kv` may be long.
 final class LargeEventsTest {
-    private static final int KEYS = 100;
+    private static final int KEY_COUNT = 100;
     private static final int VALUE_BYTES = 10_000;
     private static final int PAGE_BYTES = 32 << 10;
     private static final KeyRange ALL = KeyRange.of(new byte[1], new byte[1]);
@@ -27,216 +27,222 @@ final class LargeEventsTest {
 
     @BeforeEach
     void fill() {
-        for (int i = 0; i < KEYS; i++) {
+        for (int i = 0; i < KEY_COUNT; i++) {
             store.put("k" + i, "v".repeat(VALUE_BYTES));
         }
         ring = new EventRing(store.revision());
     }
 
-    private WatchHub hub(long mostBytes) {
-        var limits = WatchLimits.DEFAULTS.withPageBytes(PAGE_BYTES).withMostBytes(mostBytes);
+    private WatchHub newHub(long maxBufferedBytes) {
+        var limits = WatchLimits.DEFAULTS.withPageBytes(PAGE_BYTES).withMaxBufferedBytes(maxBufferedBytes);
         return new WatchHub(ring, store, limits, new WatchCounters());
     }
 
     private static TestClient watch(WatchHub hub, WatchSpec spec) throws IOException {
         var client = new TestClient();
         var stream = hub.open(client, 0);
-        client.useRequest();
+        client.consumeRequestPermit();
         hub.create(stream, spec);
         return client;
     }
 
-    private static void run(WatchHub hub) throws IOException {
-        for (boolean moved = true; moved; ) {
-            moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
+    private static void runUntilIdle(WatchHub hub) throws IOException {
+        for (boolean progressed = true; progressed; ) {
+            progressed = hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
             var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
             if (page != null) {
                 page.read();
-                hub.caughtUp(page);
-                moved = true;
+                hub.onCatchUpRead(page);
+                progressed = true;
             }
         }
     }
 
     private void deleteOneByOne() {
-        for (int i = 0; i < KEYS; i++) {
-            var gone = new LinkedHashMap<String, @Nullable String>();
-            gone.put("k" + i, null);
-            ring.append(Objects.requireNonNull(store.apply(gone)));
+        for (int i = 0; i < KEY_COUNT; i++) {
+            var deletes = new LinkedHashMap<String, @Nullable String>();
+            deletes.put("k" + i, null);
+            ring.append(Objects.requireNonNull(store.apply(deletes)));
         }
     }
 
     private void deleteAtOnce() {
-        var gone = new LinkedHashMap<String, @Nullable String>();
-        for (int i = 0; i < KEYS; i++) {
-            gone.put("k" + i, null);
+        var deletes = new LinkedHashMap<String, @Nullable String>();
+        for (int i = 0; i < KEY_COUNT; i++) {
+            deletes.put("k" + i, null);
         }
-        ring.append(Objects.requireNonNull(store.apply(gone)));
+        ring.append(Objects.requireNonNull(store.apply(deletes)));
     }
 
     private static void assertAllInSmallResponses(TestClient client) {
         assertThat(client.received.stream()
-                        .mapToInt(each -> each.events().count())
+                        .mapToInt(response -> response.events().count())
                         .sum())
-                .isEqualTo(KEYS);
-        assertThat(client.received).allMatch(each -> each.events().size() < PAGE_BYTES + 2 * VALUE_BYTES);
+                .isEqualTo(KEY_COUNT);
+        assertThat(client.received).allMatch(response -> response.events().size() < PAGE_BYTES + 2 * VALUE_BYTES);
     }
 
     @Test
-    void aHubThatLagsDoesNotGatherThemAll() throws IOException {
-        var hub = hub(Long.MAX_VALUE);
-        var client = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
+    void laggingDispatchBoundsResponsesWithPrevKv() throws IOException {
+        var hub = newHub(Long.MAX_VALUE);
+        var client = watch(hub, WatchSpec.of(ALL).withFilter(WITH_PREVIOUS));
         deleteOneByOne();
-        run(hub);
+        runUntilIdle(hub);
         assertAllInSmallResponses(client);
     }
 
     @Test
-    void aPageOfThePastDoesNotGatherThemAll() throws IOException {
-        long before = store.revision();
+    void catchUpBoundsResponsesWithPrevKv() throws IOException {
+        long revisionBefore = store.revision();
         deleteOneByOne();
         ring = new EventRing(store.revision());
-        var hub = hub(Long.MAX_VALUE);
-        var client = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS).startingAt(before + 1));
-        run(hub);
+        var hub = newHub(Long.MAX_VALUE);
+        var client = watch(hub, WatchSpec.of(ALL).withFilter(WITH_PREVIOUS).startingAt(revisionBefore + 1));
+        runUntilIdle(hub);
         assertAllInSmallResponses(client);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void everyWatcherGetsALargeRevisionInSmallPieces(boolean fragment) throws IOException {
-        var hub = hub(KEYS * VALUE_BYTES / 2);
+    void largeRevisionIsSentToEveryWatcherInBoundedParts(boolean fragment) throws IOException {
+        var hub = newHub(KEY_COUNT * VALUE_BYTES / 2);
         var spec = new WatchSpec(ALL, WITH_PREVIOUS, 0, 0, false, fragment);
         var clients = new ArrayList<>(List.of(watch(hub, spec), watch(hub, spec)));
         deleteAtOnce();
         clients.add(watch(hub, spec.startingAt(store.revision())));
-        run(hub);
+        runUntilIdle(hub);
         for (var client : clients) {
-            assertThat(eventsOf(client)).hasSize(KEYS).allMatch(event -> event.previous() != null);
+            assertThat(eventsOf(client)).hasSize(KEY_COUNT).allMatch(event -> event.previous() != null);
             assertThat(client.received.size() > 2).isEqualTo(fragment);
-            assertThat(client.last().fragment()).isFalse();
-            assertThat(client.largestPiece).isLessThan(PAGE_BYTES);
+            assertThat(client.lastResponse().fragment()).isFalse();
+            assertThat(client.maxPartBytes).isLessThan(PAGE_BYTES);
         }
         assertThat(store.openReads).isZero();
     }
 
     private static List<DecodedEvent> eventsOf(TestClient client) {
         return client.received.stream()
-                .flatMap(response -> DecodedEvent.in(response.events()).stream())
+                .flatMap(response -> DecodedEvent.decodeAll(response.events()).stream())
                 .toList();
     }
 
     @Test
-    void watchesShareWhatTheEventsOfOneRevisionMayTake() throws IOException {
-        var hub = hub(KEYS * VALUE_BYTES / 2);
+    void watchersShareEventBudgetOfOneRevision() throws IOException {
+        var hub = newHub(KEY_COUNT * VALUE_BYTES / 2);
         var clients = new ArrayList<TestClient>();
         for (char digit = '1'; digit <= '9'; digit++) {
             var range = KeyRange.of(("k" + digit).getBytes(UTF_8), ("k" + (char) (digit + 1)).getBytes(UTF_8));
-            clients.add(watch(hub, WatchSpec.of(range).withView(WITH_PREVIOUS)));
+            clients.add(watch(hub, WatchSpec.of(range).withFilter(WITH_PREVIOUS)));
         }
         deleteAtOnce();
-        hub.dispatch(hub.newest(), Long.MAX_VALUE);
-        assertThat(clients.stream().filter(client -> client.last().events().count() > 0))
+        hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
+        assertThat(clients.stream()
+                        .filter(client -> client.lastResponse().events().count() > 0))
                 .as("those for whom there was room at once")
                 .hasSize(4);
-        run(hub);
-        assertThat(clients).allMatch(client -> client.last().events().count() == 11);
+        runUntilIdle(hub);
+        assertThat(clients).allMatch(client -> client.lastResponse().events().count() == 11);
     }
 
     /// Short events are copied into each distinct response.
     @Test
-    void copiesOfShortEventsShareItToo() throws IOException {
-        var hub = hub(KEYS * 40);
+    void copiesOfShortEventsCountAgainstEventBudget() throws IOException {
+        var hub = newHub(KEY_COUNT * 40);
         var clients = new ArrayList<TestClient>();
         for (char digit = '1'; digit <= '9'; digit++) {
             var range = KeyRange.of("k0".getBytes(UTF_8), ("k9" + digit).getBytes(UTF_8));
             clients.add(watch(hub, WatchSpec.of(range)));
         }
         deleteAtOnce();
-        hub.dispatch(hub.newest(), Long.MAX_VALUE);
+        hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
         assertThat(clients.stream()
-                        .mapToLong(client -> client.last().events().size())
+                        .mapToLong(client -> client.lastResponse().events().size())
                         .sum())
-                .isLessThanOrEqualTo(KEYS * 40L);
-        run(hub);
+                .isLessThanOrEqualTo(KEY_COUNT * 40L);
+        runUntilIdle(hub);
         assertThat(clients)
-                .allMatch(client -> client.last().events().count() > KEYS - 11
-                        && !client.last().canceled());
+                .allMatch(client -> client.lastResponse().events().count() > KEY_COUNT - 11
+                        && !client.lastResponse().canceled());
     }
 
     @Test
-    void thePartsOfALongResponseAreTheSameForAllWhoGetThem() throws IOException {
+    void fragmentsAreSharedBetweenWatchers() throws IOException {
         var hub = new WatchHub(ring, store, WatchLimits.DEFAULTS.withResponseBytes(200), new WatchCounters());
-        var one = watch(hub, WatchSpec.of(ALL).withFragments());
-        var other = watch(hub, WatchSpec.of(ALL).withFragments());
+        var first = watch(hub, WatchSpec.of(ALL).withFragments());
+        var second = watch(hub, WatchSpec.of(ALL).withFragments());
         deleteAtOnce();
-        run(hub);
-        assertThat(one.last().events()).isSameAs(other.last().events());
+        runUntilIdle(hub);
+        assertThat(first.lastResponse().events()).isSameAs(second.lastResponse().events());
     }
 
     @Test
     void aRevisionAboveTheMessageLimitEndsTheWatchWithACompactRevision() throws IOException {
-        var hub = hub(KEYS * VALUE_BYTES / 2);
-        var client = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
-        client.maxEventBytes = KEYS * VALUE_BYTES;
+        var hub = newHub(KEY_COUNT * VALUE_BYTES / 2);
+        var client = watch(hub, WatchSpec.of(ALL).withFilter(WITH_PREVIOUS));
+        client.maxEventBytes = KEY_COUNT * VALUE_BYTES;
         ring.append(store.put("k0", "v".repeat(VALUE_BYTES)));
         deleteAtOnce();
-        run(hub);
+        runUntilIdle(hub);
         assertThat(eventsOf(client)).as("the put before it").hasSize(1);
-        assertThat(client.last().canceled()).isTrue();
-        assertThat(client.last().compactRevision()).isEqualTo(store.revision() + 1);
-        assertThat(client.last().cancelReason()).contains("watch with fragments");
-        assertThat(client.tooLarge).containsExactly(store.revision());
+        assertThat(client.lastResponse().canceled()).isTrue();
+        assertThat(client.lastResponse().compactRevision()).isEqualTo(store.revision() + 1);
+        assertThat(client.lastResponse().cancelReason()).contains("watch with fragments");
+        assertThat(client.tooLargeRevisions).containsExactly(store.revision());
         assertThat(store.openReads).isZero();
     }
 
     @Test
-    void aPageHasAFixedNumberOfWatchers() throws IOException {
+    void catchUpPageIsBoundedInWatchers() throws IOException {
         int watchers = 5_000;
-        var hub = hub(Long.MAX_VALUE);
+        var hub = newHub(Long.MAX_VALUE);
         var client = new TestClient();
         var stream = hub.open(client, 0);
         for (int i = 0; i < watchers; i++) {
-            client.useRequest();
+            client.consumeRequestPermit();
             hub.create(stream, WatchSpec.of(ALL));
         }
-        ring.restart(store.put("k0", "new").revision());
-        hub.dispatch(hub.newest(), Long.MAX_VALUE);
+        ring.reset(store.put("k0", "new").revision());
+        hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
         var page = Objects.requireNonNull(hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE));
         page.read();
-        hub.caughtUp(page);
+        hub.onCatchUpRead(page);
         assertThat(eventsOf(client)).hasSize(1024);
-        run(hub);
+        runUntilIdle(hub);
         assertThat(eventsOf(client)).hasSize(watchers);
     }
 
     @Test
-    void whatOthersHaveNotTakenLeavesLessRoomForThoseInStep() throws IOException {
-        var hub = hub(KEYS * VALUE_BYTES * 2);
-        var client = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
+    void smallEventBudgetDefersSyncedWatcherToCatchUp() throws IOException {
+        var hub = newHub(KEY_COUNT * VALUE_BYTES * 2);
+        var client = watch(hub, WatchSpec.of(ALL).withFilter(WITH_PREVIOUS));
         deleteAtOnce();
-        hub.dispatch(hub.newest(), VALUE_BYTES);
-        assertThat(client.last().created()).isTrue();
-        run(hub);
-        assertThat(client.last().events().count()).isEqualTo(KEYS);
+        hub.dispatch(hub.newestRevision(), VALUE_BYTES);
+        assertThat(client.lastResponse().created()).isTrue();
+        runUntilIdle(hub);
+        assertThat(client.lastResponse().events().count()).isEqualTo(KEY_COUNT);
     }
 
     @Test
-    void whatIsCompactedIsNotToldToThoseWhoComeLate() throws IOException {
-        var hub = hub(Long.MAX_VALUE);
-        var prompt = watch(hub, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
-        var late = new TestClient();
-        var stream = hub.open(late, 0);
-        late.useRequest();
-        hub.create(stream, WatchSpec.of(ALL).withView(WITH_PREVIOUS));
-        late.room = 0;
+    void slowWatcherGetsNoCompactedPrevKv() throws IOException {
+        var hub = newHub(Long.MAX_VALUE);
+        var fastClient = watch(hub, WatchSpec.of(ALL).withFilter(WITH_PREVIOUS));
+        var slowClient = new TestClient();
+        var stream = hub.open(slowClient, 0);
+        slowClient.consumeRequestPermit();
+        hub.create(stream, WatchSpec.of(ALL).withFilter(WITH_PREVIOUS));
+        slowClient.capacity = 0;
         ring.append(store.put("k0", "new"));
-        run(hub);
-        assertThat(DecodedEvent.in(prompt.last().events()).getFirst().previous())
+        runUntilIdle(hub);
+        assertThat(DecodedEvent.decodeAll(fastClient.lastResponse().events())
+                        .getFirst()
+                        .previous())
                 .isNotNull();
         store.compact(store.revision());
-        late.room = Integer.MAX_VALUE;
-        hub.ready(stream);
-        assertThat(DecodedEvent.in(late.last().events()).getFirst().previous()).isNull();
+        slowClient.capacity = Integer.MAX_VALUE;
+        hub.onWritable(stream);
+        assertThat(DecodedEvent.decodeAll(slowClient.lastResponse().events())
+                        .getFirst()
+                        .previous())
+                .isNull();
     }
 }

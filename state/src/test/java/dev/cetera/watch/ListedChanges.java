@@ -12,36 +12,41 @@ import org.jspecify.annotations.Nullable;
 final class ListedChanges implements RevisionChanges {
     private final List<Event> events;
     private final KeyRange range;
-    private final Function<KeyValue, @Nullable KeyValue> before;
+    private final Function<KeyValue, @Nullable KeyValue> previousLookup;
     private final Runnable onClose;
-    private long examined;
+    private long examinedCount;
 
-    ListedChanges(List<Event> events, KeyRange range, Function<KeyValue, @Nullable KeyValue> before, Runnable onClose) {
+    ListedChanges(
+            List<Event> events,
+            KeyRange range,
+            Function<KeyValue, @Nullable KeyValue> previousLookup,
+            Runnable onClose) {
         this.events = events;
         this.range = range;
-        this.before = before;
+        this.previousLookup = previousLookup;
         this.onClose = onClose;
     }
 
     @Override
-    public long scan(long position, int steps, Visitor visitor) throws IOException {
-        for (long at = position; at < events.size(); at++, examined++) {
-            var event = events.get((int) at);
-            if (at == position + steps || (range.contains(event.kv().key()) && !visitor.visit(at, event))) {
-                return at;
+    public long scan(long position, int maxSteps, Visitor visitor) throws IOException {
+        for (long index = position; index < events.size(); index++, examinedCount++) {
+            var event = events.get((int) index);
+            if (index == position + maxSteps || (range.contains(event.kv().key()) && !visitor.visit(index, event))) {
+                return index;
             }
         }
         return END;
     }
 
     @Override
-    public long examined() {
-        return examined;
+    public long examinedCount() {
+        return examinedCount;
     }
 
     @Override
     public @Nullable KeyValue previous(byte[] key) {
-        return before.apply(KeyValue.deleted(key, events.getFirst().kv().modRevision()));
+        return previousLookup.apply(
+                KeyValue.deleteEvent(key, events.getFirst().kv().modRevision()));
     }
 
     @Override

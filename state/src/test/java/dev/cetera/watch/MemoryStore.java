@@ -20,13 +20,13 @@ final class MemoryStore implements HistorySource {
     private static final byte[] NONE = {};
 
     /// All changes, never compacted.
-    private final TreeMap<Long, Changes> everything = new TreeMap<>();
+    private final TreeMap<Long, Changes> fullHistory = new TreeMap<>();
     /// The changes that compactions have retained.
-    private final TreeMap<Long, Changes> kept = new TreeMap<>();
+    private final TreeMap<Long, Changes> retainedHistory = new TreeMap<>();
 
-    private final Map<String, KeyValue> current = new LinkedHashMap<>();
+    private final Map<String, KeyValue> liveKeys = new LinkedHashMap<>();
     private long revision = 1;
-    private long compacted = -1;
+    private long compactRevision = -1;
 
     /// The results of [#changes] that have not been closed.
     int openReads;
@@ -37,29 +37,29 @@ final class MemoryStore implements HistorySource {
 
     /// Applies one transaction, in which a null value deletes a key. Returns null if nothing changed.
     synchronized @Nullable Changes apply(Map<String, @Nullable String> ops) {
-        long next = revision + 1;
+        long nextRevision = revision + 1;
         var events = new ArrayList<Event>();
         ops.forEach((key, value) -> {
-            var before = current.get(key);
+            var previous = liveKeys.get(key);
             var keyBytes = bytes(key);
             if (value != null) {
-                long created = before == null ? next : before.createRevision();
-                long version = before == null ? 1 : before.version() + 1;
-                var kv = KeyValue.put(keyBytes, created, next, version, bytes(value), 0);
-                current.put(key, kv);
+                long createRevision = previous == null ? nextRevision : previous.createRevision();
+                long version = previous == null ? 1 : previous.version() + 1;
+                var kv = KeyValue.put(keyBytes, createRevision, nextRevision, version, bytes(value), 0);
+                liveKeys.put(key, kv);
                 events.add(new Event(Event.Type.PUT, kv));
-            } else if (before != null) {
-                current.remove(key);
-                events.add(new Event(Event.Type.DELETE, KeyValue.deleted(keyBytes, next)));
+            } else if (previous != null) {
+                liveKeys.remove(key);
+                events.add(new Event(Event.Type.DELETE, KeyValue.deleteEvent(keyBytes, nextRevision)));
             }
         });
         if (events.isEmpty()) {
             return null;
         }
-        revision = next;
-        var changes = new Changes(next, List.copyOf(events));
-        everything.put(next, changes);
-        kept.put(next, changes);
+        revision = nextRevision;
+        var changes = new Changes(nextRevision, List.copyOf(events));
+        fullHistory.put(nextRevision, changes);
+        retainedHistory.put(nextRevision, changes);
         return changes;
     }
 
@@ -72,75 +72,80 @@ final class MemoryStore implements HistorySource {
     }
 
     /// Keeps each key's newest change up to the revision. A deletion is kept only if it is exactly at that revision.
-    synchronized void compact(long at) {
-        if (at <= compacted || at > revision) {
-            throw new IllegalArgumentException("compaction at " + at);
+    synchronized void compact(long atRevision) {
+        if (atRevision <= compactRevision || atRevision > revision) {
+            throw new IllegalArgumentException("compaction at " + atRevision);
         }
-        compacted = at;
-        var newest = new LinkedHashMap<String, Event>();
-        for (var changes : kept.headMap(at, true).values()) {
-            changes.events().forEach(event -> newest.put(text(event.kv().key()), event));
+        compactRevision = atRevision;
+        var newestByKey = new LinkedHashMap<String, Event>();
+        for (var changes : retainedHistory.headMap(atRevision, true).values()) {
+            changes.events().forEach(event -> newestByKey.put(text(event.kv().key()), event));
         }
-        for (var changes : List.copyOf(kept.headMap(at, true).values())) {
-            var left = changes.events().stream()
-                    .filter(event -> event.equals(newest.get(text(event.kv().key()))))
-                    .filter(event -> event.type() == Event.Type.PUT || changes.revision() == at)
+        for (var changes : List.copyOf(retainedHistory.headMap(atRevision, true).values())) {
+            var retainedEvents = changes.events().stream()
+                    .filter(event ->
+                            event.equals(newestByKey.get(text(event.kv().key()))))
+                    .filter(event -> event.type() == Event.Type.PUT || changes.revision() == atRevision)
                     .toList();
-            if (left.isEmpty()) {
-                kept.remove(changes.revision());
+            if (retainedEvents.isEmpty()) {
+                retainedHistory.remove(changes.revision());
             } else {
-                kept.put(changes.revision(), new Changes(changes.revision(), left));
+                retainedHistory.put(changes.revision(), new Changes(changes.revision(), retainedEvents));
             }
         }
     }
 
     @Override
-    public synchronized long compacted() {
-        return compacted;
+    public synchronized long compactRevision() {
+        return compactRevision;
     }
 
     @Override
     public synchronized Outcome<History> history(long fromRevision, History.Limits limits) {
-        if (fromRevision < compacted) {
+        if (fromRevision < compactRevision) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         var page = new ArrayList<Changes>();
         long bytes = 0;
-        long next = revision + 1;
-        for (var changes : kept.tailMap(fromRevision, true).values()) {
+        long nextRevision = revision + 1;
+        for (var changes : retainedHistory.tailMap(fromRevision, true).values()) {
             long size = changes.events().stream()
                     .mapToLong(event -> 128 + event.kv().encoded().length)
                     .sum();
-            if (page.size() == limits.revisions() || bytes >= limits.bytes() || size > limits.revisionBytes()) {
-                next = changes.revision();
+            if (page.size() == limits.maxRevisions()
+                    || bytes >= limits.maxBytes()
+                    || size > limits.maxRevisionBytes()) {
+                nextRevision = changes.revision();
                 break;
             }
             page.add(changes);
             bytes += size;
         }
-        return new Outcome.Done<>(new History(page, next, revision));
+        return new Outcome.Success<>(new History(page, nextRevision, revision));
     }
 
     @Override
-    public synchronized Outcome<RevisionChanges> changes(long at, KeyRange range) {
-        if (at < compacted) {
+    public synchronized Outcome<RevisionChanges> changes(long atRevision, KeyRange range) {
+        if (atRevision < compactRevision) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         openReads++;
-        boolean hasPrevious = at > compacted;
-        return new Outcome.Done<>(new ListedChanges(
-                kept.getOrDefault(at, new Changes(at, List.of())).events(),
+        boolean hasPrevious = atRevision > compactRevision;
+        return new Outcome.Success<>(new ListedChanges(
+                retainedHistory
+                        .getOrDefault(atRevision, new Changes(atRevision, List.of()))
+                        .events(),
                 range,
-                kv -> hasPrevious ? trulyBefore(kv) : null,
+                kv -> hasPrevious ? previousKvIgnoringCompaction(kv) : null,
                 () -> openReads--));
     }
 
     @Override
-    public synchronized long firstChange(KeyRange range, long fromRevision, int mostKeys) {
-        if (fromRevision < compacted) {
+    public synchronized long firstChange(KeyRange range, long fromRevision, int maxKeys) {
+        if (fromRevision < compactRevision) {
             return fromRevision;
         }
-        return kept.tailMap(fromRevision, true).values().stream()
+        return retainedHistory.tailMap(fromRevision, true).values().stream()
                 .filter(changes -> changes.events().stream()
                         .anyMatch(event -> range.contains(event.kv().key())))
                 .mapToLong(Changes::revision)
@@ -149,15 +154,15 @@ final class MemoryStore implements HistorySource {
     }
 
     @Override
-    public synchronized @Nullable KeyValue before(KeyValue kv) {
-        return kv.modRevision() - 1 < compacted ? null : trulyBefore(kv);
+    public synchronized @Nullable KeyValue previousKv(KeyValue kv) {
+        return kv.modRevision() - 1 < compactRevision ? null : previousKvIgnoringCompaction(kv);
     }
 
-    /// Like [#before], but ignores compactions.
-    synchronized @Nullable KeyValue trulyBefore(KeyValue kv) {
+    /// Like [#previousKv], but ignores compactions.
+    synchronized @Nullable KeyValue previousKvIgnoringCompaction(KeyValue kv) {
         var key = text(kv.key());
         for (var changes :
-                everything.headMap(kv.modRevision(), false).descendingMap().values()) {
+                fullHistory.headMap(kv.modRevision(), false).descendingMap().values()) {
             for (var event : changes.events()) {
                 if (text(event.kv().key()).equals(key)) {
                     return event.type() == Event.Type.PUT ? event.kv() : null;
@@ -168,16 +173,16 @@ final class MemoryStore implements HistorySource {
     }
 
     /// Returns all events from a revision on that match a spec.
-    synchronized List<Event> expected(WatchSpec spec, long from) {
-        var list = new ArrayList<Event>();
-        for (var changes : everything.tailMap(from, true).values()) {
+    synchronized List<Event> expectedEvents(WatchSpec spec, long fromRevision) {
+        var events = new ArrayList<Event>();
+        for (var changes : fullHistory.tailMap(fromRevision, true).values()) {
             for (var event : changes.events()) {
-                if (spec.range().contains(event.kv().key()) && spec.view().shows(event.type())) {
-                    list.add(event);
+                if (spec.range().contains(event.kv().key()) && spec.filter().accepts(event.type())) {
+                    events.add(event);
                 }
             }
         }
-        return list;
+        return events;
     }
 
     static byte[] bytes(String text) {

@@ -13,12 +13,12 @@ final class TestClient implements WatchSink {
     final List<Response> received = new ArrayList<>();
     Consumer<Response> onResponse = _ -> {};
     /// The number of responses that it accepts before it becomes unwritable.
-    int room = Integer.MAX_VALUE;
-    int requestsAllowed;
+    int capacity = Integer.MAX_VALUE;
+    int requestPermits;
     long maxEventBytes = Long.MAX_VALUE;
-    final List<Long> tooLarge = new ArrayList<>();
+    final List<Long> tooLargeRevisions = new ArrayList<>();
     /// The size of the largest response or part that it has received.
-    long largestPiece;
+    long maxPartBytes;
 
     /// Whether a transfer is active, which may send a part after the stream has become unwritable.
     BooleanSupplier isTransferring = () -> false;
@@ -27,23 +27,23 @@ final class TestClient implements WatchSink {
     private final List<Events> parts = new ArrayList<>();
 
     @Override
-    public boolean ready() {
-        return room > 0;
+    public boolean isReady() {
+        return capacity > 0;
     }
 
     @Override
     public void send(Response response) {
         assertThat(parts).as("nothing between the parts of a response").isEmpty();
-        take(response);
+        consumeCapacity(response);
         receive(response);
     }
 
-    private void take(Response piece) {
-        assertThat(room > 0 || lastFragment != null || isTransferring.getAsBoolean())
+    private void consumeCapacity(Response part) {
+        assertThat(capacity > 0 || lastFragment != null || isTransferring.getAsBoolean())
                 .as("sent only where there is room")
                 .isTrue();
-        room -= room > 0 ? 1 : 0;
-        largestPiece = Math.max(largestPiece, piece.events().size());
+        capacity -= capacity > 0 ? 1 : 0;
+        maxPartBytes = Math.max(maxPartBytes, part.events().size());
     }
 
     private void receive(Response response) {
@@ -60,12 +60,12 @@ final class TestClient implements WatchSink {
     public void sendPart(Response part, long offset, long eventBytes) {
         assertThat(offset).isEqualTo(parts.stream().mapToLong(Events::size).sum());
         assertThat(part.events().size()).isBetween(1L, eventBytes - offset);
-        take(part);
+        consumeCapacity(part);
         parts.add(part.events());
         if (offset + part.events().size() == eventBytes) {
-            var whole = Events.concat(parts);
+            var allEvents = Events.concat(parts);
             parts.clear();
-            receive(Response.events(part.watchId(), part.revision(), whole));
+            receive(Response.events(part.watchId(), part.revision(), allEvents));
         }
     }
 
@@ -75,22 +75,22 @@ final class TestClient implements WatchSink {
     }
 
     @Override
-    public void tooLarge(long revision) {
-        tooLarge.add(revision);
+    public void onRevisionTooLarge(long revision) {
+        tooLargeRevisions.add(revision);
     }
 
     @Override
-    public void nextRequest() {
-        requestsAllowed++;
-        assertThat(requestsAllowed).as("one request at a time").isEqualTo(1);
+    public void requestNext() {
+        requestPermits++;
+        assertThat(requestPermits).as("one request at a time").isEqualTo(1);
     }
 
-    void useRequest() {
-        requestsAllowed--;
-        assertThat(requestsAllowed).as("requests only when allowed").isZero();
+    void consumeRequestPermit() {
+        requestPermits--;
+        assertThat(requestPermits).as("requests only when allowed").isZero();
     }
 
-    Response last() {
+    Response lastResponse() {
         return received.getLast();
     }
 }

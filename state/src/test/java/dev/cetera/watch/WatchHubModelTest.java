@@ -18,73 +18,75 @@ class WatchHubModelTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 1500);
     private static final int STEPS = 250;
     /// The encoded size of five changes with their previous values.
-    private static final int LARGEST_REVISION = 1_000;
+    private static final int MAX_REVISION_BYTES = 1_000;
 
     @Test
-    void everyWatcherReceivesExactlyItsPartOfHistory() throws IOException {
+    void everyWatcherReceivesExactlyItsMatchingEvents() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
             try {
-                new Life(seed).live();
-            } catch (AssertionError | RuntimeException failure) {
-                throw new AssertionError("seed " + seed, failure);
+                new Scenario(seed).run();
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError("seed " + seed, e);
             }
         }
     }
 
     /// The client's state of one watcher.
-    private static final class Twin {
+    private static final class ReferenceWatcher {
         final WatchSpec spec;
-        long start;
+        long startRevision;
         boolean ended;
-        boolean cancelAsked;
+        boolean cancelRequested;
         /// The client may still cancel it, and then gets one response.
-        boolean endedByItself;
-        final List<DecodedEvent> seen = new ArrayList<>();
+        boolean canceledByServer;
+        final List<DecodedEvent> receivedEvents = new ArrayList<>();
 
-        Twin(WatchSpec spec) {
+        ReferenceWatcher(WatchSpec spec) {
             this.spec = spec;
         }
     }
 
-    private static final class Line {
+    private static final class ClientStream {
         final TestClient client = new TestClient();
-        final Map<Long, Twin> twins = new LinkedHashMap<>();
+        final Map<Long, ReferenceWatcher> watchersById = new LinkedHashMap<>();
         final WatchStream stream;
 
         @Nullable
-        Twin creating;
+        ReferenceWatcher pendingCreate;
 
         boolean closed;
-        boolean hasAskedForProgress;
+        boolean hasRequestedProgress;
         /// The newest revision at the pending progress request; -1 if none is pending.
-        long progressAskedAt = -1;
+        long progressRequestRevision = -1;
 
-        Line(WatchHub hub) {
+        ClientStream(WatchHub hub) {
             stream = hub.open(client, 0);
             client.isTransferring = () -> stream.transfer != null;
         }
 
         /// Returns whether the stream has watchers, and all of them start after the next revision.
-        boolean onlyWaits(long revision) {
-            var going = twins.values().stream().filter(twin -> !twin.ended).toList();
-            return !going.isEmpty() && going.stream().allMatch(twin -> twin.start > revision + 1);
+        boolean hasOnlyFutureWatchers(long revision) {
+            var active = watchersById.values().stream()
+                    .filter(watcher -> !watcher.ended)
+                    .toList();
+            return !active.isEmpty() && active.stream().allMatch(watcher -> watcher.startRevision > revision + 1);
         }
     }
 
-    private static final class Life {
+    private static final class Scenario {
         final Random random;
         final MemoryStore store = new MemoryStore();
         final EventRing ring;
         final WatchHub hub;
         final WatchCounters counters = new WatchCounters();
-        final List<Line> lines = new ArrayList<>();
-        final List<StoreRead> unread = new ArrayList<>();
-        final List<StoreRead> read = new ArrayList<>();
+        final List<ClientStream> clientStreams = new ArrayList<>();
+        final List<StoreRead> pendingReads = new ArrayList<>();
+        final List<StoreRead> completedReads = new ArrayList<>();
 
-        Life(long seed) {
+        Scenario(long seed) {
             random = new Random(seed);
             for (int i = random.nextInt(20); i > 0; i--) {
-                store.apply(someOps());
+                store.apply(randomOps());
             }
             ring = new EventRing(1 << random.nextInt(6), 200 + random.nextInt(4000), store.revision());
             var limits = new WatchLimits(
@@ -93,25 +95,25 @@ class WatchHubModelTest {
                     random.nextBoolean() ? WatchLimits.DEFAULTS.pageKeys() : random.nextInt(5),
                     random.nextInt(6),
                     64 + random.nextInt(300),
-                    random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2 * LARGEST_REVISION),
+                    random.nextBoolean() ? Long.MAX_VALUE : random.nextInt(2 * MAX_REVISION_BYTES),
                     1000);
             hub = new WatchHub(ring, store, limits, counters);
         }
 
-        void live() throws IOException {
+        void run() throws IOException {
             for (int step = 0; step < STEPS; step++) {
                 step();
             }
-            settle();
+            runUntilIdle();
             check();
         }
 
         private void step() throws IOException {
             switch (random.nextInt(16)) {
                 case 0, 1, 2, 3, 4 -> write();
-                case 5 -> hub.dispatch(hub.newest(), Long.MAX_VALUE);
+                case 5 -> hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
                 case 6 -> {
-                    while (hub.dispatch(hub.newest(), Long.MAX_VALUE)) {}
+                    while (hub.dispatch(hub.newestRevision(), Long.MAX_VALUE)) {}
                 }
                 case 7 -> startPage();
                 case 8 -> readPage();
@@ -120,12 +122,12 @@ class WatchHubModelTest {
                 case 11 -> create();
                 case 12 -> cancelOrProgress();
                 case 13 -> stallOrResume();
-                case 14 -> rarely();
+                case 14 -> runRareStep();
                 default -> create();
             }
         }
 
-        private void rarely() throws IOException {
+        private void runRareStep() throws IOException {
             switch (random.nextInt(6)) {
                 case 0 -> compact();
                 case 1 -> compact();
@@ -135,7 +137,7 @@ class WatchHubModelTest {
             }
         }
 
-        private Map<String, @Nullable String> someOps() {
+        private Map<String, @Nullable String> randomOps() {
             var ops = new LinkedHashMap<String, @Nullable String>();
             for (int i = random.nextInt(4) == 0 ? 1 + random.nextInt(5) : 1; i > 0; i--) {
                 var key = "k" + random.nextInt(9);
@@ -145,7 +147,7 @@ class WatchHubModelTest {
         }
 
         private void write() {
-            var changes = store.apply(someOps());
+            var changes = store.apply(randomOps());
             if (changes != null) {
                 ring.append(changes);
             }
@@ -153,67 +155,71 @@ class WatchHubModelTest {
 
         private void replaceStore() {
             for (int i = random.nextInt(5); i >= 0; i--) {
-                store.apply(someOps());
+                store.apply(randomOps());
             }
-            ring.restart(store.revision());
+            ring.reset(store.revision());
         }
 
         private void compact() {
-            if (store.revision() > Math.max(0, store.compacted())) {
-                long low = Math.max(0, store.compacted()) + 1;
+            if (store.revision() > Math.max(0, store.compactRevision())) {
+                long low = Math.max(0, store.compactRevision()) + 1;
                 store.compact(low + random.nextInt((int) (store.revision() - low + 1)));
             }
         }
 
         private void startPage() {
-            var page = hub.nextCatchUp(Long.MAX_VALUE, random.nextInt(2 * LARGEST_REVISION));
+            var page = hub.nextCatchUp(Long.MAX_VALUE, random.nextInt(2 * MAX_REVISION_BYTES));
             if (page != null) {
-                unread.add(page);
+                pendingReads.add(page);
             }
         }
 
         private void readPage() throws IOException {
-            if (!unread.isEmpty()) {
-                var page = unread.remove(random.nextInt(unread.size()));
+            if (!pendingReads.isEmpty()) {
+                var page = pendingReads.remove(random.nextInt(pendingReads.size()));
                 page.read();
-                read.add(page);
+                completedReads.add(page);
             }
         }
 
         private void returnPage() throws IOException {
-            if (!read.isEmpty()) {
-                hub.caughtUp(read.remove(random.nextInt(read.size())));
+            if (!completedReads.isEmpty()) {
+                hub.onCatchUpRead(completedReads.remove(random.nextInt(completedReads.size())));
             }
         }
 
         private void open() {
-            if (lines.size() < 4) {
-                var line = new Line(hub);
-                line.client.onResponse = response -> receive(line, response);
-                lines.add(line);
+            if (clientStreams.size() < 4) {
+                var clientStream = new ClientStream(hub);
+                clientStream.client.onResponse = response -> receive(clientStream, response);
+                clientStreams.add(clientStream);
             }
         }
 
-        private @Nullable Line someLine() {
-            return lines.isEmpty() ? null : lines.get(random.nextInt(lines.size()));
+        private @Nullable ClientStream randomStream() {
+            return clientStreams.isEmpty() ? null : clientStreams.get(random.nextInt(clientStreams.size()));
         }
 
         private void close() {
-            var line = someLine();
-            if (line != null) {
-                line.closed = true;
-                hub.close(line.stream);
-                hub.close(line.stream);
-                lines.remove(line);
+            var clientStream = randomStream();
+            if (clientStream != null) {
+                clientStream.closed = true;
+                hub.close(clientStream.stream);
+                hub.close(clientStream.stream);
+                clientStreams.remove(clientStream);
             }
         }
 
         private void create() throws IOException {
-            var line = someLine();
-            if (line == null || line.client.requestsAllowed == 0 || line.twins.size() > 12) {
+            var clientStream = randomStream();
+            if (clientStream == null
+                    || clientStream.client.requestPermits == 0
+                    || clientStream.watchersById.size() > 12) {
                 return;
             }
-            var spec = WatchSpec.of(someRange()).startingAt(someStart()).withView(someView());
+            var spec = WatchSpec.of(randomRange())
+                    .startingAt(randomStartRevision())
+                    .withFilter(randomFilter());
             if (random.nextInt(3) == 0) {
                 spec = spec.withFragments();
             }
@@ -223,12 +229,12 @@ class WatchHubModelTest {
             if (random.nextInt(6) == 0) {
                 spec = spec.withId(random.nextInt(8));
             }
-            line.creating = new Twin(spec);
-            line.client.useRequest();
-            hub.create(line.stream, spec);
+            clientStream.pendingCreate = new ReferenceWatcher(spec);
+            clientStream.client.consumeRequestPermit();
+            hub.create(clientStream.stream, spec);
         }
 
-        private KeyRange someRange() {
+        private KeyRange randomRange() {
             var key = MemoryStore.bytes("k" + random.nextInt(9));
             return switch (random.nextInt(5)) {
                 case 0, 1 -> KeyRange.of(key, new byte[0]);
@@ -238,7 +244,7 @@ class WatchHubModelTest {
             };
         }
 
-        private long someStart() {
+        private long randomStartRevision() {
             return switch (random.nextInt(4)) {
                 case 0, 1 -> 0;
                 case 2 -> 1 + random.nextInt((int) store.revision());
@@ -246,216 +252,226 @@ class WatchHubModelTest {
             };
         }
 
-        private EventFilter someView() {
+        private EventFilter randomFilter() {
             return new EventFilter(random.nextInt(4) != 0, random.nextInt(4) != 0, random.nextInt(3) == 0);
         }
 
         private void cancelOrProgress() {
-            var line = someLine();
-            if (line == null || line.client.requestsAllowed == 0) {
+            var clientStream = randomStream();
+            if (clientStream == null || clientStream.client.requestPermits == 0) {
                 return;
             }
-            line.client.useRequest();
+            clientStream.client.consumeRequestPermit();
             switch (random.nextInt(4)) {
                 case 0, 1 -> {
-                    line.hasAskedForProgress = true;
-                    line.progressAskedAt = ring.newest();
-                    hub.progress(line.stream);
+                    clientStream.hasRequestedProgress = true;
+                    clientStream.progressRequestRevision = ring.newestRevision();
+                    hub.requestProgress(clientStream.stream);
                 }
                 case 2 -> {
                     long id = random.nextInt(12);
-                    var twin = line.twins.get(id);
-                    if (twin != null) {
-                        twin.cancelAsked = true;
+                    var watcher = clientStream.watchersById.get(id);
+                    if (watcher != null) {
+                        watcher.cancelRequested = true;
                     }
-                    hub.cancel(line.stream, id);
+                    hub.cancel(clientStream.stream, id);
                 }
-                default -> hub.ignore(line.stream);
+                default -> hub.skipRequest(clientStream.stream);
             }
         }
 
         private void stallOrResume() throws IOException {
-            var line = someLine();
-            if (line != null) {
-                boolean wasFull = line.client.room == 0;
-                line.client.room = random.nextInt(3) == 0 ? Integer.MAX_VALUE : random.nextInt(4);
-                if (wasFull && line.client.room > 0) {
-                    hub.ready(line.stream);
+            var clientStream = randomStream();
+            if (clientStream != null) {
+                boolean wasFull = clientStream.client.capacity == 0;
+                clientStream.client.capacity = random.nextInt(3) == 0 ? Integer.MAX_VALUE : random.nextInt(4);
+                if (wasFull && clientStream.client.capacity > 0) {
+                    hub.onWritable(clientStream.stream);
                 }
             }
         }
 
         /// Makes all clients writable, and runs the hub until it is idle.
-        private void settle() throws IOException {
-            while (!unread.isEmpty()) {
+        private void runUntilIdle() throws IOException {
+            while (!pendingReads.isEmpty()) {
                 readPage();
             }
-            while (!read.isEmpty()) {
+            while (!completedReads.isEmpty()) {
                 returnPage();
             }
-            for (var line : lines) {
-                line.client.room = Integer.MAX_VALUE;
-                hub.ready(line.stream);
+            for (var clientStream : clientStreams) {
+                clientStream.client.capacity = Integer.MAX_VALUE;
+                hub.onWritable(clientStream.stream);
             }
-            boolean moved = true;
-            while (moved) {
-                moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
+            boolean progressed = true;
+            while (progressed) {
+                progressed = hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
                 var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
                 if (page != null) {
                     page.read();
-                    hub.caughtUp(page);
-                    moved = true;
+                    hub.onCatchUpRead(page);
+                    progressed = true;
                 }
             }
         }
 
         private void check() {
-            long watchers = 0;
-            for (var line : lines) {
-                assertThat(line.client.requestsAllowed).isEqualTo(1);
-                assertThat(line.progressAskedAt == -1 || line.onlyWaits(store.revision()))
+            long watcherCount = 0;
+            for (var clientStream : clientStreams) {
+                assertThat(clientStream.client.requestPermits).isEqualTo(1);
+                assertThat(clientStream.progressRequestRevision == -1
+                                || clientStream.hasOnlyFutureWatchers(store.revision()))
                         .as("an answered progress request")
                         .isTrue();
-                for (var twin : line.twins.values()) {
-                    if (!twin.ended) {
-                        watchers++;
-                        assertThat(twin.seen.stream().map(DecodedEvent::event).toList())
-                                .isEqualTo(store.expected(twin.spec, twin.start));
+                for (var watcher : clientStream.watchersById.values()) {
+                    if (!watcher.ended) {
+                        watcherCount++;
+                        assertThat(watcher.receivedEvents.stream()
+                                        .map(DecodedEvent::event)
+                                        .toList())
+                                .isEqualTo(store.expectedEvents(watcher.spec, watcher.startRevision));
                     }
                 }
             }
-            assertThat(counters.streams()).isEqualTo(lines.size());
-            assertThat(counters.watchers()).isEqualTo(watchers);
+            assertThat(counters.streams()).isEqualTo(clientStreams.size());
+            assertThat(counters.watchers()).isEqualTo(watcherCount);
             assertThat(counters.slowWatchers()).isZero();
             assertThat(store.openReads).isZero();
-            assertThat(hub.ranges()).isBetween(watchers == 0 ? 0 : 1, (int) watchers);
+            assertThat(hub.rangeCount()).isBetween(watcherCount == 0 ? 0 : 1, (int) watcherCount);
         }
 
         // Response checks
 
-        private void receive(Line line, Response response) {
-            assertThat(line.closed).as("sent to a closed stream").isFalse();
+        private void receive(ClientStream clientStream, Response response) {
+            assertThat(clientStream.closed).as("sent to a closed stream").isFalse();
             if (response.created()) {
-                created(line, response);
+                onCreated(clientStream, response);
             } else if (response.watchId() == Response.NO_WATCH) {
-                assertThat(response.revision()).isGreaterThanOrEqualTo(line.progressAskedAt);
-                line.progressAskedAt = -1;
-                line.twins.values().forEach(twin -> assertBookmark(twin, response.revision()));
+                assertThat(response.revision()).isGreaterThanOrEqualTo(clientStream.progressRequestRevision);
+                clientStream.progressRequestRevision = -1;
+                clientStream
+                        .watchersById
+                        .values()
+                        .forEach(watcher -> assertProgressRevision(watcher, response.revision()));
             } else {
-                var twin = line.twins.get(response.watchId());
-                assertThat(twin).isNotNull();
-                if (twin != null) {
-                    told(line, twin, response);
+                var watcher = clientStream.watchersById.get(response.watchId());
+                assertThat(watcher).isNotNull();
+                if (watcher != null) {
+                    onWatchResponse(clientStream, watcher, response);
                 }
             }
         }
 
-        private void created(Line line, Response response) {
-            var twin = line.creating;
-            line.creating = null;
-            assertThat(twin).isNotNull();
-            if (twin == null) {
+        private void onCreated(ClientStream clientStream, Response response) {
+            var watcher = clientStream.pendingCreate;
+            clientStream.pendingCreate = null;
+            assertThat(watcher).isNotNull();
+            if (watcher == null) {
                 return;
             }
             assertThat(response.events().isEmpty()).isTrue();
             if (response.canceled()) {
-                boolean taken = line.twins.containsKey(twin.spec.watchId());
-                assertThat(twin.spec.range().isEmpty() || taken).isTrue();
+                boolean isIdInUse = clientStream.watchersById.containsKey(watcher.spec.watchId());
+                assertThat(watcher.spec.range().isEmpty() || isIdInUse).isTrue();
                 assertThat(response.watchId()).isEqualTo(-1);
                 return;
             }
-            twin.start = twin.spec.startRevision() == 0 ? response.revision() + 1 : twin.spec.startRevision();
-            var replaced = line.twins.put(response.watchId(), twin);
+            watcher.startRevision =
+                    watcher.spec.startRevision() == 0 ? response.revision() + 1 : watcher.spec.startRevision();
+            var replaced = clientStream.watchersById.put(response.watchId(), watcher);
             assertThat(replaced == null || replaced.ended).as("a fresh id").isTrue();
         }
 
-        private void told(Line line, Twin twin, Response response) {
-            if (twin.endedByItself) {
-                assertThat(response.canceled() && twin.cancelAsked)
+        private void onWatchResponse(ClientStream clientStream, ReferenceWatcher watcher, Response response) {
+            if (watcher.canceledByServer) {
+                assertThat(response.canceled() && watcher.cancelRequested)
                         .as("told after its end")
                         .isTrue();
-                twin.endedByItself = false;
+                watcher.canceledByServer = false;
                 return;
             }
-            assertThat(twin.ended).as("told after its end").isFalse();
+            assertThat(watcher.ended).as("told after its end").isFalse();
             if (response.canceled()) {
-                twin.ended = true;
+                watcher.ended = true;
                 if (response.compactRevision() == 0) {
-                    assertThat(twin.cancelAsked).isTrue();
+                    assertThat(watcher.cancelRequested).isTrue();
                 } else {
-                    twin.endedByItself = true;
+                    watcher.canceledByServer = true;
                     assertThat(response.revision()).isZero();
-                    assertThat(response.compactRevision()).isLessThanOrEqualTo(store.compacted());
-                    assertLost(twin, response.compactRevision());
+                    assertThat(response.compactRevision()).isLessThanOrEqualTo(store.compactRevision());
+                    assertCanceledByCompaction(watcher, response.compactRevision());
                 }
                 return;
             }
             if (response.events().isEmpty()) {
-                assertThat(twin.spec.progressNotify() || line.hasAskedForProgress)
+                assertThat(watcher.spec.progressNotify() || clientStream.hasRequestedProgress)
                         .isTrue();
-                if (response.revision() >= line.progressAskedAt) {
-                    line.progressAskedAt = -1;
+                if (response.revision() >= clientStream.progressRequestRevision) {
+                    clientStream.progressRequestRevision = -1;
                 }
-                assertBookmark(twin, response.revision());
+                assertProgressRevision(watcher, response.revision());
                 return;
             }
-            var news = DecodedEvent.in(response.events());
-            var all = store.expected(twin.spec, twin.start);
-            int from = twin.seen.size();
-            assertThat(news.stream().map(DecodedEvent::event).toList())
-                    .isEqualTo(all.subList(from, from + news.size()));
-            twin.seen.addAll(news);
-            long last = news.getLast().event().kv().modRevision();
-            assertThat(response.revision()).isGreaterThanOrEqualTo(last);
-            if (!response.fragment() && twin.seen.size() < all.size()) {
-                assertThat(all.get(twin.seen.size()).kv().modRevision())
+            var newEvents = DecodedEvent.decodeAll(response.events());
+            var expected = store.expectedEvents(watcher.spec, watcher.startRevision);
+            int from = watcher.receivedEvents.size();
+            assertThat(newEvents.stream().map(DecodedEvent::event).toList())
+                    .isEqualTo(expected.subList(from, from + newEvents.size()));
+            watcher.receivedEvents.addAll(newEvents);
+            long lastRevision = newEvents.getLast().event().kv().modRevision();
+            assertThat(response.revision()).isGreaterThanOrEqualTo(lastRevision);
+            if (!response.fragment() && watcher.receivedEvents.size() < expected.size()) {
+                assertThat(expected.get(watcher.receivedEvents.size()).kv().modRevision())
                         .as("a revision comes whole")
-                        .isGreaterThan(last);
+                        .isGreaterThan(lastRevision);
             }
             if (!response.fragment()) {
-                assertComplete(twin, response.revision());
+                assertComplete(watcher, response.revision());
             }
-            assertThat(!response.fragment() || twin.spec.fragment()).isTrue();
-            news.forEach(decodedEvent -> assertPrevious(twin, decodedEvent));
+            assertThat(!response.fragment() || watcher.spec.fragment()).isTrue();
+            newEvents.forEach(decodedEvent -> assertPrevious(watcher, decodedEvent));
         }
 
-        private void assertPrevious(Twin twin, DecodedEvent decodedEvent) {
-            if (!twin.spec.view().previous()) {
+        private void assertPrevious(ReferenceWatcher watcher, DecodedEvent decodedEvent) {
+            if (!watcher.spec.filter().prevKv()) {
                 assertThat(decodedEvent.previous()).isNull();
             } else if (decodedEvent.previous() != null
-                    || decodedEvent.event().kv().modRevision() - 1 >= Math.max(0, store.compacted())) {
+                    || decodedEvent.event().kv().modRevision() - 1 >= Math.max(0, store.compactRevision())) {
                 assertThat(decodedEvent.previous())
-                        .isEqualTo(store.trulyBefore(decodedEvent.event().kv()));
+                        .isEqualTo(store.previousKvIgnoringCompaction(
+                                decodedEvent.event().kv()));
             }
         }
 
         /// The client would resume its watch from this revision.
-        private void assertBookmark(Twin twin, long revision) {
-            if (!twin.ended) {
-                assertThat(revision).isGreaterThanOrEqualTo(twin.start - 1);
+        private void assertProgressRevision(ReferenceWatcher watcher, long revision) {
+            if (!watcher.ended) {
+                assertThat(revision).isGreaterThanOrEqualTo(watcher.startRevision - 1);
             }
-            assertComplete(twin, revision);
+            assertComplete(watcher, revision);
         }
 
-        private void assertComplete(Twin twin, long revision) {
-            if (!twin.ended) {
-                long due = store.expected(twin.spec, twin.start).stream()
+        private void assertComplete(ReferenceWatcher watcher, long revision) {
+            if (!watcher.ended) {
+                long expectedCount = store.expectedEvents(watcher.spec, watcher.startRevision).stream()
                         .filter(event -> event.kv().modRevision() <= revision)
                         .count();
-                assertThat((long) twin.seen.size())
+                assertThat((long) watcher.receivedEvents.size())
                         .as("complete up to " + revision)
-                        .isEqualTo(due);
+                        .isEqualTo(expectedCount);
             }
         }
 
         /// A compaction may cancel only a watcher that has not advanced past the compact revision.
-        private void assertLost(Twin twin, long compactRevision) {
-            assertThat(twin.start).isLessThan(compactRevision);
-            boolean toldMore = store.expected(twin.spec, twin.start).stream()
+        private void assertCanceledByCompaction(ReferenceWatcher watcher, long compactRevision) {
+            assertThat(watcher.startRevision).isLessThan(compactRevision);
+            boolean receivedBeyondCompaction = store.expectedEvents(watcher.spec, watcher.startRevision).stream()
                             .filter(event -> event.kv().modRevision() < compactRevision)
                             .count()
-                    < twin.seen.size();
-            assertThat(toldMore).as("cancelled beyond the compaction").isFalse();
+                    < watcher.receivedEvents.size();
+            assertThat(receivedBeyondCompaction)
+                    .as("cancelled beyond the compaction")
+                    .isFalse();
         }
     }
 }

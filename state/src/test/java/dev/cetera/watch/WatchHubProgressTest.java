@@ -25,35 +25,35 @@ final class WatchHubProgressTest {
     private void writeUpTo(long revision) throws IOException {
         while (store.revision() < revision) {
             ring.append(store.put("k", "v"));
-            hub.dispatch(hub.newest(), Long.MAX_VALUE);
+            hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
         }
     }
 
-    /// @param start 0 for now
-    private void watchFrom(long start) throws IOException {
-        client.useRequest();
-        hub.create(stream, WatchSpec.of(ALL).startingAt(start));
-        assertThat(client.last().created()).isTrue();
+    /// @param startRevision 0 for now
+    private void watchFrom(long startRevision) throws IOException {
+        client.consumeRequestPermit();
+        hub.create(stream, WatchSpec.of(ALL).startingAt(startRevision));
+        assertThat(client.lastResponse().created()).isTrue();
         client.received.clear();
     }
 
-    private void askForProgress() {
-        client.useRequest();
-        hub.progress(stream);
+    private void requestProgress() {
+        client.consumeRequestPermit();
+        hub.requestProgress(stream);
     }
 
     @Test
-    void whoWaitsForALaterRevisionIsNotToldOfThisOne() throws IOException {
+    void futureRevisionWatcherGetsNoProgressResponse() throws IOException {
         watchFrom(15);
         watchFrom(0);
-        askForProgress();
+        requestProgress();
         assertThat(client.received).containsExactly(Response.progress(1, 10));
     }
 
     @Test
-    void whereAllWaitTheAnswerWaitsToo() throws IOException {
+    void progressResponseIsDeferredWhileAllWatchersAreInFuture() throws IOException {
         watchFrom(15);
-        askForProgress();
+        requestProgress();
         writeUpTo(13);
         assertThat(client.received).isEmpty();
         writeUpTo(14);
@@ -61,24 +61,24 @@ final class WatchHubProgressTest {
     }
 
     @Test
-    void whoHasGoneIsNotOwedAnAnswer() throws IOException {
+    void closingStreamDropsPendingProgressRequest() throws IOException {
         watchFrom(15);
-        askForProgress();
-        assertThat(hub.asking()).isEqualTo(1);
+        requestProgress();
+        assertThat(hub.pendingProgressRequests()).isEqualTo(1);
         hub.close(stream);
-        assertThat(hub.asking()).isZero();
+        assertThat(hub.pendingProgressRequests()).isZero();
     }
 
     @Test
-    void aClientWithLittleRoomIsToldOfEachWatchAllTheSame() throws IOException {
+    void perWatchProgressResponsesSurviveBackpressure() throws IOException {
         watchFrom(15);
         watchFrom(0);
         watchFrom(0);
-        client.room = 1;
-        askForProgress();
+        client.capacity = 1;
+        requestProgress();
         assertThat(client.received).hasSize(1);
-        client.room = 1;
-        hub.ready(stream);
+        client.capacity = 1;
+        hub.onWritable(stream);
         assertThat(client.received).containsExactlyInAnyOrder(Response.progress(1, 10), Response.progress(2, 10));
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Tests the hub over the real store, with data both in the backend and in the uncommitted tail.
 class WatchHubStoreTest {
     private static final Path DIRECTORY = Path.of("/data");
-    private static final int REVISIONS = 3000;
+    private static final int REVISION_COUNT = 3000;
 
     static long[] seeds() {
         return Seeds.of(1);
@@ -40,19 +40,19 @@ class WatchHubStoreTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void theStoresHistoryReachesLateWatchersWholeAndInOrder(long seed) throws IOException {
+    void unsyncedWatchersReceiveCompleteHistoryInOrder(long seed) throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);
         try (var backend = Backend.open(disk, DIRECTORY.resolve("db"))) {
             var store = Store.restore(backend).store();
             var random = new Random(seed);
-            var all = new ArrayList<Changes>();
+            var allChanges = new ArrayList<Changes>();
             var ring = new EventRing(64, 1 << 20, store.view().revision());
             var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
-            for (int i = 0; i < REVISIONS; i++) {
-                var changes = write(store, random);
+            for (int i = 0; i < REVISION_COUNT; i++) {
+                var changes = writeRandomTxn(store, random);
                 if (!changes.events().isEmpty()) {
-                    all.add(changes);
+                    allChanges.add(changes);
                     ring.append(changes);
                 }
                 if (i % 700 == 0) {
@@ -60,40 +60,44 @@ class WatchHubStoreTest {
                     backend.commit();
                 }
             }
-            var previous = previousOf(all);
-            long newest = store.view().revision();
-            watchFrom(hub, 1, all, previous);
-            watchFrom(hub, newest - 20, all, previous);
-            var tiny = WatchLimits.DEFAULTS.withPageBytes(50).withMostBytes(400);
-            watchFrom(new WatchHub(ring, HistorySource.of(store), tiny, new WatchCounters()), 1, all, previous);
+            var prevKvs = prevKvsOf(allChanges);
+            long newestRevision = store.view().revision();
+            assertWatchFrom(hub, 1, allChanges, prevKvs);
+            assertWatchFrom(hub, newestRevision - 20, allChanges, prevKvs);
+            var tinyLimits = WatchLimits.DEFAULTS.withPageBytes(50).withMaxBufferedBytes(400);
+            assertWatchFrom(
+                    new WatchHub(ring, HistorySource.of(store), tinyLimits, new WatchCounters()),
+                    1,
+                    allChanges,
+                    prevKvs);
 
-            long compacted = newest / 2;
-            assertThat(store.compact(compacted)).isInstanceOf(Outcome.Done.class);
-            watchFrom(hub, compacted + 1, all, previous);
+            long compactRevision = newestRevision / 2;
+            assertThat(store.compact(compactRevision)).isInstanceOf(Outcome.Success.class);
+            assertWatchFrom(hub, compactRevision + 1, allChanges, prevKvs);
             var client = new TestClient();
             var stream = hub.open(client, 0);
-            client.useRequest();
-            hub.create(stream, WatchSpec.of(everything()).startingAt(compacted - 1));
-            assertThat(client.last()).isEqualTo(Response.compacted(0, compacted));
+            client.consumeRequestPermit();
+            hub.create(stream, WatchSpec.of(allKeys()).startingAt(compactRevision - 1));
+            assertThat(client.lastResponse()).isEqualTo(Response.compacted(0, compactRevision));
         }
     }
 
     @Test
-    void aKeyThatIsDeletedAndCreatedInOneRevisionHasNoPreviousValue() throws IOException {
+    void keyRecreatedInOneRevisionHasNoPrevKv() throws IOException {
         try (var backend = Backend.open(new FakeDisk(1), Path.of("/db"))) {
             var store = Store.restore(backend).store();
             var key = MemoryStore.bytes("k");
-            var all = new ArrayList<Changes>();
+            var allChanges = new ArrayList<Changes>();
             for (int i = 0; i < 2; i++) {
                 var txn = store.begin();
                 txn.deleteRange(key, new byte[1]);
                 txn.put(key, key, 0);
-                all.add(txn.end());
+                allChanges.add(txn.end());
             }
             var ring = new EventRing(64, 1 << 20, store.view().revision());
             var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
 
-            watchFrom(hub, 1, all, previousOf(all));
+            assertWatchFrom(hub, 1, allChanges, prevKvsOf(allChanges));
         }
     }
 
@@ -121,36 +125,36 @@ class WatchHubStoreTest {
             var store = Store.restore(backend).store();
             fill(store, keys);
             var ring = new EventRing(64, 1 << 20, store.view().revision());
-            var limits = WatchLimits.DEFAULTS.withPageBytes(1000).withMostBytes(1000);
+            var limits = WatchLimits.DEFAULTS.withPageBytes(1000).withMaxBufferedBytes(1000);
             var hub = new WatchHub(ring, HistorySource.of(store), limits, new WatchCounters());
             var client = new TestClient();
             var stream = hub.open(client, 0);
-            client.useRequest();
-            hub.create(stream, new WatchSpec(everything(), new EventFilter(true, true, true), 0, 0, false, fragment));
-            ring.restart(deleteAll(store));
+            client.consumeRequestPermit();
+            hub.create(stream, new WatchSpec(allKeys(), new EventFilter(true, true, true), 0, 0, false, fragment));
+            ring.reset(deleteAll(store));
             backend.consistentIndex(1);
             backend.commit();
-            store.tidy();
-            client.room = 2;
-            run(hub);
-            assertThat(client.largestPiece).isPositive();
+            store.releaseObsolete();
+            client.capacity = 2;
+            runUntilIdle(hub);
+            assertThat(client.maxPartBytes).isPositive();
 
             fill(store, 1);
             var compaction =
-                    ((Outcome.Done<Compaction>) store.compact(store.view().revision())).value();
+                    ((Outcome.Success<Compaction>) store.compact(store.view().revision())).value();
             backend.consistentIndex(2);
             while (compaction.step()) {}
-            assertThat(compaction.removed()).isEqualTo(2L * keys);
-            client.room = Integer.MAX_VALUE;
-            hub.ready(stream);
-            run(hub);
+            assertThat(compaction.removedRecords()).isEqualTo(2L * keys);
+            client.capacity = Integer.MAX_VALUE;
+            hub.onWritable(stream);
+            runUntilIdle(hub);
 
             assertThat(client.received.stream()
-                            .flatMap(response -> DecodedEvent.in(response.events()).stream())
+                            .flatMap(response -> DecodedEvent.decodeAll(response.events()).stream())
                             .map(event -> MemoryStore.text(
                                     Objects.requireNonNull(event.previous()).value())))
                     .isEqualTo(IntStream.range(0, keys).mapToObj(i -> "v" + i).toList());
-            assertThat(client.largestPiece).isLessThan(1000);
+            assertThat(client.maxPartBytes).isLessThan(1000);
         }
     }
 
@@ -163,21 +167,22 @@ class WatchHubStoreTest {
             for (int pass = 0; pass < 2; pass++) {
                 for (var range : Map.of("k/0170", 10, "k/02999", 1, "other", 0).entrySet()) {
                     var end = MemoryStore.bytes(range.getKey() + "~");
-                    var opened = store.changes(revision, MemoryStore.bytes(range.getKey()), end);
-                    try (var changes = ((Outcome.Done<RevisionChanges>) opened).value()) {
-                        var seen = new ArrayList<Event>();
-                        assertThat(changes.scan(0, 30, (_, event) -> seen.add(event)))
+                    var outcome = store.changes(revision, MemoryStore.bytes(range.getKey()), end);
+                    try (var changes = ((Outcome.Success<RevisionChanges>) outcome).value()) {
+                        var events = new ArrayList<Event>();
+                        assertThat(changes.scan(0, 30, (_, event) -> events.add(event)))
                                 .isEqualTo(RevisionChanges.END);
-                        assertThat(seen).hasSize(range.getValue());
+                        assertThat(events).hasSize(range.getValue());
                     }
                 }
                 // The second pass reads from the backend.
                 backend.consistentIndex(pass + 1);
                 backend.commit();
-                store.tidy();
+                store.releaseObsolete();
             }
             var history = store.history(revision - 1, new History.Limits(10, 1 << 20, 10_000));
-            assertThat(((Outcome.Done<History>) history).value().next()).isEqualTo(revision);
+            assertThat(((Outcome.Success<History>) history).value().nextRevision())
+                    .isEqualTo(revision);
 
             var scrub = new Scrub(store);
             int steps = 1;
@@ -188,43 +193,43 @@ class WatchHubStoreTest {
         }
     }
 
-    private static void run(WatchHub hub) throws IOException {
-        for (boolean moved = true; moved; ) {
-            moved = hub.dispatch(hub.newest(), Long.MAX_VALUE);
+    private static void runUntilIdle(WatchHub hub) throws IOException {
+        for (boolean progressed = true; progressed; ) {
+            progressed = hub.dispatch(hub.newestRevision(), Long.MAX_VALUE);
             var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
             if (page != null) {
                 page.read();
-                hub.caughtUp(page);
-                moved = true;
+                hub.onCatchUpRead(page);
+                progressed = true;
             }
         }
     }
 
     @Test
-    void aStartBelowMinusOneIsCompactedEvenWithoutACompaction() throws IOException {
+    void startRevisionBelowMinusOneIsReportedAsCompacted() throws IOException {
         try (var backend = Backend.open(new FakeDisk(1), Path.of("/db"))) {
             var store = Store.restore(backend).store();
             var ring = new EventRing(64, 1 << 20, store.view().revision());
             var hub = new WatchHub(ring, HistorySource.of(store), WatchLimits.DEFAULTS, new WatchCounters());
             var client = new TestClient();
             var stream = hub.open(client, 0);
-            client.useRequest();
+            client.consumeRequestPermit();
 
-            hub.create(stream, WatchSpec.of(everything()).startingAt(-2));
+            hub.create(stream, WatchSpec.of(allKeys()).startingAt(-2));
 
-            assertThat(client.last()).isEqualTo(Response.compacted(0, -1));
+            assertThat(client.lastResponse()).isEqualTo(Response.compacted(0, -1));
         }
     }
 
     @Test
-    void whatHasChangedElsewhereIsNotReadForALateWatcher() throws IOException {
+    void catchUpSkipsRevisionsOutsideWatchedRange() throws IOException {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);
         try (var backend = Backend.open(disk, DIRECTORY.resolve("db"))) {
             var store = Store.restore(backend).store();
-            for (int i = 0; i < REVISIONS; i++) {
+            for (int i = 0; i < REVISION_COUNT; i++) {
                 var txn = store.begin();
-                txn.put(MemoryStore.bytes(i == REVISIONS / 2 ? "rare/k" : "busy/" + i % 10), new byte[0], 0);
+                txn.put(MemoryStore.bytes(i == REVISION_COUNT / 2 ? "rare/k" : "busy/" + i % 10), new byte[0], 0);
                 txn.end();
             }
             var ring = new EventRing(64, 1 << 20, store.view().revision());
@@ -232,45 +237,45 @@ class WatchHubStoreTest {
             var hub = new WatchHub(ring, HistorySource.of(store), limits, new WatchCounters());
 
             var idle = new TestClient();
-            assertThat(pages(hub, idle, "idle")).isEqualTo(1);
-            assertThat(idle.last().created()).isTrue();
+            assertThat(countCatchUpPages(hub, idle, "idle")).isEqualTo(1);
+            assertThat(idle.lastResponse().created()).isTrue();
 
             var rare = new TestClient();
-            assertThat(pages(hub, rare, "rare"))
+            assertThat(countCatchUpPages(hub, rare, "rare"))
                     .as("before, with and after the change")
                     .isEqualTo(3);
             assertThat(rare.received).hasSize(2);
-            assertThat(DecodedEvent.in(rare.last().events()))
+            assertThat(DecodedEvent.decodeAll(rare.lastResponse().events()))
                     .singleElement()
                     .satisfies(decodedEvent ->
-                            assertThat(decodedEvent.event().kv().modRevision()).isEqualTo(2 + REVISIONS / 2));
+                            assertThat(decodedEvent.event().kv().modRevision()).isEqualTo(2 + REVISION_COUNT / 2));
 
-            assertThat(pages(hub, new TestClient(), "busy")).isGreaterThan(REVISIONS / 100);
+            assertThat(countCatchUpPages(hub, new TestClient(), "busy")).isGreaterThan(REVISION_COUNT / 100);
         }
     }
 
     /// Returns the number of pages that a new watch of a prefix needs to catch up from the first revision.
-    private static int pages(WatchHub hub, TestClient client, String directory) throws IOException {
+    private static int countCatchUpPages(WatchHub hub, TestClient client, String prefix) throws IOException {
         var stream = hub.open(client, 0);
-        client.useRequest();
-        var range = KeyRange.of(MemoryStore.bytes(directory + "/"), MemoryStore.bytes(directory + "0"));
+        client.consumeRequestPermit();
+        var range = KeyRange.of(MemoryStore.bytes(prefix + "/"), MemoryStore.bytes(prefix + "0"));
         hub.create(stream, WatchSpec.of(range).startingAt(2));
         int pages = 0;
         for (var page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE);
                 page != null;
                 page = hub.nextCatchUp(Long.MAX_VALUE, Long.MAX_VALUE)) {
             page.read();
-            hub.caughtUp(page);
+            hub.onCatchUpRead(page);
             pages++;
         }
         return pages;
     }
 
-    private static KeyRange everything() {
+    private static KeyRange allKeys() {
         return KeyRange.of(new byte[1], new byte[1]);
     }
 
-    private static Changes write(Store store, Random random) throws IOException {
+    private static Changes writeRandomTxn(Store store, Random random) throws IOException {
         var txn = store.begin();
         for (int i = random.nextInt(3); i >= 0; i--) {
             var key = MemoryStore.bytes("k" + (random.nextInt(20) * 3 + i));
@@ -283,36 +288,39 @@ class WatchHubStoreTest {
         return txn.end();
     }
 
-    private static Map<Event, @Nullable KeyValue> previousOf(List<Changes> all) {
-        var previous = new HashMap<Event, @Nullable KeyValue>();
+    private static Map<Event, @Nullable KeyValue> prevKvsOf(List<Changes> allChanges) {
+        var prevKvs = new HashMap<Event, @Nullable KeyValue>();
         var current = new HashMap<String, @Nullable KeyValue>();
-        for (var changes : all) {
+        for (var changes : allChanges) {
             for (var event : changes.events()) {
                 var key = MemoryStore.text(event.kv().key());
-                previous.put(event, current.get(key));
+                prevKvs.put(event, current.get(key));
                 current.put(key, event.type() == Event.Type.PUT ? event.kv() : null);
             }
         }
-        return previous;
+        return prevKvs;
     }
 
-    private static void watchFrom(WatchHub hub, long start, List<Changes> all, Map<Event, @Nullable KeyValue> previous)
+    private static void assertWatchFrom(
+            WatchHub hub, long startRevision, List<Changes> allChanges, Map<Event, @Nullable KeyValue> prevKvs)
             throws IOException {
         var client = new TestClient();
         var stream = hub.open(client, 0);
-        client.useRequest();
-        hub.create(stream, WatchSpec.of(everything()).startingAt(start).withView(new EventFilter(true, true, true)));
-        run(hub);
+        client.consumeRequestPermit();
+        hub.create(
+                stream,
+                WatchSpec.of(allKeys()).startingAt(startRevision).withFilter(new EventFilter(true, true, true)));
+        runUntilIdle(hub);
         var expected = new ArrayList<DecodedEvent>();
-        for (var changes : all) {
-            if (changes.revision() >= start) {
-                changes.events().forEach(event -> expected.add(new DecodedEvent(event, previous.get(event))));
+        for (var changes : allChanges) {
+            if (changes.revision() >= startRevision) {
+                changes.events().forEach(event -> expected.add(new DecodedEvent(event, prevKvs.get(event))));
             }
         }
-        var seen = client.received.stream()
-                .flatMap(response -> DecodedEvent.in(response.events()).stream())
+        var events = client.received.stream()
+                .flatMap(response -> DecodedEvent.decodeAll(response.events()).stream())
                 .toList();
-        assertThat(seen).isEqualTo(expected);
+        assertThat(events).isEqualTo(expected);
         hub.close(stream);
     }
 }

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 /// a semaphore, so that a transaction can move between threads. Readers obtain the latest version with a volatile read.
 public final class Bolt implements Closeable {
     private final Path path;
-    private final FreelistForm form;
+    private final FreelistForm freelistForm;
     private final long pageMapFromBytes;
     private final OpenFile file;
     private final FileLength fileLength;
-    private final PageWriter out;
+    private final PageWriter pageWriter;
     private final Semaphore writeLock = new Semaphore(1);
 
     private volatile CommitVersion newest;
@@ -43,7 +43,7 @@ public final class Bolt implements Closeable {
     private PageMap pageMap;
 
     /// Superseded versions that may still have readers, oldest first. May be read without the write lock.
-    private final Deque<CommitVersion> older = new ConcurrentLinkedDeque<>();
+    private final Deque<CommitVersion> olderVersions = new ConcurrentLinkedDeque<>();
 
     /// The error that left the file's state unknown. Written under the write lock, and read without it.
     private volatile @Nullable IOException failure;
@@ -51,12 +51,12 @@ public final class Bolt implements Closeable {
     private Bolt(Path path, BoltOptions options, OpenFile file, CommitVersion newest, PageMap pageMap)
             throws IOException {
         this.path = path;
-        this.form = options.freelist();
+        this.freelistForm = options.freelist();
         this.pageMapFromBytes = options.pageMapFromBytes();
         this.file = file;
-        this.fileLength = new FileLength(file.file(), options.shrinking());
-        this.pageRelocator = new PageRelocator(options.shrinking());
-        this.out = new PageWriter(file.file());
+        this.fileLength = new FileLength(file.file(), options.shrinkPolicy());
+        this.pageRelocator = new PageRelocator(options.shrinkPolicy());
+        this.pageWriter = new PageWriter(file.file());
         this.newest = newest;
         this.pageMap = pageMap;
         this.freelist = new Freelist(findFreePages(newest.pages(), newest.meta(), pageMap));
@@ -67,33 +67,33 @@ public final class Bolt implements Closeable {
     ///
     /// @throws LockedException if another process or [Bolt] has it open
     /// @throws CorruptionException if it is not a valid bolt file
-    public static Bolt open(Disk disk, Path path, BoltOptions options) throws IOException {
-        var opened = new OpenFile(disk.open(path, OpenMode.CREATE));
+    public static Bolt openCount(Disk disk, Path path, BoltOptions options) throws IOException {
+        var openFile = new OpenFile(disk.open(path, OpenMode.CREATE));
         Mapping mapping = null;
-        boolean done = false;
+        boolean succeeded = false;
         try {
-            if (!opened.file().tryLock(LockKind.FLOCK)) {
+            if (!openFile.file().tryLock(LockKind.FLOCK)) {
                 throw new LockedException(path);
             }
-            NewFile.createUnlessUsed(opened.file(), options.pageSize());
-            var meta = readValidMeta(opened, path);
-            mapping = Mapping.of(opened, opened.file().size());
+            NewFile.createUnlessUsed(openFile.file(), options.pageSize());
+            var meta = readValidMeta(openFile, path);
+            mapping = Mapping.of(openFile, openFile.file().size());
             var newest = new CommitVersion(path, meta, mapping);
-            var bolt = new Bolt(path, options, opened, newest, PageMap.read(newest.pages(), meta));
+            var bolt = new Bolt(path, options, openFile, newest, PageMap.read(newest.pages(), meta));
             // After a kill or a failed sync, the meta page just read may exist only in the page cache. Rewrite and sync
             // it before the pages that its commit freed are reused. Also sync the directory entry, in case the file is
             // new.
             bolt.writeMeta(meta);
-            opened.file().sync();
-            syncParentDirectory(disk, opened.file());
-            done = true;
+            openFile.file().sync();
+            syncParentDirectory(disk, openFile.file());
+            succeeded = true;
             return bolt;
         } finally {
-            if (!done) {
+            if (!succeeded) {
                 if (mapping != null) {
                     mapping.release();
                 }
-                opened.release();
+                openFile.release();
             }
         }
     }
@@ -113,16 +113,16 @@ public final class Bolt implements Closeable {
             unreachable.andNot(map.ownPages());
             return unreachable;
         }
-        var free = ReachablePages.free(pages, meta.root());
+        var free = ReachablePages.findUnreachable(pages, meta.root());
         if (meta.freelist() != Meta.NO_FREELIST) {
             // The freelist's own pages are in use until the next commit frees them.
-            int list = (int) FreelistPage.require(pages, meta.freelist());
-            int end = list + Math.toIntExact(pages.runBytes(list) / pages.pageSize());
-            int used = free.nextClearBit(list);
-            if (used < end) {
-                throw pages.corrupt(pages.offset(used), "page " + used + ": multiple references");
+            int freelistStart = (int) FreelistPage.require(pages, meta.freelist());
+            int end = freelistStart + Math.toIntExact(pages.sizeWithOverflow(freelistStart) / pages.pageSize());
+            int firstUsedPage = free.nextClearBit(freelistStart);
+            if (firstUsedPage < end) {
+                throw pages.corrupt(pages.offset(firstUsedPage), "page " + firstUsedPage + ": multiple references");
             }
-            free.clear(list, end);
+            free.clear(freelistStart, end);
         }
         return free;
     }
@@ -131,20 +131,20 @@ public final class Bolt implements Closeable {
     ///
     /// @throws CorruptionException if neither meta page is valid, or the file is truncated
     public static ReadTx view(Disk disk, Path path) throws IOException {
-        var opened = new OpenFile(disk.open(path, OpenMode.READ));
+        var openFile = new OpenFile(disk.open(path, OpenMode.READ));
         try {
-            var meta = readValidMeta(opened, path);
-            return new ReadTx(new CommitVersion(path, meta, Mapping.of(opened, meta.bytes())));
+            var meta = readValidMeta(openFile, path);
+            return new ReadTx(new CommitVersion(path, meta, Mapping.of(openFile, meta.bytes())));
         } finally {
             // The mapping holds its own reference to the file.
-            opened.release();
+            openFile.release();
         }
     }
 
-    private static Meta readValidMeta(OpenFile opened, Path path) throws IOException {
-        var meta = MetaPages.read(opened.file());
-        long size = opened.file().size();
-        if (meta.highWater() < Pages.FIRST || meta.highWater() > Freelist.END || meta.bytes() > size) {
+    private static Meta readValidMeta(OpenFile openFile, Path path) throws IOException {
+        var meta = MetaPages.read(openFile.file());
+        long size = openFile.file().size();
+        if (meta.highWater() < Pages.FIRST_DATA_PAGE || meta.highWater() > Freelist.MAX_PAGES || meta.bytes() > size) {
             throw new CorruptionException(
                     path, -1, "file of " + size + " bytes is shorter than its " + meta.highWater() + " pages");
         }
@@ -162,7 +162,8 @@ public final class Bolt implements Closeable {
         }
     }
 
-    /// Stores a page map if a large file lacks one, so that the next [#open] need not walk the file. The commit changes
+    /// Stores a page map if a large file lacks one, so that the next [#openCount] need not walk the file. The commit
+    /// changes
     /// no bucket and no annotation.
     public void storePageMap() throws IOException {
         try (var tx = write()) {
@@ -176,7 +177,7 @@ public final class Bolt implements Closeable {
     /// The number of open read transactions; approximate while a commit is in progress.
     public int openReadTransactions() {
         int references = newest.refCount();
-        for (var version : older) {
+        for (var version : olderVersions) {
             references += version.refCount();
         }
         // Exclude the newest version's own reference, and the writer's reference to its base version.
@@ -194,7 +195,7 @@ public final class Bolt implements Closeable {
     /// @throws IOException if an earlier commit has left the file's state unknown
     public WriteTx write() throws IOException {
         writeLock.acquireUninterruptibly();
-        boolean begun = false;
+        boolean started = false;
         try {
             checkOpen();
             if (failure != null) {
@@ -202,11 +203,11 @@ public final class Bolt implements Closeable {
             }
             releasePendingPages();
             newest.retain();
-            begun = true;
+            started = true;
             var meta = newest.meta();
             return new WriteTx(this, newest, new Spill(freelist, meta.pageSize(), meta.highWater()));
         } finally {
-            if (!begun) {
+            if (!started) {
                 writeLock.release();
             }
         }
@@ -231,7 +232,7 @@ public final class Bolt implements Closeable {
         var meta = newest.meta();
         long highWater = meta.highWater();
         return pageRelocator.mayTruncate()
-                && (highWater - freelist.freeTail(highWater) >= pageRelocator.minTruncatedPages(meta.pageSize())
+                && (highWater - freelist.freeTailStart(highWater) >= pageRelocator.minTruncatedPages(meta.pageSize())
                         || fileLength.isOversized(visibleBytes())
                         || pageRelocator.isDue(meta, freelist.freePages()));
     }
@@ -240,7 +241,7 @@ public final class Bolt implements Closeable {
     /// copy reads them.
     private long visibleBytes() {
         long visible = newest.meta().bytes();
-        for (var version : older) {
+        for (var version : olderVersions) {
             if (version.isAlive()) {
                 visible = Math.max(visible, version.meta().bytes());
             }
@@ -250,9 +251,11 @@ public final class Bolt implements Closeable {
 
     /// Frees the pending pages that are no longer visible to any reader.
     private void releasePendingPages() {
-        older.removeIf(version -> !version.isAlive());
+        olderVersions.removeIf(version -> !version.isAlive());
         freelist.release(
-                older.isEmpty() ? newest.meta().txid() : older.getFirst().meta().txid());
+                olderVersions.isEmpty()
+                        ? newest.meta().txid()
+                        : olderVersions.getFirst().meta().txid());
         updateFreeBytes();
     }
 
@@ -269,7 +272,7 @@ public final class Bolt implements Closeable {
     /// Returns the free and pending pages and those of the page map, all of which bbolt considers free. Requires the
     /// write lock.
     long[] listedPages() {
-        var listed = freelist.listed(List.of());
+        var listed = freelist.freeAndPending(List.of());
         listed.or(pageMap.ownPages());
         return listed.stream().mapToLong(page -> page).toArray();
     }
@@ -281,66 +284,67 @@ public final class Bolt implements Closeable {
     CommitVersion writeAhead(WriteTx tx, Spill spill) throws IOException {
         long root = tx.layOut();
         var meta = tx.base().meta().withTrees(root, spill.highWater());
-        var ahead = new CommitVersion(path, meta, mappingFor(meta, tx.current()));
-        var progress = Progress.NOTHING_SYNCED;
+        var uncommitted = new CommitVersion(path, meta, mappingFor(meta, tx.current()));
+        var stage = CommitStage.NOTHING_SYNCED;
         try {
-            spill.writeAhead(out);
-            progress = Progress.UNKNOWN;
+            spill.writeAhead(pageWriter);
+            stage = CommitStage.UNKNOWN;
             file.file().sync();
-            progress = Progress.DONE;
-            return ahead;
+            stage = CommitStage.DONE;
+            return uncommitted;
         } catch (IOException e) {
-            if (progress == Progress.UNKNOWN) {
+            if (stage == CommitStage.UNKNOWN) {
                 failure = e;
             }
             throw e;
         } finally {
-            if (progress != Progress.DONE) {
-                ahead.release();
+            if (stage != CommitStage.DONE) {
+                uncommitted.release();
             }
         }
     }
 
-    /// Commits the open [WriteTx]. The write lock stays held until [#end].
+    /// Commits the open [WriteTx]. The write lock stays held until [#endWrite].
     void commit(WriteTx tx, Spill spill) throws IOException {
         var base = tx.base();
         Mapping mapping = null;
-        var progress = Progress.NOTHING_SYNCED;
+        var stage = CommitStage.NOTHING_SYNCED;
         try {
-            Runnable moved = () -> {};
+            Runnable advanceRelocation = () -> {};
             // Shrinking knows only the pages of commits, so it would cut off those that were written ahead.
             if (!tx.hasWrittenAhead()) {
                 fileLength.truncateExcess(visibleBytes());
                 if (pageRelocator.isDue(base.meta(), freelist.freePages())) {
-                    moved = pageRelocator.move(tx, freelist);
+                    advanceRelocation = pageRelocator.move(tx, freelist);
                 }
             }
             long spillStart = System.nanoTime();
             long root = layOutTrees(tx, spill);
-            var nextMap = storesPageMap(spill) ? pageMap.next(spill, base.pages()) : pageMap.drop(spill);
+            var nextMap = storesPageMap(spill) ? pageMap.layOutNext(spill, base.pages()) : pageMap.drop(spill);
             var meta = finishLayout(tx, spill, root, nextMap);
             long writeStart = System.nanoTime();
             mapping = mappingFor(meta, tx.current());
-            spill.writeTo(out);
-            progress = Progress.UNKNOWN;
+            spill.writeTo(pageWriter);
+            stage = CommitStage.UNKNOWN;
             file.file().sync();
             writeMeta(meta);
             file.file().sync();
             spill.commit(meta.txid());
             pageMap = nextMap;
-            moved.run();
-            long merging = spill.rebalanceNanos();
-            lastCommit = new CommitPhases(merging, writeStart - spillStart - merging, System.nanoTime() - writeStart);
-            fileLength.committed(base.meta());
+            advanceRelocation.run();
+            long rebalanceNanos = spill.rebalanceNanos();
+            lastCommit = new CommitPhases(
+                    rebalanceNanos, writeStart - spillStart - rebalanceNanos, System.nanoTime() - writeStart);
+            fileLength.onCommitted(base.meta());
             publish(new CommitVersion(path, meta, mapping));
-            progress = Progress.DONE;
+            stage = CommitStage.DONE;
         } catch (IOException e) {
-            if (progress == Progress.UNKNOWN) {
+            if (stage == CommitStage.UNKNOWN) {
                 failure = e;
             }
             throw e;
         } finally {
-            rollBackUnlessDone(progress, spill, mapping);
+            rollBackUnlessDone(stage, spill, mapping);
         }
     }
 
@@ -350,58 +354,66 @@ public final class Bolt implements Closeable {
     }
 
     /// The stage that a commit has reached.
-    private enum Progress {
+    private enum CommitStage {
         NOTHING_SYNCED,
         UNKNOWN,
         DONE
     }
 
-    private void rollBackUnlessDone(Progress progress, Spill spill, @Nullable Mapping mapping) {
-        if (progress == Progress.DONE) {
+    private void rollBackUnlessDone(CommitStage stage, Spill spill, @Nullable Mapping mapping) {
+        if (stage == CommitStage.DONE) {
             return;
         }
         rollBack(spill);
         if (mapping != null) {
             mapping.release();
         }
-        if (progress == Progress.UNKNOWN && failure == null) {
+        if (stage == CommitStage.UNKNOWN && failure == null) {
             failure = new IOException("a commit was aborted");
         }
     }
 
     /// Returns the pages of a transaction that will not commit to the freelist.
     void rollBack(Spill spill) {
-        out.reset();
+        pageWriter.reset();
         spill.rollback();
     }
 
     private static long layOutTrees(WriteTx tx, Spill spill) throws CorruptionException {
-        var old = tx.base().meta();
+        var baseMeta = tx.base().meta();
         long root = tx.layOut();
-        if (old.freelist() != Meta.NO_FREELIST) {
+        if (baseMeta.freelist() != Meta.NO_FREELIST) {
             var pages = tx.base().pages();
-            spill.free(new Freelist.Run(
-                    old.freelist(), Math.toIntExact(pages.runBytes(old.freelist()) / pages.pageSize())));
+            spill.free(new Freelist.PageRange(
+                    baseMeta.freelist(),
+                    Math.toIntExact(pages.sizeWithOverflow(baseMeta.freelist()) / pages.pageSize())));
         }
         return root;
     }
 
     private boolean storesPageMap(Spill spill) {
-        return form == FreelistForm.NOT_STORED
+        return freelistForm == FreelistForm.NOT_STORED
                 && (pageMap.exists() || spill.highWater() * newest.meta().pageSize() >= pageMapFromBytes);
     }
 
     private Meta finishLayout(WriteTx tx, Spill spill, long root, PageMap map) {
-        var old = tx.base().meta();
-        long list = switch (form) {
+        var baseMeta = tx.base().meta();
+        long freelistPageId = switch (freelistForm) {
             case STORED -> spill.writeFreelist();
             case NOT_STORED -> Meta.NO_FREELIST;
         };
         if (pageRelocator.mayTruncate()) {
-            spill.lowerHighWater(pageRelocator.minTruncatedPages(old.pageSize()));
+            spill.lowerHighWater(pageRelocator.minTruncatedPages(baseMeta.pageSize()));
         }
         return new Meta(
-                old.pageSize(), root, old.sequence(), list, spill.highWater(), tx.txid(), tx.annotation(), map.root());
+                baseMeta.pageSize(),
+                root,
+                baseMeta.sequence(),
+                freelistPageId,
+                spill.highWater(),
+                tx.txid(),
+                tx.annotation(),
+                map.root());
     }
 
     /// Grows the file to the commit's high-water mark if necessary, and returns a retained mapping that covers it.
@@ -422,13 +434,13 @@ public final class Bolt implements Closeable {
     private void publish(CommitVersion version) {
         var replaced = newest;
         newest = version;
-        older.addLast(replaced);
+        olderVersions.addLast(replaced);
         replaced.release();
         updateFreeBytes();
     }
 
     /// Releases the base version and the write lock of a finished [WriteTx].
-    void end(CommitVersion base) {
+    void endWrite(CommitVersion base) {
         base.release();
         writeLock.release();
     }
@@ -444,11 +456,11 @@ public final class Bolt implements Closeable {
 
     /// Returns the number of open transactions. The result is approximate while transactions begin or end.
     public int transactions() {
-        int open = newest.refCount() - 1; // the newest version holds a reference to itself
-        for (var version : older) {
-            open += version.refCount();
+        int openCount = newest.refCount() - 1; // the newest version holds a reference to itself
+        for (var version : olderVersions) {
+            openCount += version.refCount();
         }
-        return open;
+        return openCount;
     }
 
     /// Returns [#size] minus the free pages.

@@ -6,7 +6,7 @@ package dev.cetera.bolt;
 ///     own
 /// @param pageMapFromBytes the file size from which commits store a map of the pages in use, so that opening the
 ///     file need not read them all. A file that has a map keeps it at any size. Not for [FreelistForm#STORED].
-public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shrinking, long pageMapFromBytes) {
+public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shrinkPolicy, long pageMapFromBytes) {
     public static final BoltOptions DEFAULTS =
             new BoltOptions(4096, FreelistForm.NOT_STORED, ShrinkPolicy.NEVER, 64 << 20);
 
@@ -17,18 +17,18 @@ public record BoltOptions(int pageSize, FreelistForm freelist, ShrinkPolicy shri
     }
 
     public BoltOptions withPageSize(int bytes) {
-        return new BoltOptions(bytes, freelist, shrinking, pageMapFromBytes);
+        return new BoltOptions(bytes, freelist, shrinkPolicy, pageMapFromBytes);
     }
 
     public BoltOptions withFreelist(FreelistForm form) {
-        return new BoltOptions(pageSize, form, shrinking, pageMapFromBytes);
+        return new BoltOptions(pageSize, form, shrinkPolicy, pageMapFromBytes);
     }
 
-    public BoltOptions withShrinking(ShrinkPolicy how) {
-        return new BoltOptions(pageSize, freelist, how, pageMapFromBytes);
+    public BoltOptions withShrinkPolicy(ShrinkPolicy policy) {
+        return new BoltOptions(pageSize, freelist, policy, pageMapFromBytes);
     }
 
     public BoltOptions withPageMapFrom(long bytes) {
-        return new BoltOptions(pageSize, freelist, shrinking, bytes);
+        return new BoltOptions(pageSize, freelist, shrinkPolicy, bytes);
     }
 }

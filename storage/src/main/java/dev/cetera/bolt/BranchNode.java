@@ -11,8 +11,8 @@ final class BranchNode extends Node {
     private long[] children;
     private @Nullable Node[] loaded;
 
-    BranchNode(Page page, long number) throws CorruptionException {
-        super(number, number == 0 ? 0 : page.run(), page.count());
+    BranchNode(Page page, long pageId) throws CorruptionException {
+        super(pageId, pageId == 0 ? 0 : page.pageCount(), page.count());
         children = new long[page.count()];
         loaded = new Node[page.count()];
         count = page.count();
@@ -23,7 +23,7 @@ final class BranchNode extends Node {
     }
 
     /// Creates a branch whose children have already been spilled.
-    BranchNode(List<Spill.Piece> pieces) {
+    BranchNode(List<Spill.ChildRef> pieces) {
         super(0, 0, pieces.size());
         children = new long[pieces.size()];
         loaded = new Node[pieces.size()];
@@ -73,7 +73,7 @@ final class BranchNode extends Node {
 
     @Override
     long elementBytes(int i) {
-        return (long) Page.ELEMENT + keys[i].length;
+        return (long) Page.ELEMENT_BYTES + keys[i].length;
     }
 
     @Override
@@ -92,9 +92,9 @@ final class BranchNode extends Node {
     }
 
     @Override
-    void append(Node next, Pages pages) throws CorruptionException {
-        if (!(next instanceof BranchNode branch)) {
-            throw pages.corrupt(next.number * pages.pageSize(), "a branch page has a leaf sibling");
+    void append(Node sibling, Pages pages) throws CorruptionException {
+        if (!(sibling instanceof BranchNode branch)) {
+            throw pages.corrupt(sibling.pageId * pages.pageSize(), "a branch page has a leaf sibling");
         }
         reserve(count + branch.count);
         System.arraycopy(branch.keys, 0, keys, count, branch.count);
@@ -116,23 +116,23 @@ final class BranchNode extends Node {
         for (int i = 0; i < oldCount; i++) {
             var node = oldLoaded[i];
             if (node == null) {
-                add(new Spill.Piece(oldKeys[i], oldChildren[i]));
+                add(new Spill.ChildRef(oldKeys[i], oldChildren[i]));
             } else {
-                spill.pieces(node).forEach(this::add);
+                spill.layOutNode(node).forEach(this::add);
             }
         }
     }
 
-    private void add(Spill.Piece piece) {
+    private void add(Spill.ChildRef piece) {
         reserve(count + 1);
         keys[count] = piece.firstKey();
-        children[count] = piece.number();
+        children[count] = piece.pageId();
         count++;
     }
 
-    private void reserve(int needed) {
-        if (needed > keys.length) {
-            int capacity = grownCapacity(needed);
+    private void reserve(int minCapacity) {
+        if (minCapacity > keys.length) {
+            int capacity = grownCapacity(minCapacity);
             keys = Arrays.copyOf(keys, capacity);
             children = Arrays.copyOf(children, capacity);
             loaded = Arrays.copyOf(loaded, capacity);

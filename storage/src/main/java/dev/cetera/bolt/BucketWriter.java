@@ -66,8 +66,8 @@ public final class BucketWriter implements Bucket {
         return tree;
     }
 
-    boolean changed() {
-        return tree.changed();
+    boolean isModified() {
+        return tree.isModified();
     }
 
     byte[] spill(Spill spill) throws CorruptionException {

@@ -36,11 +36,11 @@ final class Checker {
             checker.markFree(free);
         }
         if (meta.freelist() != Meta.NO_FREELIST) {
-            checker.markReachable(meta.freelist(), checker.runOrOne(meta.freelist()));
+            checker.markReachable(meta.freelist(), checker.pageCountOrOne(meta.freelist()));
         }
         checker.visit(meta.root(), null, null, 0);
         if (free != null) {
-            for (int page = (int) Pages.FIRST; page < meta.highWater(); page++) {
+            for (int page = (int) Pages.FIRST_DATA_PAGE; page < meta.highWater(); page++) {
                 if (!checker.reachable.get(page) && !checker.freed.get(page)) {
                     checker.findings.add("page " + page + ": unreachable unfreed");
                 }
@@ -51,7 +51,7 @@ final class Checker {
 
     private void markFree(long[] free) {
         for (long page : free) {
-            if (page < Pages.FIRST || page >= pages.highWater()) {
+            if (page < Pages.FIRST_DATA_PAGE || page >= pages.highWater()) {
                 findings.add("page " + Long.toUnsignedString(page) + ": out of bounds: " + pages.highWater());
             } else if (freed.get((int) page)) {
                 findings.add("page " + page + ": already freed");
@@ -61,9 +61,9 @@ final class Checker {
         }
     }
 
-    private long runOrOne(long number) {
+    private long pageCountOrOne(long pageId) {
         try {
-            return pages.runBytes(number) / pages.pageSize();
+            return pages.sizeWithOverflow(pageId) / pages.pageSize();
         } catch (CorruptionException e) {
             findings.add(e.getMessage());
             return 1;
@@ -71,13 +71,13 @@ final class Checker {
     }
 
     /// Marks a run of pages as reachable. Returns false if it is out of bounds or was already reached.
-    private boolean markReachable(long number, long run) {
-        if (number < Pages.FIRST || number >= pages.highWater() || run > pages.highWater() - number) {
-            findings.add("page " + Long.toUnsignedString(number) + ": out of bounds: " + pages.highWater());
+    private boolean markReachable(long pageId, long pageCount) {
+        if (pageId < Pages.FIRST_DATA_PAGE || pageId >= pages.highWater() || pageCount > pages.highWater() - pageId) {
+            findings.add("page " + Long.toUnsignedString(pageId) + ": out of bounds: " + pages.highWater());
             return false;
         }
         boolean firstVisit = true;
-        for (int page = (int) number; page < number + run && findings.size() < MAX_FINDINGS; page++) {
+        for (int page = (int) pageId; page < pageId + pageCount && findings.size() < MAX_FINDINGS; page++) {
             if (reachable.get(page)) {
                 findings.add("page " + page + ": multiple references");
                 firstVisit = false;
@@ -92,61 +92,63 @@ final class Checker {
 
     /// Checks the subtree at a page.
     ///
-    /// @param from the inclusive lower bound of its keys, or null if unbounded
-    /// @param to the exclusive upper bound of its keys, or null if unbounded
-    private void visit(long number, byte @Nullable [] from, byte @Nullable [] to, int depth) {
-        if (number < Pages.FIRST || number >= pages.highWater()) {
-            markReachable(number, 1);
+    /// @param lowerBound the inclusive lower bound of its keys, or null if unbounded
+    /// @param upperBound the exclusive upper bound of its keys, or null if unbounded
+    private void visit(long pageId, byte @Nullable [] lowerBound, byte @Nullable [] upperBound, int depth) {
+        if (pageId < Pages.FIRST_DATA_PAGE || pageId >= pages.highWater()) {
+            markReachable(pageId, 1);
             return;
         }
         try {
             pages.checkDepth(depth);
-            if (markReachable(number, pages.runBytes(number) / pages.pageSize())) {
-                visitElements(pages.page(number), number, from, to, depth);
+            if (markReachable(pageId, pages.sizeWithOverflow(pageId) / pages.pageSize())) {
+                visitElements(pages.page(pageId), pageId, lowerBound, upperBound, depth);
             }
         } catch (CorruptionException e) {
             findings.add(e.getMessage());
         }
     }
 
-    private void visitElements(Page page, long number, byte @Nullable [] from, byte @Nullable [] to, int depth)
+    private void visitElements(
+            Page page, long pageId, byte @Nullable [] lowerBound, byte @Nullable [] upperBound, int depth)
             throws CorruptionException {
-        byte[] previous = from;
+        byte[] previousKey = lowerBound;
         long end = page.contentBegin();
         for (int i = 0; i < page.count() && findings.size() < MAX_FINDINGS; i++) {
             end = page.contentEnd(i, end);
             var key = page.key(i);
-            checkOrder(page, number, i, key, previous, to);
-            previous = key;
+            checkOrder(page, pageId, i, key, previousKey, upperBound);
+            previousKey = key;
             if (!page.isLeaf()) {
-                visit(page.child(i), key, i + 1 < page.count() ? page.key(i + 1) : to, depth + 1);
+                visit(page.child(i), key, i + 1 < page.count() ? page.key(i + 1) : upperBound, depth + 1);
             } else if (page.isBucket(i)) {
                 var root = page.bucket(i);
-                if (root.number() == 0) {
+                if (root.pageId() == 0) {
                     pages.checkDepth(depth);
-                    visitElements(root, number, null, null, depth + 1);
+                    visitElements(root, pageId, null, null, depth + 1);
                 } else {
-                    visit(root.number(), null, null, depth + 1);
+                    visit(root.pageId(), null, null, depth + 1);
                 }
             }
         }
     }
 
     private void checkOrder(
-            Page page, long number, int i, byte[] key, byte @Nullable [] previous, byte @Nullable [] to) {
-        Supplier<String> where = () -> "key[" + i + "]=(hex)" + hex(key) + " on " + (page.isLeaf() ? "leaf" : "branch")
-                + " page(" + number + ") needs to be ";
-        if (previous != null) {
-            int order = Arrays.compareUnsigned(previous, key);
+            Page page, long pageId, int i, byte[] key, byte @Nullable [] previousKey, byte @Nullable [] upperBound) {
+        Supplier<String> messagePrefix = () -> "key[" + i + "]=(hex)" + hex(key) + " on "
+                + (page.isLeaf() ? "leaf" : "branch") + " page(" + pageId + ") needs to be ";
+        if (previousKey != null) {
+            int order = Arrays.compareUnsigned(previousKey, key);
             if (i == 0 && order > 0) {
-                findings.add("the first " + where.get() + ">= the key in the ancestor (" + hex(previous) + ")");
+                findings.add(
+                        "the first " + messagePrefix.get() + ">= the key in the ancestor (" + hex(previousKey) + ")");
             } else if (i > 0 && order >= 0) {
-                findings.add(where.get() + "> (found " + (order > 0 ? "<" : "=") + ") than previous element (hex)"
-                        + hex(previous));
+                findings.add(messagePrefix.get() + "> (found " + (order > 0 ? "<" : "=")
+                        + ") than previous element (hex)" + hex(previousKey));
             }
         }
-        if (to != null && Arrays.compareUnsigned(key, to) >= 0) {
-            findings.add(where.get() + "< than key of the next element in ancestor (hex)" + hex(to));
+        if (upperBound != null && Arrays.compareUnsigned(key, upperBound) >= 0) {
+            findings.add(messagePrefix.get() + "< than key of the next element in ancestor (hex)" + hex(upperBound));
         }
     }
 

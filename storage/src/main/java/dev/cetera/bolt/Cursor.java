@@ -14,8 +14,8 @@ public final class Cursor {
     }
 
     private enum Direction {
-        UP,
-        DOWN
+        FORWARD,
+        BACKWARD
     }
 
     private final Elements root;
@@ -37,29 +37,29 @@ public final class Cursor {
     public boolean first() throws CorruptionException {
         depth = 0;
         push(root, 0);
-        descend(Direction.UP);
-        return moveToValidElement(Direction.UP);
+        descend(Direction.FORWARD);
+        return moveToValidElement(Direction.FORWARD);
     }
 
     /// Moves to the last key. Returns false if the bucket is empty.
     public boolean last() throws CorruptionException {
         depth = 0;
         push(root, root.count() - 1);
-        descend(Direction.DOWN);
-        return moveToValidElement(Direction.DOWN);
+        descend(Direction.BACKWARD);
+        return moveToValidElement(Direction.BACKWARD);
     }
 
     /// Moves to the first key greater than or equal to `key`. Returns false if there is none.
     public boolean seek(byte[] key) throws CorruptionException {
         search(key);
-        return moveToValidElement(Direction.UP);
+        return moveToValidElement(Direction.FORWARD);
     }
 
     /// Like [Bucket#get], but also moves the cursor as [#seek] does. A lookup near the previous one searches only a
     /// page or two.
     public byte @Nullable [] get(byte[] key) throws CorruptionException {
-        boolean found = search(key);
-        return moveToValidElement(Direction.UP) && found && !isBucket() ? value() : null;
+        boolean exists = search(key);
+        return moveToValidElement(Direction.FORWARD) && exists && !isBucket() ? value() : null;
     }
 
     /// Positions the path at the key or its insertion point, starting from the deepest current page whose range
@@ -67,18 +67,18 @@ public final class Cursor {
     ///
     /// @return whether the key exists
     private boolean search(byte[] key) throws CorruptionException {
-        while (depth > 1 && !path[depth - 1].spans(key)) {
+        while (depth > 1 && !path[depth - 1].coversKey(key)) {
             depth--;
         }
-        var at = depth == 0 ? root : path[--depth];
-        while (!at.isLeaf()) {
-            int i = at.towards(key);
-            push(at, i);
-            at = at.child(i, pages);
+        var node = depth == 0 ? root : path[--depth];
+        while (!node.isLeaf()) {
+            int i = node.childIndexFor(key);
+            push(node, i);
+            node = node.child(i, pages);
         }
-        int found = at.find(key);
-        push(at, found >= 0 ? found : -found - 1);
-        return found >= 0;
+        int keyIndex = node.find(key);
+        push(node, keyIndex >= 0 ? keyIndex : -keyIndex - 1);
+        return keyIndex >= 0;
     }
 
     /// Moves to the next key, or to the first if the cursor is before it. Returns false at the end of the bucket,
@@ -89,7 +89,7 @@ public final class Cursor {
             case AFTER_LAST -> false;
             case ON_KEY -> {
                 index[depth - 1]++;
-                yield moveToValidElement(Direction.UP);
+                yield moveToValidElement(Direction.FORWARD);
             }
         };
     }
@@ -102,7 +102,7 @@ public final class Cursor {
             case AFTER_LAST -> last();
             case ON_KEY -> {
                 index[depth - 1]--;
-                yield moveToValidElement(Direction.DOWN);
+                yield moveToValidElement(Direction.BACKWARD);
             }
         };
     }
@@ -129,21 +129,21 @@ public final class Cursor {
     /// Verifies the branch keys above the current key, which a scan does not otherwise read. It does so only at
     /// the two ends of a leaf, so a scan can call it for every key.
     public void checkBranchKeys() throws CorruptionException {
-        int inLeaf = index[depth - 1];
-        if (depth == 1 || (inLeaf > 0 && inLeaf < leaf().count() - 1)) {
+        int leafIndex = index[depth - 1];
+        if (depth == 1 || (leafIndex > 0 && leafIndex < leaf().count() - 1)) {
             return;
         }
         var key = key();
-        var below = key;
+        var childKey = key;
         for (int level = depth - 2; level >= 0; level--) {
             var branch = path[level];
             int i = index[level];
-            var lower = branch.key(i);
-            if (Arrays.compareUnsigned(lower, below) > 0
+            var branchKey = branch.key(i);
+            if (Arrays.compareUnsigned(branchKey, childKey) > 0
                     || (i + 1 < branch.count() && Arrays.compareUnsigned(key, branch.key(i + 1)) >= 0)) {
                 throw pages.corrupt(-1, "a key is outside the range that its branch page gives");
             }
-            below = lower;
+            childKey = branchKey;
         }
     }
 
@@ -174,7 +174,7 @@ public final class Cursor {
     private void descend(Direction direction) throws CorruptionException {
         while (!path[depth - 1].isLeaf()) {
             var child = path[depth - 1].child(index[depth - 1], pages);
-            push(child, direction == Direction.UP ? 0 : child.count() - 1);
+            push(child, direction == Direction.FORWARD ? 0 : child.count() - 1);
         }
     }
 
@@ -183,10 +183,10 @@ public final class Cursor {
         while (isOutOfRange()) {
             depth--;
             if (depth == 0) {
-                position = direction == Direction.UP ? Position.AFTER_LAST : Position.BEFORE_FIRST;
+                position = direction == Direction.FORWARD ? Position.AFTER_LAST : Position.BEFORE_FIRST;
                 return false;
             }
-            index[depth - 1] += direction == Direction.UP ? 1 : -1;
+            index[depth - 1] += direction == Direction.FORWARD ? 1 : -1;
             if (!isOutOfRange()) {
                 descend(direction);
             }

@@ -30,28 +30,28 @@ sealed interface Elements permits Page, Node {
     int find(byte[] key) throws CorruptionException;
 
     /// Returns whether the key is between the first and the last key, inclusive.
-    boolean spans(byte[] key) throws CorruptionException;
+    boolean coversKey(byte[] key) throws CorruptionException;
 
     /// Returns the index of the child whose subtree covers the key.
-    default int towards(byte[] key) throws CorruptionException {
-        int found = find(key);
-        return found >= 0 ? found : Math.max(0, -found - 2);
+    default int childIndexFor(byte[] key) throws CorruptionException {
+        int index = find(key);
+        return index >= 0 ? index : Math.max(0, -index - 2);
     }
 
     /// Returns the key's value in the tree at `root`, or null if the key is absent or is a bucket.
     static byte @Nullable [] get(Elements root, Pages pages, byte[] key) throws CorruptionException {
-        var at = leaf(root, pages, key);
-        int i = at.find(key);
-        return i < 0 || at.isBucket(i) ? null : at.value(i);
+        var node = findLeaf(root, pages, key);
+        int i = node.find(key);
+        return i < 0 || node.isBucket(i) ? null : node.value(i);
     }
 
     /// Returns the leaf that holds the key or its insertion point.
-    static Elements leaf(Elements root, Pages pages, byte[] key) throws CorruptionException {
-        var at = root;
-        for (int depth = 0; !at.isLeaf(); depth++) {
+    static Elements findLeaf(Elements root, Pages pages, byte[] key) throws CorruptionException {
+        var node = root;
+        for (int depth = 0; !node.isLeaf(); depth++) {
             pages.checkDepth(depth);
-            at = at.child(at.towards(key), pages);
+            node = node.child(node.childIndexFor(key), pages);
         }
-        return at;
+        return node;
     }
 }

@@ -38,7 +38,7 @@ final class FileLength {
     long growTo(long bytes) throws IOException {
         long size = file.size();
         if (size < bytes) {
-            size = rounded(bytes);
+            size = roundUp(bytes);
             file.truncate(size);
         }
         return size;
@@ -46,29 +46,29 @@ final class FileLength {
 
     /// Returns whether the file is worth truncating, given the length that its readers need.
     boolean isOversized(long visibleBytes) throws IOException {
-        return file.size() - rounded(visibleBytes) >= (truncating ? 1 : Math.max(1, policy.leastFreeBytes()));
+        return file.size() - roundUp(visibleBytes) >= (truncating ? 1 : Math.max(1, policy.minFreeBytes()));
     }
 
     /// Truncates one step of the excess that no reader or meta page references, if there is enough of it. Both meta
     /// pages are durable at this point, so a crash cannot bring back an earlier commit.
     void truncateExcess(long visibleBytes) throws IOException {
-        long needed = Math.max(visibleBytes, olderMetaBytes);
-        if (policy.bytesPerCut() > 0 && isOversized(needed)) {
-            file.truncate(Math.max(rounded(needed), file.size() - policy.bytesPerCut()));
-            truncating = file.size() > rounded(needed);
+        long requiredBytes = Math.max(visibleBytes, olderMetaBytes);
+        if (policy.truncateStepBytes() > 0 && isOversized(requiredBytes)) {
+            file.truncate(Math.max(roundUp(requiredBytes), file.size() - policy.truncateStepBytes()));
+            truncating = file.size() > roundUp(requiredBytes);
         }
     }
 
-    /// Records a durable commit. `before` is now the older meta page.
-    void committed(Meta before) {
-        olderMetaBytes = before.bytes();
+    /// Records a durable commit. `previous` is now the older meta page.
+    void onCommitted(Meta previous) {
+        olderMetaBytes = previous.bytes();
     }
 
-    private static long rounded(long needed) {
-        if (needed <= MAX_DOUBLING_BYTES) {
-            return Math.max(MIN_FILE_BYTES, Long.highestOneBit(needed - 1) << 1);
+    private static long roundUp(long requiredBytes) {
+        if (requiredBytes <= MAX_DOUBLING_BYTES) {
+            return Math.max(MIN_FILE_BYTES, Long.highestOneBit(requiredBytes - 1) << 1);
         }
-        long step = Math.clamp(Long.highestOneBit(needed) >> 3, MAX_DOUBLING_BYTES, MAX_GROWTH_BYTES);
-        return (needed / step + 1) * step;
+        long step = Math.clamp(Long.highestOneBit(requiredBytes) >> 3, MAX_DOUBLING_BYTES, MAX_GROWTH_BYTES);
+        return (requiredBytes / step + 1) * step;
     }
 }

@@ -16,54 +16,54 @@ final class FreelistPage {
     private FreelistPage() {}
 
     /// Checks that the page is a freelist page, and returns its ID.
-    static long require(Pages pages, long number) throws CorruptionException {
-        long offset = pages.offset(number);
+    static long require(Pages pages, long pageId) throws CorruptionException {
+        long offset = pages.offset(pageId);
         int flags = pages.map().get(Page.SHORT, offset + 8) & 0xffff;
         if (flags != Page.FREELIST) {
             throw pages.corrupt(
-                    offset, "page " + number + " should be a freelist but has type " + Page.typeName(flags));
+                    offset, "page " + pageId + " should be a freelist but has type " + Page.typeName(flags));
         }
-        return number;
+        return pageId;
     }
 
     /// Returns the page IDs in the freelist at the given page, in stored order.
-    static long[] read(Pages pages, long number) throws CorruptionException {
-        long offset = pages.offset(require(pages, number));
-        long bytes = pages.runBytes(number);
+    static long[] read(Pages pages, long pageId) throws CorruptionException {
+        long offset = pages.offset(require(pages, pageId));
+        long bytes = pages.sizeWithOverflow(pageId);
         long count = pages.map().get(Page.SHORT, offset + 10) & 0xffff;
-        long at = offset + Page.HEADER;
+        long position = offset + Page.HEADER_BYTES;
         if (count == OVERFLOW) {
-            count = pages.map().get(Page.LONG, at);
-            at += Long.BYTES;
+            count = pages.map().get(Page.LONG, position);
+            position += Long.BYTES;
         }
-        if (count < 0 || count > (offset + bytes - at) / Long.BYTES) {
+        if (count < 0 || count > (offset + bytes - position) / Long.BYTES) {
             throw pages.corrupt(offset, "a freelist of " + count + " pages does not fit in " + bytes + " bytes");
         }
-        var list = new long[Math.toIntExact(count)];
-        for (int i = 0; i < list.length; i++) {
-            list[i] = pages.map().get(Page.LONG, at + (long) i * Long.BYTES);
+        var pageIds = new long[Math.toIntExact(count)];
+        for (int i = 0; i < pageIds.length; i++) {
+            pageIds[i] = pages.map().get(Page.LONG, position + (long) i * Long.BYTES);
         }
-        return list;
+        return pageIds;
     }
 
     /// Returns the number of pages needed to store a freelist of `count` IDs.
     static int pagesFor(long count, int pageSize) {
         long slots = count < OVERFLOW ? count : count + 1;
-        return Math.toIntExact((Page.HEADER + slots * Long.BYTES) / pageSize + 1);
+        return Math.toIntExact((Page.HEADER_BYTES + slots * Long.BYTES) / pageSize + 1);
     }
 
-    /// Writes the page header and the IDs at the position of `into`, which must be little-endian.
-    static void encode(ByteBuffer into, long number, int run, BitSet list) {
-        int count = list.cardinality();
-        into.putLong(number)
+    /// Writes the page header and the IDs at the position of `buffer`, which must be little-endian.
+    static void encode(ByteBuffer buffer, long pageId, int pageCount, BitSet pageIds) {
+        int count = pageIds.cardinality();
+        buffer.putLong(pageId)
                 .putShort(Page.FREELIST)
                 .putShort((short) Math.min(count, OVERFLOW))
-                .putInt(run - 1);
+                .putInt(pageCount - 1);
         if (count >= OVERFLOW) {
-            into.putLong(count);
+            buffer.putLong(count);
         }
-        for (int page = list.nextSetBit(0); page >= 0; page = list.nextSetBit(page + 1)) {
-            into.putLong(page);
+        for (int page = pageIds.nextSetBit(0); page >= 0; page = pageIds.nextSetBit(page + 1)) {
+            buffer.putLong(page);
         }
     }
 }

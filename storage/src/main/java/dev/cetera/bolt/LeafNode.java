@@ -17,8 +17,8 @@ final class LeafNode extends Node {
         flags = new byte[8];
     }
 
-    LeafNode(Page page, long number) throws CorruptionException {
-        super(number, number == 0 ? 0 : page.run(), page.count() + 8);
+    LeafNode(Page page, long pageId) throws CorruptionException {
+        super(pageId, pageId == 0 ? 0 : page.pageCount(), page.count() + 8);
         values = new byte[keys.length][];
         flags = new byte[keys.length];
         count = page.count();
@@ -51,7 +51,7 @@ final class LeafNode extends Node {
 
     @Override
     long elementBytes(int i) {
-        return (long) Page.ELEMENT + keys[i].length + values[i].length;
+        return (long) Page.ELEMENT_BYTES + keys[i].length + values[i].length;
     }
 
     @Override
@@ -70,22 +70,22 @@ final class LeafNode extends Node {
 
     /// Sets a key to a value, or to a bucket header if `flag` is set. A value and a bucket cannot replace each other.
     void put(byte[] key, byte[] value, int flag) {
-        int at = find(key);
-        if (at >= 0) {
-            if (flags[at] != flag) {
+        int index = find(key);
+        if (index >= 0) {
+            if (flags[index] != flag) {
                 throw new IllegalArgumentException("incompatible value");
             }
-            values[at] = value;
+            values[index] = value;
             return;
         }
-        at = -at - 1;
+        index = -index - 1;
         reserve(count + 1);
-        System.arraycopy(keys, at, keys, at + 1, count - at);
-        System.arraycopy(values, at, values, at + 1, count - at);
-        System.arraycopy(flags, at, flags, at + 1, count - at);
-        keys[at] = key;
-        values[at] = value;
-        flags[at] = (byte) flag;
+        System.arraycopy(keys, index, keys, index + 1, count - index);
+        System.arraycopy(values, index, values, index + 1, count - index);
+        System.arraycopy(flags, index, flags, index + 1, count - index);
+        keys[index] = key;
+        values[index] = value;
+        flags[index] = (byte) flag;
         count++;
     }
 
@@ -101,9 +101,9 @@ final class LeafNode extends Node {
     }
 
     @Override
-    void append(Node next, Pages pages) throws CorruptionException {
-        if (!(next instanceof LeafNode leaf)) {
-            throw pages.corrupt(next.number * pages.pageSize(), "a leaf page has a branch sibling");
+    void append(Node sibling, Pages pages) throws CorruptionException {
+        if (!(sibling instanceof LeafNode leaf)) {
+            throw pages.corrupt(sibling.pageId * pages.pageSize(), "a leaf page has a branch sibling");
         }
         reserve(count + leaf.count);
         System.arraycopy(leaf.keys, 0, keys, count, leaf.count);
@@ -112,9 +112,9 @@ final class LeafNode extends Node {
         count += leaf.count;
     }
 
-    private void reserve(int needed) {
-        if (needed > keys.length) {
-            int capacity = grownCapacity(needed);
+    private void reserve(int minCapacity) {
+        if (minCapacity > keys.length) {
+            int capacity = grownCapacity(minCapacity);
             keys = Arrays.copyOf(keys, capacity);
             values = Arrays.copyOf(values, capacity);
             flags = Arrays.copyOf(flags, capacity);

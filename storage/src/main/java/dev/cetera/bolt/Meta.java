@@ -35,14 +35,14 @@ record Meta(
     static final int SECTOR_BYTES = 512;
 
     /// The combined size of the page header and the meta, in bytes.
-    static final int END = 80;
+    static final int END_OFFSET = 80;
 
     private static final int MAGIC = 0xED0CDAED;
     private static final int VERSION = 2;
-    private static final int BODY = 16;
-    private static final int CHECKSUM = 72;
-    private static final int PAGE_MAP = 500;
-    private static final int PAGE_MAP_CRC = 508;
+    private static final int BODY_OFFSET = 16;
+    private static final int CHECKSUM_OFFSET = 72;
+    private static final int PAGE_MAP_OFFSET = 500;
+    private static final int PAGE_MAP_CRC_OFFSET = 508;
 
     /// The width of a valid transaction ID. It is never reached in practice, and leaves headroom against overflow.
     private static final int TXID_BITS = 62;
@@ -54,59 +54,61 @@ record Meta(
         record Invalid(String reason) implements Decoded {}
     }
 
-    /// Decodes the meta page at offset `at`. A buffer that is too short yields an invalid result.
-    static Decoded decode(ByteBuffer bytes, int at) {
+    /// Decodes the meta page at offset `offset`. A buffer that is too short yields an invalid result.
+    static Decoded decode(ByteBuffer bytes, int offset) {
         var page = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
-        if (page.limit() < at + END || page.getInt(at + BODY) != MAGIC) {
+        if (page.limit() < offset + END_OFFSET || page.getInt(offset + BODY_OFFSET) != MAGIC) {
             return new Decoded.Invalid("invalid database");
         }
-        if (page.getInt(at + 20) != VERSION) {
+        if (page.getInt(offset + 20) != VERSION) {
             return new Decoded.Invalid("version mismatch");
         }
-        if (page.getLong(at + CHECKSUM) != checksum(page, at)) {
+        if (page.getLong(offset + CHECKSUM_OFFSET) != checksum(page, offset)) {
             return new Decoded.Invalid("checksum error");
         }
-        int pageSize = page.getInt(at + 24);
+        int pageSize = page.getInt(offset + 24);
         if (pageSize < 1024 || pageSize > 1 << 24 || Integer.bitCount(pageSize) != 1) {
             return new Decoded.Invalid("page size " + Integer.toUnsignedString(pageSize) + " is invalid");
         }
-        long txid = page.getLong(at + 64);
+        long txid = page.getLong(offset + 64);
         if (txid >>> TXID_BITS != 0) {
             return new Decoded.Invalid("transaction id " + Long.toUnsignedString(txid) + " is invalid");
         }
         return new Decoded.Valid(new Meta(
                 pageSize,
-                page.getLong(at + 32),
-                page.getLong(at + 40),
-                page.getLong(at + 48),
-                page.getLong(at + 56),
+                page.getLong(offset + 32),
+                page.getLong(offset + 40),
+                page.getLong(offset + 48),
+                page.getLong(offset + 56),
                 txid,
-                decodeAnnotation(page, at),
-                decodePageMap(page, at)));
+                decodeAnnotation(page, offset),
+                decodePageMap(page, offset)));
     }
 
     /// Returns no link if it is absent, damaged or left over from another commit.
-    private static PageMap.Link decodePageMap(ByteBuffer page, int at) {
-        if (page.limit() < at + SECTOR_BYTES || page.getInt(at + PAGE_MAP_CRC) != pageMapCrc(page, at)) {
+    private static PageMap.Link decodePageMap(ByteBuffer page, int offset) {
+        if (page.limit() < offset + SECTOR_BYTES
+                || page.getInt(offset + PAGE_MAP_CRC_OFFSET) != pageMapCrc(page, offset)) {
             return PageMap.Link.NONE;
         }
-        return new PageMap.Link(page.getInt(at + PAGE_MAP), page.getInt(at + PAGE_MAP + Integer.BYTES));
+        return new PageMap.Link(
+                page.getInt(offset + PAGE_MAP_OFFSET), page.getInt(offset + PAGE_MAP_OFFSET + Integer.BYTES));
     }
 
-    private static int pageMapCrc(ByteBuffer page, int at) {
+    private static int pageMapCrc(ByteBuffer page, int offset) {
         var crc = new CRC32C();
-        crc.update(page.slice(at + BODY, END - BODY));
-        crc.update(page.slice(at + PAGE_MAP, PAGE_MAP_CRC - PAGE_MAP));
+        crc.update(page.slice(offset + BODY_OFFSET, END_OFFSET - BODY_OFFSET));
+        crc.update(page.slice(offset + PAGE_MAP_OFFSET, PAGE_MAP_CRC_OFFSET - PAGE_MAP_OFFSET));
         return (int) crc.getValue();
     }
 
     /// Returns no annotation if it is absent or damaged.
-    private static ByteBuffer decodeAnnotation(ByteBuffer page, int at) {
-        int length = page.limit() < at + SECTOR_BYTES ? 0 : page.getShort(at + END);
-        int start = at + END + Short.BYTES;
+    private static ByteBuffer decodeAnnotation(ByteBuffer page, int offset) {
+        int length = page.limit() < offset + SECTOR_BYTES ? 0 : page.getShort(offset + END_OFFSET);
+        int start = offset + END_OFFSET + Short.BYTES;
         if (length <= 0
                 || length > WriteTx.MAX_ANNOTATION_BYTES
-                || page.getInt(start + length) != crc(page, at + BODY, start + length)) {
+                || page.getInt(start + length) != crc(page, offset + BODY_OFFSET, start + length)) {
             return NO_ANNOTATION;
         }
         var bytes = new byte[length];
@@ -120,10 +122,10 @@ record Meta(
         return (int) crc.getValue();
     }
 
-    /// Writes a complete meta page with the given page ID at the start of `into`.
-    void encode(ByteBuffer into, long pageNumber) {
-        var page = into.duplicate().order(ByteOrder.LITTLE_ENDIAN);
-        page.putLong(0, pageNumber)
+    /// Writes a complete meta page with the given page ID at the start of `buffer`.
+    void encode(ByteBuffer buffer, long pageId) {
+        var page = buffer.duplicate().order(ByteOrder.LITTLE_ENDIAN);
+        page.putLong(0, pageId)
                 .putShort(8, Page.META)
                 .putShort(10, (short) 0)
                 .putInt(12, 0)
@@ -136,17 +138,17 @@ record Meta(
                 .putLong(48, freelist)
                 .putLong(56, highWater)
                 .putLong(64, txid);
-        page.putLong(CHECKSUM, checksum(page, 0));
-        page.put(END, new byte[pageSize - END]);
+        page.putLong(CHECKSUM_OFFSET, checksum(page, 0));
+        page.put(END_OFFSET, new byte[pageSize - END_OFFSET]);
         int length = annotation.remaining();
         if (length > 0) {
-            int start = END + Short.BYTES;
-            page.putShort(END, (short) length).put(start, annotation, 0, length);
-            page.putInt(start + length, crc(page, BODY, start + length));
+            int start = END_OFFSET + Short.BYTES;
+            page.putShort(END_OFFSET, (short) length).put(start, annotation, 0, length);
+            page.putInt(start + length, crc(page, BODY_OFFSET, start + length));
         }
         if (!pageMap.equals(PageMap.Link.NONE)) {
-            page.putInt(PAGE_MAP, pageMap.page()).putInt(PAGE_MAP + Integer.BYTES, pageMap.crc());
-            page.putInt(PAGE_MAP_CRC, pageMapCrc(page, 0));
+            page.putInt(PAGE_MAP_OFFSET, pageMap.page()).putInt(PAGE_MAP_OFFSET + Integer.BYTES, pageMap.crc());
+            page.putInt(PAGE_MAP_CRC_OFFSET, pageMapCrc(page, 0));
         }
     }
 
@@ -165,9 +167,9 @@ record Meta(
         return new Meta(pageSize, root, sequence, freelist, highWater, newTxid, NO_ANNOTATION, PageMap.Link.NONE);
     }
 
-    private static long checksum(ByteBuffer page, int at) {
+    private static long checksum(ByteBuffer page, int offset) {
         long hash = 0xcbf29ce484222325L;
-        for (int i = at + BODY; i < at + CHECKSUM; i++) {
+        for (int i = offset + BODY_OFFSET; i < offset + CHECKSUM_OFFSET; i++) {
             hash = (hash ^ (page.get(i) & 0xff)) * 0x100000001b3L;
         }
         return hash;

@@ -13,10 +13,10 @@ final class MoveBudget {
     private final Freelist freelist;
     private final long target;
     private final long maxPages;
-    private int pages;
-    private int runs;
+    private int reservedPages;
+    private int overflowRuns;
     private int scanned;
-    private @Nullable Freelist trial;
+    private @Nullable Freelist trialFreelist;
 
     MoveBudget(Freelist freelist, long target, long maxPages) {
         this.freelist = freelist;
@@ -25,8 +25,8 @@ final class MoveBudget {
     }
 
     /// Returns whether a page is at or beyond the target and should be moved.
-    boolean isBeyondTarget(long number) {
-        return number >= target;
+    boolean isBeyondTarget(long pageId) {
+        return pageId >= target;
     }
 
     /// Counts a scanned element. Returns false once the limit is exceeded.
@@ -35,29 +35,30 @@ final class MoveBudget {
     }
 
     /// Returns whether a run of pages must wait for a later commit. The first run never does, whatever its size.
-    boolean mustDefer(int run) {
-        return (pages > 0 && pages + run > maxPages) || (run > 1 && runs == MAX_RUNS);
+    boolean mustDefer(int pageCount) {
+        return (reservedPages > 0 && reservedPages + pageCount > maxPages)
+                || (pageCount > 1 && overflowRuns == MAX_RUNS);
     }
 
     /// Reserves space for a page and its overflow pages. Returns false if no free run below the target is long
     /// enough. A single page always fits.
-    boolean tryReserve(int run) {
-        if (run > 1) {
-            if (trial == null) {
-                trial = freelist.trial();
-                for (int i = 0; i < pages; i++) {
-                    trial.allocate(1);
+    boolean tryReserve(int pageCount) {
+        if (pageCount > 1) {
+            if (trialFreelist == null) {
+                trialFreelist = freelist.copyFreePages();
+                for (int i = 0; i < reservedPages; i++) {
+                    trialFreelist.allocate(1);
                 }
             }
-            runs++;
-            long first = trial.allocate(run);
-            if (first < 0 || first + run > target) {
+            overflowRuns++;
+            long firstPageId = trialFreelist.allocate(pageCount);
+            if (firstPageId < 0 || firstPageId + pageCount > target) {
                 return false;
             }
-        } else if (trial != null) {
-            trial.allocate(1);
+        } else if (trialFreelist != null) {
+            trialFreelist.allocate(1);
         }
-        pages += run;
+        reservedPages += pageCount;
         return true;
     }
 }

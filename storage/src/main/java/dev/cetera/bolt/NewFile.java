@@ -7,9 +7,9 @@ import java.nio.ByteOrder;
 
 /// Initializes an empty bolt file, which has four pages: two meta pages, an empty freelist and an empty leaf.
 final class NewFile {
-    private static final int PAGES = 4;
-    private static final int FREELIST = 2;
-    private static final int ROOT = 3;
+    private static final int INITIAL_PAGES = 4;
+    private static final int FREELIST_PAGE_ID = 2;
+    private static final int ROOT_PAGE_ID = 3;
 
     private NewFile() {}
 
@@ -27,10 +27,10 @@ final class NewFile {
 
     /// Returns whether the file has a nonzero byte that differs from the initial image.
     private static boolean isUsed(DiskFile file, byte[] image) throws IOException {
-        var found = new byte[image.length];
-        file.read(ByteBuffer.wrap(found), 0);
+        var contents = new byte[image.length];
+        file.read(ByteBuffer.wrap(contents), 0);
         for (int i = 0; i < image.length; i++) {
-            if (found[i] != 0 && found[i] != image[i]) {
+            if (contents[i] != 0 && contents[i] != image[i]) {
                 return true;
             }
         }
@@ -38,13 +38,22 @@ final class NewFile {
     }
 
     private static byte[] image(int pageSize) {
-        var image = ByteBuffer.allocate(PAGES * pageSize).order(ByteOrder.LITTLE_ENDIAN);
-        for (int i = 0; i < Pages.FIRST; i++) {
-            new Meta(pageSize, ROOT, 0, FREELIST, PAGES, i, Meta.NO_ANNOTATION, PageMap.Link.NONE)
+        var image = ByteBuffer.allocate(INITIAL_PAGES * pageSize).order(ByteOrder.LITTLE_ENDIAN);
+        for (int i = 0; i < Pages.FIRST_DATA_PAGE; i++) {
+            new Meta(
+                            pageSize,
+                            ROOT_PAGE_ID,
+                            0,
+                            FREELIST_PAGE_ID,
+                            INITIAL_PAGES,
+                            i,
+                            Meta.NO_ANNOTATION,
+                            PageMap.Link.NONE)
                     .encode(image.slice(i * pageSize, pageSize), i);
         }
-        image.putLong(FREELIST * pageSize, FREELIST).putShort(FREELIST * pageSize + 8, Page.FREELIST);
-        image.putLong(ROOT * pageSize, ROOT).putShort(ROOT * pageSize + 8, Page.LEAF);
+        image.putLong(FREELIST_PAGE_ID * pageSize, FREELIST_PAGE_ID)
+                .putShort(FREELIST_PAGE_ID * pageSize + 8, Page.FREELIST);
+        image.putLong(ROOT_PAGE_ID * pageSize, ROOT_PAGE_ID).putShort(ROOT_PAGE_ID * pageSize + 8, Page.LEAF);
         return image.array();
     }
 }

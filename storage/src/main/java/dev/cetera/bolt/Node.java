@@ -6,11 +6,12 @@ import java.util.Arrays;
 /// The in-memory form of a page that a [WriteTx] modifies. It grows without limit until [Spill] splits it into pages.
 /// Confined to the transaction.
 abstract sealed class Node implements Elements permits LeafNode, BranchNode {
-    /// The ID of the page that this node was read from, or 0 for a new or inline node. `run` is that page's length
+    /// The ID of the page that this node was read from, or 0 for a new or inline node. `pageCount` is that page's
+    /// length
     /// in pages.
-    final long number;
+    final long pageId;
 
-    final int run;
+    final int pageCount;
 
     byte[][] keys;
     int count;
@@ -18,19 +19,19 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     /// Whether elements were removed, so that the node may need rebalancing.
     boolean unbalanced;
 
-    Node(long number, int run, int capacity) {
-        this.number = number;
-        this.run = run;
+    Node(long pageId, int pageCount, int capacity) {
+        this.pageId = pageId;
+        this.pageCount = pageCount;
         this.keys = new byte[capacity][];
     }
 
-    /// Returns `from` as a node, copying it if it is a page.
-    static Node load(Elements from, PageOrigin origin) throws CorruptionException {
-        return switch (from) {
+    /// Returns `source` as a node, copying it if it is a page.
+    static Node load(Elements source, PageOrigin origin) throws CorruptionException {
+        return switch (source) {
             case Node node -> node;
             case Page page -> {
-                long number = origin == PageOrigin.FILE ? page.number() : 0;
-                yield page.isLeaf() ? new LeafNode(page, number) : new BranchNode(page, number);
+                long pageId = origin == PageOrigin.FILE ? page.pageId() : 0;
+                yield page.isLeaf() ? new LeafNode(page, pageId) : new BranchNode(page, pageId);
             }
         };
     }
@@ -54,12 +55,12 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     abstract int minKeys();
 
     /// Appends all elements of the next sibling.
-    abstract void append(Node next, Pages pages) throws CorruptionException;
+    abstract void append(Node sibling, Pages pages) throws CorruptionException;
 
     abstract void remove(int i);
 
     final long bytes() {
-        long bytes = Page.HEADER;
+        long bytes = Page.HEADER_BYTES;
         for (int i = 0; i < count; i++) {
             bytes += elementBytes(i);
         }
@@ -86,13 +87,13 @@ abstract sealed class Node implements Elements permits LeafNode, BranchNode {
     }
 
     @Override
-    public final boolean spans(byte[] key) {
+    public final boolean coversKey(byte[] key) {
         return count > 0
                 && Arrays.compareUnsigned(keys[0], key) <= 0
                 && Arrays.compareUnsigned(keys[count - 1], key) >= 0;
     }
 
-    final int grownCapacity(int needed) {
-        return Math.max(needed, keys.length + (keys.length >> 1) + 8);
+    final int grownCapacity(int minCapacity) {
+        return Math.max(minCapacity, keys.length + (keys.length >> 1) + 8);
     }
 }

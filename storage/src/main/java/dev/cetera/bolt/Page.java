@@ -21,14 +21,14 @@ final class Page implements Elements {
     static final short META = 0x04;
     static final short FREELIST = 0x10;
 
-    static final int HEADER = 16;
-    static final int ELEMENT = 16;
+    static final int HEADER_BYTES = 16;
+    static final int ELEMENT_BYTES = 16;
 
     /// The flag of a leaf element whose value is a bucket.
     static final int BUCKET_FLAG = 1;
 
     /// The size of a bucket header: the root page ID (0 if an inline page follows) and the sequence.
-    static final int BUCKET_HEADER = 16;
+    static final int BUCKET_HEADER_BYTES = 16;
 
     static final ValueLayout.OfShort SHORT = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
     static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -68,7 +68,7 @@ final class Page implements Elements {
         this.leaf = leaf;
         this.location = location;
         this.count = map.get(SHORT, offset + 10) & 0xffff;
-        if (HEADER + (long) count * ELEMENT > bytes) {
+        if (HEADER_BYTES + (long) count * ELEMENT_BYTES > bytes) {
             throw pages.corrupt(offset, count + " elements do not fit in the page");
         }
         if (count == 0 && !leaf) {
@@ -87,12 +87,12 @@ final class Page implements Elements {
     }
 
     /// Returns the page ID from the header, which is 0 for an inline page.
-    long number() {
+    long pageId() {
         return map.get(LONG, offset);
     }
 
     /// Returns the length in pages, including overflow pages.
-    int run() {
+    int pageCount() {
         return Math.toIntExact(bytes / pages.pageSize());
     }
 
@@ -106,21 +106,21 @@ final class Page implements Elements {
         return count;
     }
 
-    private long element(int i) {
-        return offset + HEADER + (long) i * ELEMENT;
+    private long elementOffset(int i) {
+        return offset + HEADER_BYTES + (long) i * ELEMENT_BYTES;
     }
 
     private int keyLength(int i) {
-        return map.get(INT, element(i) + (leaf ? 8 : 4));
+        return map.get(INT, elementOffset(i) + (leaf ? 8 : 4));
     }
 
     private int valueLength(int i) {
-        return map.get(INT, element(i) + 12);
+        return map.get(INT, elementOffset(i) + 12);
     }
 
     /// Returns the offset of the i-th key in the mapping, after checking that the key and value are within the page.
     private long keyOffset(int i) throws CorruptionException {
-        long element = element(i);
+        long element = elementOffset(i);
         long pos = map.get(INT, element + (leaf ? 4 : 0)) & 0xffffffffL;
         long length = keyLength(i) & 0xffffffffL;
         if (leaf) {
@@ -133,22 +133,22 @@ final class Page implements Elements {
     }
 
     private CorruptionException outOfBounds(int i) {
-        return pages.corrupt(element(i), "element " + i + " extends beyond its page");
+        return pages.corrupt(elementOffset(i), "element " + i + " extends beyond its page");
     }
 
     /// Returns the offset at which keys and values begin, to be passed to [#contentEnd] for the first element.
     long contentBegin() {
-        return element(count);
+        return elementOffset(count);
     }
 
     /// Returns the end offset of the i-th element's key and value. Overlapping elements are rejected, because they
     /// would let a small file expand to more data than fits in memory.
     ///
-    /// @param previous the end offset of the previous element
-    long contentEnd(int i, long previous) throws CorruptionException {
+    /// @param previousEnd the end offset of the previous element
+    long contentEnd(int i, long previousEnd) throws CorruptionException {
         long from = keyOffset(i);
-        if (from < previous) {
-            throw pages.corrupt(element(i), "element " + i + " overlaps the previous element");
+        if (from < previousEnd) {
+            throw pages.corrupt(elementOffset(i), "element " + i + " overlaps the previous element");
         }
         return from + keyLength(i) + (leaf ? valueLength(i) : 0);
     }
@@ -171,17 +171,17 @@ final class Page implements Elements {
 
     @Override
     public boolean isBucket(int i) {
-        return leaf && (map.get(INT, element(i)) & BUCKET_FLAG) != 0;
+        return leaf && (map.get(INT, elementOffset(i)) & BUCKET_FLAG) != 0;
     }
 
     /// Returns the page ID of the i-th child of a branch.
     long child(int i) {
-        return map.get(LONG, element(i) + 8);
+        return map.get(LONG, elementOffset(i) + 8);
     }
 
     @Override
-    public Elements child(int i, Pages from) throws CorruptionException {
-        return from.page(child(i));
+    public Elements child(int i, Pages source) throws CorruptionException {
+        return source.page(child(i));
     }
 
     /// Returns the root page of the bucket in the i-th value.
@@ -191,18 +191,18 @@ final class Page implements Elements {
         if (location == Location.INLINE) {
             throw pages.corrupt(header, "an inline bucket contains a nested bucket");
         }
-        if (length < BUCKET_HEADER) {
+        if (length < BUCKET_HEADER_BYTES) {
             throw pages.corrupt(header, "invalid bucket header of " + length + " bytes");
         }
         long root = map.get(LONG, header);
         if (root != 0) {
             return pages.page(root);
         }
-        long inline = header + BUCKET_HEADER;
-        if (length < BUCKET_HEADER + HEADER || (map.get(SHORT, inline + 8) & 0xffff) != LEAF) {
+        long inline = header + BUCKET_HEADER_BYTES;
+        if (length < BUCKET_HEADER_BYTES + HEADER_BYTES || (map.get(SHORT, inline + 8) & 0xffff) != LEAF) {
             throw pages.corrupt(header, "an inline bucket without a leaf page");
         }
-        return new Page(pages, map, inline, length - BUCKET_HEADER, true, Location.INLINE);
+        return new Page(pages, map, inline, length - BUCKET_HEADER_BYTES, true, Location.INLINE);
     }
 
     /// Returns the sequence number of the bucket in the i-th value.
@@ -230,30 +230,30 @@ final class Page implements Elements {
     }
 
     @Override
-    public boolean spans(byte[] key) throws CorruptionException {
+    public boolean coversKey(byte[] key) throws CorruptionException {
         return count > 0 && compare(0, key) <= 0 && compare(count - 1, key) >= 0;
     }
 
     /// Compares an element's key with `key`, eight bytes at a time. Revision keys are 17 bytes long and usually
     /// share a long prefix.
     private int compare(int index, byte[] key) throws CorruptionException {
-        long at = element(index);
-        long posAndLength = map.get(LONG, at + (leaf ? 4 : 0));
-        long from = at + (posAndLength & 0xffffffffL);
+        long elementStart = elementOffset(index);
+        long posAndLength = map.get(LONG, elementStart + (leaf ? 4 : 0));
+        long from = elementStart + (posAndLength & 0xffffffffL);
         int length = (int) (posAndLength >>> Integer.SIZE);
         if (length < 0 || from + length > offset + bytes) {
             throw outOfBounds(index);
         }
-        int common = Math.min(length, key.length);
+        int commonLength = Math.min(length, key.length);
         int i = 0;
-        for (; i + Long.BYTES <= common; i += Long.BYTES) {
-            long ours = map.get(KEY_LONG, from + i);
-            long theirs = (long) ARRAY_KEY_LONG.get(key, i);
-            if (ours != theirs) {
-                return Long.compareUnsigned(ours, theirs);
+        for (; i + Long.BYTES <= commonLength; i += Long.BYTES) {
+            long storedWord = map.get(KEY_LONG, from + i);
+            long keyWord = (long) ARRAY_KEY_LONG.get(key, i);
+            if (storedWord != keyWord) {
+                return Long.compareUnsigned(storedWord, keyWord);
             }
         }
-        for (; i < common; i++) {
+        for (; i < commonLength; i++) {
             int order = (map.get(ValueLayout.JAVA_BYTE, from + i) & 0xff) - (key[i] & 0xff);
             if (order != 0) {
                 return order;

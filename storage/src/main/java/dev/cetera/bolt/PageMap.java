@@ -1,6 +1,6 @@
 package dev.cetera.bolt;
 
-import dev.cetera.bolt.Freelist.Run;
+import dev.cetera.bolt.Freelist.PageRange;
 import dev.cetera.disk.CorruptionException;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -12,7 +12,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/// A stored bitmap of the pages that one commit's trees use, which saves [Bolt#open] the walk of the whole file.
+/// A stored bitmap of the pages that one commit's trees use, which saves [Bolt#openCount] the walk of the whole file.
 /// Immutable.
 ///
 /// ```
@@ -63,34 +63,34 @@ final class PageMap {
 
     /// Returns the pages that hold the map itself.
     BitSet ownPages() {
-        var own = new BitSet();
-        directory.forEach(link -> own.set(link.page));
-        leaves.forEach(leaf -> own.set(leaf.link.page));
-        return own;
+        var pageIds = new BitSet();
+        directory.forEach(link -> pageIds.set(link.page));
+        leaves.forEach(leaf -> pageIds.set(leaf.link.page));
+        return pageIds;
     }
 
     /// Returns the pages below the high-water mark that no tree uses, including [#ownPages].
     BitSet unreachable(Meta meta) {
         var pages = reachable(meta.pageSize());
-        pages.flip((int) Pages.FIRST, (int) meta.highWater());
+        pages.flip((int) Pages.FIRST_DATA_PAGE, (int) meta.highWater());
         return pages;
     }
 
     private BitSet reachable(int pageSize) {
-        int leafBytes = pageSize - Page.HEADER;
-        var all = ByteBuffer.allocate(leaves.size() * leafBytes);
+        int leafBytes = pageSize - Page.HEADER_BYTES;
+        var bitmap = ByteBuffer.allocate(leaves.size() * leafBytes);
         for (int i = 0; i < leaves.size(); i++) {
-            all.put(i * leafBytes, leaves.get(i).bits.toByteArray());
+            bitmap.put(i * leafBytes, leaves.get(i).bits.toByteArray());
         }
-        return BitSet.valueOf(all);
+        return BitSet.valueOf(bitmap);
     }
 
     private static int pagesPerLeaf(int pageSize) {
-        return (pageSize - Page.HEADER) * Byte.SIZE;
+        return (pageSize - Page.HEADER_BYTES) * Byte.SIZE;
     }
 
     private static int linksPerPage(int pageSize) {
-        return Math.min(Short.MAX_VALUE, (pageSize - Page.HEADER) / LINK_BYTES - 1);
+        return Math.min(Short.MAX_VALUE, (pageSize - Page.HEADER_BYTES) / LINK_BYTES - 1);
     }
 
     // Reading
@@ -103,7 +103,7 @@ final class PageMap {
         try {
             var map = readLinked(pages, meta.pageMap());
             var reachable = map.reachable(meta.pageSize());
-            boolean plausible = reachable.nextSetBit(0) >= Pages.FIRST
+            boolean plausible = reachable.nextSetBit(0) >= Pages.FIRST_DATA_PAGE
                     && reachable.length() <= meta.highWater()
                     && !reachable.intersects(map.ownPages());
             return plausible ? map : NONE;
@@ -115,11 +115,11 @@ final class PageMap {
     private static PageMap readLinked(Pages pages, Link first) throws CorruptionException {
         var directory = new ArrayList<Link>();
         var leaves = new ArrayList<Leaf>();
-        var seen = new BitSet();
+        var visited = new BitSet();
         long maxLeaves = Math.ceilDiv(pages.highWater(), pagesPerLeaf(pages.pageSize()));
         for (var next = first; !next.equals(Link.NONE); ) {
             directory.add(next);
-            var page = readPage(pages, next, seen);
+            var page = readPage(pages, next, visited);
             int count = page.getShort(10);
             if (count < 1 || count > linksPerPage(pages.pageSize()) || leaves.size() + count > maxLeaves) {
                 throw pages.corrupt(-1, "invalid length of the page map");
@@ -127,22 +127,22 @@ final class PageMap {
             next = new Link(page.getInt(), page.getInt());
             for (int i = 0; i < count; i++) {
                 var link = new Link(page.getInt(), page.getInt());
-                leaves.add(new Leaf(BitSet.valueOf(readPage(pages, link, seen)), link));
+                leaves.add(new Leaf(BitSet.valueOf(readPage(pages, link, visited)), link));
             }
         }
         return new PageMap(directory, leaves);
     }
 
     /// Returns a verified copy of a page, positioned after its header.
-    private static ByteBuffer readPage(Pages pages, Link link, BitSet seen) throws CorruptionException {
+    private static ByteBuffer readPage(Pages pages, Link link, BitSet visited) throws CorruptionException {
         long offset = pages.offset(link.page);
         var bytes = pages.map().asSlice(offset, pages.pageSize()).toArray(ValueLayout.JAVA_BYTE);
         var page = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        if (crc(page) != link.crc || page.getShort(8) != TYPE || seen.get(link.page)) {
+        if (crc(page) != link.crc || page.getShort(8) != TYPE || visited.get(link.page)) {
             throw pages.corrupt(offset, "page " + link.page + " is not part of the page map");
         }
-        seen.set(link.page);
-        return page.position(Page.HEADER);
+        visited.set(link.page);
+        return page.position(Page.HEADER_BYTES);
     }
 
     private static int crc(ByteBuffer page) {
@@ -157,72 +157,72 @@ final class PageMap {
     ///
     /// @param base the pages of the commit that this map describes
     /// @throws CorruptionException if the commit frees a page that is not in use
-    PageMap next(Spill spill, Pages base) throws CorruptionException {
-        var changed = exists() ? changedLeaves(spill, base) : allLeaves(spill.reachable(), base.pageSize());
-        int count = Math.max(leaves.size(), changed.isEmpty() ? 0 : changed.lastKey() + 1);
-        while (count > 1 && bits(changed, count - 1).isEmpty()) {
+    PageMap layOutNext(Spill spill, Pages base) throws CorruptionException {
+        var changedBits = exists() ? changedLeaves(spill, base) : allLeaves(spill.reachable(), base.pageSize());
+        int count = Math.max(leaves.size(), changedBits.isEmpty() ? 0 : changedBits.lastKey() + 1);
+        while (count > 1 && bits(changedBits, count - 1).isEmpty()) {
             count--;
         }
         // A leaf beyond this page moves to a free page before it, so that it does not keep the file from shrinking.
-        long compactEnd = spill.unfreePages();
+        long compactedEnd = spill.unavailablePages();
         var nextLeaves = new ArrayList<Leaf>(count);
         for (int i = 0; i < count; i++) {
-            if (i < leaves.size() && !changed.containsKey(i) && leaves.get(i).link.page < compactEnd) {
+            if (i < leaves.size() && !changedBits.containsKey(i) && leaves.get(i).link.page < compactedEnd) {
                 nextLeaves.add(leaves.get(i));
             } else {
-                var bits = bits(changed, i);
+                var bits = bits(changedBits, i);
                 nextLeaves.add(new Leaf(bits, write(spill, newPage(base, 0).put(bits.toByteArray()))));
             }
         }
         for (int i = 0; i < leaves.size(); i++) {
             var link = leaves.get(i).link;
             if (i >= count || !nextLeaves.get(i).link.equals(link)) {
-                spill.free(new Run(link.page, 1));
+                spill.free(new PageRange(link.page, 1));
             }
         }
-        directory.forEach(link -> spill.free(new Run(link.page, 1)));
+        directory.forEach(link -> spill.free(new PageRange(link.page, 1)));
         return new PageMap(writeDirectory(spill, base, nextLeaves), nextLeaves);
     }
 
     /// Frees all pages of the map, for a commit that stores none.
     PageMap drop(Spill spill) {
-        ownPages().stream().forEach(page -> spill.free(new Run(page, 1)));
+        ownPages().stream().forEach(page -> spill.free(new PageRange(page, 1)));
         return NONE;
     }
 
-    private BitSet bits(NavigableMap<Integer, BitSet> changed, int leaf) {
-        return changed.getOrDefault(leaf, leaf < leaves.size() ? leaves.get(leaf).bits : new BitSet());
+    private BitSet bits(NavigableMap<Integer, BitSet> changedBits, int leaf) {
+        return changedBits.getOrDefault(leaf, leaf < leaves.size() ? leaves.get(leaf).bits : new BitSet());
     }
 
     private static NavigableMap<Integer, BitSet> allLeaves(BitSet reachable, int pageSize) {
-        var all = new TreeMap<Integer, BitSet>();
+        var result = new TreeMap<Integer, BitSet>();
         int span = pagesPerLeaf(pageSize);
         for (long from = 0; from < reachable.length(); from += span) {
-            all.put(all.size(), reachable.get((int) from, (int) Math.min(from + span, reachable.length())));
+            result.put(result.size(), reachable.get((int) from, (int) Math.min(from + span, reachable.length())));
         }
-        return all;
+        return result;
     }
 
     private NavigableMap<Integer, BitSet> changedLeaves(Spill spill, Pages base) throws CorruptionException {
-        var changed = new TreeMap<Integer, BitSet>();
-        var ahead = spill.writtenAhead();
-        for (int page = ahead.nextSetBit(0); page >= 0; page = ahead.nextSetBit(page + 1)) {
-            mark(changed, new Run(page, 1), true, base);
+        var changedBits = new TreeMap<Integer, BitSet>();
+        var writtenAhead = spill.writtenAhead();
+        for (int page = writtenAhead.nextSetBit(0); page >= 0; page = writtenAhead.nextSetBit(page + 1)) {
+            mark(changedBits, new PageRange(page, 1), true, base);
         }
-        for (var run : spill.freedRuns()) {
-            mark(changed, run, false, base);
+        for (var range : spill.freedRuns()) {
+            mark(changedBits, range, false, base);
         }
-        for (var run : spill.writtenRuns()) {
-            mark(changed, run, true, base);
+        for (var range : spill.writtenRuns()) {
+            mark(changedBits, range, true, base);
         }
-        return changed;
+        return changedBits;
     }
 
-    private void mark(NavigableMap<Integer, BitSet> changed, Run run, boolean used, Pages base)
+    private void mark(NavigableMap<Integer, BitSet> changedBits, PageRange range, boolean used, Pages base)
             throws CorruptionException {
         int span = pagesPerLeaf(base.pageSize());
-        for (int page = (int) run.first(); page < run.first() + run.pages(); page++) {
-            var bits = changed.computeIfAbsent(
+        for (int page = (int) range.firstPageId(); page < range.firstPageId() + range.pageCount(); page++) {
+            var bits = changedBits.computeIfAbsent(
                     page / span,
                     leaf -> leaf < leaves.size()
                             ? (BitSet) leaves.get(leaf).bits.clone()
@@ -257,11 +257,11 @@ final class PageMap {
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putShort(8, TYPE)
                 .putShort(10, (short) count)
-                .position(Page.HEADER);
+                .position(Page.HEADER_BYTES);
     }
 
     private static Link write(Spill spill, ByteBuffer page) {
-        long number = spill.writePage(page.clear());
-        return new Link((int) number, crc(page.putLong(0, number)));
+        long pageId = spill.writePage(page.clear());
+        return new Link((int) pageId, crc(page.putLong(0, pageId)));
     }
 }

@@ -22,19 +22,19 @@ final class PageRelocator {
     /// The target leaves spare space equal to the pages in use divided by this number.
     private static final int SPARE_DIVISOR = 16;
 
-    private static final byte[] BEGIN = {};
+    private static final byte[] START_KEY = {};
 
     private final ShrinkPolicy policy;
     private boolean walking;
     private long target;
 
-    /// The bucket in which the walk resumes, at the page that covers `key`.
-    private byte[] bucket = BEGIN;
+    /// The bucket in which the walk resumes, at the page that covers `resumeKey`.
+    private byte[] resumeBucket = START_KEY;
 
-    private byte[] key = BEGIN;
+    private byte[] resumeKey = START_KEY;
 
-    private int pause;
-    private int nextPause = MIN_PAUSE_COMMITS;
+    private int pauseCommits;
+    private int nextPauseCommits = MIN_PAUSE_COMMITS;
     private long expectedEnd = Long.MAX_VALUE;
 
     PageRelocator(ShrinkPolicy policy) {
@@ -43,57 +43,61 @@ final class PageRelocator {
 
     /// Returns whether the policy allows truncating the file.
     boolean mayTruncate() {
-        return policy.bytesPerCut() > 0;
+        return policy.truncateStepBytes() > 0;
     }
 
     /// Returns the minimum number of trailing free pages for which the high-water mark is lowered.
     long minTruncatedPages(int pageSize) {
-        return Math.max(1, policy.leastFreeBytes() / 16 / pageSize);
+        return Math.max(1, policy.minFreeBytes() / 16 / pageSize);
     }
 
     /// Returns whether the next commit should move pages. This advances the walk's state, so call it once per
     /// actual or potential commit.
     ///
-    /// @param free the number of free pages, excluding pending ones
-    boolean isDue(Meta meta, long free) {
+    /// @param freePages the number of free pages, excluding pending ones
+    boolean isDue(Meta meta, long freePages) {
         if (policy.bytesPerCommit() == 0) {
             return false;
         }
-        long newTarget = target(meta, free);
+        long newTarget = target(meta, freePages);
         if (walking) {
             target = Math.max(target, newTarget);
             if (!isWorthwhile(meta, target)) {
                 walking = false;
-                pause = MIN_PAUSE_COMMITS;
+                pauseCommits = MIN_PAUSE_COMMITS;
             }
             return walking;
         }
-        if (pause > 0) {
-            pause--;
+        if (pauseCommits > 0) {
+            pauseCommits--;
             return false;
         }
-        long bytes = free * meta.pageSize();
-        if (bytes < policy.leastFreeBytes()
-                || bytes < policy.leastFreeShare() * meta.bytes()
+        long bytes = freePages * meta.pageSize();
+        if (bytes < policy.minFreeBytes()
+                || bytes < policy.minFreeFraction() * meta.bytes()
                 || !isWorthwhile(meta, newTarget)) {
             return false;
         }
-        nextPause = meta.highWater() > expectedEnd ? Math.min(2 * nextPause, MAX_PAUSE_COMMITS) : MIN_PAUSE_COMMITS;
+        nextPauseCommits =
+                meta.highWater() > expectedEnd ? Math.min(2 * nextPauseCommits, MAX_PAUSE_COMMITS) : MIN_PAUSE_COMMITS;
         expectedEnd = (meta.highWater() + newTarget) / 2;
         walking = true;
         target = newTarget;
-        bucket = BEGIN;
-        key = BEGIN;
+        resumeBucket = START_KEY;
+        resumeKey = START_KEY;
         return true;
     }
 
-    private long target(Meta meta, long free) {
-        long used = meta.highWater() - free;
-        return used + used / SPARE_DIVISOR + 2 * policy.bytesPerCommit() / meta.pageSize() + Pages.FIRST;
+    private long target(Meta meta, long freePages) {
+        long usedPages = meta.highWater() - freePages;
+        return usedPages
+                + usedPages / SPARE_DIVISOR
+                + 2 * policy.bytesPerCommit() / meta.pageSize()
+                + Pages.FIRST_DATA_PAGE;
     }
 
     private boolean isWorthwhile(Meta meta, long end) {
-        return (meta.highWater() - end) * meta.pageSize() >= policy.leastFreeBytes() / 2;
+        return (meta.highWater() - end) * meta.pageSize() >= policy.minFreeBytes() / 2;
     }
 
     /// Marks the pages that this commit moves.
@@ -102,20 +106,20 @@ final class PageRelocator {
     Runnable move(WriteTx tx, Freelist freelist) throws CorruptionException {
         long pages = policy.bytesPerCommit() / tx.base().meta().pageSize();
         var budget = new MoveBudget(freelist, target, pages);
-        tx.rootTree().moveFrom(BEGIN, budget);
-        for (var name : tx.names().tailSet(bucket)) {
-            var from = Arrays.equals(name, bucket) ? key : BEGIN;
+        tx.rootTree().moveFrom(START_KEY, budget);
+        for (var name : tx.bucketNames().tailSet(resumeBucket)) {
+            var from = Arrays.equals(name, resumeBucket) ? resumeKey : START_KEY;
             var next = tx.tree(name).moveFrom(from, budget);
             if (next != null) {
                 return () -> {
-                    bucket = name;
-                    key = next;
+                    resumeBucket = name;
+                    resumeKey = next;
                 };
             }
         }
         return () -> {
             walking = false;
-            pause = nextPause;
+            pauseCommits = nextPauseCommits;
         };
     }
 }

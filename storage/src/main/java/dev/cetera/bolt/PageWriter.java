@@ -17,8 +17,8 @@ final class PageWriter {
     private final int bufferBytes;
     private ByteBuffer buffer = ByteBuffer.allocateDirect(0);
     private long start;
-    private int used;
-    private int reserved;
+    private int usedBytes;
+    private int reservedBytes;
 
     PageWriter(DiskFile file) {
         this(file, BUFFER_BYTES);
@@ -30,35 +30,36 @@ final class PageWriter {
     }
 
     /// Reserves buffer space for the pages at a file position. The caller fills the returned little-endian buffer
-    /// from its current position and then calls [#written].
+    /// from its current position and then calls [#finishReservation].
     ByteBuffer reserve(long position, long bytes) throws IOException {
-        reserved = Math.toIntExact(bytes);
-        if (used > 0 && (position != start + used || used + bytes > buffer.capacity())) {
+        reservedBytes = Math.toIntExact(bytes);
+        if (usedBytes > 0 && (position != start + usedBytes || usedBytes + bytes > buffer.capacity())) {
             flush();
         }
-        if (buffer.capacity() < used + reserved) {
-            buffer = ByteBuffer.allocateDirect(Math.max(bufferBytes, reserved)).order(ByteOrder.LITTLE_ENDIAN);
+        if (buffer.capacity() < usedBytes + reservedBytes) {
+            buffer = ByteBuffer.allocateDirect(Math.max(bufferBytes, reservedBytes))
+                    .order(ByteOrder.LITTLE_ENDIAN);
         }
-        if (used == 0) {
+        if (usedBytes == 0) {
             start = position;
         }
-        buffer.clear().position(used);
+        buffer.clear().position(usedBytes);
         return buffer;
     }
 
     /// Completes the reservation, padding it with zeros from the buffer's position on.
-    void written() {
-        int end = used + reserved;
+    void finishReservation() {
+        int end = usedBytes + reservedBytes;
         while (buffer.position() < end) {
             buffer.put(ZEROS, 0, Math.min(ZEROS.length, end - buffer.position()));
         }
-        used = end;
+        usedBytes = end;
     }
 
     void flush() throws IOException {
-        if (used > 0) {
-            buffer.position(0).limit(used);
-            used = 0;
+        if (usedBytes > 0) {
+            buffer.position(0).limit(usedBytes);
+            usedBytes = 0;
             file.write(buffer, start);
         }
         if (buffer.capacity() > bufferBytes) {
@@ -68,6 +69,6 @@ final class PageWriter {
 
     /// Discards the unflushed pages.
     void reset() {
-        used = 0;
+        usedBytes = 0;
     }
 }

@@ -15,24 +15,24 @@ final class ReachablePages {
     }
 
     /// Returns the unreachable pages below the high-water mark.
-    static BitSet free(Pages pages, long root) throws CorruptionException {
+    static BitSet findUnreachable(Pages pages, long root) throws CorruptionException {
         var walk = new ReachablePages(pages);
         walk.visit(root, 0);
         var free = new BitSet();
-        free.set((int) Pages.FIRST, (int) pages.highWater());
+        free.set((int) Pages.FIRST_DATA_PAGE, (int) pages.highWater());
         free.andNot(walk.used);
         return free;
     }
 
-    private void visit(long number, int depth) throws CorruptionException {
+    private void visit(long pageId, int depth) throws CorruptionException {
         pages.checkDepth(depth);
-        var page = pages.page(number);
-        int end = (int) number + page.run();
-        int taken = used.nextSetBit((int) number);
-        if (taken >= 0 && taken < end) {
-            throw pages.corrupt(pages.offset(number), "page " + taken + ": multiple references");
+        var page = pages.page(pageId);
+        int end = (int) pageId + page.pageCount();
+        int firstUsed = used.nextSetBit((int) pageId);
+        if (firstUsed >= 0 && firstUsed < end) {
+            throw pages.corrupt(pages.offset(pageId), "page " + firstUsed + ": multiple references");
         }
-        used.set((int) number, end);
+        used.set((int) pageId, end);
         visitElements(page, depth);
     }
 
@@ -44,8 +44,8 @@ final class ReachablePages {
                 visit(page.child(i), depth + 1);
             } else if (page.isBucket(i)) {
                 var root = page.bucket(i);
-                if (root.number() != 0) {
-                    visit(root.number(), depth + 1);
+                if (root.pageId() != 0) {
+                    visit(root.pageId(), depth + 1);
                 } else {
                     pages.checkDepth(depth);
                     visitElements(root, depth + 1);

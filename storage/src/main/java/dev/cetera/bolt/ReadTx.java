@@ -51,7 +51,7 @@ public final class ReadTx implements Tx, Closeable {
 
     /// Returns the root page of the named bucket, or null if it does not exist. The root bucket must hold only buckets.
     static @Nullable Page bucketRoot(Pages pages, Meta meta, byte[] name) throws CorruptionException {
-        var leaf = (Page) Elements.leaf(pages.page(meta.root()), pages, name);
+        var leaf = (Page) Elements.findLeaf(pages.page(meta.root()), pages, name);
         int i = leaf.find(name);
         if (i >= 0 && !leaf.isBucket(i)) {
             throw pages.corrupt(-1, "found a value instead of bucket " + displayName(name));
@@ -130,38 +130,43 @@ public final class ReadTx implements Tx, Closeable {
     /// bytes, in the format of bbolt's `Tx.WriteTo`. Reading in chunks lets the caller apply backpressure.
     ///
     /// @return the number of bytes read, which is `length` unless the copy ends first, or -1 at the end
-    public int readCopy(long position, byte[] into, int offset, int length) {
-        return readCopy(position, ByteBuffer.wrap(into, offset, length), false);
+    public int readCopy(long position, byte[] destination, int offset, int length) {
+        return readCopy(position, ByteBuffer.wrap(destination, offset, length), false);
     }
 
     /// Like [#readCopy(long,byte\[\],int,int)], into the remaining space of a buffer. Free pages may differ between two
     /// reads.
     ///
-    /// @param annotated whether the copy keeps the commit's annotation and page map
-    public int readCopy(long position, ByteBuffer into, boolean annotated) {
+    /// @param keepAnnotation whether the copy keeps the commit's annotation and page map
+    public int readCopy(long position, ByteBuffer destination, boolean keepAnnotation) {
         checkOpen();
         if (position >= size()) {
             return -1;
         }
-        int wanted = (int) Math.min(into.remaining(), size() - position);
-        int done = 0;
-        long metaBytes = Pages.FIRST * version.meta().pageSize();
+        int readLength = (int) Math.min(destination.remaining(), size() - position);
+        int metaLength = 0;
+        long metaBytes = Pages.FIRST_DATA_PAGE * version.meta().pageSize();
         if (position < metaBytes) {
-            done = (int) Math.min(wanted, metaBytes - position);
-            into.put(metaPages(annotated).slice((int) position, done));
+            metaLength = (int) Math.min(readLength, metaBytes - position);
+            destination.put(metaPages(keepAnnotation).slice((int) position, metaLength));
         }
-        MemorySegment.copy(version.pages().map(), position + done, MemorySegment.ofBuffer(into), 0, wanted - done);
-        into.position(into.position() + wanted - done);
-        return wanted;
+        MemorySegment.copy(
+                version.pages().map(),
+                position + metaLength,
+                MemorySegment.ofBuffer(destination),
+                0,
+                readLength - metaLength);
+        destination.position(destination.position() + readLength - metaLength);
+        return readLength;
     }
 
     /// Returns the meta pages of a copy. Page 0 holds the current meta, and page 1 the same with a lower txid.
-    private ByteBuffer metaPages(boolean annotated) {
+    private ByteBuffer metaPages(boolean keepAnnotation) {
         var meta = version.meta();
-        var both = ByteBuffer.allocate(2 * meta.pageSize());
-        (annotated ? meta : meta.forCopy(meta.txid())).encode(both, 0);
-        meta.forCopy(meta.txid() - 1).encode(both.slice(meta.pageSize(), meta.pageSize()), 1);
-        return both;
+        var buffer = ByteBuffer.allocate(2 * meta.pageSize());
+        (keepAnnotation ? meta : meta.forCopy(meta.txid())).encode(buffer, 0);
+        meta.forCopy(meta.txid() - 1).encode(buffer.slice(meta.pageSize(), meta.pageSize()), 1);
+        return buffer;
     }
 
     /// Returns the size of the copy that begins with these bytes, or 0 if they hold no meta.

@@ -4,14 +4,14 @@ package dev.cetera.bolt;
 ///
 /// Shrinking starts when both thresholds are reached and continues until the file is about the size of its contents.
 /// Each byte moved shortens the file by at least one byte, so the share bounds the write amplification: the extra
-/// writes are at most (1 - `leastFreeShare`) of the data that is written and later freed.
+/// writes are at most (1 - `minFreeFraction`) of the data that is written and later freed.
 ///
-/// @param leastFreeBytes the minimum free space at which shrinking starts; also the allowed excess length of the file
+/// @param minFreeBytes the minimum free space at which shrinking starts; also the allowed excess length of the file
 ///     on disk
-/// @param leastFreeShare the minimum free fraction of the file at which shrinking starts, from 0 to 1
+/// @param minFreeFraction the minimum free fraction of the file at which shrinking starts, from 0 to 1
 /// @param bytesPerCommit the bytes moved per commit, or one page and its overflow pages if that is more
-/// @param bytesPerCut the bytes by which one commit truncates the file
-public record ShrinkPolicy(long leastFreeBytes, double leastFreeShare, long bytesPerCommit, long bytesPerCut) {
+/// @param truncateStepBytes the bytes by which one commit truncates the file
+public record ShrinkPolicy(long minFreeBytes, double minFreeFraction, long bytesPerCommit, long truncateStepBytes) {
     /// Never shrinks the file.
     public static final ShrinkPolicy NEVER = new ShrinkPolicy(Long.MAX_VALUE, 1, 0, 0);
 
@@ -21,9 +21,9 @@ public record ShrinkPolicy(long leastFreeBytes, double leastFreeShare, long byte
     public static final ShrinkPolicy DEFAULTS = new ShrinkPolicy(16 << 20, 0.4, 1 << 20, 2 << 20);
 
     public ShrinkPolicy {
-        if (leastFreeBytes < 0 || !(leastFreeShare >= 0 && leastFreeShare <= 1)) {
+        if (minFreeBytes < 0 || !(minFreeFraction >= 0 && minFreeFraction <= 1)) {
             throw new IllegalArgumentException(
-                    "invalid shrink thresholds: " + leastFreeBytes + " bytes, " + leastFreeShare);
+                    "invalid shrink thresholds: " + minFreeBytes + " bytes, " + minFreeFraction);
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.cetera.bolt;
 
-import dev.cetera.bolt.Freelist.Run;
+import dev.cetera.bolt.Freelist.PageRange;
 import dev.cetera.disk.CorruptionException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -23,16 +23,16 @@ final class Spill {
     private static final int MIN_KEYS_PER_PAGE = 2;
 
     /// A branch element: the first key and the ID of a child page.
-    record Piece(byte[] firstKey, long number) {}
+    record ChildRef(byte[] firstKey, long pageId) {}
 
     /// One page and its overflow pages, and the code that serializes them at a buffer's position.
-    private record Image(Run place, Consumer<ByteBuffer> encoder) {}
+    private record PageImage(PageRange range, Consumer<ByteBuffer> encoder) {}
 
     private final Freelist freelist;
     private final int pageSize;
-    private final List<Run> allocated = new ArrayList<>();
-    private final List<Run> freed = new ArrayList<>();
-    private final List<Image> images = new ArrayList<>();
+    private final List<PageRange> allocated = new ArrayList<>();
+    private final List<PageRange> freed = new ArrayList<>();
+    private final List<PageImage> images = new ArrayList<>();
 
     /// The pages that [#writeAhead] has written, which are in neither `allocated` nor `images`.
     private final BitSet writtenAhead = new BitSet(0);
@@ -40,7 +40,7 @@ final class Spill {
     private final long initialHighWater;
 
     /// The trailing free pages that this commit removes from the file.
-    private @Nullable Run truncated;
+    private @Nullable PageRange truncated;
 
     private long highWater;
     private long rebalanceNanos;
@@ -54,7 +54,7 @@ final class Spill {
     }
 
     /// Adds to the time that this commit has spent merging nodes.
-    void rebalanced(long nanos) {
+    void addRebalanceNanos(long nanos) {
         rebalanceNanos += nanos;
     }
 
@@ -68,13 +68,13 @@ final class Spill {
 
     /// Frees the pages that a node was read from.
     void free(Node node) {
-        if (node.number != 0) {
-            free(new Run(node.number, node.run));
+        if (node.pageId != 0) {
+            free(new PageRange(node.pageId, node.pageCount));
         }
     }
 
-    void free(Run run) {
-        freed.add(run);
+    void free(PageRange range) {
+        freed.add(range);
     }
 
     /// Lays out a whole tree.
@@ -82,18 +82,18 @@ final class Spill {
     /// @return the ID of its root page
     long write(Node root, double fillFraction) throws CorruptionException {
         fill = fillFraction;
-        var pieces = root.count == 0 ? List.of(image(root, 0, 0)) : pieces(root);
-        while (pieces.size() > 1) {
-            pieces = split(new BranchNode(pieces));
+        var refs = root.count == 0 ? List.of(layOutPage(root, 0, 0)) : layOutNode(root);
+        while (refs.size() > 1) {
+            refs = split(new BranchNode(refs));
         }
         if (root.count == 0) {
             free(root);
         }
-        return pieces.getFirst().number();
+        return refs.getFirst().pageId();
     }
 
     /// Lays out a node and its loaded descendants, and returns the node's pages. An empty node yields none.
-    List<Piece> pieces(Node node) throws CorruptionException {
+    List<ChildRef> layOutNode(Node node) throws CorruptionException {
         if (node instanceof BranchNode branch) {
             branch.replaceLoaded(this);
         }
@@ -101,60 +101,62 @@ final class Spill {
         return split(node);
     }
 
-    private List<Piece> split(Node node) {
-        var pieces = new ArrayList<Piece>();
+    private List<ChildRef> split(Node node) {
+        var refs = new ArrayList<ChildRef>();
         long target = (long) (pageSize * fill);
         long remaining = node.bytes();
         for (int from = 0; from < node.count; ) {
             int to = node.count;
             if (remaining >= pageSize && node.count - from > MAX_UNSPLIT_KEYS) {
-                long bytes = Page.HEADER;
+                long bytes = Page.HEADER_BYTES;
                 to = from;
                 while (to < node.count - MIN_KEYS_PER_PAGE) {
-                    long next = node.elementBytes(to);
-                    if (to - from >= MIN_KEYS_PER_PAGE && bytes + next > target) {
+                    long elementBytes = node.elementBytes(to);
+                    if (to - from >= MIN_KEYS_PER_PAGE && bytes + elementBytes > target) {
                         break;
                     }
-                    bytes += next;
+                    bytes += elementBytes;
                     to++;
                 }
-                remaining -= bytes - Page.HEADER;
+                remaining -= bytes - Page.HEADER_BYTES;
             }
-            pieces.add(image(node, from, to));
+            refs.add(layOutPage(node, from, to));
             from = to;
         }
-        return pieces;
+        return refs;
     }
 
-    private Piece image(Node node, int from, int to) {
-        long bytes = Page.HEADER;
+    private ChildRef layOutPage(Node node, int from, int to) {
+        long bytes = Page.HEADER_BYTES;
         for (int i = from; i < to; i++) {
             bytes += node.elementBytes(i);
         }
-        var place = allocate(Math.toIntExact((bytes + pageSize - 1) / pageSize));
-        images.add(new Image(place, out -> encode(out, node, from, to, place.first(), place.pages())));
-        return new Piece(from < to ? node.keys[from] : new byte[0], place.first());
+        var range = allocate(Math.toIntExact((bytes + pageSize - 1) / pageSize));
+        images.add(new PageImage(range, out -> encode(out, node, from, to, range.firstPageId(), range.pageCount())));
+        return new ChildRef(from < to ? node.keys[from] : new byte[0], range.firstPageId());
     }
 
     /// Allocates pages for the freelist as it will be after this commit.
     ///
     /// @return the ID of the freelist page
     long writeFreelist() {
-        long listed =
-                freelist.listedPages() + freed.stream().mapToLong(Run::pages).sum();
-        var place = allocate(FreelistPage.pagesFor(listed, pageSize));
-        long first = place.first();
-        images.add(new Image(place, out -> FreelistPage.encode(out, first, place.pages(), freelist.listed(freed))));
-        return first;
+        long listedCount = freelist.freeAndPendingCount()
+                + freed.stream().mapToLong(PageRange::pageCount).sum();
+        var range = allocate(FreelistPage.pagesFor(listedCount, pageSize));
+        long firstPageId = range.firstPageId();
+        images.add(new PageImage(
+                range,
+                out -> FreelistPage.encode(out, firstPageId, range.pageCount(), freelist.freeAndPending(freed))));
+        return firstPageId;
     }
 
     /// Allocates one page outside the trees. The caller may modify its contents until [#writeTo].
     ///
     /// @return the ID of the page
     long writePage(ByteBuffer contents) {
-        var place = allocate(1);
-        images.add(new Image(place, out -> out.put(contents)));
-        return place.first();
+        var range = allocate(1);
+        images.add(new PageImage(range, out -> out.put(contents)));
+        return range.firstPageId();
     }
 
     /// Returns the pages that [#writeAhead] has written. A later layout may have freed some of them again.
@@ -163,54 +165,54 @@ final class Spill {
     }
 
     /// Returns the runs laid out since the last [#writeAhead].
-    List<Run> writtenRuns() {
-        return images.stream().map(Image::place).toList();
+    List<PageRange> writtenRuns() {
+        return images.stream().map(PageImage::range).toList();
     }
 
     /// Returns the runs freed so far.
-    List<Run> freedRuns() {
+    List<PageRange> freedRuns() {
         return List.copyOf(freed);
     }
 
     /// Returns the pages that are neither free, pending nor freed so far. Takes time proportional to the file.
     BitSet reachable() {
-        var pages = freelist.listed(freed);
-        pages.flip((int) Pages.FIRST, (int) highWater);
+        var pages = freelist.freeAndPending(freed);
+        pages.flip((int) Pages.FIRST_DATA_PAGE, (int) highWater);
         return pages;
     }
 
     /// Returns the number of pages below the high-water mark that cannot be allocated.
-    long unfreePages() {
+    long unavailablePages() {
         return highWater - freelist.freePages();
     }
 
     /// Lowers the high-water mark past the trailing free pages if there are at least `minPages`. Must follow all
     /// allocations. No readable commit references a free page, including the previous commit.
     void lowerHighWater(long minPages) {
-        long end = freelist.freeTail(highWater);
+        long end = freelist.freeTailStart(highWater);
         if (highWater - end >= minPages) {
-            truncated = new Run(end, Math.toIntExact(highWater - end));
+            truncated = new PageRange(end, Math.toIntExact(highWater - end));
             freelist.removeTail(truncated);
             highWater = end;
         }
     }
 
-    private Run allocate(int pages) {
-        long first = freelist.allocate(pages);
-        if (first < 0) {
-            first = highWater;
+    private PageRange allocate(int pages) {
+        long firstPageId = freelist.allocate(pages);
+        if (firstPageId < 0) {
+            firstPageId = highWater;
             highWater += pages;
-            if (highWater > Freelist.END) {
-                throw new IllegalStateException("the file would have more than " + Freelist.END + " pages");
+            if (highWater > Freelist.MAX_PAGES) {
+                throw new IllegalStateException("the file would have more than " + Freelist.MAX_PAGES + " pages");
             }
         } else {
-            allocated.add(new Run(first, pages));
+            allocated.add(new PageRange(firstPageId, pages));
         }
-        return new Run(first, pages);
+        return new PageRange(firstPageId, pages);
     }
 
     static byte[] bucketHeader(long root, long sequence) {
-        return ByteBuffer.allocate(Page.BUCKET_HEADER)
+        return ByteBuffer.allocate(Page.BUCKET_HEADER_BYTES)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putLong(root)
                 .putLong(sequence)
@@ -218,7 +220,7 @@ final class Spill {
     }
 
     byte[] inlineBucket(LeafNode leaf, long sequence) {
-        var bytes = ByteBuffer.allocate(Math.toIntExact(Page.BUCKET_HEADER + leaf.bytes()))
+        var bytes = ByteBuffer.allocate(Math.toIntExact(Page.BUCKET_HEADER_BYTES + leaf.bytes()))
                 .order(ByteOrder.LITTLE_ENDIAN);
         bytes.putLong(0).putLong(sequence);
         encode(bytes, leaf, 0, leaf.count, 0, 1);
@@ -227,12 +229,12 @@ final class Spill {
 
     /// Writes all pages in ascending order, coalescing adjacent ones.
     void writeTo(PageWriter out) throws IOException {
-        images.sort(Comparator.comparingLong(image -> image.place.first()));
+        images.sort(Comparator.comparingLong(image -> image.range.firstPageId()));
         for (var image : images) {
-            var place = image.place;
-            var bytes = out.reserve(place.first() * pageSize, place.pages() * (long) pageSize);
+            var range = image.range;
+            var bytes = out.reserve(range.firstPageId() * pageSize, range.pageCount() * (long) pageSize);
             image.encoder.accept(bytes);
-            out.written();
+            out.finishReservation();
         }
         out.flush();
     }
@@ -240,23 +242,23 @@ final class Spill {
     /// Writes the pages laid out so far, and drops their nodes from memory. The layout may continue.
     void writeAhead(PageWriter out) throws IOException {
         writeTo(out);
-        for (var run : writtenRuns()) {
-            writtenAhead.set((int) run.first(), (int) run.first() + run.pages());
+        for (var range : writtenRuns()) {
+            writtenAhead.set((int) range.firstPageId(), (int) range.firstPageId() + range.pageCount());
         }
         images.clear();
         allocated.clear();
     }
 
     /// Serializes elements as a page at the buffer's position.
-    private static void encode(ByteBuffer out, Node node, int from, int to, long number, int pages) {
+    private static void encode(ByteBuffer out, Node node, int from, int to, long pageId, int pages) {
         int count = to - from;
-        out.putLong(number)
+        out.putLong(pageId)
                 .putShort(node.isLeaf() ? Page.LEAF : Page.BRANCH)
                 .putShort((short) count)
                 .putInt(pages - 1);
         int element = out.position();
-        int data = element + count * Page.ELEMENT;
-        for (int i = from; i < to; i++, element += Page.ELEMENT) {
+        int data = element + count * Page.ELEMENT_BYTES;
+        for (int i = from; i < to; i++, element += Page.ELEMENT_BYTES) {
             var key = node.keys[i];
             if (node instanceof BranchNode branch) {
                 out.putInt(data - element).putInt(key.length).putLong(branch.child(i));
@@ -282,12 +284,12 @@ final class Spill {
 
     /// Returns the allocated and truncated pages to the freelist after a failed commit.
     void rollback() {
-        allocated.forEach(freelist::putBack);
+        allocated.forEach(freelist::markFree);
         writtenAhead.stream()
                 .takeWhile(page -> page < initialHighWater)
-                .forEach(page -> freelist.putBack(new Run(page, 1)));
+                .forEach(page -> freelist.markFree(new PageRange(page, 1)));
         if (truncated != null) {
-            freelist.putBack(truncated);
+            freelist.markFree(truncated);
         }
     }
 }

@@ -14,8 +14,8 @@ final class TailPageFinder {
 
     private final Pages pages;
     private final MoveBudget budget;
-    private final List<PagePath> found = new ArrayList<>();
-    private byte @Nullable [] next;
+    private final List<PagePath> selectedPages = new ArrayList<>();
+    private byte @Nullable [] resumeKey;
     private int leafDepth;
 
     TailPageFinder(Pages pages, MoveBudget budget) {
@@ -23,39 +23,39 @@ final class TailPageFinder {
         this.budget = budget;
     }
 
-    List<PagePath> found() {
-        return found;
+    List<PagePath> selectedPages() {
+        return selectedPages;
     }
 
     /// Returns the key at which the budget ran out, or null if the search completed.
-    byte @Nullable [] next() {
-        return next;
+    byte @Nullable [] resumeKey() {
+        return resumeKey;
     }
 
     /// Searches the tree from the page that covers `from`. Skips modified nodes, which are rewritten anyway.
     void search(Elements root, byte[] from) throws CorruptionException {
         leafDepth = 0;
-        for (var at = root; !at.isLeaf(); at = at.child(0, pages)) {
+        for (var node = root; !node.isLeaf(); node = node.child(0, pages)) {
             pages.checkDepth(leafDepth++);
         }
-        boolean more = true;
-        if (root instanceof Page page && budget.isBeyondTarget(page.number())) {
-            more = select(from, 0, page.number());
+        boolean hasBudget = true;
+        if (root instanceof Page page && budget.isBeyondTarget(page.pageId())) {
+            hasBudget = select(from, 0, page.pageId());
         }
-        if (more && leafDepth > 0) {
+        if (hasBudget && leafDepth > 0) {
             visit(root, 0, from);
         }
     }
 
     /// Searches a branch. Returns false if the budget is exhausted.
     private boolean visit(Elements branch, int depth, byte[] from) throws CorruptionException {
-        for (int i = branch.towards(from); i < branch.count(); i++) {
+        for (int i = branch.childIndexFor(from); i < branch.count(); i++) {
             if (!budget.tryScan()) {
-                next = branch.key(i);
+                resumeKey = branch.key(i);
                 return false;
             }
-            long number = unmodifiedChild(branch, i);
-            if (budget.isBeyondTarget(number) && !select(branch.key(i), depth + 1, number)) {
+            long pageId = unmodifiedChild(branch, i);
+            if (budget.isBeyondTarget(pageId) && !select(branch.key(i), depth + 1, pageId)) {
                 return false;
             }
             if (depth + 1 < leafDepth) {
@@ -68,14 +68,14 @@ final class TailPageFinder {
         return true;
     }
 
-    private boolean select(byte[] key, int depth, long number) throws CorruptionException {
-        int run = pages.page(number).run();
+    private boolean select(byte[] key, int depth, long pageId) throws CorruptionException {
+        int run = pages.page(pageId).pageCount();
         if (budget.mustDefer(run)) {
-            next = key;
+            resumeKey = key;
             return false;
         }
         if (budget.tryReserve(run)) {
-            found.add(new PagePath(key, depth));
+            selectedPages.add(new PagePath(key, depth));
         }
         return true;
     }

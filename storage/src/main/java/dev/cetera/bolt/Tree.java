@@ -12,13 +12,13 @@ final class Tree {
     private Elements root;
     private final Node.PageOrigin origin;
     private double fill = DEFAULT_FILL;
-    private boolean changed;
+    private boolean modified;
 
     /// Opens an existing tree.
     Tree(Pages pages, Page root) {
         this.pages = pages;
         this.root = root;
-        this.origin = root.number() == 0 ? Node.PageOrigin.INLINE : Node.PageOrigin.FILE;
+        this.origin = root.pageId() == 0 ? Node.PageOrigin.INLINE : Node.PageOrigin.FILE;
     }
 
     /// Creates an empty tree.
@@ -26,11 +26,11 @@ final class Tree {
         this.pages = pages;
         this.root = new LeafNode();
         this.origin = Node.PageOrigin.INLINE;
-        this.changed = true;
+        this.modified = true;
     }
 
-    boolean changed() {
-        return changed;
+    boolean isModified() {
+        return modified;
     }
 
     void setFill(double fraction) {
@@ -50,26 +50,26 @@ final class Tree {
     }
 
     void delete(byte[] key) throws CorruptionException {
-        var leaf = Elements.leaf(root, pages, key);
-        int found = leaf.find(key);
-        if (found < 0) {
+        var leaf = Elements.findLeaf(root, pages, key);
+        int index = leaf.find(key);
+        if (index < 0) {
             return;
         }
-        if (leaf.isBucket(found)) {
+        if (leaf.isBucket(index)) {
             throw new IllegalArgumentException("incompatible value");
         }
-        mutableLeaf(key).remove(found);
+        mutableLeaf(key).remove(index);
     }
 
     private LeafNode mutableLeaf(byte[] key) throws CorruptionException {
-        changed = true;
-        var at = Node.load(root, origin);
-        root = at;
-        for (int depth = 0; at instanceof BranchNode branch; depth++) {
+        modified = true;
+        var node = Node.load(root, origin);
+        root = node;
+        for (int depth = 0; node instanceof BranchNode branch; depth++) {
             pages.checkDepth(depth);
-            at = branch.load(branch.towards(key), pages);
+            node = branch.load(branch.childIndexFor(key), pages);
         }
-        return (LeafNode) at;
+        return (LeafNode) node;
     }
 
     /// Marks the pages that the budget selects for rewriting, in key order.
@@ -79,19 +79,19 @@ final class Tree {
     byte @Nullable [] moveFrom(byte[] from, MoveBudget budget) throws CorruptionException {
         var finder = new TailPageFinder(pages, budget);
         finder.search(root, from);
-        for (var pagePath : finder.found()) {
+        for (var pagePath : finder.selectedPages()) {
             load(pagePath);
         }
-        return finder.next();
+        return finder.resumeKey();
     }
 
     /// Loads the pages along the path as nodes, so that the commit rewrites them.
     private void load(TailPageFinder.PagePath pagePath) throws CorruptionException {
-        changed = true;
-        var at = Node.load(root, origin);
-        root = at;
-        for (int depth = 0; depth < pagePath.depth() && at instanceof BranchNode branch; depth++) {
-            at = branch.load(branch.towards(pagePath.key()), pages);
+        modified = true;
+        var node = Node.load(root, origin);
+        root = node;
+        for (int depth = 0; depth < pagePath.depth() && node instanceof BranchNode branch; depth++) {
+            node = branch.load(branch.childIndexFor(pagePath.key()), pages);
         }
     }
 
@@ -129,7 +129,7 @@ final class Tree {
             node = new LeafNode();
         }
         root = node;
-        spill.rebalanced(System.nanoTime() - startNanos);
+        spill.addRebalanceNanos(System.nanoTime() - startNanos);
         return node;
     }
 

@@ -66,7 +66,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     }
 
     private long sequence(byte[] name) throws CorruptionException {
-        var leaf = (Page) Elements.leaf(current.pages().page(current.meta().root()), current.pages(), name);
+        var leaf = (Page) Elements.findLeaf(current.pages().page(current.meta().root()), current.pages(), name);
         return leaf.bucketSequence(leaf.find(name));
     }
 
@@ -86,11 +86,11 @@ public final class WriteTx implements Tx, AutoCloseable {
     @Override
     public List<byte[]> buckets() throws CorruptionException {
         checkOpen();
-        return List.copyOf(names());
+        return List.copyOf(bucketNames());
     }
 
     /// Returns the names of all buckets, including those created in this transaction.
-    NavigableSet<byte[]> names() throws CorruptionException {
+    NavigableSet<byte[]> bucketNames() throws CorruptionException {
         var names = new TreeSet<byte[]>(Arrays::compareUnsigned);
         names.addAll(ReadTx.bucketNames(current));
         names.addAll(writers.keySet());
@@ -132,7 +132,7 @@ public final class WriteTx implements Tx, AutoCloseable {
         return rootTree;
     }
 
-    /// Returns the tree of a bucket listed by [#names].
+    /// Returns the tree of a bucket listed by [#bucketNames].
     Tree tree(byte[] name) throws CorruptionException {
         var writer = writer(name);
         if (writer == null) {
@@ -162,7 +162,7 @@ public final class WriteTx implements Tx, AutoCloseable {
     }
 
     /// Begins a read transaction on the state at the last [#writeAhead]. It must be closed before this one ends.
-    public ReadTx readAhead() {
+    public ReadTx readUncommitted() {
         checkOpen();
         current.retain();
         return new ReadTx(current);
@@ -192,7 +192,7 @@ public final class WriteTx implements Tx, AutoCloseable {
             bolt.commit(this, spill);
         } finally {
             releaseCurrent();
-            bolt.end(base);
+            bolt.endWrite(base);
         }
     }
 
@@ -202,11 +202,11 @@ public final class WriteTx implements Tx, AutoCloseable {
     long layOut() throws CorruptionException {
         var buckets = rootTree();
         for (Map.Entry<byte[], BucketWriter> entry : writers.entrySet()) {
-            if (entry.getValue().changed()) {
+            if (entry.getValue().isModified()) {
                 buckets.put(entry.getKey(), entry.getValue().spill(spill), Page.BUCKET_FLAG);
             }
         }
-        return buckets.changed() ? buckets.spill(spill) : current.meta().root();
+        return buckets.isModified() ? buckets.spill(spill) : current.meta().root();
     }
 
     /// Discards all changes. Does nothing after [#commit].
@@ -215,7 +215,7 @@ public final class WriteTx implements Tx, AutoCloseable {
             open = false;
             bolt.rollBack(spill);
             releaseCurrent();
-            bolt.end(base);
+            bolt.endWrite(base);
         }
     }
 

@@ -12,13 +12,13 @@ public final class CorruptionException extends IOException {
     /// Creates an exception.
     ///
     /// @param offset the byte offset in the file, or a negative number if the error concerns the whole file
-    public CorruptionException(Path file, long offset, String what) {
-        super(what + " (" + file + (offset < 0 ? "" : " at offset " + offset) + ")");
+    public CorruptionException(Path file, long offset, String message) {
+        super(message + " (" + file + (offset < 0 ? "" : " at offset " + offset) + ")");
         this.file = file.toString();
     }
 
     /// Returns whether the corrupt file is in a directory.
-    public boolean concerns(Path directory) {
+    public boolean isInDirectory(Path directory) {
         return directory.getFileSystem().getPath(file).startsWith(directory);
     }
 }

@@ -11,12 +11,12 @@ import java.nio.file.NoSuchFileException;
 public final class IoErrors {
     private IoErrors() {}
 
-    public static String of(IOException failed) {
-        var message = String.valueOf(failed.getMessage());
-        if (failed instanceof FileSystemException file && file.getReason() != null) {
+    public static String describe(IOException error) {
+        var message = String.valueOf(error.getMessage());
+        if (error instanceof FileSystemException fileError && fileError.getReason() != null) {
             return message;
         }
-        return switch (failed) {
+        return switch (error) {
             case AccessDeniedException _ -> message + ": permission denied";
             case NoSuchFileException _ -> message + ": no such file or directory";
             case FileAlreadyExistsException _ -> message + ": file exists";

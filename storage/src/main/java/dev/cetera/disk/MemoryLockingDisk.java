@@ -10,15 +10,15 @@ import java.util.function.Consumer;
 /// A real disk whose mappings are locked in memory until they are unmapped. A mapping that cannot be locked is used
 /// unlocked. Thread-safe.
 public final class MemoryLockingDisk extends ForwardingDisk {
-    private final Consumer<IOException> failed;
+    private final Consumer<IOException> errorHandler;
     private final AtomicBoolean failing = new AtomicBoolean();
 
     /// Wraps a disk.
     ///
-    /// @param failed called for the first of consecutive failures
-    public MemoryLockingDisk(Disk disk, Consumer<IOException> failed) {
+    /// @param errorHandler called for the first of consecutive failures
+    public MemoryLockingDisk(Disk disk, Consumer<IOException> errorHandler) {
         super(disk);
-        this.failed = failed;
+        this.errorHandler = errorHandler;
     }
 
     @Override
@@ -42,7 +42,7 @@ public final class MemoryLockingDisk extends ForwardingDisk {
             failing.set(false);
         } catch (IOException e) {
             if (!failing.getAndSet(true)) {
-                failed.accept(e);
+                errorHandler.accept(e);
             }
         }
     }

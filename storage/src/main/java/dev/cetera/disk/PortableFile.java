@@ -61,9 +61,9 @@ final class PortableFile implements DiskFile {
         try {
             var access = mode == OpenMode.READ ? StandardOpenOption.READ : StandardOpenOption.WRITE;
             return new PortableFile(path, file, AsynchronousFileChannel.open(path, access));
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             try (file) {
-                throw failed;
+                throw e;
             }
         }
     }
@@ -84,18 +84,18 @@ final class PortableFile implements DiskFile {
 
     @Override
     public synchronized int read(ByteBuffer dst, long position) throws IOException {
-        int wanted = dst.remaining();
-        var buffer = new byte[Math.min(wanted, COPY_BUFFER_BYTES)];
+        int requestedBytes = dst.remaining();
+        var buffer = new byte[Math.min(requestedBytes, COPY_BUFFER_BYTES)];
         file.seek(position);
         while (dst.hasRemaining()) {
-            int got = file.read(buffer, 0, Math.min(dst.remaining(), buffer.length));
-            if (got < 0) {
+            int count = file.read(buffer, 0, Math.min(dst.remaining(), buffer.length));
+            if (count < 0) {
                 break;
             }
-            dst.put(buffer, 0, got);
+            dst.put(buffer, 0, count);
         }
-        int read = wanted - dst.remaining();
-        return read == 0 && wanted > 0 ? -1 : read;
+        int read = requestedBytes - dst.remaining();
+        return read == 0 && requestedBytes > 0 ? -1 : read;
     }
 
     @Override
@@ -107,21 +107,21 @@ final class PortableFile implements DiskFile {
             src.get(buffer, 0, length);
             try {
                 file.write(buffer, 0, length);
-            } catch (IOException failed) {
-                throw translate(failed);
+            } catch (IOException e) {
+                throw translate(e);
             }
         }
     }
 
     /// Converts a disk-full error to [DiskFullException]. The JDK identifies that error only by its message.
-    private IOException translate(IOException failed) {
-        var text = String.valueOf(failed.getMessage());
+    private IOException translate(IOException e) {
+        var text = String.valueOf(e.getMessage());
         if (!text.contains("No space left on device") && !text.contains("quota exceeded")) {
-            return failed;
+            return e;
         }
-        var full = new DiskFullException(path, text);
-        full.initCause(failed);
-        return full;
+        var diskFullError = new DiskFullException(path, text);
+        diskFullError.initCause(e);
+        return diskFullError;
     }
 
     @Override
@@ -145,7 +145,7 @@ final class PortableFile implements DiskFile {
     public synchronized boolean tryLock(LockKind kind) throws IOException {
         try {
             return file.getChannel().tryLock() != null;
-        } catch (OverlappingFileLockException heldByThisProcess) {
+        } catch (OverlappingFileLockException e) {
             return false;
         }
     }

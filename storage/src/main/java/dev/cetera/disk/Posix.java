@@ -58,14 +58,14 @@ final class Posix {
 
     private static final int ALLOCATE_ATTEMPTS = 3;
 
-    private static final MemoryLayout STATE = Linker.Option.captureStateLayout();
-    static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
+    private static final MemoryLayout CALL_STATE = Linker.Option.captureStateLayout();
+    static final long ERRNO_OFFSET = CALL_STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
     private Posix() {}
 
     /// Links the system calls eagerly.
     static void link() {
-        var _ = Call.OPEN;
+        var _ = Handles.OPEN;
     }
 
     /// The functions of the C library, which are linked on first use.
@@ -74,20 +74,20 @@ final class Posix {
     /// two. That is valid on x86-64 and aarch64, where the first six integer and pointer arguments are passed in
     /// the same registers whatever their width, and a function ignores those that it does not declare. Only the
     /// lower half of an `int` result is defined.
-    private static final class Call {
+    private static final class Handles {
         private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
-        private static final Linker.Option ERRNO = Linker.Option.captureCallState("errno");
+        private static final Linker.Option ERRNO_OFFSET = Linker.Option.captureCallState("errno");
 
         /// Declared as variadic for open(2) and fcntl(2), which makes no difference to the others.
         private static final MethodHandle INTEGERS = Linker.nativeLinker()
                 .downcallHandle(
                         FunctionDescriptor.of(LONG, LONG, LONG, LONG, LONG, LONG, LONG),
                         Linker.Option.firstVariadicArg(2),
-                        ERRNO);
+                        ERRNO_OFFSET);
 
         /// The signature of pread(2) and pwrite(2). The buffer is a segment, so that it cannot be freed during a call.
         static final MethodHandle BUFFER = Linker.nativeLinker()
-                .downcallHandle(FunctionDescriptor.of(LONG, LONG, ValueLayout.ADDRESS, LONG, LONG), ERRNO);
+                .downcallHandle(FunctionDescriptor.of(LONG, LONG, ValueLayout.ADDRESS, LONG, LONG), ERRNO_OFFSET);
 
         static final MemorySegment OPEN = find("open");
         static final MemorySegment CLOSE = find("close");
@@ -144,14 +144,15 @@ final class Posix {
     static int open(Path path, int flags) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var name = arena.allocateFrom(path.toString());
-            var result = call(Call.returningInt(Call.OPEN, name.address(), flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
+            var result =
+                    call(Handles.returningInt(Handles.OPEN, name.address(), flags | O_CLOEXEC, PosixFile.OWNER_ONLY));
             return (int) checked(result, path);
         }
     }
 
     static void close(int fd, Path path) throws IOException {
         // Do not retry on EINTR: Linux has already released the descriptor, so a retry might close another file.
-        var result = callOnce(Call.returningInt(Call.CLOSE, fd));
+        var result = callOnce(Handles.returningInt(Handles.CLOSE, fd));
         if (result.failed() && result.errno != EINTR) {
             throw failure(path, result.errno);
         }
@@ -160,37 +161,37 @@ final class Posix {
     /// Performs a single read.
     ///
     /// @return the number of bytes read, or 0 at the end of the file
-    static int read(int fd, MemorySegment into, long position, Path path) throws IOException {
+    static int read(int fd, MemorySegment destination, long position, Path path) throws IOException {
         return (int) checked(
-                call(state ->
-                        (long) Call.BUFFER.invokeExact(Call.PREAD, state, (long) fd, into, into.byteSize(), position)),
+                call(state -> (long) Handles.BUFFER.invokeExact(
+                        Handles.PREAD, state, (long) fd, destination, destination.byteSize(), position)),
                 path);
     }
 
-    static void write(int fd, MemorySegment from, long position, Path path) throws IOException {
-        for (long done = 0; done < from.byteSize(); ) {
-            var rest = from.asSlice(done);
-            long at = position + done;
-            done += checked(
-                    call(state ->
-                            (long) Call.BUFFER.invokeExact(Call.PWRITE, state, (long) fd, rest, rest.byteSize(), at)),
+    static void write(int fd, MemorySegment source, long position, Path path) throws IOException {
+        for (long written = 0; written < source.byteSize(); ) {
+            var remaining = source.asSlice(written);
+            long offset = position + written;
+            written += checked(
+                    call(state -> (long) Handles.BUFFER.invokeExact(
+                            Handles.PWRITE, state, (long) fd, remaining, remaining.byteSize(), offset)),
                     path);
         }
     }
 
     static long size(int fd, Path path) throws IOException {
-        return checked(call(Call.returningLong(Call.LSEEK, fd, 0L, SEEK_END)), path);
+        return checked(call(Handles.returningLong(Handles.LSEEK, fd, 0L, SEEK_END)), path);
     }
 
     static void truncate(int fd, long size, Path path) throws IOException {
-        checked(call(Call.returningInt(Call.FTRUNCATE, fd, size)), path);
+        checked(call(Handles.returningInt(Handles.FTRUNCATE, fd, size)), path);
     }
 
     /// Preallocates blocks.
     ///
     /// @return false if the file system does not support it, or if the call is interrupted repeatedly
     static boolean allocate(int fd, long size, Path path) throws IOException {
-        return allocate(Call.returningInt(Call.FALLOCATE, fd, 0, 0L, size), path);
+        return allocate(Handles.returningInt(Handles.FALLOCATE, fd, 0, 0L, size), path);
     }
 
     /// An interrupted fallocate(2) may start over, as on tmpfs, so unbounded retries might never finish.
@@ -209,13 +210,13 @@ final class Posix {
     }
 
     static void syncData(int fd, Path path) throws IOException {
-        checked(call(Call.returningInt(Call.FDATASYNC, fd)), path);
+        checked(call(Handles.returningInt(Handles.FDATASYNC, fd)), path);
     }
 
     static void syncDirectory(Path directory) throws IOException {
         int fd = open(directory, O_RDONLY);
         try {
-            checked(call(Call.returningInt(Call.FSYNC, fd)), directory);
+            checked(call(Handles.returningInt(Handles.FSYNC, fd)), directory);
         } finally {
             close(fd, directory);
         }
@@ -224,12 +225,12 @@ final class Posix {
     static boolean tryLock(int fd, LockKind kind, Path path) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var result = switch (kind) {
-                case FLOCK -> call(Call.returningInt(Call.FLOCK, fd, LOCK_EX | LOCK_NB));
+                case FLOCK -> call(Handles.returningInt(Handles.FLOCK, fd, LOCK_EX | LOCK_NB));
                 case RECORD -> {
                     // struct flock: type, whence, start, length, pid. Zero for all but the type locks the whole file.
                     var lock = arena.allocate(FLOCK_BYTES, Long.BYTES);
                     lock.set(ValueLayout.JAVA_SHORT, 0, F_WRLCK);
-                    yield call(Call.returningInt(Call.FCNTL, fd, F_OFD_SETLK, lock.address()));
+                    yield call(Handles.returningInt(Handles.FCNTL, fd, F_OFD_SETLK, lock.address()));
                 }
             };
             if (result.failed() && (result.errno == EAGAIN || result.errno == EACCES)) {
@@ -243,7 +244,7 @@ final class Posix {
     /// Releases a flock(2) lock. Closing the descriptor does not, as long as a mapping of the file remains.
     static void releaseFlock(int fd) {
         // After a failure, the lock ends with the last mapping.
-        var _ = call(Call.returningInt(Call.FLOCK, fd, LOCK_UN));
+        var _ = call(Handles.returningInt(Handles.FLOCK, fd, LOCK_UN));
     }
 
     /// Returns whether the file's link count is zero, or false if that cannot be determined.
@@ -260,30 +261,31 @@ final class Posix {
         return fcntl(fd, F_SETSIG, SIGURG) && fcntl(fd, F_SETLEASE, F_WRLCK) && fcntl(fd, F_SETLEASE, F_UNLCK);
     }
 
-    private static boolean fcntl(int fd, int command, int number) {
-        return !call(Call.returningInt(Call.FCNTL, fd, command, number)).failed();
+    private static boolean fcntl(int fd, int command, int argument) {
+        return !call(Handles.returningInt(Handles.FCNTL, fd, command, argument)).failed();
     }
 
     /// Faults in a mapping's pages and locks them in memory until it is unmapped.
     static void lockInMemory(MemorySegment mapping, Path path) throws IOException {
-        checked(call(Call.returningInt(Call.MLOCK, mapping.address(), mapping.byteSize())), path);
+        checked(call(Handles.returningInt(Handles.MLOCK, mapping.address(), mapping.byteSize())), path);
     }
 
     /// Turns readahead off for a mapping. A failure only leaves it on.
     static void adviseRandom(MemorySegment mapping) {
-        var _ = call(Call.returningInt(Call.MADVISE, mapping.address(), mapping.byteSize(), MADV_RANDOM));
+        var _ = call(Handles.returningInt(Handles.MADVISE, mapping.address(), mapping.byteSize(), MADV_RANDOM));
     }
 
     /// Creates a shared read-only mapping from the start of the file. Closing the arena passes it to [Unmapper].
     static MemorySegment map(int fd, long length, Arena arena, Path path) throws IOException {
-        long address = checked(call(Call.returningLong(Call.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
+        long address =
+                checked(call(Handles.returningLong(Handles.MMAP, 0L, length, PROT_READ, MAP_SHARED, fd, 0L)), path);
         return MemorySegment.ofAddress(address)
                 .reinterpret(length, arena, _ -> Unmapper.unmap(address, length))
                 .asReadOnly();
     }
 
     static void unmap(long address, long length) {
-        var result = call(Call.returningInt(Call.MUNMAP, address, length));
+        var result = call(Handles.returningInt(Handles.MUNMAP, address, length));
         if (result.failed()) {
             throw new IllegalStateException("munmap: errno " + result.errno);
         }
@@ -301,9 +303,9 @@ final class Posix {
 
     private static Result callOnce(Invocation invocation) {
         try (var arena = Arena.ofConfined()) {
-            var state = arena.allocate(STATE);
+            var state = arena.allocate(CALL_STATE);
             long value = invocation.invoke(state);
-            return new Result(value, value < 0 ? state.get(ValueLayout.JAVA_INT, ERRNO) : 0);
+            return new Result(value, value < 0 ? state.get(ValueLayout.JAVA_INT, ERRNO_OFFSET) : 0);
         } catch (RuntimeException | Error e) {
             throw e;
         } catch (Throwable e) {
@@ -329,7 +331,7 @@ final class Posix {
     }
 
     private static String describe(int errno) {
-        long text = callOnce(Call.returningLong(Call.STRERROR, errno)).value;
+        long text = callOnce(Handles.returningLong(Handles.STRERROR, errno)).value;
         return MemorySegment.ofAddress(text).reinterpret(256).getString(0);
     }
 

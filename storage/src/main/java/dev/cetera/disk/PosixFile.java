@@ -19,17 +19,17 @@ final class PosixFile implements DiskFile {
     static final int OWNER_ONLY = 0x180;
 
     /// The result of an operation that returns nothing.
-    private static final Boolean DONE = true;
+    private static final Boolean NO_RESULT = true;
 
     private static final int COPY_BUFFER_BYTES = 1 << 18;
 
     /// Disposes of the descriptor of a writable file when the file is closed and has no live mappings.
-    interface Closing {
+    interface DescriptorCloser {
         void close(int fd, Path path) throws IOException;
     }
 
     private final Path path;
-    private final Closing closing;
+    private final DescriptorCloser closer;
 
     /// The scopes of the file's mappings. A mapping can outlive the descriptor, and the file must then not be
     /// truncated.
@@ -38,25 +38,25 @@ final class PosixFile implements DiskFile {
     private final ReentrantReadWriteLock closeLock = new ReentrantReadWriteLock();
     private int fd;
 
-    private PosixFile(Path path, int fd, Closing closing) {
+    private PosixFile(Path path, int fd, DescriptorCloser closer) {
         this.path = path;
-        this.closing = closing;
+        this.closer = closer;
         this.fd = fd;
     }
 
-    static PosixFile open(Path path, OpenMode mode, Closing closing) throws IOException {
+    static PosixFile open(Path path, OpenMode mode, DescriptorCloser closer) throws IOException {
         int flags = switch (mode) {
             case READ -> Posix.O_RDONLY;
             case WRITE -> Posix.O_RDWR;
             case CREATE -> Posix.O_RDWR | Posix.O_CREAT;
             case CREATE_NEW -> Posix.O_RDWR | Posix.O_CREAT | Posix.O_EXCL;
         };
-        return new PosixFile(path, Posix.open(path, flags), mode == OpenMode.READ ? Posix::close : closing);
+        return new PosixFile(path, Posix.open(path, flags), mode == OpenMode.READ ? Posix::close : closer);
     }
 
     @FunctionalInterface
     private interface Operation<T> {
-        T on(int fd) throws IOException;
+        T apply(int fd) throws IOException;
     }
 
     private <T> T withDescriptor(Operation<T> operation) throws IOException {
@@ -65,7 +65,7 @@ final class PosixFile implements DiskFile {
             if (fd < 0) {
                 throw new ClosedChannelException();
             }
-            return operation.on(fd);
+            return operation.apply(fd);
         } finally {
             closeLock.readLock().unlock();
         }
@@ -78,98 +78,98 @@ final class PosixFile implements DiskFile {
 
     @Override
     public long size() throws IOException {
-        return withDescriptor(open -> Posix.size(open, path));
+        return withDescriptor(descriptor -> Posix.size(descriptor, path));
     }
 
     @Override
     public int read(ByteBuffer dst, long position) throws IOException {
-        return withDescriptor(open -> {
-            int wanted = dst.remaining();
+        return withDescriptor(descriptor -> {
+            int requestedBytes = dst.remaining();
             while (dst.hasRemaining()) {
-                int got = readSome(open, dst, position + wanted - dst.remaining());
-                if (got == 0) {
+                int count = readOnce(descriptor, dst, position + requestedBytes - dst.remaining());
+                if (count == 0) {
                     break;
                 }
             }
-            int read = wanted - dst.remaining();
-            return read == 0 && wanted > 0 ? -1 : read;
+            int read = requestedBytes - dst.remaining();
+            return read == 0 && requestedBytes > 0 ? -1 : read;
         });
     }
 
-    private int readSome(int open, ByteBuffer dst, long position) throws IOException {
+    private int readOnce(int descriptor, ByteBuffer dst, long position) throws IOException {
         if (dst.isDirect()) {
-            int got = Posix.read(open, MemorySegment.ofBuffer(dst), position, path);
-            dst.position(dst.position() + got);
-            return got;
+            int count = Posix.read(descriptor, MemorySegment.ofBuffer(dst), position, path);
+            dst.position(dst.position() + count);
+            return count;
         }
         // The garbage collector can move heap arrays, so copy through a native buffer.
         try (var arena = Arena.ofConfined()) {
             var buffer = arena.allocate(Math.min(dst.remaining(), COPY_BUFFER_BYTES));
-            int got = Posix.read(open, buffer, position, path);
-            dst.put(buffer.asSlice(0, got).asByteBuffer());
-            return got;
+            int count = Posix.read(descriptor, buffer, position, path);
+            dst.put(buffer.asSlice(0, count).asByteBuffer());
+            return count;
         }
     }
 
     @Override
     public void write(ByteBuffer src, long position) throws IOException {
-        withDescriptor(open -> {
+        withDescriptor(descriptor -> {
             if (src.isDirect()) {
-                Posix.write(open, MemorySegment.ofBuffer(src), position, path);
+                Posix.write(descriptor, MemorySegment.ofBuffer(src), position, path);
                 src.position(src.limit());
-                return DONE;
+                return NO_RESULT;
             }
             try (var arena = Arena.ofConfined()) {
                 var buffer = arena.allocate(Math.min(src.remaining(), COPY_BUFFER_BYTES));
-                for (long at = position; src.hasRemaining(); ) {
+                for (long offset = position; src.hasRemaining(); ) {
                     int length = Math.min(src.remaining(), COPY_BUFFER_BYTES);
                     MemorySegment.copy(MemorySegment.ofBuffer(src), 0, buffer, 0, length);
-                    Posix.write(open, buffer.asSlice(0, length), at, path);
+                    Posix.write(descriptor, buffer.asSlice(0, length), offset, path);
                     src.position(src.position() + length);
-                    at += length;
+                    offset += length;
                 }
             }
-            return DONE;
+            return NO_RESULT;
         });
     }
 
     @Override
     public void truncate(long size) throws IOException {
-        withDescriptor(open -> {
-            Posix.truncate(open, size, path);
-            return DONE;
+        withDescriptor(descriptor -> {
+            Posix.truncate(descriptor, size, path);
+            return NO_RESULT;
         });
     }
 
     @Override
     public void allocate(long size) throws IOException {
-        withDescriptor(open -> {
-            if (!Posix.allocate(open, size, path) && Posix.size(open, path) < size) {
-                Posix.truncate(open, size, path);
+        withDescriptor(descriptor -> {
+            if (!Posix.allocate(descriptor, size, path) && Posix.size(descriptor, path) < size) {
+                Posix.truncate(descriptor, size, path);
             }
-            return DONE;
+            return NO_RESULT;
         });
     }
 
     @Override
     public void sync() throws IOException {
-        withDescriptor(open -> {
-            Posix.syncData(open, path);
-            return DONE;
+        withDescriptor(descriptor -> {
+            Posix.syncData(descriptor, path);
+            return NO_RESULT;
         });
     }
 
     @Override
     public boolean tryLock(LockKind kind) throws IOException {
-        return withDescriptor(open -> Posix.tryLock(open, kind, path));
+        return withDescriptor(descriptor -> Posix.tryLock(descriptor, kind, path));
     }
 
     @Override
     public MemorySegment map(long length, Arena arena) throws IOException {
-        return withDescriptor(open -> {
+        return withDescriptor(descriptor -> {
             mappings.removeIf(scope -> !scope.isAlive());
             mappings.add(arena.scope());
-            return Posix.map(open, length, arena, path);
+            return Posix.map(descriptor, length, arena, path);
         });
     }
 
@@ -185,15 +185,15 @@ final class PosixFile implements DiskFile {
         closeLock.writeLock().lock();
         try {
             if (fd >= 0) {
-                int open = fd;
+                int descriptor = fd;
                 fd = -1;
                 if (mappings.stream().anyMatch(MemorySegment.Scope::isAlive)) {
-                    Posix.close(open, path);
+                    Posix.close(descriptor, path);
                 } else {
                     if (!mappings.isEmpty()) {
-                        Posix.releaseFlock(open); // the Unmapper may not have finished
+                        Posix.releaseFlock(descriptor); // the Unmapper may not have finished
                     }
-                    closing.close(open, path);
+                    closer.close(descriptor, path);
                 }
             }
         } finally {

@@ -21,25 +21,25 @@ final class RealDisk implements Disk {
     private static final EnumSet<PosixFilePermission> OWNER_ONLY =
             EnumSet.copyOf(PosixFilePermissions.fromString("rwx------"));
 
-    private final boolean posix;
-    private final PosixFile.Closing closing;
+    private final boolean usePosix;
+    private final PosixFile.DescriptorCloser closer;
 
     RealDisk() {
         this(Posix.AVAILABLE);
     }
 
-    RealDisk(boolean posix) {
-        this(posix, Posix::close);
+    RealDisk(boolean usePosix) {
+        this(usePosix, Posix::close);
     }
 
-    RealDisk(boolean posix, PosixFile.Closing closing) {
-        this.posix = posix;
-        this.closing = closing;
+    RealDisk(boolean usePosix, PosixFile.DescriptorCloser closer) {
+        this.usePosix = usePosix;
+        this.closer = closer;
     }
 
     @Override
     public DiskFile open(Path path, OpenMode mode) throws IOException {
-        return posix ? PosixFile.open(path, mode, closing) : PortableFile.open(path, mode);
+        return usePosix ? PosixFile.open(path, mode, closer) : PortableFile.open(path, mode);
     }
 
     @Override
@@ -48,7 +48,7 @@ final class RealDisk implements Disk {
         if (!Files.exists(directory)) {
             throw new NoSuchFileException(directory.toString());
         }
-        try (var entries = restarting(() -> Files.newDirectoryStream(directory))) {
+        try (var entries = retryOnEintr(() -> Files.newDirectoryStream(directory))) {
             var names = new ArrayList<String>();
             for (var entry : entries) {
                 names.add(entry.getFileName().toString());
@@ -70,12 +70,12 @@ final class RealDisk implements Disk {
 
     @Override
     public long size(Path path) throws IOException {
-        return restarting(() -> Files.size(path));
+        return retryOnEintr(() -> Files.size(path));
     }
 
     @Override
     public void createDirectories(Path directory) throws IOException {
-        restarting(() -> Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY)));
+        retryOnEintr(() -> Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY)));
     }
 
     @Override
@@ -98,12 +98,12 @@ final class RealDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        restarting(() -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+        retryOnEintr(() -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
     }
 
     @Override
     public void delete(Path path) throws IOException {
-        restarting(() -> {
+        retryOnEintr(() -> {
             Files.delete(path);
             return path;
         });
@@ -111,7 +111,7 @@ final class RealDisk implements Disk {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        if (posix) {
+        if (usePosix) {
             Posix.syncDirectory(directory);
             return;
         }
@@ -127,13 +127,13 @@ final class RealDisk implements Disk {
 
     /// Repeats an operation while it fails with EINTR. The JDK does that for calls on files, but not for mkdir,
     /// opendir, rename and unlink, and it reports the error only as text.
-    static <T> T restarting(Operation<T> operation) throws IOException {
+    static <T> T retryOnEintr(Operation<T> operation) throws IOException {
         while (true) {
             try {
                 return operation.run();
-            } catch (FileSystemException failed) {
-                if (!String.valueOf(failed.getReason()).startsWith("Interrupted system call")) {
-                    throw failed;
+            } catch (FileSystemException e) {
+                if (!String.valueOf(e.getReason()).startsWith("Interrupted system call")) {
+                    throw e;
                 }
             }
         }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: guarded by `this`, which is not held during I/O.
 public final class Reclaimer implements Closeable {
     /// Files up to this size are freed immediately.
-    static final long SMALL_BYTES = 16 << 20;
+    static final long MAX_IMMEDIATE_BYTES = 16 << 20;
 
     /// The minimum step, which yields 16 MiB/s. On a virtual disk, concurrent syncs took about 25 ms at this rate,
     /// 50 ms at 40 MiB/s, and over 100 ms at 80 MiB/s.
@@ -42,15 +42,15 @@ public final class Reclaimer implements Closeable {
 
     /// A deleted file and its remaining length.
     ///
-    /// @param forGood whether its directory has been synced since the deletion
-    private record DeletedFile(int fd, Path path, long bytes, boolean forGood) {}
+    /// @param isDeletionDurable whether its directory has been synced since the deletion
+    private record DeletedFile(int fd, Path path, long bytes, boolean isDeletionDurable) {}
 
-    private final Executor afterPause;
-    private final ToLongFunction<Path> freeBytesIn;
-    private final Consumer<IOException> failed;
+    private final Executor stepExecutor;
+    private final ToLongFunction<Path> freeSpaceOf;
+    private final Consumer<IOException> errorHandler;
 
     @GuardedBy("this")
-    private final ArrayDeque<DeletedFile> waiting = new ArrayDeque<>();
+    private final ArrayDeque<DeletedFile> queue = new ArrayDeque<>();
 
     /// Whether a step is scheduled or running.
     @GuardedBy("this")
@@ -61,18 +61,18 @@ public final class Reclaimer implements Closeable {
 
     /// Creates a reclaimer, which uses a thread only while it holds files.
     ///
-    /// @param failed called when a file cannot be truncated or closed; no data is lost in that case
-    public Reclaimer(Consumer<IOException> failed) {
-        this(Reclaimer::afterPause, directory -> directory.toFile().getUsableSpace(), failed);
+    /// @param errorHandler called when a file cannot be truncated or closed; no data is lost in that case
+    public Reclaimer(Consumer<IOException> errorHandler) {
+        this(Reclaimer::runAfterPause, directory -> directory.toFile().getUsableSpace(), errorHandler);
     }
 
-    Reclaimer(Executor afterPause, ToLongFunction<Path> freeBytesIn, Consumer<IOException> failed) {
-        this.afterPause = afterPause;
-        this.freeBytesIn = freeBytesIn;
-        this.failed = failed;
+    Reclaimer(Executor stepExecutor, ToLongFunction<Path> freeSpaceOf, Consumer<IOException> errorHandler) {
+        this.stepExecutor = stepExecutor;
+        this.freeSpaceOf = freeSpaceOf;
+        this.errorHandler = errorHandler;
     }
 
-    private static void afterPause(Runnable step) {
+    private static void runAfterPause(Runnable step) {
         Thread.ofPlatform().name("reclaim").daemon().start(() -> {
             LockSupport.parkNanos(PAUSE_NANOS);
             step.run();
@@ -89,13 +89,13 @@ public final class Reclaimer implements Closeable {
         boolean held = false;
         try {
             var file = new DeletedFile(fd, path, Posix.size(fd, path), false);
-            held = file.bytes > SMALL_BYTES
+            held = file.bytes > MAX_IMMEDIATE_BYTES
                     && hasSpaceFor(file)
                     && Posix.isUnlinked(fd)
                     && Posix.isSoleReference(fd)
                     && hold(file);
         } catch (IOException e) {
-            failed.accept(e);
+            errorHandler.accept(e);
         } finally {
             if (!held) {
                 Posix.close(fd, path);
@@ -105,31 +105,31 @@ public final class Reclaimer implements Closeable {
 
     /// Returns whether there is enough free disk space to hold this file in addition to the queued ones.
     private boolean hasSpaceFor(DeletedFile file) {
-        long held = file.bytes + waitingBytes();
-        long free = freeBytesIn.applyAsLong(directoryOf(file));
-        return free >= RESERVE_BYTES || held <= free / FREE_SPACE_FACTOR;
+        long heldBytes = file.bytes + queuedBytes();
+        long free = freeSpaceOf.applyAsLong(directoryOf(file));
+        return free >= RESERVE_BYTES || heldBytes <= free / FREE_SPACE_FACTOR;
     }
 
     private static Path directoryOf(DeletedFile file) {
         return file.path.toAbsolutePath().resolveSibling("");
     }
 
-    private synchronized long waitingBytes() {
-        return waiting.stream().mapToLong(DeletedFile::bytes).sum();
+    private synchronized long queuedBytes() {
+        return queue.stream().mapToLong(DeletedFile::bytes).sum();
     }
 
     private synchronized boolean hold(DeletedFile file) {
         if (closed || !(scheduled || scheduleStep())) {
             return false;
         }
-        waiting.add(file);
+        queue.add(file);
         return true;
     }
 
     /// Schedules the next step. Returns false if no thread can be started.
     private synchronized boolean scheduleStep() {
         try {
-            afterPause.execute(this::step);
+            stepExecutor.execute(this::step);
             scheduled = true;
         } catch (OutOfMemoryError _) {
             scheduled = false;
@@ -137,18 +137,18 @@ public final class Reclaimer implements Closeable {
         return scheduled;
     }
 
-    private synchronized @Nullable DeletedFile next() {
-        return waiting.poll();
+    private synchronized @Nullable DeletedFile pollQueue() {
+        return queue.poll();
     }
 
     /// Truncates the first queued file by one step, after closing the files that can no longer be held for lack of
     /// space.
     private void step() {
         try {
-            var file = next();
+            var file = pollQueue();
             while (file != null && !hasSpaceFor(file)) {
                 free(file);
-                file = next();
+                file = pollQueue();
             }
             if (file != null) {
                 truncateStep(file);
@@ -161,10 +161,10 @@ public final class Reclaimer implements Closeable {
     }
 
     private void truncateStep(DeletedFile file) {
-        long remaining = file.bytes - Math.max(STEP_BYTES, waitingBytes() / MAX_STEPS);
+        long remaining = file.bytes - Math.max(STEP_BYTES, queuedBytes() / MAX_STEPS);
         try {
             if (remaining > 0) {
-                if (!file.forGood) {
+                if (!file.isDeletionDurable) {
                     Posix.syncDirectory(directoryOf(file));
                 }
                 Posix.truncate(file.fd, remaining, file.path);
@@ -173,14 +173,14 @@ public final class Reclaimer implements Closeable {
                 }
             }
         } catch (IOException e) {
-            failed.accept(e);
+            errorHandler.accept(e);
         }
         free(file);
     }
 
     private synchronized boolean requeue(DeletedFile file) {
         if (!closed) {
-            waiting.addFirst(file);
+            queue.addFirst(file);
         }
         return !closed;
     }
@@ -188,11 +188,11 @@ public final class Reclaimer implements Closeable {
     /// Schedules another step if files remain. Returns false if that fails.
     private synchronized boolean rescheduleIfNeeded() {
         scheduled = false;
-        return waiting.isEmpty() || scheduleStep();
+        return queue.isEmpty() || scheduleStep();
     }
 
     private void freeAll() {
-        for (var file = next(); file != null; file = next()) {
+        for (var file = pollQueue(); file != null; file = pollQueue()) {
             free(file);
         }
     }
@@ -201,7 +201,7 @@ public final class Reclaimer implements Closeable {
         try {
             Posix.close(file.fd, file.path);
         } catch (IOException e) {
-            failed.accept(e);
+            errorHandler.accept(e);
         }
     }
 

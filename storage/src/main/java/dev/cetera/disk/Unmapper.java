@@ -29,9 +29,9 @@ final class Unmapper {
     }
 
     private static void unmapInSteps(long address, long length) {
-        for (long done = 0; done < length; done += STEP_BYTES) {
+        for (long offset = 0; offset < length; offset += STEP_BYTES) {
             LockSupport.parkNanos(PAUSE_NANOS);
-            Posix.unmap(address + done, Math.min(STEP_BYTES, length - done));
+            Posix.unmap(address + offset, Math.min(STEP_BYTES, length - offset));
         }
     }
 }

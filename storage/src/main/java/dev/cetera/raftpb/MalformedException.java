@@ -5,15 +5,15 @@ package dev.cetera.raftpb;
 public final class MalformedException extends Exception {
     private static final long serialVersionUID = 1;
 
-    private final String what;
+    private final String reason;
 
-    public MalformedException(String what) {
-        super(what);
-        this.what = what;
+    public MalformedException(String reason) {
+        super(reason);
+        this.reason = reason;
     }
 
     @Override
     public String getMessage() {
-        return what;
+        return reason;
     }
 }

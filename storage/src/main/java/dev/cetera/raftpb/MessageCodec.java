@@ -41,15 +41,15 @@ public final class MessageCodec {
         return MessageEncoder.of(message).size();
     }
 
-    /// Writes a message. `into` must have [#size] bytes remaining.
-    public static void encode(Message message, ByteBuffer into) {
-        MessageEncoder.of(message).write(into);
+    /// Writes a message. `out` must have [#size] bytes remaining.
+    public static void encode(Message message, ByteBuffer out) {
+        MessageEncoder.of(message).write(out);
     }
 
     public static byte[] encode(Message message) {
-        var wire = MessageEncoder.of(message);
-        var bytes = ByteBuffer.allocate(wire.size());
-        wire.write(bytes);
+        var encoder = MessageEncoder.of(message);
+        var bytes = ByteBuffer.allocate(encoder.size());
+        encoder.write(bytes);
         return bytes.array();
     }
 
@@ -63,9 +63,9 @@ public final class MessageCodec {
         return MessageEncoder.size(entry);
     }
 
-    /// Writes a single entry. `into` must have [#size(Entry)] bytes remaining.
-    public static void encode(Entry entry, ByteBuffer into) {
-        MessageEncoder.write(entry, into);
+    /// Writes a single entry. `out` must have [#size(Entry)] bytes remaining.
+    public static void encode(Entry entry, ByteBuffer out) {
+        MessageEncoder.write(entry, out);
     }
 
     public static Decoded decode(byte[] bytes) throws MalformedException {

@@ -22,7 +22,7 @@ final class MessageDecoder {
     private static final int MAX_ENTRIES = 1 << 18;
 
     /// The size limit of a context. etcd's request IDs have 8 bytes.
-    private static final int MAX_CONTEXT = 1024;
+    private static final int MAX_CONTEXT_BYTES = 1024;
 
     private long type;
     private long to;
@@ -30,7 +30,7 @@ final class MessageDecoder {
     private long term;
     private long logTerm;
     private long index;
-    private List<Raw> entries = List.of();
+    private List<RawEntry> entries = List.of();
     private long commit;
     private Snapshot snapshot = new Snapshot(SnapshotMeta.NONE, Entry.NO_DATA);
     private boolean reject;
@@ -38,7 +38,7 @@ final class MessageDecoder {
     private byte[] context = Message.NO_CONTEXT;
 
     /// An entry as it appears on the wire. A proposed entry has neither a term nor an index.
-    private record Raw(EntryType type, long term, long index, byte[] data) {}
+    private record RawEntry(EntryType type, long term, long index, byte[] data) {}
 
     MessageDecoder(ProtoReader in) throws MalformedException {
         while (in.next()) {
@@ -46,21 +46,21 @@ final class MessageDecoder {
                 case 1 -> type = in.varint("Type");
                 case 2 -> to = in.varint("To");
                 case 3 -> from = in.varint("From");
-                case 4 -> term = in.count("Term");
-                case 5 -> logTerm = in.count("LogTerm");
-                case 6 -> index = in.count("Index");
+                case 4 -> term = in.nonNegativeVarint("Term");
+                case 5 -> logTerm = in.nonNegativeVarint("LogTerm");
+                case 6 -> index = in.nonNegativeVarint("Index");
                 case 7 -> add(readEntry(in.message("Entries")));
-                case 8 -> commit = in.count("Commit");
+                case 8 -> commit = in.nonNegativeVarint("Commit");
                 case 9 -> snapshot = readSnapshot(in.message("Snapshot"));
                 case 10 -> reject = in.varint("Reject") != 0;
-                case 11 -> hint = in.count("RejectHint");
+                case 11 -> hint = in.nonNegativeVarint("RejectHint");
                 case 12 -> context = in.bytes("Context");
                 default -> in.skip();
             }
         }
     }
 
-    private void add(Raw entry) throws MalformedException {
+    private void add(RawEntry entry) throws MalformedException {
         if (entries.isEmpty()) {
             entries = new ArrayList<>();
         }
@@ -70,7 +70,7 @@ final class MessageDecoder {
         entries.add(entry);
     }
 
-    private static Raw readEntry(ProtoReader in) throws MalformedException {
+    private static RawEntry readEntry(ProtoReader in) throws MalformedException {
         long type = 0;
         long term = 0;
         long index = 0;
@@ -78,13 +78,13 @@ final class MessageDecoder {
         while (in.next()) {
             switch (in.field()) {
                 case 1 -> type = in.varint("Type");
-                case 2 -> term = in.count("Term");
-                case 3 -> index = in.count("Index");
+                case 2 -> term = in.nonNegativeVarint("Term");
+                case 3 -> index = in.nonNegativeVarint("Index");
                 case 4 -> data = in.bytes("Data");
                 default -> in.skip();
             }
         }
-        return new Raw(RaftCodec.entryType(type), term, index, data);
+        return new RawEntry(RaftCodec.entryType(type), term, index, data);
     }
 
     private static Snapshot readSnapshot(ProtoReader in) throws MalformedException {
@@ -108,11 +108,11 @@ final class MessageDecoder {
             return new Decoded.Ignored(type, to, from);
         }
         // A forwarded request keeps its sender, and returns to it if that member has become the leader meanwhile.
-        boolean mayReturn =
+        boolean isForwardable =
                 type == MessageType.PROP || type == MessageType.READ_INDEX || type == MessageType.TRANSFER_LEADER;
-        require(to != 0 && from != 0 && (to != from || mayReturn), "from " + hex(from) + " to " + hex(to));
-        require(context.length <= MAX_CONTEXT, "a context of " + context.length + " bytes");
-        return new Decoded.RaftMessage(message());
+        require(to != 0 && from != 0 && (to != from || isForwardable), "from " + hex(from) + " to " + hex(to));
+        require(context.length <= MAX_CONTEXT_BYTES, "a context of " + context.length + " bytes");
+        return new Decoded.RaftMessage(toMessage());
     }
 
     private static boolean isPeerMessage(long type) {
@@ -120,10 +120,10 @@ final class MessageDecoder {
                 || (type >= MessageType.TRANSFER_LEADER && type <= MessageType.PRE_VOTE_RESP);
     }
 
-    private Message message() throws MalformedException {
+    private Message toMessage() throws MalformedException {
         switch ((int) type) {
             case MessageType.PROP -> {
-                return propose();
+                return toPropose();
             }
             case MessageType.READ_INDEX -> {
                 return new Message.ReadIndex(to, from, readIndexContext());
@@ -131,13 +131,13 @@ final class MessageDecoder {
             default -> require(term >= 1, "without a term");
         }
         return switch ((int) type) {
-            case MessageType.APP -> append();
-            case MessageType.APP_RESP -> appendReply();
-            case MessageType.VOTE -> vote(isTransferCampaign() ? Campaign.TRANSFER : Campaign.ELECTION);
-            case MessageType.PRE_VOTE -> vote(Campaign.PRE_VOTE);
+            case MessageType.APP -> toAppend();
+            case MessageType.APP_RESP -> toAppendResponse();
+            case MessageType.VOTE -> toVoteRequest(isTransferCampaign() ? Campaign.TRANSFER : Campaign.ELECTION);
+            case MessageType.PRE_VOTE -> toVoteRequest(Campaign.PRE_VOTE);
             case MessageType.VOTE_RESP -> new Message.VoteReply(to, from, term, VoteKind.VOTE, !reject);
             case MessageType.PRE_VOTE_RESP -> new Message.VoteReply(to, from, term, VoteKind.PRE_VOTE, !reject);
-            case MessageType.SNAP -> install();
+            case MessageType.SNAP -> toInstallSnapshot();
             case MessageType.HEARTBEAT -> new Message.Heartbeat(to, from, term, commit, context);
             case MessageType.HEARTBEAT_RESP -> new Message.HeartbeatReply(to, from, term, context);
             case MessageType.TRANSFER_LEADER -> new Message.TransferLeader(to, from, term);
@@ -147,30 +147,30 @@ final class MessageDecoder {
         };
     }
 
-    private Message.Propose propose() throws MalformedException {
+    private Message.Propose toPropose() throws MalformedException {
         require(!entries.isEmpty(), "without entries");
         List<Payload> payloads = new ArrayList<>(entries.size());
         for (var entry : entries) {
-            checkChange(entry.type(), entry.data());
+            checkConfChange(entry.type(), entry.data());
             payloads.add(new Payload(entry.type(), entry.data()));
         }
         return new Message.Propose(to, from, payloads);
     }
 
-    private Message.Append append() throws MalformedException {
-        List<Entry> all = new ArrayList<>(entries.size());
+    private Message.Append toAppend() throws MalformedException {
+        List<Entry> decodedEntries = new ArrayList<>(entries.size());
         for (var entry : entries) {
             require(entry.term() >= 1 && entry.index() >= 1, "with an entry whose term or index is 0");
-            all.add(new Entry(entry.term(), entry.index(), entry.type(), entry.data()));
+            decodedEntries.add(new Entry(entry.term(), entry.index(), entry.type(), entry.data()));
         }
-        checkSequence(term, logTerm, index, all);
-        return new Message.Append(to, from, term, logTerm, index, List.copyOf(all), commit);
+        checkSequence(term, logTerm, index, decodedEntries);
+        return new Message.Append(to, from, term, logTerm, index, List.copyOf(decodedEntries), commit);
     }
 
     static void checkSequence(long term, long prevTerm, long prevIndex, List<Entry> entries) throws MalformedException {
-        boolean beginning = prevIndex == 0 && prevTerm == 0;
-        boolean position = prevIndex >= 1 && prevTerm >= 1;
-        if (!(beginning || position) || prevTerm > term || prevIndex > Long.MAX_VALUE - entries.size()) {
+        boolean isAtLogStart = prevIndex == 0 && prevTerm == 0;
+        boolean isValidPosition = prevIndex >= 1 && prevTerm >= 1;
+        if (!(isAtLogStart || isValidPosition) || prevTerm > term || prevIndex > Long.MAX_VALUE - entries.size()) {
             throw malformed(MessageType.APP, "of term " + term + " after entry " + prevTerm + "/" + prevIndex);
         }
         long lastTerm = prevTerm;
@@ -182,20 +182,20 @@ final class MessageDecoder {
                         "of term " + term + " with " + entry.term() + "/" + entry.index() + " after entry " + lastTerm
                                 + "/" + (nextIndex - 1));
             }
-            checkChange(entry.type(), entry.data());
+            checkConfChange(entry.type(), entry.data());
             lastTerm = entry.term();
             nextIndex++;
         }
     }
 
     /// Rejects a configuration change that cannot be decoded, because every member must be able to apply it.
-    private static void checkChange(EntryType type, byte[] data) throws MalformedException {
+    private static void checkConfChange(EntryType type, byte[] data) throws MalformedException {
         if (type == EntryType.CONF_CHANGE) {
             var _ = RaftCodec.decodeConfChange(data);
         }
     }
 
-    private Message appendReply() throws MalformedException {
+    private Message toAppendResponse() throws MalformedException {
         if (!reject) {
             return new Message.AppendAccepted(to, from, term, index);
         }
@@ -203,7 +203,7 @@ final class MessageDecoder {
         return new Message.AppendRejected(to, from, term, index, hint, logTerm);
     }
 
-    private Message.VoteRequest vote(Campaign campaign) throws MalformedException {
+    private Message.VoteRequest toVoteRequest(Campaign campaign) throws MalformedException {
         require(logTerm <= term, "for term " + term + " with the higher log term " + logTerm);
         return new Message.VoteRequest(to, from, term, campaign, logTerm, index);
     }
@@ -212,10 +212,10 @@ final class MessageDecoder {
         return Arrays.equals(context, MessageEncoder.CAMPAIGN_TRANSFER);
     }
 
-    private Message.InstallSnapshot install() throws MalformedException {
+    private Message.InstallSnapshot toInstallSnapshot() throws MalformedException {
         var meta = snapshot.meta();
-        boolean position = meta.index() >= 1 && meta.term() >= 1 && meta.term() <= term;
-        require(position, "of term " + term + " with a snapshot at " + meta.term() + "/" + meta.index());
+        boolean isValidPosition = meta.index() >= 1 && meta.term() >= 1 && meta.term() <= term;
+        require(isValidPosition, "of term " + term + " with a snapshot at " + meta.term() + "/" + meta.index());
         checkMembers(meta.conf());
         return new Message.InstallSnapshot(to, from, term, snapshot);
     }
@@ -236,7 +236,7 @@ final class MessageDecoder {
     private byte[] readIndexContext() throws MalformedException {
         require(entries.size() == 1, "with " + entries.size() + " entries");
         byte[] data = entries.getFirst().data();
-        require(data.length <= MAX_CONTEXT, "with a request number of " + data.length + " bytes");
+        require(data.length <= MAX_CONTEXT_BYTES, "with a request number of " + data.length + " bytes");
         return data;
     }
 
@@ -246,8 +246,8 @@ final class MessageDecoder {
         }
     }
 
-    private static MalformedException malformed(long type, String what) {
-        return new MalformedException("Message: type " + type + " " + what);
+    private static MalformedException malformed(long type, String problem) {
+        return new MalformedException("Message: type " + type + " " + problem);
     }
 
     private static String hex(long id) {

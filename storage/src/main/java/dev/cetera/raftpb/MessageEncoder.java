@@ -40,9 +40,9 @@ record MessageEncoder(int type, Message message, Fields fields) {
             boolean reject,
             long hint,
             byte[] context) {
-        static final Fields NONE = at(0, 0);
+        static final Fields NONE = ofPosition(0, 0);
 
-        static Fields at(long logTerm, long index) {
+        static Fields ofPosition(long logTerm, long index) {
             return new Fields(logTerm, index, List.of(), List.of(), 0, null, false, 0, NO_CONTEXT);
         }
 
@@ -50,69 +50,69 @@ record MessageEncoder(int type, Message message, Fields fields) {
             return new Fields(0, index, List.of(), payloads, 0, null, false, 0, NO_CONTEXT);
         }
 
-        Fields withContext(byte[] given) {
-            return new Fields(logTerm, index, entries, payloads, commit, snapshot, reject, hint, given);
+        Fields withContext(byte[] newContext) {
+            return new Fields(logTerm, index, entries, payloads, commit, snapshot, reject, hint, newContext);
         }
 
-        Fields withCommit(long given) {
-            return new Fields(logTerm, index, entries, payloads, given, snapshot, reject, hint, context);
+        Fields withCommit(long newCommit) {
+            return new Fields(logTerm, index, entries, payloads, newCommit, snapshot, reject, hint, context);
         }
 
-        Fields withEntries(List<Entry> given) {
-            return new Fields(logTerm, index, given, payloads, commit, snapshot, reject, hint, context);
+        Fields withEntries(List<Entry> newEntries) {
+            return new Fields(logTerm, index, newEntries, payloads, commit, snapshot, reject, hint, context);
         }
 
-        Fields withReject(boolean given, long newHint) {
-            return new Fields(logTerm, index, entries, payloads, commit, snapshot, given, newHint, context);
+        Fields withReject(boolean newReject, long newHint) {
+            return new Fields(logTerm, index, entries, payloads, commit, snapshot, newReject, newHint, context);
         }
 
-        Fields withSnapshot(Snapshot given) {
-            return new Fields(logTerm, index, entries, payloads, commit, given, reject, hint, context);
+        Fields withSnapshot(Snapshot newSnapshot) {
+            return new Fields(logTerm, index, entries, payloads, commit, newSnapshot, reject, hint, context);
         }
     }
 
     static MessageEncoder of(Message message) {
         return switch (message) {
-            case Message.Propose propose -> wire(MessageType.PROP, propose, Fields.of(0, propose.payloads()));
+            case Message.Propose propose -> create(MessageType.PROP, propose, Fields.of(0, propose.payloads()));
             case Message.Append append ->
-                wire(
+                create(
                         MessageType.APP,
                         append,
-                        Fields.at(append.prevTerm(), append.prevIndex())
+                        Fields.ofPosition(append.prevTerm(), append.prevIndex())
                                 .withEntries(append.entries())
                                 .withCommit(append.commit()));
             case Message.AppendAccepted accepted ->
-                wire(MessageType.APP_RESP, accepted, Fields.at(0, accepted.index()));
+                create(MessageType.APP_RESP, accepted, Fields.ofPosition(0, accepted.index()));
             case Message.AppendRejected rejected ->
-                wire(
+                create(
                         MessageType.APP_RESP,
                         rejected,
-                        Fields.at(rejected.hintTerm(), rejected.index()).withReject(true, rejected.hint()));
-            case Message.VoteRequest request -> wire(voteType(request), request, voteFields(request));
+                        Fields.ofPosition(rejected.hintTerm(), rejected.index()).withReject(true, rejected.hint()));
+            case Message.VoteRequest request -> create(voteType(request), request, voteFields(request));
             case Message.VoteReply reply ->
-                wire(
-                        reply.ballot() == VoteKind.PRE_VOTE ? MessageType.PRE_VOTE_RESP : MessageType.VOTE_RESP,
+                create(
+                        reply.kind() == VoteKind.PRE_VOTE ? MessageType.PRE_VOTE_RESP : MessageType.VOTE_RESP,
                         reply,
                         Fields.NONE.withReject(!reply.granted(), 0));
             case Message.InstallSnapshot install ->
-                wire(MessageType.SNAP, install, Fields.NONE.withSnapshot(install.snapshot()));
+                create(MessageType.SNAP, install, Fields.NONE.withSnapshot(install.snapshot()));
             case Message.Heartbeat heartbeat ->
-                wire(
+                create(
                         MessageType.HEARTBEAT,
                         heartbeat,
                         Fields.NONE.withCommit(heartbeat.commit()).withContext(heartbeat.context()));
             case Message.HeartbeatReply reply ->
-                wire(MessageType.HEARTBEAT_RESP, reply, Fields.NONE.withContext(reply.context()));
-            case Message.TransferLeader transfer -> wire(MessageType.TRANSFER_LEADER, transfer, Fields.NONE);
-            case Message.TimeoutNow now -> wire(MessageType.TIMEOUT_NOW, now, Fields.NONE);
+                create(MessageType.HEARTBEAT_RESP, reply, Fields.NONE.withContext(reply.context()));
+            case Message.TransferLeader transfer -> create(MessageType.TRANSFER_LEADER, transfer, Fields.NONE);
+            case Message.TimeoutNow timeoutNow -> create(MessageType.TIMEOUT_NOW, timeoutNow, Fields.NONE);
             case Message.ReadIndex read ->
-                wire(MessageType.READ_INDEX, read, Fields.of(0, List.of(payload(read.context()))));
+                create(MessageType.READ_INDEX, read, Fields.of(0, List.of(payload(read.context()))));
             case Message.ReadIndexReply reply ->
-                wire(MessageType.READ_INDEX_RESP, reply, Fields.of(reply.index(), List.of(payload(reply.context()))));
+                create(MessageType.READ_INDEX_RESP, reply, Fields.of(reply.index(), List.of(payload(reply.context()))));
         };
     }
 
-    private static MessageEncoder wire(int type, Message message, Fields fields) {
+    private static MessageEncoder create(int type, Message message, Fields fields) {
         return new MessageEncoder(type, message, fields);
     }
 
@@ -121,7 +121,7 @@ record MessageEncoder(int type, Message message, Fields fields) {
     }
 
     private static Fields voteFields(Message.VoteRequest request) {
-        return Fields.at(request.lastTerm(), request.lastIndex())
+        return Fields.ofPosition(request.lastTerm(), request.lastIndex())
                 .withContext(request.campaign() == Campaign.TRANSFER ? CAMPAIGN_TRANSFER : NO_CONTEXT);
     }
 
@@ -130,62 +130,62 @@ record MessageEncoder(int type, Message message, Fields fields) {
     }
 
     int size() {
-        long size = varints(type, message.to(), message.from(), message.term(), fields.logTerm, fields.index)
-                + varints(fields.commit, fields.reject ? 1 : 0, fields.hint)
-                + optional(fields.context)
-                + nested(snapshotSize());
+        long size = varintFieldsSize(type, message.to(), message.from(), message.term(), fields.logTerm, fields.index)
+                + varintFieldsSize(fields.commit, fields.reject ? 1 : 0, fields.hint)
+                + optionalFieldSize(fields.context)
+                + nestedFieldSize(snapshotSize());
         for (var entry : fields.entries) {
-            size += nested(size(entry));
+            size += nestedFieldSize(size(entry));
         }
         for (var payload : fields.payloads) {
-            size += nested(size(payload));
+            size += nestedFieldSize(size(payload));
         }
         return Math.toIntExact(size);
     }
 
-    void write(ByteBuffer into) {
-        put(into, 1, type);
-        put(into, 2, message.to());
-        put(into, 3, message.from());
-        put(into, 4, message.term());
-        put(into, 5, fields.logTerm);
-        put(into, 6, fields.index);
+    void write(ByteBuffer out) {
+        put(out, 1, type);
+        put(out, 2, message.to());
+        put(out, 3, message.from());
+        put(out, 4, message.term());
+        put(out, 5, fields.logTerm);
+        put(out, 6, fields.index);
         for (var entry : fields.entries) {
-            putHeader(into, 7, size(entry));
-            write(entry, into);
+            putHeader(out, 7, size(entry));
+            write(entry, out);
         }
         for (var payload : fields.payloads) {
-            putHeader(into, 7, Math.toIntExact(size(payload)));
-            write(payload.type(), 0, 0, payload.data(), into);
+            putHeader(out, 7, Math.toIntExact(size(payload)));
+            write(payload.type(), 0, 0, payload.data(), out);
         }
-        put(into, 8, fields.commit);
-        putHeader(into, 9, Math.toIntExact(snapshotSize()));
-        writeSnapshot(into);
-        put(into, 10, fields.reject ? 1 : 0);
-        put(into, 11, fields.hint);
-        putOptional(into, 12, fields.context);
+        put(out, 8, fields.commit);
+        putHeader(out, 9, Math.toIntExact(snapshotSize()));
+        writeSnapshot(out);
+        put(out, 10, fields.reject ? 1 : 0);
+        put(out, 11, fields.hint);
+        putOptional(out, 12, fields.context);
     }
 
     // Entries
 
     static int size(Entry entry) {
-        return Math.toIntExact(
-                varints(RaftCodec.number(entry.type()), entry.term(), entry.index()) + optional(entry.data()));
+        return Math.toIntExact(varintFieldsSize(RaftCodec.wireValue(entry.type()), entry.term(), entry.index())
+                + optionalFieldSize(entry.data()));
     }
 
-    static void write(Entry entry, ByteBuffer into) {
-        write(entry.type(), entry.term(), entry.index(), entry.data(), into);
+    static void write(Entry entry, ByteBuffer out) {
+        write(entry.type(), entry.term(), entry.index(), entry.data(), out);
     }
 
     private static long size(Payload payload) {
-        return varints(RaftCodec.number(payload.type()), 0, 0) + optional(payload.data());
+        return varintFieldsSize(RaftCodec.wireValue(payload.type()), 0, 0) + optionalFieldSize(payload.data());
     }
 
-    private static void write(EntryType type, long term, long index, byte[] data, ByteBuffer into) {
-        put(into, 1, RaftCodec.number(type));
-        put(into, 2, term);
-        put(into, 3, index);
-        putOptional(into, 4, data);
+    private static void write(EntryType type, long term, long index, byte[] data, ByteBuffer out) {
+        put(out, 1, RaftCodec.wireValue(type));
+        put(out, 2, term);
+        put(out, 3, index);
+        putOptional(out, 4, data);
     }
 
     // Snapshot
@@ -194,28 +194,28 @@ record MessageEncoder(int type, Message message, Fields fields) {
         var snapshot = fields.snapshot;
         return snapshot == null
                 ? EMPTY_SNAPSHOT.length
-                : optional(snapshot.data()) + nested(meta(snapshot.meta()).length);
+                : optionalFieldSize(snapshot.data()) + nestedFieldSize(encodeMeta(snapshot.meta()).length);
     }
 
-    private void writeSnapshot(ByteBuffer into) {
+    private void writeSnapshot(ByteBuffer out) {
         var snapshot = fields.snapshot;
         if (snapshot == null) {
-            into.put(EMPTY_SNAPSHOT);
+            out.put(EMPTY_SNAPSHOT);
             return;
         }
-        putOptional(into, 1, snapshot.data());
-        byte[] meta = meta(snapshot.meta());
-        putHeader(into, 2, meta.length);
-        into.put(meta);
+        putOptional(out, 1, snapshot.data());
+        byte[] meta = encodeMeta(snapshot.meta());
+        putHeader(out, 2, meta.length);
+        out.put(meta);
     }
 
-    private static byte[] meta(SnapshotMeta meta) {
+    private static byte[] encodeMeta(SnapshotMeta meta) {
         return RaftCodec.encode(meta);
     }
 
     // Fields. Every tag used here fits in one byte.
 
-    private static long varints(long... values) {
+    private static long varintFieldsSize(long... values) {
         long size = 0;
         for (long value : values) {
             size += 1 + varintSize(value);
@@ -223,41 +223,41 @@ record MessageEncoder(int type, Message message, Fields fields) {
         return size;
     }
 
-    private static long nested(long length) {
+    private static long nestedFieldSize(long length) {
         return 1 + varintSize(length) + length;
     }
 
-    private static long optional(byte[] bytes) {
-        return bytes.length == 0 ? 0 : nested(bytes.length);
+    private static long optionalFieldSize(byte[] bytes) {
+        return bytes.length == 0 ? 0 : nestedFieldSize(bytes.length);
     }
 
     private static int varintSize(long value) {
         return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }
 
-    private static void put(ByteBuffer into, int field, long value) {
-        into.put((byte) (field << 3));
-        putVarint(into, value);
+    private static void put(ByteBuffer out, int field, long value) {
+        out.put((byte) (field << 3));
+        putVarint(out, value);
     }
 
-    private static void putHeader(ByteBuffer into, int field, int length) {
-        into.put((byte) (field << 3 | ProtoReader.BYTES));
-        putVarint(into, length);
+    private static void putHeader(ByteBuffer out, int field, int length) {
+        out.put((byte) (field << 3 | ProtoReader.BYTES));
+        putVarint(out, length);
     }
 
-    private static void putOptional(ByteBuffer into, int field, byte[] bytes) {
+    private static void putOptional(ByteBuffer out, int field, byte[] bytes) {
         if (bytes.length > 0) {
-            putHeader(into, field, bytes.length);
-            into.put(bytes);
+            putHeader(out, field, bytes.length);
+            out.put(bytes);
         }
     }
 
-    private static void putVarint(ByteBuffer into, long value) {
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            into.put((byte) (rest | 0x80));
-            rest >>>= 7;
+    private static void putVarint(ByteBuffer out, long value) {
+        long remaining = value;
+        while ((remaining & ~0x7fL) != 0) {
+            out.put((byte) (remaining | 0x80));
+            remaining >>>= 7;
         }
-        into.put((byte) rest);
+        out.put((byte) remaining);
     }
 }

@@ -22,7 +22,7 @@ public final class ProtoReader {
     static final int END_GROUP = 4;
     static final int FIXED32 = 5;
 
-    private final String message;
+    private final String messageName;
     private final byte[] buffer;
     private final int limit;
     private int position;
@@ -31,9 +31,9 @@ public final class ProtoReader {
 
     /// Creates a reader for a range of `buffer`.
     ///
-    /// @param message the name of the message type, for error messages
-    public ProtoReader(String message, byte[] buffer, int offset, int length) {
-        this.message = message;
+    /// @param messageName the name of the message type, for error messages
+    public ProtoReader(String messageName, byte[] buffer, int offset, int length) {
+        this.messageName = messageName;
         this.buffer = buffer;
         this.position = offset;
         this.limit = offset + length;
@@ -48,11 +48,11 @@ public final class ProtoReader {
         field = (int) (tag >>> 3);
         wireType = (int) (tag & 7);
         if (wireType == END_GROUP) {
-            throw new MalformedException("proto: " + message + ": wiretype end group for non-group");
+            throw new MalformedException("proto: " + messageName + ": wiretype end group for non-group");
         }
         if (field <= 0) {
             throw new MalformedException(
-                    "proto: " + message + ": illegal tag " + field + " (wire type " + wireType + ")");
+                    "proto: " + messageName + ": illegal tag " + field + " (wire type " + wireType + ")");
         }
         return true;
     }
@@ -67,24 +67,24 @@ public final class ProtoReader {
     }
 
     /// Reads a varint that must not be negative, such as an index or a term.
-    public long count(String name) throws MalformedException {
+    public long nonNegativeVarint(String name) throws MalformedException {
         long value = varint(name);
         if (value < 0) {
             throw new MalformedException(
-                    message + ": " + name + " " + Long.toUnsignedString(value) + " is out of range");
+                    messageName + ": " + name + " " + Long.toUnsignedString(value) + " is out of range");
         }
         return value;
     }
 
     /// Reads one element of a repeated varint field, or all of them if the field is packed.
-    public void varints(String name, LongConsumer each) throws MalformedException {
+    public void varints(String name, LongConsumer consumer) throws MalformedException {
         if (wireType != BYTES) {
-            each.accept(varint(name));
+            consumer.accept(varint(name));
             return;
         }
         int end = length(name) + position;
         while (position < end) {
-            each.accept(readVarint());
+            consumer.accept(readVarint());
         }
         if (position > end) {
             throw truncated();
@@ -143,8 +143,8 @@ public final class ProtoReader {
         return readLength();
     }
 
-    private void expect(int wanted, String name) throws MalformedException {
-        if (wireType != wanted) {
+    private void expect(int expectedType, String name) throws MalformedException {
+        if (wireType != expectedType) {
             throw new MalformedException("proto: wrong wireType = " + wireType + " for field " + name);
         }
     }
@@ -173,9 +173,9 @@ public final class ProtoReader {
             if (position == limit) {
                 throw truncated();
             }
-            byte next = buffer[position++];
-            value |= (next & 0x7fL) << shift;
-            if (next >= 0) {
+            byte b = buffer[position++];
+            value |= (b & 0x7fL) << shift;
+            if (b >= 0) {
                 return value;
             }
         }
@@ -183,6 +183,6 @@ public final class ProtoReader {
     }
 
     private MalformedException truncated() {
-        return new MalformedException("proto: " + message + ": unexpected end of message");
+        return new MalformedException("proto: " + messageName + ": unexpected end of message");
     }
 }

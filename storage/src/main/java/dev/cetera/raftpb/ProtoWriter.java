@@ -29,7 +29,7 @@ public final class ProtoWriter {
     }
 
     /// Writes the tag and length of a bytes field. The caller writes its data separately.
-    public ProtoWriter bytesHead(int field, int length) {
+    public ProtoWriter bytesHeader(int field, int length) {
         ensureCapacity(20);
         tag(field, ProtoReader.BYTES);
         rawVarint(length);
@@ -55,7 +55,7 @@ public final class ProtoWriter {
     }
 
     private ProtoWriter bytes(int field, byte[] value, int length) {
-        bytesHead(field, length);
+        bytesHeader(field, length);
         ensureCapacity(length);
         System.arraycopy(value, 0, buffer, size, length);
         size += length;
@@ -67,17 +67,17 @@ public final class ProtoWriter {
     }
 
     private void rawVarint(long value) {
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            buffer[size++] = (byte) (rest | 0x80);
-            rest >>>= 7;
+        long remaining = value;
+        while ((remaining & ~0x7fL) != 0) {
+            buffer[size++] = (byte) (remaining | 0x80);
+            remaining >>>= 7;
         }
-        buffer[size++] = (byte) rest;
+        buffer[size++] = (byte) remaining;
     }
 
-    private void ensureCapacity(int more) {
-        if (more > buffer.length - size) {
-            buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(size, more), 2 * buffer.length));
+    private void ensureCapacity(int extraBytes) {
+        if (extraBytes > buffer.length - size) {
+            buffer = Arrays.copyOf(buffer, Math.max(Math.addExact(size, extraBytes), 2 * buffer.length));
         }
     }
 }

@@ -26,7 +26,7 @@ public final class RaftCodec {
 
     public static byte[] encode(Entry entry) {
         var out = new ProtoWriter(48 + entry.data().length);
-        writeHead(out, entry);
+        writeEntryHeader(out, entry);
         return appendData(out, entry.data());
     }
 
@@ -45,7 +45,7 @@ public final class RaftCodec {
     public static byte[] encode(ConfChange change) {
         var out = new ProtoWriter(48 + change.context().length)
                 .varint(1, change.id())
-                .varint(2, number(change.type()))
+                .varint(2, wireValue(change.type()))
                 .varint(3, change.nodeId());
         if (change.context().length > 0) {
             out.bytes(4, change.context());
@@ -59,10 +59,11 @@ public final class RaftCodec {
         if (change.leavesJoint() && change.context().length == 0) {
             return Entry.NO_DATA;
         }
-        var out = new ProtoWriter(48 + change.context().length).varint(1, number(change.transition()));
+        var out = new ProtoWriter(48 + change.context().length).varint(1, wireValue(change.transition()));
         for (var single : change.changes()) {
-            var inner = new ProtoWriter(16).varint(1, number(single.type())).varint(2, single.nodeId());
-            out.message(2, inner);
+            var singleWriter =
+                    new ProtoWriter(16).varint(1, wireValue(single.type())).varint(2, single.nodeId());
+            out.message(2, singleWriter);
         }
         if (change.context().length > 0) {
             out.bytes(3, change.context());
@@ -102,18 +103,18 @@ public final class RaftCodec {
         var in = reader("ConfChange", bytes);
         long id = 0;
         long type = 0;
-        long node = 0;
+        long nodeId = 0;
         byte[] context = Entry.NO_DATA;
         while (in.next()) {
             switch (in.field()) {
                 case 1 -> id = in.varint("ID");
                 case 2 -> type = in.varint("Type");
-                case 3 -> node = in.varint("NodeID");
+                case 3 -> nodeId = in.varint("NodeID");
                 case 4 -> context = in.bytes("Context");
                 default -> in.skip();
             }
         }
-        return new ConfChange(id, changeType(type), node, context);
+        return new ConfChange(id, changeType(type), nodeId, context);
     }
 
     /// Decodes a change. Empty input is the change that leaves a joint configuration.
@@ -135,15 +136,15 @@ public final class RaftCodec {
 
     private static ConfChangeV2.Single readSingle(ProtoReader in) throws MalformedException {
         long type = 0;
-        long node = 0;
+        long nodeId = 0;
         while (in.next()) {
             switch (in.field()) {
                 case 1 -> type = in.varint("Type");
-                case 2 -> node = in.varint("NodeID");
+                case 2 -> nodeId = in.varint("NodeID");
                 default -> in.skip();
             }
         }
-        return new ConfChangeV2.Single(changeType(type), node);
+        return new ConfChangeV2.Single(changeType(type), nodeId);
     }
 
     public static SnapshotMeta decodeSnapshotMeta(byte[] bytes) throws MalformedException {
@@ -167,10 +168,10 @@ public final class RaftCodec {
     // Encoding and decoding within a larger buffer
 
     /// Writes an entry except for its data bytes, which the caller must write next.
-    public static void writeHead(ProtoWriter out, Entry entry) {
-        out.varint(1, number(entry.type())).varint(2, entry.term()).varint(3, entry.index());
+    public static void writeEntryHeader(ProtoWriter out, Entry entry) {
+        out.varint(1, wireValue(entry.type())).varint(2, entry.term()).varint(3, entry.index());
         if (entry.data().length > 0) {
-            out.bytesHead(4, entry.data().length);
+            out.bytesHeader(4, entry.data().length);
         }
     }
 
@@ -205,9 +206,9 @@ public final class RaftCodec {
         long commit = 0;
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> term = in.count("Term");
+                case 1 -> term = in.nonNegativeVarint("Term");
                 case 2 -> vote = in.varint("Vote");
-                case 3 -> commit = in.count("Commit");
+                case 3 -> commit = in.nonNegativeVarint("Commit");
                 default -> in.skip();
             }
         }
@@ -221,8 +222,8 @@ public final class RaftCodec {
         while (in.next()) {
             switch (in.field()) {
                 case 1 -> conf = readConfState(in.message("ConfState"));
-                case 2 -> index = in.count("Index");
-                case 3 -> term = in.count("Term");
+                case 2 -> index = in.nonNegativeVarint("Index");
+                case 3 -> term = in.nonNegativeVarint("Term");
                 default -> in.skip();
             }
         }
@@ -271,7 +272,7 @@ public final class RaftCodec {
         }
     }
 
-    static int number(EntryType type) {
+    static int wireValue(EntryType type) {
         return switch (type) {
             case NORMAL -> 0;
             case CONF_CHANGE -> 1;
@@ -279,16 +280,16 @@ public final class RaftCodec {
         };
     }
 
-    static EntryType entryType(long number) throws MalformedException {
+    static EntryType entryType(long value) throws MalformedException {
         for (var type : ENTRY_TYPES) {
-            if (number(type) == number) {
+            if (wireValue(type) == value) {
                 return type;
             }
         }
-        throw new MalformedException("Entry: unknown type " + number);
+        throw new MalformedException("Entry: unknown type " + value);
     }
 
-    private static int number(ConfChange.Type type) {
+    private static int wireValue(ConfChange.Type type) {
         return switch (type) {
             case ADD_NODE -> 0;
             case REMOVE_NODE -> 1;
@@ -297,16 +298,16 @@ public final class RaftCodec {
         };
     }
 
-    private static ConfChange.Type changeType(long number) throws MalformedException {
+    private static ConfChange.Type changeType(long value) throws MalformedException {
         for (var type : ConfChange.Type.values()) {
-            if (number(type) == number) {
+            if (wireValue(type) == value) {
                 return type;
             }
         }
-        throw new MalformedException("ConfChange: unknown type " + number);
+        throw new MalformedException("ConfChange: unknown type " + value);
     }
 
-    private static int number(ConfChangeV2.Transition transition) {
+    private static int wireValue(ConfChangeV2.Transition transition) {
         return switch (transition) {
             case AUTO -> 0;
             case JOINT_IMPLICIT -> 1;
@@ -314,13 +315,13 @@ public final class RaftCodec {
         };
     }
 
-    private static ConfChangeV2.Transition transition(long number) throws MalformedException {
+    private static ConfChangeV2.Transition transition(long value) throws MalformedException {
         for (var transition : ConfChangeV2.Transition.values()) {
-            if (number(transition) == number) {
+            if (wireValue(transition) == value) {
                 return transition;
             }
         }
-        throw new MalformedException("ConfChangeV2: unknown transition " + number);
+        throw new MalformedException("ConfChangeV2: unknown transition " + value);
     }
 
     private static byte[] appendData(ProtoWriter out, byte[] data) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// @param sizes the size of each part in bytes; the database is first
 public record TransferManifest(long term, long index, long id, List<Long> sizes) {
     /// Sizes have at most 56 bits, so that their sum cannot overflow.
-    private static final Pattern TEXT =
+    private static final Pattern PATTERN =
             Pattern.compile("[0-9a-f]{1,16}-[0-9a-f]{1,16}-[0-9a-f]{1,16}(,[1-9a-f][0-9a-f]{0,13}){1,64}");
 
     public TransferManifest {
@@ -28,7 +28,7 @@ public record TransferManifest(long term, long index, long id, List<Long> sizes)
 
     /// Returns null if the text is malformed.
     public static @Nullable TransferManifest parse(String text) {
-        if (!TEXT.matcher(text).matches()) {
+        if (!PATTERN.matcher(text).matches()) {
             return null;
         }
         var numbers = Arrays.stream(text.split("[-,]", -1))
@@ -43,12 +43,12 @@ public record TransferManifest(long term, long index, long id, List<Long> sizes)
     }
 
     /// Returns the size of all parts.
-    public long bytes() {
-        return start(sizes.size());
+    public long totalBytes() {
+        return partOffset(sizes.size());
     }
 
     /// Returns the offset at which a part begins.
-    public long start(int part) {
+    public long partOffset(int part) {
         return sizes.subList(0, part).stream().mapToLong(Long::longValue).sum();
     }
 }

@@ -18,11 +18,11 @@ import java.nio.file.Path;
 public final class IncomingDatabase implements Closeable {
     /// Verifies a completely received file.
     @FunctionalInterface
-    public interface Check {
+    public interface Verifier {
         /// Returns normally if the file is valid.
         ///
         /// @throws IOException if it is not
-        void of(Path file) throws IOException;
+        void verify(Path file) throws IOException;
     }
 
     /// The number of bytes written between syncs. Syncing a whole database at once would block WAL syncs for seconds.
@@ -34,7 +34,7 @@ public final class IncomingDatabase implements Closeable {
     private final Path destination;
     private final DiskFile file;
     private long bytes;
-    private long synced;
+    private long syncedBytes;
     private boolean fileOpen = true;
     private boolean temporaryExists = true;
 
@@ -48,7 +48,7 @@ public final class IncomingDatabase implements Closeable {
 
     static IncomingDatabase begin(Disk disk, Path dir, Path destination) throws IOException {
         for (long number = 0; ; number++) {
-            var temporary = dir.resolve(Snapshots.TEMPORARY + number);
+            var temporary = dir.resolve(Snapshots.TEMP_PREFIX + number);
             if (disk.exists(temporary)) {
                 continue;
             }
@@ -62,13 +62,13 @@ public final class IncomingDatabase implements Closeable {
     }
 
     /// Appends a chunk. After an error, only [#close] may be called.
-    public void write(ByteBuffer piece) throws IOException {
-        int length = piece.remaining();
-        file.write(piece, bytes);
+    public void write(ByteBuffer chunk) throws IOException {
+        int length = chunk.remaining();
+        file.write(chunk, bytes);
         bytes += length;
-        if (bytes - synced >= MAX_UNSYNCED_BYTES) {
+        if (bytes - syncedBytes >= MAX_UNSYNCED_BYTES) {
             file.sync();
-            synced = bytes;
+            syncedBytes = bytes;
         }
     }
 
@@ -78,11 +78,11 @@ public final class IncomingDatabase implements Closeable {
     }
 
     /// Syncs, closes and verifies the file after the last write. This may take seconds.
-    public void complete(Check check) throws IOException {
+    public void complete(Verifier verifier) throws IOException {
         file.sync();
         fileOpen = false;
         file.close();
-        check.of(temporary);
+        verifier.verify(temporary);
     }
 
     /// Takes a durable and verified file as the contents, instead of [#write] and [#complete].
@@ -107,19 +107,19 @@ public final class IncomingDatabase implements Closeable {
         temporaryExists = false;
         try {
             disk.syncDirectory(dir);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             // The rename may not survive a power loss, so remove the file before it is relied on.
             try {
                 disk.delete(destination);
             } catch (IOException suppressed) {
-                failed.addSuppressed(suppressed);
+                e.addSuppressed(suppressed);
             }
-            throw failed;
+            throw e;
         }
     }
 
     /// Like [#publish], but replaces an existing file, which must not be in use.
-    public void publishOver() throws IOException {
+    public void publishReplacing() throws IOException {
         if (disk.exists(destination)) {
             disk.rename(temporary, destination);
             temporaryExists = false;

@@ -35,15 +35,15 @@ public final class IncomingTransfer implements Closeable {
 
     static IncomingTransfer open(Disk disk, Path dir, TransferManifest manifest, long offset) throws IOException {
         int part = manifest.sizes().size() - 1;
-        for (; manifest.start(part) > offset; part--) {
-            var later = PartialTransfers.file(dir, manifest, part);
-            if (disk.exists(later)) {
-                disk.delete(later);
+        for (; manifest.partOffset(part) > offset; part--) {
+            var laterPart = PartialTransfers.file(dir, manifest, part);
+            if (disk.exists(laterPart)) {
+                disk.delete(laterPart);
             }
         }
         var file = disk.open(PartialTransfers.file(dir, manifest, part), OpenMode.CREATE);
         try {
-            long position = offset - manifest.start(part);
+            long position = offset - manifest.partOffset(part);
             if (file.size() > position) {
                 // Otherwise a power loss could bring back the old size, which claims bytes that were discarded.
                 file.truncate(position);
@@ -51,24 +51,24 @@ public final class IncomingTransfer implements Closeable {
             }
             disk.syncDirectory(dir);
             return new IncomingTransfer(disk, dir, manifest, part, file, position);
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             file.close();
-            throw failed;
+            throw e;
         }
     }
 
     /// Appends a chunk, which may span parts.
-    public void write(ByteBuffer piece) throws IOException {
-        while (piece.hasRemaining()) {
+    public void write(ByteBuffer chunk) throws IOException {
+        while (chunk.hasRemaining()) {
             if (position == manifest.sizes().get(part)) {
                 nextPart();
             }
             long size = manifest.sizes().get(part);
-            long interval = PartialTransfers.syncBytes(size);
+            long interval = PartialTransfers.syncIntervalBytes(size);
             long syncAt = Math.min(size, (position / interval + 1) * interval);
-            int length = (int) Math.min(piece.remaining(), syncAt - position);
-            file.write(piece.slice(piece.position(), length), position);
-            piece.position(piece.position() + length);
+            int length = (int) Math.min(chunk.remaining(), syncAt - position);
+            file.write(chunk.slice(chunk.position(), length), position);
+            chunk.position(chunk.position() + length);
             position += length;
             if (position == syncAt) {
                 file.sync();
@@ -78,7 +78,7 @@ public final class IncomingTransfer implements Closeable {
 
     private void nextPart() throws IOException {
         if (part + 1 == manifest.sizes().size()) {
-            throw new IOException("the transfer is longer than the announced " + manifest.bytes() + " bytes");
+            throw new IOException("the transfer is longer than the announced " + manifest.totalBytes() + " bytes");
         }
         var next = disk.open(PartialTransfers.file(dir, manifest, part + 1), OpenMode.CREATE_NEW);
         try (var _ = file) {
@@ -90,19 +90,19 @@ public final class IncomingTransfer implements Closeable {
 
     /// Returns the number of bytes so far, including those of earlier connections.
     public long bytes() {
-        return manifest.start(part) + position;
+        return manifest.partOffset(part) + position;
     }
 
     /// Closes the last part, and returns the paths of all, whose contents are durable.
     ///
     /// @throws IOException if bytes are missing
     public List<Path> complete() throws IOException {
-        if (bytes() != manifest.bytes()) {
-            throw new IOException("the transfer ends after " + bytes() + " of " + manifest.bytes() + " bytes");
+        if (bytes() != manifest.totalBytes()) {
+            throw new IOException("the transfer ends after " + bytes() + " of " + manifest.totalBytes() + " bytes");
         }
         file.close();
         return IntStream.range(0, manifest.sizes().size())
-                .mapToObj(each -> PartialTransfers.file(dir, manifest, each))
+                .mapToObj(partIndex -> PartialTransfers.file(dir, manifest, partIndex))
                 .toList();
     }
 

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 ///
 /// Immutable. The caller must keep two threads from using the files of one transfer.
 public final class PartialTransfers {
-    private static final String PREFIX = Snapshots.TEMPORARY;
-    private static final Pattern FILE = Pattern.compile(PREFIX + "0[0-9]{41}");
+    private static final String PREFIX = Snapshots.TEMP_PREFIX;
+    private static final Pattern PART_NAME = Pattern.compile(PREFIX + "0[0-9]{41}");
     private static final int LONG_DIGITS = 20;
     private static final int MIN_SYNC_BYTES = 4096;
 
@@ -32,37 +32,37 @@ public final class PartialTransfers {
     }
 
     static boolean isPart(String file) {
-        return FILE.matcher(file).matches();
+        return PART_NAME.matcher(file).matches();
     }
 
     /// Returns the interval at which a part of this size is synced.
-    static long syncBytes(long size) {
+    static long syncIntervalBytes(long size) {
         return Math.clamp(Long.highestOneBit(size / 4), MIN_SYNC_BYTES, IncomingDatabase.MAX_UNSYNCED_BYTES);
     }
 
     /// Returns the common prefix of the names of a transfer's files.
     public static String name(TransferManifest manifest) {
-        return PREFIX + digits(manifest.index(), LONG_DIGITS) + digits(manifest.id(), LONG_DIGITS);
+        return PREFIX + zeroPadded(manifest.index(), LONG_DIGITS) + zeroPadded(manifest.id(), LONG_DIGITS);
     }
 
-    private static String digits(long unsigned, int width) {
+    private static String zeroPadded(long unsigned, int width) {
         var text = Long.toUnsignedString(unsigned);
         return "0".repeat(width - text.length()) + text;
     }
 
     static Path file(Path dir, TransferManifest manifest, int part) {
-        return dir.resolve(name(manifest) + digits(part, 2));
+        return dir.resolve(name(manifest) + zeroPadded(part, 2));
     }
 
     /// Returns the number of leading bytes that are durable, which is always less than all.
-    public long offset(TransferManifest manifest) throws IOException {
+    public long resumeOffset(TransferManifest manifest) throws IOException {
         for (int part = 0; ; part++) {
             long expected = manifest.sizes().get(part);
             var path = file(dir, manifest, part);
             long size = disk.exists(path) ? Math.min(expected, disk.size(path)) : 0;
             if (size < expected || part + 1 == manifest.sizes().size() || !disk.exists(file(dir, manifest, part + 1))) {
-                long interval = syncBytes(expected);
-                return manifest.start(part) + Math.max(0, size - 1) / interval * interval;
+                long interval = syncIntervalBytes(expected);
+                return manifest.partOffset(part) + Math.max(0, size - 1) / interval * interval;
             }
         }
     }
@@ -71,9 +71,10 @@ public final class PartialTransfers {
     ///
     /// @throws IOException if the bytes before `offset` are not all durable
     public IncomingTransfer open(TransferManifest manifest, long offset) throws IOException {
-        long durable = offset(manifest);
-        if (offset < 0 || offset > durable) {
-            throw new IOException("the transfer continues at byte " + offset + ", but only " + durable + " are stored");
+        long durableBytes = resumeOffset(manifest);
+        if (offset < 0 || offset > durableBytes) {
+            throw new IOException(
+                    "the transfer continues at byte " + offset + ", but only " + durableBytes + " are stored");
         }
         return IncomingTransfer.open(disk, dir, manifest, offset);
     }
@@ -93,9 +94,9 @@ public final class PartialTransfers {
     }
 
     /// Deletes the files of the transfers whose names match.
-    public void delete(Predicate<String> names) throws IOException {
+    public void delete(Predicate<String> nameFilter) throws IOException {
         for (var file : disk.list(dir)) {
-            if (isPart(file) && names.test(nameOf(file))) {
+            if (isPart(file) && nameFilter.test(nameOf(file))) {
                 // A file that is open for writing when it is deleted has its space released gradually.
                 try (var _ = disk.open(dir.resolve(file), OpenMode.WRITE)) {
                     disk.delete(dir.resolve(file));

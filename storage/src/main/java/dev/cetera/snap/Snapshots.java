@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 /// name   term, then index, so that names sort from oldest to newest
 /// ```
 public final class Snapshots {
-    private static final String SNAPSHOT = ".snap";
-    private static final String BROKEN = ".broken";
-    private static final String DATABASE = ".snap.db";
+    private static final String SNAPSHOT_SUFFIX = ".snap";
+    private static final String BROKEN_SUFFIX = ".broken";
+    private static final String DATABASE_SUFFIX = ".snap.db";
     /// The name prefix of a database that is being received. A number follows, as in etcd.
-    static final String TEMPORARY = "tmp";
+    static final String TEMP_PREFIX = "tmp";
 
-    private static final String DEFRAGMENTING = "db.tmp";
-    private static final String EMPTY = "snap: empty snapshot";
+    private static final String DEFRAG_PREFIX = "db.tmp";
+    private static final String EMPTY_SNAPSHOT_ERROR = "snap: empty snapshot";
 
     private final Disk disk;
     private final Path dir;
@@ -69,12 +69,12 @@ public final class Snapshots {
             throw new IOException("snap: checksum of the snapshot at index " + meta.index()
                     + " is 0, which readers treat as missing");
         }
-        var head = new ProtoWriter(32).varint(1, Integer.toUnsignedLong(crc)).bytesHead(2, data.length);
+        var header = new ProtoWriter(32).varint(1, Integer.toUnsignedLong(crc)).bytesHeader(2, data.length);
         var path = file(meta);
         try (var file = disk.open(path, OpenMode.CREATE)) {
             file.truncate(0);
-            file.write(ByteBuffer.wrap(head.buffer(), 0, head.size()), 0);
-            file.write(ByteBuffer.wrap(data), head.size());
+            file.write(ByteBuffer.wrap(header.buffer(), 0, header.size()), 0);
+            file.write(ByteBuffer.wrap(data), header.size());
             file.sync();
         } catch (IOException e) {
             try {
@@ -93,30 +93,30 @@ public final class Snapshots {
         boolean accepts(SnapshotMeta meta) throws IOException;
     }
 
-    /// Returns the newest readable snapshot that `valid` accepts, or null if there is none. Corrupt files are
+    /// Returns the newest readable snapshot that `validator` accepts, or null if there is none. Corrupt files are
     /// renamed with the suffix `.broken`.
-    public @Nullable Snapshot newest(Validator valid) throws IOException {
+    public @Nullable Snapshot loadNewest(Validator validator) throws IOException {
         var names = new ArrayList<String>();
         for (var name : disk.list(dir)) {
-            if (name.endsWith(SNAPSHOT)) {
+            if (name.endsWith(SNAPSHOT_SUFFIX)) {
                 names.add(name);
-            } else if (!name.equals("db") && !name.startsWith(DEFRAGMENTING) && !PartialTransfers.isPart(name)) {
+            } else if (!name.equals("db") && !name.startsWith(DEFRAG_PREFIX) && !PartialTransfers.isPart(name)) {
                 log.accept(Level.WARNING, "skipped unexpected non snapshot file " + name);
             }
         }
         for (var name : names.reversed()) {
             var snapshot = loadOrMarkBroken(name);
-            if (snapshot != null && valid.accepts(snapshot.meta())) {
+            if (snapshot != null && validator.accepts(snapshot.meta())) {
                 return snapshot;
             }
         }
         return null;
     }
 
-    /// Returns the corrupt files that [#newest] has renamed, in this run or an earlier one.
-    public List<Path> setAside() throws IOException {
+    /// Returns the corrupt files that [#loadNewest] has renamed, in this run or an earlier one.
+    public List<Path> brokenFiles() throws IOException {
         return disk.list(dir).stream()
-                .filter(name -> name.endsWith(BROKEN))
+                .filter(name -> name.endsWith(BROKEN_SUFFIX))
                 .map(dir::resolve)
                 .toList();
     }
@@ -144,9 +144,9 @@ public final class Snapshots {
             if (PartialTransfers.isPart(name)) {
                 continue;
             }
-            if (name.startsWith(DEFRAGMENTING)) {
+            if (name.startsWith(DEFRAG_PREFIX)) {
                 log.accept(Level.INFO, "found orphaned defragmentation file; deleting: " + name);
-            } else if (name.matches(TEMPORARY + "[0-9]+")) {
+            } else if (name.matches(TEMP_PREFIX + "[0-9]+")) {
                 log.accept(Level.INFO, "found orphaned database snapshot; deleting: " + name);
             } else if (!isDatabase(name) || (isAfterIndex(index, name) && hasSnapshot(name, names))) {
                 continue;
@@ -159,8 +159,8 @@ public final class Snapshots {
     /// with a snapshot, the snapshot becomes valid later, when the commit index passes it. Its database must still
     /// exist then.
     private static boolean hasSnapshot(String database, List<String> names) {
-        var ending = "-" + database.substring(0, 16) + SNAPSHOT;
-        return names.stream().anyMatch(name -> name.endsWith(ending));
+        var suffix = "-" + database.substring(0, 16) + SNAPSHOT_SUFFIX;
+        return names.stream().anyMatch(name -> name.endsWith(suffix));
     }
 
     private static boolean isAfterIndex(long index, String database) {
@@ -190,13 +190,13 @@ public final class Snapshots {
     /// Deletes the oldest `.snap` files until at most `max` remain; 0 keeps all. [#deleteDatabases] deletes
     /// received databases.
     ///
-    /// @param counted the snapshot that the WAL continues from, or null. It is never deleted, because a crash may
+    /// @param inUse the snapshot that the WAL continues from, or null. It is never deleted, because a crash may
     ///     have left newer files that the WAL has no record of.
     /// @return the names of the deleted files
-    public List<String> purge(int max, @Nullable Path counted) throws IOException {
+    public List<String> purge(int max, @Nullable Path inUse) throws IOException {
         var purged = new ArrayList<String>();
         if (max > 0) {
-            purgeOldest(SNAPSHOT, max, counted, purged);
+            purgeOldest(SNAPSHOT_SUFFIX, max, inUse, purged);
         }
         return purged;
     }
@@ -212,12 +212,12 @@ public final class Snapshots {
 
     /// Returns the path of a snapshot's file.
     public Path file(SnapshotMeta meta) {
-        return dir.resolve("%016x-%016x".formatted(meta.term(), meta.index()) + SNAPSHOT);
+        return dir.resolve("%016x-%016x".formatted(meta.term(), meta.index()) + SNAPSHOT_SUFFIX);
     }
 
     /// Returns the path at which the database received with the snapshot at `index` is kept until it is installed.
     public Path database(long index) {
-        return dir.resolve("%016x".formatted(index) + DATABASE);
+        return dir.resolve("%016x".formatted(index) + DATABASE_SUFFIX);
     }
 
     private @Nullable Snapshot loadOrMarkBroken(String name) throws IOException {
@@ -226,14 +226,14 @@ public final class Snapshots {
         try {
             return decode(bytes);
         } catch (MalformedException e) {
-            if (EMPTY.equals(e.getMessage())) {
+            if (EMPTY_SNAPSHOT_ERROR.equals(e.getMessage())) {
                 log.accept(Level.ERROR, "unexpected empty snapshot");
             } else {
                 var reason = e.getMessage().replaceFirst("^snap: ", "");
                 log.accept(Level.ERROR, "corrupted snapshot file " + path + ": " + reason);
             }
         }
-        disk.rename(path, dir.resolve(name + BROKEN));
+        disk.rename(path, dir.resolve(name + BROKEN_SUFFIX));
         return null;
     }
 
@@ -260,7 +260,7 @@ public final class Snapshots {
             }
         }
         if (data.length == 0 || crc == 0) {
-            throw new MalformedException(EMPTY);
+            throw new MalformedException(EMPTY_SNAPSHOT_ERROR);
         }
         if (crc(data) != crc) {
             throw new MalformedException("snap: crc mismatch");

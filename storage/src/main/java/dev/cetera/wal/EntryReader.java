@@ -19,7 +19,7 @@ public final class EntryReader {
     /// Reads from an open segment. May be called again after a failure.
     @FunctionalInterface
     interface SegmentRead<T> {
-        T from(DiskFile file) throws IOException, BadLogException;
+        T readFrom(DiskFile file) throws IOException, WalFormatException;
     }
 
     private final Disk disk;
@@ -29,7 +29,7 @@ public final class EntryReader {
 
     /// The writer's files by sequence number. They must be shared, because closing a second descriptor could drop
     /// the lock.
-    private final ConcurrentHashMap<Long, DiskFile> locked = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, DiskFile> lockedFiles = new ConcurrentHashMap<>();
 
     EntryReader(Disk disk, Path dir, WalOptions options, EntryPositions positions) {
         this.disk = disk;
@@ -39,12 +39,12 @@ public final class EntryReader {
     }
 
     void share(Segment segment) {
-        locked.put(segment.name().sequence(), segment.file());
+        lockedFiles.put(segment.name().sequence(), segment.file());
     }
 
     /// Must be called before the writer closes a segment.
     void unshare(Segment segment) {
-        locked.remove(segment.name().sequence());
+        lockedFiles.remove(segment.name().sequence());
     }
 
     /// Returns the entries from `from` up to `to` that fit in `maxBytes`, as a [Fetch] counts them, but at least one.
@@ -61,8 +61,8 @@ public final class EntryReader {
             long first = next;
             long last = Math.min(to, run.lastIndex());
             long limit = remaining;
-            var part = read(run.position().segment(), file -> readRun(file, run.position(), first, last, limit));
-            for (var entry : part) {
+            var runEntries = read(run.position().segment(), file -> readRun(file, run.position(), first, last, limit));
+            for (var entry : runEntries) {
                 remaining -= size(entry);
                 if (remaining >= 0 || entries.isEmpty()) {
                     entries.add(entry);
@@ -75,7 +75,7 @@ public final class EntryReader {
     /// Returns the entries from `first` to `last` of one run. Stops after the entry that uses up `maxBytes`.
     private static List<Entry> readRun(
             DiskFile file, EntryPositions.Position start, long first, long last, long maxBytes)
-            throws IOException, BadLogException {
+            throws IOException, WalFormatException {
         var records = new RecordReader(file, start.offset(), start.crc());
         var entries = new ArrayList<Entry>();
         long remaining = maxBytes;
@@ -99,7 +99,7 @@ public final class EntryReader {
         return (long) entry.data().length + Fetch.ENTRY_OVERHEAD;
     }
 
-    static Entry decode(RecordReader records) throws BadLogException {
+    static Entry decode(RecordReader records) throws WalFormatException {
         try {
             return RaftCodec.readEntry(records.data("Entry"));
         } catch (MalformedException e) {
@@ -109,28 +109,28 @@ public final class EntryReader {
 
     /// Starts a scan for the entries after `floor`, up to the snapshot from which the WAL was opened.
     public HistoryScan scan(long floor, Wal.SnapshotMark start) throws IOException {
-        var segments = SegmentName.all(disk, dir, (_, _) -> {});
+        var segments = SegmentName.list(disk, dir, (_, _) -> {});
         return new HistoryScan(this, segments, floor, start, new EntryPositions(options), positions);
     }
 
     <T> T read(SegmentName segment, SegmentRead<T> read) throws IOException {
         try {
-            var shared = locked.get(segment.sequence());
+            var shared = lockedFiles.get(segment.sequence());
             if (shared != null) {
                 try {
-                    return read.from(shared);
-                } catch (IOException failed) {
-                    if (locked.containsKey(segment.sequence())) {
-                        throw failed;
+                    return read.readFrom(shared);
+                } catch (IOException e) {
+                    if (lockedFiles.containsKey(segment.sequence())) {
+                        throw e;
                     }
                     // The writer has released the segment and closed the file.
                 }
             }
             try (var file = disk.open(dir.resolve(segment.toString()), OpenMode.READ)) {
-                return read.from(file);
+                return read.readFrom(file);
             }
-        } catch (BadLogException e) {
-            throw e.in(dir.resolve(segment.toString())).corruption("%s");
+        } catch (WalFormatException e) {
+            throw e.withPath(dir.resolve(segment.toString())).toCorruption("%s");
         }
     }
 }

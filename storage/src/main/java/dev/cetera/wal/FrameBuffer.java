@@ -28,7 +28,7 @@ final class FrameBuffer {
     private static final int MAX_RETAINED_BYTES = 2 << 20;
 
     private final RunningCrc crc;
-    private final ProtoWriter head = new ProtoWriter(64);
+    private final ProtoWriter header = new ProtoWriter(64);
     /// A direct buffer, so that writing it needs no further copy.
     private ByteBuffer buffer = allocate(INITIAL_BYTES);
 
@@ -41,34 +41,34 @@ final class FrameBuffer {
 
     /// Adds the records that start every segment: the running checksum, the metadata, and the hard state if there
     /// is one.
-    void segmentHead(byte[] metadata, HardState state) {
-        frame(RecordType.CRC, 0, Entry.NO_DATA);
-        head.clear();
-        frame(RecordType.METADATA, metadata.length, metadata);
+    void addSegmentHeader(byte[] metadata, HardState state) {
+        addFrame(RecordType.CRC, 0, Entry.NO_DATA);
+        header.clear();
+        addFrame(RecordType.METADATA, metadata.length, metadata);
         if (!state.equals(HardState.NONE)) {
-            state(state);
+            addHardState(state);
         }
     }
 
-    void entry(Entry entry) {
-        RaftCodec.writeHead(head.clear(), entry);
-        frame(RecordType.ENTRY, head.size() + entry.data().length, entry.data());
+    void addEntry(Entry entry) {
+        RaftCodec.writeEntryHeader(header.clear(), entry);
+        addFrame(RecordType.ENTRY, header.size() + entry.data().length, entry.data());
     }
 
-    void state(HardState state) {
-        RaftCodec.write(head.clear(), state);
-        frame(RecordType.STATE, head.size(), Entry.NO_DATA);
+    void addHardState(HardState state) {
+        RaftCodec.write(header.clear(), state);
+        addFrame(RecordType.STATE, header.size(), Entry.NO_DATA);
     }
 
-    void mark(Wal.SnapshotMark mark) {
-        WalCodec.write(head.clear(), mark);
-        frame(RecordType.SNAPSHOT, head.size(), Entry.NO_DATA);
+    void addSnapshotMark(Wal.SnapshotMark mark) {
+        WalCodec.write(header.clear(), mark);
+        addFrame(RecordType.SNAPSHOT, header.size(), Entry.NO_DATA);
     }
 
-    void mark(Wal.SnapshotMark mark, ConfState configuration) {
-        WalCodec.write(head.clear(), mark);
-        head.bytes(3, RaftCodec.encode(configuration));
-        frame(RecordType.SNAPSHOT, head.size(), Entry.NO_DATA);
+    void addSnapshotMark(Wal.SnapshotMark mark, ConfState configuration) {
+        WalCodec.write(header.clear(), mark);
+        header.bytes(3, RaftCodec.encode(configuration));
+        addFrame(RecordType.SNAPSHOT, header.size(), Entry.NO_DATA);
     }
 
     /// Returns the running checksum of all records so far.
@@ -94,15 +94,15 @@ final class FrameBuffer {
         return size;
     }
 
-    /// Adds a record whose data is the content of `head` followed by `payload`. `dataLength` is their total length.
-    private void frame(int type, int dataLength, byte[] payload) {
+    /// Adds a record whose data is the content of `header` followed by `payload`. `dataLength` is their total length.
+    private void addFrame(int type, int dataLength, byte[] payload) {
         boolean hasData = type != RecordType.CRC;
         if (hasData) {
-            crc.update(head.buffer(), 0, head.size());
+            crc.update(header.buffer(), 0, header.size());
             crc.update(payload, 0, payload.length);
         }
-        int sum = crc.value();
-        int length = 2 + 1 + varintSize(sum) + (hasData ? 1 + varintSize(dataLength) + dataLength : 0);
+        int checksum = crc.value();
+        int length = 2 + 1 + varintSize(checksum) + (hasData ? 1 + varintSize(dataLength) + dataLength : 0);
         int padding = -length & 7;
         if (length >= MAX_RECORD_BYTES - padding) {
             throw new IllegalArgumentException("a record of " + length + " bytes could not be read back");
@@ -110,20 +110,20 @@ final class FrameBuffer {
         ensureCapacity(FRAME_OVERHEAD + dataLength);
         buffer.putLong(padding == 0 ? length : length | (0x80L | padding) << 56);
         buffer.put((byte) 0x08).put((byte) type).put((byte) 0x10);
-        putVarint(sum);
+        putVarint(checksum);
         if (hasData) {
             buffer.put((byte) 0x1a);
             putVarint(dataLength);
-            buffer.put(head.buffer(), 0, head.size()).put(payload);
+            buffer.put(header.buffer(), 0, header.size()).put(payload);
         }
         for (int i = 0; i < padding; i++) {
             buffer.put((byte) 0);
         }
     }
 
-    private void ensureCapacity(int more) {
-        if (buffer.remaining() < more) {
-            var larger = allocate(Math.max(buffer.position() + more, 2 * buffer.capacity()));
+    private void ensureCapacity(int extraBytes) {
+        if (buffer.remaining() < extraBytes) {
+            var larger = allocate(Math.max(buffer.position() + extraBytes, 2 * buffer.capacity()));
             buffer = larger.put(buffer.flip());
         }
     }
@@ -138,11 +138,11 @@ final class FrameBuffer {
     }
 
     private void putVarint(int value) {
-        int rest = value;
-        while ((rest & ~0x7f) != 0) {
-            buffer.put((byte) (rest | 0x80));
-            rest >>>= 7;
+        int remaining = value;
+        while ((remaining & ~0x7f) != 0) {
+            buffer.put((byte) (remaining | 0x80));
+            remaining >>>= 7;
         }
-        buffer.put((byte) rest);
+        buffer.put((byte) remaining);
     }
 }

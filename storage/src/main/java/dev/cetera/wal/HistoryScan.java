@@ -18,8 +18,8 @@ public final class HistoryScan {
     private final EntryReader reader;
     private final ArrayDeque<SegmentName> segments = new ArrayDeque<>();
     private final Wal.SnapshotMark start;
-    private final EntryPositions found;
-    private final EntryPositions target;
+    private final EntryPositions scannedPositions;
+    private final EntryPositions targetPositions;
 
     /// The entries up to this index are not part of the result.
     private long floor;
@@ -29,17 +29,17 @@ public final class HistoryScan {
 
     HistoryScan(
             EntryReader reader,
-            List<SegmentName> all,
+            List<SegmentName> allSegments,
             long floor,
             Wal.SnapshotMark start,
-            EntryPositions found,
-            EntryPositions target) {
+            EntryPositions scannedPositions,
+            EntryPositions targetPositions) {
         this.reader = reader;
         this.floor = floor;
         this.start = start;
-        this.found = found;
-        this.target = target;
-        for (var segment : all) {
+        this.scannedPositions = scannedPositions;
+        this.targetPositions = targetPositions;
+        for (var segment : allSegments) {
             boolean followsGap = !segments.isEmpty() && segments.getLast().sequence() + 1 != segment.sequence();
             if (segment.index() <= floor || followsGap) {
                 segments.clear();
@@ -58,15 +58,15 @@ public final class HistoryScan {
         }
         try {
             reachedStart = reader.read(segment, file -> scan(segment, file));
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             outline = null;
-            throw unreadable;
+            throw e;
         }
         return true;
     }
 
     /// Returns whether the segment has the record of the start snapshot.
-    private boolean scan(SegmentName segment, DiskFile file) throws IOException, BadLogException {
+    private boolean scan(SegmentName segment, DiskFile file) throws IOException, WalFormatException {
         var records = new RecordReader(List.of(file));
         while (true) {
             long offset = records.offset();
@@ -80,9 +80,9 @@ public final class HistoryScan {
                 var entry = EntryReader.decode(records);
                 if (entry.index() <= start.index()) {
                     add(entry);
-                    found.add(entry.index(), segment, offset, crc);
+                    scannedPositions.add(entry.index(), segment, offset, crc);
                 }
-            } else if (records.type() == RecordType.SNAPSHOT && isStartAfter(records)) {
+            } else if (records.type() == RecordType.SNAPSHOT && handleSnapshotRecord(records)) {
                 return true;
             }
         }
@@ -101,7 +101,7 @@ public final class HistoryScan {
     }
 
     /// Processes a snapshot record, and returns whether it is that of the start snapshot.
-    private boolean isStartAfter(RecordReader records) throws BadLogException {
+    private boolean handleSnapshotRecord(RecordReader records) throws WalFormatException {
         Wal.SnapshotMark mark;
         try {
             mark = WalCodec.readSnapshotMark(records.data("Snapshot"));
@@ -127,7 +127,7 @@ public final class HistoryScan {
             return null;
         }
         outline.compact(Math.max(floor, outline.base()));
-        target.prepend(found);
+        targetPositions.prepend(scannedPositions);
         return outline;
     }
 }

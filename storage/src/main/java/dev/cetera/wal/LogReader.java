@@ -24,16 +24,16 @@ final class LogReader {
         ///
         /// @param fileIndex see [RecordReader#fileIndex]
         /// @param crc the running checksum before the record
-        void found(long index, int fileIndex, long offset, int crc);
+        void accept(long index, int fileIndex, long offset, int crc);
     }
 
     /// The memory of an entry in addition to its data.
-    private static final int ENTRY_BYTES = 64;
+    private static final int ENTRY_OVERHEAD = 64;
 
     private final RecordReader records;
     private final Wal.SnapshotMark start;
-    private final UnaryOperator<Entry> retained;
-    private final Wal.Loading loading;
+    private final UnaryOperator<Entry> entryMapper;
+    private final Wal.LoadPolicy loadPolicy;
     private final LogOutline evicted;
     private final ArrayList<Entry> selected = new ArrayList<>();
 
@@ -48,15 +48,16 @@ final class LogReader {
     private boolean startFound;
 
     LogReader(RecordReader records, Wal.SnapshotMark start) {
-        this(records, start, UnaryOperator.identity(), Wal.Loading.ALL);
+        this(records, start, UnaryOperator.identity(), Wal.LoadPolicy.ALL);
     }
 
-    /// Creates a reader that keeps what `retained` returns for each entry.
-    LogReader(RecordReader records, Wal.SnapshotMark start, UnaryOperator<Entry> retained, Wal.Loading loading) {
-        this.loading = loading;
+    /// Creates a reader that keeps what `entryMapper` returns for each entry.
+    LogReader(
+            RecordReader records, Wal.SnapshotMark start, UnaryOperator<Entry> entryMapper, Wal.LoadPolicy loadPolicy) {
+        this.loadPolicy = loadPolicy;
         this.evicted = new LogOutline(start.index(), start.term());
         this.records = records;
-        this.retained = retained;
+        this.entryMapper = entryMapper;
         this.start = start;
         this.lastIndex = start.index();
     }
@@ -68,7 +69,7 @@ final class LogReader {
     /// Reads all records.
     ///
     /// @return `END` or `TORN`
-    RecordReader.Step readAll() throws IOException, BadLogException {
+    RecordReader.Step readAll() throws IOException, WalFormatException {
         while (true) {
             long offset = records.offset();
             int crc = records.crc();
@@ -77,7 +78,7 @@ final class LogReader {
                 return step;
             }
             try {
-                record(offset, crc);
+                replayRecord(offset, crc);
             } catch (MalformedException e) {
                 throw records.error(e.getMessage());
             }
@@ -95,7 +96,7 @@ final class LogReader {
     }
 
     /// Returns the raw metadata, including unknown fields.
-    byte[] metadata() throws BadLogException {
+    byte[] metadata() throws WalFormatException {
         if (metadata == null) {
             throw records.error("wal: no metadata found");
         }
@@ -114,7 +115,7 @@ final class LogReader {
         return evicted.lastIndex() + entries.size();
     }
 
-    Wal.Replay replay() throws BadLogException {
+    Wal.Replay replay() throws WalFormatException {
         long last = lastEntryIndex();
         if (hardState.commit() > last) {
             throw records.error("wal: committed up to " + hardState.commit() + ", but the last entry is " + last);
@@ -126,24 +127,24 @@ final class LogReader {
         }
     }
 
-    private void record(long offset, int crc) throws BadLogException, MalformedException {
+    private void replayRecord(long offset, int crc) throws WalFormatException, MalformedException {
         switch (records.type()) {
             case RecordType.METADATA -> {
-                byte[] found = records.dataBytes();
-                if (metadata != null && !Arrays.equals(metadata, found)) {
+                byte[] recordMetadata = records.dataBytes();
+                if (metadata != null && !Arrays.equals(metadata, recordMetadata)) {
                     throw records.error("wal: conflicting metadata found");
                 }
-                metadata = found;
+                metadata = recordMetadata;
             }
             case RecordType.ENTRY -> {
-                var entry = retained.apply(RaftCodec.readEntry(records.data("Entry")));
-                entry(entry);
+                var entry = entryMapper.apply(RaftCodec.readEntry(records.data("Entry")));
+                replayEntry(entry);
                 if (entry.index() > start.index()) {
                     // A segment starts with other records, so the offset is in the same file.
-                    listener.found(entry.index(), records.fileIndex(), offset, crc);
+                    listener.accept(entry.index(), records.fileIndex(), offset, crc);
                 }
             }
-            case RecordType.STATE -> state(RaftCodec.readHardState(records.data("HardState")));
+            case RecordType.STATE -> replayHardState(RaftCodec.readHardState(records.data("HardState")));
             case RecordType.SNAPSHOT -> {
                 var mark = WalCodec.readSnapshotMark(records.data("Snapshot"));
                 if (mark.index() == start.index()) {
@@ -160,7 +161,7 @@ final class LogReader {
 
     /// Replays a hard state. Terms never decrease. This check catches an entry whose record type was corrupted into
     /// a hard state, because its entry type, which is at most 2, is then read as the term.
-    private void state(HardState state) throws BadLogException {
+    private void replayHardState(HardState state) throws WalFormatException {
         if (state.term() < hardState.term()) {
             throw records.error("wal: term " + state.term() + " follows term " + hardState.term());
         }
@@ -170,18 +171,18 @@ final class LogReader {
 
     /// Drops the oldest entries beyond the memory limit, as far as they are committed.
     private void evict() {
-        while (bytes > loading.maxBytes() && entries.getFirst().index() <= hardState.commit()) {
+        while (bytes > loadPolicy.maxBytes() && entries.getFirst().index() <= hardState.commit()) {
             var entry = entries.removeFirst();
             bytes -= size(entry);
             evicted.append(entry);
-            if (loading.selects().test(entry)) {
+            if (loadPolicy.selector().test(entry)) {
                 selected.add(entry);
             }
         }
     }
 
     private static long size(Entry entry) {
-        return (long) entry.data().length + ENTRY_BYTES;
+        return (long) entry.data().length + ENTRY_OVERHEAD;
     }
 
     /// Replays an entry, which replaces earlier entries from its index on, as when a new leader overwrites them.
@@ -190,7 +191,7 @@ final class LogReader {
     /// The checksum does not cover the record type, so a corrupted hard state can be read as an entry, with its
     /// term as the entry type. The result is an entry that is out of sequence or an empty configuration change, and
     /// both are rejected.
-    private void entry(Entry entry) throws BadLogException {
+    private void replayEntry(Entry entry) throws WalFormatException {
         if (entry.type() == EntryType.CONF_CHANGE && entry.data().length == 0) {
             throw records.error("wal: entry " + entry.index() + " of term " + entry.term()
                     + " is a configuration change without content");

@@ -30,7 +30,7 @@ final class RecordReader {
 
     private final List<DiskFile> files;
     private final RunningCrc crc = new RunningCrc(0);
-    private int current;
+    private int fileIndex;
     private long fileSize;
 
     /// The offset of the next frame. Invariant: all earlier records in the current file are valid.
@@ -44,7 +44,7 @@ final class RecordReader {
 
     private int type;
     private int recordCrc;
-    private int dataAt;
+    private int dataOffset;
     private int dataLength;
 
     /// Creates a reader.
@@ -67,7 +67,7 @@ final class RecordReader {
 
     /// Returns the position of the current file in the list of segments.
     int fileIndex() {
-        return current;
+        return fileIndex;
     }
 
     int type() {
@@ -76,11 +76,11 @@ final class RecordReader {
 
     /// Returns a reader for the current record's data, which is valid until the next call to [#next].
     ProtoReader data(String message) {
-        return new ProtoReader(message, chunk.array(), dataAt, dataLength);
+        return new ProtoReader(message, chunk.array(), dataOffset, dataLength);
     }
 
     byte[] dataBytes() {
-        return Arrays.copyOfRange(chunk.array(), dataAt, dataAt + dataLength);
+        return Arrays.copyOfRange(chunk.array(), dataOffset, dataOffset + dataLength);
     }
 
     /// Returns the end offset of the last valid record in the current file.
@@ -93,46 +93,46 @@ final class RecordReader {
         return crc.value();
     }
 
-    BadLogException error(String what) {
-        return new BadLogException(files.get(current).path(), offset, what);
+    WalFormatException error(String reason) {
+        return new WalFormatException(files.get(fileIndex).path(), offset, reason);
     }
 
-    Step next() throws IOException, BadLogException {
+    Step next() throws IOException, WalFormatException {
         while (true) {
             long remaining = fileSize - offset;
-            if (remaining > 0 && (remaining < 8 || !fetch(offset, 8))) {
+            if (remaining > 0 && (remaining < 8 || !loadChunk(offset, 8))) {
                 return Step.TORN;
             }
-            long word = remaining == 0 ? 0 : chunk.getLong((int) (offset - chunkStart));
-            if (word != 0) {
-                return frame(word, remaining - 8);
+            long lengthField = remaining == 0 ? 0 : chunk.getLong((int) (offset - chunkStart));
+            if (lengthField != 0) {
+                return readFrame(lengthField, remaining - 8);
             }
-            if (current == files.size() - 1) {
+            if (fileIndex == files.size() - 1) {
                 return Step.END;
             }
-            current++;
-            fileSize = files.get(current).size();
+            fileIndex++;
+            fileSize = files.get(fileIndex).size();
             offset = 0;
             recordsBefore = 0;
             chunk.limit(0);
         }
     }
 
-    private Step frame(long word, long remaining) throws IOException, BadLogException {
-        long length = word & 0x00ff_ffff_ffff_ffffL;
-        int padding = word < 0 ? (int) (word >>> 56) & 7 : 0;
+    private Step readFrame(long lengthField, long remaining) throws IOException, WalFormatException {
+        long length = lengthField & 0x00ff_ffff_ffff_ffffL;
+        int padding = lengthField < 0 ? (int) (lengthField >>> 56) & 7 : 0;
         if (length >= FrameBuffer.MAX_RECORD_BYTES - padding) {
             throw error("wal: max entry size limit exceeded");
         }
-        int body = (int) length + padding;
-        if (body > remaining || !fetch(offset + 8, body)) {
+        int bodyLength = (int) length + padding;
+        if (bodyLength > remaining || !loadChunk(offset + 8, bodyLength)) {
             return Step.TORN;
         }
-        int at = (int) (offset + 8 - chunkStart);
+        int chunkOffset = (int) (offset + 8 - chunkStart);
         try {
-            parse(at, (int) length);
+            parse(chunkOffset, (int) length);
         } catch (MalformedException e) {
-            if (isTorn(at, body)) {
+            if (isTorn(chunkOffset, bodyLength)) {
                 return Step.TORN;
             }
             throw error(e.getMessage());
@@ -144,9 +144,9 @@ final class RecordReader {
             }
             crc.restart(recordCrc);
         } else {
-            crc.update(chunk.array(), dataAt, dataLength);
+            crc.update(chunk.array(), dataOffset, dataLength);
             if (crc.value() != recordCrc) {
-                if (isTorn(at, body)) {
+                if (isTorn(chunkOffset, bodyLength)) {
                     return Step.TORN;
                 }
                 throw error("walpb: crc mismatch");
@@ -156,7 +156,7 @@ final class RecordReader {
             throw error("wal: record " + (recordsBefore + 1) + " of the segment can't be of type " + type);
         }
         recordsBefore++;
-        offset += 8 + body;
+        offset += 8 + bodyLength;
         return Step.RECORD;
     }
 
@@ -173,41 +173,41 @@ final class RecordReader {
         };
     }
 
-    private void parse(int at, int length) throws MalformedException {
-        var in = new ProtoReader("Record", chunk.array(), at, length);
-        long kind = 0;
-        long sum = 0;
-        dataAt = at;
+    private void parse(int chunkOffset, int length) throws MalformedException {
+        var in = new ProtoReader("Record", chunk.array(), chunkOffset, length);
+        long rawType = 0;
+        long rawCrc = 0;
+        dataOffset = chunkOffset;
         dataLength = 0;
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> kind = in.varint("Type");
-                case 2 -> sum = in.varint("Crc");
+                case 1 -> rawType = in.varint("Type");
+                case 2 -> rawCrc = in.varint("Crc");
                 case 3 -> {
                     dataLength = in.skipBytes("Data");
-                    dataAt = in.position() - dataLength;
+                    dataOffset = in.position() - dataLength;
                 }
                 default -> in.skip();
             }
         }
         // Do not let truncation to 32 bits turn an invalid type into a valid one.
-        type = kind == (int) kind ? (int) kind : -1;
-        recordCrc = (int) sum;
+        type = rawType == (int) rawType ? (int) rawType : -1;
+        recordCrc = (int) rawCrc;
     }
 
     /// Returns whether an invalid record in the last segment is a torn write. It is if its part in any one sector
     /// is all zeros, which means that the sector still holds preallocated space.
-    private boolean isTorn(int at, int body) {
-        if (current != files.size() - 1) {
+    private boolean isTorn(int chunkOffset, int bodyLength) {
+        if (fileIndex != files.size() - 1) {
             return false;
         }
         long from = offset + 8;
-        long end = from + body;
+        long end = from + bodyLength;
         while (from < end) {
             long sectorEnd = Math.min(end, (from / SECTOR_BYTES + 1) * SECTOR_BYTES);
             boolean allZero = true;
             for (long i = from; i < sectorEnd && allZero; i++) {
-                allZero = chunk.array()[(int) (at + i - offset - 8)] == 0;
+                allZero = chunk.array()[(int) (chunkOffset + i - offset - 8)] == 0;
             }
             if (allZero) {
                 return true;
@@ -218,18 +218,18 @@ final class RecordReader {
     }
 
     /// Loads a range of the current file into `chunk`. Returns false if the file ends first.
-    private boolean fetch(long from, int length) throws IOException {
+    private boolean loadChunk(long from, int length) throws IOException {
         if (from >= chunkStart && from + length <= chunkStart + chunk.limit()) {
             return true;
         }
-        int wanted = (int) Math.min(fileSize - from, Math.max(length, CHUNK_BYTES));
-        if (chunk.capacity() < wanted) {
-            chunk = ByteBuffer.allocate(wanted).order(ByteOrder.LITTLE_ENDIAN);
+        int readLength = (int) Math.min(fileSize - from, Math.max(length, CHUNK_BYTES));
+        if (chunk.capacity() < readLength) {
+            chunk = ByteBuffer.allocate(readLength).order(ByteOrder.LITTLE_ENDIAN);
         }
-        chunk.clear().limit(wanted);
-        int got = files.get(current).read(chunk, from);
-        chunk.position(0).limit(Math.max(got, 0));
+        chunk.clear().limit(readLength);
+        int bytesRead = files.get(fileIndex).read(chunk, from);
+        chunk.position(0).limit(Math.max(bytesRead, 0));
         chunkStart = from;
-        return got >= length;
+        return bytesRead >= length;
     }
 }

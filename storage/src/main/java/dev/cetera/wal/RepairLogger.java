@@ -3,5 +3,5 @@ package dev.cetera.wal;
 /// Receives the log messages produced while a WAL is opened. The texts match etcd's.
 @FunctionalInterface
 public interface RepairLogger {
-    void line(System.Logger.Level level, String text);
+    void log(System.Logger.Level level, String text);
 }

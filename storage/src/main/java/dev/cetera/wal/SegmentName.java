@@ -16,7 +16,7 @@ record SegmentName(long sequence, long index) {
     /// The directory at the root of every new ext4 volume.
     static final String LOST_AND_FOUND = "lost+found";
 
-    private static final Pattern FORM = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
+    private static final Pattern PATTERN = Pattern.compile("([0-9a-f]{16})-([0-9a-f]{16})\\.wal");
 
     @Override
     public String toString() {
@@ -24,7 +24,7 @@ record SegmentName(long sequence, long index) {
     }
 
     static @Nullable SegmentName parse(String name) {
-        var match = FORM.matcher(name);
+        var match = PATTERN.matcher(name);
         if (!match.matches()) {
             return null;
         }
@@ -32,14 +32,14 @@ record SegmentName(long sequence, long index) {
     }
 
     /// Returns all segments in a directory, oldest first. Fails if there are none.
-    static List<SegmentName> all(Disk disk, Path dir, RepairLogger log) throws IOException {
+    static List<SegmentName> list(Disk disk, Path dir, RepairLogger log) throws IOException {
         var segments = new ArrayList<SegmentName>();
         for (var name : disk.list(dir)) {
             var segment = parse(name);
             if (segment != null) {
                 segments.add(segment);
             } else if (!name.endsWith(".tmp") && !name.equals(LOST_AND_FOUND)) {
-                log.line(Level.WARNING, "ignored file " + name + " in wal");
+                log.log(Level.WARNING, "ignored file " + name + " in wal");
             }
         }
         if (segments.isEmpty()) {
@@ -50,20 +50,20 @@ record SegmentName(long sequence, long index) {
 
     /// Returns the segments needed to read the entries after `index`, starting with the last one whose index is at
     /// most `index`. Their sequence numbers must be consecutive, except that any number may follow 0, as in etcd.
-    static List<SegmentName> from(long index, List<SegmentName> all) throws IOException {
-        int first = all.size() - 1;
-        while (first >= 0 && Long.compareUnsigned(all.get(first).index, index) > 0) {
+    static List<SegmentName> neededFrom(long index, List<SegmentName> segments) throws IOException {
+        int first = segments.size() - 1;
+        while (first >= 0 && Long.compareUnsigned(segments.get(first).index, index) > 0) {
             first--;
         }
         if (first < 0) {
             throw new IOException(NOT_FOUND);
         }
-        for (int i = first + 1; i < all.size(); i++) {
-            long previous = all.get(i - 1).sequence;
-            if (previous != 0 && all.get(i).sequence != previous + 1) {
+        for (int i = first + 1; i < segments.size(); i++) {
+            long previous = segments.get(i - 1).sequence;
+            if (previous != 0 && segments.get(i).sequence != previous + 1) {
                 throw new IOException(NOT_FOUND);
             }
         }
-        return all.subList(first, all.size());
+        return segments.subList(first, segments.size());
     }
 }

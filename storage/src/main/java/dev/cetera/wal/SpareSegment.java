@@ -18,7 +18,7 @@ final class SpareSegment implements Closeable {
     private final Path dir;
     private final long bytes;
     private @Nullable Prepared prepared;
-    private int created;
+    private int createdCount;
     private boolean closed;
 
     SpareSegment(Disk disk, Path dir, long bytes) {
@@ -35,9 +35,9 @@ final class SpareSegment implements Closeable {
 
     /// Returns the prepared file, or creates one if there is none. The caller takes ownership.
     synchronized Prepared take() throws IOException {
-        var taken = prepared == null ? create() : prepared;
+        var segment = prepared == null ? create() : prepared;
         prepared = null;
-        return taken;
+        return segment;
     }
 
     /// Deletes the prepared file if it was not taken.
@@ -54,7 +54,7 @@ final class SpareSegment implements Closeable {
     }
 
     private Prepared create() throws IOException {
-        var path = dir.resolve(created % 2 + ".tmp");
+        var path = dir.resolve(createdCount % 2 + ".tmp");
         // A crash may have left a file of this name, with arbitrary contents and length.
         var file = Segment.openLocked(disk, path, OpenMode.CREATE);
         try {
@@ -66,7 +66,7 @@ final class SpareSegment implements Closeable {
                 throw e;
             }
         }
-        created++;
+        createdCount++;
         return new Prepared(path, file);
     }
 }

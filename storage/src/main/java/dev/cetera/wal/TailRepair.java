@@ -21,7 +21,7 @@ final class TailRepair {
     /// @return false if the segment has an error other than a torn write
     static boolean repair(Disk disk, Path dir, RepairLogger log) throws IOException {
         var path =
-                dir.resolve(SegmentName.all(disk, dir, (_, _) -> {}).getLast().toString());
+                dir.resolve(SegmentName.list(disk, dir, (_, _) -> {}).getLast().toString());
         try (var file = Segment.openLocked(disk, path, OpenMode.WRITE)) {
             var records = new RecordReader(List.of(file));
             RecordReader.Step step;
@@ -29,15 +29,15 @@ final class TailRepair {
                 step = records.next();
             } while (step == RecordReader.Step.RECORD);
             if (step == RecordReader.Step.TORN) {
-                log.line(Level.INFO, "repairing " + path);
+                log.log(Level.INFO, "repairing " + path);
                 copy(disk, file, path.resolveSibling(path.getFileName() + ".broken"));
                 disk.syncDirectory(dir);
                 file.truncate(records.offset());
                 file.sync();
             }
             return true;
-        } catch (BadLogException e) {
-            log.line(Level.ERROR, "could not repair error (" + e.getMessage() + ")");
+        } catch (WalFormatException e) {
+            log.log(Level.ERROR, "could not repair error (" + e.getMessage() + ")");
             return false;
         }
     }
@@ -47,13 +47,13 @@ final class TailRepair {
             copy.truncate(0);
             long size = from.size();
             var buffer = ByteBuffer.allocateDirect((int) Math.min(size, COPY_BYTES));
-            for (long at = 0; at < size; ) {
-                int read = from.read(buffer.clear(), at);
+            for (long offset = 0; offset < size; ) {
+                int read = from.read(buffer.clear(), offset);
                 if (read <= 0) {
                     throw new IOException("file became shorter while it was copied: " + from.path());
                 }
-                copy.write(buffer.flip(), at);
-                at += read;
+                copy.write(buffer.flip(), offset);
+                offset += read;
             }
             copy.sync();
         }

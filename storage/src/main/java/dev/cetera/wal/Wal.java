@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A member's write-ahead log, open for writing.
 ///
-/// Confined to the writing thread, except that one other thread may call [#prepareNext], [#released], [#forget] and
+/// Confined to the writing thread, except that one other thread may call [#prepareNextSegment], [#releasedSegments],
+/// [#dropPositionsThrough] and
 /// [#purge], and any thread may use the [#reader]. After a failed write or sync the on-disk state is unknown, so all
 /// later writes and syncs fail.
 public final class Wal implements Closeable {
@@ -43,22 +44,22 @@ public final class Wal implements Closeable {
     /// An opened WAL and its contents.
     ///
     /// @param evicted the entries between the snapshot and those of `replay`, which were left on disk
-    /// @param selected those of the evicted entries that [Loading#selects] accepts
-    public record Opened(Wal wal, Replay replay, LogOutline evicted, List<Entry> selected) {}
+    /// @param selected those of the evicted entries that [LoadPolicy#selector] accepts
+    public record OpenResult(Wal wal, Replay replay, LogOutline evicted, List<Entry> selected) {}
 
     /// Which entries are loaded into memory when a WAL is opened. The uncommitted ones always are.
     ///
     /// @param maxBytes the memory for the newest entries
-    /// @param selects accepts the few older entries that the caller needs as well
-    public record Loading(long maxBytes, Predicate<Entry> selects) {
-        public static final Loading ALL = new Loading(Long.MAX_VALUE, _ -> false);
+    /// @param selector accepts the few older entries that the caller needs as well
+    public record LoadPolicy(long maxBytes, Predicate<Entry> selector) {
+        public static final LoadPolicy ALL = new LoadPolicy(Long.MAX_VALUE, _ -> false);
     }
 
     /// A segment that a restart no longer needs.
     ///
     /// @param lastIndex the index of the last entry when the next segment began
-    /// @param newer the number of segments that follow it
-    public record Released(long sequence, long lastIndex, long bytes, int newer) {}
+    /// @param newerSegments the number of segments that follow it
+    public record ReleasedSegment(long sequence, long lastIndex, long bytes, int newerSegments) {}
 
     /// The maximum data size of an entry. Even with the longest header, its record stays within the readers' limit.
     public static final int MAX_ENTRY_BYTES = FrameBuffer.MAX_RECORD_BYTES - 64;
@@ -76,10 +77,10 @@ public final class Wal implements Closeable {
     private final EntryReader reader;
 
     /// The open and locked segments, oldest first. Records are appended to the last one.
-    private final ArrayDeque<Segment> locked;
+    private final ArrayDeque<Segment> lockedSegments;
 
     /// The sequence number of the oldest locked segment. Only older segments are purged.
-    private volatile long firstLocked;
+    private volatile long firstLockedSequence;
 
     /// The write offset in the last segment.
     private long position;
@@ -95,24 +96,30 @@ public final class Wal implements Closeable {
     private @Nullable Throwable failure;
 
     /// The state from which appending resumes.
-    record Resume(byte[] metadata, HardState hardState, long lastIndex, int crc, long position) {}
+    record ResumeState(byte[] metadata, HardState hardState, long lastIndex, int crc, long position) {}
 
-    Wal(Disk disk, Path dir, WalOptions options, List<Segment> locked, Resume from, EntryPositions positions) {
+    Wal(
+            Disk disk,
+            Path dir,
+            WalOptions options,
+            List<Segment> lockedSegments,
+            ResumeState resume,
+            EntryPositions positions) {
         this.disk = disk;
         this.dir = dir;
         this.options = options;
-        this.locked = new ArrayDeque<>(locked);
-        this.firstLocked = locked.getFirst().name().sequence();
-        this.metadata = from.metadata;
-        this.hardState = from.hardState;
-        this.lastIndex = from.lastIndex;
-        this.position = from.position;
+        this.lockedSegments = new ArrayDeque<>(lockedSegments);
+        this.firstLockedSequence = lockedSegments.getFirst().name().sequence();
+        this.metadata = resume.metadata;
+        this.hardState = resume.hardState;
+        this.lastIndex = resume.lastIndex;
+        this.position = resume.position;
         this.zeroer = new TailZeroer(options.segmentBytes(), position);
-        this.frames = new FrameBuffer(from.crc);
+        this.frames = new FrameBuffer(resume.crc);
         this.spare = new SpareSegment(disk, dir, options.segmentBytes());
         this.positions = positions;
         this.reader = new EntryReader(disk, dir, options, positions);
-        locked.forEach(reader::share);
+        lockedSegments.forEach(reader::share);
     }
 
     /// Returns whether the directory is readable and holds any file, as etcd 3.3 decides it. `lost+found` and the
@@ -137,7 +144,7 @@ public final class Wal implements Closeable {
     }
 
     /// Opens a WAL with [WalOptions#DEFAULTS].
-    public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log) throws IOException {
+    public static OpenResult open(Disk disk, Path dir, SnapshotMark start, RepairLogger log) throws IOException {
         return open(disk, dir, start, log, WalOptions.DEFAULTS);
     }
 
@@ -146,17 +153,17 @@ public final class Wal implements Closeable {
     ///
     /// @throws dev.cetera.disk.CorruptionException if the WAL is corrupt
     /// @throws IOException "open wal error: ..." if another process has it open, or no segment covers `start`
-    public static Opened open(Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options)
+    public static OpenResult open(Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options)
             throws IOException {
-        return open(disk, dir, start, log, options, Loading.ALL);
+        return open(disk, dir, start, log, options, LoadPolicy.ALL);
     }
 
     /// Like [#open(Disk, Path, SnapshotMark, RepairLogger, WalOptions)], but loads only some of the entries. The
     /// [#reader] returns the others.
-    public static Opened open(
-            Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options, Loading loading)
+    public static OpenResult open(
+            Disk disk, Path dir, SnapshotMark start, RepairLogger log, WalOptions options, LoadPolicy loadPolicy)
             throws IOException {
-        return WalDirectory.open(disk, dir, start, log, options, loading);
+        return WalDirectory.open(disk, dir, start, log, options, loadPolicy);
     }
 
     /// Reads the records after `start` without writing or locking, and ignores a torn tail. Must not be used on a
@@ -165,16 +172,16 @@ public final class Wal implements Closeable {
         return read(disk, dir, start, UnaryOperator.identity());
     }
 
-    /// Like [#read(Disk, Path, SnapshotMark)], but keeps what `retained` returns for each entry, so that a caller
+    /// Like [#read(Disk, Path, SnapshotMark)], but keeps what `entryMapper` returns for each entry, so that a caller
     /// can drop the data that it does not need. The result must have the entry's term, index and type.
-    public static Replay read(Disk disk, Path dir, SnapshotMark start, UnaryOperator<Entry> retained)
+    public static Replay read(Disk disk, Path dir, SnapshotMark start, UnaryOperator<Entry> entryMapper)
             throws IOException {
-        return WalDirectory.read(disk, dir, start, retained, Loading.ALL);
+        return WalDirectory.read(disk, dir, start, entryMapper, LoadPolicy.ALL);
     }
 
     /// Like [#read(Disk, Path, SnapshotMark)], but returns only the uncommitted entries.
     public static Replay readUncommitted(Disk disk, Path dir, SnapshotMark start) throws IOException {
-        return WalDirectory.read(disk, dir, start, UnaryOperator.identity(), new Loading(0, _ -> false));
+        return WalDirectory.read(disk, dir, start, UnaryOperator.identity(), new LoadPolicy(0, _ -> false));
     }
 
     /// Returns the reader of the entries after the snapshot from which this WAL was opened.
@@ -209,13 +216,13 @@ public final class Wal implements Closeable {
         try {
             unsynced = true;
             for (var entry : entries) {
-                positions.add(entry.index(), locked.getLast().name(), position + frames.size(), frames.crc());
-                frames.entry(entry);
+                positions.add(entry.index(), lockedSegments.getLast().name(), position + frames.size(), frames.crc());
+                frames.addEntry(entry);
                 lastIndex = entry.index();
                 flushIfOver(FLUSH_BYTES);
             }
             if (stateChanged) {
-                frames.state(newState);
+                frames.addHardState(newState);
                 hardState = newState;
             }
             if (position >= options.segmentBytes()) {
@@ -233,16 +240,16 @@ public final class Wal implements Closeable {
     /// Rewrites an I/O error to report the segment's current path instead of the temporary one under which it was
     /// opened.
     private IOException withSegmentPath(IOException e) {
-        var segment = locked.getLast();
-        if (!(e instanceof FileSystemException io)
-                || io.getReason() == null
-                || !segment.file().path().toString().equals(io.getFile())) {
+        var segment = lockedSegments.getLast();
+        if (!(e instanceof FileSystemException fileError)
+                || fileError.getReason() == null
+                || !segment.file().path().toString().equals(fileError.getFile())) {
             return e;
         }
-        var named =
-                new FileSystemException(dir.resolve(segment.name().toString()).toString(), null, io.getReason());
-        named.initCause(e);
-        return named;
+        var withPath =
+                new FileSystemException(dir.resolve(segment.name().toString()).toString(), null, fileError.getReason());
+        withPath.initCause(e);
+        return withPath;
     }
 
     /// Makes all appended records durable with one fdatasync. Does nothing if they already are.
@@ -253,8 +260,8 @@ public final class Wal implements Closeable {
         }
         try {
             flushIfOver(0);
-            zeroer.beforeSync(locked.getLast().file(), position);
-            locked.getLast().file().sync();
+            zeroer.beforeSync(lockedSegments.getLast().file(), position);
+            lockedSegments.getLast().file().sync();
             unsynced = false;
         } catch (IOException e) {
             failure = e;
@@ -282,7 +289,7 @@ public final class Wal implements Closeable {
     /// Appends a record for a snapshot that is already on disk. The record is durable on return.
     public void saveSnapshot(SnapshotMark mark) throws IOException {
         requireUsable();
-        frames.mark(mark);
+        frames.addSnapshotMark(mark);
         lastIndex = Math.max(lastIndex, mark.index());
         unsynced = true;
         sync();
@@ -292,7 +299,7 @@ public final class Wal implements Closeable {
     /// release reads both forms.
     public void saveSnapshot(SnapshotMark mark, ConfState configuration) throws IOException {
         requireUsable();
-        frames.mark(mark, configuration);
+        frames.addSnapshotMark(mark, configuration);
         lastIndex = Math.max(lastIndex, mark.index());
         unsynced = true;
         sync();
@@ -306,7 +313,7 @@ public final class Wal implements Closeable {
     /// that starts at the snapshot skips them. Durable on return.
     ///
     /// @param state the hard state, whose commit index must be the snapshot's index
-    public void goOnFrom(SnapshotMark mark, ConfState configuration, HardState state) throws IOException {
+    public void resetToSnapshot(SnapshotMark mark, ConfState configuration, HardState state) throws IOException {
         requireUsable();
         if (state.commit() != mark.index()) {
             throw new IllegalArgumentException(state + " is inconsistent with " + mark);
@@ -318,8 +325,8 @@ public final class Wal implements Closeable {
                 cut();
             }
             unsynced = true;
-            frames.mark(mark, configuration);
-            frames.state(state);
+            frames.addSnapshotMark(mark, configuration);
+            frames.addHardState(state);
             lastIndex = mark.index();
             hardState = state;
         } catch (IOException e) {
@@ -334,37 +341,37 @@ public final class Wal implements Closeable {
 
     /// Unlocks the segments that are not needed to replay from `index`, so that [#purge] can delete them.
     public void release(long index) throws IOException {
-        int before = 0;
-        for (var segment : locked) {
+        int olderSegments = 0;
+        for (var segment : lockedSegments) {
             if (segment.name().index() >= index) {
                 break;
             }
-            before++;
+            olderSegments++;
         }
         // Keep the last segment that starts before the index, because it covers the index. The tail is always kept.
-        for (int i = 0; i < before - 1; i++) {
-            reader.unshare(locked.getFirst());
-            locked.removeFirst().file().close();
+        for (int i = 0; i < olderSegments - 1; i++) {
+            reader.unshare(lockedSegments.getFirst());
+            lockedSegments.removeFirst().file().close();
         }
-        firstLocked = locked.getFirst().name().sequence();
+        firstLockedSequence = lockedSegments.getFirst().name().sequence();
     }
 
     /// Returns the released segments, oldest first.
-    public List<Released> released() throws IOException {
-        long end = firstLocked;
-        var segments = SegmentName.all(disk, dir, (_, _) -> {});
-        var released = new ArrayList<Released>();
+    public List<ReleasedSegment> releasedSegments() throws IOException {
+        long end = firstLockedSequence;
+        var segments = SegmentName.list(disk, dir, (_, _) -> {});
+        var released = new ArrayList<ReleasedSegment>();
         for (int i = 0; i + 1 < segments.size() && segments.get(i).sequence() < end; i++) {
             var segment = segments.get(i);
             long bytes = disk.size(dir.resolve(segment.toString()));
-            released.add(
-                    new Released(segment.sequence(), segments.get(i + 1).index() - 1, bytes, segments.size() - i - 1));
+            released.add(new ReleasedSegment(
+                    segment.sequence(), segments.get(i + 1).index() - 1, bytes, segments.size() - i - 1));
         }
         return released;
     }
 
     /// Makes the entries of a segment and of all earlier ones unreadable, which frees the memory of their positions.
-    public void forget(Released segment) {
+    public void dropPositionsThrough(ReleasedSegment segment) {
         positions.dropBefore(segment.sequence() + 1);
     }
 
@@ -382,13 +389,13 @@ public final class Wal implements Closeable {
         if (max <= 0) {
             return purged;
         }
-        var segments = SegmentName.all(disk, dir, (_, _) -> {});
+        var segments = SegmentName.list(disk, dir, (_, _) -> {});
         for (var segment : segments.subList(0, Math.max(0, segments.size() - max))) {
             if (segment.sequence() > lastSequence) {
                 break;
             }
             // Never open a segment that this process has locked: closing it again could drop the lock.
-            if (segment.sequence() >= firstLocked || !WalDirectory.deleteUnlocked(disk, dir, segment)) {
+            if (segment.sequence() >= firstLockedSequence || !WalDirectory.deleteUnlocked(disk, dir, segment)) {
                 break;
             }
             purged.add(segment.toString());
@@ -398,7 +405,7 @@ public final class Wal implements Closeable {
 
     /// Preallocates the next segment file, so that the next cut does not have to. Does nothing if it already
     /// exists. A failure does not affect the WAL.
-    public void prepareNext() throws IOException {
+    public void prepareNextSegment() throws IOException {
         spare.prepare();
     }
 
@@ -420,8 +427,8 @@ public final class Wal implements Closeable {
     }
 
     private void closeSegments() throws IOException {
-        var files = locked.stream().map(Segment::file).toList();
-        locked.clear();
+        var files = lockedSegments.stream().map(Segment::file).toList();
+        lockedSegments.clear();
         WalDirectory.closeAll(files);
     }
 
@@ -429,18 +436,18 @@ public final class Wal implements Closeable {
     /// every point: the old segment and the new segment's header are both durable before the new segment is renamed
     /// into place.
     private void cut() throws IOException {
-        var full = locked.getLast();
+        var oldTail = lockedSegments.getLast();
         flushIfOver(0);
-        full.file().truncate(position);
-        full.file().sync();
+        oldTail.file().truncate(position);
+        oldTail.file().sync();
 
         var next = spare.take();
-        var name = new SegmentName(full.name().sequence() + 1, lastIndex + 1);
-        locked.addLast(new Segment(name, next.file()));
-        reader.share(locked.getLast());
+        var name = new SegmentName(oldTail.name().sequence() + 1, lastIndex + 1);
+        lockedSegments.addLast(new Segment(name, next.file()));
+        reader.share(lockedSegments.getLast());
         position = 0;
         zeroer = new TailZeroer(options.segmentBytes(), 0);
-        frames.segmentHead(metadata, hardState);
+        frames.addSegmentHeader(metadata, hardState);
         flushIfOver(0);
         next.file().sync();
         disk.rename(next.path(), dir.resolve(name.toString()));
@@ -450,7 +457,7 @@ public final class Wal implements Closeable {
 
     private void flushIfOver(int bytes) throws IOException {
         if (frames.size() > bytes) {
-            int written = frames.drainTo(locked.getLast().file(), position);
+            int written = frames.drainTo(lockedSegments.getLast().file(), position);
             position += written;
             bytesWritten += written;
         }

@@ -28,16 +28,16 @@ final class WalCodec {
 
     static Wal.Metadata decodeMetadata(byte[] bytes) throws MalformedException {
         var in = new ProtoReader("Metadata", bytes, 0, bytes.length);
-        long node = 0;
-        long cluster = 0;
+        long nodeId = 0;
+        long clusterId = 0;
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> node = in.varint("NodeID");
-                case 2 -> cluster = in.varint("ClusterID");
+                case 1 -> nodeId = in.varint("NodeID");
+                case 2 -> clusterId = in.varint("ClusterID");
                 default -> in.skip();
             }
         }
-        return new Wal.Metadata(node, cluster);
+        return new Wal.Metadata(nodeId, clusterId);
     }
 
     static void write(ProtoWriter out, Wal.SnapshotMark mark) {
@@ -49,8 +49,8 @@ final class WalCodec {
         long term = 0;
         while (in.next()) {
             switch (in.field()) {
-                case 1 -> index = in.count("Index");
-                case 2 -> term = in.count("Term");
+                case 1 -> index = in.nonNegativeVarint("Index");
+                case 2 -> term = in.nonNegativeVarint("Term");
                 default -> in.skip();
             }
         }

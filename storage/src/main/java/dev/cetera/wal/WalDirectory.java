@@ -26,7 +26,7 @@ final class WalDirectory {
     private static final RepairLogger QUIET = (_, _) -> {};
 
     /// The temporary name of the first segment while it is created in an existing directory.
-    private static final String UNFINISHED = "first.tmp";
+    private static final String FIRST_SEGMENT_TEMP_NAME = "first.tmp";
 
     private WalDirectory() {}
 
@@ -42,7 +42,7 @@ final class WalDirectory {
     /// Any file counts, as in etcd, except those that a new volume or an interrupted [#create] leaves.
     private static boolean containsWal(Disk disk, Path dir) throws IOException {
         return disk.list(dir).stream()
-                .anyMatch(name -> !name.equals(SegmentName.LOST_AND_FOUND) && !name.equals(UNFINISHED));
+                .anyMatch(name -> !name.equals(SegmentName.LOST_AND_FOUND) && !name.equals(FIRST_SEGMENT_TEMP_NAME));
     }
 
     /// Writes and syncs the first segment under a temporary name, then renames it. An existing directory may be a
@@ -59,7 +59,7 @@ final class WalDirectory {
         if (!inPlace) {
             disk.createDirectories(temporary);
         }
-        var path = inPlace ? dir.resolve(UNFINISHED) : temporary.resolve(first.toString());
+        var path = inPlace ? dir.resolve(FIRST_SEGMENT_TEMP_NAME) : temporary.resolve(first.toString());
         var file = Segment.openLocked(disk, path, inPlace ? OpenMode.CREATE : OpenMode.CREATE_NEW);
         try {
             if (inPlace) {
@@ -68,12 +68,12 @@ final class WalDirectory {
                 file.truncate(0);
             }
             file.allocate(options.segmentBytes());
-            var head = new FrameBuffer(0);
+            var frames = new FrameBuffer(0);
             byte[] encoded = WalCodec.encode(metadata);
-            head.segmentHead(encoded, HardState.NONE);
-            head.mark(Wal.SnapshotMark.NONE);
-            int crc = head.crc();
-            int size = head.drainTo(file, 0);
+            frames.addSegmentHeader(encoded, HardState.NONE);
+            frames.addSnapshotMark(Wal.SnapshotMark.NONE);
+            int crc = frames.crc();
+            int size = frames.drainTo(file, 0);
             file.sync();
             if (inPlace) {
                 disk.rename(path, dir.resolve(first.toString()));
@@ -84,7 +84,7 @@ final class WalDirectory {
                 disk.rename(temporary, dir);
             }
             syncParent(disk, dir);
-            var resume = new Wal.Resume(encoded, HardState.NONE, 0, crc, size);
+            var resume = new Wal.ResumeState(encoded, HardState.NONE, 0, crc, size);
             return new Wal(disk, dir, options, List.of(new Segment(first, file)), resume, new EntryPositions(options));
         } catch (IOException | RuntimeException e) {
             try (file) {
@@ -107,57 +107,63 @@ final class WalDirectory {
         }
     }
 
-    static Wal.Opened open(
-            Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options, Wal.Loading loading)
+    static Wal.OpenResult open(
+            Disk disk,
+            Path dir,
+            Wal.SnapshotMark start,
+            RepairLogger log,
+            WalOptions options,
+            Wal.LoadPolicy loadPolicy)
             throws IOException {
-        var opened = openOnce(disk, dir, start, log, options, loading);
+        var opened = openOnce(disk, dir, start, log, options, loadPolicy);
         if (opened == null) {
-            var torn = new BadLogException(dir, -1, RecordReader.TORN_TEXT);
+            var tornError = new WalFormatException(dir, -1, RecordReader.TORN_TEXT);
             if (!TailRepair.repair(disk, dir, log)) {
-                throw torn.corruption("WAL error (%s) cannot be repaired");
+                throw tornError.toCorruption("WAL error (%s) cannot be repaired");
             }
-            log.line(Level.INFO, "repaired WAL error (" + RecordReader.TORN_TEXT + ")");
-            opened = openOnce(disk, dir, start, QUIET, options, loading);
+            log.log(Level.INFO, "repaired WAL error (" + RecordReader.TORN_TEXT + ")");
+            opened = openOnce(disk, dir, start, QUIET, options, loadPolicy);
             if (opened == null) {
                 // The torn record is not in the last segment.
-                throw torn.corruption("read wal error (%s) and cannot be repaired");
+                throw tornError.toCorruption("read wal error (%s) and cannot be repaired");
             }
         }
         return opened;
     }
 
     static Wal.Replay read(
-            Disk disk, Path dir, Wal.SnapshotMark start, UnaryOperator<Entry> retained, Wal.Loading loading)
+            Disk disk, Path dir, Wal.SnapshotMark start, UnaryOperator<Entry> entryMapper, Wal.LoadPolicy loadPolicy)
             throws IOException {
-        var names = SegmentName.from(start.index(), SegmentName.all(disk, dir, QUIET));
+        var names = SegmentName.neededFrom(start.index(), SegmentName.list(disk, dir, QUIET));
         var files = new ArrayList<DiskFile>();
         try {
             openForReading(disk, dir, names, files);
-            var log = new LogReader(new RecordReader(files), start, retained, loading);
-            log.readAll();
-            if (!log.startFound()) {
+            var logReader = new LogReader(new RecordReader(files), start, entryMapper, loadPolicy);
+            logReader.readAll();
+            if (!logReader.startFound()) {
                 throw new CorruptionException(dir, -1, "wal: snapshot not found");
             }
-            return log.replay();
-        } catch (BadLogException e) {
-            throw e.corruption("%s");
+            return logReader.replay();
+        } catch (WalFormatException e) {
+            throw e.toCorruption("%s");
         } finally {
             closeAll(files);
         }
     }
 
     static boolean isValidSnapshot(Disk disk, Path dir, Wal.SnapshotMark mark) throws IOException {
-        var all = SegmentName.all(disk, dir, QUIET);
-        int first = all.size() - 1;
-        while (first > 0 && Long.compareUnsigned(all.get(first).index(), mark.index()) > 0) {
+        var segments = SegmentName.list(disk, dir, QUIET);
+        int first = segments.size() - 1;
+        while (first > 0 && Long.compareUnsigned(segments.get(first).index(), mark.index()) > 0) {
             first--;
         }
-        return validSnapshots(disk, dir, all.subList(first, all.size())).contains(mark)
-                || (first > 0 && validSnapshots(disk, dir, all).contains(mark));
+        return validSnapshots(disk, dir, segments.subList(first, segments.size()))
+                        .contains(mark)
+                || (first > 0 && validSnapshots(disk, dir, segments).contains(mark));
     }
 
     static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir) throws IOException {
-        return validSnapshots(disk, dir, SegmentName.all(disk, dir, QUIET));
+        return validSnapshots(disk, dir, SegmentName.list(disk, dir, QUIET));
     }
 
     private static List<Wal.SnapshotMark> validSnapshots(Disk disk, Path dir, List<SegmentName> segments)
@@ -179,8 +185,8 @@ final class WalDirectory {
                     throw records.error(e.getMessage());
                 }
             }
-        } catch (BadLogException e) {
-            throw e.corruption("%s");
+        } catch (WalFormatException e) {
+            throw e.toCorruption("%s");
         } finally {
             closeAll(files);
         }
@@ -204,8 +210,13 @@ final class WalDirectory {
     }
 
     /// Tries once to open the WAL for writing. Returns null if it has a torn record.
-    private static Wal.@Nullable Opened openOnce(
-            Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, WalOptions options, Wal.Loading loading)
+    private static Wal.@Nullable OpenResult openOnce(
+            Disk disk,
+            Path dir,
+            Wal.SnapshotMark start,
+            RepairLogger log,
+            WalOptions options,
+            Wal.LoadPolicy loadPolicy)
             throws IOException {
         var locked = new ArrayList<Segment>();
         boolean usable = false;
@@ -213,14 +224,14 @@ final class WalDirectory {
             lock(disk, dir, start, log, locked);
             var files = locked.stream().map(Segment::file).toList();
             var records = new RecordReader(files);
-            var contents = new LogReader(records, start, UnaryOperator.identity(), loading);
+            var logReader = new LogReader(records, start, UnaryOperator.identity(), loadPolicy);
             var positions = new EntryPositions(options);
-            contents.onEntry((index, file, offset, crc) ->
+            logReader.onEntry((index, file, offset, crc) ->
                     positions.add(index, locked.get(file).name(), offset, crc));
-            if (contents.readAll() == RecordReader.Step.TORN) {
+            if (logReader.readAll() == RecordReader.Step.TORN) {
                 return null;
             }
-            var replay = contents.replay();
+            var replay = logReader.replay();
             clearTail(files.getLast(), records.offset());
             // A killed process may have left unsynced records, and raft treats all replayed records as durable. Syncing
             // alone is not enough: after a failed sync, the kernel may have marked pages clean that never reached the
@@ -232,16 +243,16 @@ final class WalDirectory {
                 // The WAL is empty, so the process may have been killed before it synced the parent directory.
                 syncParent(disk, dir);
             }
-            var resume = new Wal.Resume(
-                    contents.metadata(), replay.hardState(), contents.lastIndex(), records.crc(), records.offset());
+            var resume = new Wal.ResumeState(
+                    logReader.metadata(), replay.hardState(), logReader.lastIndex(), records.crc(), records.offset());
             usable = true;
-            return new Wal.Opened(
+            return new Wal.OpenResult(
                     new Wal(disk, dir, options, locked, resume, positions),
                     replay,
-                    contents.evicted(),
-                    contents.selected());
-        } catch (BadLogException e) {
-            throw e.corruption("read wal error (%s) and cannot be repaired");
+                    logReader.evicted(),
+                    logReader.selected());
+        } catch (WalFormatException e) {
+            throw e.toCorruption("read wal error (%s) and cannot be repaired");
         } finally {
             if (!usable) {
                 closeAll(locked.stream().map(Segment::file).toList());
@@ -252,7 +263,7 @@ final class WalDirectory {
     private static void lock(Disk disk, Path dir, Wal.SnapshotMark start, RepairLogger log, List<Segment> locked)
             throws IOException {
         try {
-            for (var name : SegmentName.from(start.index(), SegmentName.all(disk, dir, log))) {
+            for (var name : SegmentName.neededFrom(start.index(), SegmentName.list(disk, dir, log))) {
                 locked.add(new Segment(name, Segment.openLocked(disk, dir.resolve(name.toString()), OpenMode.WRITE)));
             }
         } catch (IOException e) {
@@ -272,10 +283,10 @@ final class WalDirectory {
 
     private static void rewrite(DiskFile file, long end) throws IOException {
         var chunk = ByteBuffer.allocateDirect(REWRITE_BYTES);
-        for (long at = 0; at < end; at += chunk.capacity()) {
-            chunk.clear().limit((int) Math.min(chunk.capacity(), end - at));
-            file.read(chunk, at);
-            file.write(chunk.flip(), at);
+        for (long offset = 0; offset < end; offset += chunk.capacity()) {
+            chunk.clear().limit((int) Math.min(chunk.capacity(), end - offset));
+            file.read(chunk, offset);
+            file.write(chunk.flip(), offset);
         }
     }
 

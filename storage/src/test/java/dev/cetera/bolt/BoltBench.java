@@ -39,20 +39,20 @@ public class BoltBench {
     private final Random random = new Random(1);
 
     /// The revisions in the file are those of [oldest, next).
-    private long oldest = 1;
+    private long oldestRevision = 1;
 
-    private long next = 1;
+    private long nextRevision = 1;
 
     @Setup
     public void open() throws IOException {
         disk = new NoSyncDisk();
-        bolt = Bolt.open(disk, disk.directory().resolve("db"), BoltOptions.DEFAULTS);
+        bolt = Bolt.openCount(disk, disk.directory().resolve("db"), BoltOptions.DEFAULTS);
         random.nextBytes(value);
         try (var tx = bolt.write()) {
             tx.createBucket(BUCKET);
             tx.commit();
         }
-        while (next <= RECORDS) {
+        while (nextRevision <= RECORDS) {
             commit(BATCH, 0);
         }
     }
@@ -82,15 +82,15 @@ public class BoltBench {
         }
     }
 
-    private void commit(int put, int deleted) throws IOException {
+    private void commit(int puts, int deletes) throws IOException {
         try (var tx = bolt.write()) {
             var bucket = Objects.requireNonNull(tx.bucket(BUCKET));
             bucket.setFillPercent(0.9);
-            for (int i = 0; i < put; i++) {
-                bucket.put(key(next++), value);
+            for (int i = 0; i < puts; i++) {
+                bucket.put(key(nextRevision++), value);
             }
-            for (int i = 0; i < deleted; i++) {
-                bucket.delete(key(oldest++));
+            for (int i = 0; i < deletes; i++) {
+                bucket.delete(key(oldestRevision++));
             }
             tx.commit();
         }

@@ -18,26 +18,26 @@ import org.junit.jupiter.api.Test;
 class BoltCrashTest {
     private static final Path FILE = Path.of("/d/db");
     private static final int SEEDS = 60;
-    private static final int OUTCOMES = 6;
+    private static final int CRASH_OUTCOMES = 6;
 
     /// Some random commits, followed by one that meets a fault.
-    private static final class Run {
+    private static final class Workload {
         FakeDisk disk;
         final BoltOptions options;
         BoltModel before = new BoltModel();
         BoltModel after = new BoltModel();
         private final Random random;
 
-        Run(long seed) {
+        Workload(long seed) {
             random = new Random(seed);
             disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
-            options = BoltModel.anyOptions(random);
+            options = BoltModel.randomOptions(random);
         }
 
         /// Opens the file and performs the commits before the last one.
         Bolt prepare() throws IOException {
-            var bolt = Bolt.open(disk, FILE, options);
+            var bolt = Bolt.openCount(disk, FILE, options);
             for (int commits = random.nextInt(6); commits > 0; commits--) {
                 commit(bolt);
             }
@@ -49,7 +49,7 @@ class BoltCrashTest {
             after = before.copy();
             try (var tx = bolt.write()) {
                 for (int i = random.nextInt(4); i > 0; i--) {
-                    after.change(random, tx);
+                    after.applyRandomChange(random, tx);
                 }
                 tx.commit();
             }
@@ -57,7 +57,7 @@ class BoltCrashTest {
     }
 
     @Test
-    void aFileKeepsItsNameWhoeverWasKilledWhileItWasMade() throws IOException {
+    void directoryEntryIsDurableEvenIfCreationWasKilled() throws IOException {
         var bucket = new byte[] {1};
         boolean killed = true;
         for (int operation = 1; killed; operation++) {
@@ -65,18 +65,18 @@ class BoltCrashTest {
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failAt(disk.operations() + operation, Fault.CRASH);
             killed = false;
-            try (var made = Bolt.open(disk, FILE, BoltOptions.DEFAULTS)) {
-                assertThat(made.path()).isEqualTo(FILE);
+            try (var created = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS)) {
+                assertThat(created.path()).isEqualTo(FILE);
             } catch (SimulatedCrash _) {
                 killed = true;
             }
             disk = disk.kill();
-            try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.write()) {
                 tx.createBucket(bucket);
                 tx.commit();
             }
-            try (var bolt = Bolt.open(disk.crash(), FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.openCount(disk.crash(), FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.read()) {
                 assertThat(tx.bucket(bucket))
                         .as("killed at operation %s", operation)
@@ -88,34 +88,34 @@ class BoltCrashTest {
     /// Opens what is left and compares.
     ///
     /// @return what is wrong, null for nothing
-    private static @Nullable String judge(FakeDisk left, Run run) throws IOException {
-        if (!left.exists(FILE)) {
+    private static @Nullable String findProblem(FakeDisk recoveredDisk, Workload workload) throws IOException {
+        if (!recoveredDisk.exists(FILE)) {
             return "no file";
         }
-        try (var bolt = Bolt.open(left, FILE, run.options);
+        try (var bolt = Bolt.openCount(recoveredDisk, FILE, workload.options);
                 var tx = bolt.read()) {
             var findings = tx.check();
             if (!findings.isEmpty()) {
                 return findings.toString();
             }
-            return run.before.isSeenBy(tx) || run.after.isSeenBy(tx) ? null : "neither before nor after";
+            return workload.before.matches(tx) || workload.after.matches(tx) ? null : "neither before nor after";
         } catch (CorruptionException e) {
             return e.getMessage();
         }
     }
 
     @Test
-    void aPowerLossAtAnyOperationLeavesTheCommitOrTheOneBeforeIt() throws IOException {
+    void commitIsAtomicUnderPowerLossAtAnyOperation() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
             boolean crashed = true;
             for (int operation = 1; crashed; operation++) {
-                var run = new Run(seed);
-                var bolt = run.prepare();
-                run.disk.failAt(run.disk.operations() + operation, Fault.CRASH);
-                crashed = crashes(run, bolt);
-                assertThat(judge(run.disk.kill(), run)).isNull();
-                for (int i = 0; i < OUTCOMES; i++) {
-                    assertThat(judge(run.disk.crash(), run))
+                var workload = new Workload(seed);
+                var bolt = workload.prepare();
+                workload.disk.failAt(workload.disk.operations() + operation, Fault.CRASH);
+                crashed = commitCrashes(workload, bolt);
+                assertThat(findProblem(workload.disk.kill(), workload)).isNull();
+                for (int i = 0; i < CRASH_OUTCOMES; i++) {
+                    assertThat(findProblem(workload.disk.crash(), workload))
                             .as("seed %d operation %d outcome %d", seed, operation, i)
                             .isNull();
                 }
@@ -124,48 +124,48 @@ class BoltCrashTest {
     }
 
     @Test
-    void aKilledCommitThatWasReadBackIsNotLostUnderTheNextOne() throws IOException {
+    void commitRecoveredAfterKillSurvivesPowerLossInNextCommit() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
             for (int operation = 1; operation <= 6; operation++) {
-                for (int later = 1; later <= 6; later++) {
-                    killThenLosePower(seed, operation, later);
+                for (int secondOperation = 1; secondOperation <= 6; secondOperation++) {
+                    killThenLosePower(seed, operation, secondOperation);
                 }
             }
         }
     }
 
     /// The killed process's writes are readable, but not all are durable.
-    private static void killThenLosePower(long seed, int operation, int later) throws IOException {
-        var run = new Run(seed);
-        var bolt = run.prepare();
-        run.disk.failAt(run.disk.operations() + operation, operation % 2 == 0 ? Fault.CRASH : Fault.IO_ERROR);
+    private static void killThenLosePower(long seed, int operation, int secondOperation) throws IOException {
+        var workload = new Workload(seed);
+        var bolt = workload.prepare();
+        workload.disk.failAt(workload.disk.operations() + operation, operation % 2 == 0 ? Fault.CRASH : Fault.IO_ERROR);
         try {
-            run.commit(bolt);
+            workload.commit(bolt);
         } catch (SimulatedCrash | IOException _) {
             // The process has ended, but the page cache survives.
         }
-        run.disk = run.disk.kill();
-        try (var again = Bolt.open(run.disk, FILE, run.options)) {
-            try (var tx = again.read()) {
-                run.after = run.after.isSeenBy(tx) ? run.after : run.before;
+        workload.disk = workload.disk.kill();
+        try (var reopened = Bolt.openCount(workload.disk, FILE, workload.options)) {
+            try (var tx = reopened.read()) {
+                workload.after = workload.after.matches(tx) ? workload.after : workload.before;
             }
-            run.disk.failAt(run.disk.operations() + later, Fault.CRASH);
-            run.commit(again);
-            run.before = run.after;
+            workload.disk.failAt(workload.disk.operations() + secondOperation, Fault.CRASH);
+            workload.commit(reopened);
+            workload.before = workload.after;
         } catch (SimulatedCrash _) {
             // The power loss follows.
         }
-        for (int i = 0; i < OUTCOMES; i++) {
-            assertThat(judge(run.disk.crash(), run))
-                    .as("seed %d operation %d later %d outcome %d", seed, operation, later, i)
+        for (int i = 0; i < CRASH_OUTCOMES; i++) {
+            assertThat(findProblem(workload.disk.crash(), workload))
+                    .as("seed %d operation %d later %d outcome %d", seed, operation, secondOperation, i)
                     .isNull();
         }
     }
 
-    private static boolean crashes(Run run, Bolt bolt) throws IOException {
+    private static boolean commitCrashes(Workload workload, Bolt bolt) throws IOException {
         try {
-            run.commit(bolt);
-            run.before = run.after;
+            workload.commit(bolt);
+            workload.before = workload.after;
             return false;
         } catch (SimulatedCrash _) {
             return true;
@@ -173,14 +173,14 @@ class BoltCrashTest {
     }
 
     @Test
-    void aPowerLossWhileTheFileIsMadeLeavesOneThatOpensEmpty() throws IOException {
+    void powerLossDuringCreationLeavesEmptyDatabase() throws IOException {
         for (long seed : Seeds.range(0, 200)) {
             var disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failAt(1 + seed % 4, Fault.CRASH);
-            assertThatThrownBy(() -> Bolt.open(disk, FILE, BoltOptions.DEFAULTS))
+            assertThatThrownBy(() -> Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS))
                     .isInstanceOf(SimulatedCrash.class);
-            try (var bolt = Bolt.open(disk.crash(), FILE, BoltOptions.DEFAULTS);
+            try (var bolt = Bolt.openCount(disk.crash(), FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.read()) {
                 assertThat(tx.check()).as("seed " + seed).isEmpty();
                 assertThat(tx.buckets()).isEmpty();
@@ -190,24 +190,24 @@ class BoltCrashTest {
 
     /// After a failed sync, the kernel keeps the unwritten pages readable and marks them clean.
     @Test
-    void aNewFileWhoseSyncFailedOutlivesAPowerLossInItsFirstCommit() throws IOException {
+    void newFileWhoseSyncFailedSurvivesPowerLossInFirstCommit() throws IOException {
         for (int operation = 1; operation <= 6; operation++) {
             var disk = new FakeDisk(operation);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             disk.failNextSync(FILE::equals);
-            assertThatThrownBy(() -> Bolt.open(disk, FILE, BoltOptions.DEFAULTS))
+            assertThatThrownBy(() -> Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS))
                     .hasMessageContaining("Input/output error");
-            var later = disk.kill();
-            try (var bolt = Bolt.open(later, FILE, BoltOptions.DEFAULTS);
+            var restartedDisk = disk.kill();
+            try (var bolt = Bolt.openCount(restartedDisk, FILE, BoltOptions.DEFAULTS);
                     var tx = bolt.write()) {
                 tx.createBucket(BoltModel.name("b")).put(new byte[] {1}, new byte[] {2});
-                later.failAt(later.operations() + operation, Fault.CRASH);
+                restartedDisk.failAt(restartedDisk.operations() + operation, Fault.CRASH);
                 tx.commit();
             } catch (SimulatedCrash _) {
                 // The power loss follows.
             }
-            for (int i = 0; i < OUTCOMES; i++) {
-                try (var bolt = Bolt.open(later.crash(), FILE, BoltOptions.DEFAULTS);
+            for (int i = 0; i < CRASH_OUTCOMES; i++) {
+                try (var bolt = Bolt.openCount(restartedDisk.crash(), FILE, BoltOptions.DEFAULTS);
                         var tx = bolt.read()) {
                     assertThat(tx.check())
                             .as("operation %d outcome %d", operation, i)
@@ -218,74 +218,74 @@ class BoltCrashTest {
     }
 
     @Test
-    void withoutTheSyncBeforeTheMetaACommitCanBeTorn() throws IOException {
-        int torn = 0;
+    void commitCanBeTornWithoutFsyncBeforeMetaPage() throws IOException {
+        int tornCommits = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
-            var run = new Run(seed);
-            var bolt = run.prepare();
-            run.commit(bolt);
-            run.disk.skipSync(1);
+            var workload = new Workload(seed);
+            var bolt = workload.prepare();
+            workload.commit(bolt);
+            workload.disk.skipSync(1);
             // The last operation syncs the meta page. Until then, neither the data nor the meta page is durable.
             long operations = operationsOfNextCommit(seed);
-            run.disk.failAt(run.disk.operations() + operations, Fault.CRASH);
-            assertThat(crashes(run, bolt)).isTrue();
-            for (int i = 0; i < OUTCOMES; i++) {
-                torn += judge(run.disk.crash(), run) == null ? 0 : 1;
+            workload.disk.failAt(workload.disk.operations() + operations, Fault.CRASH);
+            assertThat(commitCrashes(workload, bolt)).isTrue();
+            for (int i = 0; i < CRASH_OUTCOMES; i++) {
+                tornCommits += findProblem(workload.disk.crash(), workload) == null ? 0 : 1;
             }
         }
-        assertThat(torn)
+        assertThat(tornCommits)
                 .as("commits torn because the data was not synced before the meta")
                 .isGreaterThan(SEEDS / 4);
     }
 
     private static long operationsOfNextCommit(long seed) throws IOException {
-        var run = new Run(seed);
-        var bolt = run.prepare();
-        run.commit(bolt);
-        long before = run.disk.operations();
-        run.commit(bolt);
-        return run.disk.operations() - before;
+        var workload = new Workload(seed);
+        var bolt = workload.prepare();
+        workload.commit(bolt);
+        long before = workload.disk.operations();
+        workload.commit(bolt);
+        return workload.disk.operations() - before;
     }
 
     @Test
-    void aFullDiskLeavesTheFileUsableAsItWas() throws IOException {
+    void fullDiskLeavesDatabaseUnchangedAndWritable() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
-            var run = new Run(seed);
-            var bolt = run.prepare();
-            for (int attempt = 0; attempt < 4 && !isPoisoned(bolt); attempt++) {
+            var workload = new Workload(seed);
+            var bolt = workload.prepare();
+            for (int attempt = 0; attempt < 4 && !rejectsWrites(bolt); attempt++) {
                 // The file grows, pages are written, or already the sync.
-                run.disk.failAt(run.disk.operations() + 1 + (seed + attempt) % 3, Fault.NO_SPACE);
-                var old = run.after;
-                if (failsWithIoError(run, bolt)) {
-                    run.after = old;
+                workload.disk.failAt(workload.disk.operations() + 1 + (seed + attempt) % 3, Fault.NO_SPACE);
+                var previousModel = workload.after;
+                if (failsWithIoError(workload, bolt)) {
+                    workload.after = previousModel;
                 }
             }
-            if (isPoisoned(bolt)) {
+            if (rejectsWrites(bolt)) {
                 continue;
             }
             for (int i = 0; i < 5; i++) {
-                run.commit(bolt);
+                workload.commit(bolt);
                 try (var tx = bolt.write()) {
                     assertThat(tx.check()).as("seed " + seed).isEmpty();
-                    run.after.assertSeenBy(tx, "seed " + seed);
+                    workload.after.assertMatches(tx, "seed " + seed);
                 }
             }
             bolt.close();
-            run.before = run.after;
-            assertThat(judge(run.disk.crash(), run)).isNull();
+            workload.before = workload.after;
+            assertThat(findProblem(workload.disk.crash(), workload)).isNull();
         }
     }
 
-    private static boolean failsWithIoError(Run run, Bolt bolt) {
+    private static boolean failsWithIoError(Workload workload, Bolt bolt) {
         try {
-            run.commit(bolt);
+            workload.commit(bolt);
             return false;
         } catch (IOException e) {
             return true;
         }
     }
 
-    private static boolean isPoisoned(Bolt bolt) {
+    private static boolean rejectsWrites(Bolt bolt) {
         try (var tx = bolt.write()) {
             return tx.txid() < 0;
         } catch (IOException e) {
@@ -294,10 +294,10 @@ class BoltCrashTest {
     }
 
     @Test
-    void afterAFailedSyncNothingIsWrittenAgain() throws IOException {
+    void failedFsyncRejectsAllLaterWrites() throws IOException {
         var disk = new FakeDisk(1);
         disk.put(FILE.resolveSibling("other"), new byte[0]);
-        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS)) {
+        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS)) {
             var tx = bolt.write();
             tx.createBucket(BoltModel.name("b")).put(new byte[] {1}, new byte[] {2});
             // truncate, write, sync

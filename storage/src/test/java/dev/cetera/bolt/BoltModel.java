@@ -17,34 +17,34 @@ final class BoltModel {
     BoltModel copy() {
         var copy = new BoltModel();
         buckets.forEach((name, keys) -> {
-            var same = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
-            same.putAll(keys);
-            copy.buckets.put(name, same);
+            var keysCopy = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
+            keysCopy.putAll(keys);
+            copy.buckets.put(name, keysCopy);
         });
         return copy;
     }
 
-    static FreelistForm anyForm(Random random) {
+    static FreelistForm randomFreelistForm(Random random) {
         return random.nextBoolean() ? FreelistForm.STORED : FreelistForm.NOT_STORED;
     }
 
     /// Returns options that reach all code paths quickly: small pages and low shrink thresholds.
-    static BoltOptions anyOptions(Random random) {
+    static BoltOptions randomOptions(Random random) {
         int pageSize = 1024 << random.nextInt(3);
-        var shrinking = new ShrinkPolicy(
+        var shrinkPolicy = new ShrinkPolicy(
                 pageSize * random.nextLong(1, 9),
                 random.nextInt(4) / 10.0,
                 pageSize * random.nextLong(1, 40),
                 pageSize * random.nextLong(1, 200));
         return new BoltOptions(
                 pageSize,
-                anyForm(random),
-                random.nextInt(4) == 0 ? ShrinkPolicy.NEVER : shrinking,
-                anyPageMapThreshold(random));
+                randomFreelistForm(random),
+                random.nextInt(4) == 0 ? ShrinkPolicy.NEVER : shrinkPolicy,
+                randomPageMapThreshold(random));
     }
 
     /// A page map from the first commit, from a later one, or never.
-    static long anyPageMapThreshold(Random random) {
+    static long randomPageMapThreshold(Random random) {
         return switch (random.nextInt(4)) {
             case 0 -> Long.MAX_VALUE;
             case 1 -> 40 << 10;
@@ -57,7 +57,7 @@ final class BoltModel {
     }
 
     /// Applies one random change to both the model and the transaction.
-    void change(Random random, WriteTx tx) throws IOException {
+    void applyRandomChange(Random random, WriteTx tx) throws IOException {
         var name = "bucket" + random.nextInt(4);
         var writer = tx.createBucket(name(name));
         var keys = buckets.computeIfAbsent(name, _ -> new TreeMap<>(Arrays::compareUnsigned));
@@ -65,8 +65,8 @@ final class BoltModel {
             writer.setFillPercent(random.nextDouble());
         }
         switch (random.nextInt(10)) {
-            case 0, 1, 2 -> append(random, writer, keys);
-            case 3, 4, 5 -> scatter(random, writer, keys);
+            case 0, 1, 2 -> putSequentialKeys(random, writer, keys);
+            case 3, 4, 5 -> putRandomKeys(random, writer, keys);
             case 6 -> deleteRange(random, writer, keys, random.nextInt(1, 400));
             case 7 -> deleteRange(random, writer, keys, random.nextInt(1, 10));
             case 8 -> {
@@ -88,16 +88,17 @@ final class BoltModel {
         }
     }
 
-    private static void append(Random random, BucketWriter writer, SortedMap<byte[], byte[]> keys) throws IOException {
-        long next = keys.isEmpty() || keys.lastKey().length != 9 ? 0 : bigEndian(keys.lastKey()) + 1;
+    private static void putSequentialKeys(Random random, BucketWriter writer, SortedMap<byte[], byte[]> keys)
+            throws IOException {
+        long next = keys.isEmpty() || keys.lastKey().length != 9 ? 0 : sequenceOf(keys.lastKey()) + 1;
         int count = random.nextInt(1, 300);
         for (int i = 0; i < count; i++) {
-            put(writer, keys, riser(next + i), value(random));
+            put(writer, keys, sequentialKey(next + i), randomValue(random));
         }
     }
 
     /// Keys 'r' and a rising number.
-    private static byte[] riser(long number) {
+    private static byte[] sequentialKey(long number) {
         var key = new byte[9];
         key[0] = 'r';
         for (int i = 8; i > 0; i--, number >>>= 8) {
@@ -106,7 +107,7 @@ final class BoltModel {
         return key;
     }
 
-    private static long bigEndian(byte[] key) {
+    private static long sequenceOf(byte[] key) {
         long number = 0;
         for (int i = 1; i < 9; i++) {
             number = (number << 8) | (key[i] & 0xff);
@@ -114,12 +115,13 @@ final class BoltModel {
         return number;
     }
 
-    private static void scatter(Random random, BucketWriter writer, SortedMap<byte[], byte[]> keys) throws IOException {
+    private static void putRandomKeys(Random random, BucketWriter writer, SortedMap<byte[], byte[]> keys)
+            throws IOException {
         int count = random.nextInt(1, 60);
         for (int i = 0; i < count; i++) {
             var key = new byte[random.nextInt(20) == 0 ? random.nextInt(1, 700) : random.nextInt(1, 4)];
             random.nextBytes(key);
-            put(writer, keys, key, value(random));
+            put(writer, keys, key, randomValue(random));
         }
     }
 
@@ -129,7 +131,7 @@ final class BoltModel {
         keys.put(key, value);
     }
 
-    private static byte[] value(Random random) {
+    private static byte[] randomValue(Random random) {
         int bytes = switch (random.nextInt(40)) {
             case 0 -> random.nextInt(30_000);
             case 1, 2, 3 -> random.nextInt(1500);
@@ -145,35 +147,35 @@ final class BoltModel {
         if (keys.isEmpty()) {
             return;
         }
-        var all = keys.keySet().toArray(byte[][]::new);
-        int from = count == Integer.MAX_VALUE ? 0 : random.nextInt(all.length);
-        for (int i = from; i < all.length && i - from < count; i++) {
-            writer.delete(all[i]);
-            keys.remove(all[i]);
+        var sortedKeys = keys.keySet().toArray(byte[][]::new);
+        int from = count == Integer.MAX_VALUE ? 0 : random.nextInt(sortedKeys.length);
+        for (int i = from; i < sortedKeys.length && i - from < count; i++) {
+            writer.delete(sortedKeys[i]);
+            keys.remove(sortedKeys[i]);
         }
         writer.delete(new byte[] {'n', 'o', 'n', 'e'});
         keys.remove(new byte[] {'n', 'o', 'n', 'e'});
     }
 
-    void assertSeenBy(Tx tx, String when) throws IOException {
-        if (isSeenBy(tx)) {
+    void assertMatches(Tx tx, String description) throws IOException {
+        if (matches(tx)) {
             return;
         }
-        assertThat(tx.buckets()).as(when).hasSize(buckets.size());
+        assertThat(tx.buckets()).as(description).hasSize(buckets.size());
         for (var entry : buckets.entrySet()) {
-            var bucket = requireNonNull(tx.bucket(name(entry.getKey())), when);
+            var bucket = requireNonNull(tx.bucket(name(entry.getKey())), description);
             var cursor = bucket.cursor();
             for (var pair : entry.getValue().entrySet()) {
-                assertThat(cursor.next()).as(when).isTrue();
-                same(cursor.key(), pair.getKey(), when);
-                same(cursor.value(), pair.getValue(), when);
+                assertThat(cursor.next()).as(description).isTrue();
+                assertBytesEqual(cursor.key(), pair.getKey(), description);
+                assertBytesEqual(cursor.value(), pair.getValue(), description);
             }
-            assertThat(cursor.next()).as(when).isFalse();
+            assertThat(cursor.next()).as(description).isFalse();
         }
     }
 
     /// Whether the transaction shows exactly this.
-    boolean isSeenBy(Tx tx) throws IOException {
+    boolean matches(Tx tx) throws IOException {
         if (tx.buckets().size() != buckets.size()) {
             return false;
         }
@@ -198,46 +200,46 @@ final class BoltModel {
     }
 
     /// Compares the model with the results of gets, seeks and backward iteration.
-    void assertFoundIn(Tx tx, Random random, String when) throws IOException {
+    void assertLookupsMatch(Tx tx, Random random, String description) throws IOException {
         for (var entry : buckets.entrySet()) {
             var keys = entry.getValue();
-            var bucket = requireNonNull(tx.bucket(name(entry.getKey())), when);
+            var bucket = requireNonNull(tx.bucket(name(entry.getKey())), description);
             var cursor = bucket.cursor();
-            assertThat(cursor.last()).as(when).isEqualTo(!keys.isEmpty());
+            assertThat(cursor.last()).as(description).isEqualTo(!keys.isEmpty());
             for (var key : keys.descendingKeySet()) {
-                same(cursor.key(), key, when);
+                assertBytesEqual(cursor.key(), key, description);
                 cursor.prev();
             }
-            var finder = bucket.cursor();
+            var lookupCursor = bucket.cursor();
             for (int i = 0; i < 20; i++) {
                 var key = new byte[random.nextInt(1, 4)];
                 random.nextBytes(key);
                 if (i % 2 == 0 && keys.ceilingKey(key) != null) {
                     key = requireNonNull(keys.ceilingKey(key));
                 }
-                assertThat(bucket.get(key)).as(when).isEqualTo(keys.get(key));
-                assertThat(finder.get(key)).as(when).isEqualTo(keys.get(key));
-                var above = keys.ceilingKey(key);
-                var near = above == null ? null : keys.higherKey(above);
-                if (near != null) {
-                    assertThat(finder.get(near)).as(when).isEqualTo(keys.get(near));
+                assertThat(bucket.get(key)).as(description).isEqualTo(keys.get(key));
+                assertThat(lookupCursor.get(key)).as(description).isEqualTo(keys.get(key));
+                var ceilingKey = keys.ceilingKey(key);
+                var nextKey = ceilingKey == null ? null : keys.higherKey(ceilingKey);
+                if (nextKey != null) {
+                    assertThat(lookupCursor.get(nextKey)).as(description).isEqualTo(keys.get(nextKey));
                 }
-                assertThat(cursor.seek(key)).as(when).isEqualTo(above != null);
-                if (above != null) {
-                    same(cursor.key(), above, when);
-                    var below = keys.lowerKey(above);
-                    assertThat(cursor.prev()).as(when).isEqualTo(below != null);
-                    if (below != null) {
-                        same(cursor.key(), below, when);
+                assertThat(cursor.seek(key)).as(description).isEqualTo(ceilingKey != null);
+                if (ceilingKey != null) {
+                    assertBytesEqual(cursor.key(), ceilingKey, description);
+                    var previousKey = keys.lowerKey(ceilingKey);
+                    assertThat(cursor.prev()).as(description).isEqualTo(previousKey != null);
+                    if (previousKey != null) {
+                        assertBytesEqual(cursor.key(), previousKey, description);
                     }
                 }
             }
         }
     }
 
-    private static void same(byte[] found, byte[] expected, String when) {
-        if (!Arrays.equals(found, expected)) {
-            assertThat(found).as(when).isEqualTo(expected);
+    private static void assertBytesEqual(byte[] actual, byte[] expected, String description) {
+        if (!Arrays.equals(actual, expected)) {
+            assertThat(actual).as(description).isEqualTo(expected);
         }
     }
 }

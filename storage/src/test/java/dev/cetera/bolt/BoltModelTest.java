@@ -21,7 +21,7 @@ class BoltModelTest {
     private record Reader(ReadTx tx, BoltModel model) {}
 
     @Test
-    void aBoltFileHoldsWhatAMapWould() throws IOException {
+    void randomOperationsMatchTreeMapModel() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
             run(seed);
         }
@@ -31,52 +31,52 @@ class BoltModelTest {
         var random = new Random(seed);
         var disk = new FakeDisk(seed);
         disk.put(Path.of("/d/other"), new byte[0]);
-        var options = BoltModel.anyOptions(random);
-        var bolt = Bolt.open(disk, FILE, options);
+        var options = BoltModel.randomOptions(random);
+        var bolt = Bolt.openCount(disk, FILE, options);
         var model = new BoltModel();
         List<Reader> readers = new ArrayList<>();
         for (int commit = 0; commit < COMMITS; commit++) {
-            var when = "seed " + seed + " commit " + commit;
-            var changed = model.copy();
+            var description = "seed " + seed + " commit " + commit;
+            var nextModel = model.copy();
             try (var tx = bolt.write()) {
-                assertThat(tx.check()).as(when).isEmpty();
+                assertThat(tx.check()).as(description).isEmpty();
                 for (int i = random.nextInt(6); i > 0; i--) {
-                    changed.change(random, tx);
+                    nextModel.applyRandomChange(random, tx);
                 }
-                changed.assertSeenBy(tx, when);
-                changed.assertFoundIn(tx, random, when);
+                nextModel.assertMatches(tx, description);
+                nextModel.assertLookupsMatch(tx, random, description);
                 if (random.nextInt(5) > 0) {
                     tx.commit();
-                    model = changed;
+                    model = nextModel;
                 }
             }
             for (int i = random.nextInt(20); i > 0; i--) {
                 bolt.shrink();
             }
             var tx = bolt.read();
-            model.assertSeenBy(tx, when);
-            model.assertFoundIn(tx, random, when);
-            assertThat(tx.check()).as(when).isEmpty();
-            assertThat(bolt.sizeInUse()).as(when).isBetween(2L * options.pageSize(), bolt.size());
+            model.assertMatches(tx, description);
+            model.assertLookupsMatch(tx, random, description);
+            assertThat(tx.check()).as(description).isEmpty();
+            assertThat(bolt.sizeInUse()).as(description).isBetween(2L * options.pageSize(), bolt.size());
             readers.add(new Reader(tx, model.copy()));
             while (readers.size() > random.nextInt(5)) {
-                var gone = readers.remove(random.nextInt(readers.size()));
-                gone.model.assertSeenBy(gone.tx, when);
-                gone.tx.close();
+                var closingReader = readers.remove(random.nextInt(readers.size()));
+                closingReader.model.assertMatches(closingReader.tx, description);
+                closingReader.tx.close();
             }
             if (random.nextInt(6) == 0) {
                 for (var reader : readers) {
-                    reader.model.assertSeenBy(reader.tx, when);
+                    reader.model.assertMatches(reader.tx, description);
                     reader.tx.close();
                 }
                 readers.clear();
                 bolt.close();
-                bolt = Bolt.open(disk, FILE, options.withFreelist(BoltModel.anyForm(random)));
+                bolt = Bolt.openCount(disk, FILE, options.withFreelist(BoltModel.randomFreelistForm(random)));
             }
         }
         bolt.close();
         for (var reader : readers) {
-            reader.model.assertSeenBy(reader.tx, "seed " + seed + " after close");
+            reader.model.assertMatches(reader.tx, "seed " + seed + " after close");
             reader.tx.close();
         }
     }

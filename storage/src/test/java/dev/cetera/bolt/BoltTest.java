@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BoltTest {
     private static final Path FILE = Path.of("/d/db");
-    private static final byte[] NAME = BoltModel.name("key");
+    private static final byte[] BUCKET = BoltModel.name("key");
 
     @TempDir
     Path temp;
@@ -33,7 +33,7 @@ class BoltTest {
 
     private Bolt open() throws IOException {
         disk.put(FILE.resolveSibling("other"), new byte[0]);
-        return Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
+        return Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
     }
 
     private static byte[] key(long number) {
@@ -46,7 +46,7 @@ class BoltTest {
 
     private static void putMany(Bolt bolt, long from, long to, int valueBytes) throws IOException {
         try (var tx = bolt.write()) {
-            var bucket = tx.createBucket(NAME);
+            var bucket = tx.createBucket(BUCKET);
             bucket.setFillPercent(0.9);
             for (long i = from; i < to; i++) {
                 bucket.put(key(i), new byte[valueBytes]);
@@ -56,7 +56,7 @@ class BoltTest {
     }
 
     @Test
-    void aNewFileIsTheOneThatBboltMakes() throws IOException {
+    void newFileIsIdenticalToBbolts() throws IOException {
         open().close();
         try (var golden = requireNonNull(BoltTest.class.getResourceAsStream("/golden/bolt/init.db"))) {
             assertThat(disk.bytes(FILE)).isEqualTo(golden.readAllBytes());
@@ -64,7 +64,7 @@ class BoltTest {
     }
 
     @Test
-    void splitsLeaveThePagesAsFullAsAsked() throws IOException {
+    void splitsRespectFillPercent() throws IOException {
         // golden/bolt/branch.db: 100 keys of 123 bytes at 0.9 fill four leaves
         try (var bolt = open()) {
             putMany(bolt, 0, 100, 90);
@@ -77,7 +77,7 @@ class BoltTest {
         try (var bolt = open()) {
             for (int valueBytes : new int[] {991, 992, 991}) {
                 try (var tx = bolt.write()) {
-                    tx.createBucket(NAME).put(new byte[] {1}, new byte[valueBytes]);
+                    tx.createBucket(BUCKET).put(new byte[] {1}, new byte[valueBytes]);
                     tx.commit();
                 }
                 long used = bolt.sizeInUse();
@@ -93,11 +93,11 @@ class BoltTest {
     }
 
     @Test
-    void keysAndNamesAreHeldToTheirLimits() throws IOException {
+    void keyAndBucketNameLengthLimitsAreEnforced() throws IOException {
         try (var bolt = open();
                 var tx = bolt.write()) {
             assertThatThrownBy(() -> tx.createBucket(new byte[0])).hasMessage("bucket name required");
-            var bucket = tx.createBucket(NAME);
+            var bucket = tx.createBucket(BUCKET);
             assertThatThrownBy(() -> bucket.put(new byte[0], new byte[1])).hasMessage("key required");
             assertThatThrownBy(() -> bucket.put(new byte[32769], new byte[1])).hasMessage("key too large");
             bucket.put(new byte[32768], new byte[0]);
@@ -108,18 +108,18 @@ class BoltTest {
     }
 
     @Test
-    void aRollbackLeavesNoTrace() throws IOException {
+    void rollbackDiscardsAllChanges() throws IOException {
         try (var bolt = open()) {
             putMany(bolt, 0, 10, 10);
             var before = disk.bytes(FILE);
             try (var tx = bolt.write()) {
-                requireNonNull(tx.bucket(NAME)).put(key(99), new byte[1]);
+                requireNonNull(tx.bucket(BUCKET)).put(key(99), new byte[1]);
                 tx.createBucket(BoltModel.name("other"));
                 tx.rollback();
             }
             assertThat(disk.bytes(FILE)).isEqualTo(before);
             try (var tx = bolt.read()) {
-                assertThat(requireNonNull(tx.bucket(NAME)).get(key(99))).isNull();
+                assertThat(requireNonNull(tx.bucket(BUCKET)).get(key(99))).isNull();
                 assertThat(tx.bucket(BoltModel.name("other"))).isNull();
             }
         }
@@ -135,11 +135,11 @@ class BoltTest {
             }
             assertThat(bolt.size()).isLessThan(3 * size);
             var reader = bolt.read();
-            long held = bolt.size();
+            long sizeWithReader = bolt.size();
             for (int i = 0; i < 5; i++) {
                 putMany(bolt, 0, 5000, 100);
             }
-            assertThat(bolt.size()).isGreaterThan(held + size);
+            assertThat(bolt.size()).isGreaterThan(sizeWithReader + size);
             reader.close();
         }
     }
@@ -154,11 +154,11 @@ class BoltTest {
         bolt.close();
         assertThatThrownBy(bolt::read).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(bolt::write).isInstanceOf(IllegalStateException.class);
-        assertThat(requireNonNull(reader.bucket(NAME)).get(key(3))).hasSize(10);
+        assertThat(requireNonNull(reader.bucket(BUCKET)).get(key(3))).hasSize(10);
         assertThatThrownBy(this::open).isInstanceOf(LockedException.class);
         reader.close();
         reader.close();
-        assertThatThrownBy(() -> reader.bucket(NAME)).isInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> reader.bucket(BUCKET)).isInstanceOf(IllegalStateException.class);
         open().close();
     }
 
@@ -169,14 +169,14 @@ class BoltTest {
         }
         var bytes = disk.bytes(FILE);
         for (int length : new int[] {30_000, 9000, 4096, 2048, 100}) {
-            var cut = Arrays.copyOf(bytes, length);
-            disk.put(FILE, cut);
+            var truncated = Arrays.copyOf(bytes, length);
+            disk.put(FILE, truncated);
             assertThatThrownBy(this::open).as("length " + length).isInstanceOf(CorruptionException.class);
         }
     }
 
     @Test
-    void aBrokenBitAnywhereIsAnErrorOrHarmless() throws IOException {
+    void bitFlipIsHarmlessOrReportedAsCorruption() throws IOException {
         try (var bolt = open()) {
             putMany(bolt, 0, 600, 20);
             putMany(bolt, 50, 60, 9000);
@@ -185,16 +185,16 @@ class BoltTest {
                 tx.commit();
             }
         }
-        var sound = disk.bytes(FILE);
+        var intact = disk.bytes(FILE);
         for (long seed : Seeds.of(1)) {
             var random = new Random(seed);
             for (int i = 0; i < 1000; i++) {
-                var broken = sound.clone();
+                var corrupted = intact.clone();
                 // Favor headers and elements, which hold the offsets and page IDs.
-                int page = random.nextInt(sound.length / 4096);
-                int at = page * 4096 + random.nextInt(random.nextBoolean() ? 32 : 4096);
-                broken[at] ^= (byte) (1 << random.nextInt(8));
-                disk.put(FILE, broken);
+                int page = random.nextInt(intact.length / 4096);
+                int offset = page * 4096 + random.nextInt(random.nextBoolean() ? 32 : 4096);
+                corrupted[offset] ^= (byte) (1 << random.nextInt(8));
+                disk.put(FILE, corrupted);
                 try (var bolt = open()) {
                     readAll(bolt);
                     putMany(bolt, 0, 700, 30);
@@ -221,15 +221,15 @@ class BoltTest {
     }
 
     @Test
-    void readersOnOtherThreadsSeeOneCommitEach() throws Exception {
+    void concurrentReadersSeeConsistentSnapshots() throws Exception {
         var options = BoltOptions.DEFAULTS;
-        var done = new AtomicBoolean();
-        try (var bolt = Bolt.open(Disk.real(), temp.resolve("db"), options);
+        var stopped = new AtomicBoolean();
+        try (var bolt = Bolt.openCount(Disk.real(), temp.resolve("db"), options);
                 var threads = Executors.newFixedThreadPool(3)) {
             fill(bolt, 0);
             var reads = new AtomicLong();
             Callable<Long> reader = () -> {
-                while (!done.get()) {
+                while (!stopped.get()) {
                     assertUniform(bolt);
                     reads.incrementAndGet();
                 }
@@ -242,7 +242,7 @@ class BoltTest {
                     fill(bolt, i);
                 }
             } finally {
-                done.set(true);
+                stopped.set(true);
             }
             assertThat(first.get() + second.get()).isPositive();
             try (var tx = bolt.write()) {
@@ -254,7 +254,7 @@ class BoltTest {
     /// Sets all keys to the same value, more keys each time, so that the file grows.
     private static void fill(Bolt bolt, int value) throws IOException {
         try (var tx = bolt.write()) {
-            var bucket = tx.createBucket(NAME);
+            var bucket = tx.createBucket(BUCKET);
             for (int i = 0; i <= value * 3; i++) {
                 bucket.put(key(i), ByteBuffer.allocate(400).putInt(value).array());
             }
@@ -264,7 +264,7 @@ class BoltTest {
 
     private static void assertUniform(Bolt bolt) throws IOException {
         try (var tx = bolt.read()) {
-            var cursor = requireNonNull(tx.bucket(NAME)).cursor();
+            var cursor = requireNonNull(tx.bucket(BUCKET)).cursor();
             assertThat(cursor.last()).isTrue();
             int value = ByteBuffer.wrap(cursor.value()).getInt();
             int count = 1;
@@ -279,13 +279,13 @@ class BoltTest {
     }
 
     @Test
-    void anInterruptedWriterLosesNothing() throws IOException {
-        try (var bolt = Bolt.open(Disk.real(), temp.resolve("db"), BoltOptions.DEFAULTS)) {
+    void commitSucceedsOnInterruptedThread() throws IOException {
+        try (var bolt = Bolt.openCount(Disk.real(), temp.resolve("db"), BoltOptions.DEFAULTS)) {
             Thread.currentThread().interrupt();
             putMany(bolt, 0, 1000, 100);
             assertThat(Thread.interrupted()).isTrue();
             try (var tx = bolt.read()) {
-                assertThat(requireNonNull(tx.bucket(NAME)).get(key(999))).hasSize(100);
+                assertThat(requireNonNull(tx.bucket(BUCKET)).get(key(999))).hasSize(100);
             }
         }
     }

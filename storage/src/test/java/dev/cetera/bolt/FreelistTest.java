@@ -2,7 +2,7 @@ package dev.cetera.bolt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.bolt.Freelist.Run;
+import dev.cetera.bolt.Freelist.PageRange;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.testkit.Seeds;
 import java.io.IOException;
@@ -21,111 +21,112 @@ import org.junit.jupiter.api.Test;
 
 class FreelistTest {
     /// The reference model: sets of free and pending page IDs.
-    private static final class Sets {
+    private static final class FreelistModel {
         final TreeSet<Long> free = new TreeSet<>();
-        final TreeMap<Long, List<Run>> pending = new TreeMap<>();
+        final TreeMap<Long, List<PageRange>> pending = new TreeMap<>();
 
         long allocate(int pages) {
             for (long first : free) {
-                var run = LongStream.range(first, first + pages).boxed().toList();
-                if (free.containsAll(run)) {
-                    run.forEach(free::remove);
+                var range = LongStream.range(first, first + pages).boxed().toList();
+                if (free.containsAll(range)) {
+                    range.forEach(free::remove);
                     return first;
                 }
             }
             return -1;
         }
 
-        void add(Run run) {
-            for (long page = run.first(); page < run.first() + run.pages(); page++) {
+        void add(PageRange range) {
+            for (long page = range.firstPageId(); page < range.firstPageId() + range.pageCount(); page++) {
                 free.add(page);
             }
         }
     }
 
     @Test
-    void pagesComeAndGoAsInASet() {
+    void allocationAndReleaseMatchSetModel() {
         for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
-            var sets = new Sets();
+            var model = new FreelistModel();
             var bits = new BitSet();
             for (int i = random.nextInt(100); i > 0; i--) {
                 int page = random.nextInt(2, 150);
                 bits.set(page);
-                sets.free.add((long) page);
+                model.free.add((long) page);
             }
-            compare(random, sets, new Freelist(bits), "seed " + seed);
+            compare(random, model, new Freelist(bits), "seed " + seed);
         }
     }
 
-    private static void compare(Random random, Sets sets, Freelist list, String when) {
-        var used = new ArrayList<Run>();
+    private static void compare(Random random, FreelistModel model, Freelist freelist, String description) {
+        var used = new ArrayList<PageRange>();
         long txid = 1;
         for (int step = 0; step < 200; step++) {
             switch (random.nextInt(4)) {
                 case 0, 1 -> {
                     int pages = random.nextInt(3) == 0 ? random.nextInt(1, 9) : 1;
-                    long first = list.allocate(pages);
-                    assertThat(first).as(when).isEqualTo(sets.allocate(pages));
+                    long first = freelist.allocate(pages);
+                    assertThat(first).as(description).isEqualTo(model.allocate(pages));
                     if (first >= 0) {
-                        used.add(new Run(first, pages));
+                        used.add(new PageRange(first, pages));
                     }
                 }
                 case 2 -> {
                     if (!used.isEmpty()) {
-                        var run = used.remove(random.nextInt(used.size()));
+                        var range = used.remove(random.nextInt(used.size()));
                         if (random.nextBoolean()) {
-                            list.putBack(run);
-                            sets.add(run);
+                            freelist.markFree(range);
+                            model.add(range);
                         } else {
-                            list.addPending(txid, List.of(run));
-                            sets.pending
+                            freelist.addPending(txid, List.of(range));
+                            model.pending
                                     .computeIfAbsent(txid, _ -> new ArrayList<>())
-                                    .add(run);
+                                    .add(range);
                             txid += random.nextInt(2);
                         }
                     }
                 }
                 default -> {
-                    long seen = txid - random.nextInt(4);
-                    list.release(seen);
-                    while (!sets.pending.isEmpty() && sets.pending.firstKey() <= seen) {
-                        sets.pending.pollFirstEntry().getValue().forEach(sets::add);
+                    long oldestVisibleTxid = txid - random.nextInt(4);
+                    freelist.release(oldestVisibleTxid);
+                    while (!model.pending.isEmpty() && model.pending.firstKey() <= oldestVisibleTxid) {
+                        model.pending.pollFirstEntry().getValue().forEach(model::add);
                     }
                 }
             }
-            assertThat(list.freePages()).as(when).isEqualTo(sets.free.size());
-            assertThat(list.listedPages())
-                    .as(when)
-                    .isEqualTo(list.listed(List.of()).cardinality());
+            assertThat(freelist.freePages()).as(description).isEqualTo(model.free.size());
+            assertThat(freelist.freeAndPendingCount())
+                    .as(description)
+                    .isEqualTo(freelist.freeAndPending(List.of()).cardinality());
         }
     }
 
     @Test
-    void aListOfAnyLengthIsReadAsWritten() throws IOException {
+    void freelistPageOfAnyLengthRoundTrips() throws IOException {
         for (int count : new int[] {0, 1, 510, 511, 0xfffd, 0xfffe, 0xffff, 0x10000, 75715}) {
-            var list = new BitSet();
+            var pageIds = new BitSet();
             for (int i = 0; i < count; i++) {
-                list.set(3 + i * 2);
+                pageIds.set(3 + i * 2);
             }
-            int run = FreelistPage.pagesFor(count, 4096);
-            var bytes = ByteBuffer.allocate((2 + run) * 4096).order(ByteOrder.LITTLE_ENDIAN);
-            FreelistPage.encode(bytes.slice(2 * 4096, run * 4096).order(ByteOrder.LITTLE_ENDIAN), 2, run, list);
-            var pages = new Pages(Path.of("/d/db"), MemorySegment.ofArray(bytes.array()), 4096, 2L + run);
+            int pageCount = FreelistPage.pagesFor(count, 4096);
+            var bytes = ByteBuffer.allocate((2 + pageCount) * 4096).order(ByteOrder.LITTLE_ENDIAN);
+            FreelistPage.encode(
+                    bytes.slice(2 * 4096, pageCount * 4096).order(ByteOrder.LITTLE_ENDIAN), 2, pageCount, pageIds);
+            var pages = new Pages(Path.of("/d/db"), MemorySegment.ofArray(bytes.array()), 4096, 2L + pageCount);
             assertThat(FreelistPage.read(pages, 2))
-                    .isEqualTo(list.stream().mapToLong(page -> page).toArray());
+                    .isEqualTo(pageIds.stream().mapToLong(page -> page).toArray());
         }
         // Like bbolt, count the IDs before the freelist allocates its own 149 pages.
         assertThat(FreelistPage.pagesFor(75715 + 149, 4096)).isEqualTo(149);
     }
 
     @Test
-    void aListInOverflowFormSurvivesReopening() throws IOException {
+    void freelistWithOverflowCountSurvivesReopening() throws IOException {
         var disk = new FakeDisk(1);
         disk.put(Path.of("/d/other"), new byte[0]);
         var options = BoltOptions.DEFAULTS.withPageSize(1024).withFreelist(FreelistForm.STORED);
         var file = Path.of("/d/db");
-        try (var bolt = Bolt.open(disk, file, options)) {
+        try (var bolt = Bolt.openCount(disk, file, options)) {
             for (int round = 0; round < 2; round++) {
                 try (var tx = bolt.write()) {
                     var bucket = tx.createBucket(BoltModel.name("key"));
@@ -141,7 +142,7 @@ class FreelistTest {
                 }
             }
         }
-        try (var bolt = Bolt.open(disk, file, options)) {
+        try (var bolt = Bolt.openCount(disk, file, options)) {
             assertThat(bolt.size() - bolt.sizeInUse()).isGreaterThan(0xffff * 1024L);
             for (int i = 0; i < 2; i++) {
                 try (var tx = bolt.write()) {

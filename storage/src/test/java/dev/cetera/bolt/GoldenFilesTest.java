@@ -24,7 +24,7 @@ class GoldenFilesTest {
     private static final Path FILE = Path.of("/d/db");
 
     /// Some end within a page, and within the meta pages.
-    private static final int PIECE_BYTES = 5000;
+    private static final int CHUNK_BYTES = 5000;
 
     private static byte[] resource(String name) {
         try (var in = GoldenFilesTest.class.getResourceAsStream("/golden/" + name)) {
@@ -35,7 +35,7 @@ class GoldenFilesTest {
     }
 
     /// The `bucket`, `kv` and hash lines of a dump.
-    private static List<String> expected(String name) {
+    private static List<String> expectedDump(String name) {
         return new String(resource(name + ".dump.txt"), StandardCharsets.UTF_8)
                 .lines()
                 .filter(line -> !line.startsWith("#") || line.contains("crc32c"))
@@ -55,7 +55,7 @@ class GoldenFilesTest {
             while (cursor.next()) {
                 hash.update(cursor.key());
                 hash.update(cursor.value());
-                lines.add("kv\t" + text + "\t" + hex(cursor.key()) + "\t" + shown(cursor.value()));
+                lines.add("kv\t" + text + "\t" + hex(cursor.key()) + "\t" + formatValue(cursor.value()));
             }
             lines.add(header, "bucket\t" + text + "\tkeys=" + (lines.size() - header));
         }
@@ -63,7 +63,7 @@ class GoldenFilesTest {
         return lines;
     }
 
-    private static String shown(byte[] value) {
+    private static String formatValue(byte[] value) {
         try {
             return value.length <= 1024
                     ? hex(value)
@@ -96,14 +96,14 @@ class GoldenFilesTest {
                 "snapshot/rich-3.4.snapshot.db",
                 "snapshot/v2data-3.3.snapshot.db"
             })
-    void readsAsTheDumpSays(String name) throws IOException {
+    void goldenFileMatchesItsDump(String name) throws IOException {
         for (var form : FreelistForm.values()) {
             var disk = new FakeDisk(1);
             disk.put(FILE, resource(name));
             var options = BoltOptions.DEFAULTS.withFreelist(form);
-            try (var bolt = Bolt.open(disk, FILE, options)) {
+            try (var bolt = Bolt.openCount(disk, FILE, options)) {
                 try (var tx = bolt.read()) {
-                    assertThat(dump(tx)).isEqualTo(expected(name));
+                    assertThat(dump(tx)).isEqualTo(expectedDump(name));
                     assertThat(tx.check()).isEmpty();
                     assertCopyIsTheSame(tx, name);
                 }
@@ -124,11 +124,11 @@ class GoldenFilesTest {
                     }
                 }
             }
-            try (var bolt = Bolt.open(disk, FILE, options);
+            try (var bolt = Bolt.openCount(disk, FILE, options);
                     var tx = bolt.read()) {
                 assertThat(tx.check()).isEmpty();
                 if (!name.endsWith("init.db")) {
-                    assertThat(dump(tx)).isEqualTo(expected(name));
+                    assertThat(dump(tx)).isEqualTo(expectedDump(name));
                 }
             }
         }
@@ -136,15 +136,15 @@ class GoldenFilesTest {
 
     private static void assertCopyIsTheSame(ReadTx tx, String name) throws IOException {
         var copy = new byte[Math.toIntExact(tx.size())];
-        for (int at = 0; at < copy.length; ) {
-            at += tx.readCopy(at, copy, at, Math.min(PIECE_BYTES, copy.length - at));
+        for (int offset = 0; offset < copy.length; ) {
+            offset += tx.readCopy(offset, copy, offset, Math.min(CHUNK_BYTES, copy.length - offset));
         }
         var disk = new FakeDisk(2);
         disk.put(FILE, copy);
-        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS);
-                var again = bolt.read()) {
-            assertThat(dump(again)).isEqualTo(expected(name));
-            assertThat(again.txid()).isEqualTo(tx.txid());
+        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS);
+                var copyTx = bolt.read()) {
+            assertThat(dump(copyTx)).isEqualTo(expectedDump(name));
+            assertThat(copyTx.txid()).isEqualTo(tx.txid());
         }
         if (name.startsWith("snapshot/")) {
             // etcd's snapshots have the same form, followed by their SHA-256.
@@ -153,18 +153,18 @@ class GoldenFilesTest {
     }
 
     @Test
-    void theCheckSaysWhatBboltSays() throws IOException {
+    void checkReportsSameErrorsAsBbolt() throws IOException {
         // Compared with etcdctl's output: page 2, which is in use, replaces page 4 in the freelist.
         var file = resource("bolt/overflow-freelist.db");
-        file[3 * 4096 + Page.HEADER] = 2;
+        file[3 * 4096 + Page.HEADER_BYTES] = 2;
         assertThat(findings(file)).containsExactly("page 2: reachable freed", "page 4: unreachable unfreed");
-        file[3 * 4096 + Page.HEADER] = 5;
+        file[3 * 4096 + Page.HEADER_BYTES] = 5;
         assertThat(findings(file)).containsExactly("page 5: already freed", "page 4: unreachable unfreed");
 
         // A second leaf of the branch page becomes the first once more, its keys too small for their place.
         file = resource("bolt/branch.db");
-        file[8 * 4096 + Page.HEADER + Page.ELEMENT + 8] = file[8 * 4096 + Page.HEADER + 8];
-        assertThat(findings(file)).contains("page " + file[8 * 4096 + Page.HEADER + 8] + ": multiple references");
+        file[8 * 4096 + Page.HEADER_BYTES + Page.ELEMENT_BYTES + 8] = file[8 * 4096 + Page.HEADER_BYTES + 8];
+        assertThat(findings(file)).contains("page " + file[8 * 4096 + Page.HEADER_BYTES + 8] + ": multiple references");
     }
 
     private static List<String> findings(byte[] file) throws IOException {

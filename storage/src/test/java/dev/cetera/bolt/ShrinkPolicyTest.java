@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 /// Tests that a file releases space, a little in each commit, after most of its contents are deleted.
 class ShrinkPolicyTest {
     private static final Path FILE = Path.of("/d/db");
-    private static final int PAGE = 1024;
+    private static final int PAGE_SIZE = 1024;
     private static final byte[] BUCKET = BoltModel.name("key");
     private static final int KEYS = 20_000;
 
-    private static final ShrinkPolicy SHRINKING = new ShrinkPolicy(64 * PAGE, 0.3, 32 * PAGE, 256 * PAGE);
+    private static final ShrinkPolicy POLICY = new ShrinkPolicy(64 * PAGE_SIZE, 0.3, 32 * PAGE_SIZE, 256 * PAGE_SIZE);
     private static final BoltOptions OPTIONS =
-            BoltOptions.DEFAULTS.withPageSize(PAGE).withShrinking(SHRINKING);
+            BoltOptions.DEFAULTS.withPageSize(PAGE_SIZE).withShrinkPolicy(POLICY);
 
     private final FakeDisk disk = new FakeDisk(1);
 
@@ -39,9 +39,9 @@ class ShrinkPolicyTest {
         return value;
     }
 
-    /// Keys in rising order, of which every `kept`-th stays.
-    private Bolt fragmented(BoltOptions options, int keys, int kept, int valueBytes) throws IOException {
-        var bolt = Bolt.open(disk, FILE, options.withShrinking(ShrinkPolicy.NEVER));
+    /// Keys in rising order, of which every `keepOneIn`-th stays.
+    private Bolt openFragmented(BoltOptions options, int keys, int keepOneIn, int valueBytes) throws IOException {
+        var bolt = Bolt.openCount(disk, FILE, options.withShrinkPolicy(ShrinkPolicy.NEVER));
         for (int i = 0; i < keys; ) {
             try (var tx = bolt.write()) {
                 var bucket = tx.createBucket(BUCKET);
@@ -56,7 +56,7 @@ class ShrinkPolicyTest {
             try (var tx = bolt.write()) {
                 var bucket = tx.createBucket(BUCKET);
                 for (int end = Math.min(keys, i + 1000); i < end; i++) {
-                    if (i % keys < keys - keys / kept) {
+                    if (i % keys < keys - keys / keepOneIn) {
                         bucket.delete(key(i));
                     }
                 }
@@ -64,16 +64,16 @@ class ShrinkPolicyTest {
             }
         }
         bolt.close();
-        return Bolt.open(disk, FILE, options);
+        return Bolt.openCount(disk, FILE, options);
     }
 
-    private static @Nullable String wrong(Bolt bolt, int keys, int kept, int valueBytes) throws IOException {
+    private static @Nullable String findProblem(Bolt bolt, int keys, int keepOneIn, int valueBytes) throws IOException {
         try (var tx = bolt.read()) {
             if (!tx.check().isEmpty()) {
                 return tx.check().toString();
             }
             var cursor = requireNonNull(tx.bucket(BUCKET)).cursor();
-            for (int i = keys - keys / kept; i < keys; i++) {
+            for (int i = keys - keys / keepOneIn; i < keys; i++) {
                 if (!cursor.next()
                         || !Arrays.equals(cursor.key(), key(i))
                         || !Arrays.equals(cursor.value(), value(i, valueBytes))) {
@@ -85,41 +85,41 @@ class ShrinkPolicyTest {
     }
 
     @Test
-    void anIdleFileShrinksToAboutWhatItHolds() throws IOException {
+    void idleFileShrinksToAboutItsSizeInUse() throws IOException {
         for (var form : FreelistForm.values()) {
-            try (var bolt = fragmented(OPTIONS.withFreelist(form), KEYS, 5, 60)) {
+            try (var bolt = openFragmented(OPTIONS.withFreelist(form), KEYS, 5, 60)) {
                 long before = bolt.size();
                 int commits = 0;
-                for (int quiet = 0; quiet < 64; quiet++) {
+                for (int round = 0; round < 64; round++) {
                     while (bolt.shrink()) {
                         commits++;
-                        assertThat(wrong(bolt, KEYS, 5, 60)).isNull();
+                        assertThat(findProblem(bolt, KEYS, 5, 60)).isNull();
                     }
                 }
                 assertThat(before).isGreaterThan(4 * bolt.sizeInUse());
                 assertThat(bolt.size()).isLessThan(bolt.sizeInUse() * 5 / 4);
                 assertThat(disk.size(FILE)).isBetween(bolt.size(), 2 * bolt.size());
                 // One page in five has moved, 32 of them at a time.
-                assertThat(commits).isLessThan((int) (before / PAGE / 5 / 32) + 40);
+                assertThat(commits).isLessThan((int) (before / PAGE_SIZE / 5 / 32) + 40);
             }
             disk.delete(FILE);
         }
     }
 
     @Test
-    void smallCutsGoOnUntilTheFileHasARoundSize() throws IOException {
-        var slowly = new ShrinkPolicy(64 * PAGE, 0.3, 32 * PAGE, 8 * PAGE);
-        try (var bolt = fragmented(OPTIONS.withShrinking(slowly), KEYS, 5, 60)) {
+    void truncationContinuesInStepsUntilSizeIsPowerOfTwo() throws IOException {
+        var slowPolicy = new ShrinkPolicy(64 * PAGE_SIZE, 0.3, 32 * PAGE_SIZE, 8 * PAGE_SIZE);
+        try (var bolt = openFragmented(OPTIONS.withShrinkPolicy(slowPolicy), KEYS, 5, 60)) {
             for (long before = disk.size(FILE); bolt.shrink(); before = disk.size(FILE)) {
-                assertThat(before - disk.size(FILE)).isBetween(0L, slowly.bytesPerCut());
+                assertThat(before - disk.size(FILE)).isBetween(0L, slowPolicy.truncateStepBytes());
             }
             assertThat(disk.size(FILE)).isEqualTo(2 * Long.highestOneBit(bolt.size()));
         }
     }
 
     @Test
-    void nothingIsWrittenWhereNothingIsToBeGained() throws IOException {
-        try (var bolt = fragmented(OPTIONS, KEYS, 1, 60)) {
+    void shrinkWritesNothingWithoutFreeSpace() throws IOException {
+        try (var bolt = openFragmented(OPTIONS, KEYS, 1, 60)) {
             long operations = disk.operations();
             for (int i = 0; i < 100; i++) {
                 assertThat(bolt.shrink()).isFalse();
@@ -129,11 +129,11 @@ class ShrinkPolicyTest {
     }
 
     @Test
-    void valuesThatFillManyPagesMoveToo() throws IOException {
-        try (var bolt = fragmented(OPTIONS, 400, 4, 5_000)) {
-            for (int quiet = 0; quiet < 5000; quiet++) {
+    void overflowPagesAreRelocated() throws IOException {
+        try (var bolt = openFragmented(OPTIONS, 400, 4, 5_000)) {
+            for (int round = 0; round < 5000; round++) {
                 while (bolt.shrink()) {
-                    assertThat(wrong(bolt, 400, 4, 5_000)).isNull();
+                    assertThat(findProblem(bolt, 400, 4, 5_000)).isNull();
                 }
             }
             assertThat(bolt.size()).isLessThan(bolt.sizeInUse() * 4 / 3);
@@ -141,52 +141,52 @@ class ShrinkPolicyTest {
     }
 
     @Test
-    void aReaderKeepsTheFileAsLongAsWhatItSees() throws IOException {
-        try (var bolt = fragmented(OPTIONS, KEYS, 5, 60)) {
+    void openReaderPreventsTruncationOfItsPages() throws IOException {
+        try (var bolt = openFragmented(OPTIONS, KEYS, 5, 60)) {
             var reader = bolt.read();
-            var whole = new byte[(int) reader.size()];
-            reader.readCopy(0, whole, 0, whole.length);
+            var firstCopy = new byte[(int) reader.size()];
+            reader.readCopy(0, firstCopy, 0, firstCopy.length);
             shrink(bolt);
             assertThat(disk.size(FILE)).isGreaterThanOrEqualTo(reader.size());
             assertThat(reader.check()).isEmpty();
-            var again = new byte[whole.length];
-            reader.readCopy(0, again, 0, again.length);
+            var secondCopy = new byte[firstCopy.length];
+            reader.readCopy(0, secondCopy, 0, secondCopy.length);
             reader.close();
             shrink(bolt);
-            assertThat(disk.size(FILE)).isLessThan(whole.length / 3);
+            assertThat(disk.size(FILE)).isLessThan(firstCopy.length / 3);
             assertThat(bolt.size()).isLessThan(bolt.sizeInUse() * 5 / 4);
         }
     }
 
     @Test
-    void aFileGrowsAgainWhereItWasCut() throws IOException {
-        try (var bolt = fragmented(OPTIONS, KEYS, 5, 60)) {
-            var other = BoltModel.name("other");
+    void fileGrowsAgainAfterTruncation() throws IOException {
+        try (var bolt = openFragmented(OPTIONS, KEYS, 5, 60)) {
+            var otherBucket = BoltModel.name("other");
             for (int round = 0; round < 3; round++) {
                 shrink(bolt);
-                long small = disk.size(FILE);
+                long shrunkSize = disk.size(FILE);
                 try (var tx = bolt.write()) {
                     for (int i = 0; i < KEYS; i++) {
-                        tx.createBucket(other).put(key(i), value(i, 100));
+                        tx.createBucket(otherBucket).put(key(i), value(i, 100));
                     }
                     tx.commit();
                 }
-                assertThat(disk.size(FILE)).isGreaterThan(2 * small);
+                assertThat(disk.size(FILE)).isGreaterThan(2 * shrunkSize);
                 try (var reader = bolt.read()) {
                     try (var tx = bolt.write()) {
                         for (int i = 0; i < KEYS; i++) {
-                            tx.createBucket(other).delete(key(i));
+                            tx.createBucket(otherBucket).delete(key(i));
                         }
                         tx.commit();
                     }
                     shrink(bolt);
                     assertThat(reader.check()).isEmpty();
-                    assertThat(requireNonNull(reader.bucket(other)).get(key(KEYS - 1)))
+                    assertThat(requireNonNull(reader.bucket(otherBucket)).get(key(KEYS - 1)))
                             .isEqualTo(value(KEYS - 1, 100));
                 }
             }
             shrink(bolt);
-            assertThat(wrong(bolt, KEYS, 5, 60)).isNull();
+            assertThat(findProblem(bolt, KEYS, 5, 60)).isNull();
             assertThat(bolt.size()).isLessThan(bolt.sizeInUse() * 5 / 4);
         }
     }
@@ -199,24 +199,26 @@ class ShrinkPolicyTest {
 
     /// The older meta page is the fallback if the newest one is corrupt.
     @Test
-    void afterEveryCommitTheFileIsWholeByTheOlderMetaToo() throws IOException {
-        try (var bolt = fragmented(OPTIONS, KEYS, 5, 60)) {
+    void olderMetaPageStaysValidAfterEveryShrinkCommit() throws IOException {
+        try (var bolt = openFragmented(OPTIONS, KEYS, 5, 60)) {
             // The older meta page of a newly opened file is unknown.
             bolt.write().commit();
             for (int i = 0; i < 200; i++) {
                 if (!bolt.shrink()) {
                     continue;
                 }
-                long newest;
+                long newestTxid;
                 try (var tx = bolt.read()) {
-                    newest = tx.txid();
+                    newestTxid = tx.txid();
                 }
                 var copy = new FakeDisk(i);
                 var bytes = disk.bytes(FILE);
-                bytes[(int) (newest % 2 * PAGE) + 64] ^= 1;
+                bytes[(int) (newestTxid % 2 * PAGE_SIZE) + 64] ^= 1;
                 copy.put(FILE, bytes);
-                try (var other = Bolt.open(copy, FILE, OPTIONS)) {
-                    assertThat(wrong(other, KEYS, 5, 60)).as("commit " + newest).isNull();
+                try (var reopened = Bolt.openCount(copy, FILE, OPTIONS)) {
+                    assertThat(findProblem(reopened, KEYS, 5, 60))
+                            .as("commit " + newestTxid)
+                            .isNull();
                 }
             }
         }

@@ -22,48 +22,49 @@ class ShrinkingCrashTest {
     private static final Path FILE = Path.of("/d/db");
     private static final int SEEDS = 6;
     private static final int STEPS = 30;
-    private static final int OUTCOMES = 3;
+    private static final int CRASH_OUTCOMES = 3;
 
     /// A mostly free file and its workload, both determined by the seed.
-    private static final class Run {
+    private static final class Workload {
         final BoltOptions options;
         final FakeDisk disk;
         private final Random random;
-        private final Random chance;
+        private final Random stepRandom;
         BoltModel before;
         BoltModel after;
 
-        Run(long seed) throws IOException {
+        Workload(long seed) throws IOException {
             random = new Random(seed);
-            var shrinking = new ShrinkPolicy(4096, 0.1, 1024L * random.nextInt(1, 12), 1024L * random.nextInt(8, 100));
-            options =
-                    new BoltOptions(1024, BoltModel.anyForm(random), shrinking, BoltModel.anyPageMapThreshold(random));
+            var shrinkPolicy =
+                    new ShrinkPolicy(4096, 0.1, 1024L * random.nextInt(1, 12), 1024L * random.nextInt(8, 100));
+            options = new BoltOptions(
+                    1024, BoltModel.randomFreelistForm(random), shrinkPolicy, BoltModel.randomPageMapThreshold(random));
             disk = new FakeDisk(seed);
             disk.put(FILE.resolveSibling("other"), new byte[0]);
             after = new BoltModel();
-            try (var bolt = Bolt.open(disk, FILE, options.withShrinking(ShrinkPolicy.NEVER))) {
+            try (var bolt = Bolt.openCount(disk, FILE, options.withShrinkPolicy(ShrinkPolicy.NEVER))) {
                 for (int i = 0; i < 12; i++) {
                     change(bolt, 4);
                 }
-                thinOut(bolt);
+                deleteMostKeys(bolt);
             }
             before = after;
-            chance = new Random(seed);
+            stepRandom = new Random(seed);
         }
 
-        void change(Bolt bolt, int most) throws IOException {
+        void change(Bolt bolt, int maxChanges) throws IOException {
             before = after;
             after = before.copy();
             try (var tx = bolt.write()) {
-                for (int i = random.nextInt(1, most + 1); i > 0; i--) {
-                    after.change(random, tx);
+                for (int i = random.nextInt(1, maxChanges + 1); i > 0; i--) {
+                    after.applyRandomChange(random, tx);
                 }
                 tx.commit();
             }
             before = after;
         }
 
-        private void thinOut(Bolt bolt) throws IOException {
+        private void deleteMostKeys(Bolt bolt) throws IOException {
             try (var tx = bolt.write()) {
                 for (var bucket : after.buckets.entrySet()) {
                     var writer = tx.createBucket(BoltModel.name(bucket.getKey()));
@@ -80,7 +81,7 @@ class ShrinkingCrashTest {
 
         /// Mostly nothing but shrinking.
         void step(Bolt bolt) throws IOException {
-            if (chance.nextInt(5) == 0) {
+            if (stepRandom.nextInt(5) == 0) {
                 change(bolt, 1);
             } else {
                 bolt.shrink();
@@ -88,54 +89,58 @@ class ShrinkingCrashTest {
         }
     }
 
-    private static @Nullable String judge(FakeDisk left, Run run) throws IOException {
+    private static @Nullable String findProblem(FakeDisk recoveredDisk, Workload workload) throws IOException {
         // Each meta page must be usable as the fallback for the other.
-        var bytes = ByteBuffer.wrap(left.bytes(FILE));
+        var bytes = ByteBuffer.wrap(recoveredDisk.bytes(FILE));
         for (int page = 0; page < 2; page++) {
             if (Meta.decode(bytes, page * 1024) instanceof Meta.Decoded.Valid(var meta)
                     && meta.bytes() > bytes.limit()) {
                 return "the file ends before the last page of meta " + page;
             }
         }
-        try (var bolt = Bolt.open(left, FILE, run.options);
+        try (var bolt = Bolt.openCount(recoveredDisk, FILE, workload.options);
                 var tx = bolt.read()) {
             var findings = tx.check();
             if (!findings.isEmpty()) {
                 return findings.toString();
             }
-            return run.before.isSeenBy(tx) || run.after.isSeenBy(tx) ? null : "neither before nor after";
+            return workload.before.matches(tx) || workload.after.matches(tx) ? null : "neither before nor after";
         } catch (CorruptionException e) {
             return e.getMessage();
         }
     }
 
     @Test
-    void aCrashAtAnyOperationLeavesTheCommitOrTheOneBeforeIt() throws IOException {
-        int cuts = 0;
+    void shrinkingCommitIsAtomicUnderCrashAtAnyOperation() throws IOException {
+        int truncations = 0;
         for (long seed : Seeds.range(0, SEEDS)) {
             boolean crashed = true;
             for (int operation = 1 + (int) seed % 3; crashed; operation += 3) {
-                var run = new Run(seed);
-                long size = run.disk.size(FILE);
-                crashed = crashes(run, operation);
-                cuts += run.disk.kill().size(FILE) < size ? 1 : 0;
-                var when = "seed " + seed + " operation " + operation;
-                assertThat(judge(run.disk.kill(), run)).as(when).isNull();
-                for (int i = 0; i < OUTCOMES; i++) {
-                    assertThat(judge(run.disk.crash(), run)).as(when).isNull();
+                var workload = new Workload(seed);
+                long size = workload.disk.size(FILE);
+                crashed = crashesAt(workload, operation);
+                truncations += workload.disk.kill().size(FILE) < size ? 1 : 0;
+                var description = "seed " + seed + " operation " + operation;
+                assertThat(findProblem(workload.disk.kill(), workload))
+                        .as(description)
+                        .isNull();
+                for (int i = 0; i < CRASH_OUTCOMES; i++) {
+                    assertThat(findProblem(workload.disk.crash(), workload))
+                            .as(description)
+                            .isNull();
                 }
             }
         }
-        assertThat(cuts).isGreaterThan(SEEDS);
+        assertThat(truncations).isGreaterThan(SEEDS);
     }
 
     /// Returns whether the workload reaches that operation and crashes there.
-    private static boolean crashes(Run run, int operation) throws IOException {
-        var bolt = Bolt.open(run.disk, FILE, run.options);
-        run.disk.failAt(run.disk.operations() + operation, Fault.CRASH);
+    private static boolean crashesAt(Workload workload, int operation) throws IOException {
+        var bolt = Bolt.openCount(workload.disk, FILE, workload.options);
+        workload.disk.failAt(workload.disk.operations() + operation, Fault.CRASH);
         try {
             for (int i = 0; i < STEPS; i++) {
-                run.step(bolt);
+                workload.step(bolt);
             }
             return false;
         } catch (SimulatedCrash _) {
@@ -144,25 +149,25 @@ class ShrinkingCrashTest {
     }
 
     @Test
-    void aFullDiskOrAnErrorBeforeTheFirstSyncLeavesTheFileAsItWas() throws IOException {
+    void fullDiskBeforeFirstSyncLeavesDatabaseUnchanged() throws IOException {
         for (long seed : Seeds.range(0, SEEDS)) {
-            var run = new Run(seed);
+            var workload = new Workload(seed);
             var random = new Random(seed);
-            var bolt = Bolt.open(run.disk, FILE, run.options);
+            var bolt = Bolt.openCount(workload.disk, FILE, workload.options);
             for (int i = 0; i < STEPS && bolt.isWritable(); i++) {
                 if (random.nextInt(3) == 0) {
-                    run.disk.failAt(run.disk.operations() + 1, Fault.NO_SPACE);
+                    workload.disk.failAt(workload.disk.operations() + 1, Fault.NO_SPACE);
                 }
-                var old = run.after;
+                var previousModel = workload.after;
                 try {
-                    run.step(bolt);
+                    workload.step(bolt);
                 } catch (IOException e) {
-                    run.after = old;
-                    run.before = old;
+                    workload.after = previousModel;
+                    workload.before = previousModel;
                 }
                 try (var tx = bolt.read()) {
                     assertThat(tx.check()).as("seed " + seed).isEmpty();
-                    run.after.assertSeenBy(tx, "seed " + seed);
+                    workload.after.assertMatches(tx, "seed " + seed);
                 }
             }
         }
@@ -172,20 +177,20 @@ class ShrinkingCrashTest {
     private record Reader(ReadTx tx, BoltModel model) {}
 
     @Test
-    void readersGoOnSeeingWhatTheySaw() throws IOException {
+    void readersKeepTheirSnapshotWhileFileShrinks() throws IOException {
         for (long seed : Seeds.range(100, 100 + SEEDS)) {
-            var run = new Run(seed);
+            var workload = new Workload(seed);
             var random = new Random(seed);
             List<Reader> readers = new ArrayList<>();
-            try (var bolt = Bolt.open(run.disk, FILE, run.options)) {
+            try (var bolt = Bolt.openCount(workload.disk, FILE, workload.options)) {
                 for (int i = 0; i < 4 * STEPS; i++) {
-                    run.step(bolt);
+                    workload.step(bolt);
                     if (random.nextInt(4) == 0) {
-                        readers.add(new Reader(bolt.read(), run.after));
+                        readers.add(new Reader(bolt.read(), workload.after));
                     }
                     for (var reader : readers) {
-                        assertThat(run.disk.size(FILE)).isGreaterThanOrEqualTo(reader.tx.size());
-                        reader.model.assertSeenBy(reader.tx, "seed " + seed);
+                        assertThat(workload.disk.size(FILE)).isGreaterThanOrEqualTo(reader.tx.size());
+                        reader.model.assertMatches(reader.tx, "seed " + seed);
                         assertThat(reader.tx.check()).as("seed " + seed).isEmpty();
                     }
                     if (readers.size() > random.nextInt(6)) {

@@ -43,7 +43,7 @@ class DiskContractTest {
 
     @ParameterizedTest
     @MethodSource("disks")
-    void bytesComeBackAsWritten(Disk disk) throws IOException {
+    void readReturnsWrittenBytes(Disk disk) throws IOException {
         var directory = directory(disk);
         var path = directory.resolve("f");
         try (var file = disk.open(path, OpenMode.CREATE_NEW)) {
@@ -72,7 +72,7 @@ class DiskContractTest {
 
     @ParameterizedTest
     @MethodSource("disks")
-    void sizesGoBothWaysAndNewBytesAreZero(Disk disk) throws IOException {
+    void truncateShrinksAndAllocateExtendsWithZeros(Disk disk) throws IOException {
         var path = directory(disk).resolve("f");
         try (var file = disk.open(path, OpenMode.CREATE)) {
             file.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}), 0);
@@ -88,7 +88,7 @@ class DiskContractTest {
 
     @ParameterizedTest
     @MethodSource("disks")
-    void openModesAskForWhatTheySay(Disk disk) throws IOException {
+    void openModesEnforceExistenceAndAccess(Disk disk) throws IOException {
         var path = directory(disk).resolve("f");
         assertThatThrownBy(() -> disk.open(path, OpenMode.READ)).isInstanceOf(NoSuchFileException.class);
         assertThatThrownBy(() -> disk.open(path, OpenMode.WRITE)).isInstanceOf(NoSuchFileException.class);
@@ -106,7 +106,7 @@ class DiskContractTest {
 
     @ParameterizedTest
     @MethodSource("disks")
-    void namesMoveAndGo(Disk disk) throws IOException {
+    void renameAndDeleteUpdateDirectoryListing(Disk disk) throws IOException {
         var directory = directory(disk);
         var first = directory.resolve("first");
         var second = directory.resolve("second");
@@ -155,7 +155,7 @@ class DiskContractTest {
     /// The JDK's lock belongs to the process, which loses it with the first handle of the file that it closes. The
     /// other kind of lock sees it from within the process, too.
     @Test
-    void aMappingLeavesTheLockAlone() throws IOException {
+    void mappingDoesNotReleaseRecordLock() throws IOException {
         var portable = new RealDisk(false);
         var path = directory(portable).resolve("f");
         try (var file = portable.open(path, OpenMode.CREATE);
@@ -169,7 +169,7 @@ class DiskContractTest {
     }
 
     @Test
-    void aFullDiskIsToldByItsType() throws IOException {
+    void fullDiskThrowsDiskFullException() throws IOException {
         for (var disk : List.of(new RealDisk(true), new RealDisk(false))) {
             try (var full = disk.open(Path.of("/dev/full"), OpenMode.WRITE)) {
                 assertThatThrownBy(() -> full.write(ByteBuffer.allocate(1), 0)).isInstanceOf(DiskFullException.class);
@@ -179,9 +179,9 @@ class DiskContractTest {
 
     /// A write may be short. This test provokes that by writing to `/proc/self/mem`, across the end of a mapped file.
     @Test
-    void aWriteThatTheSystemBreaksOffIsNotTakenForWhole() throws IOException {
-        int backed = 1 << 16;
-        var bytes = new byte[2 * backed];
+    void shortWriteIsNotReportedAsSuccess() throws IOException {
+        int backedBytes = 1 << 16;
+        var bytes = new byte[2 * backedBytes];
         Arrays.fill(bytes, (byte) 1);
         for (var disk : List.of(new RealDisk(true), new RealDisk(false))) {
             try (var backing = FileChannel.open(
@@ -193,17 +193,17 @@ class DiskContractTest {
                     var arena = Arena.ofConfined()) {
                 backing.truncate(0);
                 var mapped = backing.map(FileChannel.MapMode.READ_WRITE, 0, bytes.length, arena);
-                backing.truncate(backed);
+                backing.truncate(backedBytes);
                 assertThatThrownBy(() -> memory.write(ByteBuffer.wrap(bytes), mapped.address()))
                         .isInstanceOf(IOException.class);
-                assertThat(mapped.get(ValueLayout.JAVA_BYTE, backed - 1)).isEqualTo((byte) 1);
+                assertThat(mapped.get(ValueLayout.JAVA_BYTE, backedBytes - 1)).isEqualTo((byte) 1);
             }
         }
     }
 
     /// Syncing a device or a procfs directory fails.
     @Test
-    void aSyncThatFailsIsTold() throws IOException {
+    void failedSyncThrows() throws IOException {
         for (var disk : List.of(new RealDisk(true), new RealDisk(false))) {
             try (var device = disk.open(Path.of("/dev/full"), OpenMode.WRITE)) {
                 assertThatThrownBy(device::sync).isInstanceOf(IOException.class);
@@ -231,7 +231,7 @@ class DiskContractTest {
 
     @ParameterizedTest
     @MethodSource("disks")
-    void anInterruptNeitherClosesAFileNorStopsIt(Disk disk) throws IOException {
+    void interruptNeitherClosesFileNorAbortsIo(Disk disk) throws IOException {
         var path = directory(disk).resolve("f");
         try (var file = disk.open(path, OpenMode.CREATE);
                 var arena = Arena.ofShared()) {
@@ -247,7 +247,7 @@ class DiskContractTest {
 
     @ParameterizedTest
     @MethodSource("disks")
-    void filesAndDirectoriesAreForTheirOwner(Disk disk) throws IOException {
+    void filesAndDirectoriesAreCreatedOwnerOnly(Disk disk) throws IOException {
         var directory = directory(disk);
         disk.open(directory.resolve("f"), OpenMode.CREATE).close();
         if (disk instanceof RealDisk) {

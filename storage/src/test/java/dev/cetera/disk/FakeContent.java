@@ -31,7 +31,7 @@ final class FakeContent implements FakeNode {
     private long reservedBytes;
 
     /// Sector number to its older contents, the durable one first.
-    private final TreeMap<Long, List<byte[]>> unsynced = new TreeMap<>();
+    private final TreeMap<Long, List<byte[]>> unsyncedSectors = new TreeMap<>();
 
     /// Older sizes, the durable one first.
     private final List<Long> unsyncedSizes = new ArrayList<>();
@@ -39,17 +39,17 @@ final class FakeContent implements FakeNode {
     private final List<View> views = new ArrayList<>();
 
     /// The sectors that a failed sync has marked clean. No later sync persists them, unless they are written again.
-    private final Set<Long> abandoned = new HashSet<>();
+    private final Set<Long> failedSyncSectors = new HashSet<>();
 
     long size() {
         return size;
     }
 
     /// Blocks a write of this range would newly take, in bytes.
-    long growth(long from, long to) {
+    long additionalBytes(long from, long to) {
         long bytes = 0;
-        for (long at = Math.max(from - from % CHUNK_BYTES, reservedBytes); at < to; at += CHUNK_BYTES) {
-            if (chunk(at) == null) {
+        for (long offset = Math.max(from - from % CHUNK_BYTES, reservedBytes); offset < to; offset += CHUNK_BYTES) {
+            if (chunk(offset) == null) {
                 bytes += CHUNK_BYTES;
             }
         }
@@ -58,8 +58,8 @@ final class FakeContent implements FakeNode {
 
     long blockBytes() {
         long bytes = reservedBytes;
-        for (long at = reservedBytes; at / CHUNK_BYTES < chunks.length; at += CHUNK_BYTES) {
-            if (chunk(at) != null) {
+        for (long offset = reservedBytes; offset / CHUNK_BYTES < chunks.length; offset += CHUNK_BYTES) {
+            if (chunk(offset) != null) {
                 bytes += CHUNK_BYTES;
             }
         }
@@ -85,58 +85,58 @@ final class FakeContent implements FakeNode {
     }
 
     int read(ByteBuffer dst, long position) {
-        int wanted = (int) Math.min(dst.remaining(), Math.max(0, size - position));
-        for (int done = 0; done < wanted; ) {
-            long at = position + done;
-            int inChunk = (int) (at % CHUNK_BYTES);
-            int length = Math.min(wanted - done, CHUNK_BYTES - inChunk);
-            var chunk = chunk(at);
+        int readLength = (int) Math.min(dst.remaining(), Math.max(0, size - position));
+        for (int copied = 0; copied < readLength; ) {
+            long offset = position + copied;
+            int chunkOffset = (int) (offset % CHUNK_BYTES);
+            int length = Math.min(readLength - copied, CHUNK_BYTES - chunkOffset);
+            var chunk = chunk(offset);
             if (chunk == null) {
                 dst.put(new byte[length]);
             } else {
-                dst.put(chunk, inChunk, length);
+                dst.put(chunk, chunkOffset, length);
             }
-            done += length;
+            copied += length;
         }
-        return wanted == 0 && dst.hasRemaining() ? -1 : wanted;
+        return readLength == 0 && dst.hasRemaining() ? -1 : readLength;
     }
 
     void write(ByteBuffer src, long position) {
         long end = position + src.remaining();
-        for (long at = position; at < end; ) {
-            rememberSector(at / SECTOR_BYTES);
-            int length = (int) Math.min(end - at, SECTOR_BYTES - at % SECTOR_BYTES);
-            int inChunk = (int) (at % CHUNK_BYTES);
-            var chunk = chunkToWrite(at);
-            src.get(chunk, inChunk, length);
-            show(at, chunk, inChunk, length);
-            at += length;
+        for (long offset = position; offset < end; ) {
+            saveSectorVersion(offset / SECTOR_BYTES);
+            int length = (int) Math.min(end - offset, SECTOR_BYTES - offset % SECTOR_BYTES);
+            int chunkOffset = (int) (offset % CHUNK_BYTES);
+            var chunk = chunkToWrite(offset);
+            src.get(chunk, chunkOffset, length);
+            updateViews(offset, chunk, chunkOffset, length);
+            offset += length;
         }
         if (end > size) {
             resize(end);
         }
     }
 
-    private void show(long position, byte[] from, int offset, int length) {
+    private void updateViews(long position, byte[] source, int sourceOffset, int length) {
         views.removeIf(view -> !view.scope.isAlive());
         for (var view : views) {
             if (position < view.bytes.length) {
                 int visible = (int) Math.min(length, view.bytes.length - position);
-                System.arraycopy(from, offset, view.bytes, (int) position, visible);
+                System.arraycopy(source, sourceOffset, view.bytes, (int) position, visible);
             }
         }
     }
 
-    private void rememberSector(long sector) {
-        var versions = unsynced.computeIfAbsent(sector, _ -> new ArrayList<>(2));
+    private void saveSectorVersion(long sector) {
+        var versions = unsyncedSectors.computeIfAbsent(sector, _ -> new ArrayList<>(2));
         if (versions.size() == MAX_VERSIONS) {
             versions.remove(1);
         }
-        versions.add(sector(sector));
-        abandoned.remove(sector);
+        versions.add(copySector(sector));
+        failedSyncSectors.remove(sector);
     }
 
-    private byte[] sector(long sector) {
+    private byte[] copySector(long sector) {
         var chunk = chunk(sector * SECTOR_BYTES);
         if (chunk == null) {
             return ZEROS;
@@ -160,20 +160,20 @@ final class FakeContent implements FakeNode {
         resize(newSize);
     }
 
-    private void zeroFrom(long from, boolean remember) {
+    private void zeroFrom(long from, boolean saveVersions) {
         long end = (long) chunks.length * CHUNK_BYTES;
-        for (long at = from; at < end; ) {
-            int length = (int) (SECTOR_BYTES - at % SECTOR_BYTES);
-            var chunk = chunk(at);
+        for (long offset = from; offset < end; ) {
+            int length = (int) (SECTOR_BYTES - offset % SECTOR_BYTES);
+            var chunk = chunk(offset);
             if (chunk != null) {
-                if (remember) {
-                    rememberSector(at / SECTOR_BYTES);
+                if (saveVersions) {
+                    saveSectorVersion(offset / SECTOR_BYTES);
                 }
-                int inChunk = (int) (at % CHUNK_BYTES);
-                Arrays.fill(chunk, inChunk, inChunk + length, (byte) 0);
-                show(at, chunk, inChunk, length);
+                int chunkOffset = (int) (offset % CHUNK_BYTES);
+                Arrays.fill(chunk, chunkOffset, chunkOffset + length, (byte) 0);
+                updateViews(offset, chunk, chunkOffset, length);
             }
-            at += length;
+            offset += length;
         }
         for (int i = Math.toIntExact((from + CHUNK_BYTES - 1) / CHUNK_BYTES); i < chunks.length; i++) {
             chunks[i] = null;
@@ -188,19 +188,19 @@ final class FakeContent implements FakeNode {
     }
 
     void sync() {
-        unsynced.keySet().retainAll(abandoned);
+        unsyncedSectors.keySet().retainAll(failedSyncSectors);
         unsyncedSizes.clear();
     }
 
     void failSync() {
-        abandoned.addAll(unsynced.keySet());
+        failedSyncSectors.addAll(unsyncedSectors.keySet());
     }
 
-    void flip(long position, int bit) {
+    void flipBit(long position, int bit) {
         var chunk = chunkToWrite(position);
-        int inChunk = (int) (position % CHUNK_BYTES);
-        chunk[inChunk] ^= (byte) (1 << bit);
-        show(position, chunk, inChunk, 1);
+        int chunkOffset = (int) (position % CHUNK_BYTES);
+        chunk[chunkOffset] ^= (byte) (1 << bit);
+        updateViews(position, chunk, chunkOffset, 1);
     }
 
     MemorySegment map(long length, Arena arena) {
@@ -220,30 +220,30 @@ final class FakeContent implements FakeNode {
         }
         copy.size = size;
         copy.reservedBytes = reservedBytes;
-        unsynced.forEach((sector, versions) -> copy.unsynced.put(sector, new ArrayList<>(versions)));
+        unsyncedSectors.forEach((sector, versions) -> copy.unsyncedSectors.put(sector, new ArrayList<>(versions)));
         copy.unsyncedSizes.addAll(unsyncedSizes);
-        copy.abandoned.addAll(abandoned);
+        copy.failedSyncSectors.addAll(failedSyncSectors);
         return copy;
     }
 
     /// Returns one of the contents that a power loss may leave.
-    FakeContent afterPowerLoss(Random random, Loss loss) {
-        var left = copy();
-        left.unsynced.clear();
-        left.unsyncedSizes.clear();
-        left.abandoned.clear();
-        for (Map.Entry<Long, List<byte[]>> entry : unsynced.entrySet()) {
-            int version = loss.pick(random, entry.getValue().size());
+    FakeContent afterPowerLoss(Random random, LossMode lossMode) {
+        var survivor = copy();
+        survivor.unsyncedSectors.clear();
+        survivor.unsyncedSizes.clear();
+        survivor.failedSyncSectors.clear();
+        for (Map.Entry<Long, List<byte[]>> entry : unsyncedSectors.entrySet()) {
+            int version = lossMode.pick(random, entry.getValue().size());
             if (version < entry.getValue().size()) {
-                left.setSector(entry.getKey(), entry.getValue().get(version));
+                survivor.setSector(entry.getKey(), entry.getValue().get(version));
             }
         }
-        int version = loss.pick(random, unsyncedSizes.size());
+        int version = lossMode.pick(random, unsyncedSizes.size());
         if (version < unsyncedSizes.size()) {
-            left.size = unsyncedSizes.get(version);
+            survivor.size = unsyncedSizes.get(version);
         }
-        left.zeroFrom(left.size, false);
-        return left;
+        survivor.zeroFrom(survivor.size, false);
+        return survivor;
     }
 
     private void setSector(long sector, byte[] bytes) {
@@ -260,12 +260,12 @@ final class FakeContent implements FakeNode {
     }
 
     /// How much of what was not synced a power loss takes.
-    enum Loss {
+    enum LossMode {
         ALL,
         NONE,
         ANY;
 
-        static Loss pick(Random random) {
+        static LossMode pick(Random random) {
             return switch (random.nextInt(6)) {
                 case 0 -> ALL;
                 case 1 -> NONE;
@@ -273,13 +273,13 @@ final class FakeContent implements FakeNode {
             };
         }
 
-        /// Of `older` versions and the newest (whose number is `older`), the one that is left.
-        int pick(Random random, int older) {
+        /// Of `olderVersions` versions and the newest (whose number is `olderVersions`), the one that is left.
+        int pick(Random random, int olderVersions) {
             return switch (this) {
                 case ALL -> 0;
-                case NONE -> older;
+                case NONE -> olderVersions;
                 // As likely the newest as not: half of the changes make it.
-                case ANY -> older == 0 || random.nextBoolean() ? older : random.nextInt(older);
+                case ANY -> olderVersions == 0 || random.nextBoolean() ? olderVersions : random.nextInt(olderVersions);
             };
         }
     }

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class FakeDisk implements Disk {
     /// A change to directories that no [#syncDirectory] has confirmed. Creating has no `from`, deleting no
     /// `to`.
-    private record Change(
+    private record DirectoryChange(
             @Nullable FakeDirectory fromDirectory,
             @Nullable String from,
             @Nullable FakeDirectory toDirectory,
@@ -46,31 +46,31 @@ public final class FakeDisk implements Disk {
             return fromDirectory == directory || toDirectory == directory;
         }
 
-        void applyTo(Function<FakeDirectory, Map<String, FakeNode>> names) {
+        void applyTo(Function<FakeDirectory, Map<String, FakeNode>> entriesOf) {
             if (fromDirectory != null && from != null) {
-                names.apply(fromDirectory).remove(from, node);
+                entriesOf.apply(fromDirectory).remove(from, node);
             }
             if (toDirectory != null && to != null) {
-                names.apply(toDirectory).put(to, node);
+                entriesOf.apply(toDirectory).put(to, node);
             }
         }
     }
 
     private final Random random;
     private FakeDirectory root = new FakeDirectory();
-    private final List<Change> changes = new ArrayList<>();
+    private final List<DirectoryChange> unsyncedChanges = new ArrayList<>();
     private final IdentityHashMap<FakeNode, EnumMap<LockKind, FakeFile>> locks = new IdentityHashMap<>();
     private final Map<Long, Fault> faults = new HashMap<>();
     private final Map<Path, String> modes = new HashMap<>();
     private final List<Predicate<Path>> skippedSyncs = new ArrayList<>();
-    private final List<Predicate<Path>> unreadable = new ArrayList<>();
+    private final List<Predicate<Path>> unreadablePaths = new ArrayList<>();
     private final List<Predicate<Path>> failingSyncs = new ArrayList<>();
     private final List<Path> failedSyncs = new ArrayList<>();
     private long skippedSyncNumber;
     private long operations;
     private long syncs;
     private long capacityBytes = Long.MAX_VALUE;
-    private boolean off;
+    private boolean poweredOff;
 
     public FakeDisk(long seed) {
         random = new Random(seed);
@@ -85,84 +85,86 @@ public final class FakeDisk implements Disk {
 
     /// Returns the disk after a power loss, and powers this one off. Each call returns another possible outcome.
     public synchronized FakeDisk crash() {
-        off = true;
-        var after = new FakeDisk(random.nextLong());
-        var loss = FakeContent.Loss.pick(random);
-        var names = new IdentityHashMap<FakeDirectory, Map<String, FakeNode>>();
-        for (var change : changes) {
-            if (loss.pick(random, 1) == 1) {
-                change.applyTo(directory -> names.computeIfAbsent(directory, d -> new TreeMap<>(d.durable)));
+        poweredOff = true;
+        var newDisk = new FakeDisk(random.nextLong());
+        var lossMode = FakeContent.LossMode.pick(random);
+        var survivingEntries = new IdentityHashMap<FakeDirectory, Map<String, FakeNode>>();
+        for (var change : unsyncedChanges) {
+            if (lossMode.pick(random, 1) == 1) {
+                change.applyTo(directory -> survivingEntries.computeIfAbsent(directory, d -> new TreeMap<>(d.durable)));
             }
         }
-        after.root = (FakeDirectory) survivor(root, loss, names, new IdentityHashMap<>());
-        return after;
+        newDisk.root = (FakeDirectory) survivor(root, lossMode, survivingEntries, new IdentityHashMap<>());
+        return newDisk;
     }
 
     private FakeNode survivor(
             FakeNode node,
-            FakeContent.Loss loss,
-            IdentityHashMap<FakeDirectory, Map<String, FakeNode>> names,
-            IdentityHashMap<FakeNode, FakeNode> done) {
-        var known = done.get(node);
-        if (known != null) {
-            return known;
+            FakeContent.LossMode lossMode,
+            IdentityHashMap<FakeDirectory, Map<String, FakeNode>> survivingEntries,
+            IdentityHashMap<FakeNode, FakeNode> copies) {
+        var existing = copies.get(node);
+        if (existing != null) {
+            return existing;
         }
         return switch (node) {
             case FakeContent content -> {
-                var left = content.afterPowerLoss(random, loss);
-                done.put(node, left);
-                yield left;
+                var survivingNode = content.afterPowerLoss(random, lossMode);
+                copies.put(node, survivingNode);
+                yield survivingNode;
             }
             case FakeDirectory directory -> {
-                var left = new FakeDirectory();
-                done.put(node, left);
-                names.getOrDefault(directory, directory.durable)
-                        .forEach((name, child) -> left.entries.put(name, survivor(child, loss, names, done)));
-                left.durable.putAll(left.entries);
-                yield left;
+                var survivingNode = new FakeDirectory();
+                copies.put(node, survivingNode);
+                survivingEntries
+                        .getOrDefault(directory, directory.durable)
+                        .forEach((name, child) ->
+                                survivingNode.entries.put(name, survivor(child, lossMode, survivingEntries, copies)));
+                survivingNode.durable.putAll(survivingNode.entries);
+                yield survivingNode;
             }
         };
     }
 
     /// Returns the disk after kill -9: all writes are visible, but unsynced ones stay unsynced. Powers this one off.
     public synchronized FakeDisk kill() {
-        off = true;
+        poweredOff = true;
         return copy();
     }
 
     /// Returns a copy with the same contents and the same unsynced state.
     public synchronized FakeDisk copy() {
-        var after = new FakeDisk(random.nextLong());
-        var done = new IdentityHashMap<FakeNode, FakeNode>();
-        after.root = (FakeDirectory) copy(root, done);
-        for (var change : changes) {
-            after.changes.add(new Change(
-                    change.fromDirectory == null ? null : (FakeDirectory) copy(change.fromDirectory, done),
+        var newDisk = new FakeDisk(random.nextLong());
+        var copies = new IdentityHashMap<FakeNode, FakeNode>();
+        newDisk.root = (FakeDirectory) copy(root, copies);
+        for (var change : unsyncedChanges) {
+            newDisk.unsyncedChanges.add(new DirectoryChange(
+                    change.fromDirectory == null ? null : (FakeDirectory) copy(change.fromDirectory, copies),
                     change.from,
-                    change.toDirectory == null ? null : (FakeDirectory) copy(change.toDirectory, done),
+                    change.toDirectory == null ? null : (FakeDirectory) copy(change.toDirectory, copies),
                     change.to,
-                    copy(change.node, done)));
+                    copy(change.node, copies)));
         }
-        after.capacityBytes = capacityBytes;
-        return after;
+        newDisk.capacityBytes = capacityBytes;
+        return newDisk;
     }
 
-    private static FakeNode copy(FakeNode node, IdentityHashMap<FakeNode, FakeNode> done) {
-        var known = done.get(node);
-        if (known != null) {
-            return known;
+    private static FakeNode copy(FakeNode node, IdentityHashMap<FakeNode, FakeNode> copies) {
+        var existing = copies.get(node);
+        if (existing != null) {
+            return existing;
         }
         return switch (node) {
             case FakeContent content -> {
                 var copy = content.copy();
-                done.put(node, copy);
+                copies.put(node, copy);
                 yield copy;
             }
             case FakeDirectory directory -> {
                 var copy = new FakeDirectory();
-                done.put(node, copy);
-                directory.entries.forEach((name, child) -> copy.entries.put(name, copy(child, done)));
-                directory.durable.forEach((name, child) -> copy.durable.put(name, copy(child, done)));
+                copies.put(node, copy);
+                directory.entries.forEach((name, child) -> copy.entries.put(name, copy(child, copies)));
+                directory.durable.forEach((name, child) -> copy.durable.put(name, copy(child, copies)));
                 yield copy;
             }
         };
@@ -207,12 +209,12 @@ public final class FakeDisk implements Disk {
 
     /// Reads of these paths fail from now on. Mapped memory is not concerned.
     public synchronized void failReads(Predicate<Path> paths) {
-        unreadable.add(paths);
+        unreadablePaths.add(paths);
     }
 
     @Override
     public synchronized long usableBytes(Path directory) {
-        return capacityBytes == Long.MAX_VALUE ? capacityBytes : Math.max(0, capacityBytes - used(root));
+        return capacityBytes == Long.MAX_VALUE ? capacityBytes : Math.max(0, capacityBytes - usedBytesOf(root));
     }
 
     /// The disk is full when its files fill that many bytes, counted in blocks of 4096.
@@ -222,7 +224,7 @@ public final class FakeDisk implements Disk {
 
     /// Flips one bit of a file. The flip survives a power loss unless its sector is unsynced.
     public synchronized void flipBit(Path path, long position, int bit) throws IOException {
-        content(path).flip(position, bit);
+        content(path).flipBit(position, bit);
     }
 
     /// Puts a file there, durable, with the directories above it. Not counted as an operation.
@@ -251,11 +253,11 @@ public final class FakeDisk implements Disk {
     /// All files as the process sees them, also after its end.
     public synchronized SortedMap<Path, byte[]> files() {
         var files = new TreeMap<Path, byte[]>();
-        gather(Path.of("/"), root, files);
+        collectFiles(Path.of("/"), root, files);
         return files;
     }
 
-    private static void gather(Path path, FakeNode node, SortedMap<Path, byte[]> files) {
+    private static void collectFiles(Path path, FakeNode node, SortedMap<Path, byte[]> files) {
         switch (node) {
             case FakeContent content -> {
                 var bytes = new byte[Math.toIntExact(content.size())];
@@ -263,80 +265,82 @@ public final class FakeDisk implements Disk {
                 files.put(path, bytes);
             }
             case FakeDirectory directory ->
-                directory.entries.forEach((name, child) -> gather(path.resolve(name), child, files));
+                directory.entries.forEach((name, child) -> collectFiles(path.resolve(name), child, files));
         }
     }
 
     /// Bytes that files fill, counted in blocks of 4096.
     public synchronized long usedBytes() {
-        return used(root);
+        return usedBytesOf(root);
     }
 
     // ---- faults ----
 
-    /// Counts an operation and lets it fail if it must. `partly` is what a crash in its middle may have done.
-    private void operation(Path path, Runnable partly) throws IOException {
-        checkOn();
+    /// Counts an operation and lets it fail if it must. `partialEffect` is what a crash in its middle may have done.
+    private void beginOperation(Path path, Runnable partialEffect) throws IOException {
+        checkPoweredOn();
         operations++;
         var fault = faults.remove(operations);
         switch (fault) {
             case null -> {}
             case CRASH -> {
-                partly.run();
-                off = true;
+                partialEffect.run();
+                poweredOff = true;
                 throw new SimulatedCrash("operation " + operations + " on " + path);
             }
-            case IO_ERROR -> throw broken(path);
+            case IO_ERROR -> throw ioError(path);
             case SHORT_WRITE -> {
-                partly.run();
-                throw broken(path);
+                partialEffect.run();
+                throw ioError(path);
             }
-            case NO_SPACE -> throw full(path);
+            case NO_SPACE -> throw diskFullError(path);
         }
     }
 
-    private void perhaps(Runnable change) {
+    private void maybeRun(Runnable change) {
         if (random.nextBoolean()) {
             change.run();
         }
     }
 
-    private void checkOn() {
-        if (off) {
+    private void checkPoweredOn() {
+        if (poweredOff) {
             throw new SimulatedCrash("the disk is off");
         }
     }
 
-    private void failSyncIfAsked(Path path) throws FileSystemException {
-        if (failingSyncs.removeIf(failing -> failing.test(path))) {
-            throw broken(path);
+    private void failSyncIfInjected(Path path) throws FileSystemException {
+        if (failingSyncs.removeIf(matcher -> matcher.test(path))) {
+            throw ioError(path);
         }
     }
 
-    private static FileSystemException broken(Path path) {
+    private static FileSystemException ioError(Path path) {
         return new FileSystemException(path.toString(), null, "Input/output error");
     }
 
-    private static FileSystemException full(Path path) {
+    private static FileSystemException diskFullError(Path path) {
         return new DiskFullException(path, "No space left on device");
     }
 
     private boolean skipsSync(Path path) {
         syncs++;
-        return syncs == skippedSyncNumber || skippedSyncs.stream().anyMatch(skip -> skip.test(path));
+        return syncs == skippedSyncNumber || skippedSyncs.stream().anyMatch(matcher -> matcher.test(path));
     }
 
     private void requireSpace(Path path, long growth) throws FileSystemException {
-        if (capacityBytes != Long.MAX_VALUE && growth > 0 && used(root) + growth > capacityBytes) {
-            throw full(path);
+        if (capacityBytes != Long.MAX_VALUE && growth > 0 && usedBytesOf(root) + growth > capacityBytes) {
+            throw diskFullError(path);
         }
     }
 
-    private static long used(FakeNode node) {
+    private static long usedBytesOf(FakeNode node) {
         return switch (node) {
             case FakeContent content -> content.blockBytes();
             case FakeDirectory directory ->
-                directory.entries.values().stream().mapToLong(FakeDisk::used).sum();
+                directory.entries.values().stream()
+                        .mapToLong(FakeDisk::usedBytesOf)
+                        .sum();
         };
     }
 
@@ -390,14 +394,14 @@ public final class FakeDisk implements Disk {
         return path.getFileName().toString();
     }
 
-    private void change(Change change) {
+    private void applyChange(DirectoryChange change) {
         change.applyTo(directory -> directory.entries);
-        changes.add(change);
+        unsyncedChanges.add(change);
     }
 
     @Override
     public synchronized DiskFile open(Path path, OpenMode mode) throws IOException {
-        checkOn();
+        checkPoweredOn();
         var node = find(path);
         switch (mode) {
             case READ, WRITE -> require(path);
@@ -407,9 +411,9 @@ public final class FakeDisk implements Disk {
                 }
                 if (node == null) {
                     var directory = directory(path.getParent());
-                    var create = new Change(null, null, directory, name(path), new FakeContent());
-                    operation(path, () -> perhaps(() -> change(create)));
-                    change(create);
+                    var create = new DirectoryChange(null, null, directory, name(path), new FakeContent());
+                    beginOperation(path, () -> maybeRun(() -> applyChange(create)));
+                    applyChange(create);
                 }
             }
         }
@@ -418,44 +422,44 @@ public final class FakeDisk implements Disk {
 
     @Override
     public synchronized List<String> list(Path directory) throws IOException {
-        checkOn();
+        checkPoweredOn();
         return List.copyOf(directory(directory).entries.keySet());
     }
 
     @Override
     public synchronized boolean exists(Path path) {
-        checkOn();
+        checkPoweredOn();
         return find(path) != null;
     }
 
     @Override
     public synchronized boolean isDirectory(Path path) {
-        checkOn();
+        checkPoweredOn();
         return find(path) instanceof FakeDirectory;
     }
 
     @Override
     public synchronized long size(Path path) throws IOException {
-        checkOn();
+        checkPoweredOn();
         return content(path).size();
     }
 
     @Override
     public synchronized void createDirectories(Path path) throws IOException {
-        checkOn();
+        checkPoweredOn();
         var directory = root;
         for (var name : path) {
             var child = directory.entries.get(name.toString());
             if (child == null) {
                 child = new FakeDirectory();
-                var create = new Change(null, null, directory, name.toString(), child);
-                operation(path, () -> perhaps(() -> change(create)));
-                change(create);
+                var create = new DirectoryChange(null, null, directory, name.toString(), child);
+                beginOperation(path, () -> maybeRun(() -> applyChange(create)));
+                applyChange(create);
             }
-            if (!(child instanceof FakeDirectory below)) {
+            if (!(child instanceof FakeDirectory subdirectory)) {
                 throw new FileAlreadyExistsException(path.toString());
             }
-            directory = below;
+            directory = subdirectory;
         }
     }
 
@@ -471,47 +475,47 @@ public final class FakeDisk implements Disk {
 
     @Override
     public synchronized void rename(Path from, Path to) throws IOException {
-        checkOn();
+        checkPoweredOn();
         var node = require(from);
         var target = directory(to.getParent());
-        if (target.entries.get(name(to)) instanceof FakeDirectory full
-                && (!(node instanceof FakeDirectory) || !full.entries.isEmpty())) {
+        if (target.entries.get(name(to)) instanceof FakeDirectory existingDirectory
+                && (!(node instanceof FakeDirectory) || !existingDirectory.entries.isEmpty())) {
             throw new DirectoryNotEmptyException(to.toString());
         }
-        var rename = new Change(directory(from.getParent()), name(from), target, name(to), node);
-        operation(from, () -> perhaps(() -> change(rename)));
-        change(rename);
+        var rename = new DirectoryChange(directory(from.getParent()), name(from), target, name(to), node);
+        beginOperation(from, () -> maybeRun(() -> applyChange(rename)));
+        applyChange(rename);
     }
 
     @Override
     public synchronized void delete(Path path) throws IOException {
-        checkOn();
+        checkPoweredOn();
         var node = require(path);
         if (node instanceof FakeDirectory directory && !directory.entries.isEmpty()) {
             throw new DirectoryNotEmptyException(path.toString());
         }
-        var delete = new Change(directory(path.getParent()), name(path), null, null, node);
-        operation(path, () -> perhaps(() -> change(delete)));
-        change(delete);
+        var delete = new DirectoryChange(directory(path.getParent()), name(path), null, null, node);
+        beginOperation(path, () -> maybeRun(() -> applyChange(delete)));
+        applyChange(delete);
     }
 
     @Override
     public synchronized void syncDirectory(Path path) throws IOException {
-        checkOn();
+        checkPoweredOn();
         var directory = directory(path);
         if (!isWritable(path)) {
             throw new FileSystemException(path.toString(), null, "Invalid argument");
         }
-        operation(path, () -> {});
+        beginOperation(path, () -> {});
         if (skipsSync(path)) {
             return;
         }
-        for (var change : changes) {
+        for (var change : unsyncedChanges) {
             if (change.touches(directory)) {
-                change.applyTo(names -> names.durable);
+                change.applyTo(changedDirectory -> changedDirectory.durable);
             }
         }
-        changes.removeIf(change -> change.touches(directory));
+        unsyncedChanges.removeIf(change -> change.touches(directory));
     }
 
     /// An open file. It keeps its content when the path is renamed or deleted.
@@ -528,7 +532,7 @@ public final class FakeDisk implements Disk {
         }
 
         private void checkOpen() throws IOException {
-            checkOn();
+            checkPoweredOn();
             if (closed) {
                 throw new ClosedChannelException();
             }
@@ -558,8 +562,8 @@ public final class FakeDisk implements Disk {
         public int read(ByteBuffer dst, long position) throws IOException {
             synchronized (FakeDisk.this) {
                 checkOpen();
-                if (unreadable.stream().anyMatch(bad -> bad.test(path))) {
-                    throw broken(path);
+                if (unreadablePaths.stream().anyMatch(matcher -> matcher.test(path))) {
+                    throw ioError(path);
                 }
                 return content.read(dst, position);
             }
@@ -569,13 +573,13 @@ public final class FakeDisk implements Disk {
         public void write(ByteBuffer src, long position) throws IOException {
             synchronized (FakeDisk.this) {
                 checkWritable();
-                operation(path, () -> {
+                beginOperation(path, () -> {
                     // Whole sectors, as a page of the cache is never written back in the middle of a change.
                     long end = position + random.nextInt(src.remaining() + 1);
-                    int part = (int) Math.max(0, end - end % FakeContent.SECTOR_BYTES - position);
-                    content.write(src.slice(src.position(), part), position);
+                    int partialLength = (int) Math.max(0, end - end % FakeContent.SECTOR_BYTES - position);
+                    content.write(src.slice(src.position(), partialLength), position);
                 });
-                requireSpace(path, content.growth(position, position + src.remaining()));
+                requireSpace(path, content.additionalBytes(position, position + src.remaining()));
                 content.write(src, position);
             }
         }
@@ -584,7 +588,7 @@ public final class FakeDisk implements Disk {
         public void truncate(long size) throws IOException {
             synchronized (FakeDisk.this) {
                 checkWritable();
-                operation(path, () -> perhaps(() -> content.truncate(size)));
+                beginOperation(path, () -> maybeRun(() -> content.truncate(size)));
                 content.truncate(size);
             }
         }
@@ -593,8 +597,8 @@ public final class FakeDisk implements Disk {
         public void allocate(long size) throws IOException {
             synchronized (FakeDisk.this) {
                 checkWritable();
-                operation(path, () -> perhaps(() -> content.allocate(size)));
-                requireSpace(path, content.growth(0, size));
+                beginOperation(path, () -> maybeRun(() -> content.allocate(size)));
+                requireSpace(path, content.additionalBytes(0, size));
                 content.allocate(size);
             }
         }
@@ -604,12 +608,12 @@ public final class FakeDisk implements Disk {
             synchronized (FakeDisk.this) {
                 checkOpen();
                 try {
-                    operation(path, () -> {});
-                    failSyncIfAsked(path);
-                } catch (IOException failed) {
+                    beginOperation(path, () -> {});
+                    failSyncIfInjected(path);
+                } catch (IOException e) {
                     content.failSync();
                     failedSyncs.add(path);
-                    throw failed;
+                    throw e;
                 }
                 if (!skipsSync(path)) {
                     content.sync();

@@ -64,7 +64,7 @@ class FakeDiskTest {
     }
 
     @Test
-    void sizesAreLostToo() throws IOException {
+    void unsyncedSizeChangesCanBeLost() throws IOException {
         disk.put(FILE, filled(5000, 1));
         var file = disk.open(FILE, OpenMode.WRITE);
         file.truncate(1000);
@@ -83,7 +83,7 @@ class FakeDiskTest {
     }
 
     @Test
-    void directoryChangesAreLostOneByOne() throws IOException {
+    void unsyncedDirectoryChangesAreLostIndependently() throws IOException {
         disk.open(FILE, OpenMode.CREATE_NEW).close();
         disk.rename(DIR.resolve("other"), DIR.resolve("renamed"));
         Set<String> outcomes = new HashSet<>();
@@ -94,7 +94,7 @@ class FakeDiskTest {
     }
 
     @Test
-    void aSyncedDirectoryKeepsItsNames() throws IOException {
+    void syncedDirectoryEntriesSurvivePowerLoss() throws IOException {
         disk.createDirectories(DIR.resolve("sub"));
         disk.open(FILE, OpenMode.CREATE).close();
         disk.delete(DIR.resolve("other"));
@@ -106,7 +106,7 @@ class FakeDiskTest {
     }
 
     @Test
-    void aKilledProcessLosesNothingButWhatWasNotSyncedMayStillGo() throws IOException {
+    void unsyncedDataSurvivesKillButNotALaterPowerLoss() throws IOException {
         disk.open(FILE, OpenMode.CREATE).write(ByteBuffer.wrap(filled(512, 9)), 0);
         var killed = disk.kill();
         assertThat(killed.bytes(FILE)).isEqualTo(filled(512, 9));
@@ -119,7 +119,7 @@ class FakeDiskTest {
     }
 
     @Test
-    void aFaultHitsTheOperationOfItsNumber() throws IOException {
+    void faultIsInjectedAtTheGivenOperationNumber() throws IOException {
         var file = disk.open(FILE, OpenMode.CREATE);
         assertThat(disk.operations()).isEqualTo(1);
         disk.failAt(2, Fault.IO_ERROR);
@@ -135,29 +135,29 @@ class FakeDiskTest {
     void aCrashTearsAWriteAtASector() throws IOException {
         Set<Integer> lengths = new HashSet<>();
         for (int seed = 0; seed < 20; seed++) {
-            var torn = newDisk(seed);
-            var file = torn.open(FILE, OpenMode.CREATE);
-            torn.failAt(2, Fault.CRASH);
+            var crashingDisk = newDisk(seed);
+            var file = crashingDisk.open(FILE, OpenMode.CREATE);
+            crashingDisk.failAt(2, Fault.CRASH);
             assertThatThrownBy(() -> file.write(ByteBuffer.wrap(filled(3000, 1)), 0))
                     .isInstanceOf(SimulatedCrash.class);
-            lengths.add(torn.kill().bytes(FILE).length);
+            lengths.add(crashingDisk.kill().bytes(FILE).length);
         }
         assertThat(lengths).hasSizeGreaterThan(3).allMatch(length -> length % 512 == 0 || length == 3000);
     }
 
     @Test
-    void aFailedSyncIsNotMendedByTheNext() throws IOException {
+    void syncAfterFailedSyncDoesNotMakeDataDurable() throws IOException {
         var file = writeWithAFailedSync();
         file.sync();
-        assertThat(losesSomething(disk, after -> after[0] == 1)).isTrue();
+        assertThat(canLoseData(disk, bytes -> bytes[0] == 1)).isTrue();
     }
 
     @Test
-    void whatAFailedSyncLeftIsSyncedWhenItIsWrittenAgain() throws IOException {
+    void rewriteAfterFailedSyncMakesDataDurable() throws IOException {
         var file = writeWithAFailedSync();
         file.write(ByteBuffer.wrap(filled(512, 2)), 0);
         file.sync();
-        assertThat(losesSomething(disk, after -> after[0] == 1)).isFalse();
+        assertThat(canLoseData(disk, bytes -> bytes[0] == 1)).isFalse();
     }
 
     private DiskFile writeWithAFailedSync() throws IOException {
@@ -170,13 +170,13 @@ class FakeDiskTest {
     }
 
     @Test
-    void skippedSyncsLoseWhatTheyShouldHaveKept() throws IOException {
+    void skippedSyncLeavesDataUnsynced() throws IOException {
         disk.put(FILE, filled(512, 1));
         var file = disk.open(FILE, OpenMode.WRITE);
         file.write(ByteBuffer.wrap(filled(512, 2)), 0);
         disk.skipSync(1);
         file.sync();
-        assertThat(losesSomething(disk.kill(), after -> after[0] == 1)).isTrue();
+        assertThat(canLoseData(disk.kill(), bytes -> bytes[0] == 1)).isTrue();
 
         var other = newDisk(2);
         other.put(FILE, filled(512, 1));
@@ -185,12 +185,12 @@ class FakeDiskTest {
         file.write(ByteBuffer.wrap(filled(512, 2)), 0);
         file.sync();
         file.sync();
-        assertThat(losesSomething(other, after -> after[0] == 1)).isTrue();
+        assertThat(canLoseData(other, bytes -> bytes[0] == 1)).isTrue();
     }
 
-    private static boolean losesSomething(FakeDisk disk, Predicate<byte[]> lost) throws IOException {
+    private static boolean canLoseData(FakeDisk disk, Predicate<byte[]> isLost) throws IOException {
         for (int i = 0; i < 50; i++) {
-            if (lost.test(disk.crash().bytes(FILE))) {
+            if (isLost.test(disk.crash().bytes(FILE))) {
                 return true;
             }
         }
@@ -226,7 +226,7 @@ class FakeDiskTest {
     }
 
     @Test
-    void readsFailWhereTold() throws IOException {
+    void injectedReadFailureThrows() throws IOException {
         disk.put(FILE, filled(10, 1));
         disk.failReads(path -> path.equals(FILE));
         var file = disk.open(FILE, OpenMode.READ);
@@ -234,25 +234,25 @@ class FakeDiskTest {
     }
 
     @Test
-    void preallocationCostsNothing() throws IOException {
+    void preallocationUsesNoMemory() throws IOException {
         for (int i = 0; i < 1000; i++) {
-            var quick = newDisk(i);
-            var file = quick.open(FILE, OpenMode.CREATE);
+            var freshDisk = newDisk(i);
+            var file = freshDisk.open(FILE, OpenMode.CREATE);
             file.allocate(64_000_000);
             file.write(ByteBuffer.wrap(filled(100, 1)), 0);
             file.sync();
-            assertThat(quick.crash().exists(DIR)).isTrue();
+            assertThat(freshDisk.crash().exists(DIR)).isTrue();
         }
     }
 
     @Test
-    void oneSeedGivesOneFate() throws IOException {
+    void crashOutcomeIsDeterministicForASeed() throws IOException {
         for (long seed : Seeds.range(0, 10)) {
-            assertThat(fate(seed)).isEqualTo(fate(seed));
+            assertThat(bytesAfterCrash(seed)).isEqualTo(bytesAfterCrash(seed));
         }
     }
 
-    private static byte[] fate(long seed) throws IOException {
+    private static byte[] bytesAfterCrash(long seed) throws IOException {
         var disk = newDisk(seed);
         disk.put(FILE, filled(9000, 1));
         var file = disk.open(FILE, OpenMode.WRITE);

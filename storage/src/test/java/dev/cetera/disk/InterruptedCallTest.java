@@ -18,30 +18,30 @@ class InterruptedCallTest {
     private static final Path PATH = Path.of("file");
 
     /// A call that fails with `errno` the given number of times and then returns 7.
-    private static Posix.Invocation failing(int errno, int times) {
+    private static Posix.Invocation failingCall(int errno, int times) {
         var calls = new AtomicInteger();
         return state -> {
-            state.set(ValueLayout.JAVA_INT, Posix.ERRNO, errno);
+            state.set(ValueLayout.JAVA_INT, Posix.ERRNO_OFFSET, errno);
             return calls.incrementAndGet() <= times ? -1 : 7;
         };
     }
 
     @Test
-    void onlyAnInterruptedCallIsRepeated() {
-        assertThat(Posix.call(failing(EINTR, 100))).isEqualTo(new Posix.Result(7, 0));
-        assertThat(Posix.call(failing(EIO, 1))).isEqualTo(new Posix.Result(-1, EIO));
+    void systemCallIsRetriedOnlyOnEintr() {
+        assertThat(Posix.call(failingCall(EINTR, 100))).isEqualTo(new Posix.Result(7, 0));
+        assertThat(Posix.call(failingCall(EIO, 1))).isEqualTo(new Posix.Result(-1, EIO));
     }
 
     @Test
-    void anInterruptedAllocationIsRepeatedAndThenGivenUp() throws IOException {
-        assertThat(Posix.allocate(failing(EINTR, 1), PATH)).isTrue();
-        assertThat(Posix.allocate(failing(EINTR, Integer.MAX_VALUE), PATH)).isFalse();
+    void fallocateRetriesOnEintrAreBounded() throws IOException {
+        assertThat(Posix.allocate(failingCall(EINTR, 1), PATH)).isTrue();
+        assertThat(Posix.allocate(failingCall(EINTR, Integer.MAX_VALUE), PATH)).isFalse();
     }
 
     @Test
-    void onlyAnInterruptedDirectoryOperationIsRepeated() {
+    void directoryOperationIsRetriedOnlyOnEintr() {
         var reasons = new ArrayDeque<>(List.of("Interrupted system call", "Input/output error"));
-        assertThatThrownBy(() -> RealDisk.restarting(() -> {
+        assertThatThrownBy(() -> RealDisk.retryOnEintr(() -> {
                     throw new FileSystemException("file", null, reasons.remove());
                 }))
                 .hasMessage("file: Input/output error");

@@ -16,16 +16,16 @@ class IoErrorsTest {
 
     /// The system's error text depends on the locale.
     @Test
-    void aFileThatCanNotBeOpenedIsToldWithItsPathAndWhy() {
+    void errorMessageHasPathAndReason() {
         var missing = temp.resolve("missing");
-        var bySystem =
+        var posixError =
                 catchThrowableOfType(NoSuchFileException.class, () -> new RealDisk(true).open(missing, OpenMode.READ));
-        assertThat(bySystem).hasMessageStartingWith(missing + ": ");
-        assertThat(IoErrors.of(bySystem)).isEqualTo(bySystem.getMessage());
+        assertThat(posixError).hasMessageStartingWith(missing + ": ");
+        assertThat(IoErrors.describe(posixError)).isEqualTo(posixError.getMessage());
 
-        var byJdk = catchThrowableOfType(NoSuchFileException.class, () -> new RealDisk(false).size(missing));
-        assertThat(IoErrors.of(byJdk)).isEqualTo(missing + ": no such file or directory");
-        assertThat(IoErrors.of(new AccessDeniedException("db"))).isEqualTo("db: permission denied");
-        assertThat(IoErrors.of(new IOException("broken"))).isEqualTo("broken");
+        var jdkError = catchThrowableOfType(NoSuchFileException.class, () -> new RealDisk(false).size(missing));
+        assertThat(IoErrors.describe(jdkError)).isEqualTo(missing + ": no such file or directory");
+        assertThat(IoErrors.describe(new AccessDeniedException("db"))).isEqualTo("db: permission denied");
+        assertThat(IoErrors.describe(new IOException("broken"))).isEqualTo("broken");
     }
 }

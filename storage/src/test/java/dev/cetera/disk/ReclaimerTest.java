@@ -20,221 +20,224 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ReclaimerTest {
-    private static final long STEP = Reclaimer.STEP_BYTES;
-    private static final long LARGE = Reclaimer.SMALL_BYTES + STEP;
+    private static final long STEP_BYTES = Reclaimer.STEP_BYTES;
+    private static final long LARGE_BYTES = Reclaimer.MAX_IMMEDIATE_BYTES + STEP_BYTES;
 
     @TempDir
     Path directory;
 
-    private final Queue<Runnable> due = new ArrayDeque<>();
+    private final Queue<Runnable> scheduledSteps = new ArrayDeque<>();
     private final List<IOException> failures = new ArrayList<>();
-    private boolean threadless;
+    private boolean failThreadStart;
     private long freeBytes = Long.MAX_VALUE;
-    private final Reclaimer reclaimer = new Reclaimer(this::later, _ -> freeBytes, failures::add);
+    private final Reclaimer reclaimer = new Reclaimer(this::schedule, _ -> freeBytes, failures::add);
     private final Disk disk = reclaimer.disk();
 
     @AfterEach
-    void nothingHasFailedAndNothingStays() throws IOException {
+    void assertNoFailuresAndNoOpenFiles() throws IOException {
         reclaimer.close();
         assertThat(failures).isEmpty();
-        assertThat(held()).isEmpty();
+        assertThat(heldFileSizes()).isEmpty();
     }
 
     @Test
-    void deletedFilesGetShorterOneAfterTheOtherUntilTheyAreGone() throws IOException {
-        delete("a", LARGE);
-        delete("b", 2 * LARGE);
+    void deletedFilesAreTruncatedInStepsInOrder() throws IOException {
+        delete("a", LARGE_BYTES);
+        delete("b", 2 * LARGE_BYTES);
         assertThat(disk.list(directory)).isEmpty();
-        for (long left = LARGE; left > 0; left -= STEP) {
-            assertThat(held()).containsExactly(left, 2 * LARGE);
+        for (long remaining = LARGE_BYTES; remaining > 0; remaining -= STEP_BYTES) {
+            assertThat(heldFileSizes()).containsExactly(remaining, 2 * LARGE_BYTES);
             step();
         }
-        for (long left = 2 * LARGE; left > 0; left -= STEP) {
-            assertThat(held()).containsExactly(left);
+        for (long remaining = 2 * LARGE_BYTES; remaining > 0; remaining -= STEP_BYTES) {
+            assertThat(heldFileSizes()).containsExactly(remaining);
             step();
         }
-        assertThat(held()).isEmpty();
-        assertThat(due).isEmpty();
+        assertThat(heldFileSizes()).isEmpty();
+        assertThat(scheduledSteps).isEmpty();
 
-        delete("c", LARGE);
+        delete("c", LARGE_BYTES);
         step();
-        assertThat(held()).containsExactly(LARGE - STEP);
+        assertThat(heldFileSizes()).containsExactly(LARGE_BYTES - STEP_BYTES);
     }
 
     @Test
-    void aFileThatWasReplacedIsCutAndNotTheOneThatHasItsName() throws IOException {
-        try (var _ = make("db", LARGE)) {
-            make("new", 2 * LARGE).close();
+    void renameTruncatesTheReplacedFileAndNotItsReplacement() throws IOException {
+        try (var _ = createFile("db", LARGE_BYTES)) {
+            createFile("new", 2 * LARGE_BYTES).close();
             disk.rename(directory.resolve("new"), directory.resolve("db"));
         }
         step();
-        assertThat(held()).containsExactly(LARGE - STEP);
-        assertThat(directory.resolve("db")).hasSize(2 * LARGE);
+        assertThat(heldFileSizes()).containsExactly(LARGE_BYTES - STEP_BYTES);
+        assertThat(directory.resolve("db")).hasSize(2 * LARGE_BYTES);
     }
 
     @Test
-    void aFileIsNotCutUnlessItsDeletionIsSynced() throws IOException {
+    void fileIsNotTruncatedUnlessItsDeletionIsDurable() throws IOException {
         disk.createDirectories(directory.resolve("wal"));
-        delete("wal/a", LARGE);
+        delete("wal/a", LARGE_BYTES);
         disk.delete(directory.resolve("wal"));
         step();
-        assertThat(held()).isEmpty();
+        assertThat(heldFileSizes()).isEmpty();
         assertThat(failures).singleElement().isInstanceOf(NoSuchFileException.class);
         failures.clear();
     }
 
     @Test
     void withoutAThreadFilesAreFreedAtOnce() throws IOException {
-        delete("a", LARGE);
-        threadless = true;
+        delete("a", LARGE_BYTES);
+        failThreadStart = true;
         step();
-        assertThat(held()).isEmpty();
-        delete("b", LARGE);
-        assertThat(held()).isEmpty();
+        assertThat(heldFileSizes()).isEmpty();
+        delete("b", LARGE_BYTES);
+        assertThat(heldFileSizes()).isEmpty();
     }
 
     @Test
     void aSmallFileIsFreedAtOnce() throws IOException {
-        delete("a", Reclaimer.SMALL_BYTES);
-        assertThat(held()).isEmpty();
+        delete("a", Reclaimer.MAX_IMMEDIATE_BYTES);
+        assertThat(heldFileSizes()).isEmpty();
     }
 
     @Test
-    void aFileWithAnotherNameIsLeftAlone() throws IOException {
-        try (var file = make("db", LARGE)) {
+    void fileWithAnotherHardLinkIsNotTruncated() throws IOException {
+        try (var file = createFile("db", LARGE_BYTES)) {
             Files.createLink(directory.resolve("backup"), file.path());
             disk.delete(file.path());
         }
-        assertThat(due).isEmpty();
-        assertThat(directory.resolve("backup")).hasSize(LARGE);
+        assertThat(scheduledSteps).isEmpty();
+        assertThat(directory.resolve("backup")).hasSize(LARGE_BYTES);
     }
 
     @Test
-    void whoeverIsStillCopyingAFileGetsAllOfIt() throws IOException {
-        var file = make("db", LARGE);
-        try (var copying = FileChannel.open(file.path())) {
+    void fileThatIsOpenElsewhereIsNotTruncated() throws IOException {
+        var file = createFile("db", LARGE_BYTES);
+        try (var reader = FileChannel.open(file.path())) {
             disk.delete(file.path());
             file.close();
-            assertThat(due).isEmpty();
-            assertThat(copying.size()).isEqualTo(LARGE);
+            assertThat(scheduledSteps).isEmpty();
+            assertThat(reader.size()).isEqualTo(LARGE_BYTES);
         }
     }
 
     @Test
-    void aFileThatIsStillMappedIsLeftAlone() throws IOException {
-        var file = make("db", LARGE);
+    void mappedFileIsNotTruncated() throws IOException {
+        var file = createFile("db", LARGE_BYTES);
         try (var arena = Arena.ofConfined()) {
-            var mapped = file.map(LARGE, arena);
+            var mapped = file.map(LARGE_BYTES, arena);
             disk.delete(file.path());
             file.close();
-            assertThat(due).isEmpty();
-            assertThat(mapped.get(ValueLayout.JAVA_BYTE, LARGE - 1)).isZero();
+            assertThat(scheduledSteps).isEmpty();
+            assertThat(mapped.get(ValueLayout.JAVA_BYTE, LARGE_BYTES - 1)).isZero();
         }
     }
 
     @Test
-    void aFileThatOnceWasMappedIsHeld() throws IOException {
-        try (var file = make("db", LARGE);
+    void previouslyMappedFileIsFreedGradually() throws IOException {
+        try (var file = createFile("db", LARGE_BYTES);
                 var arena = Arena.ofConfined()) {
-            file.map(LARGE, arena);
+            file.map(LARGE_BYTES, arena);
             disk.delete(file.path());
         }
-        assertThat(held()).containsExactly(LARGE);
+        assertThat(heldFileSizes()).containsExactly(LARGE_BYTES);
     }
 
     @Test
-    void aFileThatIsBeingUnmappedIsHeld() throws IOException {
+    void fileThatIsBeingUnmappedIsFreedGradually() throws IOException {
         long size = 256 * Unmapper.STEP_BYTES;
-        try (var file = make("db", size);
+        try (var file = createFile("db", size);
                 var arena = Arena.ofConfined()) {
             file.map(size, arena);
             disk.delete(file.path());
         }
-        assertThat(held()).containsExactly(size);
+        assertThat(heldFileSizes()).containsExactly(size);
     }
 
     @Test
-    void nothingIsHeldOfADiskThatHasLittleRoom() throws IOException {
-        freeBytes = 2 * LARGE * Reclaimer.FREE_SPACE_FACTOR;
+    void filesAreFreedAtOnceWhenDiskSpaceIsLow() throws IOException {
+        freeBytes = 2 * LARGE_BYTES * Reclaimer.FREE_SPACE_FACTOR;
         for (var name : List.of("a", "b", "c")) {
-            delete(name, LARGE);
+            delete(name, LARGE_BYTES);
         }
-        assertThat(held()).containsExactly(LARGE, LARGE);
+        assertThat(heldFileSizes()).containsExactly(LARGE_BYTES, LARGE_BYTES);
 
-        freeBytes = LARGE;
+        freeBytes = LARGE_BYTES;
         step();
-        assertThat(held()).isEmpty();
-        assertThat(due).isEmpty();
+        assertThat(heldFileSizes()).isEmpty();
+        assertThat(scheduledSteps).isEmpty();
     }
 
     @Test
     void aLargeBackendIsFreedAtTheMinimumRateWhileTheReserveIsFree() throws IOException {
-        long size = 2048 * STEP;
+        long size = 2048 * STEP_BYTES;
         freeBytes = Reclaimer.RESERVE_BYTES;
         delete("db", size);
         step();
-        assertThat(held()).containsExactly(size - STEP);
+        assertThat(heldFileSizes()).containsExactly(size - STEP_BYTES);
 
         freeBytes = Reclaimer.RESERVE_BYTES - 1;
         step();
-        assertThat(held()).isEmpty();
+        assertThat(heldFileSizes()).isEmpty();
     }
 
     @Test
-    void theMoreIsQueuedTheLongerAreTheSteps() throws IOException {
-        delete("a", 100 * STEP);
-        delete("b", 1024 * STEP);
+    void stepSizeGrowsWithQueuedBytes() throws IOException {
+        delete("a", 100 * STEP_BYTES);
+        delete("b", 1024 * STEP_BYTES);
         step();
-        assertThat(held()).containsExactly(96 * STEP, 1024 * STEP);
+        assertThat(heldFileSizes()).containsExactly(96 * STEP_BYTES, 1024 * STEP_BYTES);
     }
 
     @Test
-    void afterTheEndNothingIsHeld() throws IOException {
-        delete("a", LARGE);
+    void closeFreesAllFiles() throws IOException {
+        delete("a", LARGE_BYTES);
         reclaimer.close();
-        delete("b", LARGE);
-        assertThat(held()).isEmpty();
+        delete("b", LARGE_BYTES);
+        assertThat(heldFileSizes()).isEmpty();
         step();
-        assertThat(due).isEmpty();
+        assertThat(scheduledSteps).isEmpty();
     }
 
     @Test
-    void leftToItselfItComesToAnEnd() throws IOException {
-        try (var real = new Reclaimer(failures::add)) {
-            try (var file = real.disk().open(directory.resolve("a"), OpenMode.CREATE_NEW)) {
-                file.truncate(LARGE);
+    void backgroundThreadEventuallyFreesDeletedFile() throws IOException {
+        try (var threadedReclaimer = new Reclaimer(failures::add)) {
+            try (var file = threadedReclaimer.disk().open(directory.resolve("a"), OpenMode.CREATE_NEW)) {
+                file.truncate(LARGE_BYTES);
                 Files.delete(file.path());
             }
-            Await.await("the file is gone", Duration.ofSeconds(30), () -> held().isEmpty());
+            Await.await(
+                    "the file is gone",
+                    Duration.ofSeconds(30),
+                    () -> heldFileSizes().isEmpty());
         }
     }
 
-    private DiskFile make(String name, long bytes) throws IOException {
+    private DiskFile createFile(String name, long bytes) throws IOException {
         var file = disk.open(directory.resolve(name), OpenMode.CREATE_NEW);
         file.truncate(bytes);
         return file;
     }
 
     private void delete(String name, long bytes) throws IOException {
-        try (var file = make(name, bytes)) {
+        try (var file = createFile(name, bytes)) {
             disk.delete(file.path());
         }
     }
 
-    private void later(Runnable step) {
-        if (threadless) {
+    private void schedule(Runnable step) {
+        if (failThreadStart) {
             throw new OutOfMemoryError("unable to create native thread");
         }
-        due.add(step);
+        scheduledSteps.add(step);
     }
 
     private void step() {
-        assertThat(due).hasSize(1);
-        due.remove().run();
+        assertThat(scheduledSteps).hasSize(1);
+        scheduledSteps.remove().run();
     }
 
     /// The sizes of the directory's files that this process has open, the smallest first.
-    private List<Long> held() throws IOException {
+    private List<Long> heldFileSizes() throws IOException {
         var sizes = new ArrayList<Long>();
         try (var descriptors = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
             for (var descriptor : descriptors) {

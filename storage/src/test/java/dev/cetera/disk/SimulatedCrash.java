@@ -4,7 +4,7 @@ package dev.cetera.disk;
 public final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1;
 
-    SimulatedCrash(String where) {
-        super("simulated crash: " + where, null, false, false);
+    SimulatedCrash(String location) {
+        super("simulated crash: " + location, null, false, false);
     }
 }

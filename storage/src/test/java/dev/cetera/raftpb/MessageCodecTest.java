@@ -27,117 +27,123 @@ final class MessageCodecTest {
     private static final long TO = 0x1145ebed5a87d08dL;
     private static final long FROM = 0x0a658211b07521cdL;
     private static final String IDS = "10 8da19fd4d5fdfaa211 18 cdc3d4839bc2e0b20a";
-    private static final String EMPTY = "4a 08 12 06 0a00 1000 1800";
-    private static final String EMPTY_OF_3_4 = "4a 0a 12 08 0a02 2800 1000 1800";
-    private static final byte[] REQUEST = hex("e391a20551540203");
+    private static final String EMPTY_SNAPSHOT = "4a 08 12 06 0a00 1000 1800";
+    private static final String EMPTY_SNAPSHOT_3_4 = "4a 0a 12 08 0a02 2800 1000 1800";
+    private static final byte[] READ_CONTEXT = hex("e391a20551540203");
 
     static byte[] hex(String text) {
         return HexFormat.of().parseHex(text.replaceAll("\\s", ""));
     }
 
-    private static Message decoded(String text) throws MalformedException {
+    private static Message decode(String text) throws MalformedException {
         return ((Decoded.RaftMessage) MessageCodec.decode(hex(text))).message();
     }
 
     /// Checks encoding and decoding. Records with byte arrays have no equality, so the decoded message is compared as
     /// bytes.
-    private static void assertCaptured(String bytes, Message message) throws MalformedException {
+    private static void assertMatchesCapture(String bytes, Message message) throws MalformedException {
         assertThat(HexFormat.of().formatHex(MessageCodec.encode(message)))
                 .isEqualTo(HexFormat.of().formatHex(hex(bytes)));
         assertThat(MessageCodec.size(message)).isEqualTo(hex(bytes).length);
-        var back = decoded(bytes);
-        assertThat(back).hasSameClassAs(message);
-        assertThat(MessageCodec.encode(back)).isEqualTo(hex(bytes));
+        var decoded = decode(bytes);
+        assertThat(decoded).hasSameClassAs(message);
+        assertThat(MessageCodec.encode(decoded)).isEqualTo(hex(bytes));
     }
 
     @Test
-    void votesAreAskedForAsInEtcd() throws MalformedException {
+    void voteRequestEncodingMatchesEtcd() throws MalformedException {
         var request = new Message.VoteRequest(TO, FROM, 2, Campaign.ELECTION, 1, 3);
-        assertCaptured("0805" + IDS + "2002 2801 3003 4000" + EMPTY + "5000 5800", request);
-        assertThat(decoded("0805" + IDS + "2002 2801 3003 4000" + EMPTY + "5000 5800"))
+        assertMatchesCapture("0805" + IDS + "2002 2801 3003 4000" + EMPTY_SNAPSHOT + "5000 5800", request);
+        assertThat(decode("0805" + IDS + "2002 2801 3003 4000" + EMPTY_SNAPSHOT + "5000 5800"))
                 .isEqualTo(request);
-        assertCaptured(
-                "0805" + IDS + "2002 2801 3003 4000" + EMPTY + "5000 5800 6210 43616d706169676e5472616e73666572",
+        assertMatchesCapture(
+                "0805" + IDS + "2002 2801 3003 4000" + EMPTY_SNAPSHOT
+                        + "5000 5800 6210 43616d706169676e5472616e73666572",
                 new Message.VoteRequest(TO, FROM, 2, Campaign.TRANSFER, 1, 3));
     }
 
     @Test
-    void preVotesOf34AreUnderstoodAndGrantedAs33Does() throws MalformedException {
-        assertThat(decoded("0811" + IDS + "2002 2801 3003 4000" + EMPTY_OF_3_4 + "5000 5800"))
+    void decodesEtcd34PreVoteAndEncodesVoteResponsesAsEtcd33() throws MalformedException {
+        assertThat(decode("0811" + IDS + "2002 2801 3003 4000" + EMPTY_SNAPSHOT_3_4 + "5000 5800"))
                 .isEqualTo(new Message.VoteRequest(TO, FROM, 2, Campaign.PRE_VOTE, 1, 3));
-        assertCaptured(
-                "0812" + IDS + "2002 2800 3000 4000" + EMPTY + "5000 5800",
+        assertMatchesCapture(
+                "0812" + IDS + "2002 2800 3000 4000" + EMPTY_SNAPSHOT + "5000 5800",
                 new Message.VoteReply(TO, FROM, 2, VoteKind.PRE_VOTE, true));
-        assertCaptured(
-                "0806" + IDS + "2002 2800 3000 4000" + EMPTY + "5001 5800",
+        assertMatchesCapture(
+                "0806" + IDS + "2002 2800 3000 4000" + EMPTY_SNAPSHOT + "5001 5800",
                 new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, false));
     }
 
     @Test
-    void appendsAreAsInEtcd() throws MalformedException {
+    void appendAndAppendResponseEncodingMatchesEtcd() throws MalformedException {
         var noOp = new Entry(2, 4, EntryType.NORMAL, Entry.NO_DATA);
-        var bytes = "0803" + IDS + "2002 2801 3003 3a06 0800 1002 1804 4003" + EMPTY + "5000 5800";
+        var bytes = "0803" + IDS + "2002 2801 3003 3a06 0800 1002 1804 4003" + EMPTY_SNAPSHOT + "5000 5800";
         var append = new Message.Append(TO, FROM, 2, 1, 3, List.of(noOp), 3);
-        assertCaptured(bytes, append);
-        assertThat(decoded(bytes)).isEqualTo(append);
-        assertCaptured(
-                "0804" + IDS + "2003 2800 30db3a 4000" + EMPTY + "5001 5800",
+        assertMatchesCapture(bytes, append);
+        assertThat(decode(bytes)).isEqualTo(append);
+        assertMatchesCapture(
+                "0804" + IDS + "2003 2800 30db3a 4000" + EMPTY_SNAPSHOT + "5001 5800",
                 new Message.AppendRejected(TO, FROM, 3, 7515, 0, 0));
-        assertCaptured(
-                "0804" + IDS + "2003 2800 30db3a 4000" + EMPTY + "5000 5800",
+        assertMatchesCapture(
+                "0804" + IDS + "2003 2800 30db3a 4000" + EMPTY_SNAPSHOT + "5000 5800",
                 new Message.AppendAccepted(TO, FROM, 3, 7515));
-        assertThat(decoded("0804" + IDS + "2003 2802 30db3a 4000" + EMPTY_OF_3_4 + "5001 5807"))
+        assertThat(decode("0804" + IDS + "2003 2802 30db3a 4000" + EMPTY_SNAPSHOT_3_4 + "5001 5807"))
                 .isEqualTo(new Message.AppendRejected(TO, FROM, 3, 7515, 7, 2));
     }
 
     @Test
-    void heartbeatsAndReadsAreAsInEtcd() throws MalformedException {
-        assertCaptured(
-                "0808" + IDS + "2003 2800 3000 40e13a" + EMPTY + "5000 5800 6208 e391a20551540203",
-                new Message.Heartbeat(TO, FROM, 3, 7521, REQUEST));
-        assertCaptured(
-                "0808" + IDS + "2002 2800 3000 400b" + EMPTY + "5000 5800",
+    void heartbeatAndReadIndexEncodingMatchesEtcd() throws MalformedException {
+        assertMatchesCapture(
+                "0808" + IDS + "2003 2800 3000 40e13a" + EMPTY_SNAPSHOT + "5000 5800 6208 e391a20551540203",
+                new Message.Heartbeat(TO, FROM, 3, 7521, READ_CONTEXT));
+        assertMatchesCapture(
+                "0808" + IDS + "2002 2800 3000 400b" + EMPTY_SNAPSHOT + "5000 5800",
                 new Message.Heartbeat(TO, FROM, 2, 11, Message.NO_CONTEXT));
-        assertCaptured(
-                "0809" + IDS + "2003 2800 3000 4000" + EMPTY + "5000 5800 6208 e391a20551540203",
-                new Message.HeartbeatReply(TO, FROM, 3, REQUEST));
-        assertCaptured(
-                "080f" + IDS + "2000 2800 3000 3a10 0800 1000 1800 2208 e391a20551540203 4000" + EMPTY + "5000 5800",
-                new Message.ReadIndex(TO, FROM, REQUEST));
-        assertCaptured(
-                "0810" + IDS + "2003 2800 30e13a 3a10 0800 1000 1800 2208 e391a20551540203 4000" + EMPTY + "5000 5800",
-                new Message.ReadIndexReply(TO, FROM, 3, 7521, REQUEST));
+        assertMatchesCapture(
+                "0809" + IDS + "2003 2800 3000 4000" + EMPTY_SNAPSHOT + "5000 5800 6208 e391a20551540203",
+                new Message.HeartbeatReply(TO, FROM, 3, READ_CONTEXT));
+        assertMatchesCapture(
+                "080f" + IDS + "2000 2800 3000 3a10 0800 1000 1800 2208 e391a20551540203 4000" + EMPTY_SNAPSHOT
+                        + "5000 5800",
+                new Message.ReadIndex(TO, FROM, READ_CONTEXT));
+        assertMatchesCapture(
+                "0810" + IDS + "2003 2800 30e13a 3a10 0800 1000 1800 2208 e391a20551540203 4000" + EMPTY_SNAPSHOT
+                        + "5000 5800",
+                new Message.ReadIndexReply(TO, FROM, 3, 7521, READ_CONTEXT));
     }
 
     @Test
-    void leadershipIsHandedOverAsInEtcd() throws MalformedException {
-        assertCaptured("080e" + IDS + "2002 2800 3000 4000" + EMPTY + "5000 5800", new Message.TimeoutNow(TO, FROM, 2));
-        assertCaptured(
-                "080d" + IDS + "2002 2800 3000 4000" + EMPTY + "5000 5800", new Message.TransferLeader(TO, FROM, 2));
+    void leadershipTransferEncodingMatchesEtcd() throws MalformedException {
+        assertMatchesCapture(
+                "080e" + IDS + "2002 2800 3000 4000" + EMPTY_SNAPSHOT + "5000 5800",
+                new Message.TimeoutNow(TO, FROM, 2));
+        assertMatchesCapture(
+                "080d" + IDS + "2002 2800 3000 4000" + EMPTY_SNAPSHOT + "5000 5800",
+                new Message.TransferLeader(TO, FROM, 2));
     }
 
     @Test
-    void proposalsCarryTypeAndDataAlone() throws MalformedException {
+    void proposedEntriesCarryOnlyTypeAndData() throws MalformedException {
         var put = "put".getBytes(StandardCharsets.US_ASCII);
-        assertCaptured(
-                "0802" + IDS + "2000 2800 3000 3a0b 0800 1000 1800 2203 707574 4000" + EMPTY + "5000 5800",
+        assertMatchesCapture(
+                "0802" + IDS + "2000 2800 3000 3a0b 0800 1000 1800 2203 707574 4000" + EMPTY_SNAPSHOT + "5000 5800",
                 new Message.Propose(TO, FROM, List.of(new Payload(EntryType.NORMAL, put))));
     }
 
     @Test
-    void snapshotsAreAsInEtcd() throws MalformedException {
-        var tree = "{}".getBytes(StandardCharsets.US_ASCII);
+    void snapshotMessageEncodingMatchesEtcd() throws MalformedException {
+        var v2Store = "{}".getBytes(StandardCharsets.US_ASCII);
         var meta = new SnapshotMeta(7508, 2, ConfState.of(List.of(TO, FROM)));
         var bytes = "0807" + IDS + "2002 2800 3000 4000"
                 + "4a21 0a02 7b7d 121b 0a14 088da19fd4d5fdfaa211 08cdc3d4839bc2e0b20a"
                 + "10d43a 1802 5000 5800";
-        var install = new Message.InstallSnapshot(TO, FROM, 2, new Snapshot(meta, tree));
-        assertCaptured(bytes, install);
-        assertThat(decoded(bytes)).isEqualTo(install);
+        var install = new Message.InstallSnapshot(TO, FROM, 2, new Snapshot(meta, v2Store));
+        assertMatchesCapture(bytes, install);
+        assertThat(decode(bytes)).isEqualTo(install);
     }
 
     @Test
-    void theLinkHeartbeatIsNotAMessage() throws MalformedException {
+    void linkHeartbeatIsNotARaftMessage() throws MalformedException {
         var bytes = "08 08 10 00 18 00 20 00 28 00 30 00 40 00 4a 08 12 06 0a 00 10 00 18 00 50 00 58 00";
         assertThat(MessageCodec.linkHeartbeat()).isEqualTo(hex(bytes));
         assertThat(MessageCodec.decode(hex(bytes))).isInstanceOf(Decoded.LinkHeartbeat.class);
@@ -146,14 +152,14 @@ final class MessageCodecTest {
     @Test
     void fieldsOfLaterReleasesAreSkipped() throws MalformedException {
         // 3.6 has a vote (13) and responses (14), and no snapshot when there is none.
-        assertThat(decoded("0806" + IDS + "2002 2800 3000 4000 5000 5800 6805 72020800"))
+        assertThat(decode("0806" + IDS + "2002 2800 3000 4000 5000 5800 6805 72020800"))
                 .isEqualTo(new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, true));
-        assertThat(decoded("0806" + IDS + "2002")).isEqualTo(new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, true));
+        assertThat(decode("0806" + IDS + "2002")).isEqualTo(new Message.VoteReply(TO, FROM, 2, VoteKind.VOTE, true));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 10, 11, 12, 19, 20, 21, 22, 23, 24, 1000, -1})
-    void typesThatNoMemberSendsAreIgnored(long type) throws MalformedException {
+    void localAndUnknownMessageTypesAreIgnored(long type) throws MalformedException {
         var bytes = new ProtoWriter(64)
                 .varint(1, type)
                 .varint(2, TO)
@@ -164,11 +170,11 @@ final class MessageCodecTest {
     }
 
     @Test
-    void nothingAtAllIsTheFirstType() throws MalformedException {
+    void emptyInputDecodesAsIgnoredTypeZero() throws MalformedException {
         assertThat(MessageCodec.decode(new byte[0])).isEqualTo(new Decoded.Ignored(0, 0, 0));
     }
 
-    private static void assertRefused(String bytes) {
+    private static void assertMalformed(String bytes) {
         assertThatExceptionOfType(MalformedException.class).as(bytes).isThrownBy(() -> MessageCodec.decode(hex(bytes)));
     }
 
@@ -210,9 +216,9 @@ final class MessageCodecTest {
             a snapshot with member 0              | 0807 1001 1802 2002 4a0a 1208 0a02 0800 1001 1802
             a snapshot with a member twice        | 0807 1001 1802 2002 4a0c 120a 0a04 0801 0801 1001 1802
             """)
-    void nonsenseIsRefused(String what, String bytes) {
-        assertThat(what).isNotEmpty();
-        assertRefused(bytes);
+    void malformedMessageIsRejected(String description, String bytes) {
+        assertThat(description).isNotEmpty();
+        assertMalformed(bytes);
     }
 
     @Test
@@ -228,16 +234,16 @@ final class MessageCodecTest {
     }
 
     @Test
-    void contextsAreBounded() {
-        assertRefused("0808 1001 1802 2002 62 8108" + "00".repeat(1025));
-        assertRefused("080f 1001 1802 3a 8408 22 8108" + "00".repeat(1025));
+    void oversizedContextIsRejected() {
+        assertMalformed("0808 1001 1802 2002 62 8108" + "00".repeat(1025));
+        assertMalformed("080f 1001 1802 3a 8408 22 8108" + "00".repeat(1025));
     }
 
     @Test
-    void goodChangesPass() throws MalformedException {
+    void validConfChangeProposalIsDecoded() throws MalformedException {
         var change = RaftCodec.encode(new ConfChange(1, ConfChange.Type.ADD_NODE, TO, Entry.NO_DATA));
         var propose = new Message.Propose(TO, FROM, List.of(new Payload(EntryType.CONF_CHANGE, change)));
-        var back = (Decoded.RaftMessage) MessageCodec.decode(MessageCodec.encode(propose));
-        assertThat(back.message()).isInstanceOf(Message.Propose.class);
+        var decoded = (Decoded.RaftMessage) MessageCodec.decode(MessageCodec.encode(propose));
+        assertThat(decoded.message()).isInstanceOf(Message.Propose.class);
     }
 }

@@ -25,24 +25,24 @@ final class MessageFuzzTest {
     private static final int ROUNDS = 3_000;
 
     /// Returns a valid random message of the type with this number.
-    static Message sample(int type, Random random) {
+    static Message randomMessage(int type, Random random) {
         long to = random.nextLong() | 1;
         long from = to ^ (random.nextLong() | 2);
         long term = 1L + random.nextInt(1000);
         long index = random.nextInt(100_000);
-        byte[] context = bytes(random, 8);
+        byte[] context = randomBytes(random, 8);
         return switch (type) {
             case 0 -> {
                 List<Payload> payloads = new ArrayList<>();
                 for (int i = random.nextInt(5); i >= 0; i--) {
-                    payloads.add(new Payload(EntryType.NORMAL, bytes(random, 300)));
+                    payloads.add(new Payload(EntryType.NORMAL, randomBytes(random, 300)));
                 }
                 yield new Message.Propose(to, from, payloads);
             }
             case 1 -> {
                 List<Entry> entries = new ArrayList<>();
                 for (int i = 1; i <= random.nextInt(6); i++) {
-                    entries.add(new Entry(term, index + i, EntryType.NORMAL, bytes(random, 300)));
+                    entries.add(new Entry(term, index + i, EntryType.NORMAL, randomBytes(random, 300)));
                 }
                 long prevTerm = index == 0 ? 0 : 1 + random.nextLong(term);
                 yield new Message.Append(to, from, term, prevTerm, index, entries, random.nextInt(100_000));
@@ -55,7 +55,7 @@ final class MessageFuzzTest {
             case 6 -> {
                 var conf = ConfState.of(List.of(to, from));
                 var meta = new SnapshotMeta(1 + index, term, conf);
-                yield new Message.InstallSnapshot(to, from, term, new Snapshot(meta, bytes(random, 1000)));
+                yield new Message.InstallSnapshot(to, from, term, new Snapshot(meta, randomBytes(random, 1000)));
             }
             case 7 -> new Message.Heartbeat(to, from, term, index, context);
             case 8 -> new Message.HeartbeatReply(to, from, term, context);
@@ -67,38 +67,38 @@ final class MessageFuzzTest {
         };
     }
 
-    private static <T> T pick(Random random, T[] from) {
-        return from[random.nextInt(from.length)];
+    private static <T> T pick(Random random, T[] values) {
+        return values[random.nextInt(values.length)];
     }
 
-    private static byte[] bytes(Random random, int most) {
-        byte[] bytes = new byte[random.nextInt(most)];
+    private static byte[] randomBytes(Random random, int maxLength) {
+        byte[] bytes = new byte[random.nextInt(maxLength)];
         random.nextBytes(bytes);
         return bytes;
     }
 
     @Test
-    void everyMessageComesBackAsItWas() throws MalformedException {
+    void everyMessageTypeRoundTrips() throws MalformedException {
         for (long seed : Seeds.of(1)) {
             var random = new Random(seed);
             for (int round = 0; round < ROUNDS; round++) {
-                var message = sample(round % TYPES, random);
+                var message = randomMessage(round % TYPES, random);
                 byte[] bytes = MessageCodec.encode(message);
                 assertThat(MessageCodec.size(message)).isEqualTo(bytes.length);
-                var back = ((Decoded.RaftMessage) MessageCodec.decode(bytes)).message();
-                assertThat(back).hasSameClassAs(message);
-                assertThat(MessageCodec.encode(back)).isEqualTo(bytes);
+                var decoded = ((Decoded.RaftMessage) MessageCodec.decode(bytes)).message();
+                assertThat(decoded).hasSameClassAs(message);
+                assertThat(MessageCodec.encode(decoded)).isEqualTo(bytes);
             }
         }
     }
 
     @Test
-    void damagedMessagesAreMessagesOrRefused() {
+    void corruptedMessageDecodesOrThrowsMalformed() {
         for (long seed : Seeds.of(2)) {
             var random = new Random(seed);
-            int refused = 0;
+            int rejectedCount = 0;
             for (int round = 0; round < 20 * ROUNDS; round++) {
-                byte[] bytes = MessageCodec.encode(sample(round % TYPES, random));
+                byte[] bytes = MessageCodec.encode(randomMessage(round % TYPES, random));
                 byte[] damaged = damage(bytes, random);
                 try {
                     if (MessageCodec.decode(damaged) instanceof Decoded.RaftMessage(Message message)) {
@@ -107,10 +107,10 @@ final class MessageFuzzTest {
                                 .isInstanceOf(Decoded.RaftMessage.class);
                     }
                 } catch (MalformedException expected) {
-                    refused++;
+                    rejectedCount++;
                 }
             }
-            assertThat(refused).isBetween(ROUNDS, 20 * ROUNDS);
+            assertThat(rejectedCount).isBetween(ROUNDS, 20 * ROUNDS);
         }
     }
 
@@ -123,19 +123,19 @@ final class MessageFuzzTest {
     }
 
     @Test
-    void randomBytesAreMessagesOrRefused() {
+    void randomBytesDecodeOrThrowMalformed() {
         for (long seed : Seeds.of(3)) {
             var random = new Random(seed);
-            int taken = 0;
+            int acceptedCount = 0;
             for (int round = 0; round < 20 * ROUNDS; round++) {
                 try {
-                    var _ = MessageCodec.decode(bytes(random, 60));
-                    taken++;
+                    var _ = MessageCodec.decode(randomBytes(random, 60));
+                    acceptedCount++;
                 } catch (MalformedException expected) {
                     // Most are.
                 }
             }
-            assertThat(taken).isLessThan(10 * ROUNDS);
+            assertThat(acceptedCount).isLessThan(10 * ROUNDS);
         }
     }
 }

@@ -23,41 +23,47 @@ class RaftCodecTest {
     }
 
     @Test
-    void everythingComesBackAsItWas() throws MalformedException {
+    void everyRaftpbTypeRoundTrips() throws MalformedException {
         for (long seed : Seeds.range(0, 500)) {
             var random = new Random(seed);
-            var entry = new Entry(positive(random), positive(random), pick(random, EntryType.values()), bytes(random));
+            var entry = new Entry(
+                    randomPositive(random),
+                    randomPositive(random),
+                    pick(random, EntryType.values()),
+                    randomBytes(random));
             assertThat(RaftCodec.decodeEntry(RaftCodec.encode(entry))).isEqualTo(entry);
-            var state = new HardState(positive(random), random.nextLong(), positive(random));
+            var state = new HardState(randomPositive(random), random.nextLong(), randomPositive(random));
             assertThat(RaftCodec.decodeHardState(RaftCodec.encode(state))).isEqualTo(state);
-            var conf = new ConfState(ids(random), ids(random), ids(random), ids(random), random.nextBoolean());
+            var conf = new ConfState(
+                    randomIds(random), randomIds(random), randomIds(random), randomIds(random), random.nextBoolean());
             assertThat(RaftCodec.decodeConfState(RaftCodec.encode(conf))).isEqualTo(conf);
             var change = new ConfChange(
-                    random.nextLong(), pick(random, ConfChange.Type.values()), random.nextLong(), bytes(random));
+                    random.nextLong(), pick(random, ConfChange.Type.values()), random.nextLong(), randomBytes(random));
             assertThat(RaftCodec.decodeConfChange(RaftCodec.encode(change))).isEqualTo(change);
             var singles = random.longs(random.nextInt(4))
                     .mapToObj(id -> new ConfChangeV2.Single(pick(random, ConfChange.Type.values()), id))
                     .toList();
-            var changes = new ConfChangeV2(pick(random, ConfChangeV2.Transition.values()), singles, bytes(random));
-            assertThat(RaftCodec.decodeConfChangeV2(RaftCodec.encode(changes))).isEqualTo(changes);
-            var meta = new SnapshotMeta(positive(random), positive(random), conf);
+            var changeV2 =
+                    new ConfChangeV2(pick(random, ConfChangeV2.Transition.values()), singles, randomBytes(random));
+            assertThat(RaftCodec.decodeConfChangeV2(RaftCodec.encode(changeV2))).isEqualTo(changeV2);
+            var meta = new SnapshotMeta(randomPositive(random), randomPositive(random), conf);
             assertThat(RaftCodec.decodeSnapshotMeta(RaftCodec.encode(meta))).isEqualTo(meta);
-            var snapshot = new Snapshot(meta, bytes(random));
+            var snapshot = new Snapshot(meta, randomBytes(random));
             assertThat(RaftCodec.decodeSnapshot(RaftCodec.encode(snapshot))).isEqualTo(snapshot);
         }
     }
 
-    private static long positive(Random random) {
+    private static long randomPositive(Random random) {
         return 1 + (random.nextLong() >>> (1 + random.nextInt(62)));
     }
 
-    private static byte[] bytes(Random random) {
+    private static byte[] randomBytes(Random random) {
         byte[] bytes = new byte[random.nextInt(300)];
         random.nextBytes(bytes);
         return bytes;
     }
 
-    private static List<Long> ids(Random random) {
+    private static List<Long> randomIds(Random random) {
         return random.longs(random.nextInt(4)).boxed().toList();
     }
 
@@ -66,7 +72,7 @@ class RaftCodecTest {
     }
 
     @Test
-    void zerosAreWrittenAndMissingBytesAreNot() {
+    void zeroFieldsAreEncodedButEmptyBytesAreOmitted() {
         assertThat(RaftCodec.encode(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA)))
                 .isEqualTo(hex("0800 1002 1802"));
         assertThat(RaftCodec.encode(HardState.NONE)).isEqualTo(hex("0800 1000 1800"));
@@ -77,11 +83,11 @@ class RaftCodecTest {
         assertThat(RaftCodec.encode(
                         new ConfChangeV2(ConfChangeV2.Transition.JOINT_EXPLICIT, List.of(single), new byte[] {1})))
                 .isEqualTo(hex("0802 1204 0803 1005 1a0101"));
-        assertThat(RaftCodec.encode(ConfChangeV2.LEAVE)).isEmpty();
+        assertThat(RaftCodec.encode(ConfChangeV2.LEAVE_JOINT)).isEmpty();
     }
 
     @Test
-    void aChangeOfNothingLeavesAJointConfigurationHoweverItIsWritten() throws MalformedException {
+    void emptyConfChangeV2LeavesJointInEitherEncoding() throws MalformedException {
         assertThat(RaftCodec.decodeConfChangeV2(new byte[0]).leavesJoint()).isTrue();
         assertThat(RaftCodec.decodeConfChangeV2(hex("0800")).leavesJoint()).isTrue();
         assertThat(RaftCodec.decodeConfChangeV2(hex("0801")).leavesJoint()).isFalse();
@@ -89,7 +95,7 @@ class RaftCodecTest {
     }
 
     @Test
-    void whatIsMissingIsZeroAndWhatIsUnknownIsSkipped() throws MalformedException {
+    void missingFieldsAreZeroAndUnknownFieldsAreSkipped() throws MalformedException {
         assertThat(RaftCodec.decodeHardState(new byte[0])).isEqualTo(HardState.NONE);
         // A varint, a group with a field in it, eight bytes, four bytes, a string; then the commit index.
         assertThat(RaftCodec.decodeHardState(hex("7805 7b 0801 7c 790102030405060708 7d01020304 7a020102 1807")))
@@ -99,33 +105,33 @@ class RaftCodecTest {
     }
 
     @Test
-    void aKnownFieldOfAnotherTypeIsRefused() {
-        refused("0a00", "proto: wrong wireType = 2 for field Term");
-        refused("0d00000000", "proto: wrong wireType = 5 for field Term");
+    void knownFieldWithWrongWireTypeIsRejected() {
+        assertMalformed("0a00", "proto: wrong wireType = 2 for field Term");
+        assertMalformed("0d00000000", "proto: wrong wireType = 5 for field Term");
     }
 
     @Test
-    void brokenMessagesAreRefusedWithTheReasonOfTheReference() {
-        refused("00", "proto: HardState: illegal tag 0 (wire type 0)");
-        refused("05", "proto: HardState: illegal tag 0 (wire type 5)");
-        refused("0c", "proto: HardState: wiretype end group for non-group");
-        refused("7e", "proto: illegal wireType 6");
-        refused("08ffffffffffffffffffff01", "proto: integer overflow");
-        refused("7a ffffffffffffffffff01", "proto: negative length found during unmarshaling");
-        refused("7a ffffffff0f 00", "proto: HardState: unexpected end of message");
-        refused("0880", "proto: HardState: unexpected end of message");
-        refused("7b0801", "proto: HardState: unexpected end of message");
-        refused("1880808080808080808001 ff", "HardState: Commit");
+    void malformedProtobufFailsWithEtcdsErrorText() {
+        assertMalformed("00", "proto: HardState: illegal tag 0 (wire type 0)");
+        assertMalformed("05", "proto: HardState: illegal tag 0 (wire type 5)");
+        assertMalformed("0c", "proto: HardState: wiretype end group for non-group");
+        assertMalformed("7e", "proto: illegal wireType 6");
+        assertMalformed("08ffffffffffffffffffff01", "proto: integer overflow");
+        assertMalformed("7a ffffffffffffffffff01", "proto: negative length found during unmarshaling");
+        assertMalformed("7a ffffffff0f 00", "proto: HardState: unexpected end of message");
+        assertMalformed("0880", "proto: HardState: unexpected end of message");
+        assertMalformed("7b0801", "proto: HardState: unexpected end of message");
+        assertMalformed("1880808080808080808001 ff", "HardState: Commit");
     }
 
-    private static void refused(String bytes, String reason) {
+    private static void assertMalformed(String bytes, String reason) {
         assertThatThrownBy(() -> RaftCodec.decodeHardState(hex(bytes)))
                 .isInstanceOf(MalformedException.class)
                 .hasMessageStartingWith(reason);
     }
 
     @Test
-    void whatNoRecordCanHoldIsRefused() {
+    void zeroTermAndUnknownEnumValuesAreRejected() {
         assertThatThrownBy(() -> RaftCodec.decodeEntry(hex("0800 1000 1801"))).isInstanceOf(MalformedException.class);
         assertThatThrownBy(() -> RaftCodec.decodeEntry(hex("0803 1001 1801"))).hasMessage("Entry: unknown type 3");
         assertThatThrownBy(() -> RaftCodec.decodeConfChange(hex("1009"))).hasMessage("ConfChange: unknown type 9");

@@ -30,8 +30,8 @@ class SnapshotsTest {
     private static final Path DIR = Path.of("/member/snap");
 
     private final FakeDisk disk = new FakeDisk(1);
-    private final List<String> lines = new ArrayList<>();
-    private final Snapshots snapshots = new Snapshots(disk, DIR, (level, text) -> lines.add(level + " " + text));
+    private final List<String> logLines = new ArrayList<>();
+    private final Snapshots snapshots = new Snapshots(disk, DIR, (level, text) -> logLines.add(level + " " + text));
 
     SnapshotsTest() throws IOException {
         disk.put(DIR.resolve("db"), new byte[0]);
@@ -61,7 +61,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void aLongDatabaseGoesToTheDiskWhileItArrives() throws IOException {
+    void incomingDatabaseIsSyncedPeriodically() throws IOException {
         int quarter = IncomingDatabase.MAX_UNSYNCED_BYTES / 4;
         try (var incoming = snapshots.receive(7)) {
             long before = disk.syncs();
@@ -86,66 +86,66 @@ class SnapshotsTest {
         "restored-2-members-3.3, 2, 1, 0, -1",
         "restored-2-members-3.4, 2, 1, 0, -1"
     })
-    void aFileOfTheReferenceIsReadAndWrittenAgain(String name, long index, long term, String node, int bytes)
-            throws IOException {
+    void etcdSnapshotFileRoundTrips(String name, long index, long term, String nodeId, int bytes) throws IOException {
         var path = putGolden(name);
-        var found = Snapshots.load(disk, path);
-        assertThat(found.meta().index()).isEqualTo(index);
-        assertThat(found.meta().term()).isEqualTo(term);
-        assertThat(new String(found.data(), UTF_8)).startsWith("{\"Root\":").endsWith("}");
+        var loaded = Snapshots.load(disk, path);
+        assertThat(loaded.meta().index()).isEqualTo(index);
+        assertThat(loaded.meta().term()).isEqualTo(term);
+        assertThat(new String(loaded.data(), UTF_8)).startsWith("{\"Root\":").endsWith("}");
         if (bytes >= 0) {
-            assertThat(found.data()).hasSize(bytes);
-            assertThat(found.meta().conf()).isEqualTo(ConfState.of(List.of(Long.parseUnsignedLong(node, 16))));
+            assertThat(loaded.data()).hasSize(bytes);
+            assertThat(loaded.meta().conf()).isEqualTo(ConfState.of(List.of(Long.parseUnsignedLong(nodeId, 16))));
         }
-        assertThat(snapshots.file(found.meta())).isEqualTo(path);
+        assertThat(snapshots.file(loaded.meta())).isEqualTo(path);
         if (name.endsWith("3.3")) {
             byte[] before = disk.bytes(path);
-            snapshots.save(found);
+            snapshots.save(loaded);
             assertThat(disk.bytes(path)).isEqualTo(before);
         }
     }
 
     @Test
-    void aFileWithABadChecksumIsSetAsideAndTheOneBeforeItUsed() throws IOException {
+    void snapshotWithBadCrcIsMarkedBrokenAndPreviousIsLoaded() throws IOException {
         snapshots.save(snapshot(1, 5));
-        var bad = putGolden("bad-crc");
-        assertThatThrownBy(() -> Snapshots.load(disk, bad))
+        var corruptFile = putGolden("bad-crc");
+        assertThatThrownBy(() -> Snapshots.load(disk, corruptFile))
                 .isInstanceOf(CorruptionException.class)
-                .hasMessage("snap: crc mismatch (" + bad + ")");
-        assertThat(snapshots.newest(_ -> true)).isEqualTo(snapshot(1, 5));
-        assertThat(lines).containsExactly("ERROR corrupted snapshot file " + bad + ": crc mismatch");
+                .hasMessage("snap: crc mismatch (" + corruptFile + ")");
+        assertThat(snapshots.loadNewest(_ -> true)).isEqualTo(snapshot(1, 5));
+        assertThat(logLines).containsExactly("ERROR corrupted snapshot file " + corruptFile + ": crc mismatch");
         assertThat(disk.list(DIR))
-                .containsExactly("0000000000000001-0000000000000005.snap", bad.getFileName() + ".broken", "db");
+                .containsExactly("0000000000000001-0000000000000005.snap", corruptFile.getFileName() + ".broken", "db");
     }
 
     @Test
-    void anEmptyFileIsSetAside() throws IOException {
-        var bad = putGolden("bad-empty");
-        assertThatThrownBy(() -> Snapshots.load(disk, bad)).hasMessage("snap: empty snapshot (" + bad + ")");
-        assertThat(snapshots.newest(_ -> true)).isNull();
-        assertThat(lines).containsExactly("ERROR unexpected empty snapshot");
-        assertThat(disk.list(DIR)).containsExactly(bad.getFileName() + ".broken", "db");
+    void emptySnapshotFileIsMarkedBroken() throws IOException {
+        var corruptFile = putGolden("bad-empty");
+        assertThatThrownBy(() -> Snapshots.load(disk, corruptFile))
+                .hasMessage("snap: empty snapshot (" + corruptFile + ")");
+        assertThat(snapshots.loadNewest(_ -> true)).isNull();
+        assertThat(logLines).containsExactly("ERROR unexpected empty snapshot");
+        assertThat(disk.list(DIR)).containsExactly(corruptFile.getFileName() + ".broken", "db");
     }
 
     @Test
-    void theNewestThatIsValidIsChosenAndOthersStay() throws IOException {
+    void newestValidSnapshotIsLoadedAndOthersAreKept() throws IOException {
         for (long index = 10; index <= 40; index += 10) {
             snapshots.save(snapshot(index == 10 ? 3 : 2, index));
         }
-        assertThat(snapshots.newest(_ -> true)).as("term comes first").isEqualTo(snapshot(3, 10));
-        assertThat(snapshots.newest(meta -> meta.index() == 30)).isEqualTo(snapshot(2, 30));
-        assertThat(snapshots.newest(_ -> false)).isNull();
+        assertThat(snapshots.loadNewest(_ -> true)).as("term comes first").isEqualTo(snapshot(3, 10));
+        assertThat(snapshots.loadNewest(meta -> meta.index() == 30)).isEqualTo(snapshot(2, 30));
+        assertThat(snapshots.loadNewest(_ -> false)).isNull();
         assertThat(disk.list(DIR)).hasSize(5);
-        assertThat(lines).isEmpty();
+        assertThat(logLines).isEmpty();
     }
 
     @Test
-    void foreignFilesAreNamedAndNothingIsDeletedBeforeTheLocksAreHeld() throws IOException {
+    void loadingLogsUnexpectedFilesAndDeletesNothing() throws IOException {
         for (var name : List.of("tmp123", "db.tmp.123", "0000000000000005.snap.db", "x.snap.broken")) {
             disk.put(DIR.resolve(name), new byte[1]);
         }
-        assertThat(snapshots.newest(_ -> true)).isNull();
-        assertThat(lines)
+        assertThat(snapshots.loadNewest(_ -> true)).isNull();
+        assertThat(logLines)
                 .containsExactly(
                         "WARNING skipped unexpected non snapshot file 0000000000000005.snap.db",
                         "WARNING skipped unexpected non snapshot file tmp123",
@@ -154,7 +154,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void whatAnEarlierRunHasLeftIsRemoved() throws IOException {
+    void orphanedTempFilesAndDatabasesAreRemoved() throws IOException {
         for (var name : List.of("tmp123", "tmpfoo", "db.tmp.123", "x.snap.broken")) {
             disk.put(DIR.resolve(name), new byte[1]);
         }
@@ -164,7 +164,7 @@ class SnapshotsTest {
         snapshots.save(snapshot(1, 5));
         snapshots.save(snapshot(2, 9));
         snapshots.removeLeftovers(7);
-        assertThat(lines)
+        assertThat(logLines)
                 .containsExactly(
                         "INFO found orphaned defragmentation file; deleting: db.tmp.123",
                         "INFO found orphaned database snapshot; deleting: tmp123");
@@ -180,7 +180,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void theOldestSnapshotsArePurgedAndDatabasesAsTold() throws IOException {
+    void purgeDeletesOldestSnapshotsAndSelectedDatabases() throws IOException {
         for (long index = 1; index <= 4; index++) {
             snapshots.save(snapshot(1, index));
             disk.put(snapshots.database(index), new byte[1]);
@@ -192,59 +192,59 @@ class SnapshotsTest {
     }
 
     @Test
-    void theSnapshotThatTheLogGoesOnFromIsNeverPurged() throws IOException {
+    void snapshotThatWalStartsFromIsNeverPurged() throws IOException {
         for (long index = 1; index <= 4; index++) {
             snapshots.save(snapshot(1, index));
         }
-        var counted = snapshot(1, 2).meta();
-        snapshots.purge(1, snapshots.file(counted));
-        assertThat(snapshots.newest(counted::equals)).isNotNull();
+        var inUse = snapshot(1, 2).meta();
+        snapshots.purge(1, snapshots.file(inUse));
+        assertThat(snapshots.loadNewest(inUse::equals)).isNotNull();
         assertThat(disk.list(DIR)).filteredOn(name -> name.endsWith(".snap")).hasSize(2);
     }
 
     @Test
-    void aSnapshotThatCouldNotBeWrittenLeavesNothing() {
-        for (int failing = 1; failing <= 5; failing++) {
-            disk.failAt(disk.operations() + failing, Fault.NO_SPACE);
+    void failedSaveLeavesNoFile() {
+        for (int failingOperation = 1; failingOperation <= 5; failingOperation++) {
+            disk.failAt(disk.operations() + failingOperation, Fault.NO_SPACE);
             assertThatThrownBy(() -> snapshots.save(snapshot(1, 1))).hasMessageContaining("No space left on device");
             assertThat(disk.exists(snapshots.file(snapshot(1, 1).meta()))).isFalse();
         }
     }
 
     @Test
-    void afterAPowerLossWhatWasSavedIsThereAndNothingIsHalf() throws IOException {
+    void saveIsAtomicAndDurableUnderPowerLoss() throws IOException {
         for (long seed : Seeds.range(0, 300)) {
-            var before = new FakeDisk(seed);
-            before.put(DIR.resolve("db"), new byte[0]);
-            var saving = new Snapshots(before, DIR, (_, _) -> {});
-            saving.save(snapshot(1, 1));
-            before.failAt(before.operations() + 1 + seed % 12, Fault.CRASH);
-            long saved = 1;
+            var crashingDisk = new FakeDisk(seed);
+            crashingDisk.put(DIR.resolve("db"), new byte[0]);
+            var writer = new Snapshots(crashingDisk, DIR, (_, _) -> {});
+            writer.save(snapshot(1, 1));
+            crashingDisk.failAt(crashingDisk.operations() + 1 + seed % 12, Fault.CRASH);
+            long savedIndex = 1;
             try {
-                saving.save(snapshot(1, 2));
-                saved = 2;
-                saving.save(snapshot(1, 3));
-                saved = 3;
+                writer.save(snapshot(1, 2));
+                savedIndex = 2;
+                writer.save(snapshot(1, 3));
+                savedIndex = 3;
             } catch (SimulatedCrash crash) {
-                assertThat(saved).isLessThan(3);
+                assertThat(savedIndex).isLessThan(3);
             }
-            var after = new Snapshots(before.crash(), DIR, (_, _) -> {});
-            var newest = after.newest(_ -> true);
+            var recovered = new Snapshots(crashingDisk.crash(), DIR, (_, _) -> {});
+            var newest = recovered.loadNewest(_ -> true);
             assertThat(newest).as("seed %d", seed).isNotNull();
             long index = requireNonNull(newest).meta().index();
             assertThat(newest).isEqualTo(snapshot(1, index));
-            assertThat(index).as("seed %d", seed).isGreaterThanOrEqualTo(saved);
+            assertThat(index).as("seed %d", seed).isGreaterThanOrEqualTo(savedIndex);
         }
     }
 
     @Test
-    void damageIsAlwaysNoticed() throws IOException {
+    void corruptedFileNeverLoadsAsDifferentSnapshot() throws IOException {
         var path = putGolden("rich-3.3");
-        byte[] good = disk.bytes(path);
+        byte[] intact = disk.bytes(path);
         var expected = Snapshots.load(disk, path);
         for (long seed : Seeds.range(0, 1_000)) {
             var random = new Random(seed);
-            byte[] bytes = good.clone();
+            byte[] bytes = intact.clone();
             if (random.nextBoolean()) {
                 bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
             } else {
@@ -253,8 +253,8 @@ class SnapshotsTest {
             disk.put(path, bytes);
             try {
                 assertThat(Snapshots.load(disk, path)).as("seed %d", seed).isEqualTo(expected);
-            } catch (CorruptionException named) {
-                assertThat(named).hasMessageContaining(path.toString());
+            } catch (CorruptionException e) {
+                assertThat(e).hasMessageContaining(path.toString());
             }
         }
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class EntryReaderTest {
     private static final Path DIR = Path.of("/member/wal");
-    private static final WalOptions SMALL = new WalOptions(1024);
+    private static final WalOptions SMALL_SEGMENTS = new WalOptions(1024);
 
     private final FakeDisk disk = new FakeDisk(1);
     private final Random random = new Random(1);
@@ -35,7 +35,7 @@ class EntryReaderTest {
 
     EntryReaderTest() throws IOException {
         disk.put(DIR.resolveSibling("there"), new byte[0]);
-        wal = Wal.create(disk, DIR, new Wal.Metadata(1, 2), SMALL);
+        wal = Wal.create(disk, DIR, new Wal.Metadata(1, 2), SMALL_SEGMENTS);
     }
 
     /// Writes entries with random data from an index on.
@@ -61,9 +61,9 @@ class EntryReaderTest {
         write(40, log.size() + 1, 3, log.size() + 1);
     }
 
-    private Wal.Opened reopen(SnapshotMark start, Wal.Loading loading) throws IOException {
+    private Wal.OpenResult reopen(SnapshotMark start, Wal.LoadPolicy loadPolicy) throws IOException {
         wal.close();
-        var opened = Wal.open(disk, DIR, start, (_, _) -> {}, SMALL, loading);
+        var opened = Wal.open(disk, DIR, start, (_, _) -> {}, SMALL_SEGMENTS, loadPolicy);
         wal = opened.wal();
         return opened;
     }
@@ -76,7 +76,7 @@ class EntryReaderTest {
     }
 
     private @Nullable LogOutline restartAndScan(long floor, SnapshotMark start) throws IOException {
-        reopen(start, Wal.Loading.ALL);
+        reopen(start, Wal.LoadPolicy.ALL);
         var scan = wal.reader().scan(floor, start);
         while (scan.step()) {
             // one segment each
@@ -95,27 +95,27 @@ class EntryReaderTest {
     void overwrittenEntriesAreNeverReturned() throws IOException {
         writeWithOverwrites();
         assertReadable(1);
-        reopen(SnapshotMark.NONE, Wal.Loading.ALL);
+        reopen(SnapshotMark.NONE, Wal.LoadPolicy.ALL);
         assertReadable(1);
         snapshotAt(log.size() - 5);
         assertReadable(1);
     }
 
     @Test
-    void aReadReturnsWhatFitsButAtLeastOneEntry() throws IOException {
+    void readRespectsMaxBytesButReturnsAtLeastOneEntry() throws IOException {
         write(1, 1, 40, 40);
-        long twenty = log.subList(0, 20).stream()
+        long twentyEntriesBytes = log.subList(0, 20).stream()
                 .mapToLong(entry -> entry.data().length + Fetch.ENTRY_OVERHEAD)
                 .sum();
         assertThat(wal.reader().read(1, 40, 1)).hasSize(1);
-        assertThat(wal.reader().read(1, 40, twenty - 1)).hasSize(19);
-        assertThat(wal.reader().read(1, 40, twenty)).hasSize(20);
+        assertThat(wal.reader().read(1, 40, twentyEntriesBytes - 1)).hasSize(19);
+        assertThat(wal.reader().read(1, 40, twentyEntriesBytes)).hasSize(20);
     }
 
     @Test
     void openingLoadsOnlyTheNewestAndTheUncommittedEntries() throws IOException {
         writeWithOverwrites();
-        var opened = reopen(SnapshotMark.NONE, new Wal.Loading(0, entry -> entry.index() == 7));
+        var opened = reopen(SnapshotMark.NONE, new Wal.LoadPolicy(0, entry -> entry.index() == 7));
         int committed = log.size() - 2;
         assertThat(opened.replay().entries()).isEqualTo(log.subList(committed, log.size()));
         assertThat(opened.selected()).containsExactly(log.get(6));
@@ -144,7 +144,7 @@ class EntryReaderTest {
     void aScanStopsAtAReceivedSnapshot() throws IOException {
         write(1, 1, 60, 10);
         // The leader's log differs from index 11 on.
-        wal.goOnFrom(new SnapshotMark(40, 2), ConfState.NONE, new HardState(2, 0, 40));
+        wal.resetToSnapshot(new SnapshotMark(40, 2), ConfState.NONE, new HardState(2, 0, 40));
         assertThatThrownBy(() -> wal.reader().read(30, 30, 1)).hasMessageContaining("entry 30 is no longer in");
         write(2, 41, 60, 100);
         assertThat(Objects.requireNonNull(restartAndScan(0, snapshotAt(90))).base())
@@ -165,20 +165,21 @@ class EntryReaderTest {
     void purgedEntriesAreReportedAndTheRestStaysReadable() throws IOException {
         write(1, 1, 200, 200);
         snapshotAt(190);
-        var last = wal.released().get(3);
-        assertThat(wal.purge(1, last.sequence())).hasSize(4);
-        assertThatThrownBy(() -> wal.reader().read(last.lastIndex(), 200, 1)).isInstanceOf(IOException.class);
-        wal.forget(last);
-        assertReadable((int) last.lastIndex() + 1);
+        var lastPurged = wal.releasedSegments().get(3);
+        assertThat(wal.purge(1, lastPurged.sequence())).hasSize(4);
+        assertThatThrownBy(() -> wal.reader().read(lastPurged.lastIndex(), 200, 1))
+                .isInstanceOf(IOException.class);
+        wal.dropPositionsThrough(lastPurged);
+        assertReadable((int) lastPurged.lastIndex() + 1);
     }
 
     @Test
     void aBitFlipIsReportedWithItsFile() throws IOException {
         write(1, 1, 200, 200);
-        var second = DIR.resolve(disk.list(DIR).get(1));
-        disk.flipBit(second, 500, 0);
+        var secondSegment = DIR.resolve(disk.list(DIR).get(1));
+        disk.flipBit(secondSegment, 500, 0);
         assertThatThrownBy(() -> wal.reader().read(1, 200, Long.MAX_VALUE))
                 .isInstanceOf(CorruptionException.class)
-                .hasMessageContaining(second.toString());
+                .hasMessageContaining(secondSegment.toString());
     }
 }

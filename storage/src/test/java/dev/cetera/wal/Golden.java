@@ -13,7 +13,7 @@ import java.util.List;
 /// Files that real etcd members wrote, from the test resources.
 final class Golden {
     static final Path DIR = Path.of("/member/wal");
-    static final List<String> WHOLE = List.of(
+    static final List<String> INTACT_LOGS = List.of(
             "fresh-3.2",
             "fresh-3.3",
             "fresh-3.4",

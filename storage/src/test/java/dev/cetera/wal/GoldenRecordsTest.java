@@ -23,13 +23,13 @@ import org.junit.jupiter.params.provider.FieldSource;
 
 /// Tests that each record of etcd's WALs matches an independent reader's listing, and encodes to the same bytes.
 class GoldenRecordsTest {
-    static final List<String> LOGS = Golden.WHOLE;
+    static final List<String> LOGS = Golden.INTACT_LOGS;
 
     private static final List<String> TYPES = List.of("", "META", "ENTRY", "STATE", "CRC", "SNAP");
 
     @ParameterizedTest
     @FieldSource("LOGS")
-    void everyRecordIsWhatTheListSays(String log) throws Exception {
+    void everyRecordMatchesGoldenListing(String log) throws Exception {
         var lines = new ArrayList<String>();
         for (var file : Golden.files(log)) {
             byte[] bytes = Golden.bytes(file);
@@ -44,18 +44,18 @@ class GoldenRecordsTest {
 
     private static void describe(RecordReader records, byte[] file, List<String> lines) throws Exception {
         while (true) {
-            long at = records.offset();
+            long offset = records.offset();
             if (records.next() != RecordReader.Step.RECORD) {
                 break;
             }
-            long word = Long.reverseBytes(ByteBuffer.wrap(file).getLong((int) at));
+            long lengthField = Long.reverseBytes(ByteBuffer.wrap(file).getLong((int) offset));
             byte[] data = records.dataBytes();
             lines.add(String.format(
                     "%d\t%s\tlen=%d\tpad=%d\tcrc=%08x\tdata=%s",
-                    at,
+                    offset,
                     TYPES.get(records.type()),
-                    word & 0xff_ffffL,
-                    word < 0 ? word >>> 56 & 7 : 0,
+                    lengthField & 0xff_ffffL,
+                    lengthField < 0 ? lengthField >>> 56 & 7 : 0,
                     records.crc(),
                     describe(records.type(), data)));
         }
@@ -75,7 +75,7 @@ class GoldenRecordsTest {
 
     @ParameterizedTest
     @FieldSource("LOGS")
-    void writtenAgainEachFileIsTheSame(String log) throws Exception {
+    void reencodedSegmentsAreByteIdentical(String log) throws Exception {
         var disk = Golden.disk(log);
         for (var path : Golden.files(log)) {
             var name = path.getFileName().toString();
@@ -91,7 +91,7 @@ class GoldenRecordsTest {
     }
 
     /// The first two records of a segment are written as one head, as a log does.
-    private static long copyRecords(RecordReader records, DiskFile to) throws Exception {
+    private static long copyRecords(RecordReader records, DiskFile destination) throws Exception {
         records.next();
         var frames = new FrameBuffer(records.crc());
         while (records.next() == RecordReader.Step.RECORD) {
@@ -100,28 +100,28 @@ class GoldenRecordsTest {
                     byte[] metadata = records.dataBytes();
                     assertThat(WalCodec.encode(WalCodec.decodeMetadata(metadata)))
                             .isEqualTo(metadata);
-                    frames.segmentHead(metadata, HardState.NONE);
+                    frames.addSegmentHeader(metadata, HardState.NONE);
                 }
                 case RecordType.ENTRY -> {
                     var entry = RaftCodec.decodeEntry(records.dataBytes());
                     assertThat(RaftCodec.encode(entry)).isEqualTo(records.dataBytes());
                     checkConfChange(entry);
-                    frames.entry(entry);
+                    frames.addEntry(entry);
                 }
                 case RecordType.STATE -> {
                     var state = RaftCodec.decodeHardState(records.dataBytes());
                     assertThat(RaftCodec.encode(state)).isEqualTo(records.dataBytes());
-                    frames.state(state);
+                    frames.addHardState(state);
                 }
                 case RecordType.SNAPSHOT -> {
                     var mark = WalCodec.decodeSnapshotMark(records.dataBytes());
                     assertThat(WalCodec.encode(mark)).isEqualTo(records.dataBytes());
-                    frames.mark(mark);
+                    frames.addSnapshotMark(mark);
                 }
                 default -> throw new AssertionError("type " + records.type());
             }
         }
-        return frames.drainTo(to, 0);
+        return frames.drainTo(destination, 0);
     }
 
     private static void checkConfChange(Entry entry) throws MalformedException {
@@ -132,7 +132,7 @@ class GoldenRecordsTest {
     }
 
     @Test
-    void theChainOfChecksumsGoesOnOverSegments() throws IOException, BadLogException {
+    void crcChainContinuesAcrossSegments() throws IOException, WalFormatException {
         var disk = Golden.disk("segments");
         var files = new ArrayList<DiskFile>();
         for (var path : Golden.files("segments")) {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class RunningCrcTest {
     @Test
-    void theCheckValueOfTheStandardComesOut() {
+    void matchesStandardCrc32cCheckValue() {
         byte[] digits = "123456789".getBytes(StandardCharsets.US_ASCII);
         var crc = new RunningCrc(0);
         crc.update(digits, 0, digits.length);
@@ -17,7 +17,7 @@ class RunningCrcTest {
     }
 
     @Test
-    void itAgreesWithTheBitwiseVersionFromAnySeed() {
+    void matchesBitwiseReferenceFromAnyInitialValue() {
         for (long seed : Seeds.range(0, 2_000)) {
             var random = new Random(seed);
             int value = seed == 0 ? 0 : random.nextInt();
@@ -27,12 +27,12 @@ class RunningCrcTest {
             var crc = new RunningCrc(value);
             assertThat(crc.value()).as("seed %d, nothing added", seed).isEqualTo(value);
             crc.update(bytes, offset, bytes.length - offset);
-            assertThat(crc.value()).as("seed %d", seed).isEqualTo(bitwise(value, bytes, offset));
+            assertThat(crc.value()).as("seed %d", seed).isEqualTo(bitwiseCrc(value, bytes, offset));
         }
     }
 
     @Test
-    void aPieceAfterAnotherIsTheWhole() {
+    void resumedCrcEqualsCrcOfWholeInput() {
         for (long seed : Seeds.of(7)) {
             var random = new Random(seed);
             byte[] bytes = new byte[100_000];
@@ -43,12 +43,12 @@ class RunningCrcTest {
             first.update(bytes, 0, 33_333);
             var second = new RunningCrc(first.value());
             second.update(bytes, 33_333, bytes.length - 33_333);
-            assertThat(second.value()).isEqualTo(whole.value()).isEqualTo(bitwise(0, bytes, 0));
+            assertThat(second.value()).isEqualTo(whole.value()).isEqualTo(bitwiseCrc(0, bytes, 0));
         }
     }
 
     @Test
-    void restartingForgetsWhatWasBefore() {
+    void restartDiscardsPreviousState() {
         var crc = new RunningCrc(5);
         crc.update(new byte[] {1, 2, 3}, 0, 3);
         crc.restart(0);
@@ -57,7 +57,7 @@ class RunningCrcTest {
         assertThat(crc.value()).isEqualTo(-1);
     }
 
-    private static int bitwise(int seed, byte[] bytes, int offset) {
+    private static int bitwiseCrc(int seed, byte[] bytes, int offset) {
         int register = ~seed;
         for (int i = offset; i < bytes.length; i++) {
             register ^= bytes[i] & 0xff;

@@ -33,14 +33,14 @@ public class WalBench {
     private static final int ENTRY_BYTES = 300;
 
     /// The number of entries between two purges.
-    private static final long TIDY_ENTRIES = 1 << 16;
+    private static final long PURGE_INTERVAL_ENTRIES = 1 << 16;
 
     private NoSyncDisk disk;
     private Wal wal;
     private Wal syncedWal;
     private final byte[] data = new byte[ENTRY_BYTES];
-    private long last;
-    private long lastSynced;
+    private long lastIndex;
+    private long lastSyncedIndex;
 
     @Setup
     public void open() throws IOException {
@@ -60,48 +60,48 @@ public class WalBench {
     /// Each with a write to the file of its own, as when a single client puts; nothing is synced.
     @Benchmark
     public void append() throws IOException {
-        append(wal, last, 1);
-        last++;
-        tidy(wal, last);
+        append(wal, lastIndex, 1);
+        lastIndex++;
+        maybePurge(wal, lastIndex);
     }
 
     /// One write for the batch; nothing is synced.
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void appendInBatches() throws IOException {
-        append(wal, last, BATCH);
-        last += BATCH;
-        tidy(wal, last);
+        append(wal, lastIndex, BATCH);
+        lastIndex += BATCH;
+        maybePurge(wal, lastIndex);
     }
 
     /// With an fsync, so the result depends on the disk.
     @Benchmark
     @OperationsPerInvocation(BATCH)
     public void appendInBatchesAndSync() throws IOException {
-        append(syncedWal, lastSynced, BATCH);
-        lastSynced += BATCH;
-        tidy(syncedWal, lastSynced);
+        append(syncedWal, lastSyncedIndex, BATCH);
+        lastSyncedIndex += BATCH;
+        maybePurge(syncedWal, lastSyncedIndex);
     }
 
-    private void append(Wal to, long after, int count) throws IOException {
-        to.append(new HardState(1, 1, after), entries(after, count));
-        to.sync();
+    private void append(Wal target, long prevIndex, int count) throws IOException {
+        target.append(new HardState(1, 1, prevIndex), entries(prevIndex, count));
+        target.sync();
     }
 
-    private List<Entry> entries(long after, int count) {
+    private List<Entry> entries(long prevIndex, int count) {
         if (count == 1) {
-            return List.of(new Entry(1, after + 1, EntryType.NORMAL, data));
+            return List.of(new Entry(1, prevIndex + 1, EntryType.NORMAL, data));
         }
         var entries = new ArrayList<Entry>(count);
         for (int i = 1; i <= count; i++) {
-            entries.add(new Entry(1, after + i, EntryType.NORMAL, data));
+            entries.add(new Entry(1, prevIndex + i, EntryType.NORMAL, data));
         }
         return entries;
     }
 
-    private static void tidy(Wal wal, long last) throws IOException {
-        if (last % TIDY_ENTRIES == 0) {
-            wal.release(last);
+    private static void maybePurge(Wal wal, long lastIndex) throws IOException {
+        if (lastIndex % PURGE_INTERVAL_ENTRIES == 0) {
+            wal.release(lastIndex);
             if (wal.purge(1).size() > 2) {
                 throw new IllegalStateException("segments have piled up");
             }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class WalCodecTest {
     @Test
-    void everythingComesBackAsItWas() throws MalformedException {
+    void snapshotMarkAndMetadataRoundTrip() throws MalformedException {
         for (long seed : Seeds.of(1)) {
             var random = new Random(seed);
             for (int i = 0; i < 500; i++) {
@@ -22,7 +22,7 @@ class WalCodecTest {
     }
 
     @Test
-    void zerosAreWritten() {
+    void zeroFieldsAreEncoded() {
         assertThat(WalCodec.encode(Wal.SnapshotMark.NONE)).containsExactly(0x08, 0, 0x10, 0);
     }
 }

@@ -29,20 +29,20 @@ class WalCrashTest {
     private static final Metadata METADATA = new Metadata(7, 9);
 
     @Test
-    void afterAPowerLossAtAnyOperationTheLogIsABeginningOfWhatWasAppended() throws IOException {
+    void powerLossAtAnyOperationLeavesPrefixWithAllSyncedRecords() throws IOException {
         for (long seed : Seeds.range(0, 60)) {
-            atEveryOperation(seed, _ -> {});
+            crashAtEveryOperation(seed, _ -> {});
         }
     }
 
     @Test
-    void oneSyncLeftOutIsNoticed() {
+    void crashTestDetectsOneSkippedFsync() {
         // Each of the first syncs: those of the first segment, of its directories, of appends and of cuts.
         for (int skipped = 1; skipped <= 12; skipped++) {
             int n = skipped;
             assertThatThrownBy(() -> {
                         for (long seed = 0; seed < 40; seed++) {
-                            atEveryOperation(seed, disk -> disk.skipSync(n));
+                            crashAtEveryOperation(seed, disk -> disk.skipSync(n));
                         }
                     })
                     .as("sync %d left out", n)
@@ -51,22 +51,22 @@ class WalCrashTest {
     }
 
     @FunctionalInterface
-    private interface Preparation {
-        void of(FakeDisk disk);
+    private interface DiskSetup {
+        void apply(FakeDisk disk);
     }
 
-    private static void atEveryOperation(long seed, Preparation preparation) throws IOException {
+    private static void crashAtEveryOperation(long seed, DiskSetup setup) throws IOException {
         for (long operation = 1; ; operation++) {
-            var run = new Run(seed, operation);
-            preparation.of(run.disk);
+            var workload = new Workload(seed, operation);
+            setup.apply(workload.disk);
             try {
-                if (!run.untilCrash(operation)) {
+                if (!workload.runUntilCrash(operation)) {
                     return;
                 }
-                run.recover();
+                workload.recover();
                 // The recovered WAL must accept further work.
-                run.untilCrash(run.disk.operations() + 1 + run.random.nextInt(60));
-                run.recover();
+                workload.runUntilCrash(workload.disk.operations() + 1 + workload.random.nextInt(60));
+                workload.recover();
             } catch (IOException | AssertionError | RuntimeException e) {
                 throw new AssertionError("seed " + seed + ", operation " + operation, e);
             }
@@ -74,7 +74,7 @@ class WalCrashTest {
     }
 
     /// A WAL under a random workload, with its model.
-    private static final class Run {
+    private static final class Workload {
         private final Random random;
         private FakeDisk disk;
         private final WalOptions options;
@@ -85,13 +85,13 @@ class WalCrashTest {
         private final List<Record> records = new ArrayList<>();
 
         /// How many of them must survive.
-        private int durable;
+        private int durableRecords;
 
         private final TreeMap<Long, Entry> log = new TreeMap<>();
         private HardState state = HardState.NONE;
         private SnapshotMark mark = SnapshotMark.NONE;
 
-        Run(long seed, long operation) {
+        Workload(long seed, long operation) {
             random = new Random(seed);
             disk = new FakeDisk(seed * 1_000_003 + operation);
             disk.put(Path.of("/member/there"), new byte[0]);
@@ -99,7 +99,7 @@ class WalCrashTest {
         }
 
         /// Runs until the disk crashes at that operation. Returns false if the workload ends first.
-        boolean untilCrash(long operation) throws IOException {
+        boolean runUntilCrash(long operation) throws IOException {
             disk.failAt(operation, Fault.CRASH);
             try {
                 if (!created) {
@@ -107,7 +107,7 @@ class WalCrashTest {
                     created = true;
                 }
                 for (int step = 0; step < 40; step++) {
-                    work(requireNonNull(wal));
+                    randomOperation(requireNonNull(wal));
                 }
                 return disk.operations() >= operation;
             } catch (SimulatedCrash crash) {
@@ -115,16 +115,16 @@ class WalCrashTest {
             }
         }
 
-        private void work(Wal wal) throws IOException {
+        private void randomOperation(Wal wal) throws IOException {
             switch (random.nextInt(10)) {
-                case 0 -> wal.prepareNext();
+                case 0 -> wal.prepareNextSegment();
                 case 1 -> {
                     if (state.commit() > mark.index()) {
                         var next = new SnapshotMark(
-                                state.commit(), at(state.commit()).term());
+                                state.commit(), entryAt(state.commit()).term());
                         records.add(next);
                         wal.saveSnapshot(next);
-                        durable = records.size();
+                        durableRecords = records.size();
                         mark = next;
                     }
                 }
@@ -137,16 +137,16 @@ class WalCrashTest {
                     append(wal, new HardState(state.term(), state.vote(), commit), List.of());
                 }
                 default -> {
-                    append(wal, new HardState(nextTerm(), random.nextInt(4), state.commit()), batch());
+                    append(wal, new HardState(nextTerm(), random.nextInt(4), state.commit()), randomBatch());
                     if (random.nextInt(4) > 0) {
                         wal.sync();
-                        durable = records.size();
+                        durableRecords = records.size();
                     }
                 }
             }
         }
 
-        private Entry at(long index) {
+        private Entry entryAt(long index) {
             return requireNonNull(log.get(index));
         }
 
@@ -154,7 +154,7 @@ class WalCrashTest {
             return Math.max(1, state.term() + (random.nextInt(5) == 0 ? 1 : 0));
         }
 
-        private List<Entry> batch() {
+        private List<Entry> randomBatch() {
             long last = log.isEmpty() ? 0 : log.lastKey();
             long first = last + 1;
             if (random.nextInt(6) == 0 && last > state.commit()) {
@@ -204,48 +204,49 @@ class WalCrashTest {
                 assertThat(created).as("a log that was there is gone").isFalse();
                 return;
             }
-            var valid = Wal.validSnapshots(disk, DIR);
-            assertThat(valid.getLast().index()).isGreaterThanOrEqualTo(mark.index());
-            var opened = Wal.open(disk, DIR, valid.getLast(), (_, _) -> {}, options);
+            var validSnapshots = Wal.validSnapshots(disk, DIR);
+            assertThat(validSnapshots.getLast().index()).isGreaterThanOrEqualTo(mark.index());
+            var opened = Wal.open(disk, DIR, validSnapshots.getLast(), (_, _) -> {}, options);
             var replay = opened.replay();
             assertThat(replay.metadata()).isEqualTo(METADATA);
             // Find the shortest matching prefix. Records without an effect may be lost.
-            int kept = durable;
-            while (kept <= records.size() && !replay.equals(fold(kept, valid.getLast()))) {
-                kept++;
+            int keptRecords = durableRecords;
+            while (keptRecords <= records.size()
+                    && !replay.equals(replayModel(keptRecords, validSnapshots.getLast()))) {
+                keptRecords++;
             }
-            assertThat(kept)
-                    .as("of %d records, %d durable, no such beginning was read", records.size(), durable)
+            assertThat(keptRecords)
+                    .as("of %d records, %d durable, no such beginning was read", records.size(), durableRecords)
                     .isLessThanOrEqualTo(records.size());
             wal = opened.wal();
             created = true;
-            goOnFrom(kept);
+            truncateModelTo(keptRecords);
         }
 
-        private Wal.Replay fold(int count, SnapshotMark start) {
+        private Wal.Replay replayModel(int count, SnapshotMark start) {
             var entries = new TreeMap<Long, Entry>();
             var last = HardState.NONE;
             for (var record : records.subList(0, count)) {
                 if (record instanceof Entry entry && entry.index() > start.index()) {
                     entries.tailMap(entry.index(), true).clear();
                     entries.put(entry.index(), entry);
-                } else if (record instanceof HardState newer) {
-                    last = newer;
+                } else if (record instanceof HardState hardState) {
+                    last = hardState;
                 }
             }
             return new Wal.Replay(METADATA, last, List.copyOf(entries.values()));
         }
 
-        private void goOnFrom(int count) {
+        private void truncateModelTo(int count) {
             records.subList(count, records.size()).clear();
-            durable = count;
-            var all = fold(count, SnapshotMark.NONE);
-            state = all.hardState();
+            durableRecords = count;
+            var replay = replayModel(count, SnapshotMark.NONE);
+            state = replay.hardState();
             log.clear();
-            all.entries().forEach(entry -> log.put(entry.index(), entry));
+            replay.entries().forEach(entry -> log.put(entry.index(), entry));
             for (var record : records) {
-                if (record instanceof SnapshotMark found) {
-                    mark = found;
+                if (record instanceof SnapshotMark snapshotMark) {
+                    mark = snapshotMark;
                 }
             }
         }

@@ -32,17 +32,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class WalTest {
-    private static final Path MEMBER = Path.of("/member");
-    private static final Path DIR = MEMBER.resolve("wal");
+    private static final Path MEMBER_DIR = Path.of("/member");
+    private static final Path DIR = MEMBER_DIR.resolve("wal");
     private static final Metadata METADATA = new Metadata(1, 2);
-    private static final WalOptions SMALL = new WalOptions(1024);
+    private static final WalOptions SMALL_SEGMENTS = new WalOptions(1024);
     private static final RepairLogger QUIET = (_, _) -> {};
 
     private final FakeDisk disk = newDisk();
 
     private static FakeDisk newDisk() {
         var disk = new FakeDisk(1);
-        disk.put(MEMBER.resolve("there"), new byte[0]);
+        disk.put(MEMBER_DIR.resolve("there"), new byte[0]);
         return disk;
     }
 
@@ -59,33 +59,33 @@ class WalTest {
     }
 
     private Wal open() throws IOException {
-        return Wal.open(disk, DIR, SnapshotMark.NONE, QUIET, SMALL).wal();
+        return Wal.open(disk, DIR, SnapshotMark.NONE, QUIET, SMALL_SEGMENTS).wal();
     }
 
     // ---- damage that no checksum covers ----
 
     /// Turns the first record of one type in the last segment into another type. A record begins with it,
     /// behind 8 bytes of length.
-    private void retype(int from, int to) throws IOException {
+    private void changeRecordType(int from, int to) throws IOException {
         var path = DIR.resolve(disk.list(DIR).getLast());
         var bytes = ByteBuffer.wrap(disk.bytes(path)).order(ByteOrder.LITTLE_ENDIAN);
-        int at = 0;
-        while (bytes.get(at + 9) != from) {
-            long head = bytes.getLong(at);
-            at += Math.toIntExact(8 + (head & (1L << 56) - 1) + (head >>> 56 & 7));
+        int offset = 0;
+        while (bytes.get(offset + 9) != from) {
+            long lengthField = bytes.getLong(offset);
+            offset += Math.toIntExact(8 + (lengthField & (1L << 56) - 1) + (lengthField >>> 56 & 7));
         }
-        bytes.put(at + 9, (byte) to);
+        bytes.put(offset + 9, (byte) to);
         disk.put(path, bytes.array());
     }
 
     @Test
-    void aStateThatIsTakenForAnEntryIsNamed() throws Exception {
+    void hardStateRecordMistypedAsEntryIsReportedAsCorruption() throws Exception {
         try (var wal = Wal.create(disk, DIR, METADATA)) {
             wal.append(new HardState(2, 77, 5), entries(1, 5, 10));
             wal.append(new HardState(2, 77, 6), List.of(entry(2, 6, new byte[10])));
             wal.sync();
         }
-        retype(RecordType.STATE, RecordType.ENTRY);
+        changeRecordType(RecordType.STATE, RecordType.ENTRY);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptionException.class)
                 .hasMessageContaining("entry 6 of term 2 follows one of term 77")
@@ -93,13 +93,13 @@ class WalTest {
     }
 
     @Test
-    void anEntryThatIsTakenForAStateIsNamed() throws Exception {
+    void entryRecordMistypedAsHardStateIsReportedAsCorruption() throws Exception {
         try (var wal = Wal.create(disk, DIR, METADATA)) {
             wal.append(new HardState(2, 0, 0), List.of());
             wal.append(new HardState(2, 0, 0), List.of(entry(2, 1, new byte[10])));
             wal.sync();
         }
-        retype(RecordType.ENTRY, RecordType.STATE);
+        changeRecordType(RecordType.ENTRY, RecordType.STATE);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptionException.class)
                 .hasMessageContaining("term 0 follows term 2")
@@ -108,12 +108,12 @@ class WalTest {
 
     /// The resulting entry would overwrite the log from the commit index on.
     @Test
-    void aStateThatIsTakenForAChangeOfTheConfigurationIsNamed() throws Exception {
+    void hardStateRecordMistypedAsConfChangeIsReportedAsCorruption() throws Exception {
         try (var wal = Wal.create(disk, DIR, METADATA)) {
             wal.append(new HardState(1, 77, 3), entries(1, 5, 10));
             wal.sync();
         }
-        retype(RecordType.STATE, RecordType.ENTRY);
+        changeRecordType(RecordType.STATE, RecordType.ENTRY);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptionException.class)
                 .hasMessageContaining("entry 3 of term 77 is a configuration change without content")
@@ -123,8 +123,8 @@ class WalTest {
     /// While the older segments exist, the checksums also match if the first record is read as a snapshot record, or
     /// the second as a hard state. After a purge, the WAL would be unreadable.
     @Test
-    void aSegmentThatBeginsWithTheWrongRecordIsNamedWhileTheOnesBeforeItAreThere() throws Exception {
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+    void mistypedSegmentHeaderIsDetectedBeforeOlderSegmentsArePurged() throws Exception {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             for (int i = 1; i <= 20; i++) {
                 wal.append(new HardState(1, 0, 0), entries(i, 1, 100));
                 wal.sync();
@@ -132,12 +132,12 @@ class WalTest {
         }
         assertThat(disk.list(DIR).stream().filter(name -> name.endsWith(".wal")))
                 .hasSizeGreaterThan(1);
-        retype(RecordType.CRC, RecordType.SNAPSHOT);
+        changeRecordType(RecordType.CRC, RecordType.SNAPSHOT);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptionException.class)
                 .hasMessageContaining("record 1 of the segment can't be of type 5");
-        retype(RecordType.SNAPSHOT, RecordType.CRC);
-        retype(RecordType.METADATA, RecordType.STATE);
+        changeRecordType(RecordType.SNAPSHOT, RecordType.CRC);
+        changeRecordType(RecordType.METADATA, RecordType.STATE);
         assertThatThrownBy(this::open)
                 .isInstanceOf(CorruptionException.class)
                 .hasMessageContaining("record 2 of the segment can't be of type 3");
@@ -146,9 +146,9 @@ class WalTest {
     /// Otherwise a restart would miss the snapshot, and then need purged entries.
     @ParameterizedTest
     @ValueSource(ints = {RecordType.METADATA, 13})
-    void theRecordOfASnapshotThatIsTakenForAnotherIsNamed(int type) throws Exception {
+    void mistypedSnapshotRecordIsReportedAsCorruption(int type) throws Exception {
         Wal.create(disk, DIR, METADATA).close();
-        retype(RecordType.SNAPSHOT, type);
+        changeRecordType(RecordType.SNAPSHOT, type);
         assertThatThrownBy(() -> Wal.validSnapshots(disk, DIR))
                 .isInstanceOf(CorruptionException.class)
                 .hasMessageContaining("of the segment can't be of type " + type)
@@ -156,7 +156,7 @@ class WalTest {
     }
 
     @Test
-    void aLogThatIsCommittedBeyondItsEndIsNamed() throws Exception {
+    void commitIndexBeyondLastEntryIsReportedAsCorruption() throws Exception {
         try (var wal = Wal.create(disk, DIR, METADATA)) {
             wal.append(new HardState(1, 0, 9), entries(1, 5, 10));
             wal.sync();
@@ -169,25 +169,25 @@ class WalTest {
 
     /// CVE-2020-15106: a record length beyond the file size was allocated, or read as negative.
     @Test
-    void cve2020_15106NoLengthIsBelievedThatTheFileDoesNotHold() throws IOException {
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+    void cve2020_15106RecordLengthBeyondFileSizeIsNotAllocated() throws IOException {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             wal.append(new HardState(1, 0, 5), entries(1, 5, 10));
             wal.sync();
         }
         var path = DIR.resolve(disk.list(DIR).getLast());
-        var whole = disk.bytes(path);
+        var intact = disk.bytes(path);
         for (int bit = 0; bit < 64; bit++) {
             for (long length : new long[] {1L << bit, -1L >>> bit, -1L << bit}) {
                 // The first record stays valid. This is the length field of the second.
-                var bytes = ByteBuffer.wrap(whole.clone()).order(ByteOrder.LITTLE_ENDIAN);
+                var bytes = ByteBuffer.wrap(intact.clone()).order(ByteOrder.LITTLE_ENDIAN);
                 bytes.putLong(16, length);
                 disk.put(path, bytes.array());
                 try {
                     assertThat(Wal.read(disk, DIR, SnapshotMark.NONE).entries())
                             .as("length %x", length)
                             .isEmpty();
-                } catch (CorruptionException named) {
-                    assertThat(named).hasMessageContaining(DIR.toString());
+                } catch (CorruptionException e) {
+                    assertThat(e).hasMessageContaining(DIR.toString());
                 }
             }
         }
@@ -195,17 +195,17 @@ class WalTest {
 
     /// CVE-2020-15112: an entry after a gap caused an out-of-bounds index.
     @Test
-    void cve2020_15112AnEntryThatStandsBeyondTheNextPlaceIsNamed() throws IOException {
+    void cve2020_15112EntryIndexGapIsReportedAsCorruption() throws IOException {
         for (long index : new long[] {7, 1_000_000, Integer.MAX_VALUE + 6L, Long.MAX_VALUE}) {
-            var head = new FrameBuffer(0);
-            head.segmentHead(WalCodec.encode(METADATA), HardState.NONE);
-            head.mark(SnapshotMark.NONE);
-            entries(1, 5, 10).forEach(head::entry);
-            head.entry(entry(1, index, new byte[10]));
+            var frames = new FrameBuffer(0);
+            frames.addSegmentHeader(WalCodec.encode(METADATA), HardState.NONE);
+            frames.addSnapshotMark(SnapshotMark.NONE);
+            entries(1, 5, 10).forEach(frames::addEntry);
+            frames.addEntry(entry(1, index, new byte[10]));
             var path = DIR.resolve("0000000000000000-0000000000000000.wal");
             disk.put(path, new byte[0]);
             try (var file = disk.open(path, OpenMode.WRITE)) {
-                head.drainTo(file, 0);
+                frames.drainTo(file, 0);
             }
             assertThatThrownBy(() -> Wal.read(disk, DIR, SnapshotMark.NONE))
                     .as("index %d", index)
@@ -217,18 +217,18 @@ class WalTest {
     // ---- a snapshot of another member ----
 
     private Wal.Replay replayFrom(SnapshotMark mark) throws IOException {
-        var opened = Wal.open(disk, DIR, mark, QUIET, SMALL);
+        var opened = Wal.open(disk, DIR, mark, QUIET, SMALL_SEGMENTS);
         try (var _ = opened.wal()) {
             return opened.replay();
         }
     }
 
     @Test
-    void aLogThatGoesOnFromASnapshotIsReadFromThere() throws IOException {
+    void walResetToSnapshotReplaysFromThatSnapshot() throws IOException {
         var mark = new SnapshotMark(50, 3);
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             wal.append(new HardState(1, 1, 10), entries(1, 10, 10));
-            wal.goOnFrom(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
+            wal.resetToSnapshot(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
             wal.append(new HardState(3, 0, 52), List.of(entry(3, 51, new byte[1]), entry(3, 52, new byte[1])));
             wal.sync();
         }
@@ -239,15 +239,15 @@ class WalTest {
     }
 
     @Test
-    void entriesBeyondASnapshotThatCameAreVoid() throws IOException {
+    void resetToSnapshotDiscardsLaterEntries() throws IOException {
         var mark = new SnapshotMark(50, 3);
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             wal.append(new HardState(2, 1, 10), entries(1, 80, 10));
             wal.sync();
-            wal.goOnFrom(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
+            wal.resetToSnapshot(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
         }
         assertThat(replayFrom(mark).entries()).isEmpty();
-        try (var wal = Wal.open(disk, DIR, mark, QUIET, SMALL).wal()) {
+        try (var wal = Wal.open(disk, DIR, mark, QUIET, SMALL_SEGMENTS).wal()) {
             wal.append(new HardState(3, 0, 51), List.of(entry(3, 51, new byte[1])));
         }
         assertThat(replayFrom(mark).entries()).extracting(Entry::index).containsExactly(51L);
@@ -259,41 +259,41 @@ class WalTest {
     }
 
     @Test
-    void howeverFarTheRecordsReachedTheDiskTheCommitIsCovered() throws IOException {
+    void commitNeverExceedsLastIndexWhereverSnapshotResetIsTruncated() throws IOException {
         var mark = new SnapshotMark(50, 3);
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             wal.append(new HardState(1, 1, 10), entries(1, 10, 10));
-            wal.goOnFrom(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
+            wal.resetToSnapshot(mark, ConfState.of(List.of(1L)), new HardState(3, 0, 50));
         }
         var segment = DIR.resolve(disk.list(DIR).getFirst());
-        byte[] whole = disk.bytes(segment);
-        int valid = 0;
-        var words = ByteBuffer.wrap(whole).order(ByteOrder.LITTLE_ENDIAN);
-        for (int length = 0; words.getLong(length) != 0; ) {
-            length += Long.BYTES + (int) ((words.getLong(length) & 0xff_ffffL) + 7) / 8 * 8;
+        byte[] intact = disk.bytes(segment);
+        int opensAtSnapshot = 0;
+        var buffer = ByteBuffer.wrap(intact).order(ByteOrder.LITTLE_ENDIAN);
+        for (int length = 0; buffer.getLong(length) != 0; ) {
+            length += Long.BYTES + (int) ((buffer.getLong(length) & 0xff_ffffL) + 7) / 8 * 8;
             if (length <= 80) {
                 continue;
             }
-            var cut = newDisk();
-            cut.put(segment, Arrays.copyOf(Arrays.copyOf(whole, length), whole.length));
-            var marks = Wal.validSnapshots(cut, DIR);
+            var truncatedDisk = newDisk();
+            truncatedDisk.put(segment, Arrays.copyOf(Arrays.copyOf(intact, length), intact.length));
+            var marks = Wal.validSnapshots(truncatedDisk, DIR);
             var start = marks.getLast();
-            var replay = Wal.open(cut, DIR, start, QUIET, SMALL);
-            try (var _ = replay.wal()) {
-                long last = start.index() + replay.replay().entries().size();
-                assertThat(replay.replay().hardState().commit())
+            var opened = Wal.open(truncatedDisk, DIR, start, QUIET, SMALL_SEGMENTS);
+            try (var _ = opened.wal()) {
+                long last = start.index() + opened.replay().entries().size();
+                assertThat(opened.replay().hardState().commit())
                         .as("cut at " + length)
                         .isLessThanOrEqualTo(last);
             }
-            valid += start.equals(mark) ? 1 : 0;
+            opensAtSnapshot += start.equals(mark) ? 1 : 0;
         }
-        assertThat(valid).isPositive();
+        assertThat(opensAtSnapshot).isPositive();
     }
 
     @Test
-    void aSnapshotWhoseCommitDidNotReachTheDiskDoesNotCount() throws IOException {
+    void snapshotRecordBeyondDurableCommitIndexIsNotValid() throws IOException {
         var mark = new SnapshotMark(50, 3);
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             wal.append(new HardState(1, 1, 10), entries(1, 10, 10));
             wal.saveSnapshot(mark);
         }
@@ -306,8 +306,8 @@ class WalTest {
     }
 
     @Test
-    void theSegmentsOfTheReferenceAreReproducedByteForByte() throws IOException {
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+    void segmentsAreByteIdenticalToEtcds() throws IOException {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             for (int i = 1; i <= 12; i++) {
                 byte[] data = Arrays.copyOf("entry-%02d-".formatted(i).getBytes(StandardCharsets.US_ASCII), 159);
                 wal.append(new HardState(1, 1, i), List.of(entry(1, i, data)));
@@ -332,11 +332,11 @@ class WalTest {
     }
 
     @Test
-    void aNewLogIsTheHeadAndReservedSpace() throws IOException {
+    void newWalHasHeaderRecordsAndPreallocatedSpace() throws IOException {
         assertThat(Wal.exists(disk, DIR)).isFalse();
         Wal.create(disk, DIR, METADATA, new WalOptions(4096)).close();
         assertThat(Wal.exists(disk, DIR)).isTrue();
-        assertThat(disk.list(MEMBER)).containsExactly("there", "wal");
+        assertThat(disk.list(MEMBER_DIR)).containsExactly("there", "wal");
         assertThat(disk.list(DIR)).containsExactly("0000000000000000-0000000000000000.wal");
         byte[] bytes = disk.bytes(DIR.resolve("0000000000000000-0000000000000000.wal"));
         assertThat(bytes).hasSize(4096);
@@ -345,17 +345,17 @@ class WalTest {
     }
 
     @Test
-    void leftoversOfAnEarlierAttemptAreRemoved() throws IOException {
-        disk.put(MEMBER.resolve("wal.tmp/0000000000000000-0000000000000000.wal"), new byte[100]);
-        disk.put(MEMBER.resolve("wal.tmp/below/x"), new byte[1]);
+    void createRemovesLeftoverTempDirectory() throws IOException {
+        disk.put(MEMBER_DIR.resolve("wal.tmp/0000000000000000-0000000000000000.wal"), new byte[100]);
+        disk.put(MEMBER_DIR.resolve("wal.tmp/below/x"), new byte[1]);
         disk.createDirectories(DIR);
-        Wal.create(disk, DIR, METADATA, SMALL).close();
-        assertThat(disk.list(MEMBER)).containsExactly("there", "wal");
+        Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS).close();
+        assertThat(disk.list(MEMBER_DIR)).containsExactly("there", "wal");
         assertThat(Wal.read(disk, DIR, SnapshotMark.NONE).metadata()).isEqualTo(METADATA);
     }
 
     @Test
-    void anythingInTheDirectoryCountsAsALogAndIsNotReplaced() {
+    void createRejectsNonEmptyDirectory() {
         disk.put(DIR.resolve("foreign"), new byte[0]);
         assertThat(Wal.exists(disk, DIR)).isTrue();
         assertThatThrownBy(() -> Wal.create(disk, DIR, METADATA)).hasMessageStartingWith("file already exists");
@@ -364,8 +364,8 @@ class WalTest {
     }
 
     @Test
-    void aLogInUseIsRefused() throws IOException {
-        try (var _ = Wal.create(disk, DIR, METADATA, SMALL)) {
+    void openRejectsLockedWal() throws IOException {
+        try (var _ = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             assertThatThrownBy(this::open).hasMessageStartingWith("open wal error: fileutil: file already locked");
         }
         open().close();
@@ -390,7 +390,7 @@ class WalTest {
     }
 
     @Test
-    void aHugeBatchDoesNotPileUpInMemory() throws IOException {
+    void largeBatchIsFlushedInChunks() throws IOException {
         try (var wal = Wal.create(disk, DIR, METADATA)) {
             long operations = disk.operations();
             wal.append(new HardState(1, 1, 1), entries(1, 100, 100_000));
@@ -414,16 +414,16 @@ class WalTest {
     }
 
     @Test
-    void theMostDataThatAnEntryMayHaveFitsWithTheLongestHead() {
+    void maxEntrySizeFitsInARecordWithLongestHeader() {
         var frames = new FrameBuffer(0);
-        frames.entry(entry(Long.MAX_VALUE, Long.MAX_VALUE, new byte[Wal.MAX_ENTRY_BYTES]));
+        frames.addEntry(entry(Long.MAX_VALUE, Long.MAX_VALUE, new byte[Wal.MAX_ENTRY_BYTES]));
         assertThat(frames.size()).isGreaterThan(Wal.MAX_ENTRY_BYTES);
     }
 
     @Test
-    void whatIsAppendedAfterReopeningContinuesTheChain() throws IOException {
+    void appendsAfterReopenContinueCrcChain() throws IOException {
         var expected = new ArrayList<Entry>();
-        Wal.create(disk, DIR, METADATA, SMALL).close();
+        Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS).close();
         for (int i = 0; i < 40; i++) {
             try (var wal = open()) {
                 var batch = entries(1 + 2 * i, 2, i);
@@ -437,9 +437,9 @@ class WalTest {
     }
 
     @Test
-    void theHardStateIsInTheHeadOfASegmentThatWasCutAfterARestart() throws IOException {
+    void segmentCutAfterRestartStartsWithHardState() throws IOException {
         var state = new HardState(4, 3, 1);
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             wal.append(state, entries(1, 1, 1200));
         }
         try (var wal = open()) {
@@ -448,35 +448,35 @@ class WalTest {
         }
         var last = DIR.resolve("0000000000000001-0000000000000003.wal");
         try (var file = disk.open(last, OpenMode.READ)) {
-            var contents = new LogReader(new RecordReader(List.of(file)), new SnapshotMark(2, 1));
-            contents.readAll();
-            assertThat(contents.replay().hardState()).isEqualTo(state);
-        } catch (BadLogException e) {
-            throw e.corruption("%s");
+            var logReader = new LogReader(new RecordReader(List.of(file)), new SnapshotMark(2, 1));
+            logReader.readAll();
+            assertThat(logReader.replay().hardState()).isEqualTo(state);
+        } catch (WalFormatException e) {
+            throw e.toCorruption("%s");
         }
     }
 
     @Test
-    void aPreparedSegmentIsTakenAndItsNamesAlternate() throws IOException {
+    void cutUsesPreallocatedSegmentAndTempNamesAlternate() throws IOException {
         disk.put(Path.of("/member/x"), new byte[0]);
-        var wal = Wal.create(disk, DIR, METADATA, SMALL);
-        wal.prepareNext();
-        wal.prepareNext();
+        var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS);
+        wal.prepareNextSegment();
+        wal.prepareNextSegment();
         assertThat(disk.list(DIR)).containsExactly("0.tmp", "0000000000000000-0000000000000000.wal");
         wal.append(HardState.NONE, entries(1, 1, 1200));
         wal.sync();
         wal.append(HardState.NONE, entries(2, 1, 10));
         assertThat(disk.list(DIR))
                 .containsExactly("0000000000000000-0000000000000000.wal", "0000000000000001-0000000000000003.wal");
-        wal.prepareNext();
+        wal.prepareNextSegment();
         assertThat(disk.list(DIR)).contains("1.tmp").doesNotContain("0.tmp");
         wal.close();
         assertThat(disk.list(DIR)).as("removed by a clean stop").doesNotContain("1.tmp");
     }
 
     @Test
-    void aLeftoverSpareIsEmptiedBeforeUse() throws IOException {
-        Wal.create(disk, DIR, METADATA, SMALL).close();
+    void leftoverPreallocatedSegmentIsClearedBeforeUse() throws IOException {
+        Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS).close();
         byte[] garbage = new byte[3000];
         new Random(3).nextBytes(garbage);
         disk.put(DIR.resolve("0.tmp"), garbage);
@@ -492,8 +492,8 @@ class WalTest {
     }
 
     @Test
-    void releasedSegmentsCanBePurgedAndOthersNot() throws IOException {
-        var wal = Wal.create(disk, DIR, METADATA, SMALL);
+    void onlyReleasedSegmentsArePurged() throws IOException {
+        var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS);
         for (int i = 1; i <= 12; i++) {
             wal.append(new HardState(1, 0, i), entries(i, 1, 600));
             wal.sync();
@@ -517,7 +517,7 @@ class WalTest {
 
     @Test
     void purgingStopsAtASegmentThatAnotherProcessHolds() throws IOException {
-        var wal = Wal.create(disk, DIR, METADATA, SMALL);
+        var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS);
         for (int i = 1; i <= 8; i++) {
             wal.append(new HardState(1, 0, i), entries(i, 1, 1200));
             wal.sync();
@@ -533,61 +533,61 @@ class WalTest {
     }
 
     @Test
-    void afterAFailedWriteOrSyncEverythingIsRefused() throws IOException {
-        for (int failing = 1; failing <= 2; failing++) {
-            var broken = newDisk();
-            var wal = Wal.create(broken, DIR, METADATA, SMALL);
+    void walIsUnusableAfterFailedWriteOrSync() throws IOException {
+        for (int failingOperation = 1; failingOperation <= 2; failingOperation++) {
+            var faultyDisk = newDisk();
+            var wal = Wal.create(faultyDisk, DIR, METADATA, SMALL_SEGMENTS);
             wal.append(new HardState(1, 1, 0), entries(1, 1, 10));
-            broken.failAt(broken.operations() + failing, Fault.IO_ERROR);
+            faultyDisk.failAt(faultyDisk.operations() + failingOperation, Fault.IO_ERROR);
             assertThatThrownBy(wal::sync)
                     .hasMessageContaining("Input/output error")
                     .hasMessageContaining(
                             DIR.resolve("0000000000000000-0000000000000000.wal").toString());
-            long operations = broken.operations();
+            long operations = faultyDisk.operations();
             assertThatThrownBy(wal::sync).hasMessageStartingWith("wal: unusable after");
             assertThatThrownBy(() -> wal.append(HardState.NONE, entries(2, 1, 1)))
                     .hasMessageStartingWith("wal: unusable after");
             assertThatThrownBy(() -> wal.saveSnapshot(new SnapshotMark(1, 1)))
                     .hasMessageStartingWith("wal: unusable after");
             wal.close();
-            assertThat(broken.operations()).as("nothing is tried again").isEqualTo(operations);
+            assertThat(faultyDisk.operations()).as("nothing is tried again").isEqualTo(operations);
         }
     }
 
     @Test
-    void aFailureWhileCuttingIsFinalToo() throws IOException {
-        for (int failing = 1; failing <= 9; failing++) {
-            var broken = newDisk();
-            var wal = Wal.create(broken, DIR, METADATA, SMALL);
+    void walIsUnusableAfterFailedSegmentCut() throws IOException {
+        for (int failingOperation = 1; failingOperation <= 9; failingOperation++) {
+            var faultyDisk = newDisk();
+            var wal = Wal.create(faultyDisk, DIR, METADATA, SMALL_SEGMENTS);
             wal.append(new HardState(1, 1, 0), entries(1, 1, 1100));
             wal.sync();
-            broken.failAt(broken.operations() + failing, Fault.NO_SPACE);
+            faultyDisk.failAt(faultyDisk.operations() + failingOperation, Fault.NO_SPACE);
             assertThatThrownBy(() -> wal.append(HardState.NONE, entries(2, 1, 1)))
-                    .as("operation %d", failing)
+                    .as("operation %d", failingOperation)
                     .hasMessageContaining("No space left on device");
             assertThatThrownBy(wal::sync).hasMessageStartingWith("wal: unusable after");
             wal.close();
-            var opened = Wal.open(broken, DIR, SnapshotMark.NONE, QUIET, SMALL);
+            var opened = Wal.open(faultyDisk, DIR, SnapshotMark.NONE, QUIET, SMALL_SEGMENTS);
             assertThat(opened.replay().entries().getFirst().index()).isEqualTo(1);
             opened.wal().close();
         }
     }
 
     @Test
-    void aSpareThatFindsNoSpaceLeavesTheLogUsable() throws IOException {
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+    void failedSegmentPreallocationLeavesWalUsable() throws IOException {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             disk.failAt(disk.operations() + 3, Fault.NO_SPACE);
-            assertThatThrownBy(wal::prepareNext).hasMessageContaining("No space left on device");
+            assertThatThrownBy(wal::prepareNextSegment).hasMessageContaining("No space left on device");
             assertThat(disk.list(DIR)).hasSize(1);
             wal.append(new HardState(1, 1, 0), entries(1, 1, 10));
             wal.sync();
-            wal.prepareNext();
+            wal.prepareNextSegment();
         }
     }
 
     @Test
     void anEntryThatLeavesAGapIsRefusedBeforeAnythingIsWritten() throws IOException {
-        try (var wal = Wal.create(disk, DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS)) {
             assertThatThrownBy(() -> wal.append(HardState.NONE, entries(2, 1, 1)))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessage("entry 2 after 0");
@@ -599,8 +599,8 @@ class WalTest {
     }
 
     @Test
-    void segmentNumbersMustFollowEachOther() throws IOException {
-        var wal = Wal.create(disk, DIR, METADATA, SMALL);
+    void openRejectsGapInSegmentSequence() throws IOException {
+        var wal = Wal.create(disk, DIR, METADATA, SMALL_SEGMENTS);
         for (int i = 1; i <= 8; i++) {
             wal.append(new HardState(1, 0, i), entries(i, 1, 1200));
             wal.sync();
@@ -612,20 +612,20 @@ class WalTest {
     }
 
     @Test
-    void aRealDiskHoldsALogTheSameWay(@TempDir Path temporary) throws IOException {
-        var real = Disk.real();
+    void walOnRealDiskIsLockedAndReplaysAllEntries(@TempDir Path temporary) throws IOException {
+        var realDisk = Disk.real();
         var dir = temporary.resolve("wal");
         var options = new WalOptions(1 << 20);
-        try (var wal = Wal.create(real, dir, METADATA, options)) {
+        try (var wal = Wal.create(realDisk, dir, METADATA, options)) {
             for (int i = 0; i < 30; i++) {
                 wal.append(new HardState(1, 1, i), entries(1 + 500 * i, 500, 256));
                 wal.sync();
-                wal.prepareNext();
+                wal.prepareNextSegment();
             }
-            assertThatThrownBy(() -> Wal.open(real, dir, SnapshotMark.NONE, QUIET, options))
+            assertThatThrownBy(() -> Wal.open(realDisk, dir, SnapshotMark.NONE, QUIET, options))
                     .hasMessageStartingWith("open wal error: fileutil: file already locked");
         }
-        var opened = Wal.open(real, dir, SnapshotMark.NONE, QUIET, options);
+        var opened = Wal.open(realDisk, dir, SnapshotMark.NONE, QUIET, options);
         assertThat(opened.replay().entries()).hasSize(15_000);
         opened.wal().close();
         try (var files = Files.list(dir)) {
@@ -634,26 +634,27 @@ class WalTest {
     }
 
     @Test
-    void aVolumeKeepsItsLostAndFoundAndACrashLeavesAWholeLogOrNone() throws IOException {
+    void createOnVolumeIsAtomicUnderCrashAndKeepsLostAndFound() throws IOException {
         boolean finished = false;
         for (int operation = 1; !finished; operation++) {
             var volume = new FakeDisk(operation);
             volume.put(DIR.resolve("lost+found/#12"), new byte[1]);
             volume.failAt(volume.operations() + operation, Fault.CRASH);
             try {
-                var _ = Wal.create(volume, DIR, METADATA, SMALL);
+                var _ = Wal.create(volume, DIR, METADATA, SMALL_SEGMENTS);
                 finished = true;
             } catch (SimulatedCrash _) {
                 // The outcomes are checked below.
             }
             for (int outcome = 0; outcome < 10; outcome++) {
-                var after = outcome == 0 ? volume.kill() : volume.crash();
-                if (!Wal.exists(after, DIR)) {
+                var recoveredDisk = outcome == 0 ? volume.kill() : volume.crash();
+                if (!Wal.exists(recoveredDisk, DIR)) {
                     assertThat(finished).isFalse();
-                    Wal.create(after, DIR, METADATA, SMALL).close();
+                    Wal.create(recoveredDisk, DIR, METADATA, SMALL_SEGMENTS).close();
                 }
-                assertThat(Wal.read(after, DIR, SnapshotMark.NONE).metadata()).isEqualTo(METADATA);
-                assertThat(after.list(DIR.resolve("lost+found"))).containsExactly("#12");
+                assertThat(Wal.read(recoveredDisk, DIR, SnapshotMark.NONE).metadata())
+                        .isEqualTo(METADATA);
+                assertThat(recoveredDisk.list(DIR.resolve("lost+found"))).containsExactly("#12");
             }
         }
     }
@@ -666,7 +667,7 @@ class WalTest {
         var link = Files.createSymbolicLink(root.resolve("link"), target);
         for (var dir : List.of(volume, link)) {
             var inode = Files.getAttribute(dir, "unix:ino");
-            Wal.create(Disk.real(), dir, METADATA, SMALL).close();
+            Wal.create(Disk.real(), dir, METADATA, SMALL_SEGMENTS).close();
             assertThat(Files.getAttribute(dir, "unix:ino")).isEqualTo(inode);
         }
         assertThat(link).isSymbolicLink();

@@ -18,24 +18,24 @@ public final class Await {
 
     /// Polls until `condition` is true. An exception from the condition counts as false, and becomes the cause of the
     /// [AssertionError] if the timeout expires.
-    public static void await(String what, Duration deadline, Callable<Boolean> condition) {
-        long start = System.nanoTime();
-        @Nullable Exception last = null;
+    public static void await(String description, Duration timeout, Callable<Boolean> condition) {
+        long startNanos = System.nanoTime();
+        @Nullable Exception lastError = null;
         do {
             try {
                 if (condition.call()) {
                     return;
                 }
-                last = null;
+                lastError = null;
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                throw new AssertionError(what + ": interrupted while waiting", e);
+                throw new AssertionError(description + ": interrupted while waiting", e);
             } catch (Exception e) {
-                last = e;
+                lastError = e;
             }
-            LockSupport.parkNanos(
-                    Math.min(Math.max((System.nanoTime() - start) / POLL_DIVISOR, MIN_POLL_NANOS), MAX_POLL_NANOS));
-        } while (System.nanoTime() - start < deadline.toNanos());
-        throw new AssertionError(what + ": not within " + deadline, last);
+            LockSupport.parkNanos(Math.min(
+                    Math.max((System.nanoTime() - startNanos) / POLL_DIVISOR, MIN_POLL_NANOS), MAX_POLL_NANOS));
+        } while (System.nanoTime() - startNanos < timeout.toNanos());
+        throw new AssertionError(description + ": not within " + timeout, lastError);
     }
 }

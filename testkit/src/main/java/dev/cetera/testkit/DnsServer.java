@@ -27,7 +27,7 @@ public final class DnsServer implements AutoCloseable {
 
     private final DatagramSocket socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     private final Map<String, List<Target>> records = new ConcurrentHashMap<>();
-    private final Set<String> failing = ConcurrentHashMap.newKeySet();
+    private final Set<String> failingNames = ConcurrentHashMap.newKeySet();
     private final String url = "dns://127.0.0.1:" + socket.getLocalPort();
 
     public DnsServer() throws IOException {
@@ -48,13 +48,13 @@ public final class DnsServer implements AutoCloseable {
     }
 
     public void add(String name, int priority, int weight, String host, int port) {
-        records.computeIfAbsent(name, absent -> new CopyOnWriteArrayList<>())
+        records.computeIfAbsent(name, key -> new CopyOnWriteArrayList<>())
                 .add(new Target(priority, weight, host, port));
     }
 
     /// Responds to queries for a name with SERVFAIL.
     public void fail(String name) {
-        failing.add(name);
+        failingNames.add(name);
     }
 
     private void serve() {
@@ -65,7 +65,7 @@ public final class DnsServer implements AutoCloseable {
                 var response = respond(packet.getData());
                 socket.send(new DatagramPacket(response, response.length, packet.getSocketAddress()));
             }
-        } catch (IOException closed) {
+        } catch (IOException e) {
             socket.close();
         }
     }
@@ -73,21 +73,21 @@ public final class DnsServer implements AutoCloseable {
     private byte[] respond(byte[] bytes) {
         var query = ByteBuffer.wrap(bytes);
         var labels = new StringBuilder();
-        int at = HEADER_BYTES;
-        for (int length = query.get(at); length > 0; length = query.get(at)) {
-            labels.append('.').append(new String(bytes, at + 1, length, US_ASCII));
-            at += 1 + length;
+        int offset = HEADER_BYTES;
+        for (int length = query.get(offset); length > 0; length = query.get(offset)) {
+            labels.append('.').append(new String(bytes, offset + 1, length, US_ASCII));
+            offset += 1 + length;
         }
         var name = labels.substring(1);
         var targets = List.copyOf(records.getOrDefault(name, List.of()));
-        int code = failing.contains(name) ? SERVER_FAILURE : targets.isEmpty() ? NAME_ERROR : 0;
+        int code = failingNames.contains(name) ? SERVER_FAILURE : targets.isEmpty() ? NAME_ERROR : 0;
         var response = ByteBuffer.allocate(1024)
                 .putShort(query.getShort(0))
                 .putShort((short) (AUTHORITATIVE_RESPONSE | code))
                 .putShort((short) 1)
                 .putShort((short) targets.size())
                 .putInt(0)
-                .put(bytes, HEADER_BYTES, at + 5 - HEADER_BYTES);
+                .put(bytes, HEADER_BYTES, offset + 5 - HEADER_BYTES);
         for (var target : targets) {
             response.putShort((short) (0xc000 | HEADER_BYTES)) // a pointer to the question's name
                     .putShort((short) TYPE_SRV)

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 ///
 /// Confined to the test's thread.
 public final class Evidence implements BeforeAllCallback, AfterEachCallback, AfterAllCallback {
-    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private final Deque<AutoCloseable> resources = new ArrayDeque<>();
     private @Nullable Path directory;
     private boolean classScoped;
     private boolean failed;
@@ -46,7 +46,7 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
 
     /// Closes `resource` after the test or class. Resources are closed in reverse order of registration.
     public <T extends AutoCloseable> T closing(T resource) {
-        opened.push(resource);
+        resources.push(resource);
         return resource;
     }
 
@@ -88,21 +88,21 @@ public final class Evidence implements BeforeAllCallback, AfterEachCallback, Aft
     }
 
     private void close(ExtensionContext context) throws Exception {
-        @Nullable Exception first = null;
-        for (AutoCloseable resource : opened) {
+        @Nullable Exception firstError = null;
+        for (AutoCloseable resource : resources) {
             try {
                 resource.close();
             } catch (Exception e) {
-                if (first == null) {
-                    first = e;
+                if (firstError == null) {
+                    firstError = e;
                 } else {
-                    first.addSuppressed(e);
+                    firstError.addSuppressed(e);
                 }
             }
         }
-        if (first != null) {
+        if (firstError != null) {
             printDirectory(context);
-            throw first;
+            throw firstError;
         }
         if (!failed && directory != null) {
             deleteTree(directory);

@@ -82,15 +82,15 @@ public final class NettyLeakExtension implements BeforeAllCallback {
         try {
             Await.await(
                     "all buffers are released", timeout, () -> COUNTERS.stream().noneMatch(LeakCounter::hasUnreleased));
-        } catch (AssertionError timedOut) {
+        } catch (AssertionError timeoutError) {
             var leak = new AssertionError(
                     "Netty buffers leaked in " + classes + "; -Dcetera.leaks.stacks=true shows their allocation",
-                    timedOut);
+                    timeoutError);
             for (LeakCounter counter : COUNTERS) {
                 try {
                     counter.checkAndReset();
-                } catch (IllegalStateException details) {
-                    leak.addSuppressed(details);
+                } catch (IllegalStateException e) {
+                    leak.addSuppressed(e);
                 }
             }
             throw leak;

@@ -46,7 +46,7 @@ import java.util.stream.Stream;
 /// generators emit them.
 public final class Signatures {
     private static final String INDENT = "  ";
-    private static final Pattern OWN_TYPE = Pattern.compile("dev\\.cetera\\.[\\w.$]*\\w");
+    private static final Pattern CETERA_TYPE = Pattern.compile("dev\\.cetera\\.[\\w.$]*\\w");
     private static final Pattern GENERATED = Pattern.compile("dev\\.cetera\\.api\\.\\w+pb\\..*");
     private static final Pattern OBJECT_METHOD =
             Pattern.compile(".* (toString\\(\\)|hashCode\\(\\)|equals\\(java\\.lang\\.Object\\))");
@@ -56,11 +56,11 @@ public final class Signatures {
     /// Lists the roots, their nested types and, transitively, every `dev.cetera` type in their signatures.
     public static List<String> of(Collection<String> roots, ClassLoader loader) throws ReflectiveOperationException {
         var types = new TreeMap<String, Set<String>>();
-        var seen = new HashSet<String>();
+        var visited = new HashSet<String>();
         var pending = new ArrayDeque<>(roots);
         while (!pending.isEmpty()) {
             var name = pending.remove();
-            if (!seen.add(name) || name.endsWith("BlockingV2Stub")) {
+            if (!visited.add(name) || name.endsWith("BlockingV2Stub")) {
                 continue;
             }
             var type = Class.forName(name, false, loader);
@@ -73,7 +73,7 @@ public final class Signatures {
             types.put(name, facts);
             Stream.of(type.getDeclaredClasses()).forEach(nested -> pending.add(nested.getName()));
             for (var fact : facts) {
-                OWN_TYPE.matcher(fact.split(" = ", 2)[0]).results().forEach(match -> pending.add(match.group()));
+                CETERA_TYPE.matcher(fact.split(" = ", 2)[0]).results().forEach(match -> pending.add(match.group()));
             }
         }
         var lines = new ArrayList<String>();
@@ -88,44 +88,46 @@ public final class Signatures {
 
     /// Returns the breaks of `roots` against the baseline `java-api.txt` in the package of a test, and writes the
     /// current listing to `target/released`.
-    public static List<String> breaksOf(Class<?> test, Class<?>... roots)
+    public static List<String> breakingChangesOf(Class<?> test, Class<?>... roots)
             throws IOException, ReflectiveOperationException {
         var current = of(Stream.of(roots).map(Class::getName).toList(), test.getClassLoader());
         Files.write(Files.createDirectories(Path.of("target", "released")).resolve("java-api.txt"), current);
         try (var in = Objects.requireNonNull(test.getResourceAsStream("java-api.txt"))) {
             var baseline = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-            return breaks(baseline.lines().filter(line -> !line.startsWith("#")).toList(), current);
+            return breakingChanges(
+                    baseline.lines().filter(line -> !line.startsWith("#")).toList(), current);
         }
     }
 
     /// Returns one message for each change that can break a program written against `released`.
-    public static List<String> breaks(List<String> released, List<String> current) {
-        var now = parse(current);
-        var breaks = new ArrayList<String>();
-        parse(released).forEach((type, before) -> {
-            var after = now.get(type);
-            if (after == null) {
-                breaks.add(type + ": removed");
+    public static List<String> breakingChanges(List<String> released, List<String> current) {
+        var currentTypes = parse(current);
+        var changes = new ArrayList<String>();
+        parse(released).forEach((type, releasedFacts) -> {
+            var currentFacts = currentTypes.get(type);
+            if (currentFacts == null) {
+                changes.add(type + ": removed");
                 return;
             }
-            before.stream()
-                    .filter(fact -> widenings(fact).noneMatch(after::contains))
-                    .forEach(fact -> breaks.add(type + ": removed or changed: " + fact));
-            if (before.contains("extensible")) {
-                after.stream()
+            releasedFacts.stream()
+                    .filter(fact -> widenings(fact).noneMatch(currentFacts::contains))
+                    .forEach(fact -> changes.add(type + ": removed or changed: " + fact));
+            if (releasedFacts.contains("extensible")) {
+                currentFacts.stream()
                         .filter(fact -> fact.contains(" abstract "))
-                        .filter(fact ->
-                                before.stream().flatMap(Signatures::widenings).noneMatch(fact::equals))
-                        .forEach(fact -> breaks.add(type + ": new abstract method: " + fact));
+                        .filter(fact -> releasedFacts.stream()
+                                .flatMap(Signatures::widenings)
+                                .noneMatch(fact::equals))
+                        .forEach(fact -> changes.add(type + ": new abstract method: " + fact));
             }
         });
-        return breaks;
+        return changes;
     }
 
     /// Returns a fact and the variants of it that restrict users less.
     private static Stream<String> widenings(String fact) {
         return Stream.of(fact, fact.replaceFirst("^protected ", "public "))
-                .flatMap(each -> Stream.of(each, each.replaceFirst(" (abstract|final) ", " ")));
+                .flatMap(variant -> Stream.of(variant, variant.replaceFirst(" (abstract|final) ", " ")));
     }
 
     private static Map<String, Set<String>> parse(List<String> lines) {
@@ -185,13 +187,13 @@ public final class Signatures {
 
         var methods = new ArrayList<>(List.of(type.getMethods()));
         for (var supertype : hierarchy(type, facts)) {
-            if (!isOwn(supertype)) {
+            if (!isCeteraType(supertype)) {
                 continue;
             }
             for (var method : supertype.getDeclaredMethods()) {
                 if (Modifier.isProtected(method.getModifiers())
                         && extensible
-                        && methods.stream().noneMatch(known -> overrides(known, method))) {
+                        && methods.stream().noneMatch(existing -> overrides(existing, method))) {
                     methods.add(method);
                 }
             }
@@ -219,7 +221,7 @@ public final class Signatures {
                     && methods.stream()
                             .anyMatch(other ->
                                     !other.isBridge() && other.getName().equals(method.getName()));
-            if (!redundant && (required || isOwn(method.getDeclaringClass()))) {
+            if (!redundant && (required || isCeteraType(method.getDeclaringClass()))) {
                 var name = method.getGenericReturnType().getTypeName() + " " + method.getName();
                 facts.add(signature(method, extensible ? ABSTRACT | FINAL : 0, name));
             }
@@ -230,29 +232,29 @@ public final class Signatures {
 
     /// Returns a type and all its supertypes, and adds a fact for each supertype that users can name.
     private static List<Class<?>> hierarchy(Class<?> type, Set<String> facts) {
-        var all = new ArrayList<Class<?>>(List.of(type));
-        var raw = new ArrayList<Class<?>>(List.of(type.getInterfaces()));
-        var generic = new ArrayList<Type>(List.of(type.getGenericInterfaces()));
+        var types = new ArrayList<Class<?>>(List.of(type));
+        var rawSupertypes = new ArrayList<Class<?>>(List.of(type.getInterfaces()));
+        var genericSupertypes = new ArrayList<Type>(List.of(type.getGenericInterfaces()));
         if (type.getSuperclass() != null && type.getSuperclass() != Object.class) {
-            raw.add(type.getSuperclass());
-            generic.add(type.getGenericSuperclass());
+            rawSupertypes.add(type.getSuperclass());
+            genericSupertypes.add(type.getGenericSuperclass());
         }
-        for (int i = 0; i < raw.size(); i++) {
-            var parent = raw.get(i);
+        for (int i = 0; i < rawSupertypes.size(); i++) {
+            var parent = rawSupertypes.get(i);
             if (isVisible(parent.getModifiers())) {
-                facts.add("extends " + generic.get(i).getTypeName());
+                facts.add("extends " + genericSupertypes.get(i).getTypeName());
             }
             // The ancestors of a library's class are the library's concern.
-            all.addAll(isOwn(parent) ? hierarchy(parent, facts) : List.of(parent));
+            types.addAll(isCeteraType(parent) ? hierarchy(parent, facts) : List.of(parent));
         }
-        return all;
+        return types;
     }
 
     private static String signature(Executable member, int moreModifiers, String name) {
         var parameters = Stream.of(member.getGenericParameterTypes())
                 .map(Type::getTypeName)
                 .collect(joining(", "));
-        var checked = Stream.of(member.getExceptionTypes())
+        var checkedExceptions = Stream.of(member.getExceptionTypes())
                 .filter(thrown ->
                         !RuntimeException.class.isAssignableFrom(thrown) && !Error.class.isAssignableFrom(thrown))
                 .map(Class::getName)
@@ -261,7 +263,7 @@ public final class Signatures {
         return Modifier.toString(member.getModifiers() & (PUBLIC | PROTECTED | STATIC | moreModifiers))
                 + typeParameters(member.getTypeParameters())
                 + " " + name + "(" + (member.isVarArgs() ? parameters.replaceFirst("\\[]$", "...") : parameters) + ")"
-                + (checked.isEmpty() ? "" : " throws " + checked);
+                + (checkedExceptions.isEmpty() ? "" : " throws " + checkedExceptions);
     }
 
     private static String typeParameters(TypeVariable<?>[] variables) {
@@ -280,7 +282,7 @@ public final class Signatures {
                 && Arrays.equals(method.getParameterTypes(), inherited.getParameterTypes());
     }
 
-    private static boolean isOwn(Class<?> type) {
+    private static boolean isCeteraType(Class<?> type) {
         return type.getName().startsWith("dev.cetera.");
     }
 

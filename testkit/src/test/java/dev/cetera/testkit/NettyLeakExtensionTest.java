@@ -32,7 +32,7 @@ class NettyLeakExtensionTest {
     private static final CountDownLatch OVERLAPPING_CLASS_ENDED = new CountDownLatch(1);
 
     @Test
-    void aLeakFailsItsClassAndNotTheNext() {
+    void leakFailsOnlyTheLeakingClass() {
         assertThat(failures(NO_WAIT, Leaks.class, ReleasesOnClose.class))
                 .singleElement()
                 .satisfies(failure -> assertThat(failure).hasStackTraceContaining("buffers leaked in Leaks"));

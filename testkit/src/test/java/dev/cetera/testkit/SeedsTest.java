@@ -27,9 +27,9 @@ class SeedsTest {
 
     @Test
     void everySeedRunsOnceInOrder() {
-        var ran = new ArrayList<Long>();
-        Seeds.forEach(4, ran::add);
-        assertThat(ran).containsExactly(0L, 1L, 2L, 3L);
+        var seeds = new ArrayList<Long>();
+        Seeds.forEach(4, seeds::add);
+        assertThat(seeds).containsExactly(0L, 1L, 2L, 3L);
     }
 
     @Test
@@ -52,21 +52,21 @@ class SeedsTest {
     }
 
     @Test
-    void aFailureSaysHowToReplayItsSeed() {
+    void failureMessageHasReplayOption() {
         assertThatThrownBy(() -> Seeds.forEach(10, seed -> assertThat(seed).isLessThan(7)))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("-Dtest.seed=7");
     }
 
     @Test
-    void waitingEndsWhenTheConditionHolds() {
+    void awaitReturnsWhenConditionHolds() {
         var calls = new AtomicInteger();
         Await.await("three calls", Duration.ofSeconds(10), () -> calls.incrementAndGet() == 3);
         assertThat(calls).hasValue(3);
     }
 
     @Test
-    void aConditionThatNeverHoldsFailsWithWhatItThrew() {
+    void awaitTimeoutHasConditionsExceptionAsCause() {
         assertThatThrownBy(() -> Await.await("the sky falls", Duration.ofMillis(20), () -> {
                     throw new IOException("not yet");
                 }))

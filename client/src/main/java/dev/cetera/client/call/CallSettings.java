@@ -20,17 +20,17 @@ public record CallSettings(
         metadata = Map.copyOf(metadata);
     }
 
-    public CallSettings withTimeout(Duration limit) {
-        return new CallSettings(limit, metadata, endpoint);
+    public CallSettings withTimeout(Duration newTimeout) {
+        return new CallSettings(newTimeout, metadata, endpoint);
     }
 
     public CallSettings withMetadata(String name, String value) {
-        var all = new HashMap<>(metadata);
-        all.put(name, value);
-        return new CallSettings(timeout, all, endpoint);
+        var merged = new HashMap<>(metadata);
+        merged.put(name, value);
+        return new CallSettings(timeout, merged, endpoint);
     }
 
-    public CallSettings at(String endpointText) {
+    public CallSettings withEndpoint(String endpointText) {
         return new CallSettings(timeout, metadata, endpointText);
     }
 }

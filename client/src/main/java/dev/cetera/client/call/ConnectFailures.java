@@ -19,11 +19,14 @@ import org.jspecify.annotations.Nullable;
 /// diagnosis both use it, each with the names of its own settings. Immutable.
 ///
 /// @param encrypted whether the connection uses TLS
-/// @param untrusted the explanation for a server certificate that no trusted CA has signed
+/// @param untrustedMessage the explanation for a server certificate that no trusted CA has signed
 /// @param certificateSetting the setting that supplies a client certificate; null if one is known to be configured
 /// @param tlsSetting the settings that turn on TLS
 public record ConnectFailures(
-        boolean encrypted, String untrusted, @Nullable String certificateSetting, String tlsSetting) {
+        boolean encrypted,
+        String untrustedMessage,
+        @Nullable String certificateSetting,
+        String tlsSetting) {
     public static final String NO_SUCH_HOST = "no such host";
     public static final String REFUSED = "connection refused (no member is listening)";
     public static final String NO_RESPONSE = "no response (check the address and any firewall)";
@@ -39,7 +42,7 @@ public record ConnectFailures(
 
     /// Explains the status with which gRPC reports a failed connection attempt.
     public String explain(Status status) {
-        var causes = chain(status.getCause());
+        var causes = causeChain(status.getCause());
         for (var cause : causes) {
             if (cause instanceof UnknownHostException) {
                 return NO_SUCH_HOST;
@@ -51,7 +54,7 @@ public record ConnectFailures(
                 return NO_RESPONSE;
             }
             if (cause instanceof SSLException failure) {
-                return handshake(failure);
+                return explainHandshake(failure);
             }
             // Netty's native transport also reports an unreachable network as a ConnectException.
             if (cause instanceof ConnectException || cause instanceof NoRouteToHostException) {
@@ -61,31 +64,31 @@ public record ConnectFailures(
         }
         // gRPC marks a close during the handshake with the name of the handler that was waiting.
         boolean inHandshake = String.valueOf(status.getDescription()).contains("ClientTlsHandler");
-        return (encrypted && inHandshake ? WITHOUT_TLS : closed()) + ", or it is still starting";
+        return (encrypted && inHandshake ? WITHOUT_TLS : explainClose()) + ", or it is still starting";
     }
 
     /// Explains a failed TLS handshake.
-    public String handshake(SSLException failure) {
-        var causes = chain(failure);
-        var reason = causes.get(causes.size() - 1);
-        var text = String.valueOf(reason.getMessage());
+    public String explainHandshake(SSLException failure) {
+        var causes = causeChain(failure);
+        var rootCause = causes.get(causes.size() - 1);
+        var text = String.valueOf(rootCause.getMessage());
         // The other two texts are the JDK's, for an application's own SSLContext.
         if (text.startsWith(VerificationException.UNKNOWN_AUTHORITY)
                 || text.contains("certification path")
                 || text.contains("trust anchor")) {
-            int hint = text.indexOf(" (possibly because of ");
-            return hint < 0 ? untrusted : untrusted + text.substring(hint);
+            int hintIndex = text.indexOf(" (possibly because of ");
+            return hintIndex < 0 ? untrustedMessage : untrustedMessage + text.substring(hintIndex);
         }
         if (text.contains("Unsupported or unrecognized SSL message")
                 || text.contains("not an SSL/TLS record")
-                || reason instanceof EOFException) {
+                || rootCause instanceof EOFException) {
             return WITHOUT_TLS;
         }
         if (text.contains("handshake timed out")) {
             return NO_RESPONSE;
         }
         if (text.contains("fatal alert")) {
-            return aborted(text);
+            return explainAlert(text);
         }
         return causes.stream().anyMatch(GeneralSecurityException.class::isInstance)
                 ? "the server certificate was rejected: " + text
@@ -93,12 +96,12 @@ public record ConnectFailures(
     }
 
     /// Explains a TLS alert from the server.
-    public String aborted(String alert) {
+    public String explainAlert(String alert) {
         return "the server aborted the TLS handshake: " + alert + certificateHint();
     }
 
     /// Explains a connection that the server closed, or answered in another protocol, instead of starting HTTP/2.
-    public String closed() {
+    public String explainClose() {
         return encrypted
                 ? "the server closed the connection" + certificateHint()
                 : "the server is not a member, or it requires TLS (" + tlsSetting + ")";
@@ -108,11 +111,11 @@ public record ConnectFailures(
         return certificateSetting == null ? "" : " (it may require a client certificate: " + certificateSetting + ")";
     }
 
-    private static List<Throwable> chain(@Nullable Throwable first) {
-        var all = new ArrayList<Throwable>();
-        for (var each = first; each != null && all.size() < MAX_CAUSES; each = each.getCause()) {
-            all.add(each);
+    private static List<Throwable> causeChain(@Nullable Throwable first) {
+        var causes = new ArrayList<Throwable>();
+        for (var cause = first; cause != null && causes.size() < MAX_CAUSES; cause = cause.getCause()) {
+            causes.add(cause);
         }
-        return all;
+        return causes;
     }
 }

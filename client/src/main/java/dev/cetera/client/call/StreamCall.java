@@ -11,13 +11,13 @@ public interface StreamCall<Q, A> {
     /// Receives the events of a stream.
     interface Listener<Q, A> {
         /// Called once, when the stream has opened on its first endpoint and accepts requests.
-        void opened(StreamCall<Q, A> stream, String endpoint);
+        void onOpen(StreamCall<Q, A> stream, String endpoint);
 
-        void message(StreamCall<Q, A> stream, A message);
+        void onMessage(StreamCall<Q, A> stream, A message);
 
         /// The last callback, also for a stream that never opened. `failure` is null if the member ended the
         /// stream normally.
-        void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure);
+        void onClose(StreamCall<Q, A> stream, @Nullable CallFailure failure);
     }
 
     /// Sends a request. The stream must have opened.

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The configuration of all connections of one client.
 ///
-/// @param security the TLS settings for the endpoints in `scope`. Null means plaintext, except that endpoints whose
+/// @param sslContext the TLS settings for the endpoints in `scope`. Null means plaintext, except that endpoints whose
 ///     scheme requires TLS are verified against Java's default trust store
 /// @param serverName the name that server certificates must be valid for; null for each endpoint's own host
 /// @param login the credentials; null to send requests without a token
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// @param metadata evaluated for each attempt and sent with the request
 public record TransportConfig(
         List<EndpointAddress> endpoints,
-        @Nullable SSLContext security,
+        @Nullable SSLContext sslContext,
         Scope scope,
         @Nullable String serverName,
         @Nullable Login login,
@@ -56,6 +56,6 @@ public record TransportConfig(
         ///
         /// @param code the name of the gRPC status code
         /// @param attempts how many times the request was sent; 0 if it never was
-        void ended(String method, String endpoint, String code, long nanos, int attempts);
+        void onCallCompleted(String method, String endpoint, String code, long elapsedNanos, int attempts);
     }
 }

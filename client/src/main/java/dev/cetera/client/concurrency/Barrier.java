@@ -34,6 +34,6 @@ public final class Barrier {
 
     /// Blocks until the barrier is open.
     public void await() {
-        KeyWaits.awaitNone(client, KeyRange.of(key));
+        KeyWaits.awaitEmpty(client, KeyRange.of(key));
     }
 }

@@ -45,23 +45,23 @@ public final class DistributedQueue {
     /// The dequeued value, or the revision at which the queue was empty.
     record PollResult(Optional<Value> value, long revision) {}
 
-    static Value take(Client client, KeyRange keys, GetOption first) {
+    static Value take(Client client, KeyRange keys, GetOption firstItemOption) {
         while (true) {
-            var taken = poll(client, keys, first);
-            if (taken.value().isPresent()) {
-                return taken.value().get();
+            var result = poll(client, keys, firstItemOption);
+            if (result.value().isPresent()) {
+                return result.value().get();
             }
-            KeyWaits.awaitChange(client, keys, taken.revision() + 1, WatchOption.Events.PUTS);
+            KeyWaits.awaitChange(client, keys, result.revision() + 1, WatchOption.Events.PUTS);
         }
     }
 
-    static PollResult poll(Client client, KeyRange keys, GetOption first) {
+    static PollResult poll(Client client, KeyRange keys, GetOption firstItemOption) {
         while (true) {
-            var found = client.kv().get(keys, first);
-            if (found.first().isEmpty()) {
-                return new PollResult(Optional.empty(), found.header().revision());
+            var response = client.kv().get(keys, firstItemOption);
+            if (response.first().isEmpty()) {
+                return new PollResult(Optional.empty(), response.header().revision());
             }
-            var item = found.first().get();
+            var item = response.first().get();
             var deletion = client.kv()
                     .commit(Txn.when(Compare.modRevision(item.key()).equalTo(item.modRevision()))
                             .then(Op.delete(item.key())));

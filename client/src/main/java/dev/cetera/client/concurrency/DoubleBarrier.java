@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class DoubleBarrier {
     private final Session session;
     private final Key name;
-    private final Key waiters;
-    private final Key ready;
+    private final Key waitersPrefix;
+    private final Key readyKey;
     private final int count;
     private @Nullable WaiterKey waiter;
 
@@ -27,21 +27,22 @@ public final class DoubleBarrier {
     public DoubleBarrier(Session session, String name, int count) {
         this.session = session;
         this.name = Key.of(name);
-        this.waiters = this.name.plus("/waiters/");
-        this.ready = this.name.plus("/ready");
+        this.waitersPrefix = this.name.plus("/waiters/");
+        this.readyKey = this.name.plus("/ready");
         this.count = count;
     }
 
     /// Blocks until all participants have entered. If the call fails, for example on an interrupt or the loss of the
     /// session, the caller has not entered and may retry.
     public void enter() {
-        WaiterKey.await(session.waiterLeases().ended()); // a key that is still being removed must not count
+        WaiterKey.await(
+                session.waiterLeases().pendingRevocations()); // a key that is still being removed must not count
         var deadline = SessionDeadline.of(session);
-        var ownKey = WaiterKey.take(deadline, waiters, Value.EMPTY);
+        var ownKey = WaiterKey.create(deadline, waitersPrefix, Value.EMPTY);
         try {
             awaitAll(deadline);
         } catch (RuntimeException e) {
-            ownKey.leaveLater();
+            ownKey.leaveAsync();
             throw e;
         }
         waiter = ownKey;
@@ -49,15 +50,16 @@ public final class DoubleBarrier {
 
     private void awaitAll(SessionDeadline deadline) {
         Client client = session.client();
-        var present = client.kv().get(KeyRange.prefix(waiters), GetOption.DEFAULTS.withCountOnly());
-        if (present.count() >= count) {
-            client.kv().commit(Txn.when(Compare.missing(ready)).then(Op.put(ready, Value.EMPTY)));
+        var countResponse = client.kv().get(KeyRange.prefix(waitersPrefix), GetOption.DEFAULTS.withCountOnly());
+        if (countResponse.count() >= count) {
+            client.kv().commit(Txn.when(Compare.missing(readyKey)).then(Op.put(readyKey, Value.EMPTY)));
             return;
         }
-        for (var seen = client.kv().get(ready);
-                seen.kvs().isEmpty();
-                seen = client.kv().get(ready)) {
-            KeyWaits.awaitChange(deadline, KeyRange.of(ready), seen.header().revision() + 1, WatchOption.Events.PUTS);
+        for (var response = client.kv().get(readyKey);
+                response.kvs().isEmpty();
+                response = client.kv().get(readyKey)) {
+            KeyWaits.awaitChange(
+                    deadline, KeyRange.of(readyKey), response.header().revision() + 1, WatchOption.Events.PUTS);
         }
     }
 
@@ -69,7 +71,7 @@ public final class DoubleBarrier {
         }
         ownKey.leave();
         waiter = null;
-        KeyWaits.awaitNone(session.client(), KeyRange.prefix(waiters));
-        session.client().kv().delete(ready);
+        KeyWaits.awaitEmpty(session.client(), KeyRange.prefix(waitersPrefix));
+        session.client().kv().delete(readyKey);
     }
 }

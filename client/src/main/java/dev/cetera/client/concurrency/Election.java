@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /// A leader election. One candidate leads at a time: the one that has campaigned the longest.
 public final class Election {
-    private final Key queue;
+    private final Key prefix;
 
     /// Creates a handle to the election under the prefix `name/`.
     public Election(String name) {
-        this.queue = Key.of(name).plus("/");
+        this.prefix = Key.of(name).plus("/");
     }
 
     /// Blocks until the caller is elected. Leadership lasts as long as the session.
@@ -34,22 +34,22 @@ public final class Election {
     /// @param proclamation the leader's value, which other clients can read
     public Leadership campaign(Session session, Value proclamation) {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.take(deadline, queue, proclamation);
-        waiter.awaitTurn(KeyRange.prefix(queue), deadline);
+        var waiter = WaiterKey.create(deadline, prefix, proclamation);
+        waiter.awaitFirstInQueue(KeyRange.prefix(prefix), deadline);
         return new Leadership(waiter);
     }
 
     /// Returns the current leader's key and proclaimed value, if there is a leader.
     public Optional<KeyValue> leader(Client client) {
         return client.kv()
-                .get(KeyRange.prefix(queue), GetOption.firstBy(SortTarget.CREATE_REVISION))
+                .get(KeyRange.prefix(prefix), GetOption.firstBy(SortTarget.CREATE_REVISION))
                 .first();
     }
 
     /// Notifies `listener` of the current leader, and then of each new leader and proclamation, until the returned view
     /// is closed. Updates in quick succession may be skipped, but the latest is always delivered.
     public KeyView observe(Client client, Consumer<KeyValue> listener) {
-        var view = client.view(KeyRange.prefix(queue));
+        var view = client.view(KeyRange.prefix(prefix));
         var observer = new Observer(view, listener);
         view.onChange(changes -> observer.update());
         try {
@@ -68,7 +68,7 @@ public final class Election {
         private final ReentrantLock lock = new ReentrantLock();
 
         @GuardedBy("lock")
-        private @Nullable KeyValue last;
+        private @Nullable KeyValue lastLeader;
 
         Observer(KeyView view, Consumer<KeyValue> listener) {
             this.view = view;
@@ -78,13 +78,13 @@ public final class Election {
         private void update() {
             lock.lock();
             try {
-                var now = view.all().stream()
+                var leader = view.all().stream()
                         .min(Comparator.comparingLong(KeyValue::createRevision))
                         .orElse(null);
-                boolean isNew = now != null && !now.equals(last);
-                last = now;
+                boolean isNew = leader != null && !leader.equals(lastLeader);
+                lastLeader = leader;
                 if (isNew) {
-                    listener.accept(now);
+                    listener.accept(leader);
                 }
             } finally {
                 lock.unlock();
@@ -96,11 +96,11 @@ public final class Election {
     public static final class Leadership implements AutoCloseable {
         private final WaiterKey waiter;
         /// The last known mod revision of the key.
-        private volatile long written;
+        private volatile long modRevision;
 
         Leadership(WaiterKey waiter) {
             this.waiter = waiter;
-            this.written = waiter.number();
+            this.modRevision = waiter.createRevision();
         }
 
         /// Returns the leader's key.
@@ -110,12 +110,12 @@ public final class Election {
 
         /// Returns a fencing token that is higher than that of every earlier leader.
         public long fencingToken() {
-            return waiter.number();
+            return waiter.createRevision();
         }
 
         /// Returns a transaction condition that holds only while this candidate is the leader.
         public Compare isLeader() {
-            return waiter.isKept();
+            return waiter.existsCondition();
         }
 
         /// Returns whether the session, and with it the leadership, is still valid according to the local clock.
@@ -133,21 +133,21 @@ public final class Election {
             while (true) {
                 // An abandoned attempt may be applied at any later time. The comparison keeps it from overwriting a
                 // newer value.
-                var txn = Txn.when(Compare.modRevision(key).equalTo(written))
+                var txn = Txn.when(Compare.modRevision(key).equalTo(modRevision))
                         .then(put)
                         .otherwise(Op.get(key));
                 var response = SessionDeadline.of(session)
-                        .retry(limit -> session.client().kv().within(limit).commit(txn));
+                        .retry(timeout -> session.client().kv().within(timeout).commit(txn));
                 if (response.succeeded()) {
-                    written = response.header().revision();
+                    modRevision = response.header().revision();
                     return;
                 }
-                var now = response.get(0)
+                var current = response.get(0)
                         .first()
-                        .filter(kv -> kv.createRevision() == waiter.number())
+                        .filter(kv -> kv.createRevision() == waiter.createRevision())
                         .orElseThrow(() -> new ClientException(ClientException.Reason.ELECTION_NOT_LEADER));
-                written = now.modRevision();
-                if (now.value().equals(proclamation)) {
+                modRevision = current.modRevision();
+                if (current.value().equals(proclamation)) {
                     return; // written by an attempt whose response was lost
                 }
             }

@@ -10,20 +10,20 @@ final class KeyWaits {
     private KeyWaits() {}
 
     /// Blocks until the range is empty.
-    static void awaitNone(Client client, KeyRange keys) {
+    static void awaitEmpty(Client client, KeyRange keys) {
         while (true) {
-            var now = client.kv().get(keys);
-            if (now.count() == 0) {
+            var response = client.kv().get(keys);
+            if (response.count() == 0) {
                 return;
             }
-            awaitChange(client, keys, now.header().revision() + 1, WatchOption.Events.DELETES);
+            awaitChange(client, keys, response.header().revision() + 1, WatchOption.Events.DELETES);
         }
     }
 
     /// Blocks until a key in the range has changed at the given revision or later. Also returns if that history is
     /// compacted.
-    static void awaitChange(Client client, KeyRange keys, long from, WatchOption.Events kind) {
-        try (var events = client.watch().open(keys, changes(from, kind))) {
+    static void awaitChange(Client client, KeyRange keys, long startRevision, WatchOption.Events kind) {
+        try (var events = client.watch().open(keys, watchOption(startRevision, kind))) {
             events.next();
         } catch (CompactedException e) {
             return; // the caller reads the current state
@@ -31,9 +31,10 @@ final class KeyWaits {
     }
 
     /// Blocks until a key in the range has changed or its history is compacted, and throws when `deadline` expires.
-    static void awaitChange(SessionDeadline deadline, KeyRange keys, long from, WatchOption.Events kind) {
-        try (var events = deadline.session().client().watch().begin(keys, changes(from, kind))) {
-            while (events.poll(deadline.left(WaiterKey.SLICE_NANOS)).isEmpty()) {
+    static void awaitChange(SessionDeadline deadline, KeyRange keys, long startRevision, WatchOption.Events kind) {
+        try (var events = deadline.session().client().watch().begin(keys, watchOption(startRevision, kind))) {
+            while (events.poll(deadline.remaining(WaiterKey.SESSION_CHECK_NANOS))
+                    .isEmpty()) {
                 // Each iteration checks the session again.
             }
         } catch (CompactedException e) {
@@ -41,7 +42,10 @@ final class KeyWaits {
         }
     }
 
-    private static WatchOption changes(long from, WatchOption.Events kind) {
-        return WatchOption.DEFAULTS.withStartRevision(from).withOnly(kind).requiringLeader();
+    private static WatchOption watchOption(long startRevision, WatchOption.Events kind) {
+        return WatchOption.DEFAULTS
+                .withStartRevision(startRevision)
+                .withOnly(kind)
+                .requiringLeader();
     }
 }

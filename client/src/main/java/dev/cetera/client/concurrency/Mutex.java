@@ -23,7 +23,7 @@ import java.util.Optional;
 /// ```
 public final class Mutex {
     private final Session session;
-    private final Key queue;
+    private final Key prefix;
 
     /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public Mutex(Session session, String name) {
@@ -33,7 +33,7 @@ public final class Mutex {
     /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public Mutex(Session session, Key name) {
         this.session = session;
-        this.queue = name.plus("/");
+        this.prefix = name.plus("/");
     }
 
     /// Blocks until the lock is acquired. An interrupt ends the wait and removes the caller from the queue.
@@ -44,9 +44,9 @@ public final class Mutex {
     }
 
     /// Waits up to the timeout for the lock, including time spent on unresponsive members. Returns empty on timeout.
-    public Optional<Held> tryLock(Duration limit) {
+    public Optional<Held> tryLock(Duration timeout) {
         try {
-            return Optional.of(lock(SessionDeadline.of(session, limit)));
+            return Optional.of(lock(SessionDeadline.of(session, timeout)));
         } catch (DeadlineException e) {
             return Optional.empty();
         }
@@ -55,13 +55,13 @@ public final class Mutex {
     /// Acquires the lock if it is free; otherwise returns empty.
     public Optional<Held> tryLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.take(deadline, queue, Value.EMPTY);
+        var waiter = WaiterKey.create(deadline, prefix, Value.EMPTY);
         try {
-            if (waiter.hasTurn(KeyRange.prefix(queue), deadline)) {
+            if (waiter.isFirstInQueue(KeyRange.prefix(prefix), deadline)) {
                 return Optional.of(new Held(waiter));
             }
         } catch (RuntimeException e) {
-            waiter.leaveLater();
+            waiter.leaveAsync();
             throw e;
         }
         waiter.leave();
@@ -69,8 +69,8 @@ public final class Mutex {
     }
 
     private Held lock(SessionDeadline deadline) {
-        var waiter = WaiterKey.take(deadline, queue, Value.EMPTY);
-        waiter.awaitTurn(KeyRange.prefix(queue), deadline);
+        var waiter = WaiterKey.create(deadline, prefix, Value.EMPTY);
+        waiter.awaitFirstInQueue(KeyRange.prefix(prefix), deadline);
         return new Held(waiter);
     }
 
@@ -84,7 +84,7 @@ public final class Mutex {
 
         /// Returns a fencing token that is higher than that of every earlier holder.
         public long fencingToken() {
-            return waiter.number();
+            return waiter.createRevision();
         }
 
         /// Returns the key that exists while the lock is held.
@@ -94,7 +94,7 @@ public final class Mutex {
 
         /// Returns a transaction condition that holds only while the lock is held.
         public Compare isHeld() {
-            return waiter.isKept();
+            return waiter.existsCondition();
         }
 
         /// Returns whether the session, and with it the lock, is still valid according to the local clock.

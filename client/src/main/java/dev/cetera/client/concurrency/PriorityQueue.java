@@ -32,13 +32,15 @@ public final class PriorityQueue {
         if (priority < 0 || priority > MAX_PRIORITY) {
             throw new IllegalArgumentException("priority must be between 0 and " + MAX_PRIORITY + ": " + priority);
         }
-        var own = prefix.plus("%05d/".formatted(priority));
+        var priorityPrefix = prefix.plus("%05d/".formatted(priority));
         while (true) {
-            var last = client.kv().get(KeyRange.prefix(own), GetOption.lastBy(SortTarget.KEY));
-            long number = last.first()
-                    .map(kv -> Long.parseLong(kv.key().without(own.length()).string()) + 1)
+            var lastItem = client.kv().get(KeyRange.prefix(priorityPrefix), GetOption.lastBy(SortTarget.KEY));
+            long sequence = lastItem.first()
+                    .map(kv -> Long.parseLong(
+                                    kv.key().without(priorityPrefix.length()).string())
+                            + 1)
                     .orElse(0L);
-            var key = own.plus("%016d".formatted(number));
+            var key = priorityPrefix.plus("%016d".formatted(sequence));
             if (client.kv()
                     .commit(Txn.when(Compare.missing(key)).then(Op.put(key, value)))
                     .succeeded()) {

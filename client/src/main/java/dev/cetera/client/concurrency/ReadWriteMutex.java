@@ -8,27 +8,27 @@ import dev.cetera.client.Value;
 /// that arrives after a waiting writer waits for that writer.
 public final class ReadWriteMutex {
     private final Session session;
-    private final Key queue;
+    private final Key prefix;
 
     /// Creates a handle to the lock under the prefix `name/`, without acquiring it.
     public ReadWriteMutex(Session session, String name) {
         this.session = session;
-        this.queue = Key.of(name).plus("/");
+        this.prefix = Key.of(name).plus("/");
     }
 
     /// Acquires the read lock, blocking until no writer is ahead in the queue.
     public Mutex.Held readLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.take(deadline, queue.plus("read/"), Value.EMPTY);
-        waiter.awaitTurn(KeyRange.prefix(queue.plus("write/")), deadline);
+        var waiter = WaiterKey.create(deadline, prefix.plus("read/"), Value.EMPTY);
+        waiter.awaitFirstInQueue(KeyRange.prefix(prefix.plus("write/")), deadline);
         return new Mutex.Held(waiter);
     }
 
     /// Acquires the write lock, blocking until no reader or writer is ahead in the queue.
     public Mutex.Held writeLock() {
         var deadline = SessionDeadline.of(session);
-        var waiter = WaiterKey.take(deadline, queue.plus("write/"), Value.EMPTY);
-        waiter.awaitTurn(KeyRange.prefix(queue), deadline);
+        var waiter = WaiterKey.create(deadline, prefix.plus("write/"), Value.EMPTY);
+        waiter.awaitFirstInQueue(KeyRange.prefix(prefix), deadline);
         return new Mutex.Held(waiter);
     }
 }

@@ -24,15 +24,15 @@ public final class Session implements AutoCloseable {
     private final Duration ttl;
     private final KeepAlive lease;
     private final WaiterLeasePool waiterLeases;
-    private final AtomicBoolean losing = new AtomicBoolean();
+    private final AtomicBoolean isLossReported = new AtomicBoolean();
     private final ReadOnlyFuture<EtcdException> lost = new ReadOnlyFuture<>();
 
     private Session(Client client, Duration ttl, KeepAlive lease) {
         this.client = client;
         this.ttl = ttl;
         this.lease = lease;
-        this.waiterLeases = new WaiterLeasePool(client, ttl, this::lose);
-        var unused = lease.lost().thenAccept(this::lose);
+        this.waiterLeases = new WaiterLeasePool(client, ttl, this::markLost);
+        var unused = lease.lost().thenAccept(this::markLost);
     }
 
     /// Grants a lease with [#DEFAULT_TTL] and keeps it alive.
@@ -46,14 +46,14 @@ public final class Session implements AutoCloseable {
     ///     etcd's Go client
     public static Session open(Client client, Duration ttl) {
         var effectiveTtl = orDefault(ttl);
-        return new Session(client, effectiveTtl, client.lease().hold(effectiveTtl, why -> {}));
+        return new Session(client, effectiveTtl, client.lease().hold(effectiveTtl, cause -> {}));
     }
 
     /// Opens a session on an existing lease.
     ///
     /// @param ttl the TTL of the leases for locks and elections; [#DEFAULT_TTL] if zero or negative
     public static Session on(Client client, long leaseId, Duration ttl) {
-        return new Session(client, orDefault(ttl), client.lease().keepAlive(leaseId, why -> {}));
+        return new Session(client, orDefault(ttl), client.lease().keepAlive(leaseId, cause -> {}));
     }
 
     private static Duration orDefault(Duration ttl) {
@@ -91,29 +91,29 @@ public final class Session implements AutoCloseable {
     /// Marks the session as lost. Waiter keys are not deleted here, because their holders are only now being
     /// notified; they remain until they are released or expire. Their renewals stop first, since dependents of
     /// `lost` may wait for the expiry.
-    private void lose(EtcdException why) {
-        if (losing.compareAndSet(false, true)) {
-            waiterLeases.release();
-            lost.give(why);
+    private void markLost(EtcdException cause) {
+        if (isLossReported.compareAndSet(false, true)) {
+            waiterLeases.orphan();
+            lost.completeInternal(cause);
         }
     }
 
     /// Stops renewing the leases without revoking them. Attached keys remain until the leases expire.
     public void orphan() {
         lease.close();
-        waiterLeases.release();
+        waiterLeases.orphan();
     }
 
     /// Ends the session and deletes all attached keys. If the session was already lost, the cleanup runs in the
     /// background.
     @Override
     public void close() {
-        boolean reliable = isAlive(); // the clock detects a loss before `lost` completes
+        boolean wasAlive = isAlive(); // the clock detects a loss before `lost` completes
         lease.close();
-        var revoked = waiterLeases.close();
-        if (!reliable) {
+        var revocations = waiterLeases.close();
+        if (!wasAlive) {
             // Probably no member is reachable, and the caller must be free to react to the loss now.
-            var unused = waiterLeases.end(lease);
+            var unused = waiterLeases.revokeAsync(lease);
             return;
         }
         try {
@@ -123,10 +123,10 @@ public final class Session implements AutoCloseable {
                 throw e; // a lease that is already gone needs no revocation
             }
         } catch (CanceledException e) {
-            var unused = waiterLeases.end(lease); // this thread must not block, so revoke in the background
+            var unused = waiterLeases.revokeAsync(lease); // this thread must not block, so revoke in the background
             throw e;
         }
-        WaiterKey.await(revoked);
+        WaiterKey.await(revocations);
     }
 
     WaiterLeasePool waiterLeases() {

@@ -9,54 +9,54 @@ import java.util.function.Function;
 
 /// Bounds waiting and retries: they continue while the session is alive, up to an optional timeout.
 ///
-/// @param limitNanos the timeout, measured from the start; [Long#MAX_VALUE] for none
-record SessionDeadline(Session session, long beganNanos, long limitNanos) {
+/// @param timeoutNanos the timeout, measured from the start; [Long#MAX_VALUE] for none
+record SessionDeadline(Session session, long startNanos, long timeoutNanos) {
     /// The timeout of one attempt, which bounds the delay that an unresponsive member causes.
-    private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long ATTEMPT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long PAUSE_MILLIS = 50;
+    private static final long BACKOFF_MILLIS = 50;
 
     static SessionDeadline of(Session session) {
         return new SessionDeadline(session, System.nanoTime(), Long.MAX_VALUE);
     }
 
-    static SessionDeadline of(Session session, Duration limit) {
-        return new SessionDeadline(session, System.nanoTime(), limit.toNanos());
+    static SessionDeadline of(Session session, Duration timeout) {
+        return new SessionDeadline(session, System.nanoTime(), timeout.toNanos());
     }
 
     /// Returns the remaining time, up to the given maximum.
     ///
     /// @throws ClientException if the session is lost
     /// @throws DeadlineException if the deadline has expired
-    Duration left(long mostNanos) {
+    Duration remaining(long maxNanos) {
         if (!session.isOwnLeaseAlive()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
-        long left = limitNanos - (System.nanoTime() - beganNanos);
-        if (left <= 0) {
+        long remainingNanos = timeoutNanos - (System.nanoTime() - startNanos);
+        if (remainingNanos <= 0) {
             throw DeadlineException.of(EtcdException.Fate.NOT_APPLIED);
         }
-        return Duration.ofNanos(Math.min(left, mostNanos));
+        return Duration.ofNanos(Math.min(remainingNanos, maxNanos));
     }
 
     /// Retries a function until it succeeds or fails permanently. Its argument is the timeout of the attempt.
-    <T> T retry(Function<Duration, T> work) {
+    <T> T retry(Function<Duration, T> attempt) {
         while (true) {
-            var left = left(REQUEST_NANOS);
+            var attemptTimeout = remaining(ATTEMPT_TIMEOUT_NANOS);
             try {
-                return work.apply(left);
+                return attempt.apply(attemptTimeout);
             } catch (EtcdException e) {
                 if (!e.mayPass() || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
-                pause();
+                backOff();
             }
         }
     }
 
-    private static void pause() {
+    private static void backOff() {
         try {
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(BACKOFF_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // the next request fails because of the interrupt
         }

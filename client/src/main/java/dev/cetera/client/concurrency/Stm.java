@@ -68,16 +68,16 @@ public final class Stm {
     ///
     /// @throws dev.cetera.client.EtcdException if a request fails; if its fate is unknown, the transaction may have
     ///     committed
-    public static TxnResponse run(Client client, Isolation isolation, Consumer<Stm> code) {
-        Map<Key, GetResponse> prefetch = Map.of();
+    public static TxnResponse run(Client client, Isolation isolation, Consumer<Stm> body) {
+        Map<Key, GetResponse> prefetchedKeys = Map.of();
         while (true) {
-            var stm = new Stm(client, isolation, prefetch);
-            code.accept(stm);
+            var stm = new Stm(client, isolation, prefetchedKeys);
+            body.accept(stm);
             var response = stm.commit();
             if (response.succeeded()) {
                 return response;
             }
-            prefetch = stm.prefetchedReads(response);
+            prefetchedKeys = stm.prefetchedReads(response);
         }
     }
 
@@ -88,13 +88,13 @@ public final class Stm {
 
     /// Returns the value of `key`, reflecting this transaction's buffered writes, or empty if it does not exist.
     public Optional<Value> read(Key key) {
-        var written = writes.get(key);
-        return written != null ? written : keyValue(key).map(KeyValue::value);
+        var bufferedWrite = writes.get(key);
+        return bufferedWrite != null ? bufferedWrite : readKeyValue(key).map(KeyValue::value);
     }
 
     /// Returns the mod revision of `key` as this transaction sees it, or 0 if the key does not exist.
     public long revision(Key key) {
-        return keyValue(key).map(KeyValue::modRevision).orElse(0L);
+        return readKeyValue(key).map(KeyValue::modRevision).orElse(0L);
     }
 
     /// Buffers a put until the commit.
@@ -116,20 +116,20 @@ public final class Stm {
         return isolation == Isolation.SERIALIZABLE || isolation == Isolation.SERIALIZABLE_SNAPSHOT;
     }
 
-    private Optional<KeyValue> keyValue(Key key) {
-        var known = reads.get(key);
-        if (known == null) {
-            known = fetch(key);
-            reads.put(key, known);
-            firstRevision = Math.min(firstRevision, known.header().revision());
+    private Optional<KeyValue> readKeyValue(Key key) {
+        var response = reads.get(key);
+        if (response == null) {
+            response = fetch(key);
+            reads.put(key, response);
+            firstRevision = Math.min(firstRevision, response.header().revision());
         }
-        return known.first();
+        return response.first();
     }
 
     private GetResponse fetch(Key key) {
-        var prefetch = prefetched.get(key);
-        if (prefetch != null) {
-            return prefetch;
+        var response = prefetched.get(key);
+        if (response != null) {
+            return response;
         }
         if (readsAtOneRevision() && (!reads.isEmpty() || !prefetched.isEmpty())) {
             return client.kv().get(KeyRange.of(key), GetOption.DEFAULTS.withRevision(firstRevision));
@@ -158,14 +158,14 @@ public final class Stm {
 
     /// Returns the reads of a failed commit, all at one revision, to prefetch them for the next run.
     private Map<Key, GetResponse> prefetchedReads(TxnResponse failedCommit) {
-        var fresh = new HashMap<Key, GetResponse>();
+        var responses = new HashMap<Key, GetResponse>();
         int index = 0;
         if (!failedCommit.responses().isEmpty()) {
             for (var key : reads.keySet()) {
                 var read = failedCommit.get(index++);
-                fresh.put(key, new GetResponse(failedCommit.header(), read.kvs(), read.more(), read.count()));
+                responses.put(key, new GetResponse(failedCommit.header(), read.kvs(), read.more(), read.count()));
             }
         }
-        return fresh;
+        return responses;
     }
 }

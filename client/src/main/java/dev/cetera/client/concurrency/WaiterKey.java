@@ -35,80 +35,80 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// delete it. The lease is therefore revoked when such a waiter leaves, which makes members reject the put.
 final class WaiterKey {
     /// The longest time until a waiter notices that its session is lost.
-    static final long SLICE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    static final long SESSION_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
     /// The interval at which the queue is read again, even without a watch event.
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final Session session;
     private final KeepAlive lease;
     private final Key key;
-    private final long number;
+    private final long createRevision;
     private final boolean putInDoubt;
-    private final AtomicBoolean left = new AtomicBoolean();
+    private final AtomicBoolean hasLeft = new AtomicBoolean();
 
     /// Creates a handle to an existing key.
     ///
     /// @param putInDoubt whether an abandoned put of the key may still be applied
-    private WaiterKey(Session session, KeepAlive lease, Key key, long number, boolean putInDoubt) {
+    private WaiterKey(Session session, KeepAlive lease, Key key, long createRevision, boolean putInDoubt) {
         this.session = session;
         this.lease = lease;
         this.key = key;
-        this.number = number;
+        this.createRevision = createRevision;
         this.putInDoubt = putInDoubt;
     }
 
     /// Creates a key at the end of a queue.
     ///
-    /// @param queue the prefix of the queue's keys
-    static WaiterKey take(SessionDeadline deadline, Key queue, Value value) {
+    /// @param prefix the prefix of the queue's keys
+    static WaiterKey create(SessionDeadline deadline, Key prefix, Value value) {
         var leases = deadline.session().waiterLeases();
         try {
-            return take(deadline, deadline.retry(leases::take), queue, value);
+            return create(deadline, deadline.retry(leases::acquire), prefix, value);
         } catch (RefusedException e) {
             if (!e.is(Refusal.LEASE_NOT_FOUND)) {
                 throw e;
             }
             // Another client has revoked a pooled lease.
-            return take(deadline, deadline.retry(leases::fresh), queue, value);
+            return create(deadline, deadline.retry(leases::grant), prefix, value);
         }
     }
 
-    private static WaiterKey take(SessionDeadline deadline, KeepAlive lease, Key queue, Value value) {
+    private static WaiterKey create(SessionDeadline deadline, KeepAlive lease, Key prefix, Value value) {
         var session = deadline.session();
-        var key = queue.plus(Long.toHexString(lease.leaseId()));
+        var key = prefix.plus(Long.toHexString(lease.leaseId()));
         var put = Op.put(key, value, PutOption.DEFAULTS.withLease(lease.leaseId()));
         var txn = Txn.when(Compare.missing(key)).then(put).otherwise(Op.get(key));
         var inDoubt = new AtomicBoolean();
         try {
-            var response = deadline.retry(limit -> {
+            var response = deadline.retry(timeout -> {
                 try {
-                    return session.client().kv().within(limit).commit(txn);
+                    return session.client().kv().within(timeout).commit(txn);
                 } catch (EtcdException e) {
                     inDoubt.compareAndSet(false, e.fate() == EtcdException.Fate.UNKNOWN);
                     throw e;
                 }
             });
-            long number = response.succeeded()
+            long createRevision = response.succeeded()
                     ? response.header().revision()
                     : response.get(0).first().orElseThrow().createRevision();
-            return new WaiterKey(session, lease, key, number, inDoubt.get());
+            return new WaiterKey(session, lease, key, createRevision, inDoubt.get());
         } catch (RuntimeException e) {
             // The key may have been created anyway, and would block all later waiters.
-            var unused = session.waiterLeases().end(lease);
+            var unused = session.waiterLeases().revokeAsync(lease);
             throw e;
         }
     }
 
-    private KV kv(Duration limit) {
-        return session.client().kv().within(limit);
+    private KV kv(Duration timeout) {
+        return session.client().kv().within(timeout);
     }
 
     Key key() {
         return key;
     }
 
-    long number() {
-        return number;
+    long createRevision() {
+        return createRevision;
     }
 
     long leaseId() {
@@ -125,15 +125,15 @@ final class WaiterKey {
     }
 
     /// Returns a condition that holds while this key exists with its original create revision.
-    Compare isKept() {
-        return Compare.createRevision(key).equalTo(number);
+    Compare existsCondition() {
+        return Compare.createRevision(key).equalTo(createRevision);
     }
 
     /// Returns whether no key in the given range has a lower create revision.
     ///
     /// @throws ClientException if this key was lost
-    boolean hasTurn(KeyRange before, SessionDeadline deadline) {
-        if (predecessor(before, deadline).isPresent()) {
+    boolean isFirstInQueue(KeyRange blockingKeys, SessionDeadline deadline) {
+        if (findPredecessor(blockingKeys, deadline).isPresent()) {
             return false;
         }
         requireOwnKey(deadline);
@@ -143,50 +143,52 @@ final class WaiterKey {
     /// Verifies that this key still exists after the check for predecessors. If it was deleted, other waiters may
     /// have had their turn since.
     private void requireOwnKey(SessionDeadline deadline) {
-        var own = deadline.retry(limit -> kv(limit).get(key));
-        if (own.first().filter(kv -> kv.createRevision() == number).isEmpty() || !isAlive()) {
+        var response = deadline.retry(timeout -> kv(timeout).get(key));
+        if (response.first().filter(kv -> kv.createRevision() == createRevision).isEmpty() || !isAlive()) {
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
     }
 
-    private Optional<Predecessor> predecessor(KeyRange before, SessionDeadline deadline) {
-        var option = GetOption.lastBy(SortTarget.CREATE_REVISION).withCreateRevisions(0, number - 1);
-        var response = deadline.retry(limit -> kv(limit).get(before, option));
+    private Optional<Predecessor> findPredecessor(KeyRange blockingKeys, SessionDeadline deadline) {
+        var option = GetOption.lastBy(SortTarget.CREATE_REVISION).withCreateRevisions(0, createRevision - 1);
+        var response = deadline.retry(timeout -> kv(timeout).get(blockingKeys, option));
         return response.first()
                 .map(kv -> new Predecessor(kv.key(), response.header().revision()));
     }
 
-    private record Predecessor(Key key, long seenAt) {}
+    private record Predecessor(Key key, long readRevision) {}
 
     /// Blocks until no key in the given range has a lower create revision. Leaves the queue on any failure.
-    void awaitTurn(KeyRange before, SessionDeadline deadline) {
+    void awaitFirstInQueue(KeyRange blockingKeys, SessionDeadline deadline) {
         try {
-            for (var next = predecessor(before, deadline); next.isPresent(); next = predecessor(before, deadline)) {
-                awaitDeletion(next.get(), before, deadline);
+            for (var ahead = findPredecessor(blockingKeys, deadline);
+                    ahead.isPresent();
+                    ahead = findPredecessor(blockingKeys, deadline)) {
+                awaitDeletion(ahead.get(), blockingKeys, deadline);
             }
             requireOwnKey(deadline);
         } catch (RuntimeException e) {
-            leaveLater();
+            leaveAsync();
             throw e;
         }
     }
 
     /// Blocks until the predecessor is deleted, or may have been. It keeps one watch for the whole wait, because
     /// creating a watch is slow when there are thousands of waiters.
-    private void awaitDeletion(Predecessor predecessor, KeyRange before, SessionDeadline deadline) {
+    private void awaitDeletion(Predecessor predecessor, KeyRange blockingKeys, SessionDeadline deadline) {
         var option = WatchOption.DEFAULTS
-                .withStartRevision(predecessor.seenAt() + 1)
+                .withStartRevision(predecessor.readRevision() + 1)
                 .withOnly(WatchOption.Events.DELETES)
                 .requiringLeader();
         try (var events = session.client().watch().begin(KeyRange.of(predecessor.key()), option)) {
-            long checkedNanos = System.nanoTime();
-            while (events.poll(deadline.left(SLICE_NANOS)).isEmpty()) {
-                if (System.nanoTime() - checkedNanos >= RECHECK_NANOS) {
-                    var now = predecessor(before, deadline);
-                    if (now.isEmpty() || !now.get().key().equals(predecessor.key())) {
+            long lastCheckNanos = System.nanoTime();
+            while (events.poll(deadline.remaining(SESSION_CHECK_NANOS)).isEmpty()) {
+                if (System.nanoTime() - lastCheckNanos >= RECHECK_NANOS) {
+                    var current = findPredecessor(blockingKeys, deadline);
+                    if (current.isEmpty() || !current.get().key().equals(predecessor.key())) {
                         return;
                     }
-                    checkedNanos = System.nanoTime();
+                    lastCheckNanos = System.nanoTime();
                 }
             }
         } catch (CompactedException e) {
@@ -196,37 +198,37 @@ final class WaiterKey {
 
     /// Leaves the queue. Blocks until the key is deleted or the session is lost.
     void leave() {
-        if (!left.compareAndSet(false, true)) {
+        if (!hasLeft.compareAndSet(false, true)) {
             return;
         }
         if (putInDoubt) {
-            await(session.waiterLeases().end(lease));
+            await(session.waiterLeases().revokeAsync(lease));
             return;
         }
-        var txn = Txn.when(isKept()).then(Op.delete(key));
+        var txn = Txn.when(existsCondition()).then(Op.delete(key));
         try {
-            SessionDeadline.of(session).retry(limit -> kv(limit).commit(txn));
+            SessionDeadline.of(session).retry(timeout -> kv(timeout).commit(txn));
         } catch (RuntimeException e) {
-            var unused = session.waiterLeases().end(lease);
-            if (e instanceof ClientException lost && lost.reason() == ClientException.Reason.LOCK_LOST) {
+            var unused = session.waiterLeases().revokeAsync(lease);
+            if (e instanceof ClientException error && error.reason() == ClientException.Reason.LOCK_LOST) {
                 return;
             }
             throw e;
         }
-        session.waiterLeases().giveBack(lease);
+        session.waiterLeases().returnToPool(lease);
     }
 
     /// Leaves the queue in the background, for callers that cannot block, such as an interrupted thread.
-    void leaveLater() {
-        if (left.compareAndSet(false, true)) {
-            var unused = session.waiterLeases().end(lease);
+    void leaveAsync() {
+        if (hasLeft.compareAndSet(false, true)) {
+            var unused = session.waiterLeases().revokeAsync(lease);
         }
     }
 
     /// Waits for background work. An interrupt ends the wait but not the work.
-    static void await(CompletableFuture<?> work) {
+    static void await(CompletableFuture<?> future) {
         try {
-            work.get();
+            future.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw CanceledException.of(EtcdException.Fate.UNKNOWN);

@@ -25,8 +25,8 @@ final class WaiterLeasePool {
     /// The maximum number of leases kept for reuse.
     private static final int MAX_IDLE = 8;
 
-    private static final Duration REQUEST = Duration.ofSeconds(10);
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     private final Client client;
     private final Duration ttl;
@@ -37,7 +37,7 @@ final class WaiterLeasePool {
     private final ArrayDeque<KeepAlive> idle = new ArrayDeque<>();
 
     @GuardedBy("lock")
-    private final Set<KeepAlive> taken = new HashSet<>();
+    private final Set<KeepAlive> inUse = new HashSet<>();
 
     /// Completes when all revocations started so far have ended.
     @GuardedBy("lock")
@@ -57,19 +57,19 @@ final class WaiterLeasePool {
 
     /// Returns an idle lease, or grants a new one.
     ///
-    /// @param limit the timeout of the grant
-    KeepAlive take(Duration limit) {
-        var known = takeIdle();
-        return known != null ? known : fresh(limit);
+    /// @param timeout the timeout of the grant
+    KeepAlive acquire(Duration timeout) {
+        var idleLease = acquireIdle();
+        return idleLease != null ? idleLease : grant(timeout);
     }
 
-    private @Nullable KeepAlive takeIdle() {
+    private @Nullable KeepAlive acquireIdle() {
         lock.lock();
         try {
             while (!closed && !idle.isEmpty()) {
                 var lease = idle.pop();
                 if (lease.isAlive()) {
-                    taken.add(lease);
+                    inUse.add(lease);
                     return lease;
                 }
                 lease.close();
@@ -81,34 +81,34 @@ final class WaiterLeasePool {
     }
 
     /// Grants a new lease and keeps it alive.
-    KeepAlive fresh(Duration limit) {
-        var lease = client.lease().within(limit).hold(ttl, cause -> {});
-        boolean late;
+    KeepAlive grant(Duration timeout) {
+        var lease = client.lease().within(timeout).hold(ttl, cause -> {});
+        boolean wasClosed;
         lock.lock();
         try {
-            late = closed;
-            if (!late) {
-                taken.add(lease);
+            wasClosed = closed;
+            if (!wasClosed) {
+                inUse.add(lease);
             }
         } finally {
             lock.unlock();
         }
-        if (late) {
-            var unused = end(lease);
+        if (wasClosed) {
+            var unused = revokeAsync(lease);
             throw new ClientException(ClientException.Reason.LOCK_LOST);
         }
         var unused = lease.lost().thenAccept(cause -> {
-            if (isTaken(lease)) {
+            if (isInUse(lease)) {
                 onLost.accept(cause);
             }
         });
         return lease;
     }
 
-    private boolean isTaken(KeepAlive lease) {
+    private boolean isInUse(KeepAlive lease) {
         lock.lock();
         try {
-            return taken.contains(lease);
+            return inUse.contains(lease);
         } finally {
             lock.unlock();
         }
@@ -118,75 +118,76 @@ final class WaiterLeasePool {
     boolean areAlive() {
         lock.lock();
         try {
-            return taken.stream().allMatch(KeepAlive::isAlive);
+            return inUse.stream().allMatch(KeepAlive::isAlive);
         } finally {
             lock.unlock();
         }
     }
 
     /// Returns a lease to the pool. It must have no attached key, and no in-flight request may name it.
-    void giveBack(KeepAlive lease) {
-        boolean kept;
+    void returnToPool(KeepAlive lease) {
+        boolean isPooled;
         lock.lock();
         try {
-            kept = taken.remove(lease) && !closed && idle.size() < MAX_IDLE;
-            if (kept) {
+            isPooled = inUse.remove(lease) && !closed && idle.size() < MAX_IDLE;
+            if (isPooled) {
                 idle.push(lease);
             }
         } finally {
             lock.unlock();
         }
-        if (!kept) {
-            var unused = end(lease);
+        if (!isPooled) {
+            var unused = revokeAsync(lease);
         }
     }
 
     /// Revokes a lease in the background, which deletes its key and invalidates late requests. The future completes
     /// when the revocation succeeds or is rejected, the lease has expired, or the client is closed.
-    CompletableFuture<?> end(KeepAlive lease) {
-        var done = new CompletableFuture<@Nullable Void>();
+    CompletableFuture<?> revokeAsync(KeepAlive lease) {
+        var future = new CompletableFuture<@Nullable Void>();
         lock.lock();
         try {
-            taken.remove(lease);
+            inUse.remove(lease);
             idle.remove(lease);
-            revocations = CompletableFuture.allOf(revocations, done);
+            revocations = CompletableFuture.allOf(revocations, future);
         } finally {
             lock.unlock();
         }
         lease.close();
-        revoke(lease.leaseId(), System.nanoTime() + ttl.toNanos(), done);
-        return done;
+        revoke(lease.leaseId(), System.nanoTime() + ttl.toNanos(), future);
+        return future;
     }
 
-    private void revoke(long id, long untilNanos, CompletableFuture<@Nullable Void> done) {
-        var unused = client.lease().within(REQUEST).async().revoke(id).whenComplete((response, failure) -> {
-            boolean retry =
-                    failure instanceof EtcdException cause && cause.mayPass() && System.nanoTime() - untilNanos < 0;
-            if (retry) {
-                client.later(() -> revoke(id, untilNanos, done), PAUSE);
+    private void revoke(long id, long deadlineNanos, CompletableFuture<@Nullable Void> future) {
+        var unused = client.lease().within(REQUEST_TIMEOUT).async().revoke(id).whenComplete((response, failure) -> {
+            boolean shouldRetry =
+                    failure instanceof EtcdException cause && cause.mayPass() && System.nanoTime() - deadlineNanos < 0;
+            if (shouldRetry) {
+                client.later(() -> revoke(id, deadlineNanos, future), RETRY_DELAY);
             } else {
-                done.complete(null);
+                future.complete(null);
             }
         });
     }
 
     /// Closes the pool and stops renewing its leases.
-    void release() {
-        for (var lease : closeAll()) {
+    void orphan() {
+        for (var lease : closeAndListLeases()) {
             lease.close();
         }
     }
 
-    /// Closes the pool and revokes its leases. The future also covers the revocations that [#end] started earlier.
+    /// Closes the pool and revokes its leases. The future also covers the revocations that [#revokeAsync] started
+    /// earlier.
     CompletableFuture<?> close() {
-        for (var lease : closeAll()) {
-            var unused = end(lease);
+        for (var lease : closeAndListLeases()) {
+            var unused = revokeAsync(lease);
         }
-        return ended();
+        return pendingRevocations();
     }
 
     /// Returns a future that completes when all revocations started so far have ended.
-    CompletableFuture<?> ended() {
+    CompletableFuture<?> pendingRevocations() {
         lock.lock();
         try {
             return revocations;
@@ -195,13 +196,13 @@ final class WaiterLeasePool {
         }
     }
 
-    private List<KeepAlive> closeAll() {
+    private List<KeepAlive> closeAndListLeases() {
         lock.lock();
         try {
             closed = true;
-            var all = new ArrayList<>(idle);
-            all.addAll(taken);
-            return all;
+            var leases = new ArrayList<>(idle);
+            leases.addAll(inUse);
+            return leases;
         } finally {
             lock.unlock();
         }

@@ -44,24 +44,24 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
     @Nullable
     GetResponse get(Op.Get get) {
         var state = isSingleKeyRead(get) ? states.apply(get.keys().key()) : null;
-        return state == null ? null : answer(state, get.option(), header);
+        return state == null ? null : toResponse(state, get.option(), header);
     }
 
     /// Returns the response to a read of one key. As in etcd, the count includes a key that the revision filters
     /// exclude.
-    static GetResponse answer(State state, GetOption option, Header header) {
+    static GetResponse toResponse(State state, GetOption option, Header header) {
         var kv = state.kv();
         if (kv == null) {
             return new GetResponse(header, List.of(), false, 0);
         }
-        boolean shown = option.content() != Content.COUNT
+        boolean isIncluded = option.content() != Content.COUNT
                 && isWithin(kv.modRevision(), option.minModRevision(), option.maxModRevision())
                 && isWithin(kv.createRevision(), option.minCreateRevision(), option.maxCreateRevision());
-        var seen = option.content() == Content.KEYS ? with(kv, Value.EMPTY) : kv;
-        return new GetResponse(header, shown ? List.of(seen) : List.of(), false, 1);
+        var returnedKv = option.content() == Content.KEYS ? withValue(kv, Value.EMPTY) : kv;
+        return new GetResponse(header, isIncluded ? List.of(returnedKv) : List.of(), false, 1);
     }
 
-    static KeyValue with(KeyValue kv, Value value) {
+    static KeyValue withValue(KeyValue kv, Value value) {
         return new KeyValue(kv.key(), value, kv.createRevision(), kv.modRevision(), kv.version(), kv.lease());
     }
 
@@ -71,12 +71,12 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
 
     @Nullable
     TxnResponse get(Txn txn) {
-        var holds = holds(txn.compares());
-        if (holds == null) {
+        var succeeded = evaluate(txn.compares());
+        if (succeeded == null) {
             return null;
         }
         var responses = new ArrayList<OpResponse>();
-        for (var op : holds ? txn.success() : txn.failure()) {
+        for (var op : succeeded ? txn.success() : txn.failure()) {
             @Nullable OpResponse response = null;
             if (op instanceof Op.Get get) {
                 response = get(get);
@@ -91,43 +91,43 @@ record CacheEvaluator(Function<Key, @Nullable State> states, Header header) {
         if (txn.compares().isEmpty() && responses.isEmpty()) {
             return null; // an empty txn asks for the current revision, which only a member knows
         }
-        return new TxnResponse(header, holds, responses);
+        return new TxnResponse(header, succeeded, responses);
     }
 
     /// Returns whether all comparisons hold, or null if that is unknown. One failed comparison decides, even if
     /// others are unknown.
-    private @Nullable Boolean holds(List<Compare> compares) {
-        boolean known = true;
+    private @Nullable Boolean evaluate(List<Compare> compares) {
+        boolean allKnown = true;
         for (var compare : compares) {
             var state = compare.keys().isSingle() ? states.apply(compare.keys().key()) : null;
             if (state == null) {
-                known = false;
-            } else if (!holds(compare, state.kv())) {
+                allKnown = false;
+            } else if (!evaluate(compare, state.kv())) {
                 return false;
             }
         }
-        return known ? true : null;
+        return allKnown ? true : null;
     }
 
-    private static boolean holds(Compare compare, @Nullable KeyValue kv) {
-        int difference;
+    private static boolean evaluate(Compare compare, @Nullable KeyValue kv) {
+        int comparison;
         if (compare.operand() instanceof Compare.Operand.Numeral numeral) {
-            difference = Long.compare(kv == null ? 0 : number(compare.property(), kv), numeral.number());
+            comparison = Long.compare(kv == null ? 0 : numericProperty(compare.property(), kv), numeral.number());
         } else if (kv == null) {
             return false; // a value comparison fails for a missing key
         } else {
-            var wanted = ((Compare.Operand.Content) compare.operand()).value();
-            difference = Arrays.compareUnsigned(kv.value().bytes(), wanted.bytes());
+            var operandValue = ((Compare.Operand.Content) compare.operand()).value();
+            comparison = Arrays.compareUnsigned(kv.value().bytes(), operandValue.bytes());
         }
         return switch (compare.relation()) {
-            case EQUAL -> difference == 0;
-            case NOT_EQUAL -> difference != 0;
-            case GREATER -> difference > 0;
-            case LESS -> difference < 0;
+            case EQUAL -> comparison == 0;
+            case NOT_EQUAL -> comparison != 0;
+            case GREATER -> comparison > 0;
+            case LESS -> comparison < 0;
         };
     }
 
-    private static long number(Compare.Property property, KeyValue kv) {
+    private static long numericProperty(Compare.Property property, KeyValue kv) {
         return switch (property) {
             case VERSION -> kv.version();
             case CREATE_REVISION -> kv.createRevision();

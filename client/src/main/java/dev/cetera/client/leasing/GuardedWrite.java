@@ -41,161 +41,174 @@ final class GuardedWrite<T extends OpResponse> {
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Leasing leasing;
-    private final AsyncKV all;
-    private final OperationDeadline limit;
+    private final AsyncKV delegate;
+    private final OperationDeadline deadline;
     private final Op op;
-    private final WriteSet scope;
+    private final WriteSet writeSet;
     private final Function<TxnResponse, T> mapper;
     private final ChainedFuture<T> result = new ChainedFuture<>();
-    private long listed;
+    private long listedRevision;
 
     /// Creates a write that has not started.
     ///
     /// @param mapper maps the transaction's response, whose first element belongs to `op`, to the caller's result
     GuardedWrite(
-            Leasing leasing, AsyncKV all, long limitNanos, Op op, WriteSet scope, Function<TxnResponse, T> mapper) {
+            Leasing leasing,
+            AsyncKV delegate,
+            long timeoutNanos,
+            Op op,
+            WriteSet writeSet,
+            Function<TxnResponse, T> mapper) {
         this.leasing = leasing;
-        this.all = all;
-        this.limit = OperationDeadline.of(limitNanos);
+        this.delegate = delegate;
+        this.deadline = OperationDeadline.of(timeoutNanos);
         this.op = op;
-        this.scope = scope;
+        this.writeSet = writeSet;
         this.mapper = mapper;
     }
 
-    CompletableFuture<T> begin() {
+    CompletableFuture<T> start() {
         attempt();
         return result;
     }
 
     private void attempt() {
-        if (result.isOver()) {
+        if (result.isDoneOrAbandoned()) {
             return;
         }
-        AsyncKV members;
+        AsyncKV timedKv;
         try {
-            members = limit.in(all);
+            timedKv = deadline.applyTo(delegate);
         } catch (EtcdException e) {
             result.fail(e);
             return;
         }
         var session = leasing.session();
-        var own = session.cache().beginWrite(scope);
-        var readBack = readBack(own);
+        var ownedEntries = session.cache().beginWrite(writeSet);
+        var readBackKeys = keysToReadBack(ownedEntries);
         result.then(
-                members.commit(conditional(own, readBack)),
-                done -> handleResponse(session, own, readBack, done),
-                failure -> failed(session, own, failure));
+                timedKv.commit(guardedTxn(ownedEntries, readBackKeys)),
+                response -> handleResponse(session, ownedEntries, readBackKeys, response),
+                failure -> handleFailure(session, ownedEntries, failure));
     }
 
     private void handleResponse(
-            LeasingSession session, Map<Key, LeaseCache.Entry> own, List<Key> readBack, TxnResponse done) {
-        if (!done.succeeded()) {
-            resolveConflicts(session, own, done);
+            LeasingSession session,
+            Map<Key, LeaseCache.Entry> ownedEntries,
+            List<Key> readBackKeys,
+            TxnResponse response) {
+        if (!response.succeeded()) {
+            resolveConflicts(session, ownedEntries, response);
             return;
         }
-        session.cache().saw(done.header());
+        session.cache().recordHeader(response.header());
         session.cache()
-                .written(own, states(own, readBack, done), done.header().revision())
+                .completeWrite(
+                        ownedEntries,
+                        statesAfterWrite(ownedEntries, readBackKeys, response),
+                        response.header().revision())
                 .forEach(session::release);
-        result.succeed(mapper.apply(done));
+        result.succeed(mapper.apply(response));
     }
 
     // The transaction
 
-    private Txn conditional(Map<Key, LeaseCache.Entry> own, List<Key> readBack) {
+    private Txn guardedTxn(Map<Key, LeaseCache.Entry> ownedEntries, List<Key> readBackKeys) {
         var compares = new ArrayList<Compare>();
-        var seen = new ArrayList<Op>();
-        for (var key : scope.keys()) {
-            var leasingKey = leasing.names().outer(key);
-            var entry = own.get(key);
-            compares.add(Compare.createRevision(leasingKey).equalTo(entry == null ? 0 : entry.since()));
-            seen.add(Op.get(KeyRange.of(leasingKey), GetOption.DEFAULTS.withKeysOnly()));
+        var conflictReads = new ArrayList<Op>();
+        for (var key : writeSet.keys()) {
+            var leasingKey = leasing.namespace().outer(key);
+            var entry = ownedEntries.get(key);
+            compares.add(Compare.createRevision(leasingKey).equalTo(entry == null ? 0 : entry.acquiredRevision()));
+            conflictReads.add(Op.get(KeyRange.of(leasingKey), GetOption.DEFAULTS.withKeysOnly()));
         }
-        for (var range : scope.ranges()) {
-            var leasingKeys = leasing.names().outer(range);
-            compares.add(Compare.createRevision(leasingKeys).lessThan(listed + 1));
-            seen.add(Op.get(leasingKeys, GetOption.DEFAULTS.withKeysOnly()));
+        for (var range : writeSet.ranges()) {
+            var leasingKeys = leasing.namespace().outer(range);
+            compares.add(Compare.createRevision(leasingKeys).lessThan(listedRevision + 1));
+            conflictReads.add(Op.get(leasingKeys, GetOption.DEFAULTS.withKeysOnly()));
         }
         var ops = new ArrayList<Op>();
         ops.add(op);
-        readBack.forEach(key -> ops.add(
-                Op.get(KeyRange.of(key), valueIsKnown() ? GetOption.DEFAULTS.withKeysOnly() : GetOption.DEFAULTS)));
-        return new Txn(compares, ops, seen);
+        readBackKeys.forEach(key -> ops.add(
+                Op.get(KeyRange.of(key), isValueKnown() ? GetOption.DEFAULTS.withKeysOnly() : GetOption.DEFAULTS)));
+        return new Txn(compares, ops, conflictReads);
     }
 
     /// Returns the owned keys that the transaction reads back after the write, because no other response has their
     /// new state.
-    private List<Key> readBack(Map<Key, LeaseCache.Entry> own) {
+    private List<Key> keysToReadBack(Map<Key, LeaseCache.Entry> ownedEntries) {
         return op instanceof Op.Delete
                 ? List.of()
-                : scope.keys().stream().filter(own::containsKey).toList();
+                : writeSet.keys().stream().filter(ownedEntries::containsKey).toList();
     }
 
-    private boolean valueIsKnown() {
+    private boolean isValueKnown() {
         return op instanceof Op.Put put && put.option().keeps() != PutOption.Keeps.VALUE;
     }
 
-    private Map<Key, CacheEvaluator.State> states(
-            Map<Key, LeaseCache.Entry> own, List<Key> readBack, TxnResponse done) {
+    private Map<Key, CacheEvaluator.State> statesAfterWrite(
+            Map<Key, LeaseCache.Entry> ownedEntries, List<Key> readBackKeys, TxnResponse response) {
         var states = new HashMap<Key, CacheEvaluator.State>();
         if (op instanceof Op.Delete) {
-            own.keySet().forEach(key -> states.put(key, CacheEvaluator.State.ABSENT));
+            ownedEntries.keySet().forEach(key -> states.put(key, CacheEvaluator.State.ABSENT));
         }
-        for (int i = 0; i < readBack.size(); i++) {
-            states.put(readBack.get(i), state(done.get(1 + i)));
+        for (int i = 0; i < readBackKeys.size(); i++) {
+            states.put(readBackKeys.get(i), toState(response.get(1 + i)));
         }
         return states;
     }
 
-    private CacheEvaluator.State state(GetResponse seen) {
-        @Nullable KeyValue kv = seen.first().orElse(null);
+    private CacheEvaluator.State toState(GetResponse response) {
+        @Nullable KeyValue kv = response.first().orElse(null);
         if (kv == null) {
             return CacheEvaluator.State.ABSENT;
         }
         return new CacheEvaluator.State(
-                valueIsKnown() && op instanceof Op.Put put ? CacheEvaluator.with(kv, put.value()) : kv);
+                isValueKnown() && op instanceof Op.Put put ? CacheEvaluator.withValue(kv, put.value()) : kv);
     }
 
     // Failures and conflicts
 
-    private void failed(LeasingSession session, Map<Key, LeaseCache.Entry> own, Throwable failure) {
-        if (failure instanceof EtcdException why && why.fate() == Fate.NOT_APPLIED) {
-            session.cache().notWritten(own);
+    private void handleFailure(LeasingSession session, Map<Key, LeaseCache.Entry> ownedEntries, Throwable failure) {
+        if (failure instanceof EtcdException cause && cause.fate() == Fate.NOT_APPLIED) {
+            session.cache().abortWrite(ownedEntries);
         } else {
-            session.cache().written(own, Map.of(), 0).forEach(session::release);
+            session.cache().completeWrite(ownedEntries, Map.of(), 0).forEach(session::release);
         }
         result.fail(failure);
     }
 
     /// Has the conflicting leasing keys deleted, then retries the write.
-    private void resolveConflicts(LeasingSession session, Map<Key, LeaseCache.Entry> own, TxnResponse seen) {
-        var existing = new HashMap<Key, KeyValue>();
-        for (var response : seen.responses()) {
+    private void resolveConflicts(
+            LeasingSession session, Map<Key, LeaseCache.Entry> ownedEntries, TxnResponse txnResponse) {
+        var existingLeasingKeys = new HashMap<Key, KeyValue>();
+        for (var response : txnResponse.responses()) {
             ((GetResponse) response)
                     .kvs()
-                    .forEach(leasingKey -> existing.put(leasing.names().inner(leasingKey.key()), leasingKey));
+                    .forEach(leasingKey ->
+                            existingLeasingKeys.put(leasing.namespace().inner(leasingKey.key()), leasingKey));
         }
-        own.forEach((key, entry) -> {
-            var leasingKey = existing.get(key);
-            if (leasingKey == null || leasingKey.createRevision() != entry.since()) {
-                session.cache().forget(key, entry.since()); // another client deleted our leasing key
+        ownedEntries.forEach((key, entry) -> {
+            var leasingKey = existingLeasingKeys.get(key);
+            if (leasingKey == null || leasingKey.createRevision() != entry.acquiredRevision()) {
+                session.cache().evict(key, entry.acquiredRevision()); // another client deleted our leasing key
             }
         });
-        session.cache().notWritten(own);
+        session.cache().abortWrite(ownedEntries);
         var deletions = new ArrayList<CompletableFuture<Boolean>>();
-        existing.forEach((key, leasingKey) -> {
-            long since = leasingKey.createRevision();
+        existingLeasingKeys.forEach((key, leasingKey) -> {
+            long createRevision = leasingKey.createRevision();
             if (leasingKey.lease() != session.leaseId()) {
                 deletions.add(requestRevocation(leasingKey));
-            } else if (!session.cache().has(key, since)) {
+            } else if (!session.cache().owns(key, createRevision)) {
                 // The leasing key is orphaned, or its acquisition is still in flight and must not cache the key.
-                session.cache().forget(key, Long.MAX_VALUE);
-                deletions.add(session.released(key, since).thenApply(nothing -> true));
+                session.cache().evict(key, Long.MAX_VALUE);
+                deletions.add(session.releaseAsync(key, createRevision).thenApply(ignored -> true));
             }
         });
-        result.then(CompletableFuture.allOf(deletions.toArray(CompletableFuture<?>[]::new)), nothing -> {
+        result.then(CompletableFuture.allOf(deletions.toArray(CompletableFuture<?>[]::new)), ignored -> {
             if (deletions.stream().allMatch(CompletableFuture::join)) {
-                listed = seen.header().revision();
+                listedRevision = txnResponse.header().revision();
             }
             attempt();
         });
@@ -204,39 +217,39 @@ final class GuardedWrite<T extends OpResponse> {
     /// Asks the owner to release a key. Completes with true when the leasing key is gone, and with false when it is
     /// time to check again.
     private CompletableFuture<Boolean> requestRevocation(KeyValue leasingKey) {
-        var name = leasingKey.key();
-        var revocation = Txn.when(Compare.createRevision(name).equalTo(leasingKey.createRevision()))
-                .then(Op.put(name, LeasingSession.REVOKE, PutOption.DEFAULTS.keepingLease()));
-        return limit.in(all)
+        var key = leasingKey.key();
+        var revocation = Txn.when(Compare.createRevision(key).equalTo(leasingKey.createRevision()))
+                .then(Op.put(key, LeasingSession.REVOKE, PutOption.DEFAULTS.keepingLease()));
+        return deadline.applyTo(delegate)
                 .commit(revocation)
-                .thenCompose(reply -> reply.succeeded()
-                        ? awaitDeletion(name, reply.header().revision() + 1)
+                .thenCompose(response -> response.succeeded()
+                        ? awaitDeletion(key, response.header().revision() + 1)
                         : CompletableFuture.completedFuture(true));
     }
 
-    private CompletableFuture<Boolean> awaitDeletion(Key name, long from) {
-        var done = new CompletableFuture<Boolean>();
+    private CompletableFuture<Boolean> awaitDeletion(Key key, long startRevision) {
+        var deleted = new CompletableFuture<Boolean>();
         var option = WatchOption.DEFAULTS
-                .withStartRevision(from)
+                .withStartRevision(startRevision)
                 .withOnly(WatchOption.Events.DELETES)
                 .requiringLeader();
         var listener = new WatchListener() {
             @Override
             public void onBatch(WatchBatch batch) {
-                done.complete(true);
+                deleted.complete(true);
             }
 
             @Override
-            public void onEnd(EtcdException why) {
-                done.complete(false);
+            public void onEnd(EtcdException cause) {
+                deleted.complete(false);
             }
         };
         // The application's executor may be blocked waiting for this write.
-        var watching = leasing.client().watch().listen(KeyRange.of(name), option, listener, Runnable::run);
-        var unused = result.whenComplete((nothing, failure) -> done.complete(false));
-        var unusedToo = done.whenComplete((nothing, failure) -> watching.close());
-        long wait = Math.max(0, Math.min(RECHECK_NANOS, limit.leftNanos()));
-        leasing.client().later(() -> done.complete(false), Duration.ofNanos(wait));
-        return done;
+        var watcher = leasing.client().watch().listen(KeyRange.of(key), option, listener, Runnable::run);
+        var unused = result.whenComplete((ignored, failure) -> deleted.complete(false));
+        var unusedCloser = deleted.whenComplete((ignored, failure) -> watcher.close());
+        long delayNanos = Math.max(0, Math.min(RECHECK_NANOS, deadline.remainingNanos()));
+        leasing.client().later(() -> deleted.complete(false), Duration.ofNanos(delayNanos));
+        return deleted;
     }
 }

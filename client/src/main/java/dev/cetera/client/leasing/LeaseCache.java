@@ -41,7 +41,7 @@ final class LeaseCache {
     private static final int MAX_COOLDOWNS = 10_000;
 
     private final int maxKeys;
-    private final BooleanSupplier alive;
+    private final BooleanSupplier isLeaseAlive;
     private final LongSupplier nanoTime;
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -58,24 +58,24 @@ final class LeaseCache {
     private final LinkedHashMap<Key, Long> cooldowns = new LinkedHashMap<>();
 
     @GuardedBy("lock")
-    private Header newest = new Header(0, 0, 0, 0);
+    private Header latestHeader = new Header(0, 0, 0, 0);
 
     @GuardedBy("lock")
-    private boolean ended;
+    private boolean closed;
 
     /// An owned key. Its mutable fields are guarded by the cache's lock.
     static final class Entry {
         private final Key key;
-        private final long since;
+        private final long acquiredRevision;
         private @Nullable KeyValue state;
-        private long asOf;
-        private int writers;
+        private long stateRevision;
+        private int inFlightWrites;
 
-        private Entry(Key key, long since, @Nullable KeyValue state) {
+        private Entry(Key key, long acquiredRevision, @Nullable KeyValue state) {
             this.key = key;
-            this.since = since;
+            this.acquiredRevision = acquiredRevision;
             this.state = state;
-            this.asOf = since;
+            this.stateRevision = acquiredRevision;
         }
 
         Key key() {
@@ -83,20 +83,20 @@ final class LeaseCache {
         }
 
         /// The leasing key's create revision, by which a writer proves that it owns the key.
-        long since() {
-            return since;
+        long acquiredRevision() {
+            return acquiredRevision;
         }
     }
 
     /// An evicted key whose leasing key must be deleted.
-    record Release(Key key, long since) {}
+    record Release(Key key, long acquiredRevision) {}
 
     /// Creates an empty cache.
     ///
-    /// @param alive whether the lease can currently be relied on
-    LeaseCache(int maxKeys, BooleanSupplier alive, LongSupplier nanoTime) {
+    /// @param isLeaseAlive whether the lease can currently be relied on
+    LeaseCache(int maxKeys, BooleanSupplier isLeaseAlive, LongSupplier nanoTime) {
         this.maxKeys = maxKeys;
-        this.alive = alive;
+        this.isLeaseAlive = isLeaseAlive;
         this.nanoTime = nanoTime;
     }
 
@@ -116,8 +116,8 @@ final class LeaseCache {
     GetResponse get(Op.Get get) {
         lock.lock();
         try {
-            var response = new CacheEvaluator(states(entries), newest).get(get);
-            return alive.getAsBoolean() ? response : null;
+            var response = new CacheEvaluator(stateLookup(entries), latestHeader).get(get);
+            return isLeaseAlive.getAsBoolean() ? response : null;
         } finally {
             lock.unlock();
         }
@@ -128,27 +128,27 @@ final class LeaseCache {
     TxnResponse get(Txn txn) {
         lock.lock();
         try {
-            var response = new CacheEvaluator(states(entries), newest).get(txn);
-            return alive.getAsBoolean() ? response : null;
+            var response = new CacheEvaluator(stateLookup(entries), latestHeader).get(txn);
+            return isLeaseAlive.getAsBoolean() ? response : null;
         } finally {
             lock.unlock();
         }
     }
 
     /// Returns a lookup that yields null for keys that are not cached or have a write in flight.
-    private static Function<Key, CacheEvaluator.@Nullable State> states(Map<Key, Entry> entries) {
+    private static Function<Key, CacheEvaluator.@Nullable State> stateLookup(Map<Key, Entry> entries) {
         return key -> {
             var entry = entries.get(key);
-            return entry == null || entry.writers > 0 ? null : new CacheEvaluator.State(entry.state);
+            return entry == null || entry.inFlightWrites > 0 ? null : new CacheEvaluator.State(entry.state);
         };
     }
 
     /// Records the header of a member's response. Owned keys have their cached state at that revision too.
-    void saw(Header header) {
+    void recordHeader(Header header) {
         lock.lock();
         try {
-            if (header.revision() > newest.revision()) {
-                newest = header;
+            if (header.revision() > latestHeader.revision()) {
+                latestHeader = header;
             }
         } finally {
             lock.unlock();
@@ -157,11 +157,11 @@ final class LeaseCache {
 
     // Acquisition
 
-    /// Returns whether the key may be acquired now. If so, [#acquired] or [#notAcquired] must follow.
-    boolean mayAcquire(Key key) {
+    /// Returns whether the key may be acquired now. If so, [#completeAcquire] or [#abortAcquire] must follow.
+    boolean tryBeginAcquire(Key key) {
         lock.lock();
         try {
-            if (ended || !alive.getAsBoolean() || entries.containsKey(key) || acquiring.containsKey(key)) {
+            if (closed || !isLeaseAlive.getAsBoolean() || entries.containsKey(key) || acquiring.containsKey(key)) {
                 return false;
             }
             expireCooldowns();
@@ -177,16 +177,16 @@ final class LeaseCache {
 
     /// Caches a key whose leasing key was created at the header's revision. Returns the keys to release: those
     /// evicted for capacity, or this one if its ownership was lost in the meantime.
-    List<Release> acquired(Key key, @Nullable KeyValue state, Header header) {
+    List<Release> completeAcquire(Key key, @Nullable KeyValue state, Header header) {
         lock.lock();
         try {
-            long since = header.revision();
-            long lostAt = acquiring.getOrDefault(key, Long.MAX_VALUE);
+            long acquiredRevision = header.revision();
+            long lostRevision = acquiring.getOrDefault(key, Long.MAX_VALUE);
             acquiring.remove(key);
-            if (ended || lostAt > since) {
-                return List.of(new Release(key, since));
+            if (closed || lostRevision > acquiredRevision) {
+                return List.of(new Release(key, acquiredRevision));
             }
-            entries.put(key, new Entry(key, since, state));
+            entries.put(key, new Entry(key, acquiredRevision, state));
             return evictSurplus();
         } finally {
             lock.unlock();
@@ -195,28 +195,28 @@ final class LeaseCache {
 
     @GuardedBy("lock")
     private List<Release> evictSurplus() {
-        var all = new ArrayList<Release>();
-        for (Iterator<Entry> each = entries.values().iterator(); entries.size() > maxKeys && each.hasNext(); ) {
-            var eldest = each.next();
-            each.remove();
-            all.add(new Release(eldest.key, eldest.since));
+        var releases = new ArrayList<Release>();
+        for (Iterator<Entry> iterator = entries.values().iterator(); entries.size() > maxKeys && iterator.hasNext(); ) {
+            var eldest = iterator.next();
+            iterator.remove();
+            releases.add(new Release(eldest.key, eldest.acquiredRevision));
         }
-        return all;
+        return releases;
     }
 
     /// Ends an acquisition that failed or found another owner, and starts the key's cooldown.
-    void notAcquired(Key key) {
+    void abortAcquire(Key key) {
         lock.lock();
         try {
             acquiring.remove(key);
-            rest(key);
+            startCooldown(key);
         } finally {
             lock.unlock();
         }
     }
 
     /// Starts a cooldown, during which the key is not acquired.
-    void rest(Key key) {
+    void startCooldown(Key key) {
         lock.lock();
         try {
             expireCooldowns();
@@ -233,20 +233,20 @@ final class LeaseCache {
     @GuardedBy("lock")
     private void expireCooldowns() {
         long now = nanoTime.getAsLong();
-        for (var each = cooldowns.values().iterator(); each.hasNext() && each.next() - now <= 0; ) {
-            each.remove();
+        for (var iterator = cooldowns.values().iterator(); iterator.hasNext() && iterator.next() - now <= 0; ) {
+            iterator.remove();
         }
     }
 
     // Eviction
 
     /// Evicts a key if it was acquired no later than `revision`, at which its leasing key was revoked or deleted.
-    void forget(Key key, long revision) {
+    void evict(Key key, long revision) {
         lock.lock();
         try {
-            acquiring.computeIfPresent(key, (same, lostAt) -> Math.max(lostAt, revision));
+            acquiring.computeIfPresent(key, (ignored, lostRevision) -> Math.max(lostRevision, revision));
             var entry = entries.get(key);
-            if (entry != null && entry.since <= revision) {
+            if (entry != null && entry.acquiredRevision <= revision) {
                 entries.remove(key);
             }
         } finally {
@@ -254,10 +254,10 @@ final class LeaseCache {
         }
     }
 
-    void end() {
+    void close() {
         lock.lock();
         try {
-            ended = true;
+            closed = true;
             entries.clear();
             cooldowns.clear();
         } finally {
@@ -268,44 +268,45 @@ final class LeaseCache {
     // Writes
 
     /// Returns whether the key is owned through the leasing key with the given create revision.
-    boolean has(Key key, long since) {
+    boolean owns(Key key, long acquiredRevision) {
         lock.lock();
         try {
             var entry = entries.get(key);
-            return entry != null && entry.since == since;
+            return entry != null && entry.acquiredRevision == acquiredRevision;
         } finally {
             lock.unlock();
         }
     }
 
-    /// Begins a write and returns the owned keys in its scope. They are not served until [#written] or [#notWritten].
-    Map<Key, Entry> beginWrite(WriteSet scope) {
+    /// Begins a write and returns the owned keys in its scope. They are not served until [#completeWrite] or
+    /// [#abortWrite].
+    Map<Key, Entry> beginWrite(WriteSet writeSet) {
         lock.lock();
         try {
-            var all = new LinkedHashMap<Key, Entry>();
-            for (var key : scope.keys()) {
+            var ownedEntries = new LinkedHashMap<Key, Entry>();
+            for (var key : writeSet.keys()) {
                 var entry = entries.get(key);
                 if (entry != null) {
-                    all.put(key, entry);
+                    ownedEntries.put(key, entry);
                 }
             }
-            if (!scope.ranges().isEmpty()) {
+            if (!writeSet.ranges().isEmpty()) {
                 entries.values().stream()
-                        .filter(entry -> scope.ranges().stream().anyMatch(range -> range.contains(entry.key)))
-                        .forEach(entry -> all.put(entry.key, entry));
+                        .filter(entry -> writeSet.ranges().stream().anyMatch(range -> range.contains(entry.key)))
+                        .forEach(entry -> ownedEntries.put(entry.key, entry));
             }
-            all.values().forEach(entry -> entry.writers++);
-            return all;
+            ownedEntries.values().forEach(entry -> entry.inFlightWrites++);
+            return ownedEntries;
         } finally {
             lock.unlock();
         }
     }
 
     /// Ends a write that was not applied.
-    void notWritten(Map<Key, Entry> written) {
+    void abortWrite(Map<Key, Entry> ownedEntries) {
         lock.lock();
         try {
-            written.values().forEach(entry -> entry.writers--);
+            ownedEntries.values().forEach(entry -> entry.inFlightWrites--);
         } finally {
             lock.unlock();
         }
@@ -315,22 +316,22 @@ final class LeaseCache {
     /// and returns them for release.
     ///
     /// @param states the states of the keys at `revision`
-    List<Release> written(Map<Key, Entry> written, Map<Key, CacheEvaluator.State> states, long revision) {
+    List<Release> completeWrite(Map<Key, Entry> ownedEntries, Map<Key, CacheEvaluator.State> states, long revision) {
         lock.lock();
         try {
-            var all = new ArrayList<Release>();
-            for (var entry : written.values()) {
-                entry.writers--;
-                var left = states.get(entry.key);
-                if (left == null || left.hasLease()) {
+            var releases = new ArrayList<Release>();
+            for (var entry : ownedEntries.values()) {
+                entry.inFlightWrites--;
+                var newState = states.get(entry.key);
+                if (newState == null || newState.hasLease()) {
                     entries.remove(entry.key, entry);
-                    all.add(new Release(entry.key, entry.since));
-                } else if (revision > entry.asOf) {
-                    entry.state = left.kv();
-                    entry.asOf = revision;
+                    releases.add(new Release(entry.key, entry.acquiredRevision));
+                } else if (revision > entry.stateRevision) {
+                    entry.state = newState.kv();
+                    entry.stateRevision = revision;
                 }
             }
-            return all;
+            return releases;
         } finally {
             lock.unlock();
         }

@@ -29,19 +29,19 @@ import java.util.concurrent.atomic.AtomicReference;
 /// When the lease is lost, or may be according to the local clock, the cache is cleared; caching then resumes
 /// automatically. Thread-safe.
 public final class Leasing implements AutoCloseable {
-    private static final Duration PAUSE = Duration.ofMillis(500);
+    private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
     private final Client client;
-    private final Namespace names;
+    private final Namespace namespace;
     private final LeasingOption option;
     private final AtomicReference<LeasingSession> session;
     private volatile boolean closed;
 
-    private Leasing(Client client, Namespace names, LeasingOption option, LeasingSession first) {
+    private Leasing(Client client, Namespace namespace, LeasingOption option, LeasingSession initialSession) {
         this.client = client;
-        this.names = names;
+        this.namespace = namespace;
         this.option = option;
-        this.session = new AtomicReference<>(first);
+        this.session = new AtomicReference<>(initialSession);
     }
 
     /// Opens a cache with [LeasingOption#DEFAULTS].
@@ -57,21 +57,23 @@ public final class Leasing implements AutoCloseable {
     /// @throws dev.cetera.client.EtcdException if the cluster rejects either request, or does not respond within
     ///     the lease's TTL
     public static Leasing open(Client client, Key prefix, LeasingOption option) {
-        var names = new Namespace(prefix);
-        var leasing = new Leasing(client, names, option, await(LeasingSession.begin(client, names, option)));
+        var namespace = new Namespace(prefix);
+        var leasing = new Leasing(client, namespace, option, await(LeasingSession.start(client, namespace, option)));
         leasing.restartWhenEnded(leasing.session());
         return leasing;
     }
 
-    private static LeasingSession await(CompletableFuture<LeasingSession> beginning) {
+    private static LeasingSession await(CompletableFuture<LeasingSession> sessionFuture) {
         try {
-            return beginning.get();
+            return sessionFuture.get();
         } catch (InterruptedException e) {
-            var unused = beginning.thenAccept(LeasingSession::end);
+            var unused = sessionFuture.thenAccept(LeasingSession::end);
             Thread.currentThread().interrupt();
             throw CanceledException.of(Fate.UNKNOWN);
         } catch (ExecutionException e) {
-            throw e.getCause() instanceof RuntimeException known ? known : new IllegalStateException(e.getCause());
+            throw e.getCause() instanceof RuntimeException unchecked
+                    ? unchecked
+                    : new IllegalStateException(e.getCause());
         }
     }
 
@@ -93,9 +95,9 @@ public final class Leasing implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        var last = session();
-        last.end();
-        last.gone().join();
+        var lastSession = session();
+        lastSession.end();
+        lastSession.revocationFuture().join();
     }
 
     /// Returns the current session. Between sessions it returns the previous one, which owns no keys.
@@ -107,17 +109,17 @@ public final class Leasing implements AutoCloseable {
         return client;
     }
 
-    Namespace names() {
-        return names;
+    Namespace namespace() {
+        return namespace;
     }
 
-    private void restartWhenEnded(LeasingSession present) {
-        var unused = present.over().thenRun(this::scheduleRestart);
+    private void restartWhenEnded(LeasingSession current) {
+        var unused = current.endFuture().thenRun(this::scheduleRestart);
     }
 
     private void scheduleRestart() {
         if (!closed && !client.isClosed()) {
-            client.later(this::restart, PAUSE);
+            client.later(this::restart, RESTART_DELAY);
         }
     }
 
@@ -125,15 +127,15 @@ public final class Leasing implements AutoCloseable {
         if (closed || client.isClosed()) {
             return;
         }
-        var unused = LeasingSession.begin(client, names, option).whenComplete((next, failure) -> {
+        var unused = LeasingSession.start(client, namespace, option).whenComplete((newSession, failure) -> {
             if (failure != null) {
                 scheduleRestart();
                 return;
             }
-            session.set(next);
-            restartWhenEnded(next);
+            session.set(newSession);
+            restartWhenEnded(newSession);
             if (closed) { // close() ran concurrently and did not see this session
-                next.end();
+                newSession.end();
             }
         });
     }

@@ -25,7 +25,7 @@ public record LeasingOption(Duration ttl, int mostKeys) {
     }
 
     /// Returns a copy with the given maximum number of owned keys.
-    public LeasingOption withMostKeys(int most) {
-        return new LeasingOption(ttl, most);
+    public LeasingOption withMostKeys(int maxKeys) {
+        return new LeasingOption(ttl, maxKeys);
     }
 }

@@ -30,40 +30,41 @@ import org.jspecify.annotations.Nullable;
 final class LeasingSession {
     static final Value REVOKE = Value.of("REVOKE");
 
-    private static final Duration REQUEST = Duration.ofSeconds(5);
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
     private final Client client;
-    private final Namespace names;
+    private final Namespace namespace;
     private final KeepAlive lease;
     private final LeaseCache cache;
     private final AtomicBoolean ended = new AtomicBoolean();
-    private final CompletableFuture<@Nullable Void> over = new CompletableFuture<>();
-    private final CompletableFuture<@Nullable Void> gone = new CompletableFuture<>();
-    private volatile @Nullable Watching watching;
+    private final CompletableFuture<@Nullable Void> endFuture = new CompletableFuture<>();
+    private final CompletableFuture<@Nullable Void> revocationFuture = new CompletableFuture<>();
+    private volatile @Nullable Watching watcher;
 
-    private LeasingSession(Client client, Namespace names, LeasingOption option, Lease.GrantResponse granted) {
+    private LeasingSession(Client client, Namespace namespace, LeasingOption option, Lease.GrantResponse grant) {
         this.client = client;
-        this.names = names;
-        this.lease = client.lease().keepAlive(granted, cause -> {});
+        this.namespace = namespace;
+        this.lease = client.lease().keepAlive(grant, cause -> {});
         this.cache = new LeaseCache(option.mostKeys(), lease::isAlive, System::nanoTime);
     }
 
     /// Starts a session. The future completes when a member has created the watch, so that no later revocation is
     /// missed.
-    static CompletableFuture<LeasingSession> begin(Client client, Namespace names, LeasingOption option) {
-        return client.lease().within(option.ttl()).async().grant(option.ttl()).thenCompose(granted -> {
-            var session = new LeasingSession(client, names, option, granted);
+    static CompletableFuture<LeasingSession> start(Client client, Namespace namespace, LeasingOption option) {
+        return client.lease().within(option.ttl()).async().grant(option.ttl()).thenCompose(grant -> {
+            var session = new LeasingSession(client, namespace, option, grant);
             var unused = session.lease.lost().thenAccept(cause -> session.end());
-            var watched = session.watch();
+            var watchCreated = session.startWatch();
             client.later(
                     () -> {
                         if (!client.isClosed()) { // otherwise the watch itself fails
-                            watched.completeExceptionally(DeadlineException.of(Fate.UNKNOWN));
+                            watchCreated.completeExceptionally(DeadlineException.of(Fate.UNKNOWN));
                         }
                     },
                     option.ttl());
-            return watched.whenComplete((header, failure) -> {
+            return watchCreated
+                    .whenComplete((header, failure) -> {
                         if (failure != null) {
                             session.end();
                         }
@@ -72,12 +73,12 @@ final class LeasingSession {
         });
     }
 
-    private CompletableFuture<Header> watch() {
+    private CompletableFuture<Header> startWatch() {
         var option = WatchOption.DEFAULTS.requiringLeader();
         // Other clients wait for the release of a key, so it must not depend on the application's executor.
         var handle =
-                client.watch().listen(names.outer(KeyRange.all()), option, new RevocationListener(), Runnable::run);
-        watching = handle;
+                client.watch().listen(namespace.outer(KeyRange.all()), option, new RevocationListener(), Runnable::run);
+        watcher = handle;
         if (ended.get()) {
             handle.close(); // the session ended concurrently
         }
@@ -93,8 +94,8 @@ final class LeasingSession {
     }
 
     /// Returns a future that completes when the session has ended and owns no keys.
-    CompletableFuture<@Nullable Void> over() {
-        return over;
+    CompletableFuture<@Nullable Void> endFuture() {
+        return endFuture;
     }
 
     /// Clears the cache and revokes the lease, which deletes all leasing keys.
@@ -102,57 +103,60 @@ final class LeasingSession {
         if (!ended.compareAndSet(false, true)) {
             return;
         }
-        cache.end();
-        var handle = watching;
+        cache.close();
+        var handle = watcher;
         if (handle != null) {
             handle.close();
         }
         lease.close();
         var unused = client.lease()
-                .within(REQUEST)
+                .within(REQUEST_TIMEOUT)
                 .async()
                 .revoke(lease.leaseId())
-                .whenComplete((response, failure) -> gone.complete(null));
-        over.complete(null);
+                .whenComplete((response, failure) -> revocationFuture.complete(null));
+        endFuture.complete(null);
     }
 
     /// Returns a future that completes when the revocation of the lease has succeeded or failed.
-    CompletableFuture<@Nullable Void> gone() {
-        return gone;
+    CompletableFuture<@Nullable Void> revocationFuture() {
+        return revocationFuture;
     }
 
     /// Returns the put that acquires a key. The caller must check that no leasing key exists.
-    Op.Put claim(Key key) {
-        return Op.put(names.outer(key), Value.EMPTY, PutOption.DEFAULTS.withLease(lease.leaseId()));
+    Op.Put acquireOp(Key key) {
+        return Op.put(namespace.outer(key), Value.EMPTY, PutOption.DEFAULTS.withLease(lease.leaseId()));
     }
 
     /// Deletes the leasing key of an evicted key. Retries until it succeeds or the session ends.
     ///
-    /// @param since the create revision of the leasing key
-    CompletableFuture<@Nullable Void> released(Key key, long since) {
-        var done = new CompletableFuture<@Nullable Void>();
-        var leasingKey = names.outer(key);
-        release(Txn.when(Compare.createRevision(leasingKey).equalTo(since)).then(Op.delete(leasingKey)), done);
-        return done;
+    /// @param createRevision the create revision of the leasing key
+    CompletableFuture<@Nullable Void> releaseAsync(Key key, long createRevision) {
+        var future = new CompletableFuture<@Nullable Void>();
+        var leasingKey = namespace.outer(key);
+        release(
+                Txn.when(Compare.createRevision(leasingKey).equalTo(createRevision))
+                        .then(Op.delete(leasingKey)),
+                future);
+        return future;
     }
 
-    void release(LeaseCache.Release given) {
-        var unused = released(given.key(), given.since());
+    void release(LeaseCache.Release evicted) {
+        var unused = releaseAsync(evicted.key(), evicted.acquiredRevision());
     }
 
-    private void release(Txn txn, CompletableFuture<@Nullable Void> done) {
+    private void release(Txn txn, CompletableFuture<@Nullable Void> future) {
         if (ended.get()) {
-            done.complete(null);
+            future.complete(null);
             return;
         }
-        var unused = client.kv().within(REQUEST).async().commit(txn).whenComplete((response, failure) -> {
+        var unused = client.kv().within(REQUEST_TIMEOUT).async().commit(txn).whenComplete((response, failure) -> {
             if (failure == null) {
-                done.complete(null);
+                future.complete(null);
             } else if (failure instanceof EtcdException cause && cause.mayPass()) {
-                client.later(() -> release(txn, done), PAUSE);
+                client.later(() -> release(txn, future), RETRY_DELAY);
             } else {
                 end(); // revoking the lease deletes the leasing key
-                done.complete(null);
+                future.complete(null);
             }
         });
     }
@@ -165,14 +169,14 @@ final class LeasingSession {
         }
 
         private void handleEvent(WatchEvent event) {
-            var key = names.inner(event.key());
+            var key = namespace.inner(event.key());
             var leasingKey = event.kv();
             if (!event.isPut()) {
-                cache.forget(key, event.revision());
+                cache.evict(key, event.revision());
             } else if (leasingKey.lease() == lease.leaseId()
                     && leasingKey.value().equals(REVOKE)) {
-                cache.forget(key, event.revision());
-                cache.rest(key);
+                cache.evict(key, event.revision());
+                cache.startCooldown(key);
                 release(new LeaseCache.Release(key, leasingKey.createRevision()));
             }
         }

@@ -7,26 +7,26 @@ import java.time.Duration;
 
 /// The deadline of an operation, covering all its requests and waits.
 ///
-/// @param nanos the timeout, measured from the start; [#NONE] for none
-record OperationDeadline(long beganNanos, long nanos) {
+/// @param timeoutNanos the timeout, measured from the start; [#NONE] for none
+record OperationDeadline(long startNanos, long timeoutNanos) {
     static final long NONE = Long.MAX_VALUE;
 
-    static OperationDeadline of(long nanos) {
-        return new OperationDeadline(System.nanoTime(), nanos);
+    static OperationDeadline of(long timeoutNanos) {
+        return new OperationDeadline(System.nanoTime(), timeoutNanos);
     }
 
-    long leftNanos() {
-        return nanos == NONE ? NONE : nanos - (System.nanoTime() - beganNanos);
+    long remainingNanos() {
+        return timeoutNanos == NONE ? NONE : timeoutNanos - (System.nanoTime() - startNanos);
     }
 
     /// Returns a view of a KV whose timeout is the remaining time.
     ///
     /// @throws DeadlineException if the deadline has expired
-    AsyncKV in(AsyncKV all) {
-        long left = leftNanos();
-        if (left <= 0) {
+    AsyncKV applyTo(AsyncKV kv) {
+        long remaining = remainingNanos();
+        if (remaining <= 0) {
             throw DeadlineException.of(EtcdException.Fate.NOT_APPLIED);
         }
-        return left == NONE ? all : all.within(Duration.ofNanos(left));
+        return remaining == NONE ? kv : kv.within(Duration.ofNanos(remaining));
     }
 }

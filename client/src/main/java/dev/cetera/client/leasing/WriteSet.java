@@ -10,9 +10,9 @@ import java.util.Set;
 /// The keys and ranges that an operation may write; for a transaction, those of all its branches.
 record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
     static WriteSet of(Op op) {
-        var scope = new WriteSet(new LinkedHashSet<>(), new LinkedHashSet<>());
-        scope.add(op);
-        return scope;
+        var writeSet = new WriteSet(new LinkedHashSet<>(), new LinkedHashSet<>());
+        writeSet.add(op);
+        return writeSet;
     }
 
     private void add(Op op) {
@@ -35,12 +35,13 @@ record WriteSet(Set<Key> keys, Set<KeyRange> ranges) {
     }
 
     /// Returns whether this set overlaps the given range.
-    boolean overlaps(KeyRange others) {
-        return keys.stream().anyMatch(others::contains)
-                || ranges.stream().anyMatch(range -> beginsBeforeEnd(range, others) && beginsBeforeEnd(others, range));
+    boolean overlaps(KeyRange otherRange) {
+        return keys.stream().anyMatch(otherRange::contains)
+                || ranges.stream()
+                        .anyMatch(range -> beginsBeforeEnd(range, otherRange) && beginsBeforeEnd(otherRange, range));
     }
 
-    private static boolean beginsBeforeEnd(KeyRange one, KeyRange other) {
-        return other.isOpen() || one.key().compareTo(other.end()) < 0;
+    private static boolean beginsBeforeEnd(KeyRange range, KeyRange other) {
+        return other.isOpen() || range.key().compareTo(other.end()) < 0;
     }
 }

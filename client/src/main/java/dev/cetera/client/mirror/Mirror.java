@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 
 /// Replicates a key range: call [#base], then [#changes]. Together they deliver everything, without gaps or duplicates.
 public final class Mirror {
-    private static final int PAGE = 1000;
+    private static final int PAGE_SIZE = 1000;
 
     private final Client client;
     private final KeyRange keys;
@@ -25,8 +25,8 @@ public final class Mirror {
     /// Creates a mirror at the current revision.
     public static Mirror of(Client client, KeyRange keys) {
         // Reads the range's first key, which needs no permission beyond the range.
-        var now = client.kv().get(KeyRange.of(keys.key()), GetOption.DEFAULTS.withCountOnly());
-        return at(client, keys, now.header().revision());
+        var response = client.kv().get(KeyRange.of(keys.key()), GetOption.DEFAULTS.withCountOnly());
+        return at(client, keys, response.header().revision());
     }
 
     /// Creates a mirror at `revision`, for example to resume where an earlier mirror stopped.
@@ -40,17 +40,19 @@ public final class Mirror {
     }
 
     /// Passes all keys at the mirror's revision to the consumer, in key order and one page at a time.
-    public void base(Consumer<GetResponse> pages) {
-        var from = keys;
+    public void base(Consumer<GetResponse> pageConsumer) {
+        var remainingKeys = keys;
         while (true) {
             var page = client.kv()
-                    .get(from, GetOption.DEFAULTS.withRevision(revision).withLimit(PAGE));
-            pages.accept(page);
+                    .get(
+                            remainingKeys,
+                            GetOption.DEFAULTS.withRevision(revision).withLimit(PAGE_SIZE));
+            pageConsumer.accept(page);
             if (!page.more() || page.kvs().isEmpty()) {
                 return;
             }
-            var last = page.kvs().get(page.kvs().size() - 1).key();
-            from = KeyRange.between(last.next(), keys.end());
+            var lastKey = page.kvs().get(page.kvs().size() - 1).key();
+            remainingKeys = KeyRange.between(lastKey.next(), keys.end());
         }
     }
 

@@ -32,34 +32,34 @@ public final class Namespace {
     }
 
     /// Returns a view of a KV that is confined to this namespace.
-    public KV kv(KV all) {
-        return KV.over(new NamespaceKV(all.async(), this));
+    public KV kv(KV delegate) {
+        return KV.over(new NamespaceKV(delegate.async(), this));
     }
 
     /// Starts a watch within the namespace. `keys` and the keys of events are without the prefix.
-    public Watching listen(Watch all, KeyRange keys, WatchOption option, WatchListener listener) {
-        return all.listen(outer(keys), option, new WatchListener() {
+    public Watching listen(Watch delegate, KeyRange keys, WatchOption option, WatchListener listener) {
+        return delegate.listen(outer(keys), option, new WatchListener() {
             @Override
             public void onBatch(WatchBatch batch) {
                 listener.onBatch(inner(batch));
             }
 
             @Override
-            public void onEnd(EtcdException why) {
-                listener.onEnd(why);
+            public void onEnd(EtcdException cause) {
+                listener.onEnd(cause);
             }
         });
     }
 
     /// Returns the remaining TTL of a lease. Only attached keys within the namespace are listed.
-    public Lease.TimeToLiveResponse timeToLive(Lease all, long id, Lease.Keys keys) {
-        var response = all.timeToLive(id, keys);
-        var own = response.keys().stream()
+    public Lease.TimeToLiveResponse timeToLive(Lease delegate, long id, Lease.Keys keys) {
+        var response = delegate.timeToLive(id, keys);
+        var namespaceKeys = response.keys().stream()
                 .filter(key -> key.startsWith(prefix))
                 .map(this::inner)
                 .toList();
         return new Lease.TimeToLiveResponse(
-                response.header(), response.id(), response.ttl(), response.grantedTtl(), own);
+                response.header(), response.id(), response.ttl(), response.grantedTtl(), namespaceKeys);
     }
 
     /// Returns the full key for a key in the namespace, by adding the prefix.

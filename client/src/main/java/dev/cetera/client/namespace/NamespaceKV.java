@@ -20,113 +20,116 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /// Adds the namespace's prefix to the keys of requests, and removes it from those of responses.
-record NamespaceKV(AsyncKV all, Namespace names) implements AsyncKV {
+record NamespaceKV(AsyncKV delegate, Namespace namespace) implements AsyncKV {
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
-        return ChainedFuture.of(all.get(outer(get)), this::inner);
+        return ChainedFuture.of(delegate.get(addPrefix(get)), this::removePrefix);
     }
 
     @Override
-    public CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunks) {
-        return all.stream(outer(get), chunk -> chunks.accept(inner(chunk)));
+    public CompletableFuture<GetResponse> stream(Op.Get get, Consumer<List<KeyValue>> chunkConsumer) {
+        return delegate.stream(addPrefix(get), chunk -> chunkConsumer.accept(removePrefix(chunk)));
     }
 
     @Override
     public CompletableFuture<PutResponse> put(Op.Put put) {
-        return ChainedFuture.of(all.put(outer(put)), this::inner);
+        return ChainedFuture.of(delegate.put(addPrefix(put)), this::removePrefix);
     }
 
     @Override
     public CompletableFuture<DeleteResponse> delete(Op.Delete delete) {
-        return ChainedFuture.of(all.delete(outer(delete)), this::inner);
+        return ChainedFuture.of(delegate.delete(addPrefix(delete)), this::removePrefix);
     }
 
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
-        return ChainedFuture.of(all.commit(outer(txn)), this::inner);
+        return ChainedFuture.of(delegate.commit(addPrefix(txn)), this::removePrefix);
     }
 
     @Override
     public CompletableFuture<CompactResponse> compact(long revision, CompactOption option) {
-        return all.compact(revision, option);
+        return delegate.compact(revision, option);
     }
 
     @Override
     public AsyncKV within(Duration timeout) {
-        return new NamespaceKV(all.within(timeout), names);
+        return new NamespaceKV(delegate.within(timeout), namespace);
     }
 
     /// Adds the prefix, except to the empty key, so that the member rejects that as it does without a namespace.
-    private KeyRange outer(KeyRange keys) {
-        return keys.isSingle() && keys.key().isEmpty() ? keys : names.outer(keys);
+    private KeyRange addPrefix(KeyRange keys) {
+        return keys.isSingle() && keys.key().isEmpty() ? keys : namespace.outer(keys);
     }
 
-    private Op.Get outer(Op.Get get) {
-        return Op.get(outer(get.keys()), get.option());
+    private Op.Get addPrefix(Op.Get get) {
+        return Op.get(addPrefix(get.keys()), get.option());
     }
 
-    private Op.Put outer(Op.Put put) {
-        return put.key().isEmpty() ? put : Op.put(names.outer(put.key()), put.value(), put.option());
+    private Op.Put addPrefix(Op.Put put) {
+        return put.key().isEmpty() ? put : Op.put(namespace.outer(put.key()), put.value(), put.option());
     }
 
-    private Op.Delete outer(Op.Delete delete) {
-        return Op.delete(outer(delete.keys()), delete.option());
+    private Op.Delete addPrefix(Op.Delete delete) {
+        return Op.delete(addPrefix(delete.keys()), delete.option());
     }
 
-    private Txn outer(Txn txn) {
-        return new Txn(txn.compares().stream().map(this::outer).toList(), outer(txn.success()), outer(txn.failure()));
+    private Txn addPrefix(Txn txn) {
+        return new Txn(
+                txn.compares().stream().map(this::addPrefix).toList(),
+                addPrefix(txn.success()),
+                addPrefix(txn.failure()));
     }
 
-    private Compare outer(Compare compare) {
-        return new Compare(outer(compare.keys()), compare.property(), compare.relation(), compare.operand());
+    private Compare addPrefix(Compare compare) {
+        return new Compare(addPrefix(compare.keys()), compare.property(), compare.relation(), compare.operand());
     }
 
-    private List<Op> outer(List<Op> ops) {
-        return ops.stream().map(this::outer).toList();
+    private List<Op> addPrefix(List<Op> ops) {
+        return ops.stream().map(this::addPrefix).toList();
     }
 
-    private Op outer(Op op) {
+    private Op addPrefix(Op op) {
         if (op instanceof Op.Get get) {
-            return outer(get);
+            return addPrefix(get);
         } else if (op instanceof Op.Put put) {
-            return outer(put);
+            return addPrefix(put);
         } else if (op instanceof Op.Delete delete) {
-            return outer(delete);
+            return addPrefix(delete);
         }
-        return outer((Txn) op);
+        return addPrefix((Txn) op);
     }
 
-    private GetResponse inner(GetResponse response) {
-        return new GetResponse(response.header(), inner(response.kvs()), response.more(), response.count());
+    private GetResponse removePrefix(GetResponse response) {
+        return new GetResponse(response.header(), removePrefix(response.kvs()), response.more(), response.count());
     }
 
-    private PutResponse inner(PutResponse response) {
-        return new PutResponse(response.header(), response.previous().map(names::inner));
+    private PutResponse removePrefix(PutResponse response) {
+        return new PutResponse(response.header(), response.previous().map(namespace::inner));
     }
 
-    private DeleteResponse inner(DeleteResponse response) {
-        return new DeleteResponse(response.header(), response.deleted(), inner(response.previous()));
+    private DeleteResponse removePrefix(DeleteResponse response) {
+        return new DeleteResponse(response.header(), response.deleted(), removePrefix(response.previous()));
     }
 
-    private List<KeyValue> inner(List<KeyValue> kvs) {
-        return kvs.stream().map(names::inner).toList();
+    private List<KeyValue> removePrefix(List<KeyValue> kvs) {
+        return kvs.stream().map(namespace::inner).toList();
     }
 
-    private TxnResponse inner(TxnResponse response) {
+    private TxnResponse removePrefix(TxnResponse response) {
         return new TxnResponse(
                 response.header(),
                 response.succeeded(),
-                response.responses().stream().map(this::inner).toList());
+                response.responses().stream().map(this::removePrefix).toList());
     }
 
-    private OpResponse inner(OpResponse response) {
+    private OpResponse removePrefix(OpResponse response) {
         if (response instanceof GetResponse get) {
-            return inner(get);
+            return removePrefix(get);
         } else if (response instanceof PutResponse put) {
-            return inner(put);
+            return removePrefix(put);
         } else if (response instanceof DeleteResponse delete) {
-            return inner(delete);
+            return removePrefix(delete);
         }
-        return inner((TxnResponse) response);
+        return removePrefix((TxnResponse) response);
     }
 }

@@ -21,7 +21,7 @@ public final class Naming {
     ///
     /// @param option usually sets a lease
     public void register(String service, String address, PutOption option) {
-        var value = "{\"Op\":0,\"Addr\":" + quoted(address) + ",\"Metadata\":null}";
+        var value = "{\"Op\":0,\"Addr\":" + toJsonString(address) + ",\"Metadata\":null}";
         kv.put(prefix(service).plus(address), Value.of(value), option);
     }
 
@@ -34,7 +34,7 @@ public final class Naming {
     public List<String> addresses(String service) {
         var prefix = prefix(service);
         return kv.get(KeyRange.prefix(prefix)).kvs().stream()
-                .map(each -> each.key().without(prefix.length()).string())
+                .map(keyValue -> keyValue.key().without(prefix.length()).string())
                 .toList();
     }
 
@@ -43,18 +43,18 @@ public final class Naming {
     }
 
     /// Returns the text as a JSON string literal.
-    static String quoted(String text) {
-        var all = new StringBuilder("\"");
+    static String toJsonString(String text) {
+        var json = new StringBuilder("\"");
         for (int i = 0; i < text.length(); i++) {
-            char each = text.charAt(i);
-            if (each == '"' || each == '\\') {
-                all.append('\\').append(each);
-            } else if (each < ' ') {
-                all.append("\\u%04x".formatted((int) each));
+            char c = text.charAt(i);
+            if (c == '"' || c == '\\') {
+                json.append('\\').append(c);
+            } else if (c < ' ') {
+                json.append("\\u%04x".formatted((int) c));
             } else {
-                all.append(each);
+                json.append(c);
             }
         }
-        return all.append('"').toString();
+        return json.append('"').toString();
     }
 }

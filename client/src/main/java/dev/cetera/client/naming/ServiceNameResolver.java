@@ -33,7 +33,7 @@ final class ServiceNameResolver extends NameResolver {
     private @Nullable KeyView view;
 
     @GuardedBy("lock")
-    private boolean opening;
+    private boolean isOpeningView;
 
     /// Whether a refresh of the host addresses is scheduled and has not started.
     @GuardedBy("lock")
@@ -57,10 +57,10 @@ final class ServiceNameResolver extends NameResolver {
     }
 
     @Override
-    public void start(Listener2 channel) {
+    public void start(Listener2 newListener) {
         lock.lock();
         try {
-            listener = channel;
+            listener = newListener;
         } finally {
             lock.unlock();
         }
@@ -70,56 +70,56 @@ final class ServiceNameResolver extends NameResolver {
     /// Resolves again. gRPC also calls this when a connection fails, since a host's address may have changed.
     @Override
     public void refresh() {
-        boolean known;
+        boolean hasView;
         lock.lock();
         try {
-            known = view != null;
-            if (shutDown || opening || (known && refreshPending)) {
+            hasView = view != null;
+            if (shutDown || isOpeningView || (hasView && refreshPending)) {
                 return;
             }
-            refreshPending = known;
-            opening = !known;
+            refreshPending = hasView;
+            isOpeningView = !hasView;
         } finally {
             lock.unlock();
         }
-        blockingExecutor.execute(known ? this::publish : this::open);
+        blockingExecutor.execute(hasView ? this::publish : this::open);
     }
 
     private void open() {
-        @Nullable KeyView opened = null;
-        @Nullable EtcdException failed = null;
+        @Nullable KeyView newView = null;
+        @Nullable EtcdException failure = null;
         try {
-            opened = client.view(KeyRange.prefix(Naming.prefix(service)));
+            newView = client.view(KeyRange.prefix(Naming.prefix(service)));
         } catch (EtcdException e) {
-            failed = e;
+            failure = e;
         }
-        boolean unwanted;
+        boolean wasShutDown;
         lock.lock();
         try {
-            opening = false;
-            unwanted = shutDown;
-            view = unwanted ? null : opened;
+            isOpeningView = false;
+            wasShutDown = shutDown;
+            view = wasShutDown ? null : newView;
         } finally {
             lock.unlock();
         }
-        if (opened != null && unwanted) {
-            opened.close();
-        } else if (opened != null) {
-            opened.onChange(changes -> publish());
-            var unused = opened.ended().thenAcceptAsync(this::ended, blockingExecutor);
+        if (newView != null && wasShutDown) {
+            newView.close();
+        } else if (newView != null) {
+            newView.onChange(changes -> publish());
+            var unused = newView.ended().thenAcceptAsync(this::onViewEnded, blockingExecutor);
             publish();
-        } else if (failed != null) {
-            failed(failed);
+        } else if (failure != null) {
+            reportError(failure);
         }
     }
 
     /// Reports the end of the view. Serialized with address updates, because gRPC would not retry if an older list
     /// followed the error.
-    private void ended(EtcdException cause) {
+    private void onViewEnded(EtcdException cause) {
         publishLock.lock();
         try {
             clearView();
-            failed(cause);
+            reportError(cause);
         } finally {
             publishLock.unlock();
         }
@@ -134,10 +134,10 @@ final class ServiceNameResolver extends NameResolver {
         }
     }
 
-    private void failed(EtcdException cause) {
-        var target = activeListener();
-        if (target != null) {
-            target.onError(Status.UNAVAILABLE.withDescription("etcd:///" + service + ": " + cause.text()));
+    private void reportError(EtcdException cause) {
+        var currentListener = activeListener();
+        if (currentListener != null) {
+            currentListener.onError(Status.UNAVAILABLE.withDescription("etcd:///" + service + ": " + cause.text()));
         }
     }
 
@@ -155,11 +155,11 @@ final class ServiceNameResolver extends NameResolver {
     private void publish() {
         publishLock.lock();
         try {
-            var from = beginRefresh();
-            var found = from == null ? null : addresses(from);
-            var target = activeListener();
-            if (found != null && target != null) {
-                target.onResult(result(found));
+            var currentView = beginRefresh();
+            var addressGroups = currentView == null ? null : resolveAddresses(currentView);
+            var currentListener = activeListener();
+            if (addressGroups != null && currentListener != null) {
+                currentListener.onResult(toResolutionResult(addressGroups));
             }
         } finally {
             publishLock.unlock();
@@ -176,23 +176,23 @@ final class ServiceNameResolver extends NameResolver {
         }
     }
 
-    private List<EquivalentAddressGroup> addresses(KeyView from) {
-        int before = Naming.prefix(service).length();
-        var all = new ArrayList<EquivalentAddressGroup>();
-        for (var each : from.all()) {
-            var text = each.key().without(before).string();
+    private List<EquivalentAddressGroup> resolveAddresses(KeyView currentView) {
+        int prefixLength = Naming.prefix(service).length();
+        var groups = new ArrayList<EquivalentAddressGroup>();
+        for (var kv : currentView.all()) {
+            var text = kv.key().without(prefixLength).string();
             int colon = text.lastIndexOf(':');
             try {
                 var host = text.substring(0, colon).replaceAll("^\\[|\\]$", "");
                 int port = Integer.parseInt(text.substring(colon + 1));
-                all.add(new EquivalentAddressGroup(new InetSocketAddress(host, port)));
+                groups.add(new EquivalentAddressGroup(new InetSocketAddress(host, port)));
             } catch (IndexOutOfBoundsException | IllegalArgumentException e) {
                 LOG.log(
                         System.Logger.Level.WARNING,
                         "ignoring an address of service " + service + " that is not host:port: " + text);
             }
         }
-        return all;
+        return groups;
     }
 
     @Override
@@ -209,7 +209,7 @@ final class ServiceNameResolver extends NameResolver {
     }
 
     @SuppressWarnings("deprecation") // the replacement is missing from the oldest supported grpc-java
-    private static ResolutionResult result(List<EquivalentAddressGroup> addresses) {
+    private static ResolutionResult toResolutionResult(List<EquivalentAddressGroup> addresses) {
         return ResolutionResult.newBuilder().setAddresses(addresses).build();
     }
 }

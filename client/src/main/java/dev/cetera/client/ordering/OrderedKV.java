@@ -23,53 +23,53 @@ import java.util.function.Supplier;
 /// lagging member, the wrapper retries on the next member, and fails after trying all of them several times.
 public final class OrderedKV implements AsyncKV {
     private static final int MAX_ATTEMPTS = 25;
-    private static final long PAUSE_MILLIS = 20;
+    private static final long BACKOFF_MILLIS = 20;
 
-    private final AsyncKV all;
-    private final AtomicLong seen;
+    private final AsyncKV delegate;
+    private final AtomicLong maxRevision;
 
-    private OrderedKV(AsyncKV all, AtomicLong seen) {
-        this.all = all;
-        this.seen = seen;
+    private OrderedKV(AsyncKV delegate, AtomicLong maxRevision) {
+        this.delegate = delegate;
+        this.maxRevision = maxRevision;
     }
 
     /// Returns a view of a KV with monotonic reads.
-    public static KV over(KV all) {
-        return KV.over(new OrderedKV(all.async(), new AtomicLong()));
+    public static KV over(KV delegate) {
+        return KV.over(new OrderedKV(delegate.async(), new AtomicLong()));
     }
 
     @Override
     public CompletableFuture<GetResponse> get(Op.Get get) {
-        return ordered(() -> all.get(get), seen.get());
+        return callOrdered(() -> delegate.get(get), maxRevision.get());
     }
 
     @Override
     public CompletableFuture<PutResponse> put(Op.Put put) {
-        return ordered(() -> all.put(put), 0);
+        return callOrdered(() -> delegate.put(put), 0);
     }
 
     @Override
     public CompletableFuture<DeleteResponse> delete(Op.Delete delete) {
-        return ordered(() -> all.delete(delete), 0);
+        return callOrdered(() -> delegate.delete(delete), 0);
     }
 
     /// Commits a transaction. One that writes goes through consensus, so it is never stale and is not retried.
     @Override
     public CompletableFuture<TxnResponse> commit(Txn txn) {
-        return ordered(() -> all.commit(txn), onlyReads(txn) ? seen.get() : 0);
+        return callOrdered(() -> delegate.commit(txn), isReadOnly(txn) ? maxRevision.get() : 0);
     }
 
-    private static boolean onlyReads(Op op) {
+    private static boolean isReadOnly(Op op) {
         return op instanceof Op.Get
                 || (op instanceof Txn txn
-                        && txn.success().stream().allMatch(OrderedKV::onlyReads)
-                        && txn.failure().stream().allMatch(OrderedKV::onlyReads));
+                        && txn.success().stream().allMatch(OrderedKV::isReadOnly)
+                        && txn.failure().stream().allMatch(OrderedKV::isReadOnly));
     }
 
     /// Runs a request until its response is recent enough.
     ///
     /// @param minRevision the highest revision seen before the request began; the response must not be older
-    private <T extends OpResponse> CompletableFuture<T> ordered(
+    private <T extends OpResponse> CompletableFuture<T> callOrdered(
             Supplier<CompletableFuture<T>> request, long minRevision) {
         var result = new ChainedFuture<T>();
         attempt(1, request, minRevision, result);
@@ -77,31 +77,31 @@ public final class OrderedKV implements AsyncKV {
     }
 
     private <T extends OpResponse> void attempt(
-            int number, Supplier<CompletableFuture<T>> request, long minRevision, ChainedFuture<T> result) {
+            int attemptNumber, Supplier<CompletableFuture<T>> request, long minRevision, ChainedFuture<T> result) {
         result.then(request.get(), response -> {
             long revision = response.header().revision();
             if (revision >= minRevision) {
-                seen.accumulateAndGet(revision, Math::max);
+                maxRevision.accumulateAndGet(revision, Math::max);
                 result.succeed(response);
-            } else if (number >= MAX_ATTEMPTS) {
+            } else if (attemptNumber >= MAX_ATTEMPTS) {
                 result.fail(new ClientException(ClientException.Reason.NO_GREATER_REVISION));
             } else {
                 // The retry runs in the common pool, so that it cannot block the JVM's shared timer thread.
-                var later = CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+                var delayedExecutor = CompletableFuture.delayedExecutor(BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
                 result.then(
-                        CompletableFuture.runAsync(() -> {}, later),
-                        nothing -> attempt(number + 1, request, minRevision, result));
+                        CompletableFuture.runAsync(() -> {}, delayedExecutor),
+                        ignored -> attempt(attemptNumber + 1, request, minRevision, result));
             }
         });
     }
 
     @Override
     public CompletableFuture<CompactResponse> compact(long revision, CompactOption option) {
-        return all.compact(revision, option);
+        return delegate.compact(revision, option);
     }
 
     @Override
     public AsyncKV within(Duration timeout) {
-        return new OrderedKV(all.within(timeout), seen);
+        return new OrderedKV(delegate.within(timeout), maxRevision);
     }
 }

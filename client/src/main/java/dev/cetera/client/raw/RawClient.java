@@ -45,18 +45,18 @@ public final class RawClient implements AutoCloseable {
 
     /// Opens a stream.
     ///
-    /// @param failed an earlier stream whose endpoint should be avoided, or null
+    /// @param failedStream an earlier stream whose endpoint should be avoided, or null
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method,
             CallSettings settings,
-            @Nullable StreamCall<?, ?> failed,
+            @Nullable StreamCall<?, ?> failedStream,
             StreamCall.Listener<Q, A> listener) {
-        return transport.open(method, settings, failed, listener);
+        return transport.open(method, settings, failedStream, listener);
     }
 
     /// Authenticates now, if credentials are configured. Calls otherwise do so on demand.
     public CompletableFuture<?> authenticate() {
-        return transport.authenticated();
+        return transport.authenticate();
     }
 
     /// Returns the call failure behind a failed future of [#authenticate], or null if it had another cause.
@@ -75,8 +75,8 @@ public final class RawClient implements AutoCloseable {
     }
 
     /// Runs `task` on the configured executor periodically, until this client is closed.
-    public void every(Duration interval, Runnable task) {
-        var unused = transport.every(task, interval.toNanos());
+    public void schedulePeriodic(Duration interval, Runnable task) {
+        var unused = transport.schedulePeriodic(task, interval.toNanos());
     }
 
     /// Closes the connections. Calls in flight fail with the origin `CLOSED`.

@@ -13,7 +13,7 @@ final class AuthTokenCache {
     /// The token of a cluster that needs none.
     static final String NONE = "";
 
-    private final Supplier<CompletableFuture<String>> login;
+    private final Supplier<CompletableFuture<String>> authenticator;
     private final Executor executor;
     private final ReentrantLock lock = new ReentrantLock();
 
@@ -21,49 +21,49 @@ final class AuthTokenCache {
     private @Nullable String token;
 
     @GuardedBy("lock")
-    private @Nullable CompletableFuture<String> inFlight;
+    private @Nullable CompletableFuture<String> pendingAuthentication;
 
-    AuthTokenCache(Supplier<CompletableFuture<String>> login, Executor executor) {
-        this.login = login;
+    AuthTokenCache(Supplier<CompletableFuture<String>> authenticator, Executor executor) {
+        this.authenticator = authenticator;
         this.executor = executor;
     }
 
     /// Returns the cached token, or authenticates if there is none or it equals the rejected one.
-    CompletableFuture<String> current(@Nullable String refused) {
+    CompletableFuture<String> getToken(@Nullable String rejectedToken) {
         CompletableFuture<String> result;
         lock.lock();
         try {
-            if (token != null && !token.equals(refused)) {
+            if (token != null && !token.equals(rejectedToken)) {
                 return CompletableFuture.completedFuture(token);
             }
             token = null; // other calls must not use the rejected token
-            if (inFlight != null) {
-                return detached(inFlight);
+            if (pendingAuthentication != null) {
+                return detach(pendingAuthentication);
             }
             result = new CompletableFuture<>();
-            inFlight = result;
+            pendingAuthentication = result;
         } finally {
             lock.unlock();
         }
-        var unused = login.get().whenComplete((fresh, failure) -> {
+        var unused = authenticator.get().whenComplete((newToken, failure) -> {
             lock.lock();
             try {
-                inFlight = null;
-                token = fresh;
+                pendingAuthentication = null;
+                token = newToken;
             } finally {
                 lock.unlock();
             }
             if (failure != null) {
                 result.completeExceptionally(failure);
             } else {
-                result.complete(fresh);
+                result.complete(newToken);
             }
         });
-        return detached(result);
+        return detach(result);
     }
 
     /// Returns a future for one waiter that completes on its own task, so that its dependents delay no other waiter.
-    private CompletableFuture<String> detached(CompletableFuture<String> shared) {
-        return shared.whenCompleteAsync((fresh, failure) -> {}, executor);
+    private CompletableFuture<String> detach(CompletableFuture<String> shared) {
+        return shared.whenCompleteAsync((newToken, failure) -> {}, executor);
     }
 }

@@ -21,8 +21,8 @@ final class Balancer {
     private final Function<EndpointAddress, Endpoint> factory;
     private final Executor executor;
     private final AtomicInteger nextIndex = new AtomicInteger();
-    private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
-    private final ReentrantLock updating = new ReentrantLock();
+    private final Queue<Runnable> waitingTasks = new ConcurrentLinkedQueue<>();
+    private final ReentrantLock updateLock = new ReentrantLock();
     private volatile List<Endpoint> endpoints = List.of();
     /// Removed endpoints whose calls may still be completing.
     private final Set<Endpoint> retired = ConcurrentHashMap.newKeySet();
@@ -45,38 +45,38 @@ final class Balancer {
 
     /// Replaces the endpoints. Those that remain keep their connection. If one cannot be created, nothing changes.
     void update(List<EndpointAddress> addresses) {
-        updating.lock();
+        updateLock.lock();
         try {
             if (closed) {
                 return;
             }
-            var old = new HashMap<EndpointAddress, Endpoint>();
-            endpoints.forEach(endpoint -> old.put(endpoint.address(), endpoint));
-            var all = new ArrayList<Endpoint>();
-            var fresh = new ArrayList<Endpoint>();
+            var previous = new HashMap<EndpointAddress, Endpoint>();
+            endpoints.forEach(endpoint -> previous.put(endpoint.address(), endpoint));
+            var updated = new ArrayList<Endpoint>();
+            var created = new ArrayList<Endpoint>();
             try {
                 for (var endpointAddress : addresses.stream().distinct().toList()) {
-                    var known = old.remove(endpointAddress);
-                    if (known == null) {
-                        known = factory.apply(endpointAddress);
-                        fresh.add(known);
+                    var existing = previous.remove(endpointAddress);
+                    if (existing == null) {
+                        existing = factory.apply(endpointAddress);
+                        created.add(existing);
                     }
-                    all.add(known);
+                    updated.add(existing);
                 }
             } catch (Throwable e) {
-                fresh.forEach(Endpoint::close);
+                created.forEach(Endpoint::close);
                 throw e;
             }
-            endpoints = List.copyOf(all);
-            fresh.forEach(Endpoint::start);
-            old.values().forEach(each -> {
-                retired.add(each);
-                each.retire(() -> retired.remove(each));
+            endpoints = List.copyOf(updated);
+            created.forEach(Endpoint::start);
+            previous.values().forEach(removed -> {
+                retired.add(removed);
+                removed.retire(() -> retired.remove(removed));
             });
         } finally {
-            updating.unlock();
+            updateLock.unlock();
         }
-        wake();
+        wakeWaiters();
     }
 
     /// Returns the next connected endpoint, or null if there is none. It prefers a member that serves, then an
@@ -84,13 +84,13 @@ final class Balancer {
     /// data and tokens.
     @Nullable
     Endpoint pick(@Nullable Endpoint avoided) {
-        var all = endpoints;
-        int first = nextIndex.getAndIncrement() & Integer.MAX_VALUE;
+        var candidates = endpoints;
+        int startIndex = nextIndex.getAndIncrement() & Integer.MAX_VALUE;
         @Nullable Endpoint best = null;
         int bestRank = -1;
-        for (int i = 0; i < all.size(); i++) {
-            var candidate = all.get((first % all.size() + i) % all.size());
-            if (candidate.ready()) {
+        for (int i = 0; i < candidates.size(); i++) {
+            var candidate = candidates.get((startIndex % candidates.size() + i) % candidates.size());
+            if (candidate.isReady()) {
                 boolean serving = candidate.member().isServing();
                 if (serving && candidate != avoided) {
                     return candidate;
@@ -105,23 +105,23 @@ final class Balancer {
         return best;
     }
 
-    private static boolean isAheadOf(Endpoint one, Endpoint other) {
-        return one.member().reachedQuorumSince(other.member().changedNanos());
+    private static boolean isAheadOf(Endpoint endpoint, Endpoint other) {
+        return endpoint.member().reachedQuorumSince(other.member().changedNanos());
     }
 
     /// Whether a connected member serves.
     boolean anyServing() {
         return endpoints.stream()
-                .anyMatch(endpoint -> endpoint.ready() && endpoint.member().isServing());
+                .anyMatch(endpoint -> endpoint.isReady() && endpoint.member().isServing());
     }
 
     /// Replaces all endpoints with one.
-    void use(Endpoint only) {
-        endpoints = List.of(only);
+    void setOnlyEndpoint(Endpoint endpoint) {
+        endpoints = List.of(endpoint);
     }
 
     @Nullable
-    Endpoint named(String text) {
+    Endpoint findByAddress(String text) {
         for (var endpoint : endpoints) {
             if (endpoint.address().text().equals(text)) {
                 return endpoint;
@@ -131,27 +131,27 @@ final class Balancer {
     }
 
     boolean anyReady() {
-        return endpoints.stream().anyMatch(Endpoint::ready);
+        return endpoints.stream().anyMatch(Endpoint::isReady);
     }
 
     /// Runs `task` once, when an endpoint connects or the balancer closes. Schedules it immediately if the condition
     /// already holds.
-    void whenReady(Runnable task, BooleanSupplier now) {
-        waiting.add(task);
+    void whenReady(Runnable task, BooleanSupplier isReady) {
+        waitingTasks.add(task);
         // Checked after the task is queued, so that no wakeup is missed.
-        if ((closed || now.getAsBoolean()) && waiting.remove(task)) {
+        if ((closed || isReady.getAsBoolean()) && waitingTasks.remove(task)) {
             executor.execute(task);
         }
     }
 
-    void forget(Runnable task) {
-        waiting.remove(task);
+    void removeWaiter(Runnable task) {
+        waitingTasks.remove(task);
     }
 
     /// Runs the tasks that are waiting now. A task that queues itself again waits for the next wakeup.
-    void wake() {
-        for (int left = waiting.size(); left > 0; left--) {
-            var task = waiting.poll();
+    void wakeWaiters() {
+        for (int remaining = waitingTasks.size(); remaining > 0; remaining--) {
+            var task = waitingTasks.poll();
             if (task != null) {
                 executor.execute(task);
             }
@@ -162,19 +162,19 @@ final class Balancer {
         return Stream.concat(endpoints.stream(), retired.stream()).anyMatch(Endpoint::hasOpenCalls);
     }
 
-    boolean closed() {
+    boolean isClosed() {
         return closed;
     }
 
     void close() {
-        updating.lock();
+        updateLock.lock();
         try {
             closed = true;
             endpoints.forEach(Endpoint::close);
             retired.forEach(Endpoint::close);
         } finally {
-            updating.unlock();
+            updateLock.unlock();
         }
-        wake();
+        wakeWaiters();
     }
 }

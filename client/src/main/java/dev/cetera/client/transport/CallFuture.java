@@ -12,24 +12,24 @@ public abstract class CallFuture<T> extends CompletableFuture<T> {
     private volatile boolean abandoned;
 
     /// Cancels the in-flight work, if any. Its resulting failure is ignored.
-    protected abstract void giveUp();
+    protected abstract void cancelInFlight();
 
     /// Returns whether the future is complete or being canceled, so that no more work is needed.
-    public final boolean isOver() {
+    public final boolean isDoneOrAbandoned() {
         return abandoned || isDone();
     }
 
     /// Completes the future with the call's result, unless it was canceled.
-    public final void succeed(T answer) {
+    public final void succeed(T result) {
         if (!abandoned) {
-            super.complete(answer);
+            super.complete(result);
         }
     }
 
     /// Completes the future with the call's failure, unless it was canceled.
-    public final void fail(Throwable why) {
+    public final void fail(Throwable cause) {
         if (!abandoned) {
-            super.completeExceptionally(why);
+            super.completeExceptionally(cause);
         }
     }
 
@@ -39,8 +39,8 @@ public abstract class CallFuture<T> extends CompletableFuture<T> {
     }
 
     @Override
-    public boolean completeExceptionally(Throwable why) {
-        return completeEarly(() -> super.completeExceptionally(why));
+    public boolean completeExceptionally(Throwable cause) {
+        return completeEarly(() -> super.completeExceptionally(cause));
     }
 
     @Override
@@ -48,15 +48,15 @@ public abstract class CallFuture<T> extends CompletableFuture<T> {
         return completeEarly(() -> super.cancel(mayInterruptIfRunning));
     }
 
-    private boolean completeEarly(BooleanSupplier end) {
+    private boolean completeEarly(BooleanSupplier completion) {
         if (!isDone()) {
             abandoned = true;
             try {
-                giveUp();
+                cancelInFlight();
             } catch (Throwable e) {
                 // Canceling can fail for lack of memory. The future must complete anyway.
             }
         }
-        return end.getAsBoolean();
+        return completion.getAsBoolean();
     }
 }

@@ -11,30 +11,30 @@ public final class ChainedFuture<T> extends CallFuture<T> {
     private volatile @Nullable CompletableFuture<?> inFlight;
 
     /// Returns a future of the mapped response to `request`. Canceling it cancels the request.
-    public static <A, T> ChainedFuture<T> of(CompletableFuture<A> request, Function<A, T> made) {
-        var pending = new ChainedFuture<T>();
-        pending.then(request, answer -> pending.succeed(made.apply(answer)));
-        return pending;
+    public static <A, T> ChainedFuture<T> of(CompletableFuture<A> request, Function<A, T> mapper) {
+        var result = new ChainedFuture<T>();
+        result.then(request, response -> result.succeed(mapper.apply(response)));
+        return result;
     }
 
     /// Passes the response to the callback. If the request fails, so does this future.
-    public <A> void then(CompletableFuture<A> request, Consumer<A> next) {
-        then(request, next, this::fail);
+    public <A> void then(CompletableFuture<A> request, Consumer<A> onSuccess) {
+        then(request, onSuccess, this::fail);
     }
 
     /// Passes the response to the first callback, or the failure to the second. One of them runs even if this future
     /// was canceled.
-    public <A> void then(CompletableFuture<A> request, Consumer<A> next, Consumer<Throwable> otherwise) {
+    public <A> void then(CompletableFuture<A> request, Consumer<A> onSuccess, Consumer<Throwable> onError) {
         inFlight = request;
-        if (isOver()) {
+        if (isDoneOrAbandoned()) {
             request.cancel(true); // canceled before the request was assigned
         }
-        var unused = request.whenComplete((answer, failure) -> {
+        var unused = request.whenComplete((response, failure) -> {
             try {
                 if (failure == null) {
-                    next.accept(answer);
+                    onSuccess.accept(response);
                 } else {
-                    otherwise.accept(cause(failure));
+                    onError.accept(unwrap(failure));
                 }
             } catch (RuntimeException | Error e) {
                 fail(e);
@@ -43,14 +43,14 @@ public final class ChainedFuture<T> extends CallFuture<T> {
     }
 
     @Override
-    protected void giveUp() {
+    protected void cancelInFlight() {
         var request = inFlight;
         if (request != null) {
             request.cancel(true);
         }
     }
 
-    private static Throwable cause(Throwable failure) {
+    private static Throwable unwrap(Throwable failure) {
         var cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }

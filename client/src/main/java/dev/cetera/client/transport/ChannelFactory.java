@@ -56,27 +56,27 @@ final class ChannelFactory {
     private final TransportConfig transportConfig;
     private final @Nullable SslContext ssl;
     private final @Nullable MessageSpool spool;
-    private final EventLoopGroup loops;
+    private final EventLoopGroup eventLoopGroup;
     /// The channels that may still use the event loops.
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
 
     ChannelFactory(TransportConfig transportConfig, @Nullable MessageSpool spool) {
         this.spool = spool;
         this.transportConfig = transportConfig;
-        this.ssl = transportConfig.security() == null ? null : sslContext(transportConfig.security());
+        this.ssl = transportConfig.sslContext() == null ? null : sslContext(transportConfig.sslContext());
         // Last, because the event loops would leak if a later step failed.
-        this.loops = eventLoops();
+        this.eventLoopGroup = newEventLoopGroup();
     }
 
     @SuppressWarnings("deprecation") // the replacements need Netty 4.2, and older grpc-java releases shade 4.1
-    private static EventLoopGroup eventLoops() {
+    private static EventLoopGroup newEventLoopGroup() {
         int count = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors());
-        var threads = new DefaultThreadFactory("cetera-client", true);
+        var threadFactory = new DefaultThreadFactory("cetera-client", true);
         // A conditional expression would put the common supertype, which Netty 4.1 lacks, into the class file.
         if (Epoll.isAvailable()) {
-            return new EpollEventLoopGroup(count, threads);
+            return new EpollEventLoopGroup(count, threadFactory);
         }
-        return new NioEventLoopGroup(count, threads);
+        return new NioEventLoopGroup(count, threadFactory);
     }
 
     ManagedChannel connect(EndpointAddress endpointAddress) {
@@ -86,28 +86,28 @@ final class ChannelFactory {
                 throw new IllegalArgumentException("unix:// endpoints require Linux");
             }
             builder = NettyChannelBuilder.forAddress(new DomainSocketAddress(endpointAddress.host()))
-                    .channelFactory(() -> prepare(new EpollDomainSocketChannel()), DomainSocketAddress.class)
+                    .channelFactory(() -> installSpool(new EpollDomainSocketChannel()), DomainSocketAddress.class)
                     .overrideAuthority(endpointAddress.authority());
         } else if (Epoll.isAvailable()) {
-            builder = toHost(endpointAddress)
-                    .channelFactory(() -> prepare(new EpollSocketChannel()), InetSocketAddress.class)
+            builder = tcpChannelBuilder(endpointAddress)
+                    .channelFactory(() -> installSpool(new EpollSocketChannel()), InetSocketAddress.class)
                     .withOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_IDLE_SECONDS)
                     .withOption(EpollChannelOption.TCP_KEEPINTVL, KEEPALIVE_INTERVAL_SECONDS)
                     .withOption(EpollChannelOption.TCP_KEEPCNT, KEEPALIVE_PROBES);
         } else {
-            builder = toHost(endpointAddress)
-                    .channelFactory(() -> prepare(new NioSocketChannel()), InetSocketAddress.class);
+            builder = tcpChannelBuilder(endpointAddress)
+                    .channelFactory(() -> installSpool(new NioSocketChannel()), InetSocketAddress.class);
         }
-        var security = security(endpointAddress);
-        if (security != null) {
-            builder.sslContext(security).negotiationType(NegotiationType.TLS);
+        var tlsContext = sslContextFor(endpointAddress);
+        if (tlsContext != null) {
+            builder.sslContext(tlsContext).negotiationType(NegotiationType.TLS);
         } else {
             builder.usePlaintext();
         }
         if (transportConfig.serverName() != null) {
             builder.overrideAuthority(transportConfig.serverName());
         }
-        var channel = builder.eventLoopGroup(loops)
+        var channel = builder.eventLoopGroup(eventLoopGroup)
                 .executor(transportConfig.executor())
                 .maxInboundMessageSize(transportConfig.maxReceiveBytes())
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
@@ -121,7 +121,7 @@ final class ChannelFactory {
         return channel;
     }
 
-    private Channel prepare(Channel channel) {
+    private Channel installSpool(Channel channel) {
         if (spool != null) {
             SpoolingFrameListener.install(channel, spool);
         }
@@ -131,7 +131,7 @@ final class ChannelFactory {
     /// Returns a builder for a TCP endpoint. gRPC cannot resolve host names that are invalid in a URI, such as
     /// Docker Compose's names with an underscore, so those get a custom resolver.
     @SuppressWarnings("deprecation") // no other API sets a resolver for a single channel
-    private NettyChannelBuilder toHost(EndpointAddress endpointAddress) {
+    private NettyChannelBuilder tcpChannelBuilder(EndpointAddress endpointAddress) {
         if (URI.create("//" + endpointAddress.authority()).getHost() != null) {
             return NettyChannelBuilder.forAddress(endpointAddress.host(), endpointAddress.port());
         }
@@ -151,16 +151,16 @@ final class ChannelFactory {
 
     /// Stops the event loops, which closes the connections. Waits for that unless it is called on an event loop.
     void close(BooleanSupplier hasOpenCalls) {
-        boolean onLoop = false;
-        for (EventExecutor loop : loops) {
-            onLoop |= loop.inEventLoop();
+        boolean inEventLoop = false;
+        for (EventExecutor loop : eventLoopGroup) {
+            inEventLoop |= loop.inEventLoop();
         }
-        if (!onLoop) {
+        if (!inEventLoop) {
             awaitChannels(hasOpenCalls);
         }
-        var end = loops.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        if (!onLoop) {
-            end.awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        var shutdownFuture = eventLoopGroup.shutdownGracefully(0, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        if (!inEventLoop) {
+            shutdownFuture.awaitUninterruptibly(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
@@ -181,7 +181,7 @@ final class ChannelFactory {
     }
 
     /// Whether connections to the endpoint use TLS.
-    boolean encrypts(EndpointAddress endpointAddress) {
+    boolean usesTls(EndpointAddress endpointAddress) {
         if (transportConfig.scope() == TransportConfig.Scope.ALL_BUT_HTTP && endpointAddress.cleartext()) {
             return false;
         }
@@ -189,8 +189,8 @@ final class ChannelFactory {
     }
 
     /// Returns the endpoint's TLS context, or null for plaintext. An endpoint whose scheme requires TLS always has one.
-    private @Nullable SslContext security(EndpointAddress endpointAddress) {
-        if (!encrypts(endpointAddress)) {
+    private @Nullable SslContext sslContextFor(EndpointAddress endpointAddress) {
+        if (!usesTls(endpointAddress)) {
             return null;
         }
         return ssl != null ? ssl : sslContext(TlsContexts.context(null, null, null, TlsContexts.Checks.ALL));

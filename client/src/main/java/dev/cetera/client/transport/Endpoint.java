@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Guarded by its lock, except for the volatile fields, the counters and the concurrent set.
 final class Endpoint {
-    private static final long FIRST_RETRY_MILLIS = 100;
-    private static final long MAX_RETRY_MILLIS = 3000;
+    private static final long INITIAL_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 3000;
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
-    static final MethodDescriptor<byte[], byte[]> HEALTH = MethodDescriptor.<byte[], byte[]>newBuilder()
+    static final MethodDescriptor<byte[], byte[]> HEALTH_CHECK = MethodDescriptor.<byte[], byte[]>newBuilder()
             .setType(MethodDescriptor.MethodType.UNARY)
             .setFullMethodName("grpc.health.v1.Health/Check")
             .setRequestMarshaller(new OpaqueMarshaller())
@@ -47,7 +47,7 @@ final class Endpoint {
     private final Function<EndpointAddress, ManagedChannel> connector;
     private final ScheduledExecutorService timer;
     private final TransportConfig transportConfig;
-    private final Runnable whenReady;
+    private final Runnable onReady;
 
     /// An application-supplied channel, or null. It is assumed to be connected, and is never closed.
     private final @Nullable Channel externalChannel;
@@ -69,18 +69,18 @@ final class Endpoint {
     private boolean retired;
 
     @GuardedBy("lock")
-    private long retryMillis = FIRST_RETRY_MILLIS;
+    private long backoffMillis = INITIAL_BACKOFF_MILLIS;
 
     /// Whether a [#retry] is scheduled.
     @GuardedBy("lock")
-    private boolean retrying;
+    private boolean isRetryScheduled;
 
     /// Why the latest connection attempt failed; null if none has failed since the last connection.
     private volatile @Nullable Status connectFailure;
 
     private volatile boolean ready;
     /// The number of connections that the client has closed.
-    private final AtomicInteger connection = new AtomicInteger();
+    private final AtomicInteger connectionGeneration = new AtomicInteger();
     private final AtomicInteger openCalls = new AtomicInteger();
     private final AtomicInteger openHealthChecks = new AtomicInteger();
     private volatile long lastResponseNanos = System.nanoTime();
@@ -94,12 +94,12 @@ final class Endpoint {
             Function<EndpointAddress, ManagedChannel> connector,
             ScheduledExecutorService timer,
             TransportConfig transportConfig,
-            Runnable whenReady) {
+            Runnable onReady) {
         this.endpointAddress = endpointAddress;
         this.connector = connector;
         this.timer = timer;
         this.transportConfig = transportConfig;
-        this.whenReady = whenReady;
+        this.onReady = onReady;
         this.channel = connector.apply(endpointAddress);
         this.externalChannel = null;
         this.options = CallOptions.DEFAULT;
@@ -116,7 +116,7 @@ final class Endpoint {
         this.connector = connector;
         this.timer = timer;
         this.transportConfig = transportConfig;
-        this.whenReady = () -> {};
+        this.onReady = () -> {};
         this.externalChannel = externalChannel;
         this.options = options;
         this.ready = true;
@@ -127,7 +127,7 @@ final class Endpoint {
         if (externalChannel != null) {
             return;
         }
-        trackState(current());
+        trackState(currentChannel());
         if (transportConfig.probing() != TransportConfig.Probing.NONE) {
             scheduleProbe(transportConfig.probeInterval().toNanos());
         }
@@ -146,7 +146,7 @@ final class Endpoint {
         return member;
     }
 
-    boolean ready() {
+    boolean isReady() {
         return ready;
     }
 
@@ -159,15 +159,15 @@ final class Endpoint {
         if (externalChannel != null) {
             return externalChannel.newCall(method, callOptions);
         }
-        return current().newCall(method, callOptions);
+        return currentChannel().newCall(method, callOptions);
     }
 
     /// Returns a number that changes when the client closes a connection, before the calls on it fail.
-    int connection() {
-        return connection.get();
+    int connectionGeneration() {
+        return connectionGeneration.get();
     }
 
-    private ManagedChannel current() {
+    private ManagedChannel currentChannel() {
         lock.lock();
         try {
             if (channel == null) {
@@ -181,23 +181,23 @@ final class Endpoint {
 
     /// Records the start of a call.
     ///
-    /// @param whenClosed ends the call if closing the endpoint does not; may run more than once
-    void callBegins(Runnable whenClosed) {
+    /// @param closeAction ends the call if closing the endpoint does not; may run more than once
+    void onCallStart(Runnable closeAction) {
         if (externalChannel != null) {
-            externalCalls.add(whenClosed);
+            externalCalls.add(closeAction);
             if (isClosed()) {
-                transportConfig.executor().execute(whenClosed);
+                transportConfig.executor().execute(closeAction);
             }
         }
-        boolean first = openCalls.getAndIncrement() == 0;
-        if (first && !awaitingResponse) {
+        boolean isFirstCall = openCalls.getAndIncrement() == 0;
+        if (isFirstCall && !awaitingResponse) {
             lastResponseNanos = System.nanoTime(); // silence without calls does not count
         }
         awaitingResponse = true;
     }
 
-    void callEnds(Runnable whenClosed) {
-        externalCalls.remove(whenClosed);
+    void onCallEnd(Runnable closeAction) {
+        externalCalls.remove(closeAction);
         openCalls.decrementAndGet();
     }
 
@@ -205,25 +205,25 @@ final class Endpoint {
         return openCalls.get() > 0 || openHealthChecks.get() > 0;
     }
 
-    void heard() {
+    void recordResponse() {
         awaitingResponse = false;
         lastResponseNanos = System.nanoTime();
     }
 
     /// Stops accepting calls, and closes the connection after a grace period for those in flight.
     void retire(Runnable onClosed) {
-        @Nullable ManagedChannel last;
+        @Nullable ManagedChannel lastChannel;
         lock.lock();
         try {
             retired = true;
             ready = false;
-            last = channel;
+            lastChannel = channel;
         } finally {
             lock.unlock();
         }
-        if (last != null) {
-            last.shutdown();
-            later(
+        if (lastChannel != null) {
+            lastChannel.shutdown();
+            schedule(
                     () -> {
                         close();
                         onClosed.run();
@@ -233,60 +233,60 @@ final class Endpoint {
     }
 
     void close() {
-        @Nullable ManagedChannel last;
+        @Nullable ManagedChannel lastChannel;
         lock.lock();
         try {
             closed = true;
             ready = false;
-            connection.incrementAndGet();
-            last = channel;
+            connectionGeneration.incrementAndGet();
+            lastChannel = channel;
         } finally {
             lock.unlock();
         }
-        if (last != null) {
-            last.shutdownNow();
+        if (lastChannel != null) {
+            lastChannel.shutdownNow();
         }
         externalCalls.forEach(transportConfig.executor()::execute);
     }
 
     /// Applies the channel's connectivity state, now and on every change.
     @SuppressWarnings("ReferenceEquality") // compares channel identity
-    private void trackState(ManagedChannel current) {
+    private void trackState(ManagedChannel trackedChannel) {
         boolean becameReady;
-        boolean failed;
+        boolean hasFailed;
         lock.lock();
         try {
-            if (closed || retired || current != channel) {
+            if (closed || retired || trackedChannel != channel) {
                 return;
             }
-            var state = current.getState(true);
+            var state = trackedChannel.getState(true);
             becameReady = state == ConnectivityState.READY && !ready;
             ready = state == ConnectivityState.READY;
-            failed = state == ConnectivityState.TRANSIENT_FAILURE;
+            hasFailed = state == ConnectivityState.TRANSIENT_FAILURE;
             if (ready) {
-                retryMillis = FIRST_RETRY_MILLIS;
+                backoffMillis = INITIAL_BACKOFF_MILLIS;
                 connectFailure = null;
-            } else if (failed && !retrying) {
-                retrying = true;
-                retryLater();
+            } else if (hasFailed && !isRetryScheduled) {
+                isRetryScheduled = true;
+                scheduleRetry();
             }
-            current.notifyWhenStateChanged(state, () -> trackState(current));
+            trackedChannel.notifyWhenStateChanged(state, () -> trackState(trackedChannel));
         } finally {
             lock.unlock();
         }
         if (becameReady) {
-            whenReady.run();
-        } else if (failed) {
-            recordFailure(current);
+            onReady.run();
+        } else if (hasFailed) {
+            recordFailure(trackedChannel);
         }
     }
 
     /// gRPC reveals why a channel is down only by failing a call, which it does locally and at once.
-    private void recordFailure(ManagedChannel down) {
-        if (down.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
+    private void recordFailure(ManagedChannel failedChannel) {
+        if (failedChannel.getState(false) != ConnectivityState.TRANSIENT_FAILURE) {
             return;
         }
-        checkHealth(down, status -> {
+        checkHealth(failedChannel, status -> {
             if (!ready && status.getCode() != Status.Code.DEADLINE_EXCEEDED && !isClosed()) {
                 connectFailure = status;
             }
@@ -294,73 +294,73 @@ final class Endpoint {
     }
 
     @GuardedBy("lock")
-    private void retryLater() {
-        long wait = retryMillis * ThreadLocalRandom.current().nextInt(80, 121) / 100;
-        retryMillis = Math.min(MAX_RETRY_MILLIS, retryMillis * 8 / 5);
-        later(this::retry, TimeUnit.MILLISECONDS.toNanos(wait));
+    private void scheduleRetry() {
+        long delayMillis = backoffMillis * ThreadLocalRandom.current().nextInt(80, 121) / 100;
+        backoffMillis = Math.min(MAX_BACKOFF_MILLIS, backoffMillis * 8 / 5);
+        schedule(this::retry, TimeUnit.MILLISECONDS.toNanos(delayMillis));
     }
 
     /// Reconnects, and repeats until the channel is ready. A channel reports only the start of an outage, and its
     /// own backoff grows to two minutes.
     private void retry() {
-        @Nullable ManagedChannel lost = null;
+        @Nullable ManagedChannel failedChannel = null;
         lock.lock();
         try {
-            retrying = !closed && !retired && !ready;
-            if (retrying) {
-                lost = channel;
-                retryLater();
+            isRetryScheduled = !closed && !retired && !ready;
+            if (isRetryScheduled) {
+                failedChannel = channel;
+                scheduleRetry();
             }
         } finally {
             lock.unlock();
         }
-        if (lost != null) {
-            recordFailure(lost);
-            lost.resetConnectBackoff();
+        if (failedChannel != null) {
+            recordFailure(failedChannel);
+            failedChannel.resetConnectBackoff();
         }
     }
 
-    private void later(Runnable task, long nanos) {
+    private void schedule(Runnable task, long delayNanos) {
         try {
-            var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
+            var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
         } catch (java.util.concurrent.RejectedExecutionException e) {
             ready = false; // the client is closed
         }
     }
 
-    private void scheduleProbe(long nanos) {
-        later(this::probe, Math.max(nanos, TimeUnit.MILLISECONDS.toNanos(1)));
+    private void scheduleProbe(long delayNanos) {
+        schedule(this::probe, Math.max(delayNanos, TimeUnit.MILLISECONDS.toNanos(1)));
     }
 
     private void probe() {
-        long interval = transportConfig.probeInterval().toNanos();
-        long silent = System.nanoTime() - lastResponseNanos;
-        boolean wanted =
+        long intervalNanos = transportConfig.probeInterval().toNanos();
+        long idleNanos = System.nanoTime() - lastResponseNanos;
+        boolean needsProbe =
                 transportConfig.probing() == TransportConfig.Probing.ALL || openCalls.get() > 0 || awaitingResponse;
-        if (!ready || !wanted || silent < interval) {
+        if (!ready || !needsProbe || idleNanos < intervalNanos) {
             if (!isClosed()) {
-                scheduleProbe(ready && wanted ? interval - silent : interval);
+                scheduleProbe(ready && needsProbe ? intervalNanos - idleNanos : intervalNanos);
             }
             return;
         }
-        var probed = current();
+        var probedChannel = currentChannel();
         long responseNanosBefore = lastResponseNanos;
-        checkHealth(probed, status -> {
+        checkHealth(probedChannel, status -> {
             if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && lastResponseNanos == responseNanosBefore) {
-                restart(probed);
+                restart(probedChannel);
             } else {
-                heard();
+                recordResponse();
             }
             if (!isClosed()) {
-                scheduleProbe(interval);
+                scheduleProbe(intervalNanos);
             }
         });
     }
 
-    private void checkHealth(ManagedChannel over, Consumer<Status> onClose) {
+    private void checkHealth(ManagedChannel targetChannel, Consumer<Status> onClose) {
         openHealthChecks.incrementAndGet();
-        var call = over.newCall(
-                HEALTH,
+        var call = targetChannel.newCall(
+                HEALTH_CHECK,
                 CallOptions.DEFAULT.withDeadlineAfter(
                         transportConfig.probeTimeout().toNanos(), TimeUnit.NANOSECONDS));
         call.start(
@@ -388,23 +388,23 @@ final class Endpoint {
 
     /// Replaces a hung connection. Its calls fail as after a connection loss.
     @SuppressWarnings("ReferenceEquality") // compares channel identity
-    private void restart(ManagedChannel hung) {
-        @Nullable ManagedChannel fresh = null;
+    private void restart(ManagedChannel hungChannel) {
+        @Nullable ManagedChannel newChannel = null;
         lock.lock();
         try {
-            if (!closed && !retired && channel == hung) {
+            if (!closed && !retired && channel == hungChannel) {
                 ready = false;
-                connection.incrementAndGet();
-                fresh = connector.apply(endpointAddress);
-                channel = fresh;
+                connectionGeneration.incrementAndGet();
+                newChannel = connector.apply(endpointAddress);
+                channel = newChannel;
                 awaitingResponse = false;
             }
         } finally {
             lock.unlock();
         }
-        hung.shutdownNow();
-        if (fresh != null) {
-            trackState(fresh);
+        hungChannel.shutdownNow();
+        if (newChannel != null) {
+            trackState(newChannel);
         }
     }
 

@@ -39,32 +39,32 @@ final class Failures {
     }
 
     /// Returns the failure for a metadata supplier that threw. It is transient, because the supplier may succeed later.
-    static CallFailure withoutMetadata(Throwable why) {
+    static CallFailure metadataFailed(Throwable cause) {
         return new CallFailure(
                 Status.UNAVAILABLE
-                        .withDescription("cannot build request metadata: " + why)
-                        .withCause(why),
+                        .withDescription("cannot build request metadata: " + cause)
+                        .withCause(cause),
                 Origin.REMOTE,
                 false);
     }
 
     /// Returns the failure for an exception from gRPC, or from an application's interceptor, while the call was
     /// starting.
-    static CallFailure notHandedOver(Throwable why) {
-        return new CallFailure(Status.UNKNOWN.withDescription(why.toString()).withCause(why), Origin.REMOTE, true);
+    static CallFailure startFailed(Throwable cause) {
+        return new CallFailure(Status.UNKNOWN.withDescription(cause.toString()).withCause(cause), Origin.REMOTE, true);
     }
 
     /// Maps transport failures to `UNAVAILABLE`. gRPC reports a connection that closes during a write as `UNKNOWN`,
     /// and a stream that a stopping member resets as `CANCELLED`. A member's own errors have no cause.
-    static Status named(Status received) {
-        if (received.getCode() == Status.Code.UNKNOWN && received.getCause() instanceof IOException) {
-            return Status.UNAVAILABLE.withDescription(received.getDescription()).withCause(received.getCause());
+    static Status normalize(Status status) {
+        if (status.getCode() == Status.Code.UNKNOWN && status.getCause() instanceof IOException) {
+            return Status.UNAVAILABLE.withDescription(status.getDescription()).withCause(status.getCause());
         }
-        if (received.getCode() == Status.Code.CANCELLED
-                && received.getDescription() != null
-                && received.getDescription().startsWith(STREAM_RESET)) {
-            return Status.UNAVAILABLE.withDescription(received.getDescription());
+        if (status.getCode() == Status.Code.CANCELLED
+                && status.getDescription() != null
+                && status.getDescription().startsWith(STREAM_RESET)) {
+            return Status.UNAVAILABLE.withDescription(status.getDescription());
         }
-        return received;
+        return status;
     }
 }

@@ -33,8 +33,8 @@ final class HostNameResolver extends NameResolver {
     }
 
     @Override
-    public void start(Listener2 channel) {
-        listener = channel;
+    public void start(Listener2 newListener) {
+        listener = newListener;
         refresh();
     }
 
@@ -44,17 +44,17 @@ final class HostNameResolver extends NameResolver {
     }
 
     private void resolve() {
-        var target = listener;
-        if (target == null) {
+        var currentListener = listener;
+        if (currentListener == null) {
             return;
         }
         try {
-            var found = Arrays.stream(InetAddress.getAllByName(endpointAddress.host()))
-                    .map(each -> new EquivalentAddressGroup(new InetSocketAddress(each, endpointAddress.port())))
+            var addressGroups = Arrays.stream(InetAddress.getAllByName(endpointAddress.host()))
+                    .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, endpointAddress.port())))
                     .toList();
-            target.onResult(result(found));
+            currentListener.onResult(toResolutionResult(addressGroups));
         } catch (UnknownHostException e) {
-            target.onError(Status.UNAVAILABLE
+            currentListener.onError(Status.UNAVAILABLE
                     .withDescription("no such host: " + endpointAddress.host())
                     .withCause(e));
         }
@@ -66,7 +66,7 @@ final class HostNameResolver extends NameResolver {
     }
 
     @SuppressWarnings("deprecation") // the replacement is missing from the oldest supported grpc-java
-    private static ResolutionResult result(List<EquivalentAddressGroup> addresses) {
+    private static ResolutionResult toResolutionResult(List<EquivalentAddressGroup> addresses) {
         return ResolutionResult.newBuilder().setAddresses(addresses).build();
     }
 }

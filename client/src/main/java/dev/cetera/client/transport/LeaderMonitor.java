@@ -32,7 +32,7 @@ final class LeaderMonitor {
     /// How long after a member has lost its leader a write waits in the client for a member with a quorum.
     static final long ELECTION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long ELECTION_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final long REJECTING_PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -55,7 +55,7 @@ final class LeaderMonitor {
     }
 
     /// Whether a call with these settings has a choice of members.
-    boolean covers(CallSettings settings) {
+    boolean canFailOver(CallSettings settings) {
         return settings.endpoint() == null && balancer.endpoints().size() > 1;
     }
 
@@ -80,10 +80,10 @@ final class LeaderMonitor {
 
     /// Whether a write should not go to the given endpoint yet, because an election may be in progress. A member that
     /// still follows the failed leader would lose the write, and one without a leader may be cut off.
-    boolean awaitsElection(Endpoint chosen) {
+    boolean awaitsElection(Endpoint target) {
         for (var endpoint : balancer.endpoints()) {
             if (mayBeElecting(endpoint)
-                    && !chosen.member().reachedQuorumSince(endpoint.member().changedNanos())) {
+                    && !target.member().reachedQuorumSince(endpoint.member().changedNanos())) {
                 return true;
             }
         }
@@ -92,7 +92,9 @@ final class LeaderMonitor {
 
     private static boolean mayBeElecting(Endpoint endpoint) {
         var member = endpoint.member();
-        return member.isLeaderless() && endpoint.ready() && System.nanoTime() - member.changedNanos() < ELECTION_NANOS;
+        return member.isLeaderless()
+                && endpoint.isReady()
+                && System.nanoTime() - member.changedNanos() < ELECTION_NANOS;
     }
 
     private void scheduleTick(long nanos) {
@@ -119,27 +121,27 @@ final class LeaderMonitor {
         var member = endpoint.member();
         long interval = member.availability() == Availability.REJECTING
                 ? REJECTING_PROBE_NANOS
-                : mayBeElecting(endpoint) ? ELECTION_PROBE_NANOS : PROBE_NANOS;
-        long remaining = member.probedNanos + interval - System.nanoTime();
-        if (remaining <= 0 && endpoint.ready() && member.probing.compareAndSet(false, true)) {
-            member.probedNanos = System.nanoTime();
-            probe(endpoint, leaderless -> member.probing.set(false));
+                : mayBeElecting(endpoint) ? ELECTION_PROBE_NANOS : PROBE_INTERVAL_NANOS;
+        long remaining = member.lastProbeNanos + interval - System.nanoTime();
+        if (remaining <= 0 && endpoint.isReady() && member.isProbeInFlight.compareAndSet(false, true)) {
+            member.lastProbeNanos = System.nanoTime();
+            probe(endpoint, leaderless -> member.isProbeInFlight.set(false));
         }
         return Math.min(remaining > 0 ? remaining : interval, ELECTION_PROBE_NANOS);
     }
 
     /// Updates the member's availability, then passes on whether it responded that it has no leader.
     void probe(Endpoint endpoint, Consumer<Boolean> onDone) {
-        call(endpoint, Endpoint.HEALTH, new byte[0], status -> {
-            var revealed = Availability.of(status);
-            if (revealed != null) {
-                endpoint.member().update(revealed);
+        callRequiringLeader(endpoint, Endpoint.HEALTH_CHECK, new byte[0], status -> {
+            var availability = Availability.of(status);
+            if (availability != null) {
+                endpoint.member().update(availability);
                 checkQuorum(endpoint);
                 activate();
             } else if (UnaryCall.isMemberResponse(status.getCode())) {
                 endpoint.member().update(Availability.SERVING);
             }
-            onDone.accept(revealed == Availability.LEADERLESS);
+            onDone.accept(availability == Availability.LEADERLESS);
         });
     }
 
@@ -149,16 +151,16 @@ final class LeaderMonitor {
             return;
         }
         for (var other : balancer.endpoints()) {
-            if (other.ready()
+            if (other.isReady()
                     && other.member().isServing()
                     && (!suspect.member().calls.isEmpty() || awaitsElection(other))) {
                 long sentNanos = System.nanoTime();
-                call(other, KVGrpc.getRangeMethod(), QUORUM_READ, status -> {
-                    var revealed = Availability.of(status);
-                    if (revealed != null) {
-                        other.member().update(revealed);
+                callRequiringLeader(other, KVGrpc.getRangeMethod(), QUORUM_READ, status -> {
+                    var availability = Availability.of(status);
+                    if (availability != null) {
+                        other.member().update(availability);
                     } else if (provesQuorum(status)) {
-                        other.member().reachedQuorum(sentNanos);
+                        other.member().recordQuorum(sentNanos);
                         evict(suspect, sentNanos);
                     }
                 });
@@ -179,7 +181,7 @@ final class LeaderMonitor {
         if (!isLeaderlessSince(member, quorumNanos) || member.calls.isEmpty()) {
             return;
         }
-        member.calls.stream().filter(MemberState.Evictable::isRepeatable).forEach(MemberState.Evictable::evict);
+        member.calls.stream().filter(MemberState.Evictable::isRetryable).forEach(MemberState.Evictable::evict);
         var unused = transport.schedule(
                 () -> {
                     if (!member.calls.isEmpty()) {
@@ -198,7 +200,7 @@ final class LeaderMonitor {
     }
 
     /// Makes a call that requires a leader, in the root context, so that no caller's deadline ends it.
-    private static <Q, A> void call(
+    private static <Q, A> void callRequiringLeader(
             Endpoint endpoint, MethodDescriptor<Q, A> method, Q request, Consumer<Status> onClose) {
         var headers = new Metadata();
         headers.put(HAS_LEADER, "true");
@@ -209,7 +211,7 @@ final class LeaderMonitor {
                     new ClientCall.Listener<>() {
                         @Override
                         public void onClose(Status status, Metadata trailers) {
-                            onClose.accept(Failures.named(status));
+                            onClose.accept(Failures.normalize(status));
                         }
                     },
                     headers);

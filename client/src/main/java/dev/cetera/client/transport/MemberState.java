@@ -34,7 +34,7 @@ final class MemberState {
     /// An open call that can be ended when its member is cut off from the quorum.
     interface Evictable {
         /// Whether the call can continue on another member without taking effect twice.
-        boolean isRepeatable();
+        boolean isRetryable();
 
         /// Ends the call with [Failures#EVICTED]. May be called more than once.
         void evict();
@@ -45,14 +45,14 @@ final class MemberState {
     final Set<Evictable> calls = ConcurrentHashMap.newKeySet();
 
     /// Whether a periodic probe is in flight.
-    final AtomicBoolean probing = new AtomicBoolean();
+    final AtomicBoolean isProbeInFlight = new AtomicBoolean();
 
     /// When the latest periodic probe was sent.
-    volatile long probedNanos = System.nanoTime() - LONG_AGO_NANOS;
+    volatile long lastProbeNanos = System.nanoTime() - LONG_AGO_NANOS;
 
     private volatile Availability availability = Availability.SERVING;
-    private volatile long changedNanos = probedNanos;
-    private volatile long quorumNanos = probedNanos;
+    private volatile long changedNanos = lastProbeNanos;
+    private volatile long lastQuorumNanos = lastProbeNanos;
 
     Availability availability() {
         return availability;
@@ -72,23 +72,23 @@ final class MemberState {
     }
 
     /// Sets the availability, and returns whether it has changed.
-    synchronized boolean update(Availability current) {
-        if (availability == current) {
+    synchronized boolean update(Availability newAvailability) {
+        if (availability == newAvailability) {
             return false;
         }
         changedNanos = System.nanoTime();
-        availability = current;
+        availability = newAvailability;
         return true;
     }
 
     /// Records that the member completed a linearizable read that was sent at `sentNanos`.
-    synchronized void reachedQuorum(long sentNanos) {
-        if (sentNanos - quorumNanos > 0) {
-            quorumNanos = sentNanos;
+    synchronized void recordQuorum(long sentNanos) {
+        if (sentNanos - lastQuorumNanos > 0) {
+            lastQuorumNanos = sentNanos;
         }
     }
 
     boolean reachedQuorumSince(long nanos) {
-        return quorumNanos - nanos >= 0;
+        return lastQuorumNanos - nanos >= 0;
     }
 }

@@ -19,11 +19,12 @@ final class MessageSizeErrors {
     }
 
     /// Converts a status to a failure. gRPC's error for an oversized response gets the text of etcd's Go client.
-    static CallFailure received(Status status, boolean sent) {
+    static CallFailure fromStatus(Status status, boolean sent) {
         if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED && status.getDescription() != null) {
-            var match = TOO_LARGE.matcher(status.getDescription());
-            if (match.find()) {
-                var text = "grpc: received message larger than max (" + match.group(2) + " vs. " + match.group(1) + ")";
+            var matcher = TOO_LARGE.matcher(status.getDescription());
+            if (matcher.find()) {
+                var text = "grpc: received message larger than max (" + matcher.group(2) + " vs. " + matcher.group(1)
+                        + ")";
                 return new CallFailure(status.withDescription(text), CallFailure.Origin.LIMIT, sent);
             }
         }

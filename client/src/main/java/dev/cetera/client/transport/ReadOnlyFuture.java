@@ -4,11 +4,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /// A future for a one-time notification, which its consumers cannot complete or cancel. All consumers share one
-/// instance, because a copy for each would stay in memory until completion. Only [#give] completes it.
+/// instance, because a copy for each would stay in memory until completion. Only [#completeInternal] completes it.
 public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
     /// Completes the future. Later calls have no effect.
-    public void give(T news) {
-        super.complete(news);
+    public void completeInternal(T value) {
+        super.complete(value);
     }
 
     @Override
@@ -17,7 +17,7 @@ public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
     }
 
     @Override
-    public boolean completeExceptionally(Throwable why) {
+    public boolean completeExceptionally(Throwable cause) {
         return false;
     }
 
@@ -28,13 +28,13 @@ public final class ReadOnlyFuture<T> extends CompletableFuture<T> {
 
     /// Applies the timeout to a copy, and returns the copy.
     @Override
-    public CompletableFuture<T> orTimeout(long time, TimeUnit unit) {
-        return copy().orTimeout(time, unit);
+    public CompletableFuture<T> orTimeout(long timeout, TimeUnit unit) {
+        return copy().orTimeout(timeout, unit);
     }
 
     /// Applies the timeout to a copy, and returns the copy.
     @Override
-    public CompletableFuture<T> completeOnTimeout(T value, long time, TimeUnit unit) {
-        return copy().completeOnTimeout(value, time, unit);
+    public CompletableFuture<T> completeOnTimeout(T value, long timeout, TimeUnit unit) {
+        return copy().completeOnTimeout(value, timeout, unit);
     }
 }

@@ -26,7 +26,7 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
     private static final int PREFIX_BYTES = 5;
 
     private final Http2Connection connection;
-    private final Http2Connection.PropertyKey positions;
+    private final Http2Connection.PropertyKey positionKey;
     private final MessageSpool spool;
 
     /// The position within the messages of one stream.
@@ -42,7 +42,7 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
     private SpoolingFrameListener(Http2ConnectionHandler handler, MessageSpool spool) {
         super(handler.decoder().frameListener());
         this.connection = handler.connection();
-        this.positions = connection.newKey();
+        this.positionKey = connection.newKey();
         this.spool = spool;
     }
 
@@ -67,7 +67,7 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
         connection.addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                Position position = stream.removeProperty(positions);
+                Position position = stream.removeProperty(positionKey);
                 if (position != null && position.spooled != null) {
                     position.spooled.discard();
                 }
@@ -79,10 +79,10 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
     public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean endOfStream)
             throws Http2Exception {
         var stream = connection.stream(streamId);
-        Position position = stream.getProperty(positions);
+        Position position = stream.getProperty(positionKey);
         if (position == null) {
             position = new Position();
-            stream.setProperty(positions, position);
+            stream.setProperty(positionKey, position);
         }
         if (position.spooled == null && data.readableBytes() <= position.remainingBytes) {
             position.remainingBytes -= data.readableBytes();
@@ -91,20 +91,21 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
         if (isOneOrdinaryMessage(position, data)) {
             return super.onDataRead(ctx, streamId, data, padding, endOfStream);
         }
-        var passed = Unpooled.buffer(position.spooled == null ? data.readableBytes() + PREFIX_BYTES : 0);
+        var forwarded = Unpooled.buffer(position.spooled == null ? data.readableBytes() + PREFIX_BYTES : 0);
         try {
-            int processed = 0;
+            int consumedBytes = 0;
             while (data.isReadable()) {
-                processed += readSome(position, data, passed);
+                consumedBytes += readPart(position, data, forwarded);
             }
             // gRPC's deframer fails on an empty buffer that is followed by more data.
-            boolean isNeeded = passed.isReadable() || endOfStream;
-            return processed + (isNeeded ? super.onDataRead(ctx, streamId, passed, padding, endOfStream) : padding);
-        } catch (IOException failed) {
+            boolean shouldForward = forwarded.isReadable() || endOfStream;
+            return consumedBytes
+                    + (shouldForward ? super.onDataRead(ctx, streamId, forwarded, padding, endOfStream) : padding);
+        } catch (IOException e) {
             throw Http2Exception.streamError(
-                    streamId, Http2Error.INTERNAL_ERROR, failed, "cannot spool a response: %s", failed.getMessage());
+                    streamId, Http2Error.INTERNAL_ERROR, e, "cannot spool a response: %s", e.getMessage());
         } finally {
-            passed.release();
+            forwarded.release();
         }
     }
 
@@ -118,33 +119,33 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
 
     /// Moves one byte of a prefix, or bytes of one message, to gRPC's buffer or the spool. Returns how many of them
     /// gRPC will not account for.
-    private int readSome(Position position, ByteBuf data, ByteBuf passed) throws IOException {
+    private int readPart(Position position, ByteBuf data, ByteBuf forwarded) throws IOException {
         if (position.remainingBytes == 0) {
             position.prefix = position.prefix << Byte.SIZE | data.readUnsignedByte();
             if (++position.prefixBytes == PREFIX_BYTES) {
-                begin(position, passed);
+                beginMessage(position, forwarded);
             }
             return 0;
         }
         int length = Math.min(position.remainingBytes, data.readableBytes());
-        int processed = Math.min(length, Math.max(0, position.remainingBytes - MessageSpool.PLACEHOLDER_BYTES));
+        int consumedBytes = Math.min(length, Math.max(0, position.remainingBytes - MessageSpool.PLACEHOLDER_BYTES));
         position.remainingBytes -= length;
         var spooled = position.spooled;
         if (spooled == null) {
-            passed.writeBytes(data, length);
+            forwarded.writeBytes(data, length);
             return 0;
         }
         for (ByteBuffer bytes : data.readSlice(length).nioBuffers()) {
             spooled.write(bytes);
         }
         if (position.remainingBytes == 0) {
-            passed.writeByte(0).writeInt(MessageSpool.PLACEHOLDER_BYTES).writeBytes(spooled.finish());
+            forwarded.writeByte(0).writeInt(MessageSpool.PLACEHOLDER_BYTES).writeBytes(spooled.finish());
             position.spooled = null;
         }
-        return processed;
+        return consumedBytes;
     }
 
-    private void begin(Position position, ByteBuf passed) {
+    private void beginMessage(Position position, ByteBuf forwarded) {
         int flags = (int) (position.prefix >>> Integer.SIZE);
         int length = (int) position.prefix;
         position.prefix = 0;
@@ -152,7 +153,7 @@ final class SpoolingFrameListener extends Http2FrameListenerDecorator {
         position.remainingBytes = Math.max(0, length); // gRPC rejects a negative length
         position.spooled = flags == 0 && length > MessageSpool.PLACEHOLDER_BYTES ? spool.open(length) : null;
         if (position.spooled == null) {
-            passed.writeByte(flags).writeInt(length);
+            forwarded.writeByte(flags).writeInt(length);
         }
     }
 }

@@ -6,5 +6,5 @@ public interface TimedResponseMapper<A, R> {
     /// Returns the result for a response.
     ///
     /// @param sentNanos [System#nanoTime] before the successful attempt was sent
-    R of(A answer, long sentNanos);
+    R map(A response, long sentNanos);
 }

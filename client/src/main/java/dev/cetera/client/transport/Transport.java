@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class Transport {
     private final TransportConfig transportConfig;
     private final ScheduledThreadPoolExecutor timer;
-    private final ChannelFactory connector;
+    private final ChannelFactory channelFactory;
     private final Balancer balancer;
     private final LeaderMonitor monitor;
     private final AuthTokenCache tokens;
@@ -55,7 +55,7 @@ public final class Transport {
 
     /// @param spool receives large responses; null to leave them all to gRPC
     public Transport(TransportConfig transportConfig, @Nullable MessageSpool spool) {
-        this(transportConfig, spool, timer());
+        this(transportConfig, spool, newTimer());
         try {
             balancer.update(transportConfig.endpoints());
         } catch (Throwable e) {
@@ -68,13 +68,13 @@ public final class Transport {
             TransportConfig transportConfig, @Nullable MessageSpool spool, ScheduledThreadPoolExecutor timer) {
         this.transportConfig = transportConfig;
         this.timer = timer;
-        this.connector = new ChannelFactory(transportConfig, spool);
-        this.balancer = new Balancer(this::endpoint, transportConfig.executor());
+        this.channelFactory = new ChannelFactory(transportConfig, spool);
+        this.balancer = new Balancer(this::newEndpoint, transportConfig.executor());
         this.monitor = new LeaderMonitor(this, balancer);
         this.tokens = new AuthTokenCache(this::loginInRootContext, transportConfig.executor());
     }
 
-    private static ScheduledThreadPoolExecutor timer() {
+    private static ScheduledThreadPoolExecutor newTimer() {
         var timer = new ScheduledThreadPoolExecutor(1, task -> {
             var thread = new Thread(task, "cetera-client-timer");
             thread.setDaemon(true);
@@ -85,37 +85,37 @@ public final class Transport {
     }
 
     /// Returns a transport with the same settings over an application-supplied channel, which it never closes.
-    public Transport over(Channel channel, CallOptions options) {
-        var other = new Transport(transportConfig, null, timer);
-        other.balancer.use(new Endpoint(
+    public Transport forChannel(Channel channel, CallOptions options) {
+        var external = new Transport(transportConfig, null, timer);
+        external.balancer.setOnlyEndpoint(new Endpoint(
                 transportConfig.endpoints().get(0),
                 channel,
                 options,
-                other.connector::connect,
+                external.channelFactory::connect,
                 timer,
                 transportConfig));
-        externalTransports.add(other);
-        if (closed()) {
-            other.end();
+        externalTransports.add(external);
+        if (isClosed()) {
+            external.shutdown();
         }
-        return other;
+        return external;
     }
 
-    private Endpoint endpoint(EndpointAddress endpointAddress) {
-        return new Endpoint(endpointAddress, connector::connect, timer, transportConfig, this::becameReady);
+    private Endpoint newEndpoint(EndpointAddress endpointAddress) {
+        return new Endpoint(endpointAddress, channelFactory::connect, timer, transportConfig, this::onEndpointReady);
     }
 
-    private Endpoint other(String text) {
-        var created = endpoint(EndpointAddress.parse(text));
+    private Endpoint startNamedEndpoint(String address) {
+        var created = newEndpoint(EndpointAddress.parse(address));
         created.start();
-        if (closed()) {
+        if (isClosed()) {
             created.close();
         }
         return created;
     }
 
-    private void becameReady() {
-        balancer.wake();
+    private void onEndpointReady() {
+        balancer.wakeWaiters();
     }
 
     /// Makes a unary call. One function maps the response to the result, and the other maps a failure to an exception.
@@ -123,49 +123,55 @@ public final class Transport {
             MethodDescriptor<Q, A> method,
             Q request,
             RetryPolicy retryPolicy,
-            CallSettings call,
-            Function<A, R> answer,
-            Function<CallFailure, RuntimeException> words) {
-        return timed(method, request, retryPolicy, call, (message, sentNanos) -> answer.apply(message), words);
+            CallSettings settings,
+            Function<A, R> mapper,
+            Function<CallFailure, RuntimeException> exceptionFactory) {
+        return callTimed(
+                method,
+                request,
+                retryPolicy,
+                settings,
+                (message, sentNanos) -> mapper.apply(message),
+                exceptionFactory);
     }
 
     /// Makes a unary call whose result depends on when the request was sent.
-    public <Q, A, R> CompletableFuture<R> timed(
+    public <Q, A, R> CompletableFuture<R> callTimed(
             MethodDescriptor<Q, A> method,
             Q request,
             RetryPolicy retryPolicy,
-            CallSettings call,
-            TimedResponseMapper<A, R> answer,
-            Function<CallFailure, RuntimeException> words) {
-        var reply = new UnaryCallFuture<A, R>(answer, words);
+            CallSettings settings,
+            TimedResponseMapper<A, R> mapper,
+            Function<CallFailure, RuntimeException> exceptionFactory) {
+        var future = new UnaryCallFuture<A, R>(mapper, exceptionFactory);
         int size = request instanceof MessageLite message ? message.getSerializedSize() : 0;
         if (size > transportConfig.maxSendBytes()) {
-            reply.failed(MessageSizeErrors.tooLargeToSend(size, transportConfig.maxSendBytes()));
+            future.onFailure(MessageSizeErrors.tooLargeToSend(size, transportConfig.maxSendBytes()));
         } else {
-            reply.start(new UnaryCall<>(this, method, request, retryPolicy, call, reply));
+            future.start(new UnaryCall<>(this, method, request, retryPolicy, settings, future));
         }
-        return reply;
+        return future;
     }
 
     /// Opens a stream, preferably on a different endpoint than that of the failed stream.
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method,
-            CallSettings call,
-            @Nullable StreamCall<?, ?> failed,
+            CallSettings settings,
+            @Nullable StreamCall<?, ?> failedStream,
             StreamCall.Listener<Q, A> listener) {
-        var avoided = failed instanceof TransportStream<?, ?> earlier ? earlier.endpoint() : null;
-        var stream = new TransportStream<>(this, method, call, avoided, listener);
+        var avoided = failedStream instanceof TransportStream<?, ?> previousStream ? previousStream.endpoint() : null;
+        var stream = new TransportStream<>(this, method, settings, avoided, listener);
         stream.start();
         return stream;
     }
 
     /// Returns a future that completes when any endpoint is connected.
-    public CompletableFuture<@Nullable Void> connected(Function<CallFailure, RuntimeException> words) {
+    public CompletableFuture<@Nullable Void> whenConnected(Function<CallFailure, RuntimeException> exceptionFactory) {
         var result = new CompletableFuture<@Nullable Void>();
         balancer.whenReady(
                 () -> {
-                    if (closed()) {
-                        result.completeExceptionally(words.apply(Failures.CLOSED));
+                    if (isClosed()) {
+                        result.completeExceptionally(exceptionFactory.apply(Failures.CLOSED));
                     } else {
                         result.complete(null);
                     }
@@ -177,25 +183,25 @@ public final class Transport {
     /// Returns the failure of a call whose deadline has expired. If no endpoint that the call may use is connected,
     /// the cause of its status is an [UnreachableException].
     ///
-    /// @param named the only endpoint that the call may use; null for any
-    public CallFailure expired(@Nullable String named, boolean sent) {
-        var usable = balancer.endpoints();
-        if (named != null) {
-            var listed = balancer.named(named);
-            var only = listed != null ? listed : namedEndpoints.get(named);
-            usable = only == null ? List.of() : List.of(only);
+    /// @param pinnedEndpoint the only endpoint that the call may use; null for any
+    public CallFailure deadlineFailure(@Nullable String pinnedEndpoint, boolean sent) {
+        var candidates = balancer.endpoints();
+        if (pinnedEndpoint != null) {
+            var balancedEndpoint = balancer.findByAddress(pinnedEndpoint);
+            var pinned = balancedEndpoint != null ? balancedEndpoint : namedEndpoints.get(pinnedEndpoint);
+            candidates = pinned == null ? List.of() : List.of(pinned);
         }
-        if (usable.isEmpty() || usable.stream().anyMatch(Endpoint::ready)) {
+        if (candidates.isEmpty() || candidates.stream().anyMatch(Endpoint::isReady)) {
             return Failures.deadline(sent, null);
         }
         var reasons = new ArrayList<String>();
         var causes = new ArrayList<Throwable>();
-        for (var endpoint : usable) {
+        for (var endpoint : candidates) {
             var address = endpoint.address();
             var status = endpoint.connectFailure();
             var reason = status == null
                     ? ConnectFailures.NO_RESPONSE
-                    : connectFailures(connector.encrypts(address)).explain(status);
+                    : connectFailures(channelFactory.usesTls(address)).explain(status);
             reasons.add(address.text() + ": " + reason);
             if (status != null && status.getCause() != null) {
                 causes.add(status.getCause());
@@ -214,16 +220,16 @@ public final class Transport {
     }
 
     /// Authenticates if credentials are configured. The future has the token, which is empty if none is needed.
-    public CompletableFuture<String> authenticated() {
+    public CompletableFuture<String> authenticate() {
         return transportConfig.login() == null
                 ? CompletableFuture.completedFuture(AuthTokenCache.NONE)
-                : tokens.current(null);
+                : tokens.getToken(null);
     }
 
-    /// Returns the call failure behind a failed future of [#authenticated], or null if it had another cause.
+    /// Returns the call failure behind a failed future of [#authenticate], or null if it had another cause.
     public static @Nullable CallFailure failureOf(Throwable thrown) {
-        for (Throwable each = thrown; each != null; each = each.getCause()) {
-            if (each instanceof LoginException login) {
+        for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
+            if (cause instanceof LoginException login) {
                 return login.failure;
             }
         }
@@ -231,26 +237,28 @@ public final class Transport {
     }
 
     public List<String> endpoints() {
-        return balancer.endpoints().stream().map(each -> each.address().text()).toList();
+        return balancer.endpoints().stream()
+                .map(endpoint -> endpoint.address().text())
+                .toList();
     }
 
     public List<String> connectedEndpoints() {
         return balancer.endpoints().stream()
-                .filter(Endpoint::ready)
-                .map(each -> each.address().text())
+                .filter(Endpoint::isReady)
+                .map(endpoint -> endpoint.address().text())
                 .toList();
     }
 
-    public void endpoints(List<String> texts) {
-        balancer.update(texts.stream().map(EndpointAddress::parse).toList());
+    public void endpoints(List<String> addresses) {
+        balancer.update(addresses.stream().map(EndpointAddress::parse).toList());
         monitor.activate();
     }
 
     /// Runs `task` on the executor after a delay, so that application code never blocks the timer. Returns null if
     /// the client is closed.
-    public @Nullable ScheduledFuture<?> schedule(Runnable task, long nanos) {
+    public @Nullable ScheduledFuture<?> schedule(Runnable task, long delayNanos) {
         try {
-            return timer.schedule(() -> transportConfig.executor().execute(task), nanos, TimeUnit.NANOSECONDS);
+            return timer.schedule(() -> transportConfig.executor().execute(task), delayNanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             return null;
         }
@@ -258,8 +266,8 @@ public final class Transport {
 
     /// Runs `task` on the executor periodically, until the result is canceled. A run is skipped if no thread or
     /// memory is available. Returns null if the client is closed.
-    public @Nullable ScheduledFuture<?> every(Runnable task, long nanos) {
-        Runnable once = () -> {
+    public @Nullable ScheduledFuture<?> schedulePeriodic(Runnable task, long intervalNanos) {
+        Runnable submit = () -> {
             try {
                 transportConfig.executor().execute(task);
             } catch (Throwable e) {
@@ -267,7 +275,7 @@ public final class Transport {
             }
         };
         try {
-            return timer.scheduleWithFixedDelay(once, nanos, nanos, TimeUnit.NANOSECONDS);
+            return timer.scheduleWithFixedDelay(submit, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             return null;
         }
@@ -276,16 +284,16 @@ public final class Transport {
     /// Runs `task` once, as soon as the client is closed.
     public void whenClosed(Runnable task) {
         delayedTasks.add(task);
-        if (closed()) {
+        if (isClosed()) {
             runOnce(task);
         }
     }
 
     /// Runs `task` once, after a delay or as soon as the client is closed, so that callers who depend on it never hang.
-    public void afterPause(Runnable task, long nanos) {
+    public void runAfterDelay(Runnable task, long delayNanos) {
         delayedTasks.add(task);
         // Checked after the task is registered, so that a concurrent close is not missed.
-        if (schedule(() -> runOnce(task), nanos) == null || closed()) {
+        if (schedule(() -> runOnce(task), delayNanos) == null || isClosed()) {
             runOnce(task);
         }
     }
@@ -300,46 +308,46 @@ public final class Transport {
         return transportConfig.executor();
     }
 
-    public boolean hasLogin() {
+    public boolean hasCredentials() {
         return transportConfig.login() != null;
     }
 
     /// Discards the current token and authenticates again.
     public void renewToken() {
         if (transportConfig.login() != null) {
-            var unused = tokens.current(null).thenCompose(tokens::current);
+            var unused = tokens.getToken(null).thenCompose(tokens::getToken);
         }
     }
 
     /// Discards a token that a member has rejected, unless it has been replaced already.
-    void refuse(String token) {
+    void invalidateToken(String token) {
         if (transportConfig.login() != null) {
-            var unused = tokens.current(token);
+            var unused = tokens.getToken(token);
         }
     }
 
     public void close() {
-        end();
-        externalTransports.forEach(Transport::end);
+        shutdown();
+        externalTransports.forEach(Transport::shutdown);
         timer.shutdownNow();
     }
 
-    private void end() {
+    private void shutdown() {
         balancer.close();
         delayedTasks.forEach(task -> transportConfig.executor().execute(() -> runOnce(task)));
         namedEndpoints.values().forEach(Endpoint::close);
-        connector.close(this::hasOpenCalls);
+        channelFactory.close(this::hasOpenCalls);
     }
 
     private boolean hasOpenCalls() {
         return balancer.hasOpenCalls() || namedEndpoints.values().stream().anyMatch(Endpoint::hasOpenCalls);
     }
 
-    public boolean closed() {
-        return balancer.closed();
+    public boolean isClosed() {
+        return balancer.isClosed();
     }
 
-    TransportConfig settings() {
+    TransportConfig config() {
         return transportConfig;
     }
 
@@ -356,26 +364,26 @@ public final class Transport {
     }
 
     @Nullable
-    Endpoint pick(@Nullable String named, @Nullable Endpoint avoided) {
-        if (named == null) {
+    Endpoint pick(@Nullable String pinnedEndpoint, @Nullable Endpoint avoided) {
+        if (pinnedEndpoint == null) {
             return balancer.pick(avoided);
         }
-        var endpoint = balancer.named(named);
+        var endpoint = balancer.findByAddress(pinnedEndpoint);
         if (endpoint == null) {
-            endpoint = namedEndpoints.computeIfAbsent(named, this::other);
+            endpoint = namedEndpoints.computeIfAbsent(pinnedEndpoint, this::startNamedEndpoint);
         }
-        return endpoint.ready() ? endpoint : null;
+        return endpoint.isReady() ? endpoint : null;
     }
 
     boolean needsToken(MethodDescriptor<?, ?> method) {
         return transportConfig.login() != null && method != AuthGrpc.getAuthenticateMethod();
     }
 
-    Metadata headers(CallSettings call, String token) {
+    Metadata headers(CallSettings settings, String token) {
         var headers = new Metadata();
         put(headers, "client-api-version", "3.3");
         transportConfig.metadata().get().forEach((name, value) -> put(headers, name, value));
-        call.metadata().forEach((name, value) -> put(headers, name, value));
+        settings.metadata().forEach((name, value) -> put(headers, name, value));
         if (!token.isEmpty()) {
             put(headers, "token", token);
         }
@@ -406,12 +414,12 @@ public final class Transport {
                 .setName(credentials.user())
                 .setPassword(credentials.password())
                 .build();
-        var limit = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(30));
+        var settings = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(30));
         return call(
                         AuthGrpc.getAuthenticateMethod(),
                         request,
                         RetryPolicy.ALWAYS,
-                        limit,
+                        settings,
                         AuthenticateResponse::getToken,
                         LoginException::new)
                 .exceptionally(thrown -> {

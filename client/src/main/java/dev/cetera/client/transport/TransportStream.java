@@ -20,29 +20,29 @@ import org.jspecify.annotations.Nullable;
 /// A [StreamCall] with all its attempts. Thread-safe; its lock serializes sending and cancellation.
 final class TransportStream<Q, A> implements StreamCall<Q, A> {
     /// The requests that are kept until the first response, to be replayed if the stream has to move before then.
-    private static final int MAX_REPLAYED = 1024;
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final int MAX_REPLAYED_REQUESTS = 1024;
+    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     private final Transport transport;
     private final MethodDescriptor<Q, A> method;
     private final CallSettings settings;
     private final Listener<Q, A> listener;
-    private final @Nullable Endpoint avoided;
+    private final @Nullable Endpoint avoidedEndpoint;
     private final AtomicBoolean finished = new AtomicBoolean();
     /// Serializes sending with cancellation, so that nothing is sent on a canceled call.
     private final ReentrantLock sending = new ReentrantLock();
 
-    private final Runnable next = this::open;
-    private final Runnable closing = this::close;
+    private final Runnable openTask = this::open;
+    private final Runnable closeTask = this::close;
 
     private volatile @Nullable ClientCall<Q, A> call;
     private volatile @Nullable Endpoint endpoint;
-    private volatile @Nullable ScheduledFuture<?> deadline;
+    private volatile @Nullable ScheduledFuture<?> deadlineTask;
     private volatile @Nullable CallFailure localFailure;
 
     /// The requests so far; null once the stream can no longer move to another endpoint.
     @GuardedBy("sending")
-    private @Nullable List<Q> replay = new ArrayList<>();
+    private @Nullable List<Q> replayBuffer = new ArrayList<>();
 
     /// The number of responses requested while the stream could still move.
     @GuardedBy("sending")
@@ -58,35 +58,36 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             Transport transport,
             MethodDescriptor<Q, A> method,
             CallSettings settings,
-            @Nullable Endpoint avoided,
+            @Nullable Endpoint avoidedEndpoint,
             Listener<Q, A> listener) {
         this.transport = transport;
         this.method = method;
         this.settings = settings;
-        this.avoided = avoided;
+        this.avoidedEndpoint = avoidedEndpoint;
         this.listener = listener;
     }
 
     void start() {
         var timeout = settings.timeout();
         if (timeout != null) {
-            deadline = transport.schedule(() -> end(transport.expired(settings.endpoint(), true)), timeout.toNanos());
+            deadlineTask = transport.schedule(
+                    () -> abort(transport.deadlineFailure(settings.endpoint(), true)), timeout.toNanos());
         }
-        transport.executor().execute(next);
+        transport.executor().execute(openTask);
     }
 
     @Override
     public void send(Q message) {
         sending.lock();
         try {
-            var running = call;
-            if (replay != null && running != null && replay.size() >= MAX_REPLAYED) {
-                replay = null;
-            } else if (replay != null && attempts > 0) {
-                replay.add(message);
+            var currentCall = call;
+            if (replayBuffer != null && currentCall != null && replayBuffer.size() >= MAX_REPLAYED_REQUESTS) {
+                replayBuffer = null;
+            } else if (replayBuffer != null && attempts > 0) {
+                replayBuffer.add(message);
             }
-            if (running != null && localFailure == null && !finished.get()) {
-                running.sendMessage(message);
+            if (currentCall != null && localFailure == null && !finished.get()) {
+                currentCall.sendMessage(message);
             }
         } finally {
             sending.unlock();
@@ -98,9 +99,9 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         sending.lock();
         try {
             halfClosed = attempts > 0;
-            var running = call;
-            if (running != null && localFailure == null && !finished.get()) {
-                running.halfClose();
+            var currentCall = call;
+            if (currentCall != null && localFailure == null && !finished.get()) {
+                currentCall.halfClose();
             }
         } finally {
             sending.unlock();
@@ -109,24 +110,24 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
 
     @Override
     public void request(int count) {
-        @Nullable ClientCall<Q, A> running;
+        @Nullable ClientCall<Q, A> currentCall;
         sending.lock();
         try {
-            if (replay != null && attempts > 0) {
+            if (replayBuffer != null && attempts > 0) {
                 demand += count;
             }
-            running = call;
+            currentCall = call;
         } finally {
             sending.unlock();
         }
-        if (running != null && !finished.get()) {
-            running.request(count);
+        if (currentCall != null && !finished.get()) {
+            currentCall.request(count);
         }
     }
 
     @Override
     public void cancel() {
-        end(Failures.canceled(true));
+        abort(Failures.canceled(true));
     }
 
     @Nullable
@@ -135,22 +136,22 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
     }
 
     private void close() {
-        end(Failures.CLOSED);
+        abort(Failures.CLOSED);
     }
 
-    private void end(CallFailure failure) {
-        @Nullable ClientCall<Q, A> running;
+    private void abort(CallFailure failure) {
+        @Nullable ClientCall<Q, A> currentCall;
         sending.lock();
         try {
             localFailure = failure;
-            running = call;
-            if (running != null) {
-                running.cancel(failure.text(), null);
+            currentCall = call;
+            if (currentCall != null) {
+                currentCall.cancel(failure.text(), null);
             }
         } finally {
             sending.unlock();
         }
-        if (running == null) {
+        if (currentCall == null) {
             finish(failure);
         }
     }
@@ -159,23 +160,23 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         if (finished.get()) {
             return;
         }
-        if (transport.closed()) {
+        if (transport.isClosed()) {
             finish(Failures.CLOSED);
             return;
         }
-        var chosen = transport.pick(settings.endpoint(), endpoint == null ? avoided : endpoint);
-        if (chosen == null) {
-            transport.balancer().whenReady(next, () -> transport.pick(settings.endpoint(), null) != null);
+        var target = transport.pick(settings.endpoint(), endpoint == null ? avoidedEndpoint : endpoint);
+        if (target == null) {
+            transport.balancer().whenReady(openTask, () -> transport.pick(settings.endpoint(), null) != null);
             return;
         }
-        endpoint = chosen;
+        endpoint = target;
         if (!transport.needsToken(method)) {
-            open(chosen, AuthTokenCache.NONE);
+            open(target, AuthTokenCache.NONE);
             return;
         }
-        var unused = transport.tokens().current(null).whenComplete((token, failure) -> {
+        var unused = transport.tokens().getToken(null).whenComplete((token, failure) -> {
             if (failure == null) {
-                open(chosen, token);
+                open(target, token);
             } else {
                 var loginFailure = Transport.failureOf(failure);
                 finish(
@@ -186,7 +187,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         });
     }
 
-    private void open(Endpoint chosen, String token) {
+    private void open(Endpoint target, String token) {
         if (finished.get()) {
             return;
         }
@@ -194,53 +195,53 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         try {
             headers = transport.headers(settings, token);
         } catch (Throwable e) { // application code, which may throw undeclared checked exceptions
-            finish(Failures.withoutMetadata(e));
+            finish(Failures.metadataFailed(e));
             return;
         }
-        var options = chosen.options()
+        var options = target.options()
                 .withExecutor(transport.executor())
-                .withMaxInboundMessageSize(transport.settings().maxReceiveBytes());
-        chosen.callBegins(closing);
-        var responses = new ResponseListener(chosen, token);
+                .withMaxInboundMessageSize(transport.config().maxReceiveBytes());
+        target.onCallStart(closeTask);
+        var responseListener = new ResponseListener(target, token);
         int attempt;
         try {
-            attempt = startAttempt(chosen.newCall(method, options), responses, headers);
+            attempt = startAttempt(target.newCall(method, options), responseListener, headers);
         } catch (Throwable e) { // gRPC will not close the call, so the listener must be notified here
-            chosen.callEnds(closing);
-            finish(transport.closed() ? Failures.CLOSED : Failures.notHandedOver(e));
+            target.onCallEnd(closeTask);
+            finish(transport.isClosed() ? Failures.CLOSED : Failures.startFailed(e));
             return;
         }
-        if (transport.closed()) {
+        if (transport.isClosed()) {
             finish(Failures.CLOSED); // gRPC never closes a call that starts after its event loop has stopped
             return;
         }
         if (attempt == 1) {
-            listener.opened(this, chosen.address().text());
+            listener.onOpen(this, target.address().text());
         }
         if (attempt > 0 && settings.endpoint() == null) {
-            responses.monitor();
+            responseListener.registerWithMonitor();
         }
     }
 
     /// Starts a call and replays what earlier attempts sent. Returns its number, or 0 if the stream has ended.
-    private int startAttempt(ClientCall<Q, A> started, ResponseListener responses, Metadata headers) {
+    private int startAttempt(ClientCall<Q, A> newCall, ResponseListener responseListener, Metadata headers) {
         sending.lock();
         try {
-            started.start(responses, headers);
-            call = started;
-            var ended = localFailure;
-            if (ended != null) {
-                started.cancel(ended.text(), null);
+            newCall.start(responseListener, headers);
+            call = newCall;
+            var failure = localFailure;
+            if (failure != null) {
+                newCall.cancel(failure.text(), null);
                 return 0;
             }
-            if (replay != null) {
-                replay.forEach(started::sendMessage);
+            if (replayBuffer != null) {
+                replayBuffer.forEach(newCall::sendMessage);
             }
             if (halfClosed) {
-                started.halfClose();
+                newCall.halfClose();
             }
             if (demand > 0) {
-                started.request((int) Math.min(demand, Integer.MAX_VALUE));
+                newCall.request((int) Math.min(demand, Integer.MAX_VALUE));
             }
             return ++attempts;
         } finally {
@@ -251,7 +252,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
     /// Moves the stream to another endpoint if `target` rejected it and another may serve it. Returns whether it did.
     private boolean redirect(Endpoint target, Status status) {
         var availability = Availability.of(status);
-        if (availability == null || !transport.monitor().covers(settings)) {
+        if (availability == null || !transport.monitor().canFailOver(settings)) {
             return false;
         }
         transport.monitor().report(target, availability);
@@ -260,21 +261,21 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         boolean connecting = availability == Availability.REJECTING
                 && transport.balancer().endpoints().stream()
                         .anyMatch(other -> other.member().availability() != Availability.REJECTING);
-        return (connected || connecting) && reopen(connected ? 0 : PAUSE_NANOS);
+        return (connected || connecting) && reopen(connected ? 0 : BACKOFF_NANOS);
     }
 
     /// Schedules another attempt and returns true, unless the requests can no longer be replayed.
-    private boolean reopen(long pauseNanos) {
+    private boolean reopen(long delayNanos) {
         sending.lock();
         try {
-            if (replay == null || localFailure != null || attempts >= UnaryCall.MAX_ATTEMPTS) {
+            if (replayBuffer == null || localFailure != null || attempts >= UnaryCall.MAX_ATTEMPTS) {
                 return false;
             }
             call = null;
         } finally {
             sending.unlock();
         }
-        transport.afterPause(next, pauseNanos);
+        transport.runAfterDelay(openTask, delayNanos);
         return true;
     }
 
@@ -282,12 +283,12 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         if (!finished.compareAndSet(false, true)) {
             return;
         }
-        transport.balancer().forget(next);
-        var timer = deadline;
-        if (timer != null) {
-            timer.cancel(false);
+        transport.balancer().removeWaiter(openTask);
+        var task = deadlineTask;
+        if (task != null) {
+            task.cancel(false);
         }
-        listener.closed(this, failure);
+        listener.onClose(this, failure);
     }
 
     private final class ResponseListener extends ClientCall.Listener<A> implements MemberState.Evictable {
@@ -303,17 +304,17 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         }
 
         /// Makes the stream evictable. Streams do not require a leader by default, so a probe checks for one.
-        void monitor() {
+        void registerWithMonitor() {
             transport.monitor().register(callee, this);
             if (closed || (responded && Requests.isTransfer(method))) {
                 callee.member().calls.remove(this);
-            } else if (transport.monitor().covers(settings)) {
+            } else if (transport.monitor().canFailOver(settings)) {
                 transport.monitor().probeIfDue(callee);
             }
         }
 
         @Override
-        public boolean isRepeatable() {
+        public boolean isRetryable() {
             return true;
         }
 
@@ -321,10 +322,10 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
         public void evict() {
             sending.lock();
             try {
-                var running = call;
-                if (running != null && !closed && !(responded && Requests.isTransfer(method))) {
+                var currentCall = call;
+                if (currentCall != null && !closed && !(responded && Requests.isTransfer(method))) {
                     evicted = true;
-                    running.cancel(Failures.EVICTED.getDescription(), null);
+                    currentCall.cancel(Failures.EVICTED.getDescription(), null);
                 }
             } finally {
                 sending.unlock();
@@ -337,7 +338,7 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
             try {
                 if (!evicted) {
                     responded = true;
-                    replay = null;
+                    replayBuffer = null;
                 }
             } finally {
                 sending.unlock();
@@ -350,34 +351,34 @@ final class TransportStream<Q, A> implements StreamCall<Q, A> {
 
         @Override
         public void onHeaders(Metadata headers) {
-            callee.heard();
+            callee.recordResponse();
         }
 
         @Override
         public void onMessage(A message) {
-            callee.heard();
+            callee.recordResponse();
             if (responded || acceptFirstResponse()) {
-                listener.message(TransportStream.this, message);
+                listener.onMessage(TransportStream.this, message);
             }
         }
 
         @Override
-        public void onClose(Status received, Metadata trailers) {
-            var status = evicted ? Failures.EVICTED : Failures.named(received);
+        public void onClose(Status rawStatus, Metadata trailers) {
+            var status = evicted ? Failures.EVICTED : Failures.normalize(rawStatus);
             closed = true;
             callee.member().calls.remove(this);
-            callee.callEnds(closing);
-            var own = localFailure;
-            if (own != null) {
-                finish(own);
-            } else if (transport.closed()) {
+            callee.onCallEnd(closeTask);
+            var localError = localFailure;
+            if (localError != null) {
+                finish(localError);
+            } else if (transport.isClosed()) {
                 finish(Failures.CLOSED);
             } else if (status.isOk()) {
                 finish(null);
             } else if (!(evicted ? reopen(0) : redirect(callee, status))) {
-                var failure = MessageSizeErrors.received(status, true);
+                var failure = MessageSizeErrors.fromStatus(status, true);
                 if (failure.isStaleToken()) {
-                    transport.refuse(token);
+                    transport.invalidateToken(token);
                 }
                 finish(failure);
             }

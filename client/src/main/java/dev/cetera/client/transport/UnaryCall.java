@@ -30,24 +30,24 @@ import org.jspecify.annotations.Nullable;
 /// completion, the deadline, cancellation and the closing of the client.
 final class UnaryCall<Q, A> {
     static final int MAX_ATTEMPTS = 100;
-    private static final int MAX_LOGINS = 3;
-    private static final long PAUSE_MILLIS = 25;
+    private static final int MAX_REAUTHENTICATIONS = 3;
+    private static final long BACKOFF_MILLIS = 25;
 
     private final Transport transport;
     private final MethodDescriptor<Q, A> method;
     private final Q request;
     private final RetryPolicy retryPolicy;
     private final CallSettings settings;
-    private final UnaryCallFuture<A, ?> reply;
-    private final long beganNanos = System.nanoTime();
+    private final UnaryCallFuture<A, ?> future;
+    private final long startNanos = System.nanoTime();
     private final AtomicBoolean finished = new AtomicBoolean();
-    private final Runnable next = this::attempt;
+    private final Runnable attemptTask = this::attempt;
 
     /// The current attempt, or null. An attempt that has ended must not be canceled, because the event loop of a
     /// closed client rejects tasks.
     private volatile @Nullable ClientCall<Q, A> call;
 
-    private volatile @Nullable ScheduledFuture<?> deadline;
+    private volatile @Nullable ScheduledFuture<?> deadlineTask;
     private volatile @Nullable Endpoint endpoint;
     /// Whether any completed attempt may have been sent.
     private boolean everSent;
@@ -61,17 +61,17 @@ final class UnaryCall<Q, A> {
     /// between the reads of two.
     private volatile boolean mayHaveArrived;
     /// Whether the attempt has been passed to gRPC completely. Canceling it earlier would make the sending thread fail.
-    private volatile boolean handedOver;
+    private volatile boolean isPassedToGrpc;
     private final AtomicInteger attempts = new AtomicInteger();
     /// When the current attempt started. No member can have received it earlier.
     private long sentNanos;
-    private int logins;
+    private int reauthentications;
     /// Whether the current attempt requires a leader although the caller did not ask for that.
     private boolean addedLeaderRequirement;
     /// When a member first rejected an attempt for lack of a leader; null if none has.
     private @Nullable Long leaderlessNanos;
     private @Nullable String usedToken;
-    private @Nullable String refusedToken;
+    private @Nullable String rejectedToken;
 
     UnaryCall(
             Transport transport,
@@ -79,19 +79,20 @@ final class UnaryCall<Q, A> {
             Q request,
             RetryPolicy retryPolicy,
             CallSettings settings,
-            UnaryCallFuture<A, ?> reply) {
+            UnaryCallFuture<A, ?> future) {
         this.transport = transport;
         this.method = method;
         this.request = request;
         this.retryPolicy = retryPolicy;
         this.settings = settings;
-        this.reply = reply;
+        this.future = future;
     }
 
     void start() {
         var timeout = settings.timeout();
         if (timeout != null) {
-            deadline = transport.schedule(() -> fail(transport.expired(settings.endpoint(), false)), timeout.toNanos());
+            deadlineTask = transport.schedule(
+                    () -> fail(transport.deadlineFailure(settings.endpoint(), false)), timeout.toNanos());
         }
         attempt();
     }
@@ -104,55 +105,56 @@ final class UnaryCall<Q, A> {
         if (finished.get()) {
             return;
         }
-        if (transport.closed()) {
+        if (transport.isClosed()) {
             fail(Failures.CLOSED);
             return;
         }
-        var chosen = transport.pick(settings.endpoint(), endpoint);
-        if (chosen == null) {
-            transport.balancer().whenReady(next, () -> transport.pick(settings.endpoint(), null) != null);
+        var target = transport.pick(settings.endpoint(), endpoint);
+        if (target == null) {
+            transport.balancer().whenReady(attemptTask, () -> transport.pick(settings.endpoint(), null) != null);
             return;
         }
         var monitor = transport.monitor();
-        boolean seeksLeader = seeksLeader();
-        if (seeksLeader && monitor.awaitsElection(chosen) && !isRepeatable()) {
-            pause();
+        boolean prefersLeader = prefersLeader();
+        if (prefersLeader && monitor.awaitsElection(target) && !isRetryable()) {
+            retryAfterBackoff();
             return;
         }
-        endpoint = chosen;
-        if (seeksLeader && Requests.writesThenWaits(method) && chosen.member().isServing()) {
+        endpoint = target;
+        if (prefersLeader && Requests.writesThenWaits(method) && target.member().isServing()) {
             var context = Context.current(); // carries the caller's gRPC deadline
-            monitor.probe(chosen, leaderless -> context.run(leaderless ? next : () -> authenticateAndSend(chosen)));
+            monitor.probe(
+                    target, leaderless -> context.run(leaderless ? attemptTask : () -> authenticateAndSend(target)));
         } else {
-            authenticateAndSend(chosen);
+            authenticateAndSend(target);
         }
     }
 
     /// Whether the call still avoids members without a leader. The time limit covers an endpoint whose probes succeed
     /// while it rejects calls, such as a proxy.
-    private boolean seeksLeader() {
-        return transport.monitor().covers(settings)
+    private boolean prefersLeader() {
+        return transport.monitor().canFailOver(settings)
                 && (leaderlessNanos == null || System.nanoTime() - leaderlessNanos < LeaderMonitor.ELECTION_NANOS);
     }
 
-    private boolean isRepeatable() {
+    private boolean isRetryable() {
         return retryPolicy == RetryPolicy.ALWAYS || Requests.isReadOnly(request);
     }
 
-    private void pause() {
-        long nanos = TimeUnit.MICROSECONDS.toNanos(
-                PAUSE_MILLIS * ThreadLocalRandom.current().nextInt(900, 1101));
-        transport.afterPause(next, nanos);
+    private void retryAfterBackoff() {
+        long delayNanos = TimeUnit.MICROSECONDS.toNanos(
+                BACKOFF_MILLIS * ThreadLocalRandom.current().nextInt(900, 1101));
+        transport.runAfterDelay(attemptTask, delayNanos);
     }
 
-    private void authenticateAndSend(Endpoint chosen) {
+    private void authenticateAndSend(Endpoint target) {
         if (!transport.needsToken(method)) {
-            send(chosen, AuthTokenCache.NONE);
+            send(target, AuthTokenCache.NONE);
             return;
         }
-        var unused = transport.tokens().current(refusedToken).whenComplete((token, failure) -> {
+        var unused = transport.tokens().getToken(rejectedToken).whenComplete((token, failure) -> {
             if (failure == null) {
-                send(chosen, token);
+                send(target, token);
             } else {
                 var loginFailure = Transport.failureOf(failure);
                 // The failure's `sent` flag describes the login, not this request.
@@ -164,22 +166,22 @@ final class UnaryCall<Q, A> {
         });
     }
 
-    private void send(Endpoint chosen, String token) {
+    private void send(Endpoint target, String token) {
         Metadata headers;
         try {
             headers = transport.headers(settings, token);
         } catch (Throwable e) { // application code, which may throw undeclared checked exceptions
-            fail(Failures.withoutMetadata(e));
+            fail(Failures.metadataFailed(e));
             return;
         }
-        addedLeaderRequirement = seeksLeader()
-                && chosen.member().isServing()
+        addedLeaderRequirement = prefersLeader()
+                && target.member().isServing()
                 && !Requests.writesThenWaits(method)
                 && !headers.containsKey(LeaderMonitor.HAS_LEADER);
         if (addedLeaderRequirement) {
             headers.put(LeaderMonitor.HAS_LEADER, "true");
         }
-        handedOver = false;
+        isPassedToGrpc = false;
         mayHaveArrived = true;
         if (finished.get()) {
             return;
@@ -188,50 +190,50 @@ final class UnaryCall<Q, A> {
         usedToken = token;
         sentNanos = System.nanoTime();
         var tracer = new HeadersTracer();
-        var options = chosen.options()
+        var options = target.options()
                 .withExecutor(transport.executor())
-                .withMaxInboundMessageSize(transport.settings().maxReceiveBytes())
+                .withMaxInboundMessageSize(transport.config().maxReceiveBytes())
                 .withStreamTracerFactory(tracer);
         var timeout = settings.timeout();
         if (timeout != null) {
-            long left = timeout.toNanos() - (sentNanos - beganNanos);
-            options = options.withDeadlineAfter(left, TimeUnit.NANOSECONDS);
+            long remainingNanos = timeout.toNanos() - (sentNanos - startNanos);
+            options = options.withDeadlineAfter(remainingNanos, TimeUnit.NANOSECONDS);
         }
-        chosen.callBegins(next);
-        var listener = new ResponseListener(chosen, tracer);
-        ClientCall<Q, A> started;
+        target.onCallStart(attemptTask);
+        var listener = new ResponseListener(target, tracer);
+        ClientCall<Q, A> newCall;
         boolean callStarted = false; // once started, gRPC calls onClose
         try {
-            started = chosen.newCall(method, options);
-            call = started;
-            started.start(listener, headers);
+            newCall = target.newCall(method, options);
+            call = newCall;
+            newCall.start(listener, headers);
             callStarted = true;
-            started.request(2);
-            started.sendMessage(request);
-            started.halfClose();
+            newCall.request(2);
+            newCall.sendMessage(request);
+            newCall.halfClose();
         } catch (Throwable e) { // the caller would otherwise wait forever
             if (!callStarted) {
-                chosen.callEnds(next);
+                target.onCallEnd(attemptTask);
             }
-            fail(transport.closed() ? Failures.CLOSED : Failures.notHandedOver(e));
+            fail(transport.isClosed() ? Failures.CLOSED : Failures.startFailed(e));
             return;
         }
-        if (transport.closed()) {
+        if (transport.isClosed()) {
             fail(Failures.CLOSED); // gRPC never closes a call that starts after its event loop has stopped
             return;
         }
-        handedOver = true;
+        isPassedToGrpc = true;
         if (finished.get()) {
-            started.cancel("context canceled", null); // canceled while it was being sent
-        } else if (transport.monitor().covers(settings)) {
-            listener.monitor(started);
+            newCall.cancel("context canceled", null); // canceled while it was being sent
+        } else if (transport.monitor().canFailOver(settings)) {
+            listener.registerWithMonitor(newCall);
         }
     }
 
     /// Handles the end of one attempt.
-    private void ended(Endpoint callee, Status status, boolean written, @Nullable A response) {
-        boolean redirected = isForAnotherMember(callee, status);
-        boolean sent = written && !redirected;
+    private void onAttemptEnd(Endpoint callee, Status status, boolean mayHaveBeenWritten, @Nullable A response) {
+        boolean redirected = shouldRedirect(callee, status);
+        boolean sent = mayHaveBeenWritten && !redirected;
         // A request that timed out may still be queued for sending, although no headers were written yet.
         everSent |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
         call = null;
@@ -244,26 +246,28 @@ final class UnaryCall<Q, A> {
                         true));
             } else if (finished.compareAndSet(false, true)) {
                 finish(callee, Status.Code.OK);
-                reply.answered(response, sentNanos);
+                future.onResponse(response, sentNanos);
             }
             return;
         }
-        var failure = MessageSizeErrors.received(status, everSent);
+        var failure = MessageSizeErrors.fromStatus(status, everSent);
         if (finished.get()) {
             return;
         }
-        if (transport.closed()) {
+        if (transport.isClosed()) {
             fail(Failures.CLOSED);
         } else if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && settings.timeout() != null) {
-            fail(transport.expired(settings.endpoint(), true));
-        } else if (transport.needsToken(method) && CallFailure.isStaleToken(failure.text()) && logins < MAX_LOGINS) {
-            logins++;
-            refusedToken = usedToken;
+            fail(transport.deadlineFailure(settings.endpoint(), true));
+        } else if (transport.needsToken(method)
+                && CallFailure.isStaleToken(failure.text())
+                && reauthentications < MAX_REAUTHENTICATIONS) {
+            reauthentications++;
+            rejectedToken = usedToken;
             attempt();
-        } else if ((redirected || mayRepeat(status, sent)) && attempts.get() < MAX_ATTEMPTS) {
+        } else if ((redirected || shouldRetry(status, sent)) && attempts.get() < MAX_ATTEMPTS) {
             inDoubt |= sent || status.getCode() == Status.Code.DEADLINE_EXCEEDED;
             if (attempts.get() % transport.balancer().quorum() == 0) {
-                pause();
+                retryAfterBackoff();
             } else {
                 attempt();
             }
@@ -274,9 +278,9 @@ final class UnaryCall<Q, A> {
 
     /// Returns whether the member rejected the call before executing it, and another endpoint may serve it. Reports
     /// such a member to the monitor.
-    private boolean isForAnotherMember(Endpoint target, Status status) {
+    private boolean shouldRedirect(Endpoint target, Status status) {
         var availability = Availability.of(status);
-        if (availability == null || !transport.monitor().covers(settings)) {
+        if (availability == null || !transport.monitor().canFailOver(settings)) {
             return availability == Availability.LEADERLESS && addedLeaderRequirement; // the endpoints have changed
         }
         transport.monitor().report(target, availability);
@@ -290,10 +294,10 @@ final class UnaryCall<Q, A> {
                 || (!Requests.writesThenWaits(method) && transport.balancer().anyServing());
     }
 
-    private boolean mayRepeat(Status status, boolean sent) {
+    private boolean shouldRetry(Status status, boolean sent) {
         boolean evicted = Objects.equals(status.getDescription(), Failures.EVICTED.getDescription());
         return switch (status.getCode()) {
-            case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent || (evicted && isRepeatable());
+            case UNAVAILABLE -> retryPolicy == RetryPolicy.ALWAYS || !sent || (evicted && isRetryable());
             case DEADLINE_EXCEEDED -> retryPolicy == RetryPolicy.ALWAYS;
             // A cause indicates a local failure, such as a response that did not fit in memory.
             case CANCELLED -> retryPolicy == RetryPolicy.ALWAYS && status.getCause() == null;
@@ -307,28 +311,28 @@ final class UnaryCall<Q, A> {
             return;
         }
         boolean sent = failure.sent() || mayHaveArrived;
-        transport.balancer().forget(next);
-        var running = call;
-        if (running != null && handedOver) {
-            running.cancel(failure.text(), null);
+        transport.balancer().removeWaiter(attemptTask);
+        var currentCall = call;
+        if (currentCall != null && isPassedToGrpc) {
+            currentCall.cancel(failure.text(), null);
         }
         finish(endpoint, failure.status().getCode());
-        reply.failed(new CallFailure(failure.status(), failure.origin(), sent, failure.inDoubt()));
+        future.onFailure(new CallFailure(failure.status(), failure.origin(), sent, failure.inDoubt()));
     }
 
     private void finish(@Nullable Endpoint callee, Status.Code code) {
-        var timer = deadline;
-        if (timer != null) {
-            timer.cancel(false);
+        var task = deadlineTask;
+        if (task != null) {
+            task.cancel(false);
         }
         transport
-                .settings()
+                .config()
                 .observer()
-                .ended(
+                .onCallCompleted(
                         method.getFullMethodName(),
                         callee == null ? "" : callee.address().text(),
                         code.name(),
-                        System.nanoTime() - beganNanos,
+                        System.nanoTime() - startNanos,
                         attempts.get());
     }
 
@@ -358,22 +362,22 @@ final class UnaryCall<Q, A> {
 
     private final class ResponseListener extends ClientCall.Listener<A> implements MemberState.Evictable {
         private final Endpoint callee;
-        private final int connection;
+        private final int connectionGeneration;
         private final HeadersTracer tracer;
         private @Nullable A response;
-        private volatile @Nullable ClientCall<Q, A> monitored;
+        private volatile @Nullable ClientCall<Q, A> monitoredCall;
         private volatile boolean evicted;
         private volatile boolean closed;
 
         ResponseListener(Endpoint callee, HeadersTracer tracer) {
             this.callee = callee;
-            this.connection = callee.connection();
+            this.connectionGeneration = callee.connectionGeneration();
             this.tracer = tracer;
         }
 
         /// Makes the attempt evictable. It must have been handed to gRPC completely.
-        void monitor(ClientCall<Q, A> started) {
-            monitored = started;
+        void registerWithMonitor(ClientCall<Q, A> newCall) {
+            monitoredCall = newCall;
             transport.monitor().register(callee, this);
             if (closed) {
                 callee.member().calls.remove(this);
@@ -381,16 +385,16 @@ final class UnaryCall<Q, A> {
         }
 
         @Override
-        public boolean isRepeatable() {
-            return UnaryCall.this.isRepeatable();
+        public boolean isRetryable() {
+            return UnaryCall.this.isRetryable();
         }
 
         @Override
         public void evict() {
-            var running = monitored;
-            if (running != null && !closed) {
+            var currentCall = monitoredCall;
+            if (currentCall != null && !closed) {
                 evicted = true;
-                running.cancel(Failures.EVICTED.getDescription(), null);
+                currentCall.cancel(Failures.EVICTED.getDescription(), null);
             }
         }
 
@@ -400,20 +404,24 @@ final class UnaryCall<Q, A> {
         }
 
         @Override
-        public void onClose(Status received, Metadata trailers) {
+        public void onClose(Status rawStatus, Metadata trailers) {
             closed = true;
-            if (monitored != null) {
+            if (monitoredCall != null) {
                 callee.member().calls.remove(this);
             }
-            var status = evicted && received.getCode() == Status.Code.CANCELLED
+            var status = evicted && rawStatus.getCode() == Status.Code.CANCELLED
                     ? Failures.EVICTED
-                    : Failures.named(received);
+                    : Failures.normalize(rawStatus);
             if (isMemberResponse(status.getCode())) {
-                callee.heard();
+                callee.recordResponse();
             }
-            callee.callEnds(next);
+            callee.onCallEnd(attemptTask);
             // A connection that the client closes may still flush a queued request.
-            ended(callee, status, tracer.sent || evicted || callee.connection() != connection, response);
+            onAttemptEnd(
+                    callee,
+                    status,
+                    tracer.sent || evicted || callee.connectionGeneration() != connectionGeneration,
+                    response);
         }
     }
 }

@@ -15,28 +15,28 @@ final class UnaryCallFuture<A, R> extends CallFuture<R> {
         this.exceptionFactory = exceptionFactory;
     }
 
-    void start(UnaryCall<?, A> started) {
-        call = started;
-        started.start();
+    void start(UnaryCall<?, A> newCall) {
+        call = newCall;
+        newCall.start();
     }
 
-    void answered(A message, long sentNanos) {
+    void onResponse(A message, long sentNanos) {
         try {
-            succeed(mapper.of(message, sentNanos));
+            succeed(mapper.map(message, sentNanos));
         } catch (Throwable e) { // such as an OutOfMemoryError; no deadline remains to end the wait
             fail(e);
         }
     }
 
-    void failed(CallFailure failure) {
+    void onFailure(CallFailure failure) {
         fail(exceptionFactory.apply(failure));
     }
 
     @Override
-    protected void giveUp() {
-        var running = call;
-        if (running != null) {
-            running.cancel();
+    protected void cancelInFlight() {
+        var currentCall = call;
+        if (currentCall != null) {
+            currentCall.cancel();
         }
     }
 }

@@ -20,156 +20,157 @@ import org.junit.jupiter.api.Test;
 
 /// When the cache serves a key, and when it evicts it.
 class LeaseCacheTest {
-    private static final Key K = Key.of("k");
+    private static final Key KEY = Key.of("k");
 
     private final AtomicBoolean alive = new AtomicBoolean(true);
-    private final AtomicLong nanos = new AtomicLong(-5);
-    private final LeaseCache cache = new LeaseCache(3, alive::get, nanos::get);
+    private final AtomicLong clockNanos = new AtomicLong(-5);
+    private final LeaseCache cache = new LeaseCache(3, alive::get, clockNanos::get);
 
     private static KeyValue kv(Key key, long revision, long lease) {
         return new KeyValue(key, Value.of("v" + revision), revision, revision, 1, lease);
     }
 
-    private static Header at(long revision) {
+    private static Header header(long revision) {
         return new Header(1, 2, revision, 3);
     }
 
-    private void own(Key key, long since) {
-        assertThat(cache.mayAcquire(key)).isTrue();
-        cache.saw(at(since));
-        assertThat(cache.acquired(key, kv(key, 2, 0), at(since))).isEmpty();
+    private void acquire(Key key, long revision) {
+        assertThat(cache.tryBeginAcquire(key)).isTrue();
+        cache.recordHeader(header(revision));
+        assertThat(cache.completeAcquire(key, kv(key, 2, 0), header(revision))).isEmpty();
     }
 
     /// Returns the key's mod revision, 0 if it does not exist, or empty on a cache miss.
-    private Optional<Long> read() {
-        return Optional.ofNullable(cache.get(Op.get(K)))
-                .map(answer -> answer.first().map(KeyValue::modRevision).orElse(0L));
+    private Optional<Long> cachedModRevision() {
+        return Optional.ofNullable(cache.get(Op.get(KEY)))
+                .map(response -> response.first().map(KeyValue::modRevision).orElse(0L));
     }
 
-    private static Map<Key, CacheEvaluator.State> left(long revision) {
-        return Map.of(K, new CacheEvaluator.State(kv(K, revision, 0)));
+    private static Map<Key, CacheEvaluator.State> statesAt(long revision) {
+        return Map.of(KEY, new CacheEvaluator.State(kv(KEY, revision, 0)));
     }
 
     @Test
-    void nothingIsAnsweredOnceTheLeaseMayBeOver() {
-        own(K, 10);
-        assertThat(read()).contains(2L);
+    void cacheServesNothingOnceLeaseMayHaveExpired() {
+        acquire(KEY, 10);
+        assertThat(cachedModRevision()).contains(2L);
         alive.set(false);
-        assertThat(read()).isEmpty();
-        assertThat(cache.get(Txn.when(Compare.exists(K)).then(Op.get(K)))).isNull();
-        assertThat(cache.mayAcquire(Key.of("other"))).isFalse();
+        assertThat(cachedModRevision()).isEmpty();
+        assertThat(cache.get(Txn.when(Compare.exists(KEY)).then(Op.get(KEY)))).isNull();
+        assertThat(cache.tryBeginAcquire(Key.of("other"))).isFalse();
         alive.set(true);
-        cache.end();
-        assertThat(read()).isEmpty();
-        assertThat(cache.mayAcquire(Key.of("other"))).isFalse();
+        cache.close();
+        assertThat(cachedModRevision()).isEmpty();
+        assertThat(cache.tryBeginAcquire(Key.of("other"))).isFalse();
     }
 
     @Test
-    void nothingIsAnsweredWhileAWriteIsUnderWay() {
-        own(K, 10);
+    void keyIsNotServedWhileWriteIsInFlight() {
+        acquire(KEY, 10);
         var first = cache.beginWrite(WriteSet.of(Op.put("k", "1")));
         var second = cache.beginWrite(WriteSet.of(Op.delete(KeyRange.prefix(""))));
-        assertThat(read()).isEmpty();
+        assertThat(cachedModRevision()).isEmpty();
         // The response to the later write arrives first.
-        assertThat(cache.written(second, left(13), 13)).isEmpty();
-        assertThat(read()).isEmpty();
-        assertThat(cache.written(first, left(12), 12)).isEmpty();
-        assertThat(read()).contains(13L);
+        assertThat(cache.completeWrite(second, statesAt(13), 13)).isEmpty();
+        assertThat(cachedModRevision()).isEmpty();
+        assertThat(cache.completeWrite(first, statesAt(12), 12)).isEmpty();
+        assertThat(cachedModRevision()).contains(13L);
         var third = cache.beginWrite(WriteSet.of(Txn.of(Op.get("k")).otherwise(Txn.of(Op.put("k", "1")))));
-        assertThat(read()).isEmpty();
-        cache.notWritten(third);
-        assertThat(read()).contains(13L);
+        assertThat(cachedModRevision()).isEmpty();
+        cache.abortWrite(third);
+        assertThat(cachedModRevision()).contains(13L);
     }
 
     @Test
-    void whatNobodyKnowsTheOutcomeOfIsForgotten() {
-        own(K, 10);
+    void writeWithUnknownOutcomeEvictsKey() {
+        acquire(KEY, 10);
         var write = cache.beginWrite(WriteSet.of(Op.put("k", "1")));
-        assertThat(cache.written(write, Map.of(), 0)).containsExactly(new LeaseCache.Release(K, 10));
-        assertThat(read()).isEmpty();
-        assertThat(cache.has(K, 10)).isFalse();
+        assertThat(cache.completeWrite(write, Map.of(), 0)).containsExactly(new LeaseCache.Release(KEY, 10));
+        assertThat(cachedModRevision()).isEmpty();
+        assertThat(cache.owns(KEY, 10)).isFalse();
     }
 
     @Test
-    void whatGoesByItselfIsForgotten() {
-        own(K, 10);
+    void keyAttachedToLeaseIsEvicted() {
+        acquire(KEY, 10);
         var write = cache.beginWrite(WriteSet.of(Op.put("k", "1")));
-        var attached = Map.of(K, new CacheEvaluator.State(kv(K, 11, 77)));
-        assertThat(cache.written(write, attached, 11)).containsExactly(new LeaseCache.Release(K, 10));
-        assertThat(read()).isEmpty();
+        var attached = Map.of(KEY, new CacheEvaluator.State(kv(KEY, 11, 77)));
+        assertThat(cache.completeWrite(write, attached, 11)).containsExactly(new LeaseCache.Release(KEY, 10));
+        assertThat(cachedModRevision()).isEmpty();
     }
 
     @Test
-    void aWriteFromBeforeTheKeyWasLostSaysNothingOfItAfter() {
-        own(K, 10);
+    void writeFromEarlierOwnershipDoesNotUpdateReacquiredKey() {
+        acquire(KEY, 10);
         var write = cache.beginWrite(WriteSet.of(Op.put("k", "1")));
-        cache.forget(K, 12);
-        own(K, 15);
-        cache.written(write, left(11), 11);
-        assertThat(read()).contains(2L);
-        assertThat(cache.has(K, 15)).isTrue();
+        cache.evict(KEY, 12);
+        acquire(KEY, 15);
+        cache.completeWrite(write, statesAt(11), 11);
+        assertThat(cachedModRevision()).contains(2L);
+        assertThat(cache.owns(KEY, 15)).isTrue();
     }
 
     @Test
-    void aRevocationThatComesBeforeTheAnswerIsHeard() {
-        assertThat(cache.mayAcquire(K)).isTrue();
-        assertThat(cache.mayAcquire(K)).as("twice at a time").isFalse();
-        cache.forget(K, 11);
-        assertThat(cache.acquired(K, null, at(10))).containsExactly(new LeaseCache.Release(K, 10));
-        assertThat(read()).isEmpty();
+    void revocationBeforeAcquireResponsePreventsCaching() {
+        assertThat(cache.tryBeginAcquire(KEY)).isTrue();
+        assertThat(cache.tryBeginAcquire(KEY)).as("twice at a time").isFalse();
+        cache.evict(KEY, 11);
+        assertThat(cache.completeAcquire(KEY, null, header(10))).containsExactly(new LeaseCache.Release(KEY, 10));
+        assertThat(cachedModRevision()).isEmpty();
         // A revocation from before the acquisition is ignored.
-        assertThat(cache.mayAcquire(K)).isTrue();
-        cache.forget(K, 11);
-        assertThat(cache.acquired(K, null, at(12))).isEmpty();
-        assertThat(read()).contains(0L);
-        cache.forget(K, 11);
-        assertThat(read()).contains(0L);
-        cache.forget(K, 13);
-        assertThat(read()).isEmpty();
+        assertThat(cache.tryBeginAcquire(KEY)).isTrue();
+        cache.evict(KEY, 11);
+        assertThat(cache.completeAcquire(KEY, null, header(12))).isEmpty();
+        assertThat(cachedModRevision()).contains(0L);
+        cache.evict(KEY, 11);
+        assertThat(cachedModRevision()).contains(0L);
+        cache.evict(KEY, 13);
+        assertThat(cachedModRevision()).isEmpty();
     }
 
     @Test
-    void whatWasAcquiredAfterTheEndIsGivenUp() {
-        assertThat(cache.mayAcquire(K)).isTrue();
-        cache.end();
-        assertThat(cache.acquired(K, null, at(10))).containsExactly(new LeaseCache.Release(K, 10));
-        assertThat(read()).isEmpty();
+    void keyAcquiredAfterCloseIsReleased() {
+        assertThat(cache.tryBeginAcquire(KEY)).isTrue();
+        cache.close();
+        assertThat(cache.completeAcquire(KEY, null, header(10))).containsExactly(new LeaseCache.Release(KEY, 10));
+        assertThat(cachedModRevision()).isEmpty();
     }
 
     @Test
-    void aKeyThatOthersWantRestsForTwoSeconds() {
-        cache.rest(K);
-        assertThat(cache.mayAcquire(K)).isFalse();
-        nanos.addAndGet(Duration.ofMillis(1999).toNanos());
-        assertThat(cache.mayAcquire(K)).isFalse();
-        nanos.addAndGet(Duration.ofMillis(1).toNanos());
-        assertThat(cache.mayAcquire(K)).isTrue();
-        cache.notAcquired(K);
-        assertThat(cache.mayAcquire(K)).isFalse();
+    void contendedKeyHasTwoSecondCooldown() {
+        cache.startCooldown(KEY);
+        assertThat(cache.tryBeginAcquire(KEY)).isFalse();
+        clockNanos.addAndGet(Duration.ofMillis(1999).toNanos());
+        assertThat(cache.tryBeginAcquire(KEY)).isFalse();
+        clockNanos.addAndGet(Duration.ofMillis(1).toNanos());
+        assertThat(cache.tryBeginAcquire(KEY)).isTrue();
+        cache.abortAcquire(KEY);
+        assertThat(cache.tryBeginAcquire(KEY)).isFalse();
     }
 
     @Test
-    void thoseThatWereNotReadForLongestAreGivenUp() {
-        own(K, 10);
-        own(Key.of("a"), 11);
-        own(Key.of("b"), 12);
-        assertThat(read()).isPresent();
-        assertThat(cache.mayAcquire(Key.of("c"))).isTrue();
-        assertThat(cache.acquired(Key.of("c"), null, at(13))).containsExactly(new LeaseCache.Release(Key.of("a"), 11));
+    void leastRecentlyReadKeyIsEvicted() {
+        acquire(KEY, 10);
+        acquire(Key.of("a"), 11);
+        acquire(Key.of("b"), 12);
+        assertThat(cachedModRevision()).isPresent();
+        assertThat(cache.tryBeginAcquire(Key.of("c"))).isTrue();
+        assertThat(cache.completeAcquire(Key.of("c"), null, header(13)))
+                .containsExactly(new LeaseCache.Release(Key.of("a"), 11));
         assertThat(cache.size()).isEqualTo(3);
     }
 
     @Test
-    void answersAreOfTheNewestRevisionThatWasSeen() {
-        own(K, 10);
-        cache.saw(at(20));
-        cache.saw(at(15));
-        var answer = Objects.requireNonNull(cache.get(Op.get(K)));
-        assertThat(answer.header()).isEqualTo(at(20));
+    void cachedResponseHasLatestObservedRevision() {
+        acquire(KEY, 10);
+        cache.recordHeader(header(20));
+        cache.recordHeader(header(15));
+        var response = Objects.requireNonNull(cache.get(Op.get(KEY)));
+        assertThat(response.header()).isEqualTo(header(20));
     }
 
     @Test
-    void aScopeMeetsTheRangesThatItWritesIn() {
+    void writeSetOverlapsOnlyRangesThatItWrites() {
         var leasingKeys = KeyRange.prefix("m/");
         assertThat(WriteSet.of(Op.put("m/1", "x")).overlaps(leasingKeys)).isTrue();
         assertThat(WriteSet.of(Op.put("m", "x")).overlaps(leasingKeys)).isFalse();

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 /// Callers that wait for the same authentication.
 class AuthTokenCacheTest {
     @Test
-    void whatOneDoesAboutALoginThatFailedHoldsUpNoOther() {
+    void blockingDependentOfFailedLoginDelaysNoOtherWaiter() {
         var login = new CompletableFuture<String>();
         var tokens = new AuthTokenCache(() -> login, task -> new Thread(task).start());
-        var both = new Phaser(2);
-        var one = tokens.current(null).handle((token, failure) -> both.arriveAndAwaitAdvance());
-        var other = tokens.current(null).handle((token, failure) -> both.arriveAndAwaitAdvance());
+        var barrier = new Phaser(2);
+        var firstWaiter = tokens.getToken(null).handle((token, failure) -> barrier.arriveAndAwaitAdvance());
+        var secondWaiter = tokens.getToken(null).handle((token, failure) -> barrier.arriveAndAwaitAdvance());
         var unused = CompletableFuture.runAsync(
                 () -> login.completeExceptionally(new IllegalStateException("injected by the test")));
-        assertThat(CompletableFuture.allOf(one, other)).succeedsWithin(Duration.ofSeconds(30));
+        assertThat(CompletableFuture.allOf(firstWaiter, secondWaiter)).succeedsWithin(Duration.ofSeconds(30));
     }
 }

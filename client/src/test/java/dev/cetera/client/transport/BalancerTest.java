@@ -13,46 +13,50 @@ import org.junit.jupiter.api.Test;
 /// Tasks that wait for an endpoint, and the cleanup after a failed update.
 class BalancerTest {
     @Test
-    void whatFindsNoEndpointAllTheSameWaitsForTheNextTime() {
+    void taskThatRequeuesItselfWaitsForNextWakeup() {
         var balancer = new Balancer(
                 endpointAddress -> {
                     throw new AssertionError(endpointAddress);
                 },
                 Runnable::run);
-        var tries = new AtomicInteger();
+        var runs = new AtomicInteger();
         balancer.whenReady(
                 new Runnable() {
                     @Override
                     public void run() {
-                        if (tries.incrementAndGet() < 10) {
+                        if (runs.incrementAndGet() < 10) {
                             balancer.whenReady(this, () -> false);
                         }
                     }
                 },
                 () -> false);
-        balancer.wake();
-        assertThat(tries).hasValue(1);
-        balancer.wake();
-        assertThat(tries).hasValue(2);
+        balancer.wakeWaiters();
+        assertThat(runs).hasValue(1);
+        balancer.wakeWaiters();
+        assertThat(runs).hasValue(2);
     }
 
     @Test
-    void anEndpointThatCannotBeMadeLeavesNoConnectionOfOthersOpen() {
-        var good = EndpointAddress.parse("127.0.0.1:1");
-        var channel = NettyChannelBuilder.forAddress(good.host(), good.port())
+    void failedUpdateClosesEndpointsThatItCreated() {
+        var validAddress = EndpointAddress.parse("127.0.0.1:1");
+        var channel = NettyChannelBuilder.forAddress(validAddress.host(), validAddress.port())
                 .usePlaintext()
                 .build();
         var timer = new ScheduledThreadPoolExecutor(1);
         var balancer = new Balancer(
                 endpointAddress -> {
-                    if (!endpointAddress.equals(good)) {
+                    if (!endpointAddress.equals(validAddress)) {
                         throw new IllegalArgumentException("injected by the test");
                     }
                     return new Endpoint(
-                            endpointAddress, any -> channel, timer, EndpointTest.settings(endpointAddress), () -> {});
+                            endpointAddress,
+                            ignored -> channel,
+                            timer,
+                            EndpointTest.transportConfig(endpointAddress),
+                            () -> {});
                 },
                 Runnable::run);
-        assertThatThrownBy(() -> balancer.update(List.of(good, EndpointAddress.parse("127.0.0.1:2"))))
+        assertThatThrownBy(() -> balancer.update(List.of(validAddress, EndpointAddress.parse("127.0.0.1:2"))))
                 .hasMessage("injected by the test");
         assertThat(channel.isShutdown()).isTrue();
         assertThat(balancer.endpoints()).isEmpty();

@@ -9,21 +9,21 @@ import org.junit.jupiter.api.Test;
 /// Cancellation of a result that takes several requests.
 class ChainedFutureTest {
     @Test
-    void whoeverEndsItSoonerCancelsTheRequestUnderWay() {
-        var pending = new ChainedFuture<String>();
+    void earlyCompletionCancelsInFlightRequestFirst() {
+        var future = new ChainedFuture<String>();
         var request = new CompletableFuture<String>();
-        pending.then(request, answer -> {});
-        var canceled = pending.handle((answer, failure) -> request.isCancelled());
-        pending.completeExceptionally(new TimeoutException());
+        future.then(request, response -> {});
+        var canceled = future.handle((response, failure) -> request.isCancelled());
+        future.completeExceptionally(new TimeoutException());
         assertThat(canceled).isCompletedWithValue(true);
     }
 
     @Test
-    void aRequestThatIsMadeWhenItIsGivenUpIsCanceledToo() {
-        var pending = new ChainedFuture<String>();
-        pending.cancel(true);
+    void requestChainedAfterCancellationIsCanceled() {
+        var future = new ChainedFuture<String>();
+        future.cancel(true);
         var request = new CompletableFuture<String>();
-        pending.then(request, answer -> {});
+        future.then(request, response -> {});
         assertThat(request).isCancelled();
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /// Endpoints as users write them.
 class EndpointAddressTest {
     @Test
-    void everySchemeIsUnderstood() {
+    void parsesEverySupportedScheme() {
         assertThat(EndpointAddress.parse("a:1")).isEqualTo(new EndpointAddress("a:1", false, "a", 1));
         assertThat(EndpointAddress.parse("dns:///a:1")).isEqualTo(new EndpointAddress("dns:///a:1", false, "a", 1));
         assertThat(EndpointAddress.parse("a").port()).isEqualTo(2379);
@@ -23,7 +23,7 @@ class EndpointAddressTest {
     }
 
     @Test
-    void onlyHttpAsksForCleartext() {
+    void onlyHttpSchemeMeansCleartext() {
         assertThat(EndpointAddress.parse("http://a:1").cleartext()).isTrue();
         assertThat(EndpointAddress.parse(" HTTP://a").cleartext()).isTrue();
         for (var text : new String[] {"a:1", "dns:///a:1", "https://a:1", "unix:///tmp/x", "unixs:///tmp/x"}) {
@@ -32,7 +32,7 @@ class EndpointAddressTest {
     }
 
     @Test
-    void nonsenseIsNamed() {
+    void errorQuotesTheInvalidEndpoint() {
         for (var text :
                 new String[] {"ftp://a:1", "http://:1", "a:x", "a:0", "a:70000", "unix://", "dns:///", "dns://b/a:1", ""
                 }) {

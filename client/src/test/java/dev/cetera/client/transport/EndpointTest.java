@@ -24,14 +24,15 @@ import org.junit.jupiter.api.Test;
 /// Reconnection of an endpoint.
 class EndpointTest {
     @Test
-    void aMemberThatIsAwayIsSoughtAgainAndAgain() {
+    void keepsReconnectingToUnreachableMember() {
         var endpointAddress = EndpointAddress.parse("away:1");
-        var channel = new InVain();
+        var channel = new UnreachableChannel();
         var timer = new ScheduledThreadPoolExecutor(1);
-        var endpoint = new Endpoint(endpointAddress, any -> channel, timer, settings(endpointAddress), () -> {});
+        var endpoint =
+                new Endpoint(endpointAddress, ignored -> channel, timer, transportConfig(endpointAddress), () -> {});
         try {
             endpoint.start();
-            Await.await("a fourth try", Duration.ofSeconds(30), () -> channel.tries.get() >= 4);
+            Await.await("a fourth try", Duration.ofSeconds(30), () -> channel.connectAttempts.get() >= 4);
             assertThat(endpoint.connectFailure())
                     .as("the latest failure")
                     .isNotNull()
@@ -43,7 +44,7 @@ class EndpointTest {
         }
     }
 
-    static TransportConfig settings(EndpointAddress endpointAddress) {
+    static TransportConfig transportConfig(EndpointAddress endpointAddress) {
         return new TransportConfig(
                 List.of(endpointAddress),
                 null,
@@ -61,8 +62,8 @@ class EndpointTest {
     }
 
     /// Never connects and, like gRPC's channel, reports that only once.
-    private static final class InVain extends ManagedChannel {
-        final AtomicInteger tries = new AtomicInteger();
+    private static final class UnreachableChannel extends ManagedChannel {
+        final AtomicInteger connectAttempts = new AtomicInteger();
 
         @Override
         public ConnectivityState getState(boolean requestConnection) {
@@ -74,7 +75,7 @@ class EndpointTest {
 
         @Override
         public void resetConnectBackoff() {
-            tries.incrementAndGet();
+            connectAttempts.incrementAndGet();
         }
 
         @Override
@@ -82,7 +83,8 @@ class EndpointTest {
             return new ClientCall<>() {
                 @Override
                 public void start(Listener<A> listener, Metadata headers) {
-                    listener.onClose(Status.UNAVAILABLE.withDescription("try " + tries.get()), new Metadata());
+                    listener.onClose(
+                            Status.UNAVAILABLE.withDescription("try " + connectAttempts.get()), new Metadata());
                 }
 
                 @Override

@@ -39,6 +39,6 @@ final class BatchReader {
 
     private static boolean exceedsLimit(EtcdException failure) {
         return failure.code() == Code.RESOURCE_EXHAUSTED
-                || (failure instanceof RefusedException refused && refused.is(Refusal.TOO_MANY_OPS));
+                || (failure instanceof RefusedException rejection && rejection.is(Refusal.TOO_MANY_OPS));
     }
 }

@@ -38,7 +38,7 @@ public final class ChangeFeed {
     private final Watch watch;
     private final BooleanSupplier connected;
     private final Key prefix;
-    private final ArrayDeque<Change> latest = new ArrayDeque<>();
+    private final ArrayDeque<Change> latestChanges = new ArrayDeque<>();
     private final Map<Key, Long> counts = new HashMap<>();
     private long total;
 
@@ -90,7 +90,7 @@ public final class ChangeFeed {
                 watches.add(watch.begin(range, WatchOption.DEFAULTS.withStartRevision(revision + 1)));
             }
             while (true) {
-                sink.send(update());
+                sink.send(takeUpdate());
                 for (var events : watches) {
                     collect(events, UPDATE_INTERVAL.dividedBy(watches.size()));
                 }
@@ -101,9 +101,11 @@ public final class ChangeFeed {
     }
 
     private void collect(WatchIterator events, Duration duration) {
-        long deadline = System.nanoTime() + duration.toNanos();
-        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
-            events.poll(Duration.ofNanos(remaining)).ifPresent(batch -> add(batch.events()));
+        long deadlineNanos = System.nanoTime() + duration.toNanos();
+        for (long remainingNanos = duration.toNanos();
+                remainingNanos > 0;
+                remainingNanos = deadlineNanos - System.nanoTime()) {
+            events.poll(Duration.ofNanos(remainingNanos)).ifPresent(batch -> add(batch.events()));
         }
     }
 
@@ -112,22 +114,22 @@ public final class ChangeFeed {
             total++;
             count(events.get(i).key());
             if (events.size() - i <= EVENTS_PER_UPDATE) {
-                if (latest.size() == EVENTS_PER_UPDATE) {
-                    latest.removeFirst();
+                if (latestChanges.size() == EVENTS_PER_UPDATE) {
+                    latestChanges.removeFirst();
                 }
-                latest.add(change(events.get(i)));
+                latestChanges.add(toChange(events.get(i)));
             }
         }
     }
 
-    private Change change(WatchEvent event) {
+    private Change toChange(WatchEvent event) {
         var type = !event.isPut() ? Type.DELETE : event.isCreate() ? Type.CREATE : Type.UPDATE;
         var value = event.kv().value();
         String preview = null;
         if (!Values.isSecret(event.key())) {
-            var start = new byte[Math.min(value.length(), PREVIEW_BYTES)];
-            value.buffer().get(start);
-            preview = DecodedValue.summary(start);
+            var previewBytes = new byte[Math.min(value.length(), PREVIEW_BYTES)];
+            value.buffer().get(previewBytes);
+            preview = DecodedValue.summary(previewBytes);
         }
         return new Change(total, type, ByteText.of(event.key()), event.revision(), value.length(), preview);
     }
@@ -135,18 +137,18 @@ public final class ChangeFeed {
     private void count(Key key) {
         var folder = prefix;
         for (int depth = 0; depth < PREFIX_DEPTH; depth++) {
-            var deeper = RangeCursor.throughSlash(key, folder.length());
-            if (depth == 0 || RangeCursor.endsWithSlash(deeper)) {
-                folder = deeper;
+            var subfolder = RangeCursor.throughSlash(key, folder.length());
+            if (depth == 0 || RangeCursor.endsWithSlash(subfolder)) {
+                folder = subfolder;
             }
         }
         counts.merge(folder, 1L, Long::sum);
         if (counts.size() > MAX_PREFIXES) {
-            var kept = busiest(MAX_PREFIXES / 2).stream()
+            var retained = busiest(MAX_PREFIXES / 2).stream()
                     .map(entry -> Map.entry(entry.getKey(), entry.getValue()))
                     .toList();
             counts.clear();
-            kept.forEach(entry -> counts.put(entry.getKey(), entry.getValue()));
+            retained.forEach(entry -> counts.put(entry.getKey(), entry.getValue()));
         }
     }
 
@@ -157,11 +159,11 @@ public final class ChangeFeed {
                 .toList();
     }
 
-    private Update update() {
-        var changes = latest.stream()
+    private Update takeUpdate() {
+        var changes = latestChanges.stream()
                 .sorted(Comparator.comparingLong(Change::revision))
                 .toList();
-        latest.clear();
+        latestChanges.clear();
         var busiest = busiest(REPORTED_PREFIXES).stream()
                 .map(entry -> new Activity(ByteText.of(entry.getKey()), entry.getValue()))
                 .toList();

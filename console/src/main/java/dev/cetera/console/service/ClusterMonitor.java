@@ -4,7 +4,7 @@ import dev.cetera.client.Client;
 import dev.cetera.client.Cluster;
 import dev.cetera.client.Maintenance;
 import dev.cetera.console.service.ConsoleException.Problem;
-import dev.cetera.console.service.Members.Located;
+import dev.cetera.console.service.Members.ProbedMember;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ public final class ClusterMonitor {
     private final MetricsClient metrics;
     private final Duration timeout;
     private final ArrayDeque<Point> points = new ArrayDeque<>();
-    private Map<String, MetricsSample> previous = Map.of();
+    private Map<String, MetricsSample> previousSamples = Map.of();
 
     /// A member's role in raft.
     public enum Role {
@@ -85,38 +85,39 @@ public final class ClusterMonitor {
     /// Takes a sample.
     public Overview sample() {
         var alarms = client.maintenance().within(timeout).async().alarms();
-        var located = members.locate();
-        var samples = fetchMetrics(located);
-        addPoint(located, samples);
-        long committed = located.stream()
-                .map(each -> each.probe().status())
+        var locatedMembers = members.probeAll();
+        var samples = fetchMetrics(locatedMembers);
+        addPoint(locatedMembers, samples);
+        long commitIndex = locatedMembers.stream()
+                .map(locatedMember -> locatedMember.probe().status())
                 .filter(Objects::nonNull)
                 .mapToLong(status -> status.status().raftIndex())
                 .max()
                 .orElse(0);
-        var active = resultOrNull(alarms);
+        var activeAlarms = resultOrNull(alarms);
         return new Overview(
-                located.stream()
-                        .map(each -> member(each, committed, samples.get(id(each))))
+                locatedMembers.stream()
+                        .map(locatedMember -> member(locatedMember, commitIndex, samples.get(id(locatedMember))))
                         .toList(),
-                active == null
+                activeAlarms == null
                         ? null
-                        : active.alarms().stream()
+                        : activeAlarms.alarms().stream()
                                 .map(alarm -> new Alarm(Long.toHexString(alarm.memberId()), alarm.kind()))
                                 .toList(),
                 new ArrayList<>(points),
                 samples.values().stream().anyMatch(MetricsSample::hasLatency));
     }
 
-    private Map<String, MetricsSample> fetchMetrics(List<Located> located) {
-        var pending = new HashMap<String, CompletableFuture<MetricsSample>>();
-        for (var each : located) {
-            if (each.probe().status() != null) {
-                pending.put(id(each), metrics.fetch(each.probe().endpoint(), timeout));
+    private Map<String, MetricsSample> fetchMetrics(List<ProbedMember> locatedMembers) {
+        var futures = new HashMap<String, CompletableFuture<MetricsSample>>();
+        for (var locatedMember : locatedMembers) {
+            if (locatedMember.probe().status() != null) {
+                futures.put(
+                        id(locatedMember), metrics.fetch(locatedMember.probe().endpoint(), timeout));
             }
         }
         var samples = new HashMap<String, MetricsSample>();
-        pending.forEach((id, future) -> {
+        futures.forEach((id, future) -> {
             var sample = resultOrNull(future);
             if (sample != null) {
                 samples.put(id, sample);
@@ -125,23 +126,23 @@ public final class ClusterMonitor {
         return samples;
     }
 
-    private void addPoint(List<Located> located, Map<String, MetricsSample> samples) {
+    private void addPoint(List<ProbedMember> locatedMembers, Map<String, MetricsSample> samples) {
         var readings = new HashMap<String, Reading>();
-        for (var each : located) {
-            var sample = samples.get(id(each));
+        for (var locatedMember : locatedMembers) {
+            var sample = samples.get(id(locatedMember));
             if (sample != null) {
-                var rates = sample.since(previous.get(id(each)));
+                var rates = sample.since(previousSamples.get(id(locatedMember)));
                 readings.put(
-                        id(each),
+                        id(locatedMember),
                         new Reading(
                                 rates.requestsPerSecond(),
                                 rates.latencySeconds(),
                                 rates.fsyncSeconds(),
                                 sample.leaderChanges(),
-                                each.probe().seconds()));
+                                locatedMember.probe().seconds()));
             }
         }
-        previous = samples;
+        previousSamples = samples;
         long now = System.currentTimeMillis();
         points.add(new Point(now, readings));
         while (points.size() > MAX_POINTS || points.getFirst().millis() < now - CHART_SPAN.toMillis()) {
@@ -149,34 +150,34 @@ public final class ClusterMonitor {
         }
     }
 
-    private static Member member(Located located, long committed, @Nullable MetricsSample sample) {
-        var member = located.member();
+    private static Member member(ProbedMember locatedMember, long commitIndex, @Nullable MetricsSample sample) {
+        var member = locatedMember.member();
         var role = member.role() == Cluster.Role.LEARNER
                 ? Role.LEARNER
-                : Members.isLeader(located) ? Role.LEADER : Role.FOLLOWER;
-        var probe = located.probe();
-        var status = probe.status() == null ? null : status(probe.status(), committed, sample);
-        return new Member(id(located), member.name(), probe.endpoint(), role, status, probe.problem());
+                : Members.isLeader(locatedMember) ? Role.LEADER : Role.FOLLOWER;
+        var probe = locatedMember.probe();
+        var status = probe.status() == null ? null : status(probe.status(), commitIndex, sample);
+        return new Member(id(locatedMember), member.name(), probe.endpoint(), role, status, probe.problem());
     }
 
     private static Status status(
-            Maintenance.DetailedStatusResponse detailed, long committed, @Nullable MetricsSample sample) {
+            Maintenance.DetailedStatusResponse detailed, long commitIndex, @Nullable MetricsSample sample) {
         var status = detailed.status();
         // Older releases report neither the applied index nor the quota.
-        long applied = status.raftAppliedIndex() > 0 ? status.raftAppliedIndex() : status.raftIndex();
+        long appliedIndex = status.raftAppliedIndex() > 0 ? status.raftAppliedIndex() : status.raftIndex();
         long quota = detailed.dbSizeQuota() > 0 || sample == null ? detailed.dbSizeQuota() : sample.quota();
         return new Status(
                 status.version(),
                 status.header().revision(),
                 status.raftTerm(),
-                Math.max(0, committed - applied),
+                Math.max(0, commitIndex - appliedIndex),
                 status.dbSize(),
                 status.dbSizeInUse(),
                 quota);
     }
 
-    private static String id(Located located) {
-        return Long.toHexString(located.member().id());
+    private static String id(ProbedMember locatedMember) {
+        return Long.toHexString(locatedMember.member().id());
     }
 
     private static <T> @Nullable T resultOrNull(CompletableFuture<T> future) {

@@ -69,17 +69,17 @@ public final class ConsoleException extends RuntimeException {
     }
 
     static Reason reason(EtcdException failure) {
-        var refused = failure instanceof RefusedException refusal ? refusal : null;
-        if (isAny(refused, Refusal.COMPACTED)) {
+        var rejection = failure instanceof RefusedException refusal ? refusal : null;
+        if (isAny(rejection, Refusal.COMPACTED)) {
             return Reason.COMPACTED;
         }
-        if (isAny(refused, Refusal.USER_EMPTY, Refusal.RAW_USER_EMPTY)) {
+        if (isAny(rejection, Refusal.USER_EMPTY, Refusal.RAW_USER_EMPTY)) {
             return Reason.NO_USER;
         }
         if (failure.code() == Code.PERMISSION_DENIED
                 || failure.code() == Code.UNAUTHENTICATED
-                || isAny(refused, Refusal.RAW_PERMISSION_DENIED)
-                || isAny(refused, Refusal.AUTH_FAILED, Refusal.RAW_USER_NOT_FOUND)) {
+                || isAny(rejection, Refusal.RAW_PERMISSION_DENIED)
+                || isAny(rejection, Refusal.AUTH_FAILED, Refusal.RAW_USER_NOT_FOUND)) {
             return Reason.NO_PERMISSION;
         }
         return failure.code() == Code.UNAVAILABLE || failure.code() == Code.DEADLINE_EXCEEDED
@@ -87,7 +87,7 @@ public final class ConsoleException extends RuntimeException {
                 : Reason.REFUSED;
     }
 
-    private static boolean isAny(@Nullable RefusedException refused, Refusal... refusals) {
-        return refused != null && Stream.of(refusals).anyMatch(refused::is);
+    private static boolean isAny(@Nullable RefusedException rejection, Refusal... refusals) {
+        return rejection != null && Stream.of(refusals).anyMatch(rejection::is);
     }
 }

@@ -44,8 +44,8 @@ public record ExportFile(Key prefix, List<Entry> entries) {
         return "{\n  " + field("prefix", prefix.bytes()) + ",\n  \"revision\": " + revision + ",\n  \"entries\": [";
     }
 
-    static String entry(KeyValue pair, boolean first) {
-        return (first ? "" : ",") + "\n    {" + field("key", pair.key().bytes()) + ", "
+    static String entry(KeyValue pair, boolean isFirst) {
+        return (isFirst ? "" : ",") + "\n    {" + field("key", pair.key().bytes()) + ", "
                 + field("value", pair.value().bytes()) + "}";
     }
 
@@ -153,13 +153,13 @@ public record ExportFile(Key prefix, List<Entry> entries) {
     }
 
     private void checkKeys() {
-        var seen = new HashSet<Key>();
+        var seenKeys = new HashSet<Key>();
         for (int i = 0; i < entries.size(); i++) {
             var key = entries.get(i).key();
             if (!key.startsWith(prefix)) {
                 throw invalid(describe(i) + " is outside the file's prefix " + quote(prefix));
             }
-            if (!seen.add(key)) {
+            if (!seenKeys.add(key)) {
                 throw invalid(describe(i) + " repeats the key of an earlier entry");
             }
         }

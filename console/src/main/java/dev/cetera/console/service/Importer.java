@@ -59,10 +59,10 @@ public final class Importer {
     /// Compares the file with the store, and writes nothing. Sends [Progress] meanwhile, and stops when the sink fails.
     public Plan plan(Sink sink) throws IOException {
         var targets = readTargets(sink);
-        int created =
-                (int) targets.stream().filter(each -> each.modRevision() == 0).count();
+        int created = (int)
+                targets.stream().filter(target -> target.modRevision() == 0).count();
         var differing = targets.stream()
-                .filter(each -> each.modRevision() > 0 && !each.unchanged())
+                .filter(target -> target.modRevision() > 0 && !target.unchanged())
                 .toList();
         return new Plan(
                 ByteText.of(file.prefix()),
@@ -71,7 +71,7 @@ public final class Importer {
                 targets.size() - created - differing.size(),
                 differing.stream()
                         .limit(LISTED_KEYS)
-                        .map(each -> ExportFile.quote(each.entry().key()))
+                        .map(target -> ExportFile.quote(target.entry().key()))
                         .toList(),
                 targets.stream().mapToLong(Target::readRevision).min().orElse(0));
     }
@@ -88,22 +88,22 @@ public final class Importer {
             }
         }
         var writes = targets.stream()
-                .filter(each -> each.modRevision() == 0 || (existing == Existing.OVERWRITE && !each.unchanged()))
+                .filter(target -> target.modRevision() == 0 || (existing == Existing.OVERWRITE && !target.unchanged()))
                 .toList();
-        var accepted = new ArrayList<List<Target>>();
+        var acceptedBatches = new ArrayList<List<Target>>();
         for (var batch : batches(writes)) {
             sink.send(new Progress(0, writes.size(), false));
-            dryRun(batch, accepted);
+            dryRun(batch, acceptedBatches);
         }
-        int written = 0;
-        for (var batch : accepted) {
-            sink.send(new Progress(written, writes.size(), false));
+        int writtenKeys = 0;
+        for (var batch : acceptedBatches) {
+            sink.send(new Progress(writtenKeys, writes.size(), false));
             if (!kv.commit(transaction(batch, batch.getFirst().modRevision())).succeeded()) {
                 throw new ConsoleException(Reason.CONFLICT, "another client changed a key during the import");
             }
-            written += batch.size();
+            writtenKeys += batch.size();
         }
-        sink.send(new Progress(written, writes.size(), true));
+        sink.send(new Progress(writtenKeys, writes.size(), true));
     }
 
     private List<Target> readTargets(Sink sink) throws IOException {
@@ -146,11 +146,11 @@ public final class Importer {
         return batches;
     }
 
-    /// Adds `batch` to `accepted`, in halves if the cluster refuses it as a whole.
-    private void dryRun(List<Target> batch, List<List<Target>> accepted) {
+    /// Adds `batch` to `acceptedBatches`, in halves if the cluster refuses it as a whole.
+    private void dryRun(List<Target> batch, List<List<Target>> acceptedBatches) {
         try {
             var _ = kv.commit(transaction(batch, -1));
-            accepted.add(batch);
+            acceptedBatches.add(batch);
         } catch (EtcdException e) {
             if (e.mayPass()) {
                 throw e;
@@ -160,8 +160,8 @@ public final class Importer {
                         ConsoleException.reason(e),
                         file.describe(batch.getFirst().index()) + ": " + e.text() + "; nothing was written");
             }
-            dryRun(batch.subList(0, batch.size() / 2), accepted);
-            dryRun(batch.subList(batch.size() / 2, batch.size()), accepted);
+            dryRun(batch.subList(0, batch.size() / 2), acceptedBatches);
+            dryRun(batch.subList(batch.size() / 2, batch.size()), acceptedBatches);
         }
     }
 

@@ -72,16 +72,16 @@ public final class KeyChanges {
         if (revision < 1) {
             throw new ConsoleException(Reason.BAD_REQUEST, "the revision must be at least 1");
         }
-        var earlier = kv.get(KeyRange.of(key), GetOption.DEFAULTS.withRevision(revision))
+        var oldKeyValue = kv.get(KeyRange.of(key), GetOption.DEFAULTS.withRevision(revision))
                 .first()
                 .orElseThrow(
                         () -> new ConsoleException(Reason.NOT_FOUND, "the key did not exist at revision " + revision));
         if (modRevision == 0
-                && earlier.lease() != 0
-                && !leases.timeToLive(earlier.lease()).expired()) {
-            return put(key, earlier.value(), 0, PutOption.DEFAULTS.withLease(earlier.lease()));
+                && oldKeyValue.lease() != 0
+                && !leases.timeToLive(oldKeyValue.lease()).expired()) {
+            return put(key, oldKeyValue.value(), 0, PutOption.DEFAULTS.withLease(oldKeyValue.lease()));
         }
-        return put(key, earlier.value(), modRevision);
+        return put(key, oldKeyValue.value(), modRevision);
     }
 
     /// Deletes a key if it is still at `modRevision`.
@@ -106,8 +106,8 @@ public final class KeyChanges {
         return new Applied(kv.compact(revision).header().revision(), 0);
     }
 
-    private Applied commit(Compare unchanged, Op change) {
-        var response = kv.commit(Txn.when(unchanged).then(change));
+    private Applied commit(Compare guard, Op change) {
+        var response = kv.commit(Txn.when(guard).then(change));
         if (!response.succeeded()) {
             throw new ConsoleException(Reason.CONFLICT, "another client changed the data; nothing was written");
         }

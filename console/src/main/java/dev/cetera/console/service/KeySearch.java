@@ -74,12 +74,12 @@ public final class KeySearch {
         var option = GetOption.DEFAULTS.withRevision(query.revision());
         var scan = new PacedScan(cursor, query.inValues() ? option : option.withKeysOnly());
         while (!cursor.isDone() && System.nanoTime() - deadline < 0) {
-            for (var pair : scan.next()) {
+            for (var keyValue : scan.next()) {
                 if (matches.size() == MAX_MATCHES || matchedKeyBytes > MAX_MATCHED_KEY_BYTES) {
-                    sink.send(progress(pair.key(), true));
+                    sink.send(progress(keyValue.key(), true));
                     return;
                 }
-                examine(pair);
+                examine(keyValue);
             }
             if (!cursor.isDone() && scan.isReportDue()) {
                 sink.send(progress(cursor.position(), false));
@@ -88,17 +88,17 @@ public final class KeySearch {
         sink.send(progress(cursor.isDone() ? null : cursor.position(), true));
     }
 
-    private void examine(KeyValue pair) {
+    private void examine(KeyValue keyValue) {
         scanned++;
         Excerpt excerpt = null;
-        if (query.inValues() && Values.isSecret(pair.key())) {
+        if (query.inValues() && Values.isSecret(keyValue.key())) {
             skippedSecrets++;
         } else if (query.inValues()) {
-            excerpt = excerpt(pair.value().bytes());
+            excerpt = excerpt(keyValue.value().bytes());
         }
-        if (excerpt != null || indexIn(pair.key().bytes()) >= 0) {
-            matches.add(new Match(ByteText.of(pair.key()), excerpt));
-            matchedKeyBytes += pair.key().length();
+        if (excerpt != null || indexIn(keyValue.key().bytes()) >= 0) {
+            matches.add(new Match(ByteText.of(keyValue.key()), excerpt));
+            matchedKeyBytes += keyValue.key().length();
         }
     }
 
@@ -113,12 +113,12 @@ public final class KeySearch {
             return null;
         }
         int end = start + query.text().length();
-        int first = characterStart(value, Math.max(0, start - CONTEXT_BYTES));
-        int last = characterStart(value, Math.min(value.length, end + CONTEXT_BYTES));
+        int contextStart = characterStart(value, Math.max(0, start - CONTEXT_BYTES));
+        int contextEnd = characterStart(value, Math.min(value.length, end + CONTEXT_BYTES));
         return new Excerpt(
-                (first > 0 ? "…" : "") + text(value, first, start),
+                (contextStart > 0 ? "…" : "") + text(value, contextStart, start),
                 text(value, start, end),
-                text(value, end, last) + (last < value.length ? "…" : ""));
+                text(value, end, contextEnd) + (contextEnd < value.length ? "…" : ""));
     }
 
     /// Moves an offset back over at most three UTF-8 continuation bytes.

@@ -50,28 +50,30 @@ public final class KeyTree {
         long deadline = System.nanoTime() + PAGE_TIME.toNanos();
         var cursor = new RangeCursor(kv, scope, prefix, from);
         var entries = new ArrayList<Entry>();
-        long at = revision;
+        long readRevision = revision;
         int limit = PAGE_ENTRIES;
         while (!cursor.isDone()
                 && entries.size() < PAGE_ENTRIES
                 && (entries.isEmpty() || System.nanoTime() - deadline < 0)) {
             var batch = cursor.next(
-                    GetOption.DEFAULTS.withRevision(at).withKeysOnly().withLimit(limit));
-            at = at == 0 ? batch.header().revision() : at;
+                    GetOption.DEFAULTS.withRevision(readRevision).withKeysOnly().withLimit(limit));
+            readRevision = readRevision == 0 ? batch.header().revision() : readRevision;
             SequencedMap<Key, Long> children = new TreeMap<>();
-            for (var each : batch.kvs()) {
-                var child = RangeCursor.throughSlash(each.key(), prefix.length());
-                boolean folder = child.length() > prefix.length() && RangeCursor.endsWithSlash(child);
-                children.merge(child, folder ? 1L : 0L, Long::sum);
+            for (var keyValue : batch.kvs()) {
+                var child = RangeCursor.throughSlash(keyValue.key(), prefix.length());
+                boolean isFolder = child.length() > prefix.length() && RangeCursor.endsWithSlash(child);
+                children.merge(child, isFolder ? 1L : 0L, Long::sum);
             }
-            var last = children.lastEntry();
-            if (last != null && last.getValue() > 0 && cursor.position().startsWith(last.getKey())) {
-                long keys = count(last.getKey(), at).keys();
-                children.put(last.getKey(), keys);
-                cursor.skip(last.getKey());
+            var lastChild = children.lastEntry();
+            if (lastChild != null
+                    && lastChild.getValue() > 0
+                    && cursor.position().startsWith(lastChild.getKey())) {
+                long keys = count(lastChild.getKey(), readRevision).keys();
+                children.put(lastChild.getKey(), keys);
+                cursor.skip(lastChild.getKey());
                 // A large folder is probably followed by another one, for which only the first key is needed.
                 limit = keys >= PAGE_ENTRIES ? 1 : PAGE_ENTRIES;
-            } else if (last != null) {
+            } else if (lastChild != null) {
                 limit = PAGE_ENTRIES;
             }
             children.forEach((child, keys) -> entries.add(new Entry(ByteText.of(child), keys)));
@@ -82,12 +84,13 @@ public final class KeyTree {
     /// Counts the keys with a prefix as of `revision` (0 for the current revision).
     public Count count(Key prefix, long revision) {
         long keys = 0;
-        long at = revision;
+        long readRevision = revision;
         for (var range : scope.require(prefix)) {
-            var response = kv.get(range, GetOption.DEFAULTS.withRevision(at).withCountOnly());
+            var response =
+                    kv.get(range, GetOption.DEFAULTS.withRevision(readRevision).withCountOnly());
             keys += response.count();
-            at = at == 0 ? response.header().revision() : at;
+            readRevision = readRevision == 0 ? response.header().revision() : readRevision;
         }
-        return new Count(keys, at);
+        return new Count(keys, readRevision);
     }
 }

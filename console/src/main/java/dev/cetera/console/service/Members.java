@@ -37,7 +37,7 @@ public final class Members {
             double seconds) {}
 
     /// A member and its latest probe.
-    record Located(Cluster.Member member, Probe probe) {}
+    record ProbedMember(Cluster.Member member, Probe probe) {}
 
     /// Creates the service.
     ///
@@ -48,40 +48,40 @@ public final class Members {
     }
 
     /// Probes all members in parallel, and returns them in the order of their names.
-    List<Located> locate() {
-        var configured = client.endpoints().stream().map(this::probe).toList();
+    List<ProbedMember> probeAll() {
+        var endpointProbes = client.endpoints().stream().map(this::probe).toList();
         var members = client.cluster().within(timeout).listSerializable().members();
         var byId = new HashMap<Long, Probe>();
         var byEndpoint = new HashMap<String, Probe>();
-        for (var probe : configured.stream().map(CompletableFuture::join).toList()) {
+        for (var probe : endpointProbes.stream().map(CompletableFuture::join).toList()) {
             byEndpoint.put(probe.endpoint(), probe);
             if (probe.status() != null) {
                 byId.put(probe.status().status().header().memberId(), probe);
             }
         }
-        var located = new ArrayList<CompletableFuture<Located>>();
+        var futures = new ArrayList<CompletableFuture<ProbedMember>>();
         for (var member : members) {
             var url = member.clientUrls().isEmpty() ? "" : member.clientUrls().getFirst();
             var existing = byId.getOrDefault(member.id(), byEndpoint.get(url));
             var probe = existing == null ? probe(url) : CompletableFuture.completedFuture(existing);
-            located.add(probe.thenApply(result -> new Located(member, verified(member, result))));
+            futures.add(probe.thenApply(result -> new ProbedMember(member, checkMemberId(member, result))));
         }
-        return located.stream()
+        return futures.stream()
                 .map(CompletableFuture::join)
-                .sorted(Comparator.comparing(each -> each.member().name()))
+                .sorted(Comparator.comparing(probed -> probed.member().name()))
                 .toList();
     }
 
     /// Fails a probe that reached a different member. Members often advertise the same URL, such as localhost.
-    private static Probe verified(Cluster.Member member, Probe probe) {
+    private static Probe checkMemberId(Cluster.Member member, Probe probe) {
         return probe.status() == null || probe.status().status().header().memberId() == member.id()
                 ? probe
-                : failed(probe.endpoint(), "another member responds at the advertised URL");
+                : failedProbe(probe.endpoint(), "another member responds at the advertised URL");
     }
 
     private CompletableFuture<Probe> probe(String endpoint) {
         if (endpoint.isEmpty()) {
-            return CompletableFuture.completedFuture(failed(endpoint, "the member has not started"));
+            return CompletableFuture.completedFuture(failedProbe(endpoint, "the member has not started"));
         }
         long start = System.nanoTime();
         try {
@@ -95,11 +95,11 @@ public final class Members {
                             failure == null ? null : problem(failure),
                             (System.nanoTime() - start) / 1e9));
         } catch (IllegalArgumentException | EtcdException e) {
-            return CompletableFuture.completedFuture(failed(endpoint, String.valueOf(e.getMessage())));
+            return CompletableFuture.completedFuture(failedProbe(endpoint, String.valueOf(e.getMessage())));
         }
     }
 
-    private static Probe failed(String endpoint, String message) {
+    private static Probe failedProbe(String endpoint, String message) {
         return new Probe(endpoint, null, new Problem(Reason.UNAVAILABLE, message), 0);
     }
 
@@ -108,9 +108,9 @@ public final class Members {
         return ConsoleException.problem(failure instanceof CompletionException && cause != null ? cause : failure);
     }
 
-    static boolean isLeader(Located located) {
-        var status = located.probe().status();
-        return status != null && status.status().leader() == located.member().id();
+    static boolean isLeader(ProbedMember probed) {
+        var status = probed.probe().status();
+        return status != null && status.status().leader() == probed.member().id();
     }
 
     /// Transfers leadership to a member.
@@ -122,7 +122,7 @@ public final class Members {
 
     /// Defragments a member's backend.
     public void defragment(long memberId) {
-        var endpoint = endpoint(each -> each.member().id() == memberId, "member " + Long.toHexString(memberId));
+        var endpoint = endpoint(probed -> probed.member().id() == memberId, "member " + Long.toHexString(memberId));
         var _ = client.maintenance().within(DEFRAGMENT_TIMEOUT).defragment(endpoint);
     }
 
@@ -134,10 +134,10 @@ public final class Members {
         var _ = client.maintenance().within(CHANGE_TIMEOUT).disarm(new Maintenance.Alarm(memberId, kind));
     }
 
-    private String endpoint(Predicate<Located> filter, String description) {
-        return locate().stream()
-                .filter(each -> each.probe().status() != null && filter.test(each))
-                .map(each -> each.probe().endpoint())
+    private String endpoint(Predicate<ProbedMember> filter, String description) {
+        return probeAll().stream()
+                .filter(probed -> probed.probe().status() != null && filter.test(probed))
+                .map(probed -> probed.probe().endpoint())
                 .findFirst()
                 .orElseThrow(() -> new ConsoleException(Reason.UNAVAILABLE, "cannot reach " + description));
     }

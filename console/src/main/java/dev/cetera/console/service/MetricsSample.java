@@ -13,7 +13,7 @@ final class MetricsSample {
     private static final int MAX_BUCKETS = 200;
     private static final double QUANTILE = 0.99;
 
-    private final long millis;
+    private final long timeMillis;
     private final NavigableMap<Double, Double> latency = new TreeMap<>();
     private final NavigableMap<Double, Double> fsync = new TreeMap<>();
     private double requests;
@@ -28,10 +28,10 @@ final class MetricsSample {
             @Nullable Double fsyncSeconds) {}
 
     /// Parses Prometheus' text format.
-    MetricsSample(long millis, Iterator<String> lines) {
-        this.millis = millis;
+    MetricsSample(long timeMillis, Iterator<String> lines) {
+        this.timeMillis = timeMillis;
         lines.forEachRemaining(
-                line -> Sample.parse(line).ifPresent(found -> add(found.name(), found.labels(), found.value())));
+                line -> Sample.parse(line).ifPresent(sample -> add(sample.name(), sample.labels(), sample.value())));
     }
 
     private void add(String name, String labels, double value) {
@@ -71,32 +71,33 @@ final class MetricsSample {
 
     Rates since(@Nullable MetricsSample earlier) {
         // Counters reset when a member restarts.
-        if (earlier == null || requests < earlier.requests || millis <= earlier.millis) {
+        if (earlier == null || requests < earlier.requests || timeMillis <= earlier.timeMillis) {
             return new Rates(null, null, null);
         }
         return new Rates(
-                (requests - earlier.requests) * 1000 / (millis - earlier.millis),
+                (requests - earlier.requests) * 1000 / (timeMillis - earlier.timeMillis),
                 quantile(latency, earlier.latency),
                 quantile(fsync, earlier.fsync));
     }
 
     /// Interpolates within a bucket, as Prometheus' `histogram_quantile` does.
-    private static @Nullable Double quantile(NavigableMap<Double, Double> now, NavigableMap<Double, Double> earlier) {
-        double all = Double.POSITIVE_INFINITY;
-        double rank = QUANTILE * (now.getOrDefault(all, 0.0) - earlier.getOrDefault(all, 0.0));
+    private static @Nullable Double quantile(
+            NavigableMap<Double, Double> current, NavigableMap<Double, Double> earlier) {
+        double infinity = Double.POSITIVE_INFINITY;
+        double rank = QUANTILE * (current.getOrDefault(infinity, 0.0) - earlier.getOrDefault(infinity, 0.0));
         if (rank <= 0) {
             return null;
         }
-        double lower = 0;
-        double below = 0;
-        for (var bucket : now.headMap(all, false).entrySet()) {
+        double lowerBound = 0;
+        double countBelow = 0;
+        for (var bucket : current.headMap(infinity, false).entrySet()) {
             double count = bucket.getValue() - earlier.getOrDefault(bucket.getKey(), 0.0);
             if (count >= rank) {
-                return lower + (bucket.getKey() - lower) * (rank - below) / (count - below);
+                return lowerBound + (bucket.getKey() - lowerBound) * (rank - countBelow) / (count - countBelow);
             }
-            lower = bucket.getKey();
-            below = count;
+            lowerBound = bucket.getKey();
+            countBelow = count;
         }
-        return lower;
+        return lowerBound;
     }
 }

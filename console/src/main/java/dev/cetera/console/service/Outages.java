@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /// Adds the endpoints and their causes to the failure of a request that the cluster did not serve. Thread-safe.
 public final class Outages {
-    private static final Duration LIFETIME = Duration.ofSeconds(2);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(2);
 
     private final Client client;
     private final Cached<List<String>> diagnosis;
@@ -22,13 +22,13 @@ public final class Outages {
     /// @param diagnosis returns a line `ENDPOINT: CAUSE` for each endpoint that it cannot reach
     public Outages(Client client, Supplier<List<String>> diagnosis) {
         this.client = client;
-        this.diagnosis = new Cached<>(LIFETIME, diagnosis);
+        this.diagnosis = new Cached<>(CACHE_TTL, diagnosis);
     }
 
     /// Classifies a failure. If the cluster is unavailable, the message has a line for each endpoint.
     public Problem explain(RuntimeException failure) {
         var problem = ConsoleException.problem(failure);
-        if (problem.reason() != Reason.UNAVAILABLE || !(failure instanceof EtcdException etcd)) {
+        if (problem.reason() != Reason.UNAVAILABLE || !(failure instanceof EtcdException etcdException)) {
             return problem;
         }
         var unreachable = diagnosis.get();
@@ -39,8 +39,9 @@ public final class Outages {
         var lines = new StringJoiner("\n");
         for (var endpoint : client.endpoints()) {
             var state = connected.contains(endpoint)
-                    ? ": connected, but the request failed (" + etcd.text() + "); the cluster may have no quorum"
-                    : ": not connected (" + etcd.text() + ")";
+                    ? ": connected, but the request failed (" + etcdException.text()
+                            + "); the cluster may have no quorum"
+                    : ": not connected (" + etcdException.text() + ")";
             lines.add(unreachable.stream()
                     .filter(line -> line.startsWith(endpoint + ": "))
                     .findFirst()

@@ -20,7 +20,7 @@ final class PacedScan {
     private final GetOption option;
     private long limit = FIRST_BATCH_KEYS;
     private long pauseNanos;
-    private long lastReport = System.nanoTime();
+    private long lastReportNanos = System.nanoTime();
 
     PacedScan(RangeCursor cursor, GetOption option) {
         this.cursor = cursor;
@@ -33,8 +33,8 @@ final class PacedScan {
         long start = System.nanoTime();
         try {
             var batch = cursor.next(option.withLimit(limit)).kvs();
-            long largest = batch.stream().mapToLong(PacedScan::size).max().orElse(1);
-            limit = Math.clamp(BATCH_BYTES / largest, 1, Math.min(2 * limit, MAX_BATCH_KEYS));
+            long maxSize = batch.stream().mapToLong(PacedScan::size).max().orElse(1);
+            limit = Math.clamp(BATCH_BYTES / maxSize, 1, Math.min(2 * limit, MAX_BATCH_KEYS));
             return batch;
         } catch (EtcdException e) {
             if (e.code() != Code.RESOURCE_EXHAUSTED || limit == 1) {
@@ -50,14 +50,14 @@ final class PacedScan {
     /// Returns true once per report interval. A failed report is how a scan detects that its page has canceled it.
     boolean isReportDue() {
         long now = System.nanoTime();
-        boolean due = now - lastReport > REPORT_INTERVAL.toNanos();
+        boolean due = now - lastReportNanos > REPORT_INTERVAL.toNanos();
         if (due) {
-            lastReport = now;
+            lastReportNanos = now;
         }
         return due;
     }
 
-    static long size(KeyValue pair) {
-        return (long) pair.key().length() + pair.value().length();
+    static long size(KeyValue keyValue) {
+        return (long) keyValue.key().length() + keyValue.value().length();
     }
 }

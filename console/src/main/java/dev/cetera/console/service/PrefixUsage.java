@@ -49,11 +49,11 @@ public final class PrefixUsage {
 
     /// Prunes this subtree. If the node is `open`, its last child can still receive keys and is kept.
     private void prune(PrefixUsage root, boolean open) {
-        var growing = open && !children.isEmpty() ? children.getLast().prefix : Key.EMPTY;
-        children.removeIf(child -> !child.prefix.equals(growing)
+        var openPrefix = open && !children.isEmpty() ? children.getLast().prefix : Key.EMPTY;
+        children.removeIf(child -> !child.prefix.equals(openPrefix)
                 && child.keys * MIN_SHARE_DIVISOR < root.keys
                 && child.bytes * MIN_SHARE_DIVISOR < root.bytes);
-        children.forEach(child -> child.prune(root, child.prefix.equals(growing)));
+        children.forEach(child -> child.prune(root, child.prefix.equals(openPrefix)));
     }
 
     Node snapshot() {

@@ -50,12 +50,13 @@ final class RangeCursor {
         var range = scope.clip(KeyRange.between(position, window.prefixEnd())).getFirst();
         var response = kv.get(range, option);
         if (response.more()) {
-            var last = response.kvs().getLast().key();
-            seek(last.next());
+            var lastKey = response.kvs().getLast().key();
+            seek(lastKey.next());
             depthStep = 1;
             if (response.count() > WIDE_RANGE_KEYS) {
-                int shared = Arrays.mismatch(response.kvs().getFirst().key().bytes(), last.bytes());
-                depth = Math.min(last.length(), Math.max(depth + 1, shared - 1));
+                int commonPrefixLength =
+                        Arrays.mismatch(response.kvs().getFirst().key().bytes(), lastKey.bytes());
+                depth = Math.min(lastKey.length(), Math.max(depth + 1, commonPrefixLength - 1));
             }
         } else {
             skipPast(range);
@@ -65,9 +66,9 @@ final class RangeCursor {
         return response;
     }
 
-    /// Moves past all keys that start with `skipped`.
-    void skip(Key skipped) {
-        skipPast(KeyRange.prefix(skipped));
+    /// Moves past all keys that start with `skippedPrefix`.
+    void skip(Key skippedPrefix) {
+        skipPast(KeyRange.prefix(skippedPrefix));
     }
 
     private void skipPast(KeyRange range) {
@@ -80,9 +81,9 @@ final class RangeCursor {
 
     /// Moves to the first key of the scope at or after `key`.
     private void seek(Key key) {
-        var rest = scope.clip(KeyRange.from(key));
-        position = rest.isEmpty() ? key : rest.getFirst().key();
-        done = rest.isEmpty() || !position.startsWith(prefix);
+        var remainingRanges = scope.clip(KeyRange.from(key));
+        position = remainingRanges.isEmpty() ? key : remainingRanges.getFirst().key();
+        done = remainingRanges.isEmpty() || !position.startsWith(prefix);
     }
 
     /// Returns at most the first `length` bytes of `key`.

@@ -17,18 +17,18 @@ import org.jspecify.annotations.Nullable;
 /// Finds the keys that the console's user may read. etcd lets every user read its own roles and their permissions.
 /// Thread-safe.
 public final class ReadPermissions {
-    private static final Duration LIFETIME = Duration.ofSeconds(3);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(3);
     private static final int MAX_LISTED = 20;
 
     private final KV kv;
     private final Auth auth;
     private final @Nullable String user;
-    private final Cached<KeyScope> scope = new Cached<>(LIFETIME, this::resolve);
+    private final Cached<KeyScope> scope = new Cached<>(CACHE_TTL, this::resolve);
 
     /// The first readable ranges, and how many there are.
     ///
     /// @param restricted false if the user may read all keys, or if its permissions are unknown
-    public record Summary(boolean restricted, List<Accounts.Grant> ranges, int rangeCount) {}
+    public record Summary(boolean restricted, List<UsersAndRoles.Grant> ranges, int rangeCount) {}
 
     /// Creates the service.
     ///
@@ -47,12 +47,12 @@ public final class ReadPermissions {
     /// Describes [#scope] for the page.
     public Summary summary() {
         var ranges = scope().ranges();
-        var listed = ranges.stream()
+        var grants = ranges.stream()
                 .limit(MAX_LISTED)
                 .map(range -> range.end().equals(range.key().next()) ? KeyRange.of(range.key()) : range)
-                .map(range -> Accounts.grant(new Auth.Permission(Auth.Access.READ, range)))
+                .map(range -> UsersAndRoles.grant(new Auth.Permission(Auth.Access.READ, range)))
                 .toList();
-        return new Summary(!ranges.equals(KeyScope.ALL.ranges()), listed, ranges.size());
+        return new Summary(!ranges.equals(KeyScope.ALL.ranges()), grants, ranges.size());
     }
 
     private KeyScope resolve() {

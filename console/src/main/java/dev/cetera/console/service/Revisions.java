@@ -75,31 +75,32 @@ public final class Revisions {
     /// Finds the latest deletion of a key. It can miss a key that existed for fewer revisions than lie between
     /// two probes.
     public Deletion deletion(Key key) {
-        var now = kv.get(probe(key, 0));
-        if (now.first().isPresent()) {
+        var current = kv.get(probe(key, 0));
+        if (current.first().isPresent()) {
             return new Deletion(null);
         }
-        var span = span(key, now.header().revision());
+        var span = span(key, current.header().revision());
         return new Deletion(findDeletion(key, span.oldest(), span.current()));
     }
 
-    /// Probes backward from `missingAt` to `oldest`, and then again between the first hit and the miss before it.
-    private @Nullable Long findDeletion(Key key, long oldest, long missingAt) {
-        long lastMiss = missingAt;
+    /// Probes backward from `absentRevision` to `oldest`, and then again between the first hit and the miss before it.
+    private @Nullable Long findDeletion(Key key, long oldest, long absentRevision) {
+        long lastMiss = absentRevision;
         while (lastMiss > oldest) {
             var revisions = new ArrayList<Long>();
-            for (long at = lastMiss; at > oldest && revisions.size() < BatchReader.BATCH_OPS; ) {
-                at = Math.max(oldest, at - Math.max(1, (missingAt - at) / density));
-                revisions.add(at);
+            for (long revision = lastMiss; revision > oldest && revisions.size() < BatchReader.BATCH_OPS; ) {
+                revision = Math.max(oldest, revision - Math.max(1, (absentRevision - revision) / density));
+                revisions.add(revision);
             }
             var responses = new ArrayList<GetResponse>();
-            BatchReader.read(kv, revisions.stream().map(at -> probe(key, at)).toList(), responses::add);
+            BatchReader.read(
+                    kv, revisions.stream().map(revision -> probe(key, revision)).toList(), responses::add);
             for (int i = 0; i < revisions.size(); i++) {
-                long at = revisions.get(i);
+                long revision = revisions.get(i);
                 if (responses.get(i).first().isPresent()) {
-                    return at + 1 == lastMiss ? Long.valueOf(lastMiss) : findDeletion(key, at, lastMiss);
+                    return revision + 1 == lastMiss ? Long.valueOf(lastMiss) : findDeletion(key, revision, lastMiss);
                 }
-                lastMiss = at;
+                lastMiss = revision;
             }
         }
         return null;

@@ -41,17 +41,17 @@ public final class SpaceScanner {
     }
 
     private void scanExclusively(KeyScope scope, Key prefix, Sink sink) throws IOException, InterruptedException {
-        long expected = new KeyTree(kv, scope).count(prefix, 0).keys();
+        long expectedKeys = new KeyTree(kv, scope).count(prefix, 0).keys();
         var usage = new PrefixUsage(prefix);
         var cursor = new RangeCursor(kv, scope, prefix, Key.EMPTY);
         var scan = new PacedScan(cursor, GetOption.DEFAULTS.withSerializable());
         while (!cursor.isDone()) {
-            scan.next().forEach(pair -> usage.add(pair.key(), PacedScan.size(pair)));
+            scan.next().forEach(keyValue -> usage.add(keyValue.key(), PacedScan.size(keyValue)));
             usage.prune();
             if (scan.isReportDue()) {
-                sink.send(new Progress(usage.snapshot(), expected, false));
+                sink.send(new Progress(usage.snapshot(), expectedKeys, false));
             }
         }
-        sink.send(new Progress(usage.snapshot(), expected, true));
+        sink.send(new Progress(usage.snapshot(), expectedKeys, true));
     }
 }

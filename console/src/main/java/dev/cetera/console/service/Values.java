@@ -102,37 +102,41 @@ public final class Values {
 
     /// Reads a key as of `revision` (0 for the current revision).
     ///
-    /// @param whole whether to render more than the start of a long value
-    public Detail detail(Key key, long revision, @Nullable Format format, boolean whole, Secrets secrets) {
-        var found = require(key, revision);
+    /// @param untruncated whether to render more than the start of a long value
+    public Detail detail(Key key, long revision, @Nullable Format format, boolean untruncated, Secrets secrets) {
+        var keyValue = require(key, revision);
         var metadata = new Metadata(
-                found.createRevision(),
-                found.modRevision(),
-                found.version(),
-                found.lease() == 0 ? null : Long.toHexString(found.lease()),
-                found.value().length(),
+                keyValue.createRevision(),
+                keyValue.modRevision(),
+                keyValue.version(),
+                keyValue.lease() == 0 ? null : Long.toHexString(keyValue.lease()),
+                keyValue.value().length(),
                 isSecret(key));
         if (isSecret(key) && secrets == Secrets.HIDDEN) {
             return new Detail(metadata, null, List.of(), null);
         }
-        var value = new DecodedValue(found.value().bytes());
+        var value = new DecodedValue(keyValue.value().bytes());
         return new Detail(
-                metadata, value.kind(), value.formats(), value.render(format, whole ? MAX_CHARS : PREVIEW_CHARS));
+                metadata, value.kind(), value.formats(), value.render(format, untruncated ? MAX_CHARS : PREVIEW_CHARS));
     }
 
     /// Reads the current value for editing.
     public Source source(Key key, Secrets secrets) {
         requireVisible(key, secrets);
-        var found = require(key, 0);
-        var bytes = found.value().bytes();
+        var keyValue = require(key, 0);
+        var bytes = keyValue.value().bytes();
         if (!ByteText.isPlain(bytes)) {
             return new Source(
-                    found.modRevision(), Format.HEX, HexFormat.ofDelimiter(" ").formatHex(bytes), null, null);
+                    keyValue.modRevision(),
+                    Format.HEX,
+                    HexFormat.ofDelimiter(" ").formatHex(bytes),
+                    null,
+                    null);
         }
-        var text = found.value().string();
+        var text = keyValue.value().string();
         var syntax = Syntax.guess(key.string(), text);
         boolean valid = syntax != null && syntax.findError(text) == null;
-        return new Source(found.modRevision(), Format.TEXT, text, JsonLayout.indent(text), valid ? syntax : null);
+        return new Source(keyValue.modRevision(), Format.TEXT, text, JsonLayout.indent(text), valid ? syntax : null);
     }
 
     /// Reads a key's current revision without its value.
@@ -144,25 +148,26 @@ public final class Values {
     /// Lists a page of versions, from `revision` (0 for the current revision) back toward the key's creation.
     public History history(Key key, long revision) {
         var versions = new ArrayList<Version>();
-        long at = revision;
+        long readRevision = revision;
         while (versions.size() < HISTORY_PAGE) {
             GetResponse response;
             try {
                 response = kv.get(
-                        KeyRange.of(key), GetOption.DEFAULTS.withRevision(at).withKeysOnly());
+                        KeyRange.of(key),
+                        GetOption.DEFAULTS.withRevision(readRevision).withKeysOnly());
             } catch (EtcdException e) {
                 if (ConsoleException.reason(e) != Reason.COMPACTED) {
                     throw e;
                 }
                 return new History(versions, HistoryEnd.COMPACTED);
             }
-            var found = response.first();
-            long readableAt = at == 0 ? response.header().revision() : at;
-            found.ifPresent(put -> versions.add(new Version(put.modRevision(), put.version(), readableAt)));
-            if (found.isEmpty() || found.get().version() == 1) {
+            var keyValue = response.first();
+            long readableAt = readRevision == 0 ? response.header().revision() : readRevision;
+            keyValue.ifPresent(put -> versions.add(new Version(put.modRevision(), put.version(), readableAt)));
+            if (keyValue.isEmpty() || keyValue.get().version() == 1) {
                 return new History(versions, HistoryEnd.CREATED);
             }
-            at = found.get().modRevision() - 1;
+            readRevision = keyValue.get().modRevision() - 1;
         }
         return new History(versions, HistoryEnd.MORE);
     }
@@ -182,8 +187,8 @@ public final class Values {
         return new Comparison(modRevision(first), modRevision(second), diff.lines(), diff.truncated());
     }
 
-    private static long modRevision(Optional<KeyValue> found) {
-        return found.map(KeyValue::modRevision).orElse(0L);
+    private static long modRevision(Optional<KeyValue> keyValue) {
+        return keyValue.map(KeyValue::modRevision).orElse(0L);
     }
 
     private static LineDiff diff(DecodedValue before, DecodedValue after, @Nullable Format format) {
@@ -193,8 +198,8 @@ public final class Values {
         return new LineDiff(diff.lines(), diff.truncated() || old.truncated() || current.truncated());
     }
 
-    private static DecodedValue decode(Optional<KeyValue> found) {
-        return new DecodedValue(found.map(each -> each.value().bytes()).orElse(new byte[0]));
+    private static DecodedValue decode(Optional<KeyValue> keyValue) {
+        return new DecodedValue(keyValue.map(entry -> entry.value().bytes()).orElse(new byte[0]));
     }
 
     private static void requireVisible(Key key, Secrets secrets) {

@@ -51,21 +51,21 @@ public final class ByteText {
         return Key.of(out.toByteArray());
     }
 
-    private static boolean isByteEscape(byte[] in, int at) {
-        return at + 3 < in.length
-                && in[at] == '\\'
-                && in[at + 1] == 'x'
-                && HexFormat.isHexDigit(in[at + 2])
-                && HexFormat.isHexDigit(in[at + 3]);
+    private static boolean isByteEscape(byte[] in, int offset) {
+        return offset + 3 < in.length
+                && in[offset] == '\\'
+                && in[offset + 1] == 'x'
+                && HexFormat.isHexDigit(in[offset + 2])
+                && HexFormat.isHexDigit(in[offset + 3]);
     }
 
     /// Returns rows of offset, bytes and ASCII, and stops after the row that exceeds `maxChars`.
     static String hexDump(byte[] value, int maxChars) {
-        var spaced = HexFormat.ofDelimiter(" ");
+        var spacedHex = HexFormat.ofDelimiter(" ");
         var out = new StringBuilder();
         for (int row = 0; row < value.length && out.length() <= maxChars; row += HEX_ROW_BYTES) {
             int end = Math.min(row + HEX_ROW_BYTES, value.length);
-            out.append(HEX.toHexDigits(row)).append("  ").append(spaced.formatHex(value, row, end));
+            out.append(HEX.toHexDigits(row)).append("  ").append(spacedHex.formatHex(value, row, end));
             out.repeat(' ', 3 * (row + HEX_ROW_BYTES - end) + 2);
             for (int i = row; i < end; i++) {
                 out.append(value[i] >= ' ' && value[i] <= '~' ? (char) value[i] : '.');
@@ -75,14 +75,14 @@ public final class ByteText {
         return out.toString();
     }
 
-    private static String escape(byte[] bytes, boolean key) {
+    private static String escape(byte[] bytes, boolean isKey) {
         var decoder = UTF_8.newDecoder();
         var in = ByteBuffer.wrap(bytes);
         var decoded = CharBuffer.allocate(bytes.length);
         var out = new StringBuilder(bytes.length);
         while (in.hasRemaining()) {
             var result = decoder.decode(in, decoded.clear(), true);
-            decoded.flip().codePoints().forEach(c -> append(out, c, key));
+            decoded.flip().codePoints().forEach(c -> append(out, c, isKey));
             if (result.isError()) {
                 out.append(ESCAPES.formatHex(bytes, in.position(), in.position() + result.length()));
                 in.position(in.position() + result.length());
@@ -91,10 +91,10 @@ public final class ByteText {
         return out.toString();
     }
 
-    private static void append(StringBuilder out, int c, boolean key) {
-        if (key && c == '\\') {
+    private static void append(StringBuilder out, int c, boolean isKey) {
+        if (isKey && c == '\\') {
             out.append("\\\\");
-        } else if (isInvisible(c) && (key || !isAllowedInValue(c))) {
+        } else if (isInvisible(c) && (isKey || !isAllowedInValue(c))) {
             out.append(ESCAPES.formatHex(Character.toString(c).getBytes(UTF_8)));
         } else {
             out.appendCodePoint(c);

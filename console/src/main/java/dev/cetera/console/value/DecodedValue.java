@@ -37,9 +37,10 @@ public final class DecodedValue {
     }
 
     /// Returns one short line for the first bytes of a value: the type of a protobuf Kubernetes object, or else text.
-    public static String summary(byte[] start) {
-        var type = KubernetesProtobuf.type(start);
-        return ByteText.ofValue(type == null ? start : type.getBytes(UTF_8)).replaceAll("\\s+", " ");
+    public static String summary(byte[] valuePrefix) {
+        var type = KubernetesProtobuf.type(valuePrefix);
+        return ByteText.ofValue(type == null ? valuePrefix : type.getBytes(UTF_8))
+                .replaceAll("\\s+", " ");
     }
 
     /// Returns the API version and kind of a Kubernetes object, such as `apps/v1 Deployment`; otherwise null.
@@ -68,10 +69,11 @@ public final class DecodedValue {
         return formats;
     }
 
-    /// Renders the value in the `wanted` format if that applies, or else in the preferred one.
-    public Rendering render(@Nullable Format wanted, int maxChars) {
+    /// Renders the value in the `requestedFormat` format if that applies, or else in the preferred one.
+    public Rendering render(@Nullable Format requestedFormat, int maxChars) {
         var formats = formats();
-        var format = wanted != null && formats.contains(wanted) ? wanted : formats.getFirst();
+        var format =
+                requestedFormat != null && formats.contains(requestedFormat) ? requestedFormat : formats.getFirst();
         String text;
         if (format == Format.HEX) {
             text = ByteText.hexDump(bytes, maxChars);
@@ -89,12 +91,12 @@ public final class DecodedValue {
     }
 
     /// Prints YAML. Like kubectl, it omits a Kubernetes object's `managedFields`, which are often longer than the rest.
-    private String yaml(JsonElement whole, int maxChars) {
+    private String yaml(JsonElement root, int maxChars) {
         if (kind() == null
-                || !(whole.deepCopy() instanceof JsonObject object)
+                || !(root.deepCopy() instanceof JsonObject object)
                 || !(object.get("metadata") instanceof JsonObject metadata)
                 || metadata.remove("managedFields") == null) {
-            return JsonTrees.yaml(whole, maxChars);
+            return JsonTrees.yaml(root, maxChars);
         }
         return JsonTrees.yaml(object, maxChars) + "# metadata.managedFields is shown in the JSON format\n";
     }

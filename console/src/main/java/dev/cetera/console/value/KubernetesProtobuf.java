@@ -34,13 +34,14 @@ final class KubernetesProtobuf {
                 && ByteString.copyFrom(value, 0, MAGIC.size()).equals(MAGIC);
     }
 
-    /// Returns the API version and kind, which are the first field of the envelope, or null if `start` lacks them.
-    static @Nullable String type(byte[] start) {
-        if (!matches(start)) {
+    /// Returns the API version and kind, which are the first field of the envelope, or null if `valuePrefix` lacks
+    /// them.
+    static @Nullable String type(byte[] valuePrefix) {
+        if (!matches(valuePrefix)) {
             return null;
         }
         try {
-            var in = CodedInputStream.newInstance(start, MAGIC.size(), start.length - MAGIC.size());
+            var in = CodedInputStream.newInstance(valuePrefix, MAGIC.size(), valuePrefix.length - MAGIC.size());
             var _ = in.readTag();
             var type = UnknownFieldSet.parseFrom(in.readBytes());
             return bytes(type, 2).toStringUtf8() + " (" + bytes(type, 1).toStringUtf8() + ")";

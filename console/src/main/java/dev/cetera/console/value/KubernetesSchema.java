@@ -58,8 +58,8 @@ final class KubernetesSchema {
         return Map.copyOf(messages);
     }
 
-    private static Shape shape(@Nullable String mark) {
-        return switch (mark) {
+    private static Shape shape(@Nullable String suffix) {
+        return switch (suffix) {
             case null -> Shape.SINGLE;
             case "[]" -> Shape.LIST;
             case "{}" -> Shape.MAP;

@@ -30,31 +30,36 @@ public record LineDiff(List<Line> lines, boolean truncated) {
     public static LineDiff of(String before, String after) {
         var old = split(before);
         var current = split(after);
-        int first = 0;
-        while (first < old.size() && first < current.size() && old.get(first).equals(current.get(first))) {
-            first++;
+        int commonPrefix = 0;
+        while (commonPrefix < old.size()
+                && commonPrefix < current.size()
+                && old.get(commonPrefix).equals(current.get(commonPrefix))) {
+            commonPrefix++;
         }
-        int common = 0;
-        while (common < Math.min(old.size(), current.size()) - first
-                && old.get(old.size() - 1 - common).equals(current.get(current.size() - 1 - common))) {
-            common++;
+        int commonSuffix = 0;
+        while (commonSuffix < Math.min(old.size(), current.size()) - commonPrefix
+                && old.get(old.size() - 1 - commonSuffix).equals(current.get(current.size() - 1 - commonSuffix))) {
+            commonSuffix++;
         }
-        boolean truncated = Math.max(old.size(), current.size()) - common - first > MAX_LINES;
+        boolean truncated = Math.max(old.size(), current.size()) - commonSuffix - commonPrefix > MAX_LINES;
         var patch = DiffUtils.diff(
-                old.subList(first, Math.min(old.size() - common, first + MAX_LINES)),
-                current.subList(first, Math.min(current.size() - common, first + MAX_LINES)),
+                old.subList(commonPrefix, Math.min(old.size() - commonSuffix, commonPrefix + MAX_LINES)),
+                current.subList(commonPrefix, Math.min(current.size() - commonSuffix, commonPrefix + MAX_LINES)),
                 new MyersDiffWithLinearSpace<>());
         var lines = new ArrayList<Line>();
         int position = 0;
         for (var delta : patch.getDeltas()) {
-            int start = first + delta.getSource().getPosition();
+            int start = commonPrefix + delta.getSource().getPosition();
             addUnchanged(lines, old.subList(position, start), lines.isEmpty() ? 0 : CONTEXT, CONTEXT);
             // The algorithm may report a replacement as an insertion and then a deletion.
-            int added = lines.size();
-            while (added > 0 && lines.get(added - 1).change() == Change.ADDED) {
-                added--;
+            int insertIndex = lines.size();
+            while (insertIndex > 0 && lines.get(insertIndex - 1).change() == Change.ADDED) {
+                insertIndex--;
             }
-            add(lines.subList(added, added), Change.REMOVED, delta.getSource().getLines());
+            add(
+                    lines.subList(insertIndex, insertIndex),
+                    Change.REMOVED,
+                    delta.getSource().getLines());
             add(lines, Change.ADDED, delta.getTarget().getLines());
             position = start + delta.getSource().size();
         }
@@ -77,15 +82,15 @@ public record LineDiff(List<Line> lines, boolean truncated) {
         return lines;
     }
 
-    private static void addUnchanged(List<Line> lines, List<String> same, int head, int tail) {
-        int skipped = same.size() - head - tail;
+    private static void addUnchanged(List<Line> lines, List<String> unchanged, int head, int tail) {
+        int skipped = unchanged.size() - head - tail;
         if (skipped <= 1) {
-            add(lines, Change.SAME, same);
+            add(lines, Change.SAME, unchanged);
             return;
         }
-        add(lines, Change.SAME, same.subList(0, head));
+        add(lines, Change.SAME, unchanged.subList(0, head));
         lines.add(new Line(Change.SKIPPED, skipped + " unchanged lines"));
-        add(lines, Change.SAME, same.subList(head + skipped, same.size()));
+        add(lines, Change.SAME, unchanged.subList(head + skipped, unchanged.size()));
     }
 
     private static void add(List<Line> lines, Change change, List<String> texts) {

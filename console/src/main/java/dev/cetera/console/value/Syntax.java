@@ -149,7 +149,7 @@ public enum Syntax {
     }
 
     private static String position(Optional<Mark> mark) {
-        return mark.map(at -> " near line " + (at.getLine() + 1) + ", column " + (at.getColumn() + 1))
+        return mark.map(location -> " near line " + (location.getLine() + 1) + ", column " + (location.getColumn() + 1))
                 .orElse("");
     }
 }

@@ -16,14 +16,14 @@ class KeyScopeTest {
             Stream.of("\0", "a", "a\0", "aa", "ab", "b", "ba", "c").map(Key::of).toList();
 
     @Test
-    void aClippedUnionHoldsEachKeyOfTheIntersectionOnce() {
+    void clipCoversEachKeyOfTheIntersectionOnce() {
         for (long seed : Seeds.of(1)) {
             var random = new Random(seed);
             for (int round = 0; round < 2000; round++) {
-                var ranges = Stream.generate(() -> range(random))
+                var ranges = Stream.generate(() -> randomRange(random))
                         .limit(random.nextInt(5))
                         .toList();
-                var prefix = KeyRange.prefix(random.nextBoolean() ? Key.EMPTY : key(random));
+                var prefix = KeyRange.prefix(random.nextBoolean() ? Key.EMPTY : randomKey(random));
                 var parts = KeyScope.of(ranges).clip(prefix);
                 assertThat(parts).isSortedAccordingTo(Comparator.comparing(KeyRange::key));
                 for (var key : KEYS) {
@@ -37,15 +37,15 @@ class KeyScopeTest {
         }
     }
 
-    private static KeyRange range(Random random) {
+    private static KeyRange randomRange(Random random) {
         return switch (random.nextInt(3)) {
-            case 0 -> KeyRange.of(key(random));
-            case 1 -> KeyRange.prefix(key(random));
-            default -> KeyRange.between(key(random), key(random));
+            case 0 -> KeyRange.of(randomKey(random));
+            case 1 -> KeyRange.prefix(randomKey(random));
+            default -> KeyRange.between(randomKey(random), randomKey(random));
         };
     }
 
-    private static Key key(Random random) {
+    private static Key randomKey(Random random) {
         return KEYS.get(random.nextInt(KEYS.size()));
     }
 }

@@ -7,7 +7,7 @@ import dev.cetera.prometheus.MemberMetrics;
 import org.junit.jupiter.api.Test;
 
 class MetricsSampleTest {
-    private static MetricsSample sample(long millis, int requests, int fast, int all) {
+    private static MetricsSample sample(long millis, int requests, int fastFsyncs, int totalFsyncs) {
         var text = """
                 # TYPE grpc_server_started_total counter
                 grpc_server_started_total{grpc_method="Put"} %d
@@ -17,7 +17,7 @@ class MetricsSampleTest {
                 etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"} %d
                 etcd_server_quota_backend_bytes 2.147483648e+09
                 unrelated NaN
-                """.formatted(requests, fast, all, all);
+                """.formatted(requests, fastFsyncs, totalFsyncs, totalFsyncs);
         return new MetricsSample(millis, text.lines().iterator());
     }
 
@@ -28,7 +28,7 @@ class MetricsSampleTest {
     }
 
     @Test
-    void ratesAndQuantilesCoverTheIntervalAlone() {
+    void ratesAndQuantilesCoverOnlyTheIntervalBetweenSamples() {
         var later = sample(2000, 130, 1050, 1100);
         var rates = later.since(sample(0, 100, 1000, 1000));
         assertThat(rates.requestsPerSecond()).isEqualTo(15);
@@ -38,7 +38,7 @@ class MetricsSampleTest {
     }
 
     @Test
-    void aRestartLeavesAGap() {
+    void counterResetYieldsNoRates() {
         assertThat(sample(2000, 1, 1, 1).since(sample(0, 100, 9, 9)))
                 .isEqualTo(new MetricsSample.Rates(null, null, null));
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class ByteTextTest {
     @Test
-    void everyKeyIsRestoredFromItsText() {
+    void everyKeyRoundTripsThroughItsText() {
         for (long seed : Seeds.of(1)) {
             var random = new Random(seed);
             byte[] alphabet = {'\\', 'x', '4', '1', '/', 0, '\n', (byte) 0xc3, (byte) 0xa9, (byte) 0xff, (byte) 0xed};

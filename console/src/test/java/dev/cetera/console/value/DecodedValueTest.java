@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class DecodedValueTest {
     private static final int LIMIT = 10_000;
-    private static final byte[] POD = object(
+    private static final byte[] POD = kubernetesObject(
             "v1",
             "Pod",
             message(
@@ -34,13 +34,13 @@ class DecodedValueTest {
         return message.build().toByteString();
     }
 
-    private static byte[] object(String apiVersion, String kind, ByteString body) {
+    private static byte[] kubernetesObject(String apiVersion, String kind, ByteString body) {
         return ByteString.copyFromUtf8("k8s\0")
                 .concat(message(1, message(1, apiVersion, 2, kind), 2, body))
                 .toByteArray();
     }
 
-    private static DecodedValue of(String text) {
+    private static DecodedValue decode(String text) {
         return new DecodedValue(text.getBytes(UTF_8));
     }
 
@@ -91,13 +91,15 @@ class DecodedValueTest {
         for (int i = 0; i < 3000; i++) {
             nested = message(2, nested);
         }
-        assertThat(new DecodedValue(object("x/v1", "Deep", nested)).kind()).isEqualTo("x/v1 Deep");
-        assertThat(of("[".repeat(100_000) + "]".repeat(100_000)).formats()).containsExactly(Format.TEXT, Format.HEX);
+        assertThat(new DecodedValue(kubernetesObject("x/v1", "Deep", nested)).kind())
+                .isEqualTo("x/v1 Deep");
+        assertThat(decode("[".repeat(100_000) + "]".repeat(100_000)).formats())
+                .containsExactly(Format.TEXT, Format.HEX);
     }
 
     @Test
     void jsonKeepsItsNumbersAndNulls() {
-        var value = of("{\"n\":12345678901234567890123,\"f\":1.50,\"z\":null,\"s\":\"<b>\"}");
+        var value = decode("{\"n\":12345678901234567890123,\"f\":1.50,\"z\":null,\"s\":\"<b>\"}");
         assertThat(value.render(null, LIMIT).text())
                 .isEqualTo("{\n  \"n\": 12345678901234567890123,\n  \"f\": 1.50,\n  \"z\": null,\n  \"s\": \"<b>\"\n}");
         assertThat(value.render(Format.YAML, LIMIT).text())
@@ -106,7 +108,7 @@ class DecodedValueTest {
 
     @Test
     void managedFieldsAppearOnlyInJson() {
-        var value = of("{\"apiVersion\":\"v1\",\"kind\":\"K\",\"metadata\":{\"managedFields\":[\"owner\"]}}");
+        var value = decode("{\"apiVersion\":\"v1\",\"kind\":\"K\",\"metadata\":{\"managedFields\":[\"owner\"]}}");
         assertThat(value.render(Format.YAML, LIMIT).text()).doesNotContain("owner");
         assertThat(value.render(Format.JSON, LIMIT).text()).contains("owner");
     }
@@ -116,20 +118,21 @@ class DecodedValueTest {
     void truncatedUtf8IsNotJson() {
         byte[] value = {'[', '"', (byte) 0xf0, (byte) 0x9f, (byte) 0x98, '"', ']'};
         assertThat(new DecodedValue(value).formats()).containsExactly(Format.HEX, Format.TEXT);
-        assertThat(of("[\"" + Character.toString(0xfffd) + "\"]").formats()).startsWith(Format.JSON);
+        assertThat(decode("[\"" + Character.toString(0xfffd) + "\"]").formats()).startsWith(Format.JSON);
     }
 
     @Test
-    void theBestFormatComesFirst() {
-        assertThat(of("a: 1\nb: 2\n").formats()).containsExactly(Format.YAML, Format.TEXT, Format.HEX);
-        assertThat(of("{a: 1}").formats()).containsExactly(Format.TEXT, Format.HEX);
-        assertThat(of("{} {}").formats()).containsExactly(Format.TEXT, Format.HEX);
-        assertThat(of("a\0").render(Format.JSON, LIMIT).text()).isEqualTo("00000000  61 00" + " ".repeat(44) + "a.\n");
+    void preferredFormatIsListedFirst() {
+        assertThat(decode("a: 1\nb: 2\n").formats()).containsExactly(Format.YAML, Format.TEXT, Format.HEX);
+        assertThat(decode("{a: 1}").formats()).containsExactly(Format.TEXT, Format.HEX);
+        assertThat(decode("{} {}").formats()).containsExactly(Format.TEXT, Format.HEX);
+        assertThat(decode("a\0").render(Format.JSON, LIMIT).text())
+                .isEqualTo("00000000  61 00" + " ".repeat(44) + "a.\n");
     }
 
     @Test
-    void everyFormatStopsAtTheLimit() {
-        var value = of("[".repeat(90) + "1,".repeat(5000) + "1" + "]".repeat(90));
+    void everyFormatIsTruncatedAtTheLimit() {
+        var value = decode("[".repeat(90) + "1,".repeat(5000) + "1" + "]".repeat(90));
         assertThat(value.formats()).hasSize(4).allSatisfy(format -> {
             assertThat(value.render(format, LIMIT).truncated()).isTrue();
             assertThat(value.render(format, LIMIT).text()).hasSize(LIMIT);

@@ -24,7 +24,7 @@ class JsonLayoutTest {
     }
 
     @Test
-    void otherTextIsLeftAlone() {
+    void invalidMultilineOrOversizedJsonIsNotIndented() {
         for (var text : List.of(
                 "{ \"a", "{\n\"a\":1}", "12", "{}", "[".repeat(99) + "1,".repeat(20_000) + "1" + "]".repeat(99))) {
             assertThat(JsonLayout.indent(text)).isNull();

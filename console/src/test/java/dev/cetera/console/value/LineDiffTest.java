@@ -28,13 +28,13 @@ class LineDiffTest {
     }
 
     @Test
-    void equalTextsHaveNoLines() {
+    void equalTextsHaveAnEmptyDiff() {
         assertThat(lines(LineDiff.of("a\nb", "a\nb"))).isEmpty();
         assertThat(lines(LineDiff.of("", "a"))).containsExactly("ADDED a");
     }
 
     @Test
-    void largeDifferencesAreCutOff() {
+    void largeDiffIsTruncated() {
         var diff = LineDiff.of("a", "b\n".repeat(700_000));
         assertThat(diff.truncated()).isTrue();
         assertThat(diff.lines()).hasSize(3001);

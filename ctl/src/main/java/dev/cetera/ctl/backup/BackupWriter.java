@@ -28,7 +28,7 @@ public final class BackupWriter implements LogWriter, Closeable {
     private @Nullable Gap gap = Gap.NONE;
     private int lastChain;
     private long highestRevision;
-    private boolean rotationWanted;
+    private boolean rotationRequested;
 
     private BackupWriter(Disk disk, Path directory, DiskFile lock) {
         this.disk = disk;
@@ -76,17 +76,17 @@ public final class BackupWriter implements LogWriter, Closeable {
         lastChain = chain.number();
         highestRevision = catalog.highestRevision();
         try {
-            long from = chain.segments().isEmpty()
+            long fromRevision = chain.segments().isEmpty()
                     ? chain.lastRevision()
                     : chain.segments().getLast().baseRevision();
-            chain.read(disk, from, new LogVisitor() {});
+            chain.read(disk, fromRevision, new LogVisitor() {});
         } catch (DamagedLogException e) {
             warnings.accept(String.valueOf(e.getMessage()));
             gap = Gap.DAMAGED_LOG;
             return;
         }
-        var last = chain.segments().getLast();
-        segment = SegmentWriter.resume(disk, last.path(), Objects.requireNonNull(last.header()));
+        var lastSegment = chain.segments().getLast();
+        segment = SegmentWriter.resume(disk, lastSegment.path(), Objects.requireNonNull(lastSegment.header()));
         gap = null;
     }
 
@@ -96,8 +96,8 @@ public final class BackupWriter implements LogWriter, Closeable {
     }
 
     @Override
-    public void endChain(Gap why) throws IOException {
-        gap = why;
+    public void endChain(Gap reason) throws IOException {
+        gap = reason;
         closeSegment();
     }
 
@@ -110,7 +110,7 @@ public final class BackupWriter implements LogWriter, Closeable {
                 start.revision(),
                 SegmentHeader.BYTES,
                 false,
-                withHighest(start));
+                withHighestRevision(start));
         segment = SegmentWriter.create(disk, directory, header);
         lastChain++;
         gap = null;
@@ -143,7 +143,7 @@ public final class BackupWriter implements LogWriter, Closeable {
 
     @Override
     public void rotateSoon() {
-        rotationWanted = true;
+        rotationRequested = true;
     }
 
     @Override
@@ -153,11 +153,11 @@ public final class BackupWriter implements LogWriter, Closeable {
 
     @Override
     public void commit(Position position) throws IOException {
-        var end = withHighest(position);
+        var end = withHighestRevision(position);
         var current = segment();
         current.commit(end, false);
         var header = current.header();
-        if ((rotationWanted || header.length() >= SEGMENT_BYTES) && end.revision() > header.baseRevision()) {
+        if ((rotationRequested || header.length() >= SEGMENT_BYTES) && end.revision() > header.baseRevision()) {
             var next = new SegmentHeader(
                     header.chain(), header.gap(), header.clusterId(), end.revision(), SegmentHeader.BYTES, false, end);
             segment = SegmentWriter.create(disk, directory, next);
@@ -165,7 +165,7 @@ public final class BackupWriter implements LogWriter, Closeable {
                 current.commit(end, true);
             }
         }
-        rotationWanted = false;
+        rotationRequested = false;
     }
 
     @Override
@@ -173,8 +173,8 @@ public final class BackupWriter implements LogWriter, Closeable {
         segment().rollBack();
     }
 
-    private Position withHighest(Position at) {
-        var raised = at.raisedTo(highestRevision);
+    private Position withHighestRevision(Position position) {
+        var raised = position.withHighestRevision(highestRevision);
         highestRevision = raised.highestRevision();
         return raised;
     }
@@ -184,10 +184,10 @@ public final class BackupWriter implements LogWriter, Closeable {
     }
 
     private void closeSegment() throws IOException {
-        var open = segment;
+        var current = segment;
         segment = null;
-        if (open != null) {
-            open.close();
+        if (current != null) {
+            current.close();
         }
     }
 

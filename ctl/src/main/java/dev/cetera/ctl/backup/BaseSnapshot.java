@@ -17,9 +17,10 @@ public record BaseSnapshot(Path path, int chain, long revision, Instant time) {
     ///
     /// @throws CorruptionException if either check fails
     void check(Disk disk) throws IOException {
-        long found = checkedRevision(disk, path);
-        if (found != revision) {
-            throw new CorruptionException(path, -1, "the snapshot has revision " + found + ", not that of its name");
+        long actualRevision = checkedRevision(disk, path);
+        if (actualRevision != revision) {
+            throw new CorruptionException(
+                    path, -1, "the snapshot has revision " + actualRevision + ", not that of its name");
         }
     }
 

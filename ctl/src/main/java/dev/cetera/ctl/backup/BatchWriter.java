@@ -28,12 +28,12 @@ final class BatchWriter implements AutoCloseable {
 
     void put(Bucket bucket, byte[] key, byte[] value) throws IOException {
         bucket(bucket).put(key, value);
-        count(value.length);
+        countChange(value.length);
     }
 
     void delete(Bucket bucket, byte[] key) throws IOException {
         bucket(bucket).delete(key);
-        count(0);
+        countChange(0);
     }
 
     void commit() throws IOException {
@@ -42,15 +42,15 @@ final class BatchWriter implements AutoCloseable {
         bytes = 0;
     }
 
-    private BucketWriter bucket(Bucket which) throws IOException {
-        var bucket = tx.createBucket(which.bytes());
-        if (which == Bucket.KEY) {
+    private BucketWriter bucket(Bucket name) throws IOException {
+        var bucket = tx.createBucket(name.bytes());
+        if (name == Bucket.KEY) {
             bucket.setFillPercent(0.9); // keys are appended in ascending order
         }
         return bucket;
     }
 
-    private void count(int valueBytes) throws IOException {
+    private void countChange(int valueBytes) throws IOException {
         bytes += CHANGE_BYTES + valueBytes;
         if (bytes >= BATCH_BYTES) {
             commit();

@@ -25,33 +25,33 @@ public record Catalog(String location, List<Chain> chains) {
     ///
     /// @throws BackupException if a segment has another format version
     public static Catalog read(Disk disk, Path directory) throws IOException {
-        var numbers = new TreeSet<Integer>();
+        var chainNumbers = new TreeSet<Integer>();
         var snapshots = new HashMap<Integer, List<BaseSnapshot>>();
         var segments = new HashMap<Integer, List<Segment>>();
         for (var name : disk.list(directory)) {
-            var parts = FileNames.PATTERN.matcher(name);
-            if (!parts.matches()) {
+            var matcher = FileNames.PATTERN.matcher(name);
+            if (!matcher.matches()) {
                 continue;
             }
-            int chain = Integer.parseInt(parts.group(1));
-            long revision = Long.parseLong(parts.group(2));
+            int chain = Integer.parseInt(matcher.group(1));
+            long revision = Long.parseLong(matcher.group(2));
             var path = directory.resolve(name);
             try {
-                if (parts.group(3) == null) {
+                if (matcher.group(3) == null) {
                     var segment = Segment.open(disk, path, chain, revision);
                     segments.computeIfAbsent(chain, _ -> new ArrayList<>()).add(segment);
                 } else {
-                    var time = FileNames.TIME.parse(parts.group(3), Instant::from);
+                    var time = FileNames.TIME.parse(matcher.group(3), Instant::from);
                     var snapshot = new BaseSnapshot(path, chain, revision, time);
                     snapshots.computeIfAbsent(chain, _ -> new ArrayList<>()).add(snapshot);
                 }
-                numbers.add(chain);
+                chainNumbers.add(chain);
             } catch (NoSuchFileException | DateTimeParseException _) {
                 // Retention has just deleted the file, or the name has an invalid timestamp.
             }
         }
         var chains = new ArrayList<Chain>();
-        for (int number : numbers) {
+        for (int number : chainNumbers) {
             var log = segments.computeIfAbsent(number, _ -> new ArrayList<>());
             addNewSegments(disk, directory, number, log);
             chains.add(new Chain(directory.toString(), number, snapshots.getOrDefault(number, List.of()), log));
@@ -76,21 +76,22 @@ public record Catalog(String location, List<Chain> chains) {
     ///
     /// @throws BackupException if there is none
     public List<Chain> restorable() throws BackupException {
-        var found = chains.stream().filter(each -> !each.snapshots().isEmpty()).toList();
-        if (found.isEmpty()) {
+        var restorableChains =
+                chains.stream().filter(chain -> !chain.snapshots().isEmpty()).toList();
+        if (restorableChains.isEmpty()) {
             throw new BackupException(
                     location + (chains.isEmpty() ? " holds no backup" : " holds no complete snapshot to restore from"));
         }
-        return found;
+        return restorableChains;
     }
 
     /// Returns the highest revision that any recorded cluster is known to have reached.
     public long highestRevision() {
         long highest = 0;
         for (var chain : chains) {
-            long reported =
+            long reportedRevision =
                     chain.header().map(header -> header.end().highestRevision()).orElse(0L);
-            highest = Math.max(highest, Math.max(reported, chain.lastRevision()));
+            highest = Math.max(highest, Math.max(reportedRevision, chain.lastRevision()));
         }
         return highest;
     }

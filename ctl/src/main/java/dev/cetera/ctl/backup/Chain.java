@@ -41,12 +41,12 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
 
     /// Returns whether the end of the log is unknown because the last segment is damaged or missing.
     boolean hasUnknownEnd() {
-        var last = segments.isEmpty() ? null : segments.getLast().header();
-        return last == null || lacksLastSegment();
+        var lastHeader = segments.isEmpty() ? null : segments.getLast().header();
+        return lastHeader == null || isLastSegmentMissing();
     }
 
     /// Returns the problem of a chain that has no snapshot.
-    public String withoutSnapshot() {
+    public String noSnapshotMessage() {
         return "chain " + number + " has no snapshot, so its revisions up to " + lastRevision() + " cannot be restored";
     }
 
@@ -56,13 +56,13 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
         for (var snapshot : snapshots) {
             var range = rangeFrom(snapshot);
             if (!ranges.isEmpty() && snapshot.revision() <= ranges.getLast().lastRevision) {
-                var before = ranges.removeLast();
+                var previous = ranges.removeLast();
                 range = new Range(
-                        before.firstRevision,
-                        Math.max(before.lastRevision, range.lastRevision),
-                        before.firstTime,
+                        previous.firstRevision,
+                        Math.max(previous.lastRevision, range.lastRevision),
+                        previous.firstTime,
                         range.lastTime,
-                        before.snapshots + 1);
+                        previous.snapshots + 1);
             }
             ranges.add(range);
         }
@@ -70,17 +70,17 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
     }
 
     private Range rangeFrom(BaseSnapshot snapshot) {
-        long last = snapshot.revision();
+        long endRevision = snapshot.revision();
         long lastMillis = snapshot.time().toEpochMilli();
-        for (var segment : segmentsAfter(last)) {
+        for (var segment : segmentsAfter(endRevision)) {
             var header = segment.header();
-            if (header == null || segment.problem() != null || segment.baseRevision() > last) {
+            if (header == null || segment.problem() != null || segment.baseRevision() > endRevision) {
                 break;
             }
-            last = Math.max(last, header.end().revision());
+            endRevision = Math.max(endRevision, header.end().revision());
             lastMillis = Math.max(lastMillis, header.end().completeMillis());
         }
-        return new Range(snapshot.revision(), last, snapshot.time(), Instant.ofEpochMilli(lastMillis), 1);
+        return new Range(snapshot.revision(), endRevision, snapshot.time(), Instant.ofEpochMilli(lastMillis), 1);
     }
 
     /// Returns the problems that are detectable without reading the records.
@@ -101,71 +101,72 @@ public record Chain(String location, int number, List<BaseSnapshot> snapshots, L
             return List.of();
         }
         long revision = snapshots.getFirst().revision();
-        int first = segments.size() - segmentsAfter(revision).size();
-        while (first > 0 && segments.get(first - 1).baseRevision() == revision) {
-            first--;
+        int firstIndex = segments.size() - segmentsAfter(revision).size();
+        while (firstIndex > 0 && segments.get(firstIndex - 1).baseRevision() == revision) {
+            firstIndex--;
         }
-        return segments.subList(first, segments.size());
+        return segments.subList(firstIndex, segments.size());
     }
 
     List<DamagedLogException> missingSegments() {
         var missing = new ArrayList<DamagedLogException>();
         @Nullable Segment previous = null;
         for (var segment : neededSegments()) {
-            long reached = previous == null ? snapshots.getFirst().revision() : previous.lastRevision();
-            if (segment.baseRevision() > reached && (previous == null || previous.header() != null)) {
-                missing.add(missingAfter(reached));
+            long reachedRevision = previous == null ? snapshots.getFirst().revision() : previous.lastRevision();
+            if (segment.baseRevision() > reachedRevision && (previous == null || previous.header() != null)) {
+                missing.add(missingSegmentError(reachedRevision));
             }
             previous = segment;
         }
-        if (!snapshots.isEmpty() && lacksLastSegment()) {
-            missing.add(missingAfter(previous == null ? lastRevision() : previous.lastRevision()));
+        if (!snapshots.isEmpty() && isLastSegmentMissing()) {
+            missing.add(missingSegmentError(previous == null ? lastRevision() : previous.lastRevision()));
         }
         return missing;
     }
 
     /// A snapshot is stored after the log that leads to it, so one beyond the log also shows that a segment is lost.
-    private boolean lacksLastSegment() {
+    private boolean isLastSegmentMissing() {
         if (segments.isEmpty()) {
             return true;
         }
-        var last = segments.getLast().header();
-        return last != null && (last.continued() || last.end().revision() < lastRevision());
+        var lastHeader = segments.getLast().header();
+        return lastHeader != null && (lastHeader.continued() || lastHeader.end().revision() < lastRevision());
     }
 
-    /// Passes the records after revision `after` to the visitor, until the log ends or the visitor stops.
+    /// Passes the records after revision `afterRevision` to the visitor, until the log ends or the visitor stops.
     ///
     /// @throws DamagedLogException if a damaged or missing segment is reached first
-    public void read(Disk disk, long after, LogVisitor visitor) throws IOException {
-        long reached = after;
-        for (var segment : segmentsAfter(after)) {
-            if (segment.baseRevision() > reached) {
-                throw missingAfter(reached);
+    public void read(Disk disk, long afterRevision, LogVisitor visitor) throws IOException {
+        long reachedRevision = afterRevision;
+        for (var segment : segmentsAfter(afterRevision)) {
+            if (segment.baseRevision() > reachedRevision) {
+                throw missingSegmentError(reachedRevision);
             }
-            if (!segment.read(disk, reached, visitor)) {
+            if (!segment.read(disk, reachedRevision, visitor)) {
                 return;
             }
-            reached = Math.max(reached, segment.lastRevision());
+            reachedRevision = Math.max(reachedRevision, segment.lastRevision());
         }
-        if (lacksLastSegment() || reached < lastRevision()) {
-            throw missingAfter(reached);
+        if (isLastSegmentMissing() || reachedRevision < lastRevision()) {
+            throw missingSegmentError(reachedRevision);
         }
     }
 
     /// Returns the segments starting with the one that contains the revision after `revision`.
     List<Segment> segmentsAfter(long revision) {
-        int first = 0;
-        while (first + 1 < segments.size() && segments.get(first + 1).baseRevision() <= revision) {
-            first++;
+        int firstIndex = 0;
+        while (firstIndex + 1 < segments.size() && segments.get(firstIndex + 1).baseRevision() <= revision) {
+            firstIndex++;
         }
-        return segments.subList(first, segments.size());
+        return segments.subList(firstIndex, segments.size());
     }
 
-    DamagedLogException missingAfter(long revision) {
-        boolean nameKnown = segments.stream().anyMatch(each -> !each.archived() && each.lastRevision() == revision);
-        var which = nameKnown
+    DamagedLogException missingSegmentError(long revision) {
+        boolean nameKnown =
+                segments.stream().anyMatch(segment -> !segment.archived() && segment.lastRevision() == revision);
+        var description = nameKnown
                 ? Path.of(location, FileNames.segment(number, revision)).toString()
                 : "revision " + (revision + 1) + " of chain " + number + " in " + location;
-        return new DamagedLogException("missing log segment (" + which + ")", revision);
+        return new DamagedLogException("missing log segment (" + description + ")", revision);
     }
 }

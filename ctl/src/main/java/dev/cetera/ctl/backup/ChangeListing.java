@@ -43,16 +43,16 @@ public final class ChangeListing implements Closeable {
 
     /// Lists one chain. Damage is passed to `problems`, and the listing continues with the next segment.
     public void list(Chain chain, Visitor visitor, Consumer<String> problems) throws IOException {
-        long after = Math.max(0, firstRevision - 1);
+        long afterRevision = Math.max(0, firstRevision - 1);
         for (var snapshot : chain.snapshots()) {
             if (snapshot.time().isBefore(since)) {
-                after = Math.max(after, snapshot.revision());
+                afterRevision = Math.max(afterRevision, snapshot.revision());
             }
         }
-        for (var segment : chain.segmentsAfter(after)) {
+        for (var segment : chain.segmentsAfter(afterRevision)) {
             pending.clear();
             try {
-                var _ = segment.read(disk, after, filter(chain.number(), visitor));
+                var _ = segment.read(disk, afterRevision, filter(chain.number(), visitor));
             } catch (DamagedLogException e) {
                 problems.accept(String.valueOf(e.getMessage()));
             }

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 /// live at a revision. Each scan streams the rows from the files, and the index is off-heap. Confined to one thread.
 final class History implements Closeable {
     /// Receives rows in revision order.
-    interface Rows {
+    interface RowVisitor {
         void accept(Row row) throws IOException;
     }
 
@@ -32,7 +32,7 @@ final class History implements Closeable {
     private final BaseSnapshot base;
     private final LiveRows live;
 
-    private long scanned;
+    private long scannedRows;
 
     /// Creates the history that starts at a snapshot.
     ///
@@ -62,39 +62,39 @@ final class History implements Closeable {
         return live.liveKeys() > 0;
     }
 
-    /// Passes all rows up to revision `upTo`, which must not be below the snapshot's, to `rows`.
+    /// Passes all rows up to revision `maxRevision`, which must not be below the snapshot's, to `rows`.
     ///
     /// @throws DamagedLogException if the log does not reach that revision
-    void scan(long upTo, Rows rows) throws IOException {
-        scanned = 0;
+    void scan(long maxRevision, RowVisitor rows) throws IOException {
+        scannedRows = 0;
         try (var tx = Bolt.view(disk, base.path())) {
-            KeyHistory.scan(tx, base.path(), upTo, (revisionKey, value) -> {
+            KeyHistory.scan(tx, base.path(), maxRevision, (revisionKey, value) -> {
                 if (Thread.currentThread().isInterrupted()) {
                     throw new InterruptedIOException("interrupted");
                 }
-                rows.accept(new Row(++scanned, revisionKey, value));
+                rows.accept(new Row(++scannedRows, revisionKey, value));
             });
         }
         var log = new LogVisitor() {
-            long reached = base.revision();
+            long reachedRevision = base.revision();
 
             @Override
             public void change(long revision, int sub, boolean delete, byte[] row) throws IOException {
                 var revisionKey = delete ? Revision.tombstoneKey(revision, sub) : Revision.putKey(revision, sub);
-                rows.accept(new Row(++scanned, revisionKey, row));
+                rows.accept(new Row(++scannedRows, revisionKey, row));
             }
 
             @Override
             public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
-                reached = revision;
-                return revision < upTo;
+                reachedRevision = revision;
+                return revision < maxRevision;
             }
         };
-        if (upTo > base.revision()) {
+        if (maxRevision > base.revision()) {
             chain.read(disk, base.revision(), log);
         }
-        if (log.reached < upTo) {
-            throw chain.missingAfter(log.reached);
+        if (log.reachedRevision < maxRevision) {
+            throw chain.missingSegmentError(log.reachedRevision);
         }
     }
 

@@ -21,7 +21,7 @@ public final class IncomingSnapshot implements Closeable {
     private final Path temporary;
     private final DiskFile file;
     private long length;
-    private long synced;
+    private long syncedLength;
     private long revision;
 
     public IncomingSnapshot(Disk disk, Path directory) throws IOException {
@@ -35,9 +35,9 @@ public final class IncomingSnapshot implements Closeable {
         int count = bytes.remaining();
         file.write(bytes, length);
         length += count;
-        if (length - synced >= SYNC_BYTES) {
+        if (length - syncedLength >= SYNC_BYTES) {
             file.sync();
-            synced = length;
+            syncedLength = length;
         }
     }
 

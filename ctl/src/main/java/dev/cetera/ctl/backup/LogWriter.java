@@ -10,7 +10,7 @@ public interface LogWriter {
     Gap gap();
 
     /// Ends the current chain at its last commit.
-    void endChain(Gap why) throws IOException;
+    void endChain(Gap reason) throws IOException;
 
     /// Starts a chain whose log follows `start`.
     void startChain(long clusterId, Position start) throws IOException;

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /// @param highestRevision the highest revision that any cluster has reported to this backup directory
 public record Position(
         long revision, long liveKeys, @Nullable Digest digest, long completeMillis, long highestRevision) {
-    /// Returns this position with a highest revision of at least `known`, and at least its own revision.
-    public Position raisedTo(long known) {
-        long highest = Math.max(known, Math.max(revision, highestRevision));
+    /// Returns this position with a highest revision of at least `knownRevision`, and at least its own revision.
+    public Position withHighestRevision(long knownRevision) {
+        long highest = Math.max(knownRevision, Math.max(revision, highestRevision));
         return new Position(revision, liveKeys, digest, completeMillis, highest);
     }
 

@@ -47,7 +47,7 @@ public final class Replay {
     private final RestorePoint point;
     private final BaseSnapshot base;
     private final Options options;
-    private final CRC32C contents = new CRC32C();
+    private final CRC32C contentChecksum = new CRC32C();
     private long keys;
     private long addedLeases;
     private long unknownTtls;
@@ -64,8 +64,8 @@ public final class Replay {
     ///
     /// @param warnings receives a message for each damaged snapshot that is skipped in favor of an older one
     /// @throws BackupException if damage prevents restoring the revision
-    public static Result to(Disk disk, RestorePoint point, Path file, Options options, Consumer<String> warnings)
-            throws IOException {
+    public static Result writeBackend(
+            Disk disk, RestorePoint point, Path file, Options options, Consumer<String> warnings) throws IOException {
         var base = intactBase(disk, point, warnings);
         try (var snapshot = disk.open(base.path(), OpenMode.READ)) {
             SnapshotFile.copy(FileStreams.input(snapshot, 0, snapshot.size()), file, SnapshotFile.Checks.HASH, _ -> {});
@@ -78,7 +78,7 @@ public final class Replay {
     /// Passes the encoded key-value of each key that exists at a point to `keys`, without building a backend.
     ///
     /// @param scratch a directory for temporary files
-    public static void keys(
+    public static void forEachKey(
             Disk disk, RestorePoint point, Path scratch, Consumer<String> warnings, ScratchFile.Visitor keys)
             throws IOException {
         try (var history = new History(disk, point.chain(), intactBase(disk, point, warnings), scratch)) {
@@ -94,20 +94,20 @@ public final class Replay {
     private static BaseSnapshot intactBase(Disk disk, RestorePoint point, Consumer<String> warnings)
             throws IOException {
         // A damaged age header looks like a wrong key, so the key is only blamed if it opens no snapshot.
-        var unopened = new ArrayList<WrongIdentityException>();
+        var identityErrors = new ArrayList<WrongIdentityException>();
         for (var base : point.bases()) {
             try {
                 base.check(disk);
-                unopened.forEach(each -> warnings.accept(String.valueOf(each.getMessage())));
+                identityErrors.forEach(error -> warnings.accept(String.valueOf(error.getMessage())));
                 return base;
             } catch (CorruptionException e) {
                 warnings.accept(String.valueOf(e.getMessage()));
             } catch (WrongIdentityException e) {
-                unopened.add(e);
+                identityErrors.add(e);
             }
         }
-        if (!unopened.isEmpty()) {
-            throw unopened.getFirst();
+        if (!identityErrors.isEmpty()) {
+            throw identityErrors.getFirst();
         }
         throw new BackupException(
                 "chain " + point.chain().number() + " has no intact snapshot up to revision " + point.revision());
@@ -117,7 +117,7 @@ public final class Replay {
         var scratch = Objects.requireNonNull(file.toAbsolutePath().getParent());
         try (var history = new History(disk, point.chain(), base, scratch);
                 var ttls = new ScratchTable(scratch);
-                var bolt = Bolt.open(disk, file, BoltOptions.DEFAULTS);
+                var bolt = Bolt.openCount(disk, file, BoltOptions.DEFAULTS);
                 var backend = new BatchWriter(bolt)) {
             history.advanceTo(point.revision());
             readTtls(ttls);
@@ -131,16 +131,16 @@ public final class Replay {
             }
             backend.commit();
         }
-        var fingerprint = base.path().getFileName() + "/" + point.revision() + "/" + contents.getValue();
+        var fingerprint = base.path().getFileName() + "/" + point.revision() + "/" + contentChecksum.getValue();
         return new Result(base, keys, addedLeases, unknownTtls, alarmsCleared, fingerprint);
     }
 
     private void apply(History.Row row, boolean live, ScratchTable ttls, BatchWriter backend) throws IOException {
-        boolean kept = live || options.keepHistory;
-        boolean logged = row.revision() > base.revision();
-        if (kept && logged) {
+        boolean keep = live || options.keepHistory;
+        boolean isFromLog = row.revision() > base.revision();
+        if (keep && isFromLog) {
             backend.put(Bucket.KEY, row.revisionKey(), row.value());
-        } else if (!kept && !logged) {
+        } else if (!keep && !isFromLog) {
             backend.delete(Bucket.KEY, row.revisionKey());
         }
         // An empty row is not a key. It only records the revision of an earlier restore.
@@ -148,7 +148,7 @@ public final class Replay {
             return;
         }
         keys++;
-        contents.update(row.value());
+        contentChecksum.update(row.value());
         long lease = KeyValue.of(row.value()).lease();
         if (lease != 0 && !backend.contains(Bucket.LEASE, LeaseRow.key(lease))) {
             addLease(lease, ttls.get(LeaseRow.key(lease)), backend);
@@ -162,7 +162,7 @@ public final class Replay {
                 .build()
                 .toByteArray();
         backend.put(Bucket.LEASE, LeaseRow.key(id), lease);
-        contents.update(lease);
+        contentChecksum.update(lease);
         addedLeases++;
         unknownTtls += recordedTtl > 0 ? 0 : 1;
     }
@@ -203,12 +203,12 @@ public final class Replay {
     private void readTtls(ScratchTable ttls) throws IOException {
         var visitor = new LogVisitor() {
             long lastMillis = base.time().toEpochMilli();
-            boolean beyond;
+            boolean isPastRestorePoint;
 
             @Override
             public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
-                beyond = revision > point.revision();
-                if (!beyond) {
+                isPastRestorePoint = revision > point.revision();
+                if (!isPastRestorePoint) {
                     lastMillis = receivedMillis;
                 }
                 return receivedMillis - lastMillis <= LEASE_LOOKAHEAD_MILLIS;
@@ -217,7 +217,7 @@ public final class Replay {
             @Override
             public void lease(long id, long ttlSeconds) throws IOException {
                 var key = LeaseRow.key(id);
-                if (ttlSeconds > 0 && !(beyond && ttls.get(key) != 0)) {
+                if (ttlSeconds > 0 && !(isPastRestorePoint && ttls.get(key) != 0)) {
                     ttls.put(key, ttlSeconds);
                 }
             }

@@ -26,24 +26,24 @@ public record RestorePoint(
     /// @param chains the candidates, each with a snapshot
     /// @throws BackupException unless exactly one of them contains the revision
     public static RestorePoint atRevision(List<Chain> chains, long revision) throws BackupException {
-        var started = chains.stream()
+        var candidates = chains.stream()
                 .filter(chain -> chain.snapshots().getFirst().revision() <= revision)
                 .toList();
-        var containing = started.stream()
+        var matches = candidates.stream()
                 .filter(chain -> revision <= chain.lastRevision())
                 .toList();
-        if (containing.isEmpty()) {
+        if (matches.isEmpty()) {
             // Pick a chain with an unknown end, so that reading it reports the damage and the last good revision.
-            containing = started.stream().filter(Chain::hasUnknownEnd).limit(1).toList();
+            matches = candidates.stream().filter(Chain::hasUnknownEnd).limit(1).toList();
         }
-        if (containing.isEmpty()) {
+        if (matches.isEmpty()) {
             throw new BackupException("revision " + revision + " is not in the backup, which has " + describe(chains));
         }
-        if (containing.size() > 1) {
-            throw new BackupException("revision " + revision + " is in several histories: " + describe(containing)
+        if (matches.size() > 1) {
+            throw new BackupException("revision " + revision + " is in several histories: " + describe(matches)
                     + "; choose one with --chain");
         }
-        var chain = containing.getFirst();
+        var chain = matches.getFirst();
         var bases = chain.snapshots().reversed().stream()
                 .filter(snapshot -> snapshot.revision() <= revision)
                 .toList();
@@ -76,27 +76,28 @@ public record RestorePoint(
     private static RestorePoint atTime(Disk disk, Chain chain, List<BaseSnapshot> bases, Instant time)
             throws IOException {
         var search = new LogVisitor() {
-            long found = bases.getFirst().revision();
-            long complete =
+            long lastRevision = bases.getFirst().revision();
+            long lastCompleteMillis =
                     chain.header().map(header -> header.end().completeMillis()).orElse(0L);
 
             @Override
             public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
                 if (Instant.ofEpochMilli(receivedMillis).isAfter(time)) {
-                    complete = completeMillis;
+                    lastCompleteMillis = completeMillis;
                     return false;
                 }
-                found = revision;
+                lastRevision = revision;
                 return true;
             }
         };
-        chain.read(disk, search.found, search);
-        var complete = Instant.ofEpochMilli(search.complete);
-        if (complete.plus(MAX_UNCERTAINTY).isBefore(time)) {
+        chain.read(disk, search.lastRevision, search);
+        var completeTime = Instant.ofEpochMilli(search.lastCompleteMillis);
+        if (completeTime.plus(MAX_UNCERTAINTY).isBefore(time)) {
             throw new BackupException("the revision at " + time + " is unknown, because the backup was last up to date"
-                    + " at " + complete + "; to restore what it had received, use --to-revision " + search.found);
+                    + " at " + completeTime + "; to restore what it had received, use --to-revision "
+                    + search.lastRevision);
         }
-        return new RestorePoint(chain, search.found, bases, complete.isBefore(time) ? complete : null);
+        return new RestorePoint(chain, search.lastRevision, bases, completeTime.isBefore(time) ? completeTime : null);
     }
 
     private static String describe(List<Chain> chains) {

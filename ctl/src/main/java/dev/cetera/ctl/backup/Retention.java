@@ -48,35 +48,37 @@ public final class Retention {
         // Stops at the first recent snapshot, in case the clock was set back after it. A time in the future is
         // wrong, so such a snapshot expires when a later one does.
         var now = Instant.now();
-        var old = catalog.chains().stream()
+        var oldSnapshots = catalog.chains().stream()
                 .flatMap(chain -> chain.snapshots().stream())
-                .takeWhile(each -> !each.time().isAfter(cutoff) || each.time().isAfter(now))
+                .takeWhile(snapshot ->
+                        !snapshot.time().isAfter(cutoff) || snapshot.time().isAfter(now))
                 .toList();
-        for (int oldest = old.size() - 1; oldest >= 0; oldest--) {
-            var kept = old.get(oldest);
-            var snapshots = old.stream().limit(oldest).map(BaseSnapshot::path).toList();
-            var segments = segmentsBefore(catalog, kept);
+        for (int index = oldSnapshots.size() - 1; index >= 0; index--) {
+            var oldestKept = oldSnapshots.get(index);
+            var snapshots =
+                    oldSnapshots.stream().limit(index).map(BaseSnapshot::path).toList();
+            var segments = segmentsBefore(catalog, oldestKept);
             if (snapshots.isEmpty() && segments.isEmpty()) {
                 break;
             }
-            if (!kept.time().isAfter(cutoff) && check.isIntact(kept)) {
+            if (!oldestKept.time().isAfter(cutoff) && check.isIntact(oldestKept)) {
                 return new Expired(snapshots, segments);
             }
         }
         return new Expired(List.of(), List.of());
     }
 
-    private static List<Path> segmentsBefore(Catalog catalog, BaseSnapshot kept) {
+    private static List<Path> segmentsBefore(Catalog catalog, BaseSnapshot oldestKept) {
         var paths = new ArrayList<Path>();
         for (var chain : catalog.chains()) {
-            if (chain.number() > kept.chain()) {
+            if (chain.number() > oldestKept.chain()) {
                 break;
             }
-            int needed = chain.number() == kept.chain()
-                    ? chain.segmentsAfter(kept.revision()).size()
+            int neededSegments = chain.number() == oldestKept.chain()
+                    ? chain.segmentsAfter(oldestKept.revision()).size()
                     : 0;
             chain.segments().stream()
-                    .limit(chain.segments().size() - needed)
+                    .limit(chain.segments().size() - neededSegments)
                     .forEach(segment -> paths.add(segment.path()));
         }
         return paths;

@@ -29,14 +29,14 @@ public record Segment(
                 throw new CorruptionException(path, -1, "the segment header belongs to another file name");
             }
             long size = file.size();
-            var problem = size < header.length() ? truncation(size, header) + " (" + path + ")" : null;
+            var problem = size < header.length() ? truncationMessage(size, header) + " (" + path + ")" : null;
             return new Segment(path, baseRevision, header, problem, false);
         } catch (CorruptionException e) {
             return new Segment(path, baseRevision, null, String.valueOf(e.getMessage()), false);
         }
     }
 
-    static String truncation(long size, SegmentHeader header) {
+    static String truncationMessage(long size, SegmentHeader header) {
         return "truncated to " + size + " of " + header.length() + " bytes";
     }
 
@@ -45,39 +45,45 @@ public record Segment(
         return header == null ? baseRevision : header.end().revision();
     }
 
-    /// Passes the records after revision `after` to the visitor. Returns false if the visitor stopped early.
-    boolean read(Disk disk, long after, LogVisitor visitor) throws IOException {
+    /// Passes the records after revision `afterRevision` to the visitor. Returns false if the visitor stopped early.
+    boolean read(Disk disk, long afterRevision, LogVisitor visitor) throws IOException {
         if (header == null) {
-            throw new DamagedLogException(String.valueOf(problem), Math.max(after, baseRevision));
+            throw new DamagedLogException(String.valueOf(problem), Math.max(afterRevision, baseRevision));
         }
-        try (var file = openFile(disk, after)) {
-            return new SegmentReader(file, archived ? ownHeader(file, header, after) : header, after, visitor).read();
+        try (var file = openFile(disk, afterRevision)) {
+            return new SegmentReader(
+                            file,
+                            archived ? readAndCheckHeader(file, header, afterRevision) : header,
+                            afterRevision,
+                            visitor)
+                    .read();
         }
     }
 
-    private DiskFile openFile(Disk disk, long after) throws IOException {
+    private DiskFile openFile(Disk disk, long afterRevision) throws IOException {
         try {
             return disk.open(path, OpenMode.READ);
         } catch (CorruptionException e) {
-            throw damaged(e, after);
+            throw damageError(e, afterRevision);
         }
     }
 
-    private SegmentHeader ownHeader(DiskFile file, SegmentHeader listed, long after) throws IOException {
+    private SegmentHeader readAndCheckHeader(DiskFile file, SegmentHeader listedHeader, long afterRevision)
+            throws IOException {
         try {
-            var own = SegmentHeader.read(file);
-            if (own.chain() != listed.chain()
-                    || own.baseRevision() != baseRevision
-                    || own.end().revision() != listed.end().revision()) {
+            var storedHeader = SegmentHeader.read(file);
+            if (storedHeader.chain() != listedHeader.chain()
+                    || storedHeader.baseRevision() != baseRevision
+                    || storedHeader.end().revision() != listedHeader.end().revision()) {
                 throw new CorruptionException(path, -1, "the segment header belongs to another object name");
             }
-            return own;
+            return storedHeader;
         } catch (CorruptionException e) {
-            throw damaged(e, after);
+            throw damageError(e, afterRevision);
         }
     }
 
-    private DamagedLogException damaged(CorruptionException cause, long after) {
-        return new DamagedLogException(String.valueOf(cause.getMessage()), Math.max(after, baseRevision));
+    private DamagedLogException damageError(CorruptionException cause, long afterRevision) {
+        return new DamagedLogException(String.valueOf(cause.getMessage()), Math.max(afterRevision, baseRevision));
     }
 }

@@ -21,29 +21,29 @@ import org.jspecify.annotations.Nullable;
 public record SegmentHeader(
         int chain, Gap gap, long clusterId, long baseRevision, long length, boolean continued, Position end) {
     static final int FORMAT = 1;
-    static final int FIRST_COMMIT = 44;
-    static final int SECOND_COMMIT = 100;
+    static final int FIRST_COMMIT_OFFSET = 44;
+    static final int SECOND_COMMIT_OFFSET = 100;
     public static final int BYTES = 156;
 
     /// `CETERABK` in ASCII.
     private static final long MAGIC = 0x434554455241424bL;
 
-    private static final int IDENTITY = 16;
-    private static final int COMMIT_BYTES = SECOND_COMMIT - FIRST_COMMIT;
+    private static final int IDENTITY_OFFSET = 16;
+    private static final int COMMIT_BYTES = SECOND_COMMIT_OFFSET - FIRST_COMMIT_OFFSET;
     private static final int CONTINUED = 1;
     private static final int HAS_DIGEST = 2;
 
-    public SegmentHeader committed(long newLength, boolean nowContinued, Position newEnd) {
+    public SegmentHeader withCommit(long newLength, boolean nowContinued, Position newEnd) {
         return new SegmentHeader(chain, gap, clusterId, baseRevision, newLength, nowContinued, newEnd);
     }
 
     /// Returns the first 16 bytes of a file in any backup format.
     public static ByteBuffer version(int format) {
-        return withChecksum(ByteBuffer.allocate(IDENTITY).putLong(MAGIC).putInt(format));
+        return withChecksum(ByteBuffer.allocate(IDENTITY_OFFSET).putLong(MAGIC).putInt(format));
     }
 
     public ByteBuffer encode() {
-        var identity = ByteBuffer.allocate(FIRST_COMMIT - IDENTITY)
+        var identity = ByteBuffer.allocate(FIRST_COMMIT_OFFSET - IDENTITY_OFFSET)
                 .putInt(chain)
                 .putInt(gap.code())
                 .putLong(clusterId)
@@ -81,7 +81,7 @@ public record SegmentHeader(
 
     /// As [#read], for the bytes from index 0 to the buffer's limit.
     public static SegmentHeader parse(Path path, ByteBuffer bytes) throws IOException {
-        var version = section(bytes, 0, IDENTITY);
+        var version = section(bytes, 0, IDENTITY_OFFSET);
         if (version == null || version.getLong() != MAGIC) {
             throw new CorruptionException(path, 0, "damaged segment header");
         }
@@ -90,42 +90,44 @@ public record SegmentHeader(
             throw new BackupException(path + " has backup format " + Integer.toUnsignedString(format)
                     + ", and this version of ceteractl reads format " + FORMAT);
         }
-        var identity = section(bytes, IDENTITY, FIRST_COMMIT - IDENTITY);
-        var commit = section(bytes, FIRST_COMMIT, COMMIT_BYTES);
+        var identity = section(bytes, IDENTITY_OFFSET, FIRST_COMMIT_OFFSET - IDENTITY_OFFSET);
+        var commit = section(bytes, FIRST_COMMIT_OFFSET, COMMIT_BYTES);
         if (commit == null) {
-            commit = section(bytes, SECOND_COMMIT, COMMIT_BYTES);
+            commit = section(bytes, SECOND_COMMIT_OFFSET, COMMIT_BYTES);
         }
         var header = identity == null || commit == null ? null : decode(identity, commit);
         if (header == null) {
-            throw new CorruptionException(path, IDENTITY, "damaged segment header");
+            throw new CorruptionException(path, IDENTITY_OFFSET, "damaged segment header");
         }
         return header;
     }
 
     /// Returns the offset of the copy of the commit record that [#read] does not use.
-    static int spareCommit(DiskFile file) throws IOException {
-        return section(file, FIRST_COMMIT, COMMIT_BYTES) == null ? FIRST_COMMIT : SECOND_COMMIT;
+    static int spareCommitOffset(DiskFile file) throws IOException {
+        return section(file, FIRST_COMMIT_OFFSET, COMMIT_BYTES) == null ? FIRST_COMMIT_OFFSET : SECOND_COMMIT_OFFSET;
     }
 
     private static @Nullable SegmentHeader decode(ByteBuffer identity, ByteBuffer commit) {
         int chain = identity.getInt();
         int code = identity.getInt();
         long clusterId = identity.getLong();
-        long base = identity.getLong();
+        long baseRevision = identity.getLong();
         long length = commit.getLong();
         long revision = commit.getLong();
         long liveKeys = commit.getLong();
-        long complete = commit.getLong();
-        long highest = commit.getLong();
+        long completeMillis = commit.getLong();
+        long highestRevision = commit.getLong();
         var digest = new Position.Digest(commit.getInt(), commit.getInt());
         int flags = commit.getInt();
-        var gap =
-                Arrays.stream(Gap.values()).filter(each -> each.code() == code).findAny();
-        if (gap.isEmpty() || length < BYTES || revision < base || highest < revision) {
+        var gap = Arrays.stream(Gap.values())
+                .filter(candidate -> candidate.code() == code)
+                .findAny();
+        if (gap.isEmpty() || length < BYTES || revision < baseRevision || highestRevision < revision) {
             return null;
         }
-        var end = new Position(revision, liveKeys, (flags & HAS_DIGEST) == 0 ? null : digest, complete, highest);
-        return new SegmentHeader(chain, gap.get(), clusterId, base, length, (flags & CONTINUED) != 0, end);
+        var end = new Position(
+                revision, liveKeys, (flags & HAS_DIGEST) == 0 ? null : digest, completeMillis, highestRevision);
+        return new SegmentHeader(chain, gap.get(), clusterId, baseRevision, length, (flags & CONTINUED) != 0, end);
     }
 
     /// Appends the checksum of the buffer's contents, and flips it.
@@ -142,9 +144,9 @@ public record SegmentHeader(
 
     /// Returns a section of a buffer that ends with its checksum, or null if that is wrong or cut off.
     public static @Nullable ByteBuffer section(ByteBuffer bytes, int offset, int length) {
-        int body = length - Integer.BYTES;
-        boolean valid =
-                offset + length <= bytes.limit() && bytes.getInt(offset + body) == checksum(bytes.slice(offset, body));
+        int bodyLength = length - Integer.BYTES;
+        boolean valid = offset + length <= bytes.limit()
+                && bytes.getInt(offset + bodyLength) == checksum(bytes.slice(offset, bodyLength));
         return valid ? bytes.slice(offset, length) : null;
     }
 

@@ -18,7 +18,7 @@ import java.util.zip.ZipException;
 final class SegmentReader {
     private final DiskFile file;
     private final SegmentHeader header;
-    private final long after;
+    private final long afterRevision;
     private final LogVisitor visitor;
     private long offset = SegmentHeader.BYTES;
     /// The last complete revision.
@@ -28,11 +28,12 @@ final class SegmentReader {
 
     /// Creates a reader.
     ///
-    /// @param after revisions up to this one are not visited, and blocks that contain no later revision are skipped
-    SegmentReader(DiskFile file, SegmentHeader header, long after, LogVisitor visitor) {
+    /// @param afterRevision revisions up to this one are not visited, and blocks that contain no later revision are
+    ///     skipped
+    SegmentReader(DiskFile file, SegmentHeader header, long afterRevision, LogVisitor visitor) {
         this.file = file;
         this.header = header;
-        this.after = after;
+        this.afterRevision = afterRevision;
         this.visitor = visitor;
         this.revision = header.baseRevision();
     }
@@ -48,7 +49,7 @@ final class SegmentReader {
             }
         }
         if (offset != header.length() || sub != 0 || revision != header.end().revision()) {
-            throw damaged("the records do not end at the committed revision");
+            throw damageError("the records do not end at the committed revision");
         }
         return true;
     }
@@ -57,44 +58,44 @@ final class SegmentReader {
         requireBytes(Records.BLOCK_HEADER_BYTES);
         var block = SegmentHeader.section(file, offset, Records.BLOCK_HEADER_BYTES);
         if (block == null) {
-            throw damaged("wrong checksum of a block header");
+            throw damageError("wrong checksum of a block header");
         }
-        int compressed = block.getInt();
-        int raw = block.getInt();
-        long last = block.getLong();
-        if (Math.min(compressed, raw) <= 0
-                || Math.max(compressed, raw) > Records.MAX_BLOCK_BYTES
-                || compressed > header.length() - offset - Records.BLOCK_HEADER_BYTES
-                || last < revision
-                || last > header.end().revision()) {
-            throw damaged("invalid block header");
+        int compressedLength = block.getInt();
+        int rawLength = block.getInt();
+        long lastRevision = block.getLong();
+        if (Math.min(compressedLength, rawLength) <= 0
+                || Math.max(compressedLength, rawLength) > Records.MAX_BLOCK_BYTES
+                || compressedLength > header.length() - offset - Records.BLOCK_HEADER_BYTES
+                || lastRevision < revision
+                || lastRevision > header.end().revision()) {
+            throw damageError("invalid block header");
         }
-        if (last < after) {
-            revision = last;
-        } else if (!readRecords(inflate(compressed, raw, block.getInt()))) {
+        if (lastRevision < afterRevision) {
+            revision = lastRevision;
+        } else if (!readRecords(inflate(compressedLength, rawLength, block.getInt()))) {
             return false;
-        } else if (revision != last) {
-            throw damaged("a block does not end at its revision");
+        } else if (revision != lastRevision) {
+            throw damageError("a block does not end at its revision");
         }
-        offset += Records.BLOCK_HEADER_BYTES + compressed;
+        offset += Records.BLOCK_HEADER_BYTES + compressedLength;
         return true;
     }
 
-    private ByteBuffer inflate(int compressed, int raw, int checksum) throws IOException {
-        requireBytes(Records.BLOCK_HEADER_BYTES + compressed);
-        var data = new byte[compressed];
+    private ByteBuffer inflate(int compressedLength, int rawLength, int checksum) throws IOException {
+        requireBytes(Records.BLOCK_HEADER_BYTES + compressedLength);
+        var data = new byte[compressedLength];
         var _ = file.read(ByteBuffer.wrap(data), offset + Records.BLOCK_HEADER_BYTES);
         if (SegmentHeader.checksum(ByteBuffer.wrap(data)) != checksum) {
-            throw damaged("wrong checksum of a block");
+            throw damageError("wrong checksum of a block");
         }
         try (var in = new InflaterInputStream(new ByteArrayInputStream(data))) {
-            var records = in.readNBytes(raw);
-            if (records.length != raw || in.read() >= 0) {
-                throw damaged("wrong length of a block");
+            var records = in.readNBytes(rawLength);
+            if (records.length != rawLength || in.read() >= 0) {
+                throw damageError("wrong length of a block");
             }
             return ByteBuffer.wrap(records);
         } catch (ZipException | EOFException e) {
-            throw damaged("invalid compressed data");
+            throw damageError("invalid compressed data");
         }
     }
 
@@ -112,49 +113,51 @@ final class SegmentReader {
                     case Records.LEASE -> visitor.lease(records.getLong(), records.getLong());
                     case Records.HASH ->
                         visitor.hash(new RecordedHash(records.getLong(), records.getLong(), records.getInt()));
-                    default -> throw damaged("unknown record type " + type);
+                    default -> throw damageError("unknown record type " + type);
                 }
             }
             return true;
         } catch (BufferUnderflowException e) {
-            throw damaged("incomplete record");
+            throw damageError("incomplete record");
         }
     }
 
     private void change(boolean delete, ByteBuffer records) throws IOException {
         int length = records.getInt();
         if (length <= 0 || length > Math.min(records.remaining(), Records.MAX_ROW_BYTES) || sub > Revision.MAX_SUB) {
-            throw damaged("invalid length of a change");
+            throw damageError("invalid length of a change");
         }
         var row = new byte[length];
         records.get(row);
         var keyValue = KeyValue.of(row);
-        if (!keyValue.isSound() || keyValue.modRevision() != (delete ? 0 : revision + 1)) {
-            throw damaged("invalid key-value record");
+        if (!keyValue.isWellFormed() || keyValue.modRevision() != (delete ? 0 : revision + 1)) {
+            throw damageError("invalid key-value record");
         }
-        if (revision >= after) {
+        if (revision >= afterRevision) {
             visitor.change(revision + 1, sub, delete, row);
         }
         sub++;
     }
 
-    private boolean endOfRevision(long ended, long receivedMillis, long completeMillis) throws IOException {
-        if (ended != revision + 1 || ended > header.end().revision() || (sub == 0 && ended > after)) {
-            throw damaged("revision " + ended + " is empty or does not follow revision " + revision);
+    private boolean endOfRevision(long endedRevision, long receivedMillis, long completeMillis) throws IOException {
+        if (endedRevision != revision + 1
+                || endedRevision > header.end().revision()
+                || (sub == 0 && endedRevision > afterRevision)) {
+            throw damageError("revision " + endedRevision + " is empty or does not follow revision " + revision);
         }
-        revision = ended;
+        revision = endedRevision;
         sub = 0;
-        return ended <= after || visitor.endOfRevision(ended, receivedMillis, completeMillis);
+        return endedRevision <= afterRevision || visitor.endOfRevision(endedRevision, receivedMillis, completeMillis);
     }
 
     private void requireBytes(int count) throws IOException {
         if (count > file.size() - offset) {
-            throw damaged(Segment.truncation(file.size(), header));
+            throw damageError(Segment.truncationMessage(file.size(), header));
         }
     }
 
-    private DamagedLogException damaged(String what) {
-        var problem = new CorruptionException(file.path(), offset, what).getMessage();
-        return new DamagedLogException(String.valueOf(problem), Math.max(after, revision));
+    private DamagedLogException damageError(String message) {
+        var problem = new CorruptionException(file.path(), offset, message).getMessage();
+        return new DamagedLogException(String.valueOf(problem), Math.max(afterRevision, revision));
     }
 }

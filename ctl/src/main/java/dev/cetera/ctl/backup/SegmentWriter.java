@@ -50,7 +50,7 @@ public final class SegmentWriter implements Closeable {
         var file = disk.open(path, OpenMode.WRITE);
         try {
             file.sync();
-            file.write(header.encodeCommit(), SegmentHeader.spareCommit(file));
+            file.write(header.encodeCommit(), SegmentHeader.spareCommitOffset(file));
             file.sync();
             file.truncate(header.length());
             return new SegmentWriter(file, header);
@@ -105,10 +105,10 @@ public final class SegmentWriter implements Closeable {
         writeBlock();
         // This also makes the second copy of the previous commit durable before the first is overwritten.
         file.sync();
-        var next = header.committed(length, continued, end);
-        file.write(next.encodeCommit(), SegmentHeader.FIRST_COMMIT);
+        var next = header.withCommit(length, continued, end);
+        file.write(next.encodeCommit(), SegmentHeader.FIRST_COMMIT_OFFSET);
         file.sync();
-        file.write(next.encodeCommit(), SegmentHeader.SECOND_COMMIT);
+        file.write(next.encodeCommit(), SegmentHeader.SECOND_COMMIT_OFFSET);
         header = next;
     }
 

@@ -42,9 +42,10 @@ public final class Verification {
         }
 
         /// Returns this outcome with a further problem.
-        public Result with(String problem) {
-            var all = Stream.concat(problems.stream(), Stream.of(problem)).toList();
-            return new Result(chain, snapshots, revisions, matchedHashes, skippedHashes, hashedRevision, all);
+        public Result withProblem(String problem) {
+            var allProblems =
+                    Stream.concat(problems.stream(), Stream.of(problem)).toList();
+            return new Result(chain, snapshots, revisions, matchedHashes, skippedHashes, hashedRevision, allProblems);
         }
     }
 
@@ -82,7 +83,7 @@ public final class Verification {
         var file = directory.resolve("db");
         BaseSnapshot base;
         try {
-            base = Replay.to(disk, RestorePoint.atEnd(chain), file, new Replay.Options(false, 1), warnings)
+            base = Replay.writeBackend(disk, RestorePoint.atEnd(chain), file, new Replay.Options(false, 1), warnings)
                     .base();
         } catch (BackupException e) {
             return Result.failed(chain, String.valueOf(e.getMessage()));
@@ -90,8 +91,9 @@ public final class Verification {
             Files.deleteIfExists(file);
             Files.delete(directory);
         }
-        var needed = new Chain(chain.location(), chain.number(), List.of(base), chain.segmentsAfter(base.revision()));
-        var verification = new Verification(disk, needed, scratch);
+        var neededChain =
+                new Chain(chain.location(), chain.number(), List.of(base), chain.segmentsAfter(base.revision()));
+        var verification = new Verification(disk, neededChain, scratch);
         verification.readLog();
         verification.problems.forEach(warnings);
         verification.problems.clear();
@@ -124,7 +126,7 @@ public final class Verification {
     }
 
     private void readLog() throws IOException {
-        long first = chain.snapshots().getFirst().revision();
+        long firstRevision = chain.snapshots().getFirst().revision();
         var visitor = new LogVisitor() {
             @Override
             public boolean endOfRevision(long revision, long receivedMillis, long completeMillis) {
@@ -134,14 +136,14 @@ public final class Verification {
 
             @Override
             public void hash(RecordedHash hash) {
-                if (hash.revision() >= first && hash.revision() <= chain.lastRevision()) {
+                if (hash.revision() >= firstRevision && hash.revision() <= chain.lastRevision()) {
                     hashes.add(hash);
                 }
             }
         };
         for (var segment : chain.neededSegments()) {
             try {
-                var _ = segment.read(disk, first, visitor);
+                var _ = segment.read(disk, firstRevision, visitor);
             } catch (DamagedLogException e) {
                 problems.add(e.getMessage());
             }
@@ -165,16 +167,16 @@ public final class Verification {
         }
     }
 
-    private void replay(BaseSnapshot base, long upTo) throws IOException {
-        var due = hashes.stream()
-                .filter(hash -> hash.revision() >= base.revision() && hash.revision() <= upTo)
+    private void replay(BaseSnapshot base, long maxRevision) throws IOException {
+        var hashesInRange = hashes.stream()
+                .filter(hash -> hash.revision() >= base.revision() && hash.revision() <= maxRevision)
                 .sorted(Comparator.comparingLong(RecordedHash::revision))
                 .toList();
         try (var tx = Bolt.view(disk, base.path());
                 var history = new History(disk, chain, base, scratch)) {
-            long compacted = KeyHistory.compactRevision(tx);
-            for (var hash : due) {
-                compare(hash, history, base, compacted);
+            long compactRevision = KeyHistory.compactRevision(tx);
+            for (var hash : hashesInRange) {
+                compare(hash, history, base, compactRevision);
             }
         } catch (DamagedLogException | CorruptionException e) {
             if (problems.isEmpty()) { // otherwise readLog has already reported it
@@ -186,12 +188,13 @@ public final class Verification {
     /// Compares a recorded hash with that of the replay. Skips hashes that cover rows already compacted in the
     /// snapshot. Also skips hashes of a compacted store without keys, which vary with the release and the progress
     /// of the compaction.
-    private void compare(RecordedHash hash, History history, BaseSnapshot base, long baseCompacted) throws IOException {
-        long compacted = Math.max(0, hash.compactRevision());
-        if (compacted < baseCompacted) {
+    private void compare(RecordedHash hash, History history, BaseSnapshot base, long baseCompactRevision)
+            throws IOException {
+        long compactRevision = Math.max(0, hash.compactRevision());
+        if (compactRevision < baseCompactRevision) {
             return;
         }
-        if (compacted > 0) {
+        if (compactRevision > 0) {
             history.advanceTo(hash.revision());
             if (!history.hasLiveRows()) {
                 return;
@@ -200,7 +203,7 @@ public final class Verification {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
         history.scan(hash.revision(), row -> {
-            if (row.revision() > compacted || history.isLive(row)) {
+            if (row.revision() > compactRevision || history.isLive(row)) {
                 crc.update(row.revisionKey());
                 crc.update(row.value());
             }

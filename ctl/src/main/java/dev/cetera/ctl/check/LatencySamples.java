@@ -9,25 +9,25 @@ import java.util.TreeMap;
 /// Collects request latencies and errors. Guarded by its own lock.
 public final class LatencySamples {
     @GuardedBy("this")
-    private final List<Long> nanos = new ArrayList<>();
+    private final List<Long> latencies = new ArrayList<>();
 
     @GuardedBy("this")
     private final Map<String, Integer> errors = new TreeMap<>();
 
-    public synchronized void done(long tookNanos) {
-        nanos.add(tookNanos);
+    public synchronized void recordSuccess(long latencyNanos) {
+        latencies.add(latencyNanos);
     }
 
-    public synchronized void failed(String why) {
-        errors.merge(why, 1, Integer::sum);
+    public synchronized void recordFailure(String reason) {
+        errors.merge(reason, 1, Integer::sum);
     }
 
     /// Statistics of the successful requests. Failed requests are counted only in `errors`.
     ///
     /// @param perSecond the throughput, in requests per second
-    /// @param slowest the highest latency, in seconds
-    /// @param deviation the standard deviation, in seconds
-    public record Summary(double perSecond, double slowest, double deviation, Map<String, Integer> errors) {
+    /// @param slowestSeconds the highest latency, in seconds
+    /// @param stddevSeconds the standard deviation, in seconds
+    public record Summary(double perSecond, double slowestSeconds, double stddevSeconds, Map<String, Integer> errors) {
         public Summary {
             errors = Map.copyOf(errors);
         }
@@ -35,14 +35,15 @@ public final class LatencySamples {
 
     /// Summarizes all samples.
     ///
-    /// @param overNanos the duration of the run
-    public synchronized Summary summary(long overNanos) {
-        double slowest = nanos.stream().mapToLong(Long::longValue).max().orElse(0) / 1e9;
-        double mean = nanos.stream().mapToLong(Long::longValue).average().orElse(0) / 1e9;
-        double variance = nanos.stream()
-                .mapToDouble(each -> Math.pow(each / 1e9 - mean, 2))
+    /// @param durationNanos the duration of the run
+    public synchronized Summary summary(long durationNanos) {
+        double slowestSeconds =
+                latencies.stream().mapToLong(Long::longValue).max().orElse(0) / 1e9;
+        double mean = latencies.stream().mapToLong(Long::longValue).average().orElse(0) / 1e9;
+        double variance = latencies.stream()
+                .mapToDouble(latencyNanos -> Math.pow(latencyNanos / 1e9 - mean, 2))
                 .average()
                 .orElse(0);
-        return new Summary(nanos.size() / (overNanos / 1e9), slowest, Math.sqrt(variance), errors);
+        return new Summary(latencies.size() / (durationNanos / 1e9), slowestSeconds, Math.sqrt(variance), errors);
     }
 }

@@ -23,12 +23,12 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
     }
 
     /// Writes at the rate of `rateLimiter` until its run ends.
-    public void atPace(RateLimiter rateLimiter) throws InterruptedException {
+    public void runAtRate(RateLimiter rateLimiter) throws InterruptedException {
         run(() -> {
-            for (var due = rateLimiter.next(System.nanoTime());
-                    due.isPresent();
-                    due = rateLimiter.next(System.nanoTime())) {
-                long waitNanos = due.getAsLong() - System.nanoTime();
+            for (var dueNanos = rateLimiter.next(System.nanoTime());
+                    dueNanos.isPresent();
+                    dueNanos = rateLimiter.next(System.nanoTime())) {
+                long waitNanos = dueNanos.getAsLong() - System.nanoTime();
                 if (waitNanos > 0) {
                     Thread.sleep(Duration.ofNanos(waitNanos));
                 }
@@ -39,13 +39,13 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
 
     /// Writes `count` keys as fast as possible.
     ///
-    /// @param each called after every write
-    public void all(int count, Runnable each) throws InterruptedException {
+    /// @param afterWrite called after every write
+    public void runUnthrottled(int count, Runnable afterWrite) throws InterruptedException {
         var remaining = new AtomicInteger(count);
         run(() -> {
             while (remaining.getAndDecrement() > 0) {
                 putOne();
-                each.run();
+                afterWrite.run();
             }
         });
     }
@@ -71,18 +71,18 @@ public record LoadGenerator(int clients, ByteString prefix, int keyBytes, Latenc
     }
 
     private void putOne() {
-        var key = key();
+        var key = randomKey();
         long startNanos = System.nanoTime();
         try {
             put.put(key);
-            samples.done(System.nanoTime() - startNanos);
+            samples.recordSuccess(System.nanoTime() - startNanos);
         } catch (RuntimeException e) {
-            samples.failed(String.valueOf(e.getMessage()));
+            samples.recordFailure(String.valueOf(e.getMessage()));
         }
     }
 
     /// Returns the prefix followed by a random varint, padded with zeros.
-    private ByteString key() {
+    private ByteString randomKey() {
         var key = new byte[keyBytes];
         try {
             CodedOutputStream.newInstance(key)

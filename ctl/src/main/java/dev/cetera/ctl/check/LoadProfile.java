@@ -10,12 +10,12 @@ public enum LoadProfile {
     EXTRA_LARGE(15_000, 3_000_000, 1_000);
 
     private final int writesPerSecond;
-    private final int pairs;
+    private final int keyCount;
     private final int clients;
 
-    LoadProfile(int writesPerSecond, int pairs, int clients) {
+    LoadProfile(int writesPerSecond, int keyCount, int clients) {
         this.writesPerSecond = writesPerSecond;
-        this.pairs = pairs;
+        this.keyCount = keyCount;
         this.clients = clients;
     }
 
@@ -36,8 +36,8 @@ public enum LoadProfile {
     }
 
     /// Returns the number of key-value pairs that `check datascale` writes.
-    public int pairs() {
-        return pairs;
+    public int keyCount() {
+        return keyCount;
     }
 
     /// Returns the number of concurrent clients.

@@ -13,14 +13,14 @@ public final class RateLimiter {
     @GuardedBy("this")
     private long dueNanos;
 
-    /// Creates a limiter for a run of `forNanos`.
+    /// Creates a limiter for a run of `durationNanos`.
     ///
     /// @param backlog the maximum number of missed writes to catch up on
     /// @param nowNanos the start of the run
-    public RateLimiter(int perSecond, int backlog, long nowNanos, long forNanos) {
+    public RateLimiter(int perSecond, int backlog, long nowNanos, long durationNanos) {
         this.intervalNanos = 1_000_000_000L / perSecond;
         this.backlogNanos = backlog * intervalNanos;
-        this.endNanos = nowNanos + forNanos;
+        this.endNanos = nowNanos + durationNanos;
         this.dueNanos = nowNanos - intervalNanos;
     }
 

@@ -64,7 +64,7 @@ public final class Commands {
                     AuthCommands.AUTH,
                     UserCommands.USER,
                     RoleCommands.ROLE,
-                    CheckCommands.with(V2StoreCheckCommand.V2STORE),
+                    CheckCommands.group(V2StoreCheckCommand.V2STORE),
                     DowngradeCommands.DOWNGRADE,
                     ClusterCommands.CLUSTER,
                     ClusterCommands.TOP,

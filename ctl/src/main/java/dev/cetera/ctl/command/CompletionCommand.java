@@ -16,24 +16,24 @@ final class CompletionCommand {
                     Command.of(
                             "bash",
                             "Prints the completion script for bash",
-                            session -> print(session, all(session).bash())),
+                            session -> print(session, completion(session).bash())),
                     Command.of(
                             "zsh",
                             "Prints the completion script for zsh",
-                            session -> print(session, all(session).zsh())),
+                            session -> print(session, completion(session).zsh())),
                     Command.of(
                             "fish",
                             "Prints the completion script for fish",
-                            session -> print(session, all(session).fish()))));
+                            session -> print(session, completion(session).fish()))));
 
     private CompletionCommand() {}
 
-    private static Completion all(Session session) {
+    private static Completion completion(Session session) {
         return new Completion(session.line().command().root());
     }
 
     private static void print(Session session, String script) throws CommandException {
-        session.needs(session.words().isEmpty(), "completion takes exactly one argument: the name of a shell");
+        session.require(session.args().isEmpty(), "completion takes exactly one argument: the name of a shell");
         session.terminal().out().print(script);
     }
 }

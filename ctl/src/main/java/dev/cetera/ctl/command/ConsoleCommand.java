@@ -35,7 +35,7 @@ final class ConsoleCommand {
     /// A fixed default, so that bookmarks stay valid across restarts.
     private static final int DEFAULT_PORT = 2390;
 
-    private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
+    private static final Duration DIAGNOSIS_TIMEOUT = Duration.ofSeconds(3);
 
     static final Command<Session> CONSOLE = Command.of(
             "console [options]",
@@ -52,19 +52,17 @@ final class ConsoleCommand {
 
         static void run(Session session) throws CommandException, IOException {
             long port = session.flags().number("port");
-            session.needs(session.words().isEmpty(), "console takes no arguments");
-            session.needs(port >= 0 && port <= 65535, "--port must be from 0 to 65535, not " + port);
-            session.needs(session.timeout().isPositive(), "--command-timeout must be positive");
+            session.require(session.args().isEmpty(), "console takes no arguments");
+            session.require(port >= 0 && port <= 65535, "--port must be from 0 to 65535, not " + port);
+            session.require(session.timeout().isPositive(), "--command-timeout must be positive");
             try (var server = listen(session, (int) port)) {
-                session.say(server.url());
-                session.complain(
+                session.println(server.url());
+                session.warn(
                         session.flags().is("allow-writes")
                                 ? "Open this URL in a browser. Changes are allowed. Press Ctrl-C to stop."
                                 : "Open this URL in a browser. The console is read-only without --allow-writes."
                                         + " Press Ctrl-C to stop.");
-                server.checkCluster().stream()
-                        .flatMap(String::lines)
-                        .forEach(line -> session.complain("Warning: " + line));
+                server.checkCluster().stream().flatMap(String::lines).forEach(line -> session.warn("Warning: " + line));
                 var _ = InterruptibleWait.untilSignalOr(new CompletableFuture<Void>());
             }
         }
@@ -75,7 +73,7 @@ final class ConsoleCommand {
             var client = session.client(withBoundedResponses(target));
             boolean allowWrites = session.flags().is("allow-writes");
             var reports = new ConsoleReports(target, timeout);
-            session.atEnd(reports::close);
+            session.onClose(reports::close);
             try {
                 return ConsoleServer.start(
                         client,
@@ -83,7 +81,7 @@ final class ConsoleCommand {
                                 port,
                                 allowWrites,
                                 timeout,
-                                target.security(),
+                                target.sslContext(),
                                 () -> findings(target, timeout),
                                 reports::status,
                                 reports::usage,
@@ -108,7 +106,7 @@ final class ConsoleCommand {
                 diagnoses.add(() -> ConnectionDiagnosis.of(endpoint, target.encryption()));
             }
             try {
-                return ConnectionDiagnosis.within(DIAGNOSIS_LIMIT, diagnoses);
+                return ConnectionDiagnosis.runAll(DIAGNOSIS_TIMEOUT, diagnoses);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return List.of();
@@ -126,8 +124,8 @@ final class ConsoleCommand {
                         CertificateFactory.getInstance("X.509").generateCertificate(in);
                 return new LdapName(certificate.getSubjectX500Principal().getName())
                         .getRdns().stream()
-                                .filter(part -> part.getType().equals("CN"))
-                                .map(part -> part.getValue().toString())
+                                .filter(rdn -> rdn.getType().equals("CN"))
+                                .map(rdn -> rdn.getValue().toString())
                                 .reduce((_, last) -> last)
                                 .orElse(null);
             } catch (IOException | CertificateException | InvalidNameException e) {
@@ -139,7 +137,8 @@ final class ConsoleCommand {
         private static List<Finding> findings(Target target, Duration timeout) {
             try {
                 return Doctor.examine(target, timeout, null).stream()
-                        .map(each -> new Finding(each.severity().name(), each.member(), each.message(), each.remedy()))
+                        .map(finding -> new Finding(
+                                finding.severity().name(), finding.member(), finding.message(), finding.remedy()))
                         .toList();
             } catch (CommandException e) {
                 throw new ConsoleException(ConsoleException.Reason.REFUSED, String.valueOf(e.getMessage()));

@@ -27,21 +27,20 @@ final class ConsoleReports implements AutoCloseable {
     }
 
     private synchronized Rpc connect() {
-        var connected = rpc;
-        if (connected == null) {
-            connected = Rpc.to(target);
-            rpc = connected;
+        var connection = rpc;
+        if (connection == null) {
+            connection = Rpc.connect(target);
+            rpc = connection;
         }
-        return connected;
+        return connection;
     }
 
     Optional<UsageReport> usage() {
         try {
             return UsageQuery.send(connect(), target.endpoints(), timeout);
-        } catch (RpcException failed) {
-            var reason =
-                    failed.isDenied() ? ConsoleException.Reason.NO_PERMISSION : ConsoleException.Reason.UNAVAILABLE;
-            throw new ConsoleException(reason, String.valueOf(failed.getMessage()));
+        } catch (RpcException e) {
+            var reason = e.isDenied() ? ConsoleException.Reason.NO_PERMISSION : ConsoleException.Reason.UNAVAILABLE;
+            throw new ConsoleException(reason, String.valueOf(e.getMessage()));
         }
     }
 
@@ -69,9 +68,9 @@ final class ConsoleReports implements AutoCloseable {
 
     @Override
     public void close() {
-        var connected = rpc;
-        if (connected != null) {
-            connected.close();
+        var connection = rpc;
+        if (connection != null) {
+            connection.close();
         }
     }
 }

@@ -57,15 +57,15 @@ public record Program(Command<Session> root, Version release) {
                 List.of(),
                 List.of(command("snapshot", "restore"), command("snapshot", "status")));
         var commands = List.of(
-                requiring(command("defrag"), "Reclaims free space in a stopped member's backend", "data-dir")
-                        .accepting("data-dir"),
+                withRequiredFlags(command("defrag"), "Reclaims free space in a stopped member's backend", "data-dir")
+                        .withOnlyFlags("data-dir"),
                 command("hashkv"),
-                requiring(
+                withRequiredFlags(
                                 command("migrate"),
                                 "Changes a stopped member's storage version",
                                 "data-dir",
                                 "target-version")
-                        .accepting("data-dir", "target-version", "force"),
+                        .withOnlyFlags("data-dir", "target-version", "force"),
                 snapshot,
                 command("version"),
                 command("completion"),
@@ -73,14 +73,14 @@ public record Program(Command<Session> root, Version release) {
         var flags = new ArrayList<>(GlobalFlags.withNewestOutput());
         flags.add(Flag.duration("timeout", "10s", "time to wait for the lock on the backend file; 0 for no limit"));
         return Command.group(ETCDUTL, "A tool for the data files of Cetera and etcd.", flags, commands)
-                .accepting("write-out", "timeout");
+                .withOnlyFlags("write-out", "timeout");
     }
 
     private static Command<Session> command(String... path) {
-        return CommandLine.named(Commands.ROOT, List.of(path)).copy();
+        return CommandLine.findCommand(Commands.ROOT, List.of(path)).copy();
     }
 
-    private static Command<Session> requiring(Command<Session> command, String summary, String... flags) {
+    private static Command<Session> withRequiredFlags(Command<Session> command, String summary, String... flags) {
         var action = Objects.requireNonNull(command.action());
         return Command.of(
                 command.name(),

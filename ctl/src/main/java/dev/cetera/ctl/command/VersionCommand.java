@@ -9,7 +9,7 @@ final class VersionCommand {
             "version",
             "Prints the compatible etcdctl and API versions",
             session -> Program.versionLines(session.line().command().root(), session.outputRelease())
-                    .forEach(session::say));
+                    .forEach(session::println));
 
     private VersionCommand() {}
 }

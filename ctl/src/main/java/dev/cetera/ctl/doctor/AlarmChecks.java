@@ -18,14 +18,14 @@ import java.util.regex.Pattern;
 /// Reports active alarms. It reads them from the status response if the release includes them, because listing alarms
 /// needs a quorum and adds an entry to the raft log. Stateless.
 final class AlarmChecks {
-    private static final Pattern IN_STATUS =
+    private static final Pattern STATUS_ALARM_PATTERN =
             Pattern.compile("(?:memberID:\\s*(\\d{1,20})\\s+)?alarm:\\s*(NOSPACE|CORRUPT)");
 
     /// The details for a NOSPACE finding.
     ///
-    /// @param compacted the compaction revision; zero or negative if there is none or it is unknown
+    /// @param compactRevision the compaction revision; zero or negative if there is none or it is unknown
     /// @param largestPrefixes the summary from [PrefixSizes]; may be empty
-    record Space(long revision, long compacted, String largestPrefixes) {}
+    record SpaceUsage(long revision, long compactRevision, String largestPrefixes) {}
 
     private AlarmChecks() {}
 
@@ -49,7 +49,7 @@ final class AlarmChecks {
         var alarms = alarms(client, source, findings);
         boolean isFull = alarms.stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
         var hash = hashes.get(source.id());
-        var space = new Space(
+        var space = new SpaceUsage(
                 source.revision(),
                 hash == null ? 0 : hash.compactRevision(),
                 isFull ? PrefixSizes.ofMember(client, source, findings) : "");
@@ -62,8 +62,8 @@ final class AlarmChecks {
         if (source.status() != null && Feature.STATUS_ALARMS.in(source.release())) {
             return parse(source.status().getErrorsList());
         }
-        if (source.lacksLeader()) {
-            findings.notChecked(Findings.CLUSTER, "alarms: listing them needs a leader", "");
+        if (source.hasNoLeader()) {
+            findings.addNotChecked(Findings.CLUSTER, "alarms: listing them needs a leader", "");
             return List.of();
         }
         try {
@@ -84,7 +84,7 @@ final class AlarmChecks {
     private static List<AlarmMember> parse(List<String> errors) {
         var alarms = new ArrayList<AlarmMember>();
         for (var error : errors) {
-            var match = IN_STATUS.matcher(error);
+            var match = STATUS_ALARM_PATTERN.matcher(error);
             if (match.find()) {
                 alarms.add(AlarmMember.newBuilder()
                         .setMemberID(match.group(1) == null ? 0 : Long.parseUnsignedLong(match.group(1)))
@@ -95,7 +95,7 @@ final class AlarmChecks {
         return alarms;
     }
 
-    static void report(AlarmMember alarm, String member, Space space, Findings findings) {
+    static void report(AlarmMember alarm, String member, SpaceUsage space, Findings findings) {
         switch (alarm.getAlarm()) {
             case CORRUPT ->
                 findings.add(
@@ -105,7 +105,7 @@ final class AlarmChecks {
                         "the CORRUPT alarm is active, so the cluster refuses requests for keys",
                         (alarm.getMemberID() == 0
                                         ? "# Replace the members whose hashes differ."
-                                        : findings.replacement(alarm.getMemberID()))
+                                        : findings.replacementRemedy(alarm.getMemberID()))
                                 + "\nceteractl alarm disarm");
             case NOSPACE ->
                 findings.add(
@@ -114,7 +114,8 @@ final class AlarmChecks {
                         member,
                         "the NOSPACE alarm is active, so the cluster refuses writes"
                                 + (space.largestPrefixes().isEmpty() ? "" : "; " + space.largestPrefixes()),
-                        StorageChecks.reclaim(space.revision(), space.compacted()) + "\nceteractl alarm disarm");
+                        StorageChecks.reclaimRemedy(space.revision(), space.compactRevision())
+                                + "\nceteractl alarm disarm");
             case NONE, UNRECOGNIZED -> {}
         }
     }

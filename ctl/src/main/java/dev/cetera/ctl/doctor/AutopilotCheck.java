@@ -8,11 +8,11 @@ final class AutopilotCheck {
     private AutopilotCheck() {}
 
     static void run(ClusterStatusResponse status, Findings findings) {
-        var managed = status.getMembersList().stream()
+        var autopilotMembers = status.getMembersList().stream()
                 .filter(MemberStatus::getAutopilot)
                 .toList();
-        managed.forEach(each -> findings.markAutopilot(each.getID()));
-        if (!managed.isEmpty()) {
+        autopilotMembers.forEach(member -> findings.markAutopilot(member.getID()));
+        if (!autopilotMembers.isEmpty()) {
             status.getActivitiesList()
                     .forEach(text -> findings.add(Severity.INFO, Check.AUTOPILOT, Findings.CLUSTER, text, ""));
         }

@@ -11,19 +11,19 @@ final class AvailabilityChecks {
     private AvailabilityChecks() {}
 
     static void run(int listedMembers, List<Sample> samples, Findings findings) {
-        if (samples.stream().allMatch(sample -> sample.last().lacksLeader())) {
-            noQuorum("no member has a leader; " + samples.size() + " of " + listedMembers + " respond", findings);
+        if (samples.stream().allMatch(sample -> sample.last().hasNoLeader())) {
+            reportNoQuorum("no member has a leader; " + samples.size() + " of " + listedMembers + " respond", findings);
             return;
         }
         // Each member has had time to apply what was committed at the first sample, however high the write rate is.
-        long committed = samples.stream()
+        long commitIndex = samples.stream()
                 .mapToLong(sample -> sample.first().committedIndex())
                 .max()
                 .orElse(0);
         for (var sample : samples) {
             var member = sample.last();
-            long lag = committed - member.appliedIndex();
-            if (member.lacksLeader()) {
+            long lag = commitIndex - member.appliedIndex();
+            if (member.hasNoLeader()) {
                 findings.add(
                         findings.unsafeWithTarget(),
                         Check.MEMBER_ISOLATED,
@@ -41,9 +41,9 @@ final class AvailabilityChecks {
         }
     }
 
-    static void unpromotedLearners(List<MemberState> reached, List<Member> listed, Findings findings) {
-        for (var member : reached) {
-            if (listed.stream().anyMatch(each -> each.getID() == member.id() && each.getIsLearner())) {
+    static void checkUnpromotedLearners(List<MemberState> reachable, List<Member> listed, Findings findings) {
+        for (var member : reachable) {
+            if (listed.stream().anyMatch(entry -> entry.getID() == member.id() && entry.getIsLearner())) {
                 findings.add(
                         Severity.WARNING,
                         Check.LEARNER_NOT_PROMOTED,
@@ -54,7 +54,7 @@ final class AvailabilityChecks {
         }
     }
 
-    static void noQuorum(String message, Findings findings) {
+    static void reportNoQuorum(String message, Findings findings) {
         findings.add(
                 Severity.UNSAFE,
                 Check.NO_QUORUM,

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The data that the doctor needs from a stopped member's backend, as of its consistent index. Immutable.
 ///
-/// @param compacted the compaction revision; -1 if there was never a compaction
-/// @param rows the contents of the member buckets
+/// @param compactRevision the compaction revision; -1 if there was never a compaction
+/// @param membership the contents of the member buckets
 /// @param authRevision 0 if none is stored
 /// @param rolesWithEmptyPermissions the roles that have a permission with an empty key range
 /// @param checkpointedLeases the number of leases that have a remaining TTL
@@ -36,8 +36,8 @@ record BackendContents(
         long sizeBytes,
         long consistentIndex,
         long revision,
-        long compacted,
-        Membership rows,
+        long compactRevision,
+        Membership membership,
         @Nullable Version storageVersion,
         boolean hasConfState,
         List<AlarmMember> alarms,
@@ -57,27 +57,28 @@ record BackendContents(
         try (var file = Snapshot.of(Disk.real(), path)) {
             var problems = file.check();
             if (!problems.isEmpty()) {
-                throw file.corrupt(problems.getFirst());
+                throw file.corruptionError(problems.getFirst());
             }
             var integrity = Integrity.verify(file, indexDirectory);
             var cluster = new StoredCluster(file);
-            long compacted = Math.max(
-                    file.compaction(MetaKey.SCHEDULED_COMPACTION), file.compaction(MetaKey.FINISHED_COMPACTION));
+            long compactRevision = Math.max(
+                    file.compactRevision(MetaKey.SCHEDULED_COMPACTION),
+                    file.compactRevision(MetaKey.FINISHED_COMPACTION));
             return new BackendContents(
                     path,
                     integrity,
                     file.size(),
                     file.consistentIndex(),
-                    Math.max(lastRevision(file), compacted),
-                    compacted,
+                    Math.max(lastRevision(file), compactRevision),
+                    compactRevision,
                     cluster.membership(),
                     cluster.storageVersion(),
                     file.get(Bucket.META, MetaKey.CONF_STATE.bytes()) != null,
-                    rows(file, Bucket.ALARM, (key, _) -> AlarmMember.parseFrom(key)),
+                    readRows(file, Bucket.ALARM, (key, _) -> AlarmMember.parseFrom(key)),
                     authRevision(file),
-                    rows(file, Bucket.AUTH_USERS, (key, value) -> hasOptions(value) ? null : text(key)),
-                    rows(file, Bucket.AUTH_ROLES, (key, value) -> hasEmptyPermission(value) ? text(key) : null),
-                    rows(
+                    readRows(file, Bucket.AUTH_USERS, (key, value) -> hasOptions(value) ? null : text(key)),
+                    readRows(file, Bucket.AUTH_ROLES, (key, value) -> hasEmptyPermission(value) ? text(key) : null),
+                    readRows(
                                     file,
                                     Bucket.LEASE,
                                     (key, value) -> Lease.parseFrom(value).getRemainingTTL() > 0 ? key : null)
@@ -91,7 +92,7 @@ record BackendContents(
             return 1;
         }
         if (!Revision.isKey(cursor.key())) {
-            throw file.corrupt("invalid revision in bucket key");
+            throw file.corruptionError("invalid revision in bucket key");
         }
         return Revision.mainOf(cursor.key());
     }
@@ -109,24 +110,24 @@ record BackendContents(
     }
 
     private static boolean hasEmptyPermission(byte[] role) throws IOException {
-        return Role.parseFrom(role).getKeyPermissionList().stream().anyMatch(AuthStore::isWithoutKeys);
+        return Role.parseFrom(role).getKeyPermissionList().stream().anyMatch(AuthStore::coversNoKeys);
     }
 
     private static String text(byte[] name) {
         return new String(name, StandardCharsets.UTF_8);
     }
 
-    private static <T> List<T> rows(Snapshot file, Bucket bucket, RowReader<T> reader) throws IOException {
-        var all = new ArrayList<T>();
+    private static <T> List<T> readRows(Snapshot file, Bucket bucket, RowReader<T> reader) throws IOException {
+        var results = new ArrayList<T>();
         if (file.has(bucket)) {
             var cursor = file.cursor(bucket);
             for (boolean more = cursor.first(); more; more = cursor.next()) {
                 var row = reader.read(cursor.key(), cursor.value());
                 if (row != null) {
-                    all.add(row);
+                    results.add(row);
                 }
             }
         }
-        return all;
+        return results;
     }
 }

@@ -32,57 +32,59 @@ final class CertificateCheck {
     private CertificateCheck() {}
 
     static void run(ClusterClient client, Members members, Instant now, Findings findings) throws InterruptedException {
-        var owners = new LinkedHashMap<String, String>();
+        var memberByUrl = new LinkedHashMap<String, String>();
         for (var member : members.listed()) {
             var urls = new ArrayList<>(member.getPeerURLsList());
-            var reached = members.reached().stream()
-                    .filter(each -> each.id() == member.getID())
+            var reachable = members.reachable().stream()
+                    .filter(candidate -> candidate.id() == member.getID())
                     .findFirst();
-            if (reached.isEmpty()) {
+            if (reachable.isEmpty()) {
                 urls.addAll(member.getClientURLsList());
-            } else if (client.http().isSecure(reached.get().endpoint())) {
+            } else if (client.http().isSecure(reachable.get().endpoint())) {
                 urls.add("https://"
-                        + EndpointAddress.parse(reached.get().endpoint()).authority());
+                        + EndpointAddress.parse(reachable.get().endpoint()).authority());
             }
             urls.stream()
                     .filter(url -> url.startsWith("https://"))
-                    .forEach(url -> owners.putIfAbsent(url, MemberDiscovery.name(member)));
+                    .forEach(url -> memberByUrl.putIfAbsent(url, MemberDiscovery.name(member)));
         }
-        var chains = ClusterClient.parallel(owners.keySet(), CertificateCheck::presentedAt)
+        var chains = ClusterClient.inParallel(memberByUrl.keySet(), CertificateCheck::fetchServerChain)
                 .iterator();
-        owners.forEach((url, member) -> {
+        memberByUrl.forEach((url, member) -> {
             var chain = chains.next();
             if (chain.isEmpty()
-                    && members.reached().stream().anyMatch(each -> each.name().equals(member))) {
-                findings.notChecked(member, "the certificate of " + url + ": no TLS response from this host", "");
+                    && members.reachable().stream()
+                            .anyMatch(candidate -> candidate.name().equals(member))) {
+                findings.addNotChecked(member, "the certificate of " + url + ": no TLS response from this host", "");
             }
             chain.forEach(certificate -> checkExpiry(member, url, certificate, now, findings));
         });
         var encryption = client.target().encryption();
-        read(encryption.certificate()).forEach(each -> checkExpiry(Findings.CLUSTER, "--cert", each, now, findings));
+        read(encryption.certificate())
+                .forEach(candidate -> checkExpiry(Findings.CLUSTER, "--cert", candidate, now, findings));
         // Check only the CA that expires last, because a bundle may keep an old CA alongside its successor.
-        read(encryption.authorities()).stream()
+        read(encryption.caFile()).stream()
                 .max(Comparator.comparing(X509Certificate::getNotAfter))
-                .ifPresent(each -> checkExpiry(Findings.CLUSTER, "--cacert", each, now, findings));
+                .ifPresent(candidate -> checkExpiry(Findings.CLUSTER, "--cacert", candidate, now, findings));
     }
 
     private static void checkExpiry(
             String member, String source, X509Certificate certificate, Instant now, Findings findings) {
-        var end = certificate.getNotAfter().toInstant();
+        var notAfter = certificate.getNotAfter().toInstant();
         // Short-lived certificates are renewed automatically, usually after two thirds of their lifetime.
-        var quarter =
-                Duration.between(certificate.getNotBefore().toInstant(), end).dividedBy(4);
-        var period = quarter.compareTo(WARNING_PERIOD) < 0 ? quarter : WARNING_PERIOD;
-        if (now.isBefore(end.minus(period))) {
+        var quarterLifetime = Duration.between(certificate.getNotBefore().toInstant(), notAfter)
+                .dividedBy(4);
+        var period = quarterLifetime.compareTo(WARNING_PERIOD) < 0 ? quarterLifetime : WARNING_PERIOD;
+        if (now.isBefore(notAfter.minus(period))) {
             return;
         }
-        boolean expired = now.isAfter(end);
+        boolean expired = now.isAfter(notAfter);
         findings.add(
                 expired ? Severity.UNSAFE : Severity.WARNING,
                 Check.CERTIFICATE_EXPIRY,
                 member,
                 "the certificate \"" + certificate.getSubjectX500Principal().getName() + "\" of " + source
-                        + (expired ? " expired at " : " expires at ") + end,
+                        + (expired ? " expired at " : " expires at ") + notAfter,
                 "# Renew it and replace its file. With kubeadm:\nkubeadm certs renew all");
     }
 
@@ -102,7 +104,7 @@ final class CertificateCheck {
 
     /// Returns the chain that a server presents; empty if it presents none. The handshake is aborted at that point, so
     /// no client certificate is needed and nothing is sent to a server that has not been verified.
-    private static List<X509Certificate> presentedAt(String url) {
+    private static List<X509Certificate> fetchServerChain(String url) {
         var recorder = new ChainRecorder();
         try (var socket = new Socket()) {
             var address = EndpointAddress.parse(url);

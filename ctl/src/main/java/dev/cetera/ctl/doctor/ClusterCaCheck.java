@@ -11,7 +11,7 @@ final class ClusterCaCheck {
     /// Longer than for a certificate, because a rotation involves every client.
     private static final Duration WARNING_PERIOD = Duration.ofDays(90);
 
-    private static final String COPY = "# Copy the current cluster CA file to each member.";
+    private static final String COPY_REMEDY = "# Copy the current cluster CA file to each member.";
 
     private ClusterCaCheck() {}
 
@@ -23,7 +23,7 @@ final class ClusterCaCheck {
             var error = member.getClusterCa().getReloadError();
             if (!error.isEmpty()) {
                 var message = "it keeps its previous CAs, and could not restart: " + error;
-                findings.add(Severity.WARNING, Check.CLUSTER_CA, member.getName(), message, COPY);
+                findings.add(Severity.WARNING, Check.CLUSTER_CA, member.getName(), message, COPY_REMEDY);
             }
         }
         var files = members.stream()
@@ -33,7 +33,7 @@ final class ClusterCaCheck {
                 .toList();
         if (files.size() > 1) {
             var message = "the members have different cluster CA files; 'cluster status' shows them";
-            findings.add(Severity.WARNING, Check.CLUSTER_CA, Findings.CLUSTER, message, COPY);
+            findings.add(Severity.WARNING, Check.CLUSTER_CA, Findings.CLUSTER, message, COPY_REMEDY);
         }
         for (var file : files) {
             checkFile(file, now, findings);
@@ -49,15 +49,15 @@ final class ClusterCaCheck {
             var message = "a rotation is in progress: the old CA " + file.getRetiringID() + " is still trusted";
             findings.add(Severity.WARNING, Check.CLUSTER_CA, Findings.CLUSTER, message, remedy);
         }
-        var end = Instant.ofEpochSecond(file.getExpiry());
-        if (!now.isBefore(end.minus(WARNING_PERIOD))) {
-            boolean expired = now.isAfter(end);
+        var expiry = Instant.ofEpochSecond(file.getExpiry());
+        if (!now.isBefore(expiry.minus(WARNING_PERIOD))) {
+            boolean expired = now.isAfter(expiry);
             findings.add(
                     expired ? Severity.UNSAFE : Severity.WARNING,
                     Check.CERTIFICATE_EXPIRY,
                     Findings.CLUSTER,
                     "the cluster CA " + file.getActiveID() + (rotating ? " or " + file.getRetiringID() : "")
-                            + (expired ? " expired at " : " expires at ") + end,
+                            + (expired ? " expired at " : " expires at ") + expiry,
                     remedy);
         }
     }

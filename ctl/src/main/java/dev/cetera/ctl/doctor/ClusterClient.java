@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterClient implements AutoCloseable {
     /// How long a call may wait before the endpoint is tested for a refused connection. The transport reconnects until
     /// the deadline, which would make each stopped member cost the whole timeout.
-    private static final Duration FIRST_ATTEMPT = Duration.ofMillis(500);
+    private static final Duration FIRST_ATTEMPT_TIMEOUT = Duration.ofMillis(500);
 
-    private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
+    private static final Duration DIAGNOSIS_TIMEOUT = Duration.ofSeconds(3);
     private static final int MAX_THREADS = 16;
 
     private final Target target;
@@ -50,7 +50,7 @@ final class ClusterClient implements AutoCloseable {
     /// @param failure why there is no state or no status; empty otherwise
     record Probe(String endpoint, @Nullable MemberState state, String failure) {}
 
-    /// Sends the request for one item of [#parallel].
+    /// Sends the request for one item of [#inParallel].
     interface Request<T, R> {
         R send(T item) throws InterruptedException;
     }
@@ -68,12 +68,13 @@ final class ClusterClient implements AutoCloseable {
     static ClusterClient connect(Target target, Duration timeout) throws CommandException {
         try {
             try {
-                return new ClusterClient(target, timeout, Rpc.to(target), "");
+                return new ClusterClient(target, timeout, Rpc.connect(target), "");
             } catch (RpcException e) {
-                if (is(e, Refusal.AUTH_FAILED, Refusal.NO_PASSWORD_USER)) {
+                if (isError(e, Refusal.AUTH_FAILED, Refusal.NO_PASSWORD_USER)) {
                     throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
                 }
-                return new ClusterClient(target, timeout, Rpc.to(target.as(null)), String.valueOf(e.getMessage()));
+                return new ClusterClient(
+                        target, timeout, Rpc.connect(target.withLogin(null)), String.valueOf(e.getMessage()));
             }
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
@@ -100,14 +101,14 @@ final class ClusterClient implements AutoCloseable {
         return rpc.callAt(endpoint, method, request, timeout);
     }
 
-    static boolean is(RpcException failure, Refusal... refusals) {
+    static boolean isError(RpcException failure, Refusal... refusals) {
         return Stream.of(refusals)
                 .anyMatch(refusal -> String.valueOf(failure.getMessage()).endsWith(refusal.text()));
     }
 
     /// Whether a call failed for lack of a user or a permission.
     static boolean isDenied(RpcException failure) {
-        return is(
+        return isError(
                 failure,
                 Refusal.PERMISSION_DENIED,
                 Refusal.RAW_PERMISSION_DENIED,
@@ -147,16 +148,16 @@ final class ClusterClient implements AutoCloseable {
         var method = MaintenanceGrpc.getStatusMethod();
         var request = StatusRequest.getDefaultInstance();
         try {
-            return rpc.callAt(endpoint, method, request, FIRST_ATTEMPT);
-        } catch (RpcException first) {
-            if (isDenied(first)) {
-                throw first;
+            return rpc.callAt(endpoint, method, request, FIRST_ATTEMPT_TIMEOUT);
+        } catch (RpcException firstFailure) {
+            if (isDenied(firstFailure)) {
+                throw firstFailure;
             }
         }
         var diagnosis = String.join(
                 "",
-                ConnectionDiagnosis.within(
-                        DIAGNOSIS_LIMIT, List.of(() -> ConnectionDiagnosis.of(endpoint, target.encryption()))));
+                ConnectionDiagnosis.runAll(
+                        DIAGNOSIS_TIMEOUT, List.of(() -> ConnectionDiagnosis.of(endpoint, target.encryption()))));
         if (diagnosis.endsWith(ConnectFailures.REFUSED) || diagnosis.endsWith(ConnectFailures.NO_SUCH_HOST)) {
             throw new IOException(diagnosis);
         }
@@ -180,22 +181,22 @@ final class ClusterClient implements AutoCloseable {
     }
 
     /// Sends one request for each item concurrently, and returns the results in the order of the items.
-    static <T, R> List<R> parallel(Collection<T> items, Request<T, R> request) throws InterruptedException {
-        var threads = Executors.newFixedThreadPool(
+    static <T, R> List<R> inParallel(Collection<T> items, Request<T, R> request) throws InterruptedException {
+        var executor = Executors.newFixedThreadPool(
                 MAX_THREADS, Thread.ofPlatform().name("doctor").daemon().factory());
         try {
             var tasks = items.stream()
                     .<Callable<R>>map(item -> () -> request.send(item))
                     .toList();
             var results = new ArrayList<R>();
-            for (var result : threads.invokeAll(tasks)) {
+            for (var result : executor.invokeAll(tasks)) {
                 results.add(result.get());
             }
             return results;
         } catch (ExecutionException e) {
             throw new IllegalStateException(e.getCause());
         } finally {
-            threads.shutdownNow();
+            executor.shutdownNow();
         }
     }
 

@@ -31,17 +31,19 @@ public final class ConnectionFlags {
         if (!line.startsWith(PROGRAM) || line.contains(" --data-dir ")) {
             return line;
         }
-        var added = new StringBuilder();
+        var extraFlags = new StringBuilder();
         for (var name : NAMES) {
-            if (flags.isGiven(name) && !line.contains(" --" + name + " ")) {
+            if (flags.isSet(name) && !line.contains(" --" + name + " ")) {
                 var value = name.equals("user") ? flags.text(name).split(":", 2)[0] : flags.text(name);
-                added.append(" --").append(name).append('=').append(Remedies.quote(value));
+                extraFlags.append(" --").append(name).append('=').append(Remedies.quote(value));
             }
         }
         // Insert the flags after the command, which scripts may match, and before any shell comment.
-        int comment = line.lastIndexOf("  # ");
-        boolean hasComment = comment >= 0
-                && line.chars().limit(comment).filter(c -> c == '\'').count() % 2 == 0;
-        return hasComment ? line.substring(0, comment) + added + line.substring(comment) : line + added;
+        int commentIndex = line.lastIndexOf("  # ");
+        boolean hasComment = commentIndex >= 0
+                && line.chars().limit(commentIndex).filter(c -> c == '\'').count() % 2 == 0;
+        return hasComment
+                ? line.substring(0, commentIndex) + extraFlags + line.substring(commentIndex)
+                : line + extraFlags;
     }
 }

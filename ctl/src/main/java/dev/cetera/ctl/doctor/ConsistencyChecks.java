@@ -15,29 +15,29 @@ final class ConsistencyChecks {
 
     private ConsistencyChecks() {}
 
-    static void run(List<Sample> all, Findings findings) {
-        var byIndex = all.stream()
+    static void run(List<Sample> allSamples, Findings findings) {
+        var byIndex = allSamples.stream()
                 .filter(sample -> isStable(sample, MemberState::appliedIndex)
                         && sample.last().appliedIndex() > 0)
                 .collect(Collectors.groupingBy(sample -> sample.last().appliedIndex()));
         byIndex.forEach((index, samples) -> {
-            var revisions = differences(samples, member -> known(member.revision()));
+            var revisions = differences(samples, member -> textIfKnown(member.revision()));
             if (!revisions.isEmpty()) {
-                revisionMismatch(index, revisions, findings);
+                reportRevisionMismatch(index, revisions, findings);
             }
         });
-        long committed = all.stream()
+        long commitIndex = allSamples.stream()
                 .mapToLong(sample -> sample.first().committedIndex())
                 .max()
                 .orElse(0);
-        var current = all.stream()
-                .filter(sample -> sample.last().appliedIndex() >= committed)
+        var upToDate = allSamples.stream()
+                .filter(sample -> sample.last().appliedIndex() >= commitIndex)
                 .toList();
-        var authRevisions = differences(current, member -> known(member.authRevision()));
+        var authRevisions = differences(upToDate, member -> textIfKnown(member.authRevision()));
         if (!authRevisions.isEmpty()) {
-            authRevisionMismatch(authRevisions, findings);
+            reportAuthRevisionMismatch(authRevisions, findings);
         }
-        var lists = differences(current, member -> describe(member.members()));
+        var lists = differences(upToDate, member -> describe(member.members()));
         if (!lists.isEmpty()) {
             findings.add(
                     Severity.WARNING,
@@ -48,7 +48,7 @@ final class ConsistencyChecks {
         }
     }
 
-    static void revisionMismatch(long index, String revisions, Findings findings) {
+    static void reportRevisionMismatch(long index, String revisions, Findings findings) {
         findings.add(
                 Severity.UNSAFE,
                 Check.REVISION_MISMATCH,
@@ -57,7 +57,7 @@ final class ConsistencyChecks {
                 REPLACE_DIFFERING);
     }
 
-    static void authRevisionMismatch(String revisions, Findings findings) {
+    static void reportAuthRevisionMismatch(String revisions, Findings findings) {
         findings.add(
                 Severity.WARNING,
                 Check.AUTH_REVISION_MISMATCH,
@@ -66,7 +66,7 @@ final class ConsistencyChecks {
                 REPLACE_DIFFERING);
     }
 
-    private static String known(long value) {
+    private static String textIfKnown(long value) {
         return value == 0 ? "" : Long.toString(value);
     }
 

@@ -52,7 +52,7 @@ public record DataDirectory(Path path, Path wal) {
         try {
             try {
                 if (!file.tryLock(LockKind.FLOCK)) {
-                    throw inUse();
+                    throw inUseError();
                 }
             } catch (NonWritableChannelException _) {
                 // This platform locks only writable files, so rely on the WAL check alone.
@@ -88,14 +88,14 @@ public record DataDirectory(Path path, Path wal) {
         }
         try (var channel = FileChannel.open(wal.resolve(segments.getLast()))) {
             if (channel.tryLock(0, Long.MAX_VALUE, true) == null) {
-                throw inUse();
+                throw inUseError();
             }
         } catch (OverlappingFileLockException _) {
-            throw inUse();
+            throw inUseError();
         }
     }
 
-    private CommandException inUse() {
+    private CommandException inUseError() {
         return new CommandException(
                 ExitCode.ERROR, path + " is in use; stop its member, or omit --data-dir to examine the live cluster");
     }

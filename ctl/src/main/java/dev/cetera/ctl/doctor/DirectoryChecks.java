@@ -1,7 +1,7 @@
 package dev.cetera.ctl.doctor;
 
 import dev.cetera.api.etcdserverpb.AlarmType;
-import dev.cetera.ctl.doctor.HashCheck.Hashed;
+import dev.cetera.ctl.doctor.HashCheck.MemberHash;
 import dev.cetera.ctl.snapshot.KeyHistory;
 import dev.cetera.disk.CorruptionException;
 import dev.cetera.disk.Disk;
@@ -28,23 +28,23 @@ final class DirectoryChecks {
             try {
                 members.add(StoppedMember.read(directory, findings.target()));
             } catch (IOException e) {
-                damaged(directory, e, findings);
+                reportDamaged(directory, e, findings);
             }
         }
         for (var member : members) {
             member.configuration()
                     .v2Store()
                     .members()
-                    .forEach(listed -> findings.describeMember(listed.id(), listed.name(), listed.peerUrls()));
+                    .forEach(peer -> findings.describeMember(peer.id(), peer.name(), peer.peerUrls()));
             new MembershipChecks(member, findings).run();
-            TargetChecks.ofFiles(member, findings);
+            TargetChecks.checkFiles(member, findings);
             var backend = member.backend();
             backend.integrity().report(member, findings);
-            StorageChecks.quota(
+            StorageChecks.checkQuota(
                     member.name(),
                     backend.sizeBytes(),
                     0,
-                    StorageChecks.reclaim(backend.revision(), backend.compacted()),
+                    StorageChecks.reclaimRemedy(backend.revision(), backend.compactRevision()),
                     findings);
         }
         var clusters = ConsistencyChecks.differences(
@@ -61,7 +61,7 @@ final class DirectoryChecks {
         } else if (!members.isEmpty()) {
             compareHashes(members, scratch, findings);
             compareRevisions(members, findings);
-            replicatedState(Collections.max(members, Recovery.PROGRESS), findings);
+            checkReplicatedState(Collections.max(members, Recovery.BY_PROGRESS), findings);
             if (findings.target() == null) {
                 Recovery.report(members, findings);
             }
@@ -71,7 +71,8 @@ final class DirectoryChecks {
     /// Reports a directory as damaged.
     ///
     /// @throws IOException `failure` itself, if it is a file system error that does not indicate damage
-    private static void damaged(DataDirectory directory, IOException failure, Findings findings) throws IOException {
+    private static void reportDamaged(DataDirectory directory, IOException failure, Findings findings)
+            throws IOException {
         if (failure instanceof FileSystemException && !(failure instanceof NoSuchFileException)) {
             throw failure;
         }
@@ -79,7 +80,7 @@ final class DirectoryChecks {
                 Severity.UNSAFE,
                 Check.DIRECTORY_DAMAGED,
                 Findings.CLUSTER,
-                directory.path() + " cannot be used: " + IoErrors.of(failure),
+                directory.path() + " cannot be used: " + IoErrors.describe(failure),
                 "# Without a quorum, recover from another directory or a backup. With one, replace the member:\n"
                         + Remedies.REPLACE_ANY);
     }
@@ -89,31 +90,31 @@ final class DirectoryChecks {
             return;
         }
         // A member whose history ends before another's begins has nothing to compare.
-        long compacted = members.stream()
-                .mapToLong(member -> member.backend().compacted())
+        long compactRevision = members.stream()
+                .mapToLong(member -> member.backend().compactRevision())
                 .max()
                 .orElseThrow();
         long revision = members.stream()
                 .mapToLong(member -> member.backend().revision())
-                .filter(latest -> latest >= compacted)
+                .filter(latest -> latest >= compactRevision)
                 .min()
                 .orElseThrow();
-        var hashes = new ArrayList<Hashed>();
+        var hashes = new ArrayList<MemberHash>();
         for (var member : members) {
             try {
                 if (KeyHistory.hash(Disk.real(), member.backend().file(), revision, scratch)
-                        instanceof Outcome.Done<KvHash>(var hash)) {
-                    hashes.add(new Hashed(member.id(), member.name(), hash));
+                        instanceof Outcome.Success<KvHash>(var hash)) {
+                    hashes.add(new MemberHash(member.id(), member.name(), hash));
                 } else {
-                    findings.notChecked(member.name(), "its hash: the others have compacted all its revisions", "");
+                    findings.addNotChecked(member.name(), "its hash: the others have compacted all its revisions", "");
                 }
             } catch (CorruptionException e) {
                 findings.add(
                         Severity.UNSAFE,
                         Check.DIRECTORY_DAMAGED,
                         member.name(),
-                        IoErrors.of(e),
-                        findings.replacement(member.id()));
+                        IoErrors.describe(e),
+                        findings.replacementRemedy(member.id()));
             }
         }
         HashCheck.compare(hashes, findings);
@@ -128,43 +129,43 @@ final class DirectoryChecks {
                     StoppedMember::name,
                     member -> Long.toString(member.backend().revision()));
             if (!revisions.isEmpty()) {
-                ConsistencyChecks.revisionMismatch(index, revisions, findings);
+                ConsistencyChecks.reportRevisionMismatch(index, revisions, findings);
             }
             // Old releases change the auth revision without advancing the consistent index, so compare only members
             // whose log also ends at that index.
-            var settled = group.stream()
+            var fullyApplied = group.stream()
                     .filter(member -> member.log().lastIndex() == index)
                     .toList();
             var authRevisions = ConsistencyChecks.differences(
-                    settled,
+                    fullyApplied,
                     StoppedMember::name,
                     member -> Long.toString(Math.max(1, member.backend().authRevision())));
             if (!authRevisions.isEmpty()) {
-                ConsistencyChecks.authRevisionMismatch(authRevisions, findings);
+                ConsistencyChecks.reportAuthRevisionMismatch(authRevisions, findings);
             }
         });
     }
 
-    private static void replicatedState(StoppedMember member, Findings findings) throws IOException {
+    private static void checkReplicatedState(StoppedMember member, Findings findings) throws IOException {
         var backend = member.backend();
         boolean isFull = member.alarms().stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
-        var space = new AlarmChecks.Space(
-                backend.revision(), backend.compacted(), isFull ? PrefixSizes.ofBackend(backend.file()) : "");
+        var space = new AlarmChecks.SpaceUsage(
+                backend.revision(), backend.compactRevision(), isFull ? PrefixSizes.ofBackend(backend.file()) : "");
         for (var alarm : member.alarms()) {
             var name = alarm.getMemberID() == 0 ? Findings.CLUSTER : member.nameOf(alarm.getMemberID());
             AlarmChecks.report(alarm, name, space, findings);
         }
-        for (var listed : member.configuration().v2Store().members()) {
-            if (!listed.started() && listed.id() != member.id()) {
-                MemberDiscovery.notStarted(listed.id(), listed.peerUrls(), findings);
+        for (var peer : member.configuration().v2Store().members()) {
+            if (!peer.isStarted() && peer.id() != member.id()) {
+                MemberDiscovery.reportNotStarted(peer.id(), peer.peerUrls(), findings);
             }
         }
-        StorageChecks.compaction(Findings.CLUSTER, backend.revision(), backend.compacted(), 0, findings);
-        ReleaseChecks.learners(member.configuration().raft().learners(), findings);
+        StorageChecks.checkCompaction(Findings.CLUSTER, backend.revision(), backend.compactRevision(), 0, findings);
+        ReleaseChecks.checkLearners(member.configuration().confState().learners(), findings);
         if (member.downgrade() != null) {
-            ReleaseChecks.downgradeEnabled(member.downgrade(), findings);
+            ReleaseChecks.reportDowngradeEnabled(member.downgrade(), findings);
         }
         V2Check.report(member.hasV2Keys(), member.hasV2Auth(), findings);
-        TargetChecks.ofRecords(backend, findings);
+        TargetChecks.checkRecords(backend, findings);
     }
 }

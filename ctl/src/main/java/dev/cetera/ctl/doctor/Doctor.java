@@ -40,11 +40,11 @@ public final class Doctor {
         var findings = new Findings(target);
         try (var client = ClusterClient.connect(cluster, timeout)) {
             var members = new MemberDiscovery(client, findings).discover();
-            if (!members.reached().isEmpty()) {
-                var status = clusterStatus(client, members.reached());
+            if (!members.reachable().isEmpty()) {
+                var status = clusterStatus(client, members.reachable());
                 AutopilotCheck.run(status, findings);
                 ClusterCaCheck.run(status, Instant.now(), findings);
-                var hashes = HashCheck.run(client, members.reached(), findings);
+                var hashes = HashCheck.run(client, members.reachable(), findings);
                 var samples = MemberSampler.sampleAgain(client, members, findings);
                 AvailabilityChecks.run(members.listed().size(), samples, findings);
                 ConsistencyChecks.run(samples, findings);
@@ -53,8 +53,8 @@ public final class Doctor {
                         sample.last(), hashes.get(sample.last().id()), findings));
                 ReleaseChecks.run(client, members, findings);
                 if (target == null) {
-                    AvailabilityChecks.unpromotedLearners(members.reached(), members.listed(), findings);
-                    WebAccessCheck.run(client, members.reached(), findings);
+                    AvailabilityChecks.checkUnpromotedLearners(members.reachable(), members.listed(), findings);
+                    WebAccessCheck.run(client, members.reachable(), findings);
                 }
             }
             CertificateCheck.run(client, members, Instant.now(), findings);
@@ -63,8 +63,8 @@ public final class Doctor {
     }
 
     /// Returns the status from the first Cetera member that responds, or an empty one.
-    private static ClusterStatusResponse clusterStatus(ClusterClient client, List<MemberState> reached) {
-        for (var member : reached) {
+    private static ClusterStatusResponse clusterStatus(ClusterClient client, List<MemberState> reachable) {
+        for (var member : reachable) {
             try {
                 return client.call(
                         member.endpoint(), ClusterStatusGrpc.getGetMethod(), ClusterStatusRequest.getDefaultInstance());

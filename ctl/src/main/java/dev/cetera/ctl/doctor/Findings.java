@@ -18,9 +18,9 @@ final class Findings {
     /// The member name of a finding about the whole cluster.
     static final String CLUSTER = "";
 
-    private final Set<Finding> all = new LinkedHashSet<>();
+    private final Set<Finding> findings = new LinkedHashSet<>();
     private final Map<Long, String> addCommands = new HashMap<>();
-    private final Set<Long> withAutopilot = new HashSet<>();
+    private final Set<Long> autopilotMemberIds = new HashSet<>();
     private final @Nullable Version target;
 
     Findings(@Nullable Version target) {
@@ -48,48 +48,48 @@ final class Findings {
     }
 
     void add(Severity severity, Check check, String member, String message, String remedy) {
-        all.add(new Finding(severity, check.id(), member, message, remedy));
+        findings.add(new Finding(severity, check.id(), member, message, remedy));
     }
 
-    /// Records a member's name and peer URLs for [#replacement].
+    /// Records a member's name and peer URLs for [#replacementRemedy].
     void describeMember(long id, String name, List<String> peerUrls) {
         addCommands.put(id, Remedies.add(name.isEmpty() ? "NAME" : name, peerUrls));
     }
 
-    /// Records that a member runs with `--autopilot`, for [#replacement].
+    /// Records that a member runs with `--autopilot`, for [#replacementRemedy].
     void markAutopilot(long id) {
-        withAutopilot.add(id);
+        autopilotMemberIds.add(id);
     }
 
     /// Returns the remedy that replaces a member with an empty one.
-    String replacement(long id) {
-        return withAutopilot.contains(id)
+    String replacementRemedy(long id) {
+        return autopilotMemberIds.contains(id)
                 ? Remedies.REPLACE_BY_AUTOPILOT
                 : Remedies.replace(id, addCommands.getOrDefault(id, Remedies.ADD_ANY));
     }
 
-    void notChecked(String member, String message, String remedy) {
+    void addNotChecked(String member, String message, String remedy) {
         add(Severity.INFO, Check.NOT_CHECKED, member, message, remedy);
     }
 
     /// Records a check that root could have run. The examination is then incomplete, and must not end as healthy.
-    void denied(String member, String message) {
+    void addDenied(String member, String message) {
         add(Severity.WARNING, Check.NOT_CHECKED, member, message, Remedies.USE_ROOT);
     }
 
     /// Whether a member has an unsafe finding of one of these checks.
     boolean isUnsafe(String member, Check... checks) {
         var ids = Stream.of(checks).map(Check::id).toList();
-        return all.stream()
-                .anyMatch(each -> each.severity() == Severity.UNSAFE
-                        && each.member().equals(member)
-                        && ids.contains(each.check()));
+        return findings.stream()
+                .anyMatch(finding -> finding.severity() == Severity.UNSAFE
+                        && finding.member().equals(member)
+                        && ids.contains(finding.check()));
     }
 
     /// Returns the findings by descending severity, then in insertion order.
     List<Finding> sorted() {
         boolean lacksQuorum = isUnsafe(CLUSTER, Check.NO_QUORUM);
-        return all.stream()
+        return findings.stream()
                 .map(finding -> lacksQuorum ? Remedies.withoutQuorum(finding) : finding)
                 .sorted(Comparator.comparing(Finding::severity).reversed())
                 .toList();

@@ -28,7 +28,7 @@ public final class FindingsPrinter {
             lines.add("%-8s %s%s: %s".formatted(finding.severity(), finding.check(), member, finding.message()));
             var steps = finding.remedy().lines().toList();
             var earlier = printed.stream()
-                    .filter(each -> each.remedy().lines().toList().containsAll(steps))
+                    .filter(previous -> previous.remedy().lines().toList().containsAll(steps))
                     .findFirst();
             if (earlier.isEmpty()) {
                 steps.forEach(line -> lines.add(INDENT + (line.startsWith("#") ? "" : "$ ") + line));

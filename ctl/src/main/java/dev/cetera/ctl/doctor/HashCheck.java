@@ -23,7 +23,7 @@ final class HashCheck {
     private static final int ATTEMPTS = 3;
 
     /// One member's hash.
-    record Hashed(long id, String name, KvHash hash) {
+    record MemberHash(long id, String name, KvHash hash) {
         List<Long> range() {
             return List.of(hash.revision(), hash.compactRevision());
         }
@@ -34,33 +34,35 @@ final class HashCheck {
             @Nullable KvHash hash,
             @Nullable RpcException failure) {
         boolean isTransient() {
-            return failure != null && ClusterClient.is(failure, Refusal.COMPACTED, Refusal.FUTURE_REVISION);
+            return failure != null && ClusterClient.isError(failure, Refusal.COMPACTED, Refusal.FUTURE_REVISION);
         }
     }
 
     private HashCheck() {}
 
     /// Returns the hashes that members reported, by member ID.
-    static Map<Long, KvHash> run(ClusterClient client, List<MemberState> reached, Findings findings)
+    static Map<Long, KvHash> run(ClusterClient client, List<MemberState> reachable, Findings findings)
             throws InterruptedException {
-        var members = hashable(reached, findings);
-        var hashes = new ArrayList<Hashed>();
-        var before = members.stream().collect(Collectors.toMap(MemberState::id, MemberState::revision, Math::max));
-        boolean compacted = false;
+        var members = hashableMembers(reachable, findings);
+        var hashes = new ArrayList<MemberHash>();
+        var previousRevisions =
+                members.stream().collect(Collectors.toMap(MemberState::id, MemberState::revision, Math::max));
+        boolean sawCompaction = false;
         for (int attempt = 1; attempt <= ATTEMPTS && !members.isEmpty(); attempt++) {
-            var now = revisions(client, members);
-            if (compacted) {
-                members = withoutStalled(members, before, now, findings);
+            var currentRevisions = revisions(client, members);
+            if (sawCompaction) {
+                members = withoutStalled(members, previousRevisions, currentRevisions, findings);
             }
-            long revision = commonRevision(members, before, now);
-            before = now;
-            compacted = false;
+            long revision = commonRevision(members, previousRevisions, currentRevisions);
+            previousRevisions = currentRevisions;
+            sawCompaction = false;
             hashes.clear();
             var remaining = new ArrayList<MemberState>();
-            for (var result : ClusterClient.parallel(members, member -> hash(client, member, revision))) {
-                compacted |= result.failure() != null && ClusterClient.is(result.failure(), Refusal.COMPACTED);
+            for (var result : ClusterClient.inParallel(members, member -> hash(client, member, revision))) {
+                sawCompaction |= result.failure() != null && ClusterClient.isError(result.failure(), Refusal.COMPACTED);
                 if (result.hash() != null) {
-                    hashes.add(new Hashed(result.member().id(), result.member().name(), result.hash()));
+                    hashes.add(
+                            new MemberHash(result.member().id(), result.member().name(), result.hash()));
                 }
                 if (result.failure() == null || (result.isTransient() && attempt < ATTEMPTS)) {
                     remaining.add(result.member());
@@ -70,27 +72,27 @@ final class HashCheck {
             }
             members = remaining;
             if (hashes.size() == members.size()
-                    && hashes.stream().map(Hashed::hash).distinct().count() <= 1) {
+                    && hashes.stream().map(MemberHash::hash).distinct().count() <= 1) {
                 break;
             }
             MemberSampler.pause();
         }
         compare(hashes, findings);
         var byId = new HashMap<Long, KvHash>();
-        hashes.forEach(hashed -> byId.put(hashed.id(), hashed.hash()));
+        hashes.forEach(memberHash -> byId.put(memberHash.id(), memberHash.hash()));
         return byId;
     }
 
-    private static List<MemberState> hashable(List<MemberState> reached, Findings findings) {
+    private static List<MemberState> hashableMembers(List<MemberState> reachable, Findings findings) {
         var members = new ArrayList<MemberState>();
-        for (var member : reached) {
+        for (var member : reachable) {
             if (member.release() != null && !Feature.HASH_KV.in(member.release())) {
-                findings.notChecked(
+                findings.addNotChecked(
                         Findings.CLUSTER,
                         "hashes and compaction: etcd " + member.release().shortText() + " has no HashKV call",
                         Remedies.EXAMINE_DIRECTORY);
             } else if (member.status() != null && member.status().getIsLearner()) {
-                findings.notChecked(member.name(), "its hash: a learner does not report one", "");
+                findings.addNotChecked(member.name(), "its hash: a learner does not report one", "");
             } else {
                 members.add(member);
             }
@@ -101,25 +103,31 @@ final class HashCheck {
     /// Returns the highest revision that all members have, or 0 (the latest) if all were at the same revision in
     /// both samples. An idle cluster is often compacted at its latest revision, which some releases refuse to hash
     /// when it is given explicitly.
-    static long commonRevision(List<MemberState> members, Map<Long, Long> before, Map<Long, Long> now) {
+    static long commonRevision(
+            List<MemberState> members, Map<Long, Long> previousRevisions, Map<Long, Long> currentRevisions) {
         var revisions = members.stream()
-                .mapToLong(member -> now.getOrDefault(member.id(), 0L))
+                .mapToLong(member -> currentRevisions.getOrDefault(member.id(), 0L))
                 .summaryStatistics();
         boolean idle = revisions.getMin() == revisions.getMax()
-                && members.stream().allMatch(member -> Objects.equals(before.get(member.id()), now.get(member.id())));
+                && members.stream()
+                        .allMatch(member ->
+                                Objects.equals(previousRevisions.get(member.id()), currentRevisions.get(member.id())));
         return idle ? 0 : revisions.getMin();
     }
 
     /// Excludes the members that are behind and not advancing. Once the others have compacted past their revision,
     /// they would prevent any comparison.
     static List<MemberState> withoutStalled(
-            List<MemberState> members, Map<Long, Long> before, Map<Long, Long> now, Findings findings) {
-        long highest = Collections.max(now.values());
+            List<MemberState> members,
+            Map<Long, Long> previousRevisions,
+            Map<Long, Long> currentRevisions,
+            Findings findings) {
+        long highest = Collections.max(currentRevisions.values());
         var advancing = new ArrayList<MemberState>();
         for (var member : members) {
-            long revision = now.getOrDefault(member.id(), 0L);
-            if (revision < highest && revision == before.getOrDefault(member.id(), 0L)) {
-                findings.notChecked(member.name(), "its hash: the others have compacted all its revisions", "");
+            long revision = currentRevisions.getOrDefault(member.id(), 0L);
+            if (revision < highest && revision == previousRevisions.getOrDefault(member.id(), 0L)) {
+                findings.addNotChecked(member.name(), "its hash: the others have compacted all its revisions", "");
             } else {
                 advancing.add(member);
             }
@@ -130,7 +138,7 @@ final class HashCheck {
     /// Returns the current revisions by member ID.
     private static Map<Long, Long> revisions(ClusterClient client, List<MemberState> members)
             throws InterruptedException {
-        return ClusterClient.parallel(members, member -> Map.entry(member.id(), revision(client, member))).stream()
+        return ClusterClient.inParallel(members, member -> Map.entry(member.id(), revision(client, member))).stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Math::max));
     }
 
@@ -148,8 +156,9 @@ final class HashCheck {
         try {
             var request = HashKVRequest.newBuilder().setRevision(revision).build();
             var response = client.call(member.endpoint(), MaintenanceGrpc.getHashKVMethod(), request);
-            long hashed = revision == 0 ? response.getHeader().getRevision() : revision;
-            return new Result(member, new KvHash(response.getHash(), hashed, response.getCompactRevision()), null);
+            long hashRevision = revision == 0 ? response.getHeader().getRevision() : revision;
+            return new Result(
+                    member, new KvHash(response.getHash(), hashRevision, response.getCompactRevision()), null);
         } catch (RpcException e) {
             return new Result(member, null, e);
         }
@@ -157,9 +166,9 @@ final class HashCheck {
 
     private static void reportFailure(MemberState member, RpcException failure, Findings findings) {
         if (ClusterClient.isDenied(failure)) {
-            findings.denied(Findings.CLUSTER, "hashes: only root may request them");
-        } else if (ClusterClient.is(failure, Refusal.NOT_SUPPORTED_FOR_LEARNER)) {
-            findings.notChecked(member.name(), "its hash: a learner does not report one", "");
+            findings.addDenied(Findings.CLUSTER, "hashes: only root may request them");
+        } else if (ClusterClient.isError(failure, Refusal.NOT_SUPPORTED_FOR_LEARNER)) {
+            findings.addNotChecked(member.name(), "its hash: a learner does not report one", "");
         } else {
             findings.add(
                     Severity.WARNING,
@@ -171,37 +180,37 @@ final class HashCheck {
     }
 
     /// Reports the members whose hash differs from that of a majority, or all hashes if there is no majority.
-    static void compare(List<Hashed> hashes, Findings findings) {
-        var groups = hashes.stream().collect(Collectors.groupingBy(Hashed::range));
+    static void compare(List<MemberHash> hashes, Findings findings) {
+        var groups = hashes.stream().collect(Collectors.groupingBy(MemberHash::range));
         if (groups.size() > 1) {
-            findings.notChecked(
+            findings.addNotChecked(
                     Findings.CLUSTER,
                     "hashes of members with different histories: "
                             + ConsistencyChecks.differences(
                                     hashes,
-                                    Hashed::name,
-                                    each -> "revisions "
-                                            + Math.max(1, each.hash().compactRevision()) + " to "
-                                            + each.hash().revision()),
+                                    MemberHash::name,
+                                    memberHash -> "revisions "
+                                            + Math.max(1, memberHash.hash().compactRevision()) + " to "
+                                            + memberHash.hash().revision()),
                     "");
         }
         groups.values().forEach(group -> compareGroup(group, findings));
     }
 
-    private static void compareGroup(List<Hashed> group, Findings findings) {
+    private static void compareGroup(List<MemberHash> group, Findings findings) {
         var values = ConsistencyChecks.differences(
                 group,
-                Hashed::name,
-                each -> Integer.toUnsignedString(each.hash().hash()));
+                MemberHash::name,
+                memberHash -> Integer.toUnsignedString(memberHash.hash().hash()));
         if (values.isEmpty()) {
             return;
         }
         long revision = group.getFirst().hash().revision();
         var detail = " up to revision " + revision + ": hash " + values;
-        var counts =
-                group.stream().collect(Collectors.groupingBy(each -> each.hash().hash(), Collectors.counting()));
+        var counts = group.stream()
+                .collect(Collectors.groupingBy(memberHash -> memberHash.hash().hash(), Collectors.counting()));
         var minority = group.stream()
-                .filter(each -> 2 * counts.getOrDefault(each.hash().hash(), 0L) <= group.size())
+                .filter(memberHash -> 2 * counts.getOrDefault(memberHash.hash().hash(), 0L) <= group.size())
                 .toList();
         if (minority.size() == group.size()) {
             findings.add(
@@ -212,13 +221,13 @@ final class HashCheck {
                     "ceteractl snapshot save member.db  # from each member; restore the cluster from the correct one");
             return;
         }
-        for (var each : minority) {
+        for (var memberHash : minority) {
             findings.add(
                     Severity.UNSAFE,
                     Check.HASH_MISMATCH,
-                    each.name(),
+                    memberHash.name(),
                     "its keys differ from those of the majority" + detail,
-                    findings.replacement(each.id()));
+                    findings.replacementRemedy(memberHash.id()));
         }
     }
 }

@@ -15,7 +15,7 @@ enum Integrity {
     NO_CHECKSUMS,
     UNUSABLE_INDEX;
 
-    private static final int NAMED_REVISIONS = 5;
+    private static final int MAX_LISTED_REVISIONS = 5;
 
     /// Verifies all checksums of a backend and of its key index.
     ///
@@ -25,7 +25,7 @@ enum Integrity {
         try {
             RecordCheck.verify(file);
         } catch (CorruptionException mismatch) {
-            var revisions = check.damagedRevisions(NAMED_REVISIONS).stream()
+            var revisions = check.damagedRevisions(MAX_LISTED_REVISIONS).stream()
                     .map(revision -> revision.main() + "_" + revision.sub())
                     .collect(Collectors.joining(", "));
             if (revisions.isEmpty()) {

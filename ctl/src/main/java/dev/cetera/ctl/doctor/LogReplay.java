@@ -38,7 +38,7 @@ final class LogReplay {
     private final Members members = new Members(store, Long.MAX_VALUE);
     private final List<Configuration> configurations = new ArrayList<>();
     private final Set<AlarmMember> alarms;
-    private ConfState raft = ConfState.NONE;
+    private ConfState confState = ConfState.NONE;
     private @Nullable Version downgrade;
     private int v2Entries;
     private int customV2Entries;
@@ -48,7 +48,7 @@ final class LogReplay {
         this.backend = backend;
         this.target = target;
         this.alarms = new LinkedHashSet<>(backend.alarms());
-        this.downgrade = backend.rows().downgradeTarget();
+        this.downgrade = backend.membership().downgradeTarget();
     }
 
     /// Returns an empty entry in place of a put, a deletion or a transaction, which the replay ignores. Go etcd
@@ -67,34 +67,34 @@ final class LogReplay {
 
     StoppedMember run(DataDirectory directory, MemberLog log)
             throws IOException, V2FormatException, MalformedException {
-        var start = SnapshotMeta.NONE;
+        var snapshotMeta = SnapshotMeta.NONE;
         if (log.snapshot() != null) {
-            start = log.snapshot().meta();
+            snapshotMeta = log.snapshot().meta();
             store.recover(log.snapshot().data());
             members.load();
         }
-        raft = start.conf();
-        record(start.index());
+        confState = snapshotMeta.conf();
+        recordConfiguration(snapshotMeta.index());
         var wal = log.replay();
         long id = wal.metadata().nodeId();
         // The stored commit index can lag. Entries applied to the backend are also committed, as is the whole log of a
         // sole voter.
-        long known = Math.max(wal.hardState().commit(), backend.consistentIndex());
-        long committed = start.index();
+        long knownCommitIndex = Math.max(wal.hardState().commit(), backend.consistentIndex());
+        long commitIndex = snapshotMeta.index();
         for (var entry : wal.entries()) {
-            boolean apply = entry.index() == committed + 1
-                    && (entry.index() <= known || raft.voters().equals(List.of(id)));
-            read(entry, apply);
-            if (apply) {
-                committed = entry.index();
-                record(committed);
+            boolean isCommitted = entry.index() == commitIndex + 1
+                    && (entry.index() <= knownCommitIndex || confState.voters().equals(List.of(id)));
+            read(entry, isCommitted);
+            if (isCommitted) {
+                commitIndex = entry.index();
+                recordConfiguration(commitIndex);
             }
         }
-        var last = wal.entries().isEmpty() ? null : wal.entries().getLast();
+        var lastEntry = wal.entries().isEmpty() ? null : wal.entries().getLast();
         var summary = new Log(
-                committed,
-                last == null ? start.term() : last.term(),
-                last == null ? start.index() : last.index(),
+                commitIndex,
+                lastEntry == null ? snapshotMeta.term() : lastEntry.term(),
+                lastEntry == null ? snapshotMeta.index() : lastEntry.index(),
                 v2Entries,
                 customV2Entries,
                 newerEntries);
@@ -107,45 +107,45 @@ final class LogReplay {
                 List.copyOf(configurations),
                 List.copyOf(alarms),
                 downgrade,
-                store.hasChildren(V2Store.KEYS),
-                store.hasChildren(V2Store.AUTH + "/users") || store.hasChildren(V2Store.AUTH + "/roles"));
+                store.hasChildren(V2Store.KEYS_PREFIX),
+                store.hasChildren(V2Store.AUTH_PREFIX + "/users") || store.hasChildren(V2Store.AUTH_PREFIX + "/roles"));
     }
 
     /// Keeps the configuration at the consistent index and every later one.
-    private void record(long index) {
+    private void recordConfiguration(long index) {
         if (index <= backend.consistentIndex()) {
             configurations.clear();
         }
-        var now = new Configuration(raft, members.now());
-        if (configurations.isEmpty() || !configurations.getLast().equals(now)) {
-            configurations.add(now);
+        var configuration = new Configuration(confState, members.current());
+        if (configurations.isEmpty() || !configurations.getLast().equals(configuration)) {
+            configurations.add(configuration);
         }
     }
 
-    private void read(Entry entry, boolean apply) throws IOException, V2FormatException, MalformedException {
+    private void read(Entry entry, boolean isCommitted) throws IOException, V2FormatException, MalformedException {
         switch (entry.type()) {
             case CONF_CHANGE -> {
                 var change = RaftCodec.decodeConfChange(entry.data());
                 if (change.type() == ConfChange.Type.ADD_LEARNER) {
                     countIfTargetLacksLearners();
                 }
-                if (apply
+                if (isCommitted
                         && !exceededLearnerLimit(change, entry.index())
                         && !(members.apply(change) instanceof MembershipChange.Refused)) {
-                    raft = raft.with(change);
+                    confState = confState.with(change);
                 }
             }
             case CONF_CHANGE_V2 -> {
                 var change = RaftCodec.decodeConfChangeV2(entry.data());
                 countIfTargetLacksLearners();
-                if (apply && members.apply(change) != null) {
-                    raft = raft.with(change);
+                if (isCommitted && members.apply(change) != null) {
+                    confState = confState.with(change);
                 }
             }
             case NORMAL -> {
                 var payload = EntryPayload.decode(entry.data());
                 count(payload);
-                if (apply) {
+                if (isCommitted) {
                     apply(payload, entry.index());
                 }
             }
@@ -156,19 +156,19 @@ final class LogReplay {
     /// is inferred from the backend.
     private boolean exceededLearnerLimit(ConfChange change, long index) {
         return change.type() == ConfChange.Type.ADD_LEARNER
-                && !raft.learners().isEmpty()
+                && !confState.learners().isEmpty()
                 && index <= backend.consistentIndex()
-                && backend.rows().member(change.nodeId()) == null
-                && !backend.rows().isRemoved(change.nodeId());
+                && backend.membership().member(change.nodeId()) == null
+                && !backend.membership().isRemoved(change.nodeId());
     }
 
     private void apply(EntryPayload payload, long index) throws V2FormatException {
         if (payload instanceof EntryPayload.V2(var request) && members.apply(request) == null) {
             var _ = store.apply(request, 0);
-        } else if (payload instanceof EntryPayload.V3(var request) && Members.concerns(request)) {
+        } else if (payload instanceof EntryPayload.V3(var request) && Members.isMembershipRequest(request)) {
             var _ = members.apply(request);
             if (request.hasDowngradeInfoSet() && index > backend.consistentIndex()) {
-                downgrade = members.now().downgradeTarget();
+                downgrade = members.current().downgradeTarget();
             }
         } else if (payload instanceof EntryPayload.V3(var request)
                 && request.hasAlarm()
@@ -209,7 +209,9 @@ final class LogReplay {
             return true;
         }
         return payload instanceof EntryPayload.V3(var request)
-                && ((Members.concerns(request) && !request.hasV2() && !Feature.READS_V3_MEMBERSHIP_ENTRIES.in(target))
+                && ((Members.isMembershipRequest(request)
+                                && !request.hasV2()
+                                && !Feature.READS_V3_MEMBERSHIP_ENTRIES.in(target))
                         || (request.hasLeaseCheckpoint() && !Feature.LEASE_CHECKPOINTS.in(target)));
     }
 }

@@ -17,31 +17,31 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
     /// The discovered members.
     ///
     /// @param listed the member list of the most advanced given endpoint; empty if none returned one
-    record Members(List<Member> listed, List<MemberState> reached) {}
+    record Members(List<Member> listed, List<MemberState> reachable) {}
 
     Members discover() throws CommandException, InterruptedException {
-        var given = ClusterClient.parallel(
+        var endpointProbes = ClusterClient.inParallel(
                 client.target().endpoints().stream().distinct().toList(), client::probe);
-        var source = states(given).stream()
+        var source = states(endpointProbes).stream()
                 .filter(state -> !state.members().isEmpty())
                 .max(Comparator.comparingLong(MemberState::appliedIndex))
                 .orElse(null);
         if (source == null) {
-            return withoutMemberList(given);
+            return withoutMemberList(endpointProbes);
         }
         if (!client.loginFailure().isEmpty()) {
-            findings.notChecked(
+            findings.addNotChecked(
                     Findings.CLUSTER, "logging in failed, so no credentials were sent: " + client.loginFailure(), "");
         }
-        var advertised = source.members().stream()
+        var advertisedUrls = source.members().stream()
                 .flatMap(member -> member.getClientURLsList().stream())
                 .distinct()
-                .filter(url -> !isProbed(url, given, source.members()))
+                .filter(url -> !isProbed(url, endpointProbes, source.members()))
                 .toList();
-        var probes = new ArrayList<>(ClusterClient.parallel(advertised, client::probe));
-        probes.addAll(given);
-        for (var state : states(given)) {
-            if (!sameCluster(source, state)) {
+        var probes = new ArrayList<>(ClusterClient.inParallel(advertisedUrls, client::probe));
+        probes.addAll(endpointProbes);
+        for (var state : states(endpointProbes)) {
+            if (!isSameCluster(source, state)) {
                 findings.add(
                         Severity.UNSAFE,
                         Check.CLUSTER_ID_MISMATCH,
@@ -50,32 +50,32 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                         "ceteractl endpoint status -w json  # compare cluster_id, and correct --endpoints or replace the member");
             }
         }
-        var reached = new ArrayList<MemberState>();
+        var reachable = new ArrayList<MemberState>();
         for (var member : source.members()) {
             states(probes).stream()
-                    .filter(state -> sameCluster(source, state) && isMember(state, member))
+                    .filter(state -> isSameCluster(source, state) && isMember(state, member))
                     .findFirst()
                     .ifPresentOrElse(
-                            state -> reached.add(state.named(member.getID(), name(member))),
-                            () -> missing(member, probes));
+                            state -> reachable.add(state.withIdentity(member.getID(), name(member))),
+                            () -> reportMissing(member, probes));
         }
-        reached.forEach(this::reportHidden);
+        reachable.forEach(this::reportUnreadableState);
         source.members()
                 .forEach(member -> findings.describeMember(member.getID(), member.getName(), member.getPeerURLsList()));
-        reportDeadEndpoints(given, source.members(), reached);
-        return new Members(source.members(), reached);
+        reportDeadEndpoints(endpointProbes, source.members(), reachable);
+        return new Members(source.members(), reachable);
     }
 
     /// Reports the given endpoints that do not respond, except those of members that are already reported as
     /// unreachable.
-    private void reportDeadEndpoints(List<Probe> given, List<Member> members, List<MemberState> reached) {
-        var reported = members.stream()
-                .filter(member -> reached.stream().noneMatch(state -> state.id() == member.getID()))
+    private void reportDeadEndpoints(List<Probe> endpointProbes, List<Member> members, List<MemberState> reachable) {
+        var reportedUrls = members.stream()
+                .filter(member -> reachable.stream().noneMatch(state -> state.id() == member.getID()))
                 .flatMap(member -> member.getClientURLsList().stream())
                 .map(MemberDiscovery::withoutScheme)
                 .toList();
-        for (var probe : given) {
-            if (probe.state() == null && !reported.contains(withoutScheme(probe.endpoint()))) {
+        for (var probe : endpointProbes) {
+            if (probe.state() == null && !reportedUrls.contains(withoutScheme(probe.endpoint()))) {
                 findings.add(
                         Severity.WARNING,
                         Check.ENDPOINT_UNREACHABLE,
@@ -92,11 +92,11 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
 
     /// Whether a URL was given, or belongs to a member that responded at a given endpoint. In the second case the URL
     /// may not be routable from this host, and waiting for it would gain nothing.
-    private static boolean isProbed(String url, List<Probe> given, List<Member> members) {
-        return given.stream().anyMatch(probe -> probe.endpoint().equals(url))
+    private static boolean isProbed(String url, List<Probe> endpointProbes, List<Member> members) {
+        return endpointProbes.stream().anyMatch(probe -> probe.endpoint().equals(url))
                 || members.stream()
                         .filter(member -> member.getClientURLsList().contains(url))
-                        .allMatch(member -> states(given).stream().anyMatch(state -> isMember(state, member)));
+                        .allMatch(member -> states(endpointProbes).stream().anyMatch(state -> isMember(state, member)));
     }
 
     private static List<MemberState> states(List<Probe> probes) {
@@ -107,10 +107,10 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
         return state.id() == 0 ? member.getClientURLsList().contains(state.endpoint()) : state.id() == member.getID();
     }
 
-    private static boolean sameCluster(MemberState one, MemberState other) {
-        return one.status() == null
+    private static boolean isSameCluster(MemberState state, MemberState other) {
+        return state.status() == null
                 || other.status() == null
-                || one.status().getHeader().getClusterId()
+                || state.status().getHeader().getClusterId()
                         == other.status().getHeader().getClusterId();
     }
 
@@ -120,16 +120,16 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
 
     /// Handles the case that no endpoint returned a member list. Authentication fails without a quorum, but the
     /// metrics still show the cause.
-    private Members withoutMemberList(List<Probe> given) throws CommandException {
-        var states = states(given);
+    private Members withoutMemberList(List<Probe> endpointProbes) throws CommandException {
+        var states = states(endpointProbes);
         if (states.isEmpty()) {
             throw new CommandException(
                     ExitCode.BAD_CONNECTION,
                     "no endpoint responds; use --data-dir to examine stopped members ("
-                            + given.stream().map(Probe::failure).collect(Collectors.joining("; ")) + ")");
+                            + endpointProbes.stream().map(Probe::failure).collect(Collectors.joining("; ")) + ")");
         }
-        if (states.stream().allMatch(MemberState::lacksLeader)) {
-            AvailabilityChecks.noQuorum("no endpoint has a leader or returns the member list", findings);
+        if (states.stream().allMatch(MemberState::hasNoLeader)) {
+            AvailabilityChecks.reportNoQuorum("no endpoint has a leader or returns the member list", findings);
             return new Members(List.of(), List.of());
         }
         throw new CommandException(
@@ -139,19 +139,20 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                         : "cannot log in: " + client.loginFailure());
     }
 
-    private void missing(Member member, List<Probe> probes) {
+    private void reportMissing(Member member, List<Probe> probes) {
         if (member.getClientURLsCount() == 0 && member.getName().isEmpty()) {
-            notStarted(member.getID(), member.getPeerURLsList(), findings);
+            reportNotStarted(member.getID(), member.getPeerURLsList(), findings);
             return;
         }
         var causes = probes.stream()
                 .filter(probe -> member.getClientURLsList().contains(probe.endpoint()))
                 .map(probe -> probe.state() == null ? probe.failure() : probe.endpoint() + ": another member responds")
                 .collect(Collectors.joining("; "));
-        unreachable(member.getID(), name(member), causes.isEmpty() ? "it advertises no client URL" : causes, findings);
+        reportUnreachable(
+                member.getID(), name(member), causes.isEmpty() ? "it advertises no client URL" : causes, findings);
     }
 
-    static void notStarted(long id, List<String> peerUrls, Findings findings) {
+    static void reportNotStarted(long id, List<String> peerUrls, Findings findings) {
         findings.add(
                 findings.unsafeWithTarget(),
                 Check.MEMBER_NOT_STARTED,
@@ -160,7 +161,7 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                 Remedies.remove(id) + "  # or start it");
     }
 
-    static void unreachable(long id, String name, String cause, Findings findings) {
+    static void reportUnreachable(long id, String name, String cause, Findings findings) {
         findings.add(
                 findings.unsafeWithTarget(),
                 Check.MEMBER_UNREACHABLE,
@@ -169,12 +170,12 @@ record MemberDiscovery(ClusterClient client, Findings findings) {
                 "# Start it, or add its address to --endpoints. If it is lost for good:\n" + Remedies.remove(id));
     }
 
-    private void reportHidden(MemberState member) {
+    private void reportUnreadableState(MemberState member) {
         if (member.status() == null) {
-            findings.denied(member.name(), "this user may not read its status; its metrics were used instead");
+            findings.addDenied(member.name(), "this user may not read its status; its metrics were used instead");
         }
         if (member.metrics().samples().isEmpty()) {
-            findings.notChecked(
+            findings.addNotChecked(
                     member.name(),
                     "disk latency and auth revision: " + member.endpoint() + " does not serve /metrics",
                     "");

@@ -21,7 +21,7 @@ final class MemberSampler {
     /// no leader or no majority responds. A member that stops responding is reported as unreachable and omitted.
     static List<Sample> sampleAgain(ClusterClient client, Members members, Findings findings)
             throws InterruptedException {
-        var samples = members.reached().stream()
+        var samples = members.reachable().stream()
                 .map(member -> new Sample(member, member))
                 .toList();
         if (members.listed().size() == 1 && isSettled(samples, members)) {
@@ -29,17 +29,17 @@ final class MemberSampler {
         }
         for (int round = 0; round < ELECTION_SAMPLES; round++) {
             pause();
-            var probes = ClusterClient.parallel(
+            var probes = ClusterClient.inParallel(
                     samples, sample -> client.probe(sample.first().endpoint()));
             var next = new ArrayList<Sample>();
             for (int i = 0; i < probes.size(); i++) {
                 var first = samples.get(i).first();
                 var state = probes.get(i).state();
                 if (state == null) {
-                    MemberDiscovery.unreachable(
+                    MemberDiscovery.reportUnreachable(
                             first.id(), first.name(), probes.get(i).failure(), findings);
                 } else {
-                    next.add(new Sample(first, state.named(first.id(), first.name())));
+                    next.add(new Sample(first, state.withIdentity(first.id(), first.name())));
                 }
             }
             samples = next;
@@ -61,7 +61,7 @@ final class MemberSampler {
                 .filter(sample -> voters.contains(sample.last().id()))
                 .count();
         return 2 * responding > voters.size()
-                && samples.stream().noneMatch(sample -> sample.last().lacksLeader());
+                && samples.stream().noneMatch(sample -> sample.last().hasNoLeader());
     }
 
     /// Lets members apply the entries that were in flight during the previous requests.

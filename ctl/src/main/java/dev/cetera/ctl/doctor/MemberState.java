@@ -19,7 +19,7 @@ record MemberState(
         @Nullable StatusResponse status,
         MemberMetrics metrics,
         List<Member> members) {
-    MemberState named(long memberId, String memberName) {
+    MemberState withIdentity(long memberId, String memberName) {
         return new MemberState(memberId, memberName, endpoint, status, metrics, members);
     }
 
@@ -35,7 +35,7 @@ record MemberState(
     }
 
     /// Returns whether the member is known to have no leader.
-    boolean lacksLeader() {
+    boolean hasNoLeader() {
         return status != null
                 ? status.getLeader() == 0
                 : metrics.value("etcd_server_has_leader").orElse(1) == 0;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /// voters in 3.7. Confined to one thread.
 record MembershipChecks(StoppedMember stopped, Findings findings) {
     void run() {
-        var rows = stopped.backend().rows();
+        var rows = stopped.backend().membership();
         var current = stopped.configuration();
         if (current.v2Store().isRemoved(stopped.id())) {
             findings.add(
@@ -38,47 +38,49 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
                     "# If the member was added again or its bootstrap flags have changed since, delete the directory.\n# Otherwise start the member.");
         }
         rows.members().forEach(this::checkRow);
-        Stream.concat(current.raft().voters().stream(), current.raft().learners().stream())
+        Stream.concat(current.confState().voters().stream(), current.confState().learners().stream())
                 .forEach(this::checkMember);
     }
 
     private void checkRow(Member row) {
         long id = row.id();
-        if (never(each -> each.contains(id))) {
+        if (inNoConfiguration(configuration -> configuration.contains(id))) {
             report(
                     Check.ZOMBIE_MEMBER,
                     "its backend lists " + describe(row)
                             + ", which is not in the raft configuration; 3.6 treats it as a peer and 3.7 as a voter",
-                    inUse() ? Remedies.remove(id) : repair());
+                    usesBackendMembership() ? Remedies.remove(id) : repairRemedy());
             return;
         }
-        if (never(each -> each.contains(id) && each.raft().learners().contains(id) == row.learner())) {
-            report(Check.LEARNER_MISMATCH, learnerMismatch("backend", row), repair());
+        if (inNoConfiguration(configuration -> configuration.contains(id)
+                && configuration.confState().learners().contains(id) == row.learner())) {
+            report(Check.LEARNER_MISMATCH, learnerMismatch("backend", row), repairRemedy());
         }
         if (isStale(row, member -> Set.copyOf(member.peerUrls()))) {
-            report(Check.STALE_MEMBER_ROW, "its backend has old peer URLs for " + describe(row), repair());
+            report(Check.STALE_MEMBER_ROW, "its backend has old peer URLs for " + describe(row), repairRemedy());
         } else if (isStale(row, Member::name) || isStale(row, member -> Set.copyOf(member.clientUrls()))) {
             findings.add(
                     Severity.WARNING,
                     Check.STALE_MEMBER_ROW,
                     stopped.name(),
                     "its backend has an old name or old client URLs for " + describe(row),
-                    repair());
+                    repairRemedy());
         }
     }
 
     private void checkMember(long id) {
-        var rows = stopped.backend().rows();
+        var rows = stopped.backend().membership();
         var name = "member " + stopped.nameOf(id);
         if (rows.isRemoved(id)) {
-            report(Check.STALE_MEMBER_ROW, "its backend marks " + name + " as removed", repair());
-        } else if (rows.member(id) == null && never(each -> !each.contains(id))) {
-            report(Check.STALE_MEMBER_ROW, "its backend has no row for " + name, repair());
+            report(Check.STALE_MEMBER_ROW, "its backend marks " + name + " as removed", repairRemedy());
+        } else if (rows.member(id) == null && inNoConfiguration(configuration -> !configuration.contains(id))) {
+            report(Check.STALE_MEMBER_ROW, "its backend has no row for " + name, repairRemedy());
         }
-        var listed = stopped.configuration().v2Store().member(id);
-        if (listed != null
-                && listed.learner() != stopped.configuration().raft().learners().contains(id)) {
-            report(Check.LEARNER_MISMATCH, learnerMismatch("v2 store", listed), findings.replacement(id));
+        var v2Member = stopped.configuration().v2Store().member(id);
+        if (v2Member != null
+                && v2Member.learner()
+                        != stopped.configuration().confState().learners().contains(id)) {
+            report(Check.LEARNER_MISMATCH, learnerMismatch("v2 store", v2Member), findings.replacementRemedy(id));
         }
     }
 
@@ -89,14 +91,14 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
 
     private boolean isStale(Member row, Function<Member, Object> field) {
         var values = stopped.configurations().stream()
-                .map(each -> each.v2Store().member(row.id()))
+                .map(configuration -> configuration.v2Store().member(row.id()))
                 .filter(Objects::nonNull)
                 .map(field)
                 .toList();
         return !values.isEmpty() && !values.contains(field.apply(row));
     }
 
-    private boolean never(Predicate<Configuration> condition) {
+    private boolean inNoConfiguration(Predicate<Configuration> condition) {
         return stopped.configurations().stream().noneMatch(condition);
     }
 
@@ -105,18 +107,18 @@ record MembershipChecks(StoppedMember stopped, Findings findings) {
                 + (member.name() + " " + String.join(",", member.peerUrls())).strip() + ")";
     }
 
-    private boolean inUse() {
+    private boolean usesBackendMembership() {
         return Feature.BACKEND_MEMBERSHIP.in(stopped.clusterVersion());
     }
 
-    private String repair() {
-        return inUse()
-                ? findings.replacement(stopped.id())
+    private String repairRemedy() {
+        return usesBackendMembership()
+                ? findings.replacementRemedy(stopped.id())
                 : "# Start Cetera on the directory. It rewrites the rows at cluster version 3.4 and later.";
     }
 
     private void report(Check check, String message, String remedy) {
-        boolean unsafe = inUse() || findings.targetHas(Feature.BACKEND_MEMBERSHIP);
+        boolean unsafe = usesBackendMembership() || findings.targetHas(Feature.BACKEND_MEMBERSHIP);
         findings.add(unsafe ? Severity.UNSAFE : Severity.WARNING, check, stopped.name(), message, remedy);
     }
 }

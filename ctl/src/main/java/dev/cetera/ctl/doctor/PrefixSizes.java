@@ -19,28 +19,28 @@ import java.util.stream.Collectors;
 
 /// Sums the sizes of keys and values by prefix, to show what fills a backend. Confined to one thread.
 final class PrefixSizes {
-    private static final int SHOWN = 5;
+    private static final int TOP_PREFIXES = 5;
     private static final int MAX_PREFIXES = 10_000;
     private static final int MAX_PREFIX_BYTES = 64;
 
     /// At the default request limit a page holds at most 150 MB.
     private static final int MAX_PAGE_KEYS = 100;
 
-    private static final Duration SCAN_LIMIT = Duration.ofSeconds(10);
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(10);
+    private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[1]);
 
-    private final Map<ByteString, Long> bytes = new HashMap<>();
+    private final Map<ByteString, Long> bytesByPrefix = new HashMap<>();
 
     /// Summarizes a member's live keys, scanning for a limited time. Returns an empty string if there are no keys
     /// or they cannot be read.
     static String ofMember(ClusterClient client, MemberState member, Findings findings) {
         var sizes = new PrefixSizes();
         var request = RangeRequest.newBuilder()
-                .setKey(ZERO)
-                .setRangeEnd(ZERO)
+                .setKey(ZERO_KEY)
+                .setRangeEnd(ZERO_KEY)
                 .setSerializable(true)
                 .setLimit(MAX_PAGE_KEYS);
-        long start = System.nanoTime();
+        long startNanos = System.nanoTime();
         long keys = 0;
         try {
             while (true) {
@@ -52,13 +52,13 @@ final class PrefixSizes {
                 if (!page.getMore() || page.getKvsCount() == 0) {
                     return sizes.describe("of live keys");
                 }
-                if (System.nanoTime() - start > SCAN_LIMIT.toNanos()) {
+                if (System.nanoTime() - startNanos > SCAN_TIMEOUT.toNanos()) {
                     return sizes.describe("among the first " + keys + " keys (--data-dir examines all)");
                 }
-                request.setKey(page.getKvsList().getLast().getKey().concat(ZERO));
+                request.setKey(page.getKvsList().getLast().getKey().concat(ZERO_KEY));
             }
         } catch (RpcException e) {
-            findings.notChecked(
+            findings.addNotChecked(
                     Findings.CLUSTER,
                     "the largest prefixes: " + e.getMessage(),
                     ClusterClient.isDenied(e) ? Remedies.USE_ROOT : "");
@@ -82,10 +82,10 @@ final class PrefixSizes {
     /// Adds a key's size to its prefix. Beyond [#MAX_PREFIXES], new prefixes are counted under their first byte.
     void add(ByteString key, long size) {
         var prefix = prefix(key);
-        boolean fits = bytes.size() < MAX_PREFIXES || bytes.containsKey(prefix);
+        boolean fits = bytesByPrefix.size() < MAX_PREFIXES || bytesByPrefix.containsKey(prefix);
         // Copy the prefix so that it does not retain the whole response.
-        var counted = ByteString.copyFrom((fits ? prefix : prefix.substring(0, 1)).toByteArray());
-        bytes.merge(counted, size, Long::sum);
+        var prefixKey = ByteString.copyFrom((fits ? prefix : prefix.substring(0, 1)).toByteArray());
+        bytesByPrefix.merge(prefixKey, size, Long::sum);
     }
 
     /// Returns the key up to its second separator, as `/registry/pods/`, or up to its only one. A key without a
@@ -110,13 +110,13 @@ final class PrefixSizes {
     }
 
     String describe(String scope) {
-        return bytes.isEmpty()
+        return bytesByPrefix.isEmpty()
                 ? ""
-                : bytes.entrySet().stream()
+                : bytesByPrefix.entrySet().stream()
                         .sorted(Map.Entry.<ByteString, Long>comparingByValue()
                                 .reversed()
                                 .thenComparing(Map.Entry::getKey, ByteString.unsignedLexicographicalComparator()))
-                        .limit(SHOWN)
+                        .limit(TOP_PREFIXES)
                         .map(entry -> GoStrconv.quote(entry.getKey().toStringUtf8()) + " "
                                 + GoHumanize.bytes(entry.getValue()))
                         .collect(Collectors.joining(", ", "the largest prefixes " + scope + ": ", ""));

@@ -11,9 +11,9 @@ import java.util.List;
 final class Recovery {
     /// Orders members by commit index first, because `--force-new-cluster` keeps only the entries that a member
     /// knows to be committed.
-    static final Comparator<StoppedMember> PROGRESS = Comparator.comparing(
+    static final Comparator<StoppedMember> BY_PROGRESS = Comparator.comparing(
             StoppedMember::log,
-            Comparator.comparingLong(StoppedMember.Log::committed)
+            Comparator.comparingLong(StoppedMember.Log::commitIndex)
                     .thenComparingLong(StoppedMember.Log::lastTerm)
                     .thenComparingLong(StoppedMember.Log::lastIndex));
 
@@ -31,40 +31,42 @@ final class Recovery {
                         member.name(), Check.HASH_MISMATCH, Check.ALARM_CORRUPT, Check.DIRECTORY_DAMAGED))
                 .toList();
         var best = usable.stream()
-                .max(PROGRESS.thenComparing(member -> !isLearner(member)))
+                .max(BY_PROGRESS.thenComparing(member -> !isLearner(member)))
                 .orElse(null);
         if (best == null || best.configuration().v2Store().members().size() < 2) {
             return;
         }
-        var voters = best.configuration().raft().voters();
-        long present = usable.stream()
+        var voters = best.configuration().confState().voters();
+        long presentVoters = usable.stream()
                 .map(StoppedMember::id)
                 .distinct()
                 .filter(voters::contains)
                 .count();
         var message = new StringBuilder(best.directory().path().toString())
                 .append(members.size() == 1 ? " is committed" : " is the most advanced usable directory, committed")
-                .append(" up to index " + best.log().committed());
+                .append(" up to index " + best.log().commitIndex());
         for (var other : members) {
             if (!other.directory().equals(best.directory())) {
-                message.append("; " + other.name() + " up to " + other.log().committed());
+                message.append("; " + other.name() + " up to " + other.log().commitIndex());
             }
         }
         var steps = new ArrayList<String>();
-        if (2 * present > voters.size()) {
-            steps.add("# These directories hold " + present + " of " + voters.size()
+        if (2 * presentVoters > voters.size()) {
+            steps.add("# These directories hold " + presentVoters + " of " + voters.size()
                     + " voters. Starting their members restores the quorum and loses nothing.");
             steps.add("# Continue only if that is impossible.");
         } else {
             steps.add("# Continue only if a majority of the " + voters.size() + " voters is lost for good.");
         }
-        long discarded = usable.stream()
+        long discardedEntries = usable.stream()
                         .mapToLong(member -> member.log().lastIndex())
                         .max()
                         .orElseThrow()
-                - best.log().committed();
-        steps.add("# Writes after index " + best.log().committed() + " are lost, even acknowledged ones"
-                + (discarded > 0 ? "; these directories hold up to " + discarded + " such entries." : "."));
+                - best.log().commitIndex();
+        steps.add("# Writes after index " + best.log().commitIndex() + " are lost, even acknowledged ones"
+                + (discardedEntries > 0
+                        ? "; these directories hold up to " + discardedEntries + " such entries."
+                        : "."));
         if (findings.isUnsafe(Findings.CLUSTER, Check.HASH_MISMATCH, Check.REVISION_MISMATCH)) {
             steps.add("# The directories differ in their keys, and it is not known which one is correct.");
         }
@@ -73,10 +75,10 @@ final class Recovery {
     }
 
     private static boolean isLearner(StoppedMember member) {
-        return member.configuration().raft().learners().contains(member.id());
+        return member.configuration().confState().learners().contains(member.id());
     }
 
-    private static List<String> steps(StoppedMember best, List<StoppedMember> given) {
+    private static List<String> steps(StoppedMember best, List<StoppedMember> stoppedMembers) {
         var membership = best.configuration().v2Store();
         var self = membership.member(best.id());
         var steps = new ArrayList<String>();
@@ -86,7 +88,7 @@ final class Recovery {
         }
         steps.add("# 2. Start this member alone. " + OTHER_FLAGS + " are a member's usual ones, for URLs and TLS. "
                 + (isLearner(best) ? "It is a learner, so use Cetera." : "etcd works as well."));
-        steps.add(start(best.name(), flags(best.directory())) + " --force-new-cluster");
+        steps.add(startCommand(best.name(), flags(best.directory())) + " --force-new-cluster");
         steps.add("# 3. Remove --force-new-cluster from its configuration.");
         steps.add(
                 "# 4. Add and start the others one at a time. Repeat `member add` while it reports an unhealthy cluster.");
@@ -95,13 +97,13 @@ final class Recovery {
         var cluster = new ArrayList<>(self == null ? List.<String>of() : initialCluster(self));
         for (var member : membership.members()) {
             if (member.id() == best.id()
-                    || !member.started()
+                    || !member.isStarted()
                     || !best.configuration().contains(member.id())) {
                 continue;
             }
             cluster.addAll(initialCluster(member));
-            var directory = given.stream()
-                    .filter(each -> each.id() == member.id())
+            var directory = stoppedMembers.stream()
+                    .filter(stopped -> stopped.id() == member.id())
                     .map(StoppedMember::directory)
                     .findFirst();
             for (var path : directory.map(Recovery::paths).orElse(List.of())) {
@@ -109,13 +111,13 @@ final class Recovery {
             }
             steps.add("ceteractl --endpoints " + endpoints + " member add " + quote(member.name()) + " --peer-urls "
                     + quote(String.join(",", member.peerUrls())) + (member.learner() ? " --learner" : ""));
-            steps.add(start(member.name(), directory.map(Recovery::flags).orElse("--data-dir EMPTY_DIR"))
+            steps.add(startCommand(member.name(), directory.map(Recovery::flags).orElse("--data-dir EMPTY_DIR"))
                     + " --initial-cluster-state existing --initial-cluster " + quote(String.join(",", cluster)));
         }
         return steps;
     }
 
-    private static String start(String name, String directoryFlags) {
+    private static String startCommand(String name, String directoryFlags) {
         return "cetera " + OTHER_FLAGS + " --name " + quote(name) + " " + directoryFlags;
     }
 

@@ -30,37 +30,37 @@ final class ReleaseChecks {
     private ReleaseChecks() {}
 
     static void run(ClusterClient client, Members members, Findings findings) throws InterruptedException {
-        var reached = members.reached();
-        var cluster = clusterVersion(client, reached);
-        reached.forEach(member -> patches(member, findings));
-        patchMix(reached, findings);
-        learners(
+        var reachable = members.reachable();
+        var clusterVersion = clusterVersion(client, reachable);
+        reachable.forEach(member -> checkPatchRelease(member, findings));
+        checkPatchMix(reachable, findings);
+        checkLearners(
                 members.listed().stream()
                         .filter(Member::getIsLearner)
                         .map(Member::getID)
                         .toList(),
                 findings);
-        downgrade(client, reached, cluster, findings);
-        if (!Feature.BACKEND_MEMBERSHIP.in(cluster)) {
-            V2Check.run(client.http(), reached, findings);
+        checkDowngrade(client, reachable, clusterVersion, findings);
+        if (!Feature.BACKEND_MEMBERSHIP.in(clusterVersion)) {
+            V2Check.run(client.http(), reachable, findings);
         }
         var target = findings.target();
         if (target != null) {
-            var goMembers = reached.stream()
+            var goMembers = reachable.stream()
                     .filter(member -> !member.metrics().isCetera())
                     .toList();
-            var variables = ClusterClient.parallel(
+            var variables = ClusterClient.inParallel(
                     goMembers,
                     member ->
                             client.http().get(member.endpoint(), "/debug/vars").json());
             for (int i = 0; i < goMembers.size(); i++) {
-                flags(goMembers.get(i).name(), variables.get(i), target, findings);
+                checkFlags(goMembers.get(i).name(), variables.get(i), target, findings);
             }
         }
         if (target != null
-                && !target.withoutPatch().equals(cluster)
-                && !reached.stream().allMatch(member -> member.metrics().isCetera())) {
-            findings.notChecked(
+                && !target.withoutPatch().equals(clusterVersion)
+                && !reachable.stream().allMatch(member -> member.metrics().isCetera())) {
+            findings.addNotChecked(
                     Findings.CLUSTER,
                     "the membership records and WAL entries of Go members, which the client API does not show",
                     Remedies.examineDirectory(target));
@@ -81,7 +81,7 @@ final class ReleaseChecks {
         return releases.isEmpty() ? null : VersionPolicy.commonVersion(releases);
     }
 
-    static void patches(MemberState member, Findings findings) {
+    static void checkPatchRelease(MemberState member, Findings findings) {
         var release = member.release();
         if (release == null) {
             return;
@@ -96,53 +96,55 @@ final class ReleaseChecks {
                     restartWithLastPatch(release));
         }
         var target = findings.target();
-        var needed = target == null ? null : PatchBugs.neededBeforeUpgrade(release, target);
-        if (needed != null) {
+        var requiredPatch = target == null ? null : PatchBugs.patchRequiredForUpgrade(release, target);
+        if (requiredPatch != null) {
             findings.add(
                     Severity.WARNING,
                     Check.UPGRADE_PATH,
                     member.name(),
                     "runs etcd " + release + ", but Go etcd should leave " + release.shortText() + " only from "
-                            + needed + " or later",
+                            + requiredPatch + " or later",
                     restartWithLastPatch(release));
         }
     }
 
     /// Reports the flags that the target release lacks. Only the command line is visible, not the environment or a
     /// configuration file.
-    private static void flags(String member, JsonObject variables, Version target, Findings findings) {
-        if (!(variables.get("cmdline") instanceof JsonArray words)) {
-            findings.notChecked(member, "its flags: it does not serve /debug/vars", "");
+    private static void checkFlags(String member, JsonObject variables, Version target, Findings findings) {
+        if (!(variables.get("cmdline") instanceof JsonArray arguments)) {
+            findings.addNotChecked(member, "its flags: it does not serve /debug/vars", "");
             return;
         }
-        var lacking = words.asList().stream()
-                .map(word -> FLAG.matcher(word.isJsonPrimitive() ? word.getAsString() : ""))
+        var unsupportedFlags = arguments.asList().stream()
+                .map(argument -> FLAG.matcher(argument.isJsonPrimitive() ? argument.getAsString() : ""))
                 .filter(Matcher::lookingAt)
                 .map(match -> match.group(1))
-                .filter(flag -> ReleaseFlags.lacks(target, flag))
+                .filter(flag -> ReleaseFlags.isUnsupported(target, flag))
                 .distinct()
                 .toList();
-        if (!lacking.isEmpty()) {
+        if (!unsupportedFlags.isEmpty()) {
             findings.add(
                     Severity.WARNING,
                     Check.TARGET_FLAGS,
                     member,
-                    "runs with flags that Go etcd " + target.shortText() + " lacks: --" + String.join(", --", lacking),
+                    "runs with flags that Go etcd " + target.shortText() + " lacks: --"
+                            + String.join(", --", unsupportedFlags),
                     "# Remove or rename them when you replace the program. Cetera accepts them all.");
         }
     }
 
     private static String restartWithLastPatch(Version release) {
-        return "# Restart it with etcd " + Releases.presenting(release, Releases.DEFAULT) + " or with Cetera.";
+        return "# Restart it with etcd " + Releases.presentedAt(release, Releases.DEFAULT) + " or with Cetera.";
     }
 
-    static void patchMix(List<MemberState> members, Findings findings) {
-        var known = members.stream().filter(member -> member.release() != null).toList();
-        var rules = known.stream()
-                .map(member -> PatchDifferences.inPermissionChecks(rulesOf(member)))
+    static void checkPatchMix(List<MemberState> members, Findings findings) {
+        var withKnownRelease =
+                members.stream().filter(member -> member.release() != null).toList();
+        var rules = withKnownRelease.stream()
+                .map(member -> PatchDifferences.permissionChecksOf(rulesOf(member)))
                 .distinct();
         // The auth revision is 1 until the first user or role is added.
-        boolean hasUsers = known.stream().anyMatch(member -> member.authRevision() > 1);
+        boolean hasUsers = withKnownRelease.stream().anyMatch(member -> member.authRevision() > 1);
         if (hasUsers && rules.count() > 1) {
             findings.add(
                     Severity.WARNING,
@@ -150,7 +152,7 @@ final class ReleaseChecks {
                     Findings.CLUSTER,
                     "these releases check permissions differently, so with authentication enabled their keys can diverge: "
                             + ConsistencyChecks.differences(
-                                    known, MemberState::name, member -> String.valueOf(member.release())),
+                                    withKnownRelease, MemberState::name, member -> String.valueOf(member.release())),
                     "# Run the same release on all members.");
         }
     }
@@ -158,15 +160,15 @@ final class ReleaseChecks {
     /// An earlier build of Cetera presents an earlier patch, but has the permission checks of the last one.
     private static Version rulesOf(MemberState member) {
         var release = Objects.requireNonNull(member.release());
-        return member.metrics().isCetera() ? Releases.presenting(release, release) : release;
+        return member.metrics().isCetera() ? Releases.presentedAt(release, release) : release;
     }
 
-    static void learners(List<Long> learners, Findings findings) {
+    static void checkLearners(List<Long> learners, Findings findings) {
         int limit = findings.targetLacks(Feature.LEARNERS) ? 0 : 1;
         if (learners.size() <= limit) {
             return;
         }
-        var count = "the cluster has " + learners.size() + (learners.size() == 1 ? " learner" : " learners");
+        var message = "the cluster has " + learners.size() + (learners.size() == 1 ? " learner" : " learners");
         var remedy = String.join(
                 "\n", learners.stream().skip(limit).map(Remedies::promote).toList());
         var target = findings.target();
@@ -175,53 +177,57 @@ final class ReleaseChecks {
                     Severity.UNSAFE,
                     Check.LEARNERS,
                     Findings.CLUSTER,
-                    count + ", and " + target.shortText() + " allows " + (limit == 0 ? "none" : "one"),
+                    message + ", and " + target.shortText() + " allows " + (limit == 0 ? "none" : "one"),
                     remedy);
         } else {
             findings.add(
                     Severity.INFO,
                     Check.LEARNERS,
                     Findings.CLUSTER,
-                    count + ", so a member starts only with --max-learners=" + learners.size() + " or more",
+                    message + ", so a member starts only with --max-learners=" + learners.size() + " or more",
                     remedy);
         }
     }
 
-    private static void downgrade(
-            ClusterClient client, List<MemberState> members, @Nullable Version cluster, Findings findings) {
-        boolean reported = false;
+    private static void checkDowngrade(
+            ClusterClient client, List<MemberState> members, @Nullable Version clusterVersion, Findings findings) {
+        boolean hasDowngradeInfo = false;
         for (var member : members) {
             if (member.status() != null && member.status().hasDowngradeInfo()) {
-                reported = true;
+                hasDowngradeInfo = true;
                 var info = member.status().getDowngradeInfo();
                 if (info.getEnabled()) {
-                    downgradeEnabled(Version.parse(info.getTargetVersion()), findings);
+                    reportDowngradeEnabled(Version.parse(info.getTargetVersion()), findings);
                     return;
                 }
             }
         }
         var voter = members.stream()
-                .filter(member -> !member.members().isEmpty() && !member.lacksLeader())
+                .filter(member -> !member.members().isEmpty() && !member.hasNoLeader())
                 .findFirst();
-        if (!reported && cluster != null && Feature.DOWNGRADE_CALL.in(cluster) && voter.isPresent()) {
-            validateDowngrade(client, voter.get().endpoint(), cluster, findings);
+        if (!hasDowngradeInfo
+                && clusterVersion != null
+                && Feature.DOWNGRADE_CALL.in(clusterVersion)
+                && voter.isPresent()) {
+            validateDowngrade(client, voter.get().endpoint(), clusterVersion, findings);
         }
     }
 
     /// Detects an enabled downgrade on etcd 3.5, whose status has no downgrade state: validating another downgrade
     /// fails while one is enabled.
-    private static void validateDowngrade(ClusterClient client, String endpoint, Version cluster, Findings findings) {
+    private static void validateDowngrade(
+            ClusterClient client, String endpoint, Version clusterVersion, Findings findings) {
         var request = DowngradeRequest.newBuilder()
                 .setAction(DowngradeRequest.DowngradeAction.VALIDATE)
-                .setVersion(VersionPolicy.previous(cluster).text())
+                .setVersion(VersionPolicy.previousMinor(clusterVersion).text())
                 .build();
         try {
             var _ = client.call(endpoint, MaintenanceGrpc.getDowngradeMethod(), request);
         } catch (RpcException e) {
-            if (ClusterClient.is(e, Refusal.DOWNGRADE_IN_PROGRESS)) {
-                downgradeEnabled(null, findings);
+            if (ClusterClient.isError(e, Refusal.DOWNGRADE_IN_PROGRESS)) {
+                reportDowngradeEnabled(null, findings);
             } else if (ClusterClient.isDenied(e)) {
-                findings.denied(Findings.CLUSTER, "whether a downgrade is enabled: only root may ask");
+                findings.addDenied(Findings.CLUSTER, "whether a downgrade is enabled: only root may ask");
             }
         }
     }
@@ -229,7 +235,7 @@ final class ReleaseChecks {
     /// Reports an enabled downgrade.
     ///
     /// @param version the downgrade's target; null if it is unknown
-    static void downgradeEnabled(@Nullable Version version, Findings findings) {
+    static void reportDowngradeEnabled(@Nullable Version version, Findings findings) {
         findings.add(
                 Severity.WARNING,
                 Check.DOWNGRADE_ENABLED,

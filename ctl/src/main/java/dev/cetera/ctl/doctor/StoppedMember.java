@@ -34,18 +34,18 @@ record StoppedMember(
         boolean hasV2Auth) {
 
     /// The membership at one index, according to raft and to the v2 store.
-    record Configuration(ConfState raft, Membership v2Store) {
+    record Configuration(ConfState confState, Membership v2Store) {
         boolean contains(long id) {
-            return raft.voters().contains(id) || raft.learners().contains(id);
+            return confState.voters().contains(id) || confState.learners().contains(id);
         }
     }
 
     /// A summary of the WAL. The counts cover all entries after the snapshot, committed or not.
     ///
-    /// @param committed the last index that is known to be committed
+    /// @param commitIndex the last index that is known to be committed
     /// @param customV2Entries the v2 entries that do not publish a member's attributes or the cluster version
     /// @param newerEntries the entries that only releases after the target can apply
-    record Log(long committed, long lastTerm, long lastIndex, int v2Entries, int customV2Entries, int newerEntries) {}
+    record Log(long commitIndex, long lastTerm, long lastIndex, int v2Entries, int customV2Entries, int newerEntries) {}
 
     /// Reads a data directory.
     ///
@@ -64,24 +64,25 @@ record StoppedMember(
     /// received file.
     private static BackendContents backend(DataDirectory directory, long snapshotIndex) throws IOException {
         var file = directory.backend();
-        var own = Files.exists(file) ? BackendContents.read(file, directory.index()) : null;
-        if (own != null && own.consistentIndex() >= snapshotIndex) {
-            return own;
+        var localBackend = Files.exists(file) ? BackendContents.read(file, directory.index()) : null;
+        if (localBackend != null && localBackend.consistentIndex() >= snapshotIndex) {
+            return localBackend;
         }
-        var received = new Snapshots(Disk.real(), directory.snap(), (_, _) -> {}).database(snapshotIndex);
-        if (Files.exists(received)) {
-            return BackendContents.read(received, directory.index());
+        var receivedSnapshot = new Snapshots(Disk.real(), directory.snap(), (_, _) -> {}).database(snapshotIndex);
+        if (Files.exists(receivedSnapshot)) {
+            return BackendContents.read(receivedSnapshot, directory.index());
         }
         // Go etcd accepts a backend without an index, which has never had v3 data.
-        if (own != null && own.consistentIndex() == 0) {
-            return own;
+        if (localBackend != null && localBackend.consistentIndex() == 0) {
+            return localBackend;
         }
         throw new CorruptionException(
                 file,
                 -1,
-                own == null
+                localBackend == null
                         ? "the file is missing"
-                        : "it ends at index " + own.consistentIndex() + ", before the snapshot at " + snapshotIndex);
+                        : "it ends at index " + localBackend.consistentIndex() + ", before the snapshot at "
+                                + snapshotIndex);
     }
 
     Configuration configuration() {
@@ -92,7 +93,7 @@ record StoppedMember(
     @Nullable
     Version clusterVersion() {
         var replayed = configuration().v2Store().version();
-        return replayed != null ? replayed : backend.rows().version();
+        return replayed != null ? replayed : backend.membership().version();
     }
 
     String name() {

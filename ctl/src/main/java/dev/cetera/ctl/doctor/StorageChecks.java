@@ -33,11 +33,11 @@ final class StorageChecks {
         long quota = status != null && status.getDbSizeQuota() != 0
                 ? status.getDbSizeQuota()
                 : metrics.value("etcd_server_quota_backend_bytes").orElse(0);
-        quota(
+        checkQuota(
                 member.name(),
                 size,
                 quota,
-                reclaim(member.revision(), hash == null ? 0 : hash.compactRevision()),
+                reclaimRemedy(member.revision(), hash == null ? 0 : hash.compactRevision()),
                 findings);
         if (inUse > 0 && size - inUse > Math.max(inUse, MIN_FRAGMENTED_BYTES)) {
             findings.add(
@@ -48,20 +48,20 @@ final class StorageChecks {
                     "ceteractl defrag --endpoints " + Remedies.quote(member.endpoint()) + LONG_TIMEOUT);
         }
         // In some Go releases this metric is 0 from a restart until the next compaction, so 0 means unknown.
-        long compacted = hash != null
+        long compactRevision = hash != null
                 ? hash.compactRevision()
                 : metrics.value("etcd_debugging_mvcc_compact_revision").orElse(0);
-        if (hash != null || compacted > 0) {
-            compaction(member.name(), member.revision(), compacted, percent(size, quota), findings);
+        if (hash != null || compactRevision > 0) {
+            checkCompaction(member.name(), member.revision(), compactRevision, percent(size, quota), findings);
         }
-        latency(member, "WAL fsyncs", "etcd_disk_wal_fsync_duration_seconds", 128, findings);
-        latency(member, "backend commits", "etcd_disk_backend_commit_duration_seconds", 256, findings);
+        checkLatency(member, "WAL fsyncs", "etcd_disk_wal_fsync_duration_seconds", 128, findings);
+        checkLatency(member, "backend commits", "etcd_disk_backend_commit_duration_seconds", 256, findings);
     }
 
     /// Reports a backend that is close to its quota.
     ///
     /// @param quota 0 if it is unknown, and negative if there is none
-    static void quota(String member, long size, long quota, String remedy, Findings findings) {
+    static void checkQuota(String member, long size, long quota, String remedy, Findings findings) {
         long percent = percent(size, quota);
         // If the quota is unknown and the size exceeds the default, either an alarm is already reported or the real
         // quota is larger.
@@ -84,48 +84,52 @@ final class StorageChecks {
 
     /// Returns the remedy for a full backend. It omits the compaction if `revision` is already compacted, because
     /// repeating it is an error.
-    static String reclaim(long revision, long compacted) {
+    static String reclaimRemedy(long revision, long compactRevision) {
         return "# If live keys fill the quota, raise --quota-backend-bytes, or delete some and run the doctor again.\n"
-                + (revision > 0 && revision == compacted ? "" : compact(revision) + "\n") + "ceteractl defrag --cluster"
+                + (revision > 0 && revision == compactRevision ? "" : compactCommand(revision) + "\n")
+                + "ceteractl defrag --cluster"
                 + LONG_TIMEOUT;
     }
 
-    private static String compact(long revision) {
+    private static String compactCommand(long revision) {
         return "ceteractl compaction --physical " + (revision > 0 ? revision : "REVISION") + LONG_TIMEOUT;
     }
 
     /// Reports an excessive history. A busy cluster has a long history even with regular compactions, so that is
     /// reported only once it uses much of the quota.
     ///
-    /// @param compacted zero or negative if there was never a compaction
-    static void compaction(String member, long revision, long compacted, long quotaPercent, Findings findings) {
-        long history = revision - Math.max(0, compacted);
-        if (history > MAX_HISTORY_REVISIONS && (compacted <= 0 || quotaPercent >= 50)) {
+    /// @param compactRevision zero or negative if there was never a compaction
+    static void checkCompaction(
+            String member, long revision, long compactRevision, long quotaPercent, Findings findings) {
+        long historyRevisions = revision - Math.max(0, compactRevision);
+        if (historyRevisions > MAX_HISTORY_REVISIONS && (compactRevision <= 0 || quotaPercent >= 50)) {
             findings.add(
                     Severity.WARNING,
                     Check.NO_COMPACTION,
                     member,
-                    "keeps " + history + " revisions"
-                            + (compacted <= 0 ? " and has never been compacted" : " since its last compaction"),
-                    compact(revision) + "  # and set --auto-compaction-retention");
+                    "keeps " + historyRevisions + " revisions"
+                            + (compactRevision <= 0 ? " and has never been compacted" : " since its last compaction"),
+                    compactCommand(revision) + "  # and set --auto-compaction-retention");
         }
     }
 
     /// Reports a slow disk if more than 1% of a histogram's samples exceed the limit.
     ///
     /// @param limitMillis a bucket boundary of the histogram
-    private static void latency(MemberState member, String what, String histogram, int limitMillis, Findings findings) {
+    private static void checkLatency(
+            MemberState member, String operations, String histogram, int limitMillis, Findings findings) {
         long count = member.metrics().value(histogram + "_count").orElse(0);
-        long slow = count
+        long slowCount = count
                 - member.metrics()
                         .value(histogram + "_bucket{le=\"0." + limitMillis + "\"}")
                         .orElse(count);
-        if (count >= MIN_LATENCY_SAMPLES && slow * 100 > count) {
+        if (count >= MIN_LATENCY_SAMPLES && slowCount * 100 > count) {
             findings.add(
                     Severity.WARNING,
                     Check.SLOW_DISK,
                     member.name(),
-                    slow + " of its " + count + " " + what + " since its start took over " + limitMillis + " ms",
+                    slowCount + " of its " + count + " " + operations + " since its start took over " + limitMillis
+                            + " ms",
                     "iostat -x 1  # on its host; give the data directory a faster or dedicated disk");
         }
     }

@@ -14,14 +14,14 @@ final class TargetChecks {
     private TargetChecks() {}
 
     /// Checks the content that can differ between the members of a cluster.
-    static void ofFiles(StoppedMember member, Findings findings) {
+    static void checkFiles(StoppedMember member, Findings findings) {
         var target = findings.target();
         if (target != null) {
-            v2Entries(member, target, findings);
-            newerContent(member, target, findings);
+            checkV2Entries(member, target, findings);
+            checkNewerContent(member, target, findings);
         }
         var backend = member.backend();
-        if (Feature.RAFT_META_KEYS.in(backend.rows().version())
+        if (Feature.RAFT_META_KEYS.in(backend.membership().version())
                 && backend.storageVersion() == null
                 && !backend.hasConfState()
                 && !findings.targetLacks(Feature.STORAGE_VERSION)) {
@@ -34,45 +34,46 @@ final class TargetChecks {
         }
     }
 
-    private static void v2Entries(StoppedMember member, Version target, Findings findings) {
+    private static void checkV2Entries(StoppedMember member, Version target, Findings findings) {
         var log = member.log();
-        boolean skips = Feature.SKIPS_V2_MEMBERSHIP_ENTRIES.in(target);
-        int count = skips || Feature.READS_V2_ENTRIES.in(target) ? log.customV2Entries() : log.v2Entries();
+        boolean skipsV2Entries = Feature.SKIPS_V2_MEMBERSHIP_ENTRIES.in(target);
+        int count = skipsV2Entries || Feature.READS_V2_ENTRIES.in(target) ? log.customV2Entries() : log.v2Entries();
         if (count > 0 && !Feature.V2_API.in(target)) {
             findings.add(
                     Severity.UNSAFE,
                     Check.V2_ENTRIES,
                     member.name(),
-                    "etcd " + target.shortText() + " would crash at " + entries(count) + " of the v2 API in its WAL",
+                    "etcd " + target.shortText() + " would crash at " + formatEntryCount(count)
+                            + " of the v2 API in its WAL",
                     "# The member needs a snapshot after them. With Cetera on all members:\nceteractl cluster upgrade "
                             + target.shortText()
                             + "\n# With Go etcd: upgrade one release at a time, without --enable-v2, and run each with a low --snapshot-count.");
-        } else if (skips && log.v2Entries() > 0) {
+        } else if (skipsV2Entries && log.v2Entries() > 0) {
             findings.add(
                     Severity.WARNING,
                     Check.V2_ENTRIES,
                     member.name(),
-                    "the first patches of etcd " + target.shortText() + " would crash at " + entries(log.v2Entries())
-                            + " of the v2 API in its WAL",
+                    "the first patches of etcd " + target.shortText() + " would crash at "
+                            + formatEntryCount(log.v2Entries()) + " of the v2 API in its WAL",
                     "# Start etcd " + target + " or later, or Cetera.");
         }
     }
 
-    private static void newerContent(StoppedMember member, Version target, Findings findings) {
+    private static void checkNewerContent(StoppedMember member, Version target, Findings findings) {
         var remedy = "ceteractl cluster downgrade " + target.shortText() + "  # with Cetera on all members";
         var cluster = member.clusterVersion();
         var storage = member.backend().storageVersion();
-        var found = cluster != null && VersionPolicy.isTooNew(cluster, target)
+        var newerVersion = cluster != null && VersionPolicy.isTooNew(cluster, target)
                 ? "cluster version " + cluster.shortText()
                 : storage != null && VersionPolicy.isTooNew(storage, target)
                         ? "storage version " + storage.shortText()
                         : "";
-        if (!found.isEmpty()) {
+        if (!newerVersion.isEmpty()) {
             findings.add(
                     Severity.UNSAFE,
                     Check.NEWER_VERSION,
                     member.name(),
-                    "etcd " + target.shortText() + " refuses a directory of " + found,
+                    "etcd " + target.shortText() + " refuses a directory of " + newerVersion,
                     remedy);
         }
         if (member.log().newerEntries() > 0) {
@@ -81,26 +82,26 @@ final class TargetChecks {
                     Check.NEWER_ENTRIES,
                     member.name(),
                     "etcd " + target.shortText() + " would crash at "
-                            + entries(member.log().newerEntries()) + " of later releases in its WAL",
-                    found.isEmpty()
+                            + formatEntryCount(member.log().newerEntries()) + " of later releases in its WAL",
+                    newerVersion.isEmpty()
                             ? "# Run the member with a low --snapshot-count until it has taken a snapshot."
                             : remedy);
         }
     }
 
-    private static String entries(int count) {
+    private static String formatEntryCount(int count) {
         return count + (count == 1 ? " entry" : " entries");
     }
 
     /// Checks the users, roles and leases, which are the same on all members.
-    static void ofRecords(BackendContents backend, Findings findings) {
+    static void checkRecords(BackendContents backend, Findings findings) {
         if (!backend.usersWithoutOptions().isEmpty() && !findings.targetLacks(Feature.HASHED_PASSWORDS)) {
             findings.add(
                     Severity.INFO,
                     Check.USERS_WITHOUT_OPTIONS,
                     Findings.CLUSTER,
                     "etcd 3.5.0 to 3.5.7 crash at a password change of users created before 3.4: "
-                            + names(backend.usersWithoutOptions()),
+                            + formatNames(backend.usersWithoutOptions()),
                     "# Skip those releases.");
         }
         var roles = backend.rolesWithEmptyPermissions();
@@ -110,7 +111,7 @@ final class TargetChecks {
                     Check.EMPTY_PERMISSIONS,
                     Findings.CLUSTER,
                     "roles have permissions for an empty key range, which etcd refuses to grant since 3.4.25 and 3.5.8: "
-                            + names(roles),
+                            + formatNames(roles),
                     "ceteractl role get " + Remedies.quote(roles.getFirst()) + "  # then `role revoke-permission`");
         }
         if (backend.checkpointedLeases() > 0) {
@@ -124,8 +125,8 @@ final class TargetChecks {
         }
     }
 
-    private static String names(List<String> all) {
-        return all.stream().limit(MAX_NAMES).collect(Collectors.joining(", "))
-                + (all.size() > MAX_NAMES ? " and " + (all.size() - MAX_NAMES) + " more" : "");
+    private static String formatNames(List<String> names) {
+        return names.stream().limit(MAX_NAMES).collect(Collectors.joining(", "))
+                + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
     }
 }

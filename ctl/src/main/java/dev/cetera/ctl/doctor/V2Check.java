@@ -33,11 +33,11 @@ final class V2Check {
                 // The listing may be truncated, so it is not parsed.
                 boolean hasKeys = keys.body().contains("\"nodes\":[{");
                 boolean hasAuth = users.status() == UNAUTHORIZED
-                        || (users.json().get("users") instanceof JsonArray all && !all.isEmpty())
+                        || (users.json().get("users") instanceof JsonArray userList && !userList.isEmpty())
                         || hasCustomRole(roles.json());
                 report(hasKeys, hasAuth, findings);
                 if (target != null && !hasKeys) {
-                    findings.notChecked(
+                    findings.addNotChecked(
                             Findings.CLUSTER,
                             "hidden v2 keys, whose names begin with _: the v2 API does not list them",
                             Remedies.examineDirectory(target));
@@ -46,7 +46,7 @@ final class V2Check {
             }
         }
         if (target != null) {
-            findings.notChecked(
+            findings.addNotChecked(
                     Findings.CLUSTER,
                     "v2 keys and users: no member serves the v2 API",
                     Remedies.examineDirectory(target));
@@ -61,17 +61,17 @@ final class V2Check {
                                 && new JsonPrimitive("root").equals(object.get("role"))));
     }
 
-    static void report(boolean keys, boolean auth, Findings findings) {
-        if ((!keys && !auth) || findings.targetHas(Feature.V2_API)) {
+    static void report(boolean hasKeys, boolean hasAuth, Findings findings) {
+        if ((!hasKeys && !hasAuth) || findings.targetHas(Feature.V2_API)) {
             return;
         }
         var kinds = new ArrayList<String>();
         var remedy = new ArrayList<>(List.of("# With --enable-v2 on a member, and after saving what is still needed:"));
-        if (auth) {
+        if (hasAuth) {
             kinds.add("users or roles");
             remedy.add("ETCDCTL_API=2 ceteractl auth disable  # then `user remove` and `role remove` for each");
         }
-        if (keys) {
+        if (hasKeys) {
             kinds.addFirst("keys");
             remedy.add("ETCDCTL_API=2 ceteractl rm --recursive /KEY  # for each top-level key");
         }

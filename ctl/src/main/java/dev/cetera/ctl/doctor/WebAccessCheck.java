@@ -18,7 +18,7 @@ final class WebAccessCheck {
         if (client.target().encryption().certificate() != null) {
             return;
         }
-        var isOpen = ClusterClient.parallel(members, member -> isOpen(client.http(), member));
+        var isOpen = ClusterClient.inParallel(members, member -> isOpen(client.http(), member));
         var names = new ArrayList<String>();
         for (int i = 0; i < members.size(); i++) {
             if (isOpen.get(i)) {

@@ -19,8 +19,8 @@ public final class Command<S> {
     private final String summary;
     private final String description;
     private final List<Flag> flags;
-    private final List<Flag> inherited;
-    private final List<Flag> fixed;
+    private final List<Flag> inheritedFlags;
+    private final List<Flag> lockedFlags;
     private final List<Command<S>> children;
     private final @Nullable Action<S> action;
     private @Nullable Command<S> parent;
@@ -30,16 +30,16 @@ public final class Command<S> {
             String summary,
             String description,
             List<Flag> flags,
-            List<Flag> inherited,
-            List<Flag> fixed,
+            List<Flag> inheritedFlags,
+            List<Flag> lockedFlags,
             List<Command<S>> children,
             @Nullable Action<S> action) {
         this.use = use;
         this.summary = summary;
         this.description = description;
         this.flags = List.copyOf(flags);
-        this.inherited = List.copyOf(inherited);
-        this.fixed = List.copyOf(fixed);
+        this.inheritedFlags = List.copyOf(inheritedFlags);
+        this.lockedFlags = List.copyOf(lockedFlags);
         this.children = List.copyOf(children);
         this.action = action;
         this.children.forEach(child -> child.parent = this);
@@ -54,31 +54,32 @@ public final class Command<S> {
 
     /// Creates a group of subcommands.
     ///
-    /// @param inherited the flags that all its subcommands accept
-    public static <S> Command<S> group(String use, String summary, List<Flag> inherited, List<Command<S>> children) {
-        return new Command<>(use, summary, "", List.of(), inherited, List.of(), children, null);
+    /// @param inheritedFlags the flags that all its subcommands accept
+    public static <S> Command<S> group(
+            String use, String summary, List<Flag> inheritedFlags, List<Command<S>> children) {
+        return new Command<>(use, summary, "", List.of(), inheritedFlags, List.of(), children, null);
     }
 
     /// Returns a copy with a long description.
-    public Command<S> telling(String longer) {
-        return new Command<>(use, summary, longer, flags, inherited, fixed, children, action);
+    public Command<S> withDescription(String text) {
+        return new Command<>(use, summary, text, flags, inheritedFlags, lockedFlags, children, action);
     }
 
     /// Returns a deep copy, which can be added to another group.
     public Command<S> copy() {
         var copies = children.stream().map(Command::copy).toList();
-        return new Command<>(use, summary, description, flags, inherited, fixed, copies, action);
+        return new Command<>(use, summary, description, flags, inheritedFlags, lockedFlags, copies, action);
     }
 
     /// Returns a copy that accepts only the named flags. The others keep their defaults, which actions can still read.
-    public Command<S> accepting(String... names) {
+    public Command<S> withOnlyFlags(String... names) {
         Predicate<Flag> accepted = flag -> List.of(names).contains(flag.name());
         return new Command<>(
                 use,
                 summary,
                 description,
                 flags.stream().filter(accepted).toList(),
-                inherited.stream().filter(accepted).toList(),
+                inheritedFlags.stream().filter(accepted).toList(),
                 ownFlags().stream().filter(accepted.negate()).toList(),
                 children,
                 action);
@@ -88,9 +89,9 @@ public final class Command<S> {
         return path().getFirst();
     }
 
-    /// Returns the flags that this command or one of its ancestors does not [accept][#accepting].
+    /// Returns the flags that this command or one of its ancestors does not [accept][#withOnlyFlags].
     List<Flag> fixedFlags() {
-        return path().stream().flatMap(command -> command.fixed.stream()).toList();
+        return path().stream().flatMap(command -> command.lockedFlags.stream()).toList();
     }
 
     public String name() {
@@ -120,11 +121,11 @@ public final class Command<S> {
 
     /// Returns the commands from the root to this one.
     List<Command<S>> path() {
-        var all = new ArrayList<Command<S>>();
-        for (@Nullable Command<S> each = this; each != null; each = each.parent) {
-            all.addFirst(each);
+        var commands = new ArrayList<Command<S>>();
+        for (@Nullable Command<S> node = this; node != null; node = node.parent) {
+            commands.addFirst(node);
         }
-        return all;
+        return commands;
     }
 
     /// Returns the full command name without the program name.
@@ -134,53 +135,53 @@ public final class Command<S> {
     }
 
     String usageLine() {
-        var above = path().stream().map(Command::name).toList();
-        var head = String.join(" ", above.subList(0, above.size() - 1));
-        return head.isEmpty() ? use : head + " " + use;
+        var names = path().stream().map(Command::name).toList();
+        var parentPath = String.join(" ", names.subList(0, names.size() - 1));
+        return parentPath.isEmpty() ? use : parentPath + " " + use;
     }
 
     /// Returns the flags that this command declares, including those that its subcommands inherit.
     public List<Flag> ownFlags() {
-        var all = new ArrayList<>(flags);
-        all.addAll(inherited);
-        return all;
+        var result = new ArrayList<>(flags);
+        result.addAll(inheritedFlags);
+        return result;
     }
 
     /// Returns the flags inherited from ancestors.
     List<Flag> ancestorFlags() {
-        var all = new ArrayList<Flag>();
-        for (var each = parent; each != null; each = each.parent) {
-            all.addAll(each.inherited);
+        var result = new ArrayList<Flag>();
+        for (var node = parent; node != null; node = node.parent) {
+            result.addAll(node.inheritedFlags);
         }
-        return all;
+        return result;
     }
 
     List<Flag> allFlags() {
-        var all = new ArrayList<>(ownFlags());
-        all.addAll(ancestorFlags());
-        return all;
+        var result = new ArrayList<>(ownFlags());
+        result.addAll(ancestorFlags());
+        return result;
     }
 
     /// Returns the subcommand with this name or unambiguous prefix, or null if there is none.
     @Nullable
     Command<S> child(String word) {
-        @Nullable Command<S> found = null;
+        @Nullable Command<S> match = null;
         int prefixMatches = 0;
         for (var child : children) {
             if (child.name().equals(word)) {
                 return child;
             }
             if (child.name().startsWith(word)) {
-                found = child;
+                match = child;
                 prefixMatches++;
             }
         }
-        return prefixMatches == 1 ? found : null;
+        return prefixMatches == 1 ? match : null;
     }
 
     /// Returns the commands that may have been meant by `word`. If no child is similar, those of the subgroups are
     /// searched, and returned with their group's name.
-    public List<String> similar(String word) {
+    public List<String> suggestions(String word) {
         var names = children.stream()
                 .map(Command::name)
                 .filter(name ->

@@ -6,17 +6,18 @@ import java.util.List;
 
 /// A parsed command line. Flags may appear anywhere before `--`.
 ///
-/// @param words the positional arguments, including everything after `--`
-/// @param beforeDashes the number of `words` before `--`; all of them if there is no `--`
-/// @param asks whether to run the command or to show its help
-public record CommandLine<S>(Command<S> command, Flags flags, List<String> words, int beforeDashes, Action asks) {
+/// @param args the positional arguments, including everything after `--`
+/// @param argsBeforeSeparator the number of `args` before `--`; all of them if there is no `--`
+/// @param action whether to run the command or to show its help
+public record CommandLine<S>(
+        Command<S> command, Flags flags, List<String> args, int argsBeforeSeparator, Action action) {
     /// The action that a command line requests.
     public enum Action {
-        THE_COMMAND,
+        RUN,
         HELP
     }
 
-    static final Flag HELP = Flag.bool("help", false, "help").or("h");
+    static final Flag HELP = Flag.bool("help", false, "help").withShorthand("h");
 
     /// Resolves the command and parses its flags and arguments.
     ///
@@ -24,33 +25,33 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
     /// @throws UsageException if a flag is unknown or has an invalid value
     public static <S> CommandLine<S> read(Command<S> root, List<String> line)
             throws UsageException, NoSuchCommandException {
-        var rest = new ArrayList<>(line);
-        var command = descend(root, rest);
+        var remaining = new ArrayList<>(line);
+        var command = resolveCommand(root, remaining);
         if (command.isRoot() && !command.children().isEmpty()) {
-            int at = firstWord(command, rest);
-            if (at >= 0) {
-                throw new NoSuchCommandException(rest.get(at), command.similar(rest.get(at)));
+            int index = firstArgIndex(command, remaining);
+            if (index >= 0) {
+                throw new NoSuchCommandException(remaining.get(index), command.suggestions(remaining.get(index)));
             }
         }
-        return flags(command, rest);
+        return flags(command, remaining);
     }
 
     /// Returns the command that a line names, without validating its flags, or the root if it names none.
-    public static <S> Command<S> named(Command<S> root, List<String> line) {
-        return descend(root, new ArrayList<>(line));
+    public static <S> Command<S> findCommand(Command<S> root, List<String> line) {
+        return resolveCommand(root, new ArrayList<>(line));
     }
 
-    /// Resolves the command, removing the command names from `rest`.
-    private static <S> Command<S> descend(Command<S> root, List<String> rest) {
+    /// Resolves the command, removing the command names from `remaining`.
+    private static <S> Command<S> resolveCommand(Command<S> root, List<String> remaining) {
         var command = root;
         while (!command.children().isEmpty()) {
-            int at = firstWord(command, rest);
-            var next = at < 0 ? null : command.child(rest.get(at));
+            int index = firstArgIndex(command, remaining);
+            var next = index < 0 ? null : command.child(remaining.get(index));
             if (next == null) {
                 break;
             }
             command = next;
-            rest.remove(at);
+            remaining.remove(index);
         }
         return command;
     }
@@ -59,31 +60,31 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
     ///
     /// @throws UsageException if a flag is unknown or has an invalid value
     public static <S> CommandLine<S> flags(Command<S> command, List<String> line) throws UsageException {
-        var known = new ArrayList<>(command.allFlags());
-        known.add(HELP);
-        var reader = new Reader(new Flags(known, command.fixedFlags()), line);
+        var knownFlags = new ArrayList<>(command.allFlags());
+        knownFlags.add(HELP);
+        var reader = new Reader(new Flags(knownFlags, command.fixedFlags()), line);
         reader.read();
-        var action = reader.flags.is(HELP.name()) ? Action.HELP : Action.THE_COMMAND;
-        int before = reader.dashes < 0 ? reader.words.size() : reader.dashes;
-        return new CommandLine<>(command, reader.flags, List.copyOf(reader.words), before, action);
+        var action = reader.flags.is(HELP.name()) ? Action.HELP : Action.RUN;
+        int argsBefore = reader.separatorIndex < 0 ? reader.args.size() : reader.separatorIndex;
+        return new CommandLine<>(command, reader.flags, List.copyOf(reader.args), argsBefore, action);
     }
 
     /// Returns the index of the first argument that is neither a flag nor a flag's value, or -1 if there is none.
-    private static int firstWord(Command<?> command, List<String> line) {
+    private static int firstArgIndex(Command<?> command, List<String> line) {
         for (int i = 0; i < line.size(); i++) {
-            var each = line.get(i);
-            if (each.equals("--")) {
+            var argument = line.get(i);
+            if (argument.equals("--")) {
                 return -1;
             }
-            if (each.startsWith("--")) {
-                if (!each.contains("=") && takesValue(command, each.substring(2))) {
+            if (argument.startsWith("--")) {
+                if (!argument.contains("=") && takesValue(command, argument.substring(2))) {
                     i++;
                 }
-            } else if (each.startsWith("-") && each.length() > 1) {
-                if (each.length() == 2 && takesValue(command, each.substring(1))) {
+            } else if (argument.startsWith("-") && argument.length() > 1) {
+                if (argument.length() == 2 && takesValue(command, argument.substring(1))) {
                     i++;
                 }
-            } else if (!each.isEmpty()) {
+            } else if (!argument.isEmpty()) {
                 return i;
             }
         }
@@ -103,9 +104,9 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
     private static final class Reader {
         private final Flags flags;
         private final List<String> line;
-        private final List<String> words = new ArrayList<>();
+        private final List<String> args = new ArrayList<>();
         private int next;
-        private int dashes = -1;
+        private int separatorIndex = -1;
 
         Reader(Flags flags, List<String> line) {
             this.flags = flags;
@@ -114,43 +115,43 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
 
         void read() throws UsageException {
             while (next < line.size()) {
-                var each = line.get(next++);
-                if (each.equals("--")) {
-                    dashes = words.size();
-                    words.addAll(line.subList(next, line.size()));
+                var argument = line.get(next++);
+                if (argument.equals("--")) {
+                    separatorIndex = args.size();
+                    args.addAll(line.subList(next, line.size()));
                     return;
                 }
-                if (each.startsWith("--")) {
-                    longFlag(each);
-                } else if (each.startsWith("-") && each.length() > 1) {
-                    shortFlags(each);
+                if (argument.startsWith("--")) {
+                    readLongFlag(argument);
+                } else if (argument.startsWith("-") && argument.length() > 1) {
+                    readShortFlags(argument);
                 } else {
-                    words.add(each);
+                    args.add(argument);
                 }
             }
         }
 
-        private void longFlag(String argument) throws UsageException {
+        private void readLongFlag(String argument) throws UsageException {
             var body = argument.substring(2);
             if (body.startsWith("-") || body.startsWith("=")) {
                 throw new UsageException("bad flag syntax: " + argument);
             }
-            int equals = body.indexOf('=');
-            var name = equals < 0 ? body : body.substring(0, equals);
+            int equalsIndex = body.indexOf('=');
+            var name = equalsIndex < 0 ? body : body.substring(0, equalsIndex);
             var flag = flags.byName(name);
             if (flag == null) {
                 throw new UsageException("unknown flag: --" + name);
             }
-            if (equals >= 0) {
-                set(flag, body.substring(equals + 1));
+            if (equalsIndex >= 0) {
+                set(flag, body.substring(equalsIndex + 1));
             } else if (flag.kind() == Flag.Kind.BOOL) {
                 set(flag, "true");
             } else {
-                set(flag, value("flag needs an argument: --" + name));
+                set(flag, nextValue("flag needs an argument: --" + name));
             }
         }
 
-        private void shortFlags(String argument) throws UsageException {
+        private void readShortFlags(String argument) throws UsageException {
             for (int i = 1; i < argument.length(); i++) {
                 char letter = argument.charAt(i);
                 var flag = flags.byShorthand(letter);
@@ -158,23 +159,23 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
                     throw new UsageException("unknown shorthand flag: '" + letter + "' in " + argument.charAt(0)
                             + argument.substring(i));
                 }
-                var rest = argument.substring(i + 1);
-                if (rest.startsWith("=")) {
-                    set(flag, rest.substring(1));
+                var remaining = argument.substring(i + 1);
+                if (remaining.startsWith("=")) {
+                    set(flag, remaining.substring(1));
                     return;
                 }
                 if (flag.kind() != Flag.Kind.BOOL) {
-                    var missing = "flag needs an argument: '" + letter + "' in -" + argument.substring(i);
-                    set(flag, rest.isEmpty() ? value(missing) : rest);
+                    var missingMessage = "flag needs an argument: '" + letter + "' in -" + argument.substring(i);
+                    set(flag, remaining.isEmpty() ? nextValue(missingMessage) : remaining);
                     return;
                 }
                 set(flag, "true");
             }
         }
 
-        private String value(String missing) throws UsageException {
+        private String nextValue(String missingMessage) throws UsageException {
             if (next == line.size()) {
-                throw new UsageException(missing);
+                throw new UsageException(missingMessage);
             }
             return line.get(next++);
         }
@@ -183,10 +184,10 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
             try {
                 flags.set(flag, value);
             } catch (IllegalArgumentException e) {
-                var named =
+                var flagName =
                         flag.shorthand().isEmpty() ? "--" + flag.name() : "-" + flag.shorthand() + ", --" + flag.name();
-                throw new UsageException("invalid argument " + GoStrconv.quote(value) + " for \"" + named + "\" flag: "
-                        + e.getMessage());
+                throw new UsageException("invalid argument " + GoStrconv.quote(value) + " for \"" + flagName
+                        + "\" flag: " + e.getMessage());
             }
         }
     }
@@ -195,22 +196,22 @@ public record CommandLine<S>(Command<S> command, Flags flags, List<String> words
     public static final class NoSuchCommandException extends Exception {
         private static final long serialVersionUID = 1;
         private final String word;
-        private final transient List<String> similar;
+        private final transient List<String> suggestions;
 
-        NoSuchCommandException(String word, List<String> similar) {
+        NoSuchCommandException(String word, List<String> suggestions) {
             super("unknown command \"" + word + "\"");
             this.word = word;
-            this.similar = similar;
+            this.suggestions = suggestions;
         }
 
         /// Returns the lines that etcdctl prints for this error.
-        public List<String> explained(String program) {
+        public List<String> errorLines(String program) {
             var error = new ArrayList<String>();
             error.add("Error: unknown command " + GoStrconv.quote(word) + " for \"" + program + "\"");
-            if (!similar.isEmpty()) {
+            if (!suggestions.isEmpty()) {
                 error.add("");
                 error.add("Did you mean this?");
-                similar.forEach(each -> error.add("\t" + each));
+                suggestions.forEach(suggestion -> error.add("\t" + suggestion));
                 error.add("");
             }
             var lines = new ArrayList<>(error);

@@ -76,12 +76,12 @@ public final class Completion {
                 .collect(Collectors.joining("|"));
     }
 
-    private String choices(Function<Choice, String> each) {
-        return CHOICES.stream().map(each).collect(Collectors.joining());
+    private String choices(Function<Choice, String> formatter) {
+        return CHOICES.stream().map(formatter).collect(Collectors.joining());
     }
 
-    private String forEachCommand(Function<CommandPath, String> each) {
-        return commandPaths.stream().map(each).collect(Collectors.joining());
+    private String forEachCommand(Function<CommandPath, String> formatter) {
+        return commandPaths.stream().map(formatter).collect(Collectors.joining());
     }
 
     private static String quoted(String text) {
@@ -98,12 +98,12 @@ public final class Completion {
                 .replace("PATHS", paths())
                 .replace(
                         "CHOICES\n",
-                        choices(each -> "        %s) COMPREPLY=($(compgen -W '%s' -- \"$cur\")); return ;;\n"
-                                .formatted(each.flags(), each.values())))
+                        choices(entry -> "        %s) COMPREPLY=($(compgen -W '%s' -- \"$cur\")); return ;;\n"
+                                .formatted(entry.flags(), entry.values())))
                 .replace(
                         "PLACES\n",
-                        forEachCommand(each -> "        \"%s\") commands='%s' flags='%s' ;;\n"
-                                .formatted(each.path(), commands(each), flags(each))));
+                        forEachCommand(entry -> "        \"%s\") commands='%s' flags='%s' ;;\n"
+                                .formatted(entry.path(), commands(entry), flags(entry))));
     }
 
     private static String commands(CommandPath commandPath) {
@@ -159,22 +159,22 @@ public final class Completion {
                 .replace("PATHS", paths())
                 .replace(
                         "CHOICES\n",
-                        choices(each ->
-                                "        (%s) compadd -- %s; return ;;\n".formatted(each.flags(), each.values())))
+                        choices(entry ->
+                                "        (%s) compadd -- %s; return ;;\n".formatted(entry.flags(), entry.values())))
                 .replace(
                         "PLACES\n",
-                        forEachCommand(each -> "        (\"%s\") commands=(%s)\n            flags=(%s) ;;\n"
+                        forEachCommand(entry -> "        (\"%s\") commands=(%s)\n            flags=(%s) ;;\n"
                                 .formatted(
-                                        each.path(),
-                                        each.command().children().stream()
-                                                .map(child -> described(child.name(), child.summary()))
+                                        entry.path(),
+                                        entry.command().children().stream()
+                                                .map(child -> zshItem(child.name(), child.summary()))
                                                 .collect(Collectors.joining(" ")),
-                                        each.flags().stream()
-                                                .map(flag -> described("--" + flag.name(), flag.usage()))
+                                        entry.flags().stream()
+                                                .map(flag -> zshItem("--" + flag.name(), flag.usage()))
                                                 .collect(Collectors.joining(" ")))));
     }
 
-    private static String described(String name, String description) {
+    private static String zshItem(String name, String description) {
         return quoted(name + ":" + description.replace(":", "\\:"));
     }
 
@@ -223,17 +223,18 @@ public final class Completion {
     }
 
     private String fish(CommandPath commandPath) {
-        var here = "complete -c %s -n '__%s_at \"%s\"'".formatted(program, program, commandPath.path());
+        var commandPrefix = "complete -c %s -n '__%s_at \"%s\"'".formatted(program, program, commandPath.path());
         var commands = commandPath.command().children().stream()
-                .map(child -> "%s -f -a %s -d %s\n".formatted(here, child.name(), quoted(child.summary())));
-        var flags = commandPath.flags().stream().map(flag -> here + fish(flag) + " -d " + quoted(flag.usage()) + "\n");
+                .map(child -> "%s -f -a %s -d %s\n".formatted(commandPrefix, child.name(), quoted(child.summary())));
+        var flags = commandPath.flags().stream()
+                .map(flag -> commandPrefix + fish(flag) + " -d " + quoted(flag.usage()) + "\n");
         return Stream.concat(commands, flags).collect(Collectors.joining());
     }
 
     private static String fish(Flag flag) {
         var text = (flag.shorthand().isEmpty() ? "" : " -s " + flag.shorthand()) + " -l " + flag.name();
         var choice = CHOICES.stream()
-                .filter(each -> List.of(each.flags().split("\\|", -1)).contains("--" + flag.name()))
+                .filter(candidate -> List.of(candidate.flags().split("\\|", -1)).contains("--" + flag.name()))
                 .findFirst();
         if (choice.isPresent()) {
             return text + " -x -a '" + choice.get().values() + "'";

@@ -7,9 +7,9 @@ final class EditDistance {
     private EditDistance() {}
 
     /// Returns the case-insensitive Levenshtein distance.
-    static int between(String one, String other) {
-        var a = one.toLowerCase(Locale.ROOT);
-        var b = other.toLowerCase(Locale.ROOT);
+    static int between(String source, String target) {
+        var a = source.toLowerCase(Locale.ROOT);
+        var b = target.toLowerCase(Locale.ROOT);
         var previousRow = new int[b.length() + 1];
         for (int j = 0; j <= b.length(); j++) {
             previousRow[j] = j;
@@ -18,8 +18,8 @@ final class EditDistance {
             var row = new int[b.length() + 1];
             row[0] = i;
             for (int j = 1; j <= b.length(); j++) {
-                int replaced = previousRow[j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-                row[j] = Math.min(replaced, 1 + Math.min(previousRow[j], row[j - 1]));
+                int substitutionCost = previousRow[j - 1] + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+                row[j] = Math.min(substitutionCost, 1 + Math.min(previousRow[j], row[j - 1]));
             }
             previousRow = row;
         }

@@ -6,8 +6,8 @@ import dev.cetera.golang.GoStrconv;
 /// A command-line flag. Immutable.
 ///
 /// @param shorthand a single letter, or empty
-/// @param initial the default value, in command-line syntax
-public record Flag(String name, String shorthand, Kind kind, String initial, String usage) {
+/// @param defaultValue the default value, in command-line syntax
+public record Flag(String name, String shorthand, Kind kind, String defaultValue, String usage) {
     /// The type of a flag's value.
     public enum Kind {
         BOOL,
@@ -17,28 +17,28 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
         DURATION
     }
 
-    public static Flag bool(String name, boolean initial, String usage) {
-        return new Flag(name, "", Kind.BOOL, String.valueOf(initial), usage);
+    public static Flag bool(String name, boolean defaultValue, String usage) {
+        return new Flag(name, "", Kind.BOOL, String.valueOf(defaultValue), usage);
     }
 
-    public static Flag number(String name, long initial, String usage) {
-        return new Flag(name, "", Kind.INT, String.valueOf(initial), usage);
+    public static Flag number(String name, long defaultValue, String usage) {
+        return new Flag(name, "", Kind.INT, String.valueOf(defaultValue), usage);
     }
 
-    public static Flag text(String name, String initial, String usage) {
-        return new Flag(name, "", Kind.TEXT, initial, usage);
+    public static Flag text(String name, String defaultValue, String usage) {
+        return new Flag(name, "", Kind.TEXT, defaultValue, usage);
     }
 
-    public static Flag list(String name, String initial, String usage) {
-        return new Flag(name, "", Kind.LIST, initial, usage);
+    public static Flag list(String name, String defaultValue, String usage) {
+        return new Flag(name, "", Kind.LIST, defaultValue, usage);
     }
 
-    public static Flag duration(String name, String initial, String usage) {
-        return new Flag(name, "", Kind.DURATION, initial, usage);
+    public static Flag duration(String name, String defaultValue, String usage) {
+        return new Flag(name, "", Kind.DURATION, defaultValue, usage);
     }
 
-    public Flag or(String letter) {
-        return new Flag(name, letter, kind, initial, usage);
+    public Flag withShorthand(String letter) {
+        return new Flag(name, letter, kind, defaultValue, usage);
     }
 
     /// Validates a value.
@@ -56,16 +56,16 @@ public record Flag(String name, String shorthand, Kind kind, String initial, Str
     /// Returns the flag and its default, as shown in help.
     String synopsis() {
         var value = switch (kind) {
-            case TEXT -> GoStrconv.quote(initial);
-            case LIST -> "[" + initial + "]";
-            default -> initial;
+            case TEXT -> GoStrconv.quote(defaultValue);
+            case LIST -> "[" + defaultValue + "]";
+            default -> defaultValue;
         };
         var head = shorthand.isEmpty() ? "      --" : "  -" + shorthand + ", --";
         return head + name + (kind == Kind.BOOL ? "[=" + value + "]" : "=" + value);
     }
 
     /// Returns the name of the flag's environment variable.
-    public String variable(String prefix) {
+    public String environmentVariable(String prefix) {
         return prefix + name.toUpperCase(java.util.Locale.ROOT).replace('-', '_');
     }
 }

@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The values of a command's flags. Confined to the thread that parses the command line.
 public final class Flags {
-    private final Map<String, Flag> known = new HashMap<>();
+    private final Map<String, Flag> flagsByName = new HashMap<>();
     private final Map<String, String> values = new HashMap<>();
-    private final Set<String> given = new HashSet<>();
-    private final Map<String, String> fixed = new HashMap<>();
+    private final Set<String> setOnCommandLine = new HashSet<>();
+    private final Map<String, String> fixedValues = new HashMap<>();
 
     public Flags(List<Flag> flags) {
         this(flags, List.of());
@@ -27,28 +27,28 @@ public final class Flags {
     ///
     /// @param fixedFlags flags that can be read but not set
     Flags(List<Flag> flags, List<Flag> fixedFlags) {
-        fixedFlags.forEach(flag -> fixed.put(flag.name(), flag.initial()));
-        flags.forEach(flag -> known.put(flag.name(), flag));
+        fixedFlags.forEach(flag -> fixedValues.put(flag.name(), flag.defaultValue()));
+        flags.forEach(flag -> flagsByName.put(flag.name(), flag));
     }
 
     /// Returns whether the flag was set on the command line.
-    public boolean isGiven(String name) {
-        return given.contains(name);
+    public boolean isSet(String name) {
+        return setOnCommandLine.contains(name);
     }
 
     /// Returns whether the command line may set the flag.
     public boolean accepts(String name) {
-        return known.containsKey(name);
+        return flagsByName.containsKey(name);
     }
 
     public String text(String name) {
-        return RawText.text(raw(name));
+        return RawText.toDisplayString(raw(name));
     }
 
     /// Returns the value as [RawText], which preserves the bytes of keys.
     public String raw(String name) {
-        var flag = known.get(name);
-        var value = flag == null ? fixed.get(name) : values.getOrDefault(name, flag.initial());
+        var flag = flagsByName.get(name);
+        var value = flag == null ? fixedValues.get(name) : values.getOrDefault(name, flag.defaultValue());
         if (value == null) {
             throw new IllegalArgumentException("no flag --" + name);
         }
@@ -69,18 +69,18 @@ public final class Flags {
 
     /// Returns the comma-separated values. Trailing commas are ignored.
     public List<String> list(String name) {
-        var all = text(name);
-        return all.isEmpty() ? List.of() : Arrays.asList(all.split(",", 0));
+        var joined = text(name);
+        return joined.isEmpty() ? List.of() : Arrays.asList(joined.split(",", 0));
     }
 
     @Nullable
     Flag byName(String name) {
-        return known.get(name);
+        return flagsByName.get(name);
     }
 
     @Nullable
     Flag byShorthand(char letter) {
-        for (var flag : known.values()) {
+        for (var flag : flagsByName.values()) {
             if (flag.shorthand().equals(String.valueOf(letter))) {
                 return flag;
             }
@@ -90,14 +90,14 @@ public final class Flags {
 
     void set(Flag flag, String value) {
         flag.check(value);
-        var before = values.get(flag.name());
-        var repeated = flag.kind() == Flag.Kind.LIST && before != null && isGiven(flag.name());
-        values.put(flag.name(), repeated ? before + "," + value : value);
-        given.add(flag.name());
+        var previous = values.get(flag.name());
+        var repeated = flag.kind() == Flag.Kind.LIST && previous != null && isSet(flag.name());
+        values.put(flag.name(), repeated ? previous + "," + value : value);
+        setOnCommandLine.add(flag.name());
     }
 
     /// Sets a value from the environment, without marking the flag as given. Returns false if the value is invalid.
-    public boolean preset(Flag flag, String value) {
+    public boolean setFromEnvironment(Flag flag, String value) {
         try {
             flag.check(value);
         } catch (IllegalArgumentException e) {

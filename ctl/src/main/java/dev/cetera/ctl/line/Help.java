@@ -12,9 +12,9 @@ public final class Help {
 
     /// The reason that help is shown.
     public enum Trigger {
-        WHEN_ASKED_FOR,
+        REQUESTED,
         /// A group was invoked without a subcommand. Its help then also lists `--help`.
-        INSTEAD_OF_A_COMMAND
+        MISSING_SUBCOMMAND
     }
 
     public static String page(Command<?> command, String version, String apiVersion, Trigger trigger) {
@@ -35,11 +35,12 @@ public final class Help {
         if (!command.description().isEmpty()) {
             section(page, "DESCRIPTION", command.description().strip().lines().toList());
         }
-        var own = new ArrayList<>(command.ownFlags());
-        if (trigger == Trigger.INSTEAD_OF_A_COMMAND) {
-            own.add(Flag.bool("help", false, "show help for " + command.name()).or("h"));
+        var ownFlags = new ArrayList<>(command.ownFlags());
+        if (trigger == Trigger.MISSING_SUBCOMMAND) {
+            ownFlags.add(
+                    Flag.bool("help", false, "show help for " + command.name()).withShorthand("h"));
         }
-        options(page, "OPTIONS", own);
+        options(page, "OPTIONS", ownFlags);
         options(page, "GLOBAL OPTIONS", command.ancestorFlags());
         return page.toString();
     }
@@ -82,8 +83,8 @@ public final class Help {
     }
 
     private static void columns(StringBuilder page, String indent, List<Row> rows) {
-        int widest = rows.stream().mapToInt(row -> row.left().length()).max().orElse(0);
-        int column = nextTabStop(widest);
+        int maxWidth = rows.stream().mapToInt(row -> row.left().length()).max().orElse(0);
+        int column = nextTabStop(maxWidth);
         for (var row : rows) {
             int tabs = (column - row.left().length() + TAB - 1) / TAB;
             page.append(indent)

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param arguments the remaining words, as [dev.cetera.golang.RawText]
 public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, List<String> arguments) {
     /// Accepted by every command.
-    public static final Flag HELP = Flag.bool("help", false, "show help").or("h");
+    public static final Flag HELP = Flag.bool("help", false, "show help").withShorthand("h");
 
     /// Signals an invalid flag, and carries the command whose help to show.
     public static final class BadFlagException extends Exception {
@@ -58,27 +58,27 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
                 .orElse(null);
     }
 
-    private static List<Flag> accepted(Command<?> command) {
-        var all = new ArrayList<>(command.ownFlags());
-        all.add(HELP);
-        return all;
+    private static List<Flag> acceptedFlags(Command<?> command) {
+        var flags = new ArrayList<>(command.ownFlags());
+        flags.add(HELP);
+        return flags;
     }
 
     private static Flags flagsOf(Command<?> command) {
-        return new Flags(accepted(command));
+        return new Flags(acceptedFlags(command));
     }
 
     /// Moves the words from the first flag up to `--` before the leading arguments.
     private static List<String> flagsFirst(List<String> words) {
         int end = words.contains("--") ? words.indexOf("--") : words.size();
-        int first = 0;
-        while (first < end && !isFlag(words.get(first))) {
-            first++;
+        int firstFlagIndex = 0;
+        while (firstFlagIndex < end && !isFlag(words.get(firstFlagIndex))) {
+            firstFlagIndex++;
         }
-        var moved = new ArrayList<>(words.subList(first, end));
-        moved.addAll(words.subList(0, first));
-        moved.addAll(words.subList(end, words.size()));
-        return moved;
+        var reordered = new ArrayList<>(words.subList(firstFlagIndex, end));
+        reordered.addAll(words.subList(0, firstFlagIndex));
+        reordered.addAll(words.subList(end, words.size()));
+        return reordered;
     }
 
     private static boolean isFlag(String word) {
@@ -99,8 +99,9 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
             if (name.isEmpty() || name.startsWith("-")) {
                 throw new BadFlagException(command, "bad flag syntax: " + word);
             }
-            var flag = accepted(command).stream()
-                    .filter(each -> each.name().equals(name) || each.shorthand().equals(name))
+            var flag = acceptedFlags(command).stream()
+                    .filter(candidate -> candidate.name().equals(name)
+                            || candidate.shorthand().equals(name))
                     .findFirst()
                     .orElseThrow(() -> new BadFlagException(command, "flag provided but not defined: -" + name));
             if (!spellings.computeIfAbsent(flag, _ -> name).equals(name)) {
@@ -114,10 +115,11 @@ public record V2CommandLine<S>(Command<S> command, Flags globals, Flags flags, L
             var value = parts.length == 2 ? parts[1] : isBoolean ? "true" : words.get(next++);
             try {
                 flags.set(flag, value);
-            } catch (IllegalArgumentException invalid) {
-                var what = isBoolean ? "invalid boolean value %s for -%s: " : "invalid value %s for flag -%s: ";
-                var why = invalid instanceof GoStrconv.RangeException ? "value out of range" : "parse error";
-                throw new BadFlagException(command, what.formatted(GoStrconv.quote(value), name) + why);
+            } catch (IllegalArgumentException e) {
+                var messageFormat =
+                        isBoolean ? "invalid boolean value %s for -%s: " : "invalid value %s for flag -%s: ";
+                var reason = e instanceof GoStrconv.RangeException ? "value out of range" : "parse error";
+                throw new BadFlagException(command, messageFormat.formatted(GoStrconv.quote(value), name) + reason);
             }
         }
         return words.subList(next, words.size());

@@ -33,8 +33,9 @@ public final class V2Help {
     }
 
     private static String description(Flag flag) {
-        boolean shown = flag.kind() != Flag.Kind.BOOL && !flag.initial().isEmpty();
-        return flag.usage() + (shown ? " (default: " + flag.initial() + ")" : "");
+        boolean showDefault =
+                flag.kind() != Flag.Kind.BOOL && !flag.defaultValue().isEmpty();
+        return flag.usage() + (showDefault ? " (default: " + flag.defaultValue() + ")" : "");
     }
 
     private static String section(String title, Map<String, String> rows) {

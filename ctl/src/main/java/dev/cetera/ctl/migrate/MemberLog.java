@@ -27,14 +27,14 @@ public record MemberLog(@Nullable Snapshot snapshot, Wal.Replay replay) {
         return read(disk, snapDirectory, walDirectory, UnaryOperator.identity());
     }
 
-    /// Reads both directories, and keeps what `retained` returns for each entry.
-    public static MemberLog read(Disk disk, Path snapDirectory, Path walDirectory, UnaryOperator<Entry> retained)
+    /// Reads both directories, and keeps what `entryMapper` returns for each entry.
+    public static MemberLog read(Disk disk, Path snapDirectory, Path walDirectory, UnaryOperator<Entry> entryMapper)
             throws IOException {
         var snapshot = newestSnapshot(disk, snapDirectory, Wal.validSnapshots(disk, walDirectory));
         var start = snapshot == null
                 ? Wal.SnapshotMark.NONE
                 : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
-        return new MemberLog(snapshot, Wal.read(disk, walDirectory, start, retained));
+        return new MemberLog(snapshot, Wal.read(disk, walDirectory, start, entryMapper));
     }
 
     /// Skips damaged files without renaming them, because a running member may be writing one.
@@ -54,12 +54,12 @@ public record MemberLog(@Nullable Snapshot snapshot, Wal.Replay replay) {
 
     /// Decodes the entries that are not configuration changes.
     List<EntryPayload> payloads() throws IOException {
-        var all = new ArrayList<EntryPayload>();
+        var payloads = new ArrayList<EntryPayload>();
         for (var entry : replay.entries()) {
             if (entry.type() == EntryType.NORMAL) {
-                all.add(EntryPayload.decode(entry.data()));
+                payloads.add(EntryPayload.decode(entry.data()));
             }
         }
-        return all;
+        return payloads;
     }
 }

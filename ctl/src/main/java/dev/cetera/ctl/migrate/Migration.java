@@ -20,16 +20,16 @@ import java.util.List;
 
 /// Writes v2 nodes to a backend, using each node's modified index as its revision. Confined to one thread.
 ///
-/// @param upTo the index of the last raft entry that the nodes reflect
-public record Migration(Backend backend, long upTo) {
+/// @param lastIndex the index of the last raft entry that the nodes reflect
+public record Migration(Backend backend, long lastIndex) {
     /// The version of every migrated key. The v2 store does not record how often a key has changed.
     private static final long VERSION = 1;
 
     /// The size limit of a transformer's key-value: the largest value that the backend stores.
-    private static final int MAX_PAIR_BYTES = 256 << 20;
+    private static final int MAX_KEY_VALUE_BYTES = 256 << 20;
 
     /// Migrates each key unchanged. Directories have no v3 equivalent and are skipped.
-    public void asTheyAre(List<V2Node> nodes) throws IOException {
+    public void migrateUnchanged(List<V2Node> nodes) throws IOException {
         for (var node : nodes) {
             var value = node.value();
             if (!node.dir() && value != null) {
@@ -47,18 +47,20 @@ public record Migration(Backend backend, long upTo) {
 
     /// Migrates the nodes through a transformer process. It reads concatenated JSON nodes, and writes protobuf
     /// key-values, each prefixed with its 8-byte little-endian length.
-    public void madeBy(Process program, List<V2Node> nodes) throws IOException, InterruptedException {
-        var writer = Thread.ofVirtual().name("transformer").start(() -> writeNodes(program.getOutputStream(), nodes));
+    public void migrateWithTransformer(Process transformer, List<V2Node> nodes)
+            throws IOException, InterruptedException {
+        var writer =
+                Thread.ofVirtual().name("transformer").start(() -> writeNodes(transformer.getOutputStream(), nodes));
         boolean complete;
-        try (var output = program.getInputStream()) {
-            complete = readPairs(output);
+        try (var output = transformer.getInputStream()) {
+            complete = readKeyValues(output);
         } catch (IOException e) {
             // Unlike Process.destroy, this does not wait for the writer to release the input stream.
-            program.toHandle().destroy();
+            transformer.toHandle().destroy();
             throw e;
         }
         writer.join();
-        int code = program.waitFor();
+        int code = transformer.waitFor();
         if (code != 0) {
             throw new IOException("exit status " + code);
         }
@@ -69,30 +71,30 @@ public record Migration(Backend backend, long upTo) {
     }
 
     /// Puts the key-values of the transformer's output. Returns false if the last one is truncated.
-    private boolean readPairs(InputStream output) throws IOException {
+    private boolean readKeyValues(InputStream output) throws IOException {
         while (true) {
             var length = output.readNBytes(Long.BYTES);
             if (length.length < Long.BYTES) {
                 return length.length == 0;
             }
             long size = ByteBuffer.wrap(length).order(ByteOrder.LITTLE_ENDIAN).getLong();
-            if (size < 0 || size > MAX_PAIR_BYTES) {
+            if (size < 0 || size > MAX_KEY_VALUE_BYTES) {
                 throw new IOException("the transformer announced a key-value of " + Long.toUnsignedString(size)
-                        + " bytes; the limit is " + MAX_PAIR_BYTES);
+                        + " bytes; the limit is " + MAX_KEY_VALUE_BYTES);
             }
-            var pair = output.readNBytes((int) size);
-            if (pair.length < size) {
+            var keyValue = output.readNBytes((int) size);
+            if (keyValue.length < size) {
                 return false;
             }
-            put(KeyValue.of(pair));
+            put(KeyValue.of(keyValue));
         }
     }
 
     /// Writes the nodes to the transformer. If it exits early, its exit code reports the failure.
-    private static void writeNodes(OutputStream program, List<V2Node> nodes) {
-        try (program) {
+    private static void writeNodes(OutputStream transformer, List<V2Node> nodes) {
+        try (transformer) {
             for (var node : nodes) {
-                program.write(json(node).getBytes(StandardCharsets.UTF_8));
+                transformer.write(json(node).getBytes(StandardCharsets.UTF_8));
             }
         } catch (IOException _) {
             // The transformer has closed its input.
@@ -122,11 +124,12 @@ public record Migration(Backend backend, long upTo) {
         return json.close().toString();
     }
 
-    private void put(KeyValue pair) {
-        backend.put(Bucket.KEY, Revision.putKey(pair.modRevision(), 0), pair.encoded());
+    private void put(KeyValue keyValue) {
+        backend.put(Bucket.KEY, Revision.putKey(keyValue.modRevision(), 0), keyValue.encoded());
     }
 
-    /// Commits all keys atomically with the consistent index, so that the entries up to `upTo` are not applied again.
+    /// Commits all keys atomically with the consistent index, so that the entries up to `lastIndex` are not applied
+    /// again.
     ///
     /// The keys may precede or replace existing records, which neither the key index nor the records' checksum
     /// allows for. Both are dropped, after a last verification, and the next start rebuilds them.
@@ -134,8 +137,9 @@ public record Migration(Backend backend, long upTo) {
         try (var file = backend.snapshot()) {
             RecordCheck.verify(file);
         }
-        var _ = backend.annotate(backend.generation(), old -> old.withCheckpoint(ByteString.EMPTY, RecordSums.EMPTY));
-        backend.consistentIndex(Math.max(upTo, backend.consistentIndex()));
+        var _ = backend.annotate(
+                backend.generation(), annotation -> annotation.withCheckpoint(ByteString.EMPTY, RecordSums.EMPTY));
+        backend.consistentIndex(Math.max(lastIndex, backend.consistentIndex()));
         backend.commit();
     }
 }

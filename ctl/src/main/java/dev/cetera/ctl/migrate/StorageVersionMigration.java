@@ -19,7 +19,7 @@ import java.util.Optional;
 /// version. The cluster version stays as it is. Confined to one thread.
 public record StorageVersionMigration(Backend backend, Version target) {
     /// The version of a backend that has a term and no storage version.
-    private static final Version UNMARKED = new Version(3, 5, 0);
+    private static final Version IMPLICIT_VERSION = new Version(3, 5, 0);
 
     /// Parses `X.Y`.
     ///
@@ -56,26 +56,26 @@ public record StorageVersionMigration(Backend backend, Version target) {
         if (term == null || Arrays.equals(term, new byte[Long.BYTES])) {
             throw new IOException("missing term information");
         }
-        return UNMARKED;
+        return IMPLICIT_VERSION;
     }
 
     /// Returns why the migration is not safe; empty if it is.
     public Optional<String> obstacle(MemberLog log) throws IOException {
         var current = current();
         for (var version : List.of(current, target)) {
-            if (Releases.named(version.shortText()) == null) {
+            if (Releases.byName(version.shortText()) == null) {
                 return Optional.of("cannot create migration plan: version " + GoStrconv.quote(version.text())
                         + " is not supported");
             }
         }
         // The only request that needs a release above 3.5 is the one that etcd's own tests use.
         for (var payload : VersionPolicy.isUpgrade(target, current) ? log.payloads() : List.<EntryPayload>of()) {
-            var needed = payload instanceof EntryPayload.V3(var request)
+            var requiredVersion = payload instanceof EntryPayload.V3(var request)
                     ? Version.parse(request.getDowngradeVersionTest().getVer())
                     : null;
-            if (needed != null && VersionPolicy.isUpgrade(target, needed)) {
+            if (requiredVersion != null && VersionPolicy.isUpgrade(target, requiredVersion)) {
                 return Optional.of("cannot downgrade storage, WAL contains newer entries, as the target version ("
-                        + target + ") is lower than the version (" + needed + ") detected from WAL logs");
+                        + target + ") is lower than the version (" + requiredVersion + ") detected from WAL logs");
             }
         }
         return Optional.empty();

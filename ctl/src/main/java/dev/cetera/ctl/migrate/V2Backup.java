@@ -71,40 +71,40 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         var members = new Members(store);
         var random = new SecureRandom();
         var member = Member.of(random.nextLong(1, Long.MAX_VALUE), List.of(PEER_URL), "");
-        var pending = new ArrayList<byte[]>();
+        var pendingV3Entries = new ArrayList<byte[]>();
         Wal.SnapshotMark end;
         try {
-            end = replay(log, store, members, consistentIndex, pending);
-            if (Feature.BACKEND_MEMBERSHIP.in(members.now().version())) {
+            end = replay(log, store, members, consistentIndex, pendingV3Entries);
+            if (Feature.BACKEND_MEMBERSHIP.in(members.current().version())) {
                 throw new IOException("this cluster version has no v2 store; use 'snapshot save'");
             }
-            for (long id : members.now().ids()) {
-                change(members, Members.remove(0, id));
+            for (long id : members.current().ids()) {
+                applyConfChange(members, Members.remove(0, id));
             }
-            change(members, Members.add(0, member));
-        } catch (V2FormatException | MalformedException damaged) {
-            throw new IOException(damaged.getMessage(), damaged);
+            applyConfChange(members, Members.add(0, member));
+        } catch (V2FormatException | MalformedException e) {
+            throw new IOException(e.getMessage(), e);
         }
-        try (var bolt = Bolt.open(disk, targetSnap.resolve("db"), BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, targetSnap.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             Restore.resetCluster(tx, List.of(member), end.index(), end.term());
             tx.commit();
         }
-        var meta = new SnapshotMeta(end.index(), end.term(), members.now().confState());
+        var meta = new SnapshotMeta(end.index(), end.term(), members.current().confState());
         new Snapshots(disk, targetSnap, (_, _) -> {}).save(new Snapshot(meta, store.save()));
         var entries = new ArrayList<Entry>();
-        for (var data : pending) {
+        for (var data : pendingV3Entries) {
             entries.add(new Entry(end.term(), end.index() + entries.size() + 1, EntryType.NORMAL, data));
         }
         try (var wal = Wal.create(disk, targetWal, new Wal.Metadata(member.id(), random.nextLong(1, Long.MAX_VALUE)))) {
-            wal.goOnFrom(end, meta.conf(), new HardState(end.term(), 0, end.index()));
+            wal.resetToSnapshot(end, meta.conf(), new HardState(end.term(), 0, end.index()));
             wal.append(new HardState(end.term(), 0, end.index() + entries.size()), entries);
         }
     }
 
     /// Applies the log to the store, collects the v3 entries after `consistentIndex`, and returns where the log ends.
     private static Wal.SnapshotMark replay(
-            MemberLog log, V2Store store, Members members, long consistentIndex, List<byte[]> pending)
+            MemberLog log, V2Store store, Members members, long consistentIndex, List<byte[]> pendingV3Entries)
             throws IOException, V2FormatException, MalformedException {
         var end = Wal.SnapshotMark.NONE;
         if (log.snapshot() != null) {
@@ -121,10 +121,10 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
             end = new Wal.SnapshotMark(entry.index(), entry.term());
             if (V2StoreLoader.apply(entry, store, members, unixNanos)
                     && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3(var request)) {
-                if (Members.concerns(request)) {
+                if (Members.isMembershipRequest(request)) {
                     var _ = members.apply(request);
                 } else if (entry.index() > consistentIndex) {
-                    pending.add(entry.data());
+                    pendingV3Entries.add(entry.data());
                 }
             }
         }
@@ -134,9 +134,9 @@ public record V2Backup(Disk disk, Path snapDirectory, Path walDirectory) {
         return end;
     }
 
-    private static void change(Members members, ConfChange change) throws IOException, V2FormatException {
-        if (members.apply(change) instanceof MembershipChange.Refused refused) {
-            throw new IOException("cannot replace the members: " + refused);
+    private static void applyConfChange(Members members, ConfChange change) throws IOException, V2FormatException {
+        if (members.apply(change) instanceof MembershipChange.Refused rejection) {
+            throw new IOException("cannot replace the members: " + rejection);
         }
     }
 }

@@ -29,19 +29,20 @@ public record V2Content(boolean inStore, boolean inWal) {
                 throw new IOException("failed to recover v2store from snapshot: " + e.getMessage(), e);
             }
         }
-        boolean inStore = store.get("/", V2Store.Depth.TREE, 0) instanceof V2Outcome.Done(var event)
+        boolean inStore = store.get("/", V2Store.Depth.TREE, 0) instanceof V2Outcome.Success(var event)
                 && children(event.node()).stream().anyMatch(V2Content::isCustom);
         return new V2Content(inStore, log.payloads().stream().anyMatch(V2Content::isCustomRequest));
     }
 
     /// Returns whether a top-level node has user data. The directories for users and roles remain after v2
     /// authentication is disabled, so only their contents count.
-    private static boolean isCustom(V2Node top) {
-        return switch (top.key()) {
-            case V2Store.CLUSTER -> false;
+    private static boolean isCustom(V2Node topLevelNode) {
+        return switch (topLevelNode.key()) {
+            case V2Store.CLUSTER_PREFIX -> false;
             case AUTH ->
-                children(top).stream().anyMatch(child -> !children(child).isEmpty());
-            default -> !children(top).isEmpty();
+                children(topLevelNode).stream()
+                        .anyMatch(child -> !children(child).isEmpty());
+            default -> !children(topLevelNode).isEmpty();
         };
     }
 

@@ -53,7 +53,7 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
             for (var entry : replay.entries()) {
                 // The stored commit index can lag, but the whole log of a sole voter is committed.
                 if (entry.index() > replay.hardState().commit()
-                        && !members.now()
+                        && !members.current()
                                 .confState()
                                 .voters()
                                 .equals(List.of(replay.metadata().nodeId()))) {
@@ -98,23 +98,23 @@ public record V2StoreLoader(List<V2Node> nodes, long index, long lastV3Index) {
     }
 
     private static List<V2Node> nodes(V2Store store, long unixNanos) {
-        var found = new ArrayList<V2Node>();
+        var result = new ArrayList<V2Node>();
         var stack = new ArrayDeque<V2Node>();
-        if (store.get(V2Store.KEYS, V2Store.Depth.TREE, unixNanos) instanceof V2Outcome.Done(var event)) {
+        if (store.get(V2Store.KEYS_PREFIX, V2Store.Depth.TREE, unixNanos) instanceof V2Outcome.Success(var event)) {
             stack.push(event.node());
         }
         while (!stack.isEmpty()) {
             var node = stack.pop();
-            found.add(withClientPath(node));
+            result.add(withClientPath(node));
             if (node.nodes() != null) {
                 node.nodes().reversed().forEach(stack::push);
             }
         }
-        return found;
+        return result;
     }
 
     private static V2Node withClientPath(V2Node node) {
-        var path = node.key().substring(V2Store.KEYS.length());
+        var path = node.key().substring(V2Store.KEYS_PREFIX.length());
         return new V2Node(
                 path.isEmpty() ? "/" : path,
                 node.value(),

@@ -55,10 +55,10 @@ public final class AuthPrinter {
                 })
                 .withFields(out -> {
                     Printable.header(out, response.getHeader());
-                    for (var each : response.getPermList()) {
-                        out.field("PermType", " " + each.getPermType().name());
-                        out.field("Key", GoStrconv.quote(each.getKey()));
-                        out.field("RangeEnd", GoStrconv.quote(each.getRangeEnd()));
+                    for (var permission : response.getPermList()) {
+                        out.field("PermType", " " + permission.getPermType().name());
+                        out.field("Key", GoStrconv.quote(permission.getKey()));
+                        out.field("RangeEnd", GoStrconv.quote(permission.getRangeEnd()));
                     }
                 });
     }
@@ -67,16 +67,18 @@ public final class AuthPrinter {
         if (role.equals("root") && response.getPermCount() == 0 && out.has(Feature.CTL_DETAILED_MESSAGES)) {
             out.line("\t[, <open ended>");
         }
-        for (var each : response.getPermList()) {
-            if (each.getPermType() == type || each.getPermType() == Permission.Type.READWRITE) {
-                out.raw(ByteString.copyFromUtf8("\t").concat(span(each, out)).concat(ByteString.copyFromUtf8("\n")));
+        for (var permission : response.getPermList()) {
+            if (permission.getPermType() == type || permission.getPermType() == Permission.Type.READWRITE) {
+                out.raw(ByteString.copyFromUtf8("\t")
+                        .concat(formatRange(permission, out))
+                        .concat(ByteString.copyFromUtf8("\n")));
             }
         }
     }
 
-    private static ByteString span(Permission each, Output out) {
-        var key = each.getKey();
-        var end = each.getRangeEnd();
+    private static ByteString formatRange(Permission permission, Output out) {
+        var key = permission.getKey();
+        var end = permission.getRangeEnd();
         if (end.isEmpty()) {
             return key;
         }

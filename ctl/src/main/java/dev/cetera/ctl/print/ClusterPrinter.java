@@ -18,24 +18,26 @@ import dev.cetera.version.Feature;
 public final class ClusterPrinter {
     private ClusterPrinter() {}
 
-    public static Printable added(MemberAddResponse response, Output style) {
+    public static Printable memberAdd(MemberAddResponse response, Output style) {
         var role = response.getMember().getIsLearner() && style.has(Feature.CTL_DETAILED_MESSAGES) ? " as learner" : "";
-        return changed(response, response.getHeader(), response.getMember().getID(), "added" + role + " to", style);
+        return memberChange(
+                response, response.getHeader(), response.getMember().getID(), "added" + role + " to", style);
     }
 
-    public static Printable removed(long id, MemberRemoveResponse response, Output style) {
-        return changed(response, response.getHeader(), id, "removed from", style);
+    public static Printable memberRemove(long id, MemberRemoveResponse response, Output style) {
+        return memberChange(response, response.getHeader(), id, "removed from", style);
     }
 
-    public static Printable updated(long id, MemberUpdateResponse response, Output style) {
-        return changed(response, response.getHeader(), id, "updated in", style);
+    public static Printable memberUpdate(long id, MemberUpdateResponse response, Output style) {
+        return memberChange(response, response.getHeader(), id, "updated in", style);
     }
 
-    public static Printable promoted(long id, MemberPromoteResponse response, Output style) {
-        return changed(response, response.getHeader(), id, "promoted in", style);
+    public static Printable memberPromote(long id, MemberPromoteResponse response, Output style) {
+        return memberChange(response, response.getHeader(), id, "promoted in", style);
     }
 
-    private static Printable changed(Message response, ResponseHeader header, long id, String change, Output style) {
+    private static Printable memberChange(
+            Message response, ResponseHeader header, long id, String change, Output style) {
         var text = "Member " + HexIds.padded(id) + " " + change + " cluster " + HexIds.padded(header.getClusterId());
         return Printable.of(response, out -> out.line(text))
                 .withJson(() -> json(response, style, Feature.CTL_HEX_MEMBER_CHANGES));
@@ -48,14 +50,14 @@ public final class ClusterPrinter {
     }
 
     public static Printable members(MemberListResponse response, Output style) {
-        boolean learners = style.has(Feature.CTL_LEARNER_COLUMNS);
+        boolean showLearners = style.has(Feature.CTL_LEARNER_COLUMNS);
         var table = new Columns<Member>()
                 .add("ID", member -> Long.toHexString(member.getID()))
                 .add("Status", member -> member.getName().isEmpty() ? "unstarted" : "started")
                 .add("Name", Member::getName)
                 .add("Peer Addrs", member -> String.join(",", member.getPeerURLsList()))
                 .add("Client Addrs", member -> String.join(",", member.getClientURLsList()))
-                .addIf(learners, "Is Learner", Member::getIsLearner)
+                .addIf(showLearners, "Is Learner", Member::getIsLearner)
                 .table(response.getMembersList());
         return Printable.of(response, out -> table.simple().forEach(out::line))
                 .withTable(table)
@@ -67,7 +69,7 @@ public final class ClusterPrinter {
                         out.field("Name", GoStrconv.quote(member.getName()));
                         member.getPeerURLsList().forEach(url -> out.field("PeerURL", GoStrconv.quote(url)));
                         member.getClientURLsList().forEach(url -> out.field("ClientURL", GoStrconv.quote(url)));
-                        if (learners) {
+                        if (showLearners) {
                             out.field("IsLearner", member.getIsLearner());
                         }
                         out.line("");
@@ -82,8 +84,9 @@ public final class ClusterPrinter {
                 out -> out.line("Downgrade " + action + " success, cluster version " + response.getVersion()));
     }
 
-    public static Printable movedLeader(long from, long to, MoveLeaderResponse response) {
-        var text = "Leadership transferred from " + Long.toHexString(from) + " to " + Long.toHexString(to);
+    public static Printable moveLeader(long oldLeaderId, long newLeaderId, MoveLeaderResponse response) {
+        var text =
+                "Leadership transferred from " + Long.toHexString(oldLeaderId) + " to " + Long.toHexString(newLeaderId);
         return Printable.of(response, out -> out.line(text));
     }
 

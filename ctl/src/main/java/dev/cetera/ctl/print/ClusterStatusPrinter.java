@@ -17,8 +17,8 @@ public final class ClusterStatusPrinter {
         var table = new Columns<MemberStatus>()
                 .add("ID", member -> Long.toHexString(member.getID()))
                 .add("Name", member -> escape(member.getName()))
-                .add("Role", member -> word(member.getRole()))
-                .add("Health", member -> word(member.getHealth()))
+                .add("Role", member -> lowerCaseName(member.getRole()))
+                .add("Health", member -> lowerCaseName(member.getHealth()))
                 .add("Lag", member -> member.getLag() < 0 ? "unknown" : member.getLag())
                 .add("Autopilot", ClusterStatusPrinter::autopilot)
                 .addIf(
@@ -31,12 +31,12 @@ public final class ClusterStatusPrinter {
                         clusterCa,
                         "Trusts CAs",
                         member -> member.hasClusterCa()
-                                ? escape(String.join(",", trusted(member.getClusterCa())))
+                                ? escape(String.join(",", trustedCaIds(member.getClusterCa())))
                                 : "unknown")
                 .add("Client Addrs", member -> escape(String.join(",", member.getClientURLsList())))
                 .table(status.getMembersList());
         return Printable.of(status, out -> {
-                    out.text(table.drawn(Table.Frame.ASCII));
+                    out.text(table.render(Table.Frame.ASCII));
                     out.line(summary(status));
                     status.getActivitiesList().forEach(activity -> out.line("- " + escape(activity)));
                     for (var member : status.getMembersList()) {
@@ -54,7 +54,7 @@ public final class ClusterStatusPrinter {
         return member.getHealth() == MemberStatus.Health.UNREACHABLE ? "unknown" : member.getAutopilot() ? "on" : "off";
     }
 
-    private static List<String> trusted(ClusterCaStatus ca) {
+    private static List<String> trustedCaIds(ClusterCaStatus ca) {
         return ca.getRetiringID().isEmpty() ? List.of(ca.getActiveID()) : List.of(ca.getActiveID(), ca.getRetiringID());
     }
 
@@ -82,7 +82,7 @@ public final class ClusterStatusPrinter {
                 .name("members")
                 .raw(members)
                 .name("activities")
-                .raw(texts(status.getActivitiesList()))
+                .raw(jsonArray(status.getActivitiesList()))
                 .close()
                 .toString();
     }
@@ -95,15 +95,15 @@ public final class ClusterStatusPrinter {
                 .name("name")
                 .text(member.getName())
                 .name("role")
-                .text(word(member.getRole()))
+                .text(lowerCaseName(member.getRole()))
                 .name("health")
-                .text(word(member.getHealth()))
+                .text(lowerCaseName(member.getHealth()))
                 .name("lag")
                 .raw(member.getLag())
                 .name("autopilot")
                 .raw(member.getAutopilot())
                 .name("clientURLs")
-                .raw(texts(member.getClientURLsList()));
+                .raw(jsonArray(member.getClientURLsList()));
         if (member.hasClusterCa()) {
             json.name("clusterCA").raw(json(member.getClusterCa()));
         }
@@ -116,7 +116,7 @@ public final class ClusterStatusPrinter {
                 .name("uses")
                 .text(ca.getActiveID())
                 .name("trusts")
-                .raw(texts(trusted(ca)))
+                .raw(jsonArray(trustedCaIds(ca)))
                 .name("expiry")
                 .text(Instant.ofEpochSecond(ca.getExpiry()).toString())
                 .name("reloadError")
@@ -125,13 +125,13 @@ public final class ClusterStatusPrinter {
                 .toString();
     }
 
-    private static String texts(List<String> values) {
+    private static String jsonArray(List<String> values) {
         return values.stream()
                 .map(value -> new JsonPrinter().text(value).toString())
                 .collect(Collectors.joining(",", "[", "]"));
     }
 
-    private static String word(Enum<?> constant) {
+    private static String lowerCaseName(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT);
     }
 

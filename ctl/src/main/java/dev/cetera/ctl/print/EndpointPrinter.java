@@ -18,57 +18,59 @@ public final class EndpointPrinter {
     /// The result of an endpoint's health check.
     ///
     /// @param error empty if the endpoint is healthy
-    public record Health(String endpoint, Duration took, String error) {
-        public boolean isGood() {
+    public record Health(String endpoint, Duration latency, String error) {
+        public boolean isHealthy() {
             return error.isEmpty();
         }
     }
 
     /// Formats the health of endpoints.
     ///
-    /// @param complaints the error stream, for the lines of the simple format that do not go to standard output
-    public static Printable health(List<Health> all, Output complaints) {
+    /// @param errorOut the error stream, for the lines of the simple format that do not go to standard output
+    public static Printable health(List<Health> results, Output errorOut) {
         var table = new Table(
                 List.of("endpoint", "health", "took", "error"),
-                all.stream()
-                        .map(each -> List.of(
-                                each.endpoint(),
-                                String.valueOf(each.isGood()),
-                                GoDuration.text(each.took()),
-                                each.error()))
+                results.stream()
+                        .map(result -> List.of(
+                                result.endpoint(),
+                                String.valueOf(result.isHealthy()),
+                                GoDuration.format(result.latency()),
+                                result.error()))
                         .toList());
         return new Printable(
-                out -> all.forEach(each -> (each.isGood() && out.has(Feature.CTL_HEALTH_ON_STDOUT) ? out : complaints)
-                        .line(each.endpoint()
-                                + (each.isGood()
+                out -> results.forEach(result -> (result.isHealthy() && out.has(Feature.CTL_HEALTH_ON_STDOUT)
+                                ? out
+                                : errorOut)
+                        .line(result.endpoint()
+                                + (result.isHealthy()
                                         ? " is healthy: successfully committed proposal: took = "
-                                                + GoDuration.text(each.took())
-                                        : " is unhealthy: failed to commit proposal: " + each.error()))),
+                                                + GoDuration.format(result.latency())
+                                        : " is unhealthy: failed to commit proposal: " + result.error()))),
                 out -> {
-                    for (var each : all) {
-                        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
-                        out.field("Health", each.isGood());
-                        out.field("Took", GoDuration.text(each.took()));
-                        out.field("Error", each.error());
+                    for (var result : results) {
+                        out.field("Endpoint", GoStrconv.quote(result.endpoint()));
+                        out.field("Health", result.isHealthy());
+                        out.field("Took", GoDuration.format(result.latency()));
+                        out.field("Error", result.error());
                         out.line("");
                     }
                 },
                 table,
-                () -> all.stream().map(EndpointPrinter::json).collect(Collectors.joining(",", "[", "]")),
+                () -> results.stream().map(EndpointPrinter::json).collect(Collectors.joining(",", "[", "]")),
                 null);
     }
 
-    private static String json(Health each) {
+    private static String json(Health result) {
         var json = new JsonPrinter()
                 .open()
                 .name("endpoint")
-                .text(each.endpoint())
+                .text(result.endpoint())
                 .name("health")
-                .raw(each.isGood())
+                .raw(result.isHealthy())
                 .name("took")
-                .text(GoDuration.text(each.took()));
-        if (!each.isGood()) {
-            json.name("error").text(each.error());
+                .text(GoDuration.format(result.latency()));
+        if (!result.isHealthy()) {
+            json.name("error").text(result.error());
         }
         return json.close().toString();
     }
@@ -76,55 +78,66 @@ public final class EndpointPrinter {
     /// An endpoint's status response.
     public record Status(String endpoint, StatusResponse response) {}
 
-    public static Printable status(List<Status> all, Output style) {
-        boolean learners = style.has(Feature.CTL_LEARNER_COLUMNS);
-        boolean storage = style.has(Feature.CTL_STORAGE_COLUMNS);
+    public static Printable status(List<Status> results, Output style) {
+        boolean showLearners = style.has(Feature.CTL_LEARNER_COLUMNS);
+        boolean showStorage = style.has(Feature.CTL_STORAGE_COLUMNS);
         var table = new Columns<Status>()
                 .add("endpoint", Status::endpoint)
-                .add("ID", each -> Long.toHexString(each.response().getHeader().getMemberId()))
-                .add("version", each -> each.response().getVersion())
-                .addIf(storage, "storage version", each -> each.response().getStorageVersion())
-                .add("db size", each -> GoHumanize.bytes(each.response().getDbSize()))
+                .add(
+                        "ID",
+                        result -> Long.toHexString(result.response().getHeader().getMemberId()))
+                .add("version", result -> result.response().getVersion())
                 .addIf(
-                        storage,
+                        showStorage,
+                        "storage version",
+                        result -> result.response().getStorageVersion())
+                .add("db size", result -> GoHumanize.bytes(result.response().getDbSize()))
+                .addIf(
+                        showStorage,
                         "in use",
-                        each -> GoHumanize.bytes(each.response().getDbSizeInUse()))
-                .addIf(storage, "percentage not in use", each -> percentUnused(each.response()) + "%")
+                        result -> GoHumanize.bytes(result.response().getDbSizeInUse()))
+                .addIf(showStorage, "percentage not in use", result -> percentUnused(result.response()) + "%")
                 .addIf(
-                        storage,
+                        showStorage,
                         "quota",
-                        each -> GoHumanize.bytes(each.response().getDbSizeQuota()))
+                        result -> GoHumanize.bytes(result.response().getDbSizeQuota()))
                 .add(
                         "is leader",
-                        each -> each.response().getLeader()
-                                == each.response().getHeader().getMemberId())
-                .addIf(learners, "is learner", each -> each.response().getIsLearner())
-                .add("raft term", each -> Long.toUnsignedString(each.response().getRaftTerm()))
-                .add("raft index", each -> Long.toUnsignedString(each.response().getRaftIndex()))
+                        result -> result.response().getLeader()
+                                == result.response().getHeader().getMemberId())
+                .addIf(showLearners, "is learner", result -> result.response().getIsLearner())
+                .add(
+                        "raft term",
+                        result -> Long.toUnsignedString(result.response().getRaftTerm()))
+                .add(
+                        "raft index",
+                        result -> Long.toUnsignedString(result.response().getRaftIndex()))
                 .addIf(
-                        learners,
+                        showLearners,
                         "raft applied index",
-                        each -> Long.toUnsignedString(each.response().getRaftAppliedIndex()))
+                        result -> Long.toUnsignedString(result.response().getRaftAppliedIndex()))
                 .addIf(
-                        learners,
+                        showLearners,
                         "errors",
-                        each -> String.join(", ", each.response().getErrorsList()))
+                        result -> String.join(", ", result.response().getErrorsList()))
                 .addIf(
-                        storage,
+                        showStorage,
                         "downgrade target version",
-                        each -> each.response().getDowngradeInfo().getTargetVersion())
+                        result -> result.response().getDowngradeInfo().getTargetVersion())
                 .addIf(
-                        storage,
+                        showStorage,
                         "downgrade enabled",
-                        each -> each.response().getDowngradeInfo().getEnabled())
-                .table(all);
+                        result -> result.response().getDowngradeInfo().getEnabled())
+                .table(results);
         return new Printable(
                 out -> table.simple().forEach(out::line),
-                out -> all.forEach(each -> fields(out, each)),
+                out -> results.forEach(result -> fields(out, result)),
                 table,
-                () -> all.stream()
-                        .map(each -> json(
-                                each.endpoint(), "Status", storage ? each.response() : withoutStorage(each.response())))
+                () -> results.stream()
+                        .map(result -> json(
+                                result.endpoint(),
+                                "Status",
+                                showStorage ? result.response() : withoutStorage(result.response())))
                         .collect(Collectors.joining(",", "[", "]")),
                 null);
     }
@@ -152,34 +165,34 @@ public final class EndpointPrinter {
                 .toString();
     }
 
-    private static void fields(Output out, Status each) {
-        boolean learners = out.has(Feature.CTL_LEARNER_COLUMNS);
-        boolean storage = out.has(Feature.CTL_STORAGE_COLUMNS);
-        var response = each.response();
+    private static void fields(Output out, Status result) {
+        boolean showLearners = out.has(Feature.CTL_LEARNER_COLUMNS);
+        boolean showStorage = out.has(Feature.CTL_STORAGE_COLUMNS);
+        var response = result.response();
         Printable.header(out, response.getHeader());
         out.field("Version", GoStrconv.quote(response.getVersion()));
-        if (storage) {
+        if (showStorage) {
             out.field("StorageVersion", GoStrconv.quote(response.getStorageVersion()));
         }
         out.field("DBSize", response.getDbSize());
-        if (storage) {
+        if (showStorage) {
             out.field("DBSizeInUse", response.getDbSizeInUse());
             out.field("DBSizeQuota", response.getDbSizeQuota());
         }
         out.field("Leader", Long.toUnsignedString(response.getLeader()));
-        if (learners) {
+        if (showLearners) {
             out.field("IsLearner", response.getIsLearner());
         }
         out.field("RaftIndex", Long.toUnsignedString(response.getRaftIndex()));
         if (!out.has(Feature.CTL_SINGLE_RAFT_TERM)) {
             out.field("RaftTerm", Long.toUnsignedString(response.getRaftTerm()));
         }
-        if (learners) {
+        if (showLearners) {
             out.field("RaftAppliedIndex", Long.toUnsignedString(response.getRaftAppliedIndex()));
             out.field("Errors", "[" + String.join(" ", response.getErrorsList()) + "]");
         }
-        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
-        if (storage) {
+        out.field("Endpoint", GoStrconv.quote(result.endpoint()));
+        if (showStorage) {
             out.field(
                     "DowngradeTargetVersion",
                     GoStrconv.quote(response.getDowngradeInfo().getTargetVersion()));
@@ -191,35 +204,41 @@ public final class EndpointPrinter {
     /// An endpoint's `HashKV` response.
     public record Hash(String endpoint, HashKVResponse response) {}
 
-    public static Printable hashes(List<Hash> all, Output style) {
-        boolean revision = style.has(Feature.CTL_STORAGE_COLUMNS);
+    public static Printable hashes(List<Hash> results, Output style) {
+        boolean showRevision = style.has(Feature.CTL_STORAGE_COLUMNS);
         var table = new Columns<Hash>()
                 .add("endpoint", Hash::endpoint)
-                .add("hash", each -> Integer.toUnsignedString(each.response().getHash()))
-                .addIf(revision, "hash revision", each -> each.response().getHashRevision())
-                .table(all);
+                .add(
+                        "hash",
+                        result -> Integer.toUnsignedString(result.response().getHash()))
+                .addIf(
+                        showRevision,
+                        "hash revision",
+                        result -> result.response().getHashRevision())
+                .table(results);
         return new Printable(
                 out -> table.simple().forEach(out::line),
                 out -> {
-                    for (var each : all) {
-                        Printable.header(out, each.response().getHeader());
-                        out.field("Endpoint", GoStrconv.quote(each.endpoint()));
+                    for (var result : results) {
+                        Printable.header(out, result.response().getHeader());
+                        out.field("Endpoint", GoStrconv.quote(result.endpoint()));
                         out.field(
-                                "Hash", Integer.toUnsignedString(each.response().getHash()));
-                        if (revision) {
-                            out.field("HashRevision", each.response().getHashRevision());
+                                "Hash",
+                                Integer.toUnsignedString(result.response().getHash()));
+                        if (showRevision) {
+                            out.field("HashRevision", result.response().getHashRevision());
                         }
                         out.line("");
                     }
                 },
                 table,
-                () -> all.stream()
-                        .map(each -> json(
-                                each.endpoint(),
+                () -> results.stream()
+                        .map(result -> json(
+                                result.endpoint(),
                                 "HashKV",
-                                revision
-                                        ? each.response()
-                                        : each.response().toBuilder()
+                                showRevision
+                                        ? result.response()
+                                        : result.response().toBuilder()
                                                 .clearHashRevision()
                                                 .build()))
                         .collect(Collectors.joining(",", "[", "]")),

@@ -11,7 +11,7 @@ import java.util.List;
 /// as numbers, bytes in Base64, and zero values omitted. Confined to one thread.
 public final class JsonPrinter {
     private final StringBuilder out = new StringBuilder();
-    private boolean first = true;
+    private boolean isFirstField = true;
     private boolean protoOneofNames;
     private boolean hexIds;
 
@@ -38,21 +38,21 @@ public final class JsonPrinter {
     /// Begins an object.
     public JsonPrinter open() {
         out.append('{');
-        first = true;
+        isFirstField = true;
         return this;
     }
 
     public JsonPrinter close() {
         out.append('}');
-        first = false;
+        isFirstField = false;
         return this;
     }
 
     public JsonPrinter name(String name) {
-        if (!first) {
+        if (!isFirstField) {
             out.append(',');
         }
-        first = false;
+        isFirstField = false;
         text(name);
         out.append(':');
         return this;
@@ -61,7 +61,7 @@ public final class JsonPrinter {
     /// Appends a number, a boolean or JSON text unchanged.
     public JsonPrinter raw(Object value) {
         out.append(value);
-        first = false;
+        isFirstField = false;
         return this;
     }
 
@@ -87,19 +87,19 @@ public final class JsonPrinter {
 
     /// Appends a message's fields to the open object.
     public JsonPrinter fields(Message message) {
-        var done = new java.util.HashSet<Object>();
+        var printedOneofs = new java.util.HashSet<Object>();
         for (var field : message.getDescriptorForType().getFields()) {
-            var group = field.getRealContainingOneof();
-            if (group == null) {
+            var oneof = field.getRealContainingOneof();
+            if (oneof == null) {
                 field(message, field);
-            } else if (done.add(group)) {
-                var chosen = message.getOneofFieldDescriptor(group);
-                name(goName(group.getName()));
-                if (chosen == null) {
+            } else if (printedOneofs.add(oneof)) {
+                var setField = message.getOneofFieldDescriptor(oneof);
+                name(goName(oneof.getName()));
+                if (setField == null) {
                     raw("null");
                 } else {
-                    open().name(protoOneofNames ? chosen.getName() : goName(chosen.getName()))
-                            .value(chosen, message.getField(chosen));
+                    open().name(protoOneofNames ? setField.getName() : goName(setField.getName()))
+                            .value(setField, message.getField(setField));
                     close();
                 }
             }
@@ -109,10 +109,10 @@ public final class JsonPrinter {
 
     private void field(Message message, FieldDescriptor field) {
         if (field.isRepeated()) {
-            var all = (List<?>) message.getField(field);
-            if (!all.isEmpty()) {
+            var values = (List<?>) message.getField(field);
+            if (!values.isEmpty()) {
                 name(field.getName());
-                list(field, all);
+                list(field, values);
             }
         } else if (field.hasPresence() ? message.hasField(field) : !isZero(message, field)) {
             name(field.getName()).value(field, message.getField(field));
@@ -123,16 +123,16 @@ public final class JsonPrinter {
         return message.getField(field).equals(field.getDefaultValue());
     }
 
-    private void list(FieldDescriptor field, List<?> all) {
+    private void list(FieldDescriptor field, List<?> values) {
         out.append('[');
-        for (int i = 0; i < all.size(); i++) {
+        for (int i = 0; i < values.size(); i++) {
             if (i > 0) {
                 out.append(',');
             }
-            value(field, all.get(i));
+            value(field, values.get(i));
         }
         out.append(']');
-        first = false;
+        isFirstField = false;
     }
 
     private JsonPrinter value(FieldDescriptor field, Object value) {
@@ -141,10 +141,10 @@ public final class JsonPrinter {
             case ByteString bytes -> base64(bytes);
             case String text -> {
                 text(text);
-                first = false;
+                isFirstField = false;
                 yield this;
             }
-            case com.google.protobuf.Descriptors.EnumValueDescriptor choice -> raw(choice.getNumber());
+            case com.google.protobuf.Descriptors.EnumValueDescriptor enumValue -> raw(enumValue.getNumber());
             case Long id
             when hexIds && List.of("ID", "cluster_id", "member_id").contains(field.getName()) ->
                 raw("\"" + Long.toHexString(id) + "\"");

@@ -19,13 +19,13 @@ public final class KeyPrinter {
     private KeyPrinter() {}
 
     public static Printable range(RangeResponse response) {
-        return Printable.of(response, out -> response.getKvsList().forEach(out::pair))
+        return Printable.of(response, out -> response.getKvsList().forEach(out::keyValue))
                 .withFields(out -> fields(out, response));
     }
 
     private static void fields(Output out, RangeResponse response) {
         Printable.header(out, response.getHeader());
-        response.getKvsList().forEach(pair -> fields(out, "", pair));
+        response.getKvsList().forEach(keyValue -> fields(out, "", keyValue));
         out.field("More", response.getMore());
         out.field("Count", response.getCount());
     }
@@ -37,7 +37,7 @@ public final class KeyPrinter {
     private static void simple(Output out, PutResponse response) {
         out.line("OK");
         if (response.hasPrevKv()) {
-            out.pair(response.getPrevKv());
+            out.keyValue(response.getPrevKv());
         }
     }
 
@@ -54,13 +54,13 @@ public final class KeyPrinter {
 
     private static void simple(Output out, DeleteRangeResponse response) {
         out.line(String.valueOf(response.getDeleted()));
-        response.getPrevKvsList().forEach(out::pair);
+        response.getPrevKvsList().forEach(out::keyValue);
     }
 
     private static void fields(Output out, DeleteRangeResponse response) {
         Printable.header(out, response.getHeader());
         out.field("Deleted", response.getDeleted());
-        response.getPrevKvsList().forEach(pair -> fields(out, "Prev", pair));
+        response.getPrevKvsList().forEach(keyValue -> fields(out, "Prev", keyValue));
     }
 
     public static Printable txn(TxnResponse response, Version release) {
@@ -68,7 +68,7 @@ public final class KeyPrinter {
                 .withFields(out -> {
                     Printable.header(out, response.getHeader());
                     out.field("Succeeded", response.getSucceeded());
-                    response.getResponsesList().forEach(each -> fields(out, each));
+                    response.getResponsesList().forEach(op -> fields(out, op));
                 })
                 .withJson(() -> (Feature.CTL_PROTO_NAMES_IN_TXN.in(release)
                                 ? JsonPrinter.withProtoOneofNames()
@@ -79,23 +79,23 @@ public final class KeyPrinter {
 
     private static void simple(Output out, TxnResponse response) {
         out.line(response.getSucceeded() ? "SUCCESS" : "FAILURE");
-        for (var each : response.getResponsesList()) {
+        for (var op : response.getResponsesList()) {
             out.line("");
-            switch (each.getResponseCase()) {
-                case RESPONSE_RANGE -> each.getResponseRange().getKvsList().forEach(out::pair);
-                case RESPONSE_PUT -> simple(out, each.getResponsePut());
-                case RESPONSE_DELETE_RANGE -> simple(out, each.getResponseDeleteRange());
-                case RESPONSE_TXN -> simple(out, each.getResponseTxn());
+            switch (op.getResponseCase()) {
+                case RESPONSE_RANGE -> op.getResponseRange().getKvsList().forEach(out::keyValue);
+                case RESPONSE_PUT -> simple(out, op.getResponsePut());
+                case RESPONSE_DELETE_RANGE -> simple(out, op.getResponseDeleteRange());
+                case RESPONSE_TXN -> simple(out, op.getResponseTxn());
                 case RESPONSE_NOT_SET -> out.line("unexpected response");
             }
         }
     }
 
-    private static void fields(Output out, ResponseOp each) {
-        switch (each.getResponseCase()) {
-            case RESPONSE_RANGE -> fields(out, each.getResponseRange());
-            case RESPONSE_PUT -> fields(out, each.getResponsePut());
-            case RESPONSE_DELETE_RANGE -> fields(out, each.getResponseDeleteRange());
+    private static void fields(Output out, ResponseOp op) {
+        switch (op.getResponseCase()) {
+            case RESPONSE_RANGE -> fields(out, op.getResponseRange());
+            case RESPONSE_PUT -> fields(out, op.getResponsePut());
+            case RESPONSE_DELETE_RANGE -> fields(out, op.getResponseDeleteRange());
             case RESPONSE_TXN, RESPONSE_NOT_SET -> out.field("Unknown", GoStrconv.quote(""));
         }
     }
@@ -120,9 +120,9 @@ public final class KeyPrinter {
     private static void simple(Output out, Event event) {
         out.line(event.getType().name());
         if (event.hasPrevKv()) {
-            out.pair(event.getPrevKv());
+            out.keyValue(event.getPrevKv());
         }
-        out.pair(event.getKv());
+        out.keyValue(event.getKv());
     }
 
     private static void fields(Output out, Event event) {
@@ -155,12 +155,12 @@ public final class KeyPrinter {
                 .toString();
     }
 
-    private static void fields(Output out, String prefix, KeyValue pair) {
-        out.field(prefix + "Key", GoStrconv.quote(pair.getKey()));
-        out.field(prefix + "CreateRevision", pair.getCreateRevision());
-        out.field(prefix + "ModRevision", pair.getModRevision());
-        out.field(prefix + "Version", pair.getVersion());
-        out.field(prefix + "Value", GoStrconv.quote(pair.getValue()));
-        out.leaseField(prefix + "Lease", pair.getLease());
+    private static void fields(Output out, String prefix, KeyValue keyValue) {
+        out.field(prefix + "Key", GoStrconv.quote(keyValue.getKey()));
+        out.field(prefix + "CreateRevision", keyValue.getCreateRevision());
+        out.field(prefix + "ModRevision", keyValue.getModRevision());
+        out.field(prefix + "Version", keyValue.getVersion());
+        out.field(prefix + "Value", GoStrconv.quote(keyValue.getValue()));
+        out.leaseField(prefix + "Lease", keyValue.getLease());
     }
 }

@@ -16,13 +16,13 @@ import java.util.stream.Collectors;
 public final class LeasePrinter {
     private LeasePrinter() {}
 
-    public static Printable granted(LeaseGrantResponse response) {
+    public static Printable grant(LeaseGrantResponse response) {
         return Printable.of(
                         response,
                         out -> out.line("lease " + HexIds.lease(response.getID()) + " granted with TTL("
                                 + response.getTTL() + "s)"))
                 .withFields(out -> fields(out, response.getHeader(), response.getID(), response.getTTL()))
-                .withJson(() -> headed(response.getHeader())
+                .withJson(() -> jsonWithHeader(response.getHeader())
                         .name("ID")
                         .raw(response.getID())
                         .name("TTL")
@@ -34,17 +34,17 @@ public final class LeasePrinter {
                 .withProtobuf(response.getHeader()::toByteString);
     }
 
-    public static Printable revoked(long id, LeaseRevokeResponse response) {
-        return Printable.headed(response, response.getHeader(), "lease " + HexIds.lease(id) + " revoked");
+    public static Printable revoke(long id, LeaseRevokeResponse response) {
+        return Printable.ofHeader(response, response.getHeader(), "lease " + HexIds.lease(id) + " revoked");
     }
 
-    public static Printable kept(LeaseKeepAliveResponse response) {
+    public static Printable keepAlive(LeaseKeepAliveResponse response) {
         return Printable.of(
                         response,
                         out -> out.line("lease " + HexIds.lease(response.getID()) + " keepalived with TTL("
                                 + response.getTTL() + ")"))
                 .withFields(out -> fields(out, response.getHeader(), response.getID(), response.getTTL()))
-                .withJson(() -> headed(response.getHeader())
+                .withJson(() -> jsonWithHeader(response.getHeader())
                         .name("ID")
                         .raw(response.getID())
                         .name("TTL")
@@ -67,7 +67,7 @@ public final class LeasePrinter {
                     out.field("GrantedTTL", response.getGrantedTTL());
                     response.getKeysList().forEach(key -> out.field("Key", GoStrconv.quote(key)));
                 })
-                .withJson(() -> headed(response.getHeader())
+                .withJson(() -> jsonWithHeader(response.getHeader())
                         .name("id")
                         .raw(response.getID())
                         .name("ttl")
@@ -96,11 +96,11 @@ public final class LeasePrinter {
         return text;
     }
 
-    private static String base64(List<ByteString> all) {
-        return all.isEmpty()
+    private static String base64(List<ByteString> keys) {
+        return keys.isEmpty()
                 ? "null"
-                : all.stream()
-                        .map(each -> new JsonPrinter().base64(each).toString())
+                : keys.stream()
+                        .map(key -> new JsonPrinter().base64(key).toString())
                         .collect(Collectors.joining(",", "[", "]"));
     }
 
@@ -113,7 +113,7 @@ public final class LeasePrinter {
                     Printable.header(out, response.getHeader());
                     response.getLeasesList().forEach(lease -> out.leaseField("ID", lease.getID()));
                 })
-                .withJson(() -> headed(response.getHeader())
+                .withJson(() -> jsonWithHeader(response.getHeader())
                         .name("leases")
                         .raw(response.getLeasesList().stream()
                                 .map(lease -> "{\"id\":" + lease.getID() + "}")
@@ -123,7 +123,7 @@ public final class LeasePrinter {
                 .withProtobuf(response.getHeader()::toByteString);
     }
 
-    private static JsonPrinter headed(ResponseHeader header) {
+    private static JsonPrinter jsonWithHeader(ResponseHeader header) {
         return new JsonPrinter().open().fields(header);
     }
 

@@ -12,38 +12,38 @@ import java.io.PrintStream;
 /// threads may interleave.
 public final class Output {
     private final PrintStream stream;
-    private final Bytes bytes;
-    private final Pairs pairs;
+    private final Encoding encoding;
+    private final KeyValueMode mode;
     private final Version release;
 
     /// The encoding of printed keys and values.
-    public enum Bytes {
+    public enum Encoding {
         RAW,
         HEX
     }
 
     /// Which parts of a key-value pair are printed.
-    public enum Pairs {
+    public enum KeyValueMode {
         KEYS_AND_VALUES,
         VALUES
     }
 
-    public Output(PrintStream stream, Bytes bytes, Pairs pairs) {
-        this(stream, bytes, pairs, Releases.DEFAULT);
+    public Output(PrintStream stream, Encoding encoding, KeyValueMode mode) {
+        this(stream, encoding, mode, Releases.DEFAULT);
     }
 
     /// Creates an output.
     ///
     /// @param release the etcdctl release whose columns and texts are printed
-    public Output(PrintStream stream, Bytes bytes, Pairs pairs, Version release) {
+    public Output(PrintStream stream, Encoding encoding, KeyValueMode mode, Version release) {
         this.release = release;
         this.stream = stream;
-        this.bytes = bytes;
-        this.pairs = pairs;
+        this.encoding = encoding;
+        this.mode = mode;
     }
 
-    public Output showing(Pairs which) {
-        return new Output(stream, bytes, which, release);
+    public Output withMode(KeyValueMode newMode) {
+        return new Output(stream, encoding, newMode, release);
     }
 
     boolean has(Feature feature) {
@@ -52,7 +52,7 @@ public final class Output {
 
     /// Whether `--hex` is set and the output release applies it as `feature` describes.
     boolean isHex(Feature feature) {
-        return bytes == Bytes.HEX && has(feature);
+        return encoding == Encoding.HEX && has(feature);
     }
 
     /// Writes a member or cluster ID in the `fields` format.
@@ -83,15 +83,15 @@ public final class Output {
         stream.writeBytes(content.toByteArray());
     }
 
-    public void pair(KeyValue pair) {
-        if (pairs == Pairs.KEYS_AND_VALUES) {
-            lineOf(pair.getKey());
+    public void keyValue(KeyValue keyValue) {
+        if (mode == KeyValueMode.KEYS_AND_VALUES) {
+            bytesLine(keyValue.getKey());
         }
-        lineOf(pair.getValue());
+        bytesLine(keyValue.getValue());
     }
 
-    private void lineOf(ByteString content) {
-        if (bytes == Bytes.HEX) {
+    private void bytesLine(ByteString content) {
+        if (encoding == Encoding.HEX) {
             line(GoStrconv.hex(content));
         } else {
             raw(content.concat(ByteString.copyFromUtf8("\n")));

@@ -18,7 +18,7 @@ public record Printable(
         @Nullable Supplier<ByteString> protobuf) {
     /// Writes a result in one format.
     public interface Lines {
-        void to(Output out);
+        void writeTo(Output out);
     }
 
     /// Signals that a result does not support the requested format.
@@ -36,16 +36,16 @@ public record Printable(
     }
 
     /// Returns a result for a response that has only a header.
-    public static Printable headed(Message message, ResponseHeader header, String simple) {
+    public static Printable ofHeader(Message message, ResponseHeader header, String simple) {
         return of(message, out -> out.line(simple)).withFields(out -> header(out, header));
     }
 
-    public Printable withFields(Lines how) {
-        return new Printable(simple, how, table, json, protobuf);
+    public Printable withFields(Lines newFields) {
+        return new Printable(simple, newFields, table, json, protobuf);
     }
 
-    public Printable withTable(Table drawn) {
-        return new Printable(simple, fields, drawn, json, protobuf);
+    public Printable withTable(Table newTable) {
+        return new Printable(simple, fields, newTable, json, protobuf);
     }
 
     public Printable withJson(Supplier<String> text) {
@@ -61,19 +61,19 @@ public record Printable(
     /// @throws UnsupportedFormatException if the format is not supported, in which case nothing is written
     public void print(Format format, Output out) throws UnsupportedFormatException {
         switch (format) {
-            case SIMPLE -> simple.to(out);
+            case SIMPLE -> simple.writeTo(out);
             case JSON -> out.line(json.get());
             case FIELDS -> {
                 if (fields == null) {
                     throw new UnsupportedFormatException(format);
                 }
-                fields.to(out);
+                fields.writeTo(out);
             }
             case TABLE -> {
                 if (table == null) {
                     throw new UnsupportedFormatException(format);
                 }
-                out.text(table.drawn(out.has(Feature.CTL_BOX_TABLES) ? Table.Frame.BOX : Table.Frame.ASCII));
+                out.text(table.render(out.has(Feature.CTL_BOX_TABLES) ? Table.Frame.BOX : Table.Frame.ASCII));
             }
             case PROTOBUF -> {
                 if (protobuf == null) {

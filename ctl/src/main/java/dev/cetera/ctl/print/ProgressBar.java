@@ -16,12 +16,12 @@ public final class ProgressBar implements AutoCloseable {
     private static final long REDRAW_INTERVAL_MILLIS = 200;
     private static final long DISPLAY_DELAY_MILLIS = 500;
 
-    private final AtomicLong done = new AtomicLong();
+    private final AtomicLong completed = new AtomicLong();
     private final CountDownLatch ended = new CountDownLatch(1);
     private final PrintStream out;
     private final int width;
     private final long total;
-    private final LongFunction<String> unit;
+    private final LongFunction<String> formatter;
     private final long startNanos;
     private final Thread drawThread;
 
@@ -30,9 +30,9 @@ public final class ProgressBar implements AutoCloseable {
 
     /// When the progress bar is displayed.
     public enum Visibility {
-        AT_ONCE,
+        IMMEDIATE,
         /// Only after a delay, so that short operations show no bar.
-        WHEN_IT_TAKES_LONG
+        DELAYED
     }
 
     /// Whether the operation is still running.
@@ -45,23 +45,23 @@ public final class ProgressBar implements AutoCloseable {
     ///
     /// @param width the terminal width, in characters
     /// @param total the total amount of work; must be positive
-    /// @param unit formats amounts
-    public ProgressBar(PrintStream out, int width, Visibility when, long total, LongFunction<String> unit) {
+    /// @param formatter formats amounts
+    public ProgressBar(PrintStream out, int width, Visibility visibility, long total, LongFunction<String> formatter) {
         this.out = out;
         this.width = width;
         this.total = total;
-        this.unit = unit;
+        this.formatter = formatter;
         this.startNanos = System.nanoTime();
-        this.drawThread = Thread.ofPlatform().name("progress").daemon().start(() -> drawLoop(when));
+        this.drawThread = Thread.ofPlatform().name("progress").daemon().start(() -> drawLoop(visibility));
     }
 
-    public void add(long more) {
-        done.addAndGet(more);
+    public void add(long amount) {
+        completed.addAndGet(amount);
     }
 
-    private void drawLoop(Visibility when) {
+    private void drawLoop(Visibility visibility) {
         try {
-            if (when == Visibility.WHEN_IT_TAKES_LONG && ended.await(DISPLAY_DELAY_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (visibility == Visibility.DELAYED && ended.await(DISPLAY_DELAY_MILLIS, TimeUnit.MILLISECONDS)) {
                 return;
             }
             do {
@@ -74,7 +74,7 @@ public final class ProgressBar implements AutoCloseable {
 
     private synchronized void draw(Stage stage) {
         displayed = true;
-        out.print("\r" + line(done.get(), total, unit, System.nanoTime() - startNanos, stage, width));
+        out.print("\r" + line(completed.get(), total, formatter, System.nanoTime() - startNanos, stage, width));
         out.flush();
     }
 
@@ -96,14 +96,15 @@ public final class ProgressBar implements AutoCloseable {
     }
 
     /// Renders the bar. The time is the estimated remainder while running, and the elapsed time at the end.
-    static String line(long done, long total, LongFunction<String> unit, long nanos, Stage stage, int width) {
-        var counters = " " + unit.apply(done) + " / " + unit.apply(total) + " ";
-        var percent = String.format(Locale.ROOT, " %6.2f%%", 100.0 * done / total);
-        var time = time(done, total, nanos, stage);
+    static String line(
+            long completed, long total, LongFunction<String> formatter, long elapsedNanos, Stage stage, int width) {
+        var counters = " " + formatter.apply(completed) + " / " + formatter.apply(total) + " ";
+        var percent = String.format(Locale.ROOT, " %6.2f%%", 100.0 * completed / total);
+        var time = time(completed, total, elapsedNanos, stage);
         int barWidth = width - counters.length() - percent.length() - time.length() - 2;
         var line = new StringBuilder(counters);
         if (barWidth > 0) {
-            int filled = Math.clamp((long) Math.ceil((double) barWidth * done / total), 0, barWidth);
+            int filled = Math.clamp((long) Math.ceil((double) barWidth * completed / total), 0, barWidth);
             line.append('B')
                     .append("o".repeat(filled == barWidth || filled == 0 ? filled : filled - 1))
                     .append(filled == barWidth || filled == 0 ? "" : "m")
@@ -113,11 +114,13 @@ public final class ProgressBar implements AutoCloseable {
         return line.append(percent).append(time).toString();
     }
 
-    private static String time(long done, long total, long nanos, Stage stage) {
-        if (stage == Stage.RUNNING && done == 0) {
+    private static String time(long completed, long total, long elapsedNanos, Stage stage) {
+        if (stage == Stage.RUNNING && completed == 0) {
             return "";
         }
-        double shown = stage == Stage.ENDED ? nanos : (double) nanos / done * Math.max(0, total - done);
-        return " " + GoDuration.text(Duration.ofSeconds((long) (shown / 1e9)));
+        double displayNanos = stage == Stage.ENDED
+                ? elapsedNanos
+                : (double) elapsedNanos / completed * Math.max(0, total - completed);
+        return " " + GoDuration.format(Duration.ofSeconds((long) (displayNanos / 1e9)));
     }
 }

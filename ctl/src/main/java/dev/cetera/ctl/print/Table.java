@@ -40,7 +40,7 @@ public record Table(List<String> header, List<List<String>> rows) {
     }
 
     /// Renders the table with borders, centered titles and right-aligned cells.
-    public String drawn(Frame frame) {
+    public String render(Frame frame) {
         var widths = new int[header.size()];
         for (int i = 0; i < widths.length; i++) {
             int column = i;
@@ -76,10 +76,10 @@ public record Table(List<String> header, List<List<String>> rows) {
         return text.codePointCount(0, text.length());
     }
 
-    private static String rule(int[] widths, Frame frame, String joints) {
+    private static String rule(int[] widths, Frame frame, String junctions) {
         return Arrays.stream(widths)
                 .mapToObj(width -> frame.horizontal.repeat(width + 2))
-                .collect(
-                        Collectors.joining(joints.substring(1, 2), joints.substring(0, 1), joints.substring(2) + "\n"));
+                .collect(Collectors.joining(
+                        junctions.substring(1, 2), junctions.substring(0, 1), junctions.substring(2) + "\n"));
     }
 }

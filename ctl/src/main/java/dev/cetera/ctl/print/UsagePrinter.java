@@ -52,7 +52,7 @@ public record UsagePrinter(Order order, int rows) {
                 .add("Size", row -> GoHumanize.bytes(row.bytes()))
                 .table(stored(report));
         return out.append("Stored at revision " + report.storedRevision() + "\n")
-                .append(stored.drawn(Table.Frame.ASCII))
+                .append(stored.render(Table.Frame.ASCII))
                 .toString();
     }
 
@@ -64,8 +64,8 @@ public record UsagePrinter(Order order, int rows) {
                 .add("Written", load -> GoHumanize.bytes(Math.round(load.writtenBytes())))
                 .add("Events", load -> decimal(load.watchEvents(), 1))
                 .add("Time", load -> decimal(load.seconds() * 1e3, 1) + " ms")
-                .table(highest(loads, order::of))
-                .drawn(Table.Frame.ASCII);
+                .table(topRows(loads, order::of))
+                .render(Table.Frame.ASCII);
     }
 
     private static String prefix(String prefix) {
@@ -77,11 +77,11 @@ public record UsagePrinter(Order order, int rows) {
     }
 
     private List<UsageReport.Stored> stored(UsageReport report) {
-        return highest(report.stored(), row -> (double) (order == Order.KEYS ? row.keys() : row.bytes()));
+        return topRows(report.stored(), row -> (double) (order == Order.KEYS ? row.keys() : row.bytes()));
     }
 
-    private <T> List<T> highest(List<T> all, ToDoubleFunction<T> value) {
-        return all.stream()
+    private <T> List<T> topRows(List<T> items, ToDoubleFunction<T> value) {
+        return items.stream()
                 .sorted(Comparator.comparingDouble(value).reversed())
                 .limit(rows)
                 .toList();
@@ -96,9 +96,9 @@ public record UsagePrinter(Order order, int rows) {
                 .name("missing")
                 .raw(array(report.missing(), text))
                 .name("prefixes")
-                .raw(array(highest(report.prefixes(), order::of), UsagePrinter::json))
+                .raw(array(topRows(report.prefixes(), order::of), UsagePrinter::json))
                 .name("clients")
-                .raw(array(highest(report.clients(), order::of), UsagePrinter::json))
+                .raw(array(topRows(report.clients(), order::of), UsagePrinter::json))
                 .name("storedRevision")
                 .raw(report.storedRevision())
                 .name("stored")

@@ -22,9 +22,9 @@ public final class ClusterStatusQuery {
         var request = ClusterStatusRequest.getDefaultInstance();
         try {
             return Optional.of(rpc.call(method, request, RetryPolicy.ALWAYS, timeout));
-        } catch (RpcException failed) {
-            if (!failed.isUnimplemented()) {
-                throw failed;
+        } catch (RpcException e) {
+            if (!e.isUnimplemented()) {
+                throw e;
             }
         }
         var members = rpc.call(

@@ -27,22 +27,22 @@ import javax.net.ssl.SSLSocket;
 ///
 /// Immutable.
 public final class ConnectionDiagnosis {
-    private static final int LIMIT_MILLIS = 1000;
+    private static final int TIMEOUT_MILLIS = 1000;
 
     /// The HTTP/2 client connection preface with an empty SETTINGS frame. A server responds with its own SETTINGS
     /// frame.
-    private static final byte[] GREETING =
+    private static final byte[] HTTP2_PREFACE =
             "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0".getBytes(StandardCharsets.ISO_8859_1);
 
-    private static final String SILENT = "accepts connections but does not respond";
+    private static final String NO_RESPONSE_MESSAGE = "accepts connections but does not respond";
     private static final String CLOSED_IN_HANDSHAKE = ConnectFailures.WITHOUT_TLS + ", or " + StartupResponse.REASON;
     private static final int LENGTH_BYTES = 3;
     private static final int SETTINGS = 4;
 
     private final EndpointAddress endpointAddress;
-    private final Target.Encryption encryption;
+    private final Target.TlsSettings encryption;
 
-    private ConnectionDiagnosis(EndpointAddress endpointAddress, Target.Encryption encryption) {
+    private ConnectionDiagnosis(EndpointAddress endpointAddress, Target.TlsSettings encryption) {
         this.endpointAddress = endpointAddress;
         this.encryption = encryption;
     }
@@ -50,114 +50,118 @@ public final class ConnectionDiagnosis {
     /// Returns the problem and a possible remedy, or empty if a member responds or no diagnosis is possible.
     ///
     /// @throws IllegalArgumentException if the endpoint is malformed or the TLS files are unusable
-    public static Optional<String> of(String endpoint, Target.Encryption encryption) {
+    public static Optional<String> of(String endpoint, Target.TlsSettings encryption) {
         var endpointAddress = EndpointAddress.parse(endpoint);
         if (endpointAddress.isSocketFile()) {
             return Optional.empty();
         }
-        return new ConnectionDiagnosis(endpointAddress, encryption).trouble().map(trouble -> endpoint + ": " + trouble);
+        return new ConnectionDiagnosis(endpointAddress, encryption)
+                .diagnose()
+                .map(problem -> endpoint + ": " + problem);
     }
 
-    /// Runs the diagnoses concurrently and returns the results that arrive within `limit`. DNS lookups have no
+    /// Runs the diagnoses concurrently and returns the results that arrive within `timeout`. DNS lookups have no
     /// timeout of their own, and take many seconds if the name servers are down.
-    public static List<String> within(Duration limit, List<Supplier<Optional<String>>> diagnoses)
+    public static List<String> runAll(Duration timeout, List<Supplier<Optional<String>>> diagnoses)
             throws InterruptedException {
-        var found = new ConcurrentSkipListSet<String>();
+        var results = new ConcurrentSkipListSet<String>();
         var threads = new ArrayList<Thread>();
-        for (var each : diagnoses) {
+        for (var diagnosis : diagnoses) {
             threads.add(Thread.ofPlatform()
                     .name("diagnosis")
                     .daemon()
-                    .start(() -> each.get().ifPresent(found::add)));
+                    .start(() -> diagnosis.get().ifPresent(results::add)));
         }
-        long deadline = System.nanoTime() + limit.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         for (var thread : threads) {
             var _ = thread.join(Duration.ofNanos(deadline - System.nanoTime()));
         }
-        return List.copyOf(found);
+        return List.copyOf(results);
     }
 
-    private boolean encrypted() {
-        return encryption.wanted() == Target.TlsMode.UNLESS_HTTP
+    private boolean usesTls() {
+        return encryption.mode() == Target.TlsMode.UNLESS_HTTP
                 ? !endpointAddress.cleartext()
                 : endpointAddress.secure();
     }
 
-    private Optional<String> trouble() {
-        var to = new InetSocketAddress(endpointAddress.host(), endpointAddress.port());
-        if (to.isUnresolved()) {
+    private Optional<String> diagnose() {
+        var address = new InetSocketAddress(endpointAddress.host(), endpointAddress.port());
+        if (address.isUnresolved()) {
             return Optional.of(ConnectFailures.NO_SUCH_HOST);
         }
         try (var socket = new Socket()) {
             try {
-                socket.connect(to, LIMIT_MILLIS);
+                socket.connect(address, TIMEOUT_MILLIS);
             } catch (ConnectException e) {
                 return Optional.of(ConnectFailures.REFUSED);
             } catch (SocketTimeoutException e) {
                 return Optional.of(ConnectFailures.NO_RESPONSE);
             }
-            socket.setSoTimeout(LIMIT_MILLIS);
-            return encrypted() ? handshake(socket) : greeting(socket);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            return usesTls() ? checkHandshake(socket) : checkPreface(socket);
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 
-    private Optional<String> handshake(Socket socket) throws IOException {
-        var checks = encryption.checks() == Target.Checks.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
+    private Optional<String> checkHandshake(Socket socket) throws IOException {
+        var checks = encryption.verification() == Target.CertVerification.ALL
+                ? TlsContexts.Checks.ALL
+                : TlsContexts.Checks.NONE;
         var name = encryption.serverName() == null ? endpointAddress.host() : encryption.serverName();
-        var context = TlsContexts.context(encryption.authorities(), encryption.certificate(), encryption.key(), checks);
-        try (var secure =
+        var context = TlsContexts.context(encryption.caFile(), encryption.certificate(), encryption.key(), checks);
+        try (var tlsSocket =
                 (SSLSocket) context.getSocketFactory().createSocket(socket, name, endpointAddress.port(), true)) {
-            SSLParameters parameters = secure.getSSLParameters();
+            SSLParameters parameters = tlsSocket.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2"});
-            secure.setSSLParameters(parameters);
+            tlsSocket.setSSLParameters(parameters);
             try {
-                secure.startHandshake();
+                tlsSocket.startHandshake();
             } catch (SocketTimeoutException e) {
-                return Optional.of(SILENT);
+                return Optional.of(NO_RESPONSE_MESSAGE);
             } catch (SSLException e) {
                 return Optional.of(
                         e.getCause() instanceof EOFException
                                 ? CLOSED_IN_HANDSHAKE
-                                : failures().handshake(e));
+                                : failures().explainHandshake(e));
             } catch (SocketException | EOFException e) {
                 return Optional.of(CLOSED_IN_HANDSHAKE);
             }
             // With TLS 1.3, a server rejects a client certificate only after the client's handshake has completed.
-            return greeting(secure);
+            return checkPreface(tlsSocket);
         }
     }
 
     private ConnectFailures failures() {
         return new ConnectFailures(
-                encrypted(),
-                encryption.authorities() == null
+                usesTls(),
+                encryption.caFile() == null
                         ? ConnectFailures.unknownAuthority("--cacert")
-                        : "the server certificate is not signed by a CA in " + encryption.authorities(),
+                        : "the server certificate is not signed by a CA in " + encryption.caFile(),
                 encryption.certificate() == null ? "--cert and --key" : null,
                 "https://, --cacert");
     }
 
     /// Sends the HTTP/2 preface and checks that the server responds with a SETTINGS frame.
-    private Optional<String> greeting(Socket socket) throws IOException {
+    private Optional<String> checkPreface(Socket socket) throws IOException {
         try {
-            socket.getOutputStream().write(GREETING);
+            socket.getOutputStream().write(HTTP2_PREFACE);
             socket.getOutputStream().flush();
-            var answer = socket.getInputStream().readNBytes(LENGTH_BYTES + 1);
-            if (answer.length > LENGTH_BYTES && answer[LENGTH_BYTES] == SETTINGS) {
+            var response = socket.getInputStream().readNBytes(LENGTH_BYTES + 1);
+            if (response.length > LENGTH_BYTES && response[LENGTH_BYTES] == SETTINGS) {
                 return Optional.empty();
             }
-            if (answer.length == 0 && !encrypted()) {
-                return Optional.of(StartupResponse.REASON + "; or " + failures().closed());
+            if (response.length == 0 && !usesTls()) {
+                return Optional.of(StartupResponse.REASON + "; or " + failures().explainClose());
             }
         } catch (SocketTimeoutException e) {
-            return Optional.of(SILENT);
+            return Optional.of(NO_RESPONSE_MESSAGE);
         } catch (SSLException e) {
-            return Optional.of(failures().aborted(String.valueOf(e.getMessage())));
+            return Optional.of(failures().explainAlert(String.valueOf(e.getMessage())));
         } catch (SocketException e) {
             // Treat a connection reset like a response that is not HTTP/2.
         }
-        return Optional.of(failures().closed());
+        return Optional.of(failures().explainClose());
     }
 }

@@ -33,7 +33,7 @@ public final class MemberHttp implements AutoCloseable {
     /// @param body truncated at the size limit
     /// @param failure why there was no response; empty otherwise
     public record Response(int status, String body, String failure) {
-        private static Response none(String failure) {
+        private static Response noResponse(String failure) {
             return new Response(0, "", failure);
         }
 
@@ -62,7 +62,7 @@ public final class MemberHttp implements AutoCloseable {
     private MemberHttp(Target target, HttpClient.Builder builder, Duration timeout, int maxBodyBytes) {
         this.timeout = timeout;
         this.maxBodyBytes = maxBodyBytes;
-        var context = target.security();
+        var context = target.sslContext();
         if (context != null) {
             builder.sslContext(context);
         }
@@ -94,7 +94,7 @@ public final class MemberHttp implements AutoCloseable {
     private Response send(String endpoint, String path, HttpRequest.Builder builder) throws InterruptedException {
         var address = EndpointAddress.parse(endpoint);
         if (address.isSocketFile()) {
-            return Response.none("fetch error: " + endpoint + " is a socket file");
+            return Response.noResponse("fetch error: " + endpoint + " is a socket file");
         }
         var url = (isSecure(endpoint) ? "https://" : "http://") + address.authority() + path;
         HttpRequest request;
@@ -102,7 +102,7 @@ public final class MemberHttp implements AutoCloseable {
             request = builder.uri(URI.create(url)).build();
         } catch (IllegalArgumentException e) {
             // Java's URIs do not allow all host names, such as those with an underscore.
-            return Response.none("fetch error: " + e.getMessage());
+            return Response.noResponse("fetch error: " + e.getMessage());
         }
         var result = new CompletableFuture<Response>();
         var pending = http.sendAsync(request, info -> {
@@ -119,14 +119,14 @@ public final class MemberHttp implements AutoCloseable {
         var _ = pending.exceptionally(failure -> {
             var cause = failure.getCause();
             var message = cause == null ? failure.getMessage() : cause.getMessage();
-            result.complete(
-                    Response.none(message == null ? "fetch error: Get " + url + ": connection refused" : message));
+            result.complete(Response.noResponse(
+                    message == null ? "fetch error: Get " + url + ": connection refused" : message));
             return null;
         });
         try {
             return result.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException | TimeoutException _) {
-            return Response.none("fetch error: Get " + url + ": timed out");
+            return Response.noResponse("fetch error: Get " + url + ": timed out");
         } finally {
             pending.cancel(true);
         }

@@ -22,8 +22,8 @@ final class Preloader {
 
     private Preloader() {}
 
-    static void transport() {
-        once(TRANSPORT_STARTED, () -> {
+    static void preloadTransport() {
+        startOnce(TRANSPORT_STARTED, () -> {
             var _ = new SecureRandom(); // names the temporary file of Netty's native library
             var _ = NameResolverRegistry.getDefaultRegistry();
             var _ = LoadBalancerRegistry.getDefaultRegistry();
@@ -33,8 +33,8 @@ final class Preloader {
         });
     }
 
-    static void tls() {
-        once(TLS_STARTED, () -> {
+    static void preloadTls() {
+        startOnce(TLS_STARTED, () -> {
             try {
                 // Netty reads Java's trust store even if the connection has its own CAs.
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm())
@@ -49,7 +49,7 @@ final class Preloader {
         });
     }
 
-    private static void once(AtomicBoolean started, Runnable task) {
+    private static void startOnce(AtomicBoolean started, Runnable task) {
         if (started.compareAndSet(false, true)) {
             Thread.ofPlatform().name("preloader").daemon().start(task);
         }

@@ -22,11 +22,11 @@ public final class ResponseStream<A extends MessageLite> implements AutoCloseabl
     private static final int IN_FLIGHT = 4;
 
     /// A response, and the wall-clock time of its arrival.
-    public record Received<A>(A message, long millis) {}
+    public record Received<A>(A message, long receivedMillis) {}
 
     private final ArrayDeque<Received<A>> buffer = new ArrayDeque<>();
     private @Nullable StreamCall<?, A> call;
-    private long bytes;
+    private long bufferedBytes;
     private int unrequested;
     private boolean ended;
     private @Nullable CallFailure failure;
@@ -38,7 +38,7 @@ public final class ResponseStream<A extends MessageLite> implements AutoCloseabl
         var responses = new ResponseStream<A>();
         responses.call = rpc.open(method, metadata, new StreamCall.Listener<>() {
             @Override
-            public void opened(StreamCall<Q, A> stream, String endpoint) {
+            public void onOpen(StreamCall<Q, A> stream, String endpoint) {
                 stream.send(request);
                 if (method.getType().clientSendsOneMessage()) {
                     stream.halfClose();
@@ -47,13 +47,13 @@ public final class ResponseStream<A extends MessageLite> implements AutoCloseabl
             }
 
             @Override
-            public void message(StreamCall<Q, A> stream, A message) {
+            public void onMessage(StreamCall<Q, A> stream, A message) {
                 responses.add(stream, message);
             }
 
             @Override
-            public void closed(StreamCall<Q, A> stream, @Nullable CallFailure why) {
-                responses.end(why);
+            public void onClose(StreamCall<Q, A> stream, @Nullable CallFailure cause) {
+                responses.end(cause);
             }
         });
         return responses;
@@ -61,22 +61,22 @@ public final class ResponseStream<A extends MessageLite> implements AutoCloseabl
 
     private synchronized void add(StreamCall<?, A> stream, A message) {
         buffer.add(new Received<>(message, System.currentTimeMillis()));
-        bytes += MESSAGE_BYTES + message.getSerializedSize();
+        bufferedBytes += MESSAGE_BYTES + message.getSerializedSize();
         unrequested++;
         requestMore(stream);
         notifyAll();
     }
 
     private void requestMore(StreamCall<?, A> stream) {
-        if (bytes < BUFFER_BYTES && unrequested >= IN_FLIGHT / 2) {
+        if (bufferedBytes < BUFFER_BYTES && unrequested >= IN_FLIGHT / 2) {
             stream.request(unrequested);
             unrequested = 0;
         }
     }
 
-    private synchronized void end(@Nullable CallFailure why) {
+    private synchronized void end(@Nullable CallFailure cause) {
         ended = true;
-        failure = why;
+        failure = cause;
         notifyAll();
     }
 
@@ -93,7 +93,7 @@ public final class ResponseStream<A extends MessageLite> implements AutoCloseabl
             throw new RpcException(failure);
         }
         if (next != null && call != null) {
-            bytes -= MESSAGE_BYTES + next.message.getSerializedSize();
+            bufferedBytes -= MESSAGE_BYTES + next.message.getSerializedSize();
             requestMore(call);
         }
         return next;

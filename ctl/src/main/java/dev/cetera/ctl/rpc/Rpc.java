@@ -25,20 +25,20 @@ import org.jspecify.annotations.Nullable;
 public final class Rpc implements AutoCloseable {
 
     private final RawClient client;
-    private final ExecutorService threads;
+    private final ExecutorService executor;
 
-    private Rpc(RawClient client, ExecutorService threads) {
+    private Rpc(RawClient client, ExecutorService executor) {
         this.client = client;
-        this.threads = threads;
+        this.executor = executor;
     }
 
     /// Connects in the background. If the target has credentials, authenticates before returning.
     ///
     /// @throws RpcException if authentication fails
     /// @throws IllegalArgumentException if an endpoint or a TLS file is invalid
-    public static Rpc to(Target target) {
-        Preloader.transport();
-        var threads = new ThreadPoolExecutor(
+    public static Rpc connect(Target target) {
+        Preloader.preloadTransport();
+        var executor = new ThreadPoolExecutor(
                 0,
                 Integer.MAX_VALUE,
                 1,
@@ -47,7 +47,7 @@ public final class Rpc implements AutoCloseable {
                 Thread.ofPlatform().name("rpc").daemon().factory(),
                 // Discard the callbacks of abandoned calls that arrive after close.
                 new ThreadPoolExecutor.DiscardPolicy());
-        var rpc = new Rpc(new RawClient(settings(target, threads)), threads);
+        var rpc = new Rpc(new RawClient(settings(target, executor)), executor);
         try {
             if (target.login() != null) {
                 rpc.logIn(target.dialTimeout());
@@ -59,10 +59,10 @@ public final class Rpc implements AutoCloseable {
         }
     }
 
-    private static TransportConfig settings(Target target, ExecutorService threads) {
+    private static TransportConfig settings(Target target, ExecutorService executor) {
         return new TransportConfig(
                 target.endpoints().stream().map(EndpointAddress::parse).toList(),
-                target.security(),
+                target.sslContext(),
                 TransportConfig.Scope.ALL_BUT_HTTP,
                 target.encryption().serverName(),
                 target.login(),
@@ -71,14 +71,14 @@ public final class Rpc implements AutoCloseable {
                 TransportConfig.Probing.WITH_OPEN_CALLS,
                 target.limits().sendBytes(),
                 target.limits().receiveBytes(),
-                threads,
+                executor,
                 target::metadata,
                 (method, endpoint, code, nanos, attempts) -> {});
     }
 
-    private void logIn(Duration limit) {
+    private void logIn(Duration timeout) {
         try {
-            var _ = client.authenticate().get(limit.toNanos(), TimeUnit.NANOSECONDS);
+            var _ = client.authenticate().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
             throw new RpcException(new CallFailure(
                     io.grpc.Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"),
@@ -114,11 +114,11 @@ public final class Rpc implements AutoCloseable {
         return client.call(method, request, retryPolicy, settings, RpcException::new);
     }
 
-    private static <A> A await(CompletableFuture<A> answer) {
+    private static <A> A await(CompletableFuture<A> future) {
         try {
-            return answer.get();
+            return future.get();
         } catch (InterruptedException e) {
-            answer.cancel(true);
+            future.cancel(true);
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
         } catch (ExecutionException e) {
@@ -130,25 +130,25 @@ public final class Rpc implements AutoCloseable {
     ///
     /// @throws RpcException if the stream ends with an error
     public <Q, A> List<A> collect(MethodDescriptor<Q, A> method, Q request, Duration timeout) {
-        var all = new ArrayList<A>();
+        var responses = new ArrayList<A>();
         var result = new CompletableFuture<List<A>>();
         var _ = client.open(method, new CallSettings(timeout, Map.of(), null), null, new StreamCall.Listener<>() {
             @Override
-            public void opened(StreamCall<Q, A> stream, String endpoint) {
+            public void onOpen(StreamCall<Q, A> stream, String endpoint) {
                 stream.send(request);
                 stream.halfClose();
                 stream.request(Integer.MAX_VALUE);
             }
 
             @Override
-            public void message(StreamCall<Q, A> stream, A message) {
-                all.add(message);
+            public void onMessage(StreamCall<Q, A> stream, A message) {
+                responses.add(message);
             }
 
             @Override
-            public void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure) {
+            public void onClose(StreamCall<Q, A> stream, @Nullable CallFailure failure) {
                 if (failure == null) {
-                    result.complete(all);
+                    result.complete(responses);
                 } else {
                     result.completeExceptionally(new RpcException(failure));
                 }
@@ -166,6 +166,6 @@ public final class Rpc implements AutoCloseable {
     @Override
     public void close() {
         client.close();
-        threads.shutdown();
+        executor.shutdown();
     }
 }

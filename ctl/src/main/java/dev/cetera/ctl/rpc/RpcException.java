@@ -12,7 +12,7 @@ public final class RpcException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     RpcException(CallFailure failure) {
-        super(told(failure), null, false, false);
+        super(goMessage(failure), null, false, false);
     }
 
     /// Returns whether the member does not have the method.
@@ -26,7 +26,7 @@ public final class RpcException extends RuntimeException {
                 || Refusal.USER_EMPTY.text().equals(getMessage());
     }
 
-    private static String told(CallFailure failure) {
+    private static String goMessage(CallFailure failure) {
         var text = failure.text();
         return switch (failure.origin()) {
             case DEADLINE, CANCELED, CLOSED -> text;
@@ -38,7 +38,7 @@ public final class RpcException extends RuntimeException {
     }
 
     /// Returns the Go client's message for an exception from the client library.
-    public static String told(EtcdException failure) {
+    public static String goMessage(EtcdException failure) {
         return switch (failure) {
             case RefusedException _, ConnectionException _ ->
                 failure.text().startsWith("etcdserver: ")

@@ -25,7 +25,7 @@ public record Target(
         Duration dialTimeout,
         Duration keepAliveTime,
         Duration keepAliveTimeout,
-        Encryption encryption,
+        TlsSettings encryption,
         TransportConfig.@Nullable Login login,
         String token,
         ClientConfig.Limits limits) {
@@ -35,15 +35,15 @@ public record Target(
 
     /// The TLS settings.
     ///
-    /// @param wanted whether endpoints without a scheme also use TLS
+    /// @param mode whether endpoints without a scheme also use TLS
     /// @param serverName the name to verify server certificates against; null for each endpoint's host name
-    public record Encryption(
-            @Nullable Path authorities,
+    public record TlsSettings(
+            @Nullable Path caFile,
             @Nullable Path certificate,
             @Nullable Path key,
             @Nullable String serverName,
-            TlsMode wanted,
-            Checks checks) {}
+            TlsMode mode,
+            CertVerification verification) {}
 
     /// Which connections use TLS. An endpoint's explicit `http://` or `https://` scheme always takes precedence.
     public enum TlsMode {
@@ -52,7 +52,7 @@ public record Target(
     }
 
     /// Whether server certificates are verified.
-    public enum Checks {
+    public enum CertVerification {
         ALL,
         NONE
     }
@@ -62,13 +62,13 @@ public record Target(
         return builder().connect();
     }
 
-    /// Returns a connected client, or fails if connecting takes longer than `limit`.
-    public Client connected(Duration limit) {
-        return builder().dialTimeout(limit).waitUntilConnected().connect();
+    /// Returns a connected client, or fails if connecting takes longer than `timeout`.
+    public Client connectedClient(Duration timeout) {
+        return builder().dialTimeout(timeout).waitUntilConnected().connect();
     }
 
     private ClientBuilder builder() {
-        Preloader.transport();
+        Preloader.preloadTransport();
         var builder = Client.builder()
                 .endpoints(endpoints)
                 .dialTimeout(dialTimeout)
@@ -76,9 +76,9 @@ public record Target(
                 .maxSendBytes(limits.sendBytes())
                 .maxReceiveBytes(limits.receiveBytes())
                 .metadata(this::metadata);
-        var security = security();
-        if (security != null) {
-            var tls = Tls.of(security).exceptForHttp();
+        var context = sslContext();
+        if (context != null) {
+            var tls = Tls.of(context).exceptForHttp();
             builder.tls(encryption.serverName() == null ? tls : tls.withServerName(encryption.serverName()));
         }
         if (login != null) {
@@ -89,20 +89,21 @@ public record Target(
 
     /// Returns the TLS context, or null for cleartext. If any endpoint requires TLS, it applies to all except
     /// `http://` endpoints.
-    public @Nullable SSLContext security() {
-        boolean wanted = encryption.wanted() == TlsMode.UNLESS_HTTP
+    public @Nullable SSLContext sslContext() {
+        boolean useTls = encryption.mode() == TlsMode.UNLESS_HTTP
                 || endpoints.stream().map(EndpointAddress::parse).anyMatch(EndpointAddress::secure);
-        if (!wanted) {
+        if (!useTls) {
             return null;
         }
-        Preloader.tls();
-        var checks = encryption.checks() == Checks.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
-        var authorities = encryption.authorities() == null ? systemAuthorities() : encryption.authorities();
-        return TlsContexts.context(authorities, encryption.certificate(), encryption.key(), checks);
+        Preloader.preloadTls();
+        var verification =
+                encryption.verification() == CertVerification.ALL ? TlsContexts.Checks.ALL : TlsContexts.Checks.NONE;
+        var caFile = encryption.caFile() == null ? systemCaBundle() : encryption.caFile();
+        return TlsContexts.context(caFile, encryption.certificate(), encryption.key(), verification);
     }
 
     /// Returns the system's CA bundle if Java has no trust store, as in the packages; otherwise null.
-    public static @Nullable Path systemAuthorities() {
+    public static @Nullable Path systemCaBundle() {
         var javaTrustStore = Path.of(System.getProperty("java.home"), "lib/security/cacerts");
         if (Files.exists(javaTrustStore) || System.getProperty("javax.net.ssl.trustStore") != null) {
             return null;
@@ -114,28 +115,30 @@ public record Target(
                 .orElse(null);
     }
 
-    public Target at(List<String> others) {
-        return new Target(others, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, limits);
+    public Target withEndpoints(List<String> newEndpoints) {
+        return new Target(newEndpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, limits);
     }
 
-    public Target with(Encryption other) {
-        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, other, login, token, limits);
+    public Target with(TlsSettings replacement) {
+        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, replacement, login, token, limits);
     }
 
-    public Target with(ClientConfig.Limits other) {
-        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, other);
+    public Target with(ClientConfig.Limits replacement) {
+        return new Target(
+                endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, replacement);
     }
 
     /// Returns a copy whose limits for requests and responses are at most this size.
-    public Target limitedTo(int bytes) {
-        var lower =
+    public Target withMaxMessageBytes(int bytes) {
+        var lowerLimits =
                 new ClientConfig.Limits(Math.min(bytes, limits.sendBytes()), Math.min(bytes, limits.receiveBytes()));
-        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, lower);
+        return new Target(
+                endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, login, token, lowerLimits);
     }
 
     /// Returns a copy with these credentials, or none if null, and without a token.
-    public Target as(TransportConfig.@Nullable Login other) {
-        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, other, "", limits);
+    public Target withLogin(TransportConfig.@Nullable Login replacement) {
+        return new Target(endpoints, dialTimeout, keepAliveTime, keepAliveTimeout, encryption, replacement, "", limits);
     }
 
     Map<String, String> metadata() {

@@ -69,21 +69,22 @@ public final class UsageQuery {
     }
 
     private void collect(Stream<String> urls) {
-        var limit = timeout.compareTo(MEMBER_TIMEOUT) < 0 ? timeout : MEMBER_TIMEOUT;
+        var callTimeout = timeout.compareTo(MEMBER_TIMEOUT) < 0 ? timeout : MEMBER_TIMEOUT;
         var calls = new LinkedHashMap<String, CompletableFuture<TopResponse>>();
         urls.filter(url -> !failures.containsKey(url))
                 .distinct()
                 .forEach(url -> calls.put(
                         url,
                         CompletableFuture.supplyAsync(
-                                () -> rpc.callAt(url, UsageGrpc.getTopMethod(), TopRequest.getDefaultInstance(), limit),
+                                () -> rpc.callAt(
+                                        url, UsageGrpc.getTopMethod(), TopRequest.getDefaultInstance(), callTimeout),
                                 Thread::startVirtualThread)));
         calls.forEach((url, call) -> {
             try {
                 var response = call.join();
                 results.putIfAbsent(response.getMemberID(), new Result(url, response));
-            } catch (CompletionException failed) { // another cause is a URL that this client cannot use
-                if (failed.getCause() instanceof RpcException failure) {
+            } catch (CompletionException e) { // another cause is a URL that this client cannot use
+                if (e.getCause() instanceof RpcException failure) {
                     failures.put(url, failure);
                 }
             }
@@ -111,7 +112,7 @@ public final class UsageQuery {
             if (results.containsKey(member.getID())) {
                 included.add(name);
             } else {
-                missing.add(name + " (" + whyMissing(member) + ")");
+                missing.add(name + " (" + missingReason(member) + ")");
             }
         }
         var sizes = rpc.callAt(
@@ -126,7 +127,7 @@ public final class UsageQuery {
         return new UsageReport(sum(prefixes), sum(clients), stored, sizes.getStoredRevision(), included, missing);
     }
 
-    private String whyMissing(Member member) {
+    private String missingReason(Member member) {
         if (member.getIsLearner()) {
             return "a learner";
         }

@@ -5,25 +5,25 @@ import org.jspecify.annotations.Nullable;
 /// Signals that a command failed. The message is printed to standard error after `Error: `.
 public final class CommandException extends Exception {
     private static final long serialVersionUID = 1;
-    private final ExitCode exit;
+    private final ExitCode exitCode;
     private final int code;
     private final boolean reported;
 
-    public CommandException(ExitCode exit, @Nullable String message) {
-        this(exit, exit.code(), message);
+    public CommandException(ExitCode exitCode, @Nullable String message) {
+        this(exitCode, exitCode.code(), message);
     }
 
-    private CommandException(ExitCode exit, int code, @Nullable String message) {
+    private CommandException(ExitCode exitCode, int code, @Nullable String message) {
         super(String.valueOf(message), null, false, false);
-        this.exit = exit;
+        this.exitCode = exitCode;
         this.code = code;
         this.reported = false;
     }
 
-    private CommandException(ExitCode exit) {
+    private CommandException(ExitCode exitCode) {
         super("", null, false, false);
-        this.exit = exit;
-        this.code = exit.code();
+        this.exitCode = exitCode;
+        this.code = exitCode.code();
         this.reported = true;
     }
 
@@ -32,8 +32,8 @@ public final class CommandException extends Exception {
     }
 
     /// Returns an exception for a failure that has already been printed.
-    public static CommandException told(ExitCode exit) {
-        return new CommandException(exit);
+    public static CommandException alreadyReported(ExitCode exitCode) {
+        return new CommandException(exitCode);
     }
 
     /// Returns an exception for a failed child process, whose exit code becomes this program's.
@@ -46,11 +46,11 @@ public final class CommandException extends Exception {
         return code;
     }
 
-    public ExitCode exit() {
-        return exit;
+    public ExitCode exitCode() {
+        return exitCode;
     }
 
-    public boolean isTold() {
+    public boolean isReported() {
         return reported;
     }
 }

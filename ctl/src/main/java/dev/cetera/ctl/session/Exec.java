@@ -53,11 +53,11 @@ public final class Exec {
     public record Outcome(int code, String failure) {}
 
     /// Runs a program and waits for it to exit.
-    public static Outcome run(Session session, List<String> command, Map<String, String> more)
+    public static Outcome run(Session session, List<String> command, Map<String, String> extraEnvironment)
             throws InterruptedException {
         session.terminal().out().flush();
         try {
-            int code = start(command, more).waitFor();
+            int code = start(command, extraEnvironment).waitFor();
             return code > SIGNAL_EXIT_OFFSET
                     ? new Outcome(255, "signal: " + signalName(code - SIGNAL_EXIT_OFFSET))
                     : new Outcome(code, code == 0 ? "" : "exit status " + code);
@@ -69,16 +69,17 @@ public final class Exec {
     /// Starts a program with additional variables.
     ///
     /// @throws IOException with Go's message, if it cannot be started
-    public static Process start(List<String> command, Map<String, String> more) throws IOException {
+    public static Process start(List<String> command, Map<String, String> extraEnvironment) throws IOException {
         // Java passes only text as arguments and would replace other bytes with question marks, which a shell treats as
         // wildcards.
-        var builder = new ProcessBuilder(command.stream().map(RawText::text).toList())
+        var builder = new ProcessBuilder(
+                        command.stream().map(RawText::toDisplayString).toList())
                 .redirectInput(ProcessBuilder.Redirect.from(new java.io.File("/dev/null")))
                 .redirectOutput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         restoreLocale(builder.environment());
         builder.environment().remove(Product.PROGRAM_VARIABLE);
-        builder.environment().putAll(more);
+        builder.environment().putAll(extraEnvironment);
         try {
             return builder.start();
         } catch (IOException e) {

@@ -18,7 +18,7 @@ public enum ExitCode {
     DOCTOR_UNSAFE(11),
     BAD_ARGUMENTS(128),
     /// Standard output is closed. Shells report the same code for a process killed by SIGPIPE.
-    UNREAD(141);
+    BROKEN_PIPE(141);
 
     private final int code;
 

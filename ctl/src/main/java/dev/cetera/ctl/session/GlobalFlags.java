@@ -27,7 +27,7 @@ public final class GlobalFlags {
             Flag.list("endpoints", "127.0.0.1:2379", "addresses of the members, separated by commas"),
             Flag.bool("debug", false, "log debug information"),
             Flag.text("write-out", "simple", "output format: fields, json, protobuf, simple or table")
-                    .or("w"),
+                    .withShorthand("w"),
             Flag.bool("hex", false, "print keys and values in hexadecimal"),
             Flag.duration("dial-timeout", "2s", "time limit for establishing a connection"),
             Flag.duration("command-timeout", "5s", "time limit for a short command, not counting --dial-timeout"),
@@ -53,7 +53,7 @@ public final class GlobalFlags {
                     "print the columns and texts of this etcdctl release: 3.3 (the default) to 3.7, or latest"),
             Flag.text("discovery-srv-name", "", "suffix of the service name in SRV discovery"),
             Flag.text("discovery-srv", "", "discover the endpoints from this domain's SRV records")
-                    .or("d"));
+                    .withShorthand("d"));
 
     private static final String PREFIX = "ETCDCTL_";
 
@@ -72,22 +72,22 @@ public final class GlobalFlags {
         if (!flags.accepts("endpoints")) {
             return; // etcdutl reads no variables
         }
-        var rest = new TreeMap<>(environment);
+        var unusedVariables = new TreeMap<>(environment);
         for (var flag : ALL) {
             var variable = variable(flag);
-            var value = rest.remove(variable);
+            var value = unusedVariables.remove(variable);
             if (value == null || value.isEmpty()) {
                 continue;
             }
-            if (flags.isGiven(flag.name())) {
+            if (flags.isSet(flag.name())) {
                 warnings.warn("recognized environment variable " + variable + ", but unused: shadowed by"
                         + " corresponding flag");
             } else {
                 // An invalid value is ignored, as in etcdctl.
-                var _ = flags.preset(flag, value);
+                var _ = flags.setFromEnvironment(flag, value);
             }
         }
-        rest.forEach((name, value) -> {
+        unusedVariables.forEach((name, value) -> {
             if (name.startsWith(PREFIX) && !NON_FLAG_VARIABLES.contains(name)) {
                 warnings.warn("unrecognized environment variable " + name + "=" + value);
             }
@@ -97,13 +97,13 @@ public final class GlobalFlags {
     /// Returns a flag's environment variable. `--output-release` has its own prefix, because etcdctl warns about
     /// unknown `ETCDCTL_*` variables.
     private static String variable(Flag flag) {
-        return flag.variable(flag.name().equals(OUTPUT_RELEASE) ? "CETERACTL_" : PREFIX);
+        return flag.environmentVariable(flag.name().equals(OUTPUT_RELEASE) ? "CETERACTL_" : PREFIX);
     }
 
     /// Returns the etcdctl release whose output is selected.
     static Version outputRelease(Flags flags) throws CommandException {
         var name = flags.text(OUTPUT_RELEASE);
-        var release = name.isEmpty() ? Releases.DEFAULT : Releases.named(name);
+        var release = name.isEmpty() ? Releases.DEFAULT : Releases.byName(name);
         if (release == null) {
             throw new CommandException(
                     ExitCode.BAD_FEATURE,
@@ -132,7 +132,7 @@ public final class GlobalFlags {
     private static String debugValue(Flag flag, Flags flags) {
         return switch (flag.kind()) {
             case LIST -> "[" + flags.text(flag.name()) + "]";
-            case DURATION -> GoDuration.text(flags.duration(flag.name()));
+            case DURATION -> GoDuration.format(flags.duration(flag.name()));
             case BOOL -> String.valueOf(flags.is(flag.name()));
             case TEXT, INT ->
                 switch (flag.name()) {
@@ -177,19 +177,21 @@ public final class GlobalFlags {
             return flags.list("endpoints");
         }
         try {
-            var found = Client.builder()
+            var discovered = Client.builder()
                     .endpointsOf(domain, flags.text("discovery-srv-name"))
                     .config()
                     .endpoints();
             return flags.is("insecure-discovery")
-                    ? found
-                    : found.stream().filter(each -> each.startsWith("https://")).toList();
+                    ? discovered
+                    : discovered.stream()
+                            .filter(endpoint -> endpoint.startsWith("https://"))
+                            .toList();
         } catch (IllegalArgumentException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 
-    private static Target.Encryption encryption(Flags flags) throws CommandException {
+    private static Target.TlsSettings encryption(Flags flags) throws CommandException {
         if (flags.text("cert").isEmpty() != flags.text("key").isEmpty()) {
             throw CommandException.badArguments("KeyFile and CertFile must both be present[key: " + flags.text("key")
                     + ", cert: " + flags.text("cert") + "]");
@@ -203,19 +205,19 @@ public final class GlobalFlags {
                 || caFile != null
                 || !domain.isEmpty()
                 || !flags.is("insecure-transport");
-        return new Target.Encryption(
+        return new Target.TlsSettings(
                 caFile,
                 certificate,
                 key,
                 domain.isEmpty() ? null : domain,
                 useTls ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
-                flags.is("insecure-skip-tls-verify") ? Target.Checks.NONE : Target.Checks.ALL);
+                flags.is("insecure-skip-tls-verify") ? Target.CertVerification.NONE : Target.CertVerification.ALL);
     }
 
     private static @Nullable Path file(Flags flags, String name) throws CommandException {
         var path = flags.text(name);
         if (path.isEmpty()) {
-            if (flags.isGiven(name)) {
+            if (flags.isSet(name)) {
                 throw CommandException.badArguments("empty string is passed to --" + name + " option");
             }
             return null;
@@ -238,7 +240,7 @@ public final class GlobalFlags {
         }
         int colon = user.indexOf(':');
         return colon < 0
-                ? new TransportConfig.Login(user, passwordPrompt.ask("Password: "))
+                ? new TransportConfig.Login(user, passwordPrompt.readPassword("Password: "))
                 : new TransportConfig.Login(user.substring(0, colon), user.substring(colon + 1));
     }
 }

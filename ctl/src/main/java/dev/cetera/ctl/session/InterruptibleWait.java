@@ -11,19 +11,19 @@ public final class InterruptibleWait {
     private InterruptibleWait() {}
 
     /// The reason that a wait ended.
-    public enum End {
+    public enum Reason {
         SIGNAL,
-        LOST
+        COMPLETED
     }
 
-    /// Waits until a signal arrives or `lost` completes. Returns immediately if a signal has already arrived.
-    public static End untilSignalOr(CompletableFuture<?> lost) {
-        var end = new CompletableFuture<End>();
-        try (var _ = Signals.on(() -> end.complete(End.SIGNAL))) {
-            var _ = lost.whenComplete((why, failure) -> end.complete(End.LOST));
-            return end.get();
+    /// Waits until a signal arrives or `future` completes. Returns immediately if a signal has already arrived.
+    public static Reason untilSignalOr(CompletableFuture<?> future) {
+        var reason = new CompletableFuture<Reason>();
+        try (var _ = Signals.onSignal(() -> reason.complete(Reason.SIGNAL))) {
+            var _ = future.whenComplete((result, failure) -> reason.complete(Reason.COMPLETED));
+            return reason.get();
         } catch (CanceledException | InterruptedException e) {
-            return End.SIGNAL;
+            return Reason.SIGNAL;
         } catch (ExecutionException e) {
             throw new IllegalStateException(e);
         }
@@ -31,22 +31,22 @@ public final class InterruptibleWait {
 
     /// A blocking operation.
     public interface Step<T> {
-        T take() throws CommandException, IOException, InterruptedException;
+        T run() throws CommandException, IOException, InterruptedException;
     }
 
     /// Runs a step that a signal interrupts. The thread is never interrupted after the step, so that it can release
     /// its resources.
-    public static <T> T interruptibly(Step<T> what) throws CommandException, IOException, InterruptedException {
-        var self = Thread.currentThread();
+    public static <T> T interruptibly(Step<T> step) throws CommandException, IOException, InterruptedException {
+        var thread = Thread.currentThread();
         var mayInterrupt = new Semaphore(1);
-        var signals = Signals.on(() -> {
+        var signals = Signals.onSignal(() -> {
             if (mayInterrupt.tryAcquire()) {
-                self.interrupt();
+                thread.interrupt();
                 mayInterrupt.release();
             }
         });
         try {
-            return what.take();
+            return step.run();
         } finally {
             signals.close();
             mayInterrupt.acquireUninterruptibly();
@@ -56,13 +56,13 @@ public final class InterruptibleWait {
 
     /// Runs a step that must complete: a signal ends the process only afterward. The step is not started if a
     /// signal has already arrived.
-    public static <T> T undisturbed(Step<T> what) throws CommandException, IOException, InterruptedException {
-        var done = new Semaphore(0);
-        var signals = Signals.on(done::acquireUninterruptibly);
+    public static <T> T uninterruptibly(Step<T> step) throws CommandException, IOException, InterruptedException {
+        var finished = new Semaphore(0);
+        var signals = Signals.onSignal(finished::acquireUninterruptibly);
         try {
-            return what.take();
+            return step.run();
         } finally {
-            done.release();
+            finished.release();
             signals.close();
         }
     }

@@ -13,11 +13,11 @@ public final class PasswordPrompt {
         this.terminal = terminal;
     }
 
-    public String ask(String prompt) throws IOException {
+    public String readPassword(String prompt) throws IOException {
         var console = terminal.console().get();
         if (console.isPresent()) {
             // With a shutdown hook open, the JVM handles signals and restores terminal echo on exit.
-            try (var _ = Signals.last(() -> {})) {
+            try (var _ = Signals.onSignalWithoutGrace(() -> {})) {
                 var chars = console.get().readPassword("%s", prompt);
                 return chars == null ? "" : new String(chars);
             }
@@ -33,10 +33,10 @@ public final class PasswordPrompt {
     /// only the output is redirected.
     private String readWithoutEcho() throws IOException {
         // Restore echo on a signal too.
-        var signals = Signals.last(() -> terminal.echo().accept(Terminal.Echo.ON));
+        var signals = Signals.onSignalWithoutGrace(() -> terminal.echo().accept(Terminal.Echo.ON));
         try {
             terminal.echo().accept(Terminal.Echo.OFF);
-            return line(terminal.in());
+            return readLine(terminal.in());
         } finally {
             terminal.echo().accept(Terminal.Echo.ON);
             signals.close();
@@ -44,20 +44,21 @@ public final class PasswordPrompt {
     }
 
     /// Prompts for a new password and its confirmation.
-    public String choose(String user) throws IOException, CommandException {
-        var password = ask("Password of " + user + ": ");
+    public String readNewPassword(String user) throws IOException, CommandException {
+        var password = readPassword("Password of " + user + ": ");
         if (password.isEmpty()) {
             throw CommandException.badArguments("empty password");
         }
-        if (!ask("Type password of " + user + " again for confirmation: ").equals(password)) {
+        if (!readPassword("Type password of " + user + " again for confirmation: ")
+                .equals(password)) {
             throw CommandException.badArguments("given passwords are different.");
         }
         return password;
     }
 
     /// Reads a line of standard input and returns its first word.
-    public String word() throws IOException {
-        var line = line(terminal.in()).strip();
+    public String readWord() throws IOException {
+        var line = readLine(terminal.in()).strip();
         int end = 0;
         while (end < line.length() && !Character.isWhitespace(line.charAt(end))) {
             end++;
@@ -65,10 +66,10 @@ public final class PasswordPrompt {
         return line.substring(0, end);
     }
 
-    private static String line(InputStream in) throws IOException {
+    private static String readLine(InputStream in) throws IOException {
         var bytes = new java.io.ByteArrayOutputStream();
-        for (int each = in.read(); each >= 0 && each != '\n'; each = in.read()) {
-            bytes.write(each);
+        for (int nextByte = in.read(); nextByte >= 0 && nextByte != '\n'; nextByte = in.read()) {
+            bytes.write(nextByte);
         }
         var line = bytes.toString(StandardCharsets.UTF_8);
         return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;

@@ -3,15 +3,15 @@ package dev.cetera.ctl.session;
 /// Receives the progress of a long-running command.
 public interface Progress extends AutoCloseable {
     /// Discards all progress.
-    Progress UNSEEN = new Progress() {
+    Progress NONE = new Progress() {
         @Override
-        public void add(long more) {}
+        public void add(long amount) {}
 
         @Override
         public void close() {}
     };
 
-    void add(long more);
+    void add(long amount);
 
     @Override
     void close();

@@ -21,14 +21,14 @@ public final class ProtoMessages {
                 .build();
     }
 
-    public static dev.cetera.api.mvccpb.KeyValue pair(KeyValue pair) {
+    public static dev.cetera.api.mvccpb.KeyValue keyValue(KeyValue keyValue) {
         return dev.cetera.api.mvccpb.KeyValue.newBuilder()
-                .setKey(ByteString.copyFrom(pair.key().buffer()))
-                .setValue(ByteString.copyFrom(pair.value().buffer()))
-                .setCreateRevision(pair.createRevision())
-                .setModRevision(pair.modRevision())
-                .setVersion(pair.version())
-                .setLease(pair.lease())
+                .setKey(ByteString.copyFrom(keyValue.key().buffer()))
+                .setValue(ByteString.copyFrom(keyValue.value().buffer()))
+                .setCreateRevision(keyValue.createRevision())
+                .setModRevision(keyValue.modRevision())
+                .setVersion(keyValue.version())
+                .setLease(keyValue.lease())
                 .build();
     }
 
@@ -37,8 +37,8 @@ public final class ProtoMessages {
         for (var event : batch.events()) {
             var message = Event.newBuilder()
                     .setType(event.isPut() ? Event.EventType.PUT : Event.EventType.DELETE)
-                    .setKv(pair(event.kv()));
-            event.previous().ifPresent(previous -> message.setPrevKv(pair(previous)));
+                    .setKv(keyValue(event.kv()));
+            event.previous().ifPresent(previous -> message.setPrevKv(keyValue(previous)));
             response.addEvents(message);
         }
         return response.build();

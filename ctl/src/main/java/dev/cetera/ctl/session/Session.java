@@ -42,10 +42,10 @@ public final class Session implements AutoCloseable {
     /// The error messages that indicate that no member responded.
     private static final List<String> NO_RESPONSE_ERRORS = List.of("context deadline exceeded", "unhealthy cluster");
 
-    private static final Duration DIAGNOSIS_LIMIT = Duration.ofSeconds(3);
+    private static final Duration DIAGNOSIS_TIMEOUT = Duration.ofSeconds(3);
 
     private final CommandLine<Session> line;
-    private final List<String> arguments;
+    private final List<String> rawArguments;
     private final Terminal terminal;
     private final List<Runnable> cleanups = new ArrayList<>();
     private final List<Target> targets = new ArrayList<>();
@@ -55,10 +55,10 @@ public final class Session implements AutoCloseable {
 
     /// Creates a session for a parsed command line.
     ///
-    /// @param arguments the unparsed command line
-    public Session(CommandLine<Session> line, List<String> arguments, Terminal terminal) {
+    /// @param rawArguments the unparsed command line
+    public Session(CommandLine<Session> line, List<String> rawArguments, Terminal terminal) {
         this.line = line;
-        this.arguments = List.copyOf(arguments);
+        this.rawArguments = List.copyOf(rawArguments);
         this.terminal = terminal;
     }
 
@@ -83,21 +83,21 @@ public final class Session implements AutoCloseable {
     }
 
     /// Returns the positional arguments as [RawText].
-    public List<String> words() {
-        return line.words();
+    public List<String> args() {
+        return line.args();
     }
 
     /// Returns a positional argument as ordinary text. Not for keys or values, which may be binary.
-    public String word(int index) {
-        return RawText.text(line.words().get(index));
+    public String arg(int index) {
+        return RawText.toDisplayString(line.args().get(index));
     }
 
     public CommandLine<Session> line() {
         return line;
     }
 
-    public List<String> arguments() {
-        return arguments;
+    public List<String> rawArguments() {
+        return rawArguments;
     }
 
     public Terminal terminal() {
@@ -119,31 +119,31 @@ public final class Session implements AutoCloseable {
     }
 
     public Output out() {
-        var bytes = flags().is("hex") ? Output.Bytes.HEX : Output.Bytes.RAW;
-        return new Output(terminal.out(), bytes, Output.Pairs.KEYS_AND_VALUES, outputRelease);
+        var bytes = flags().is("hex") ? Output.Encoding.HEX : Output.Encoding.RAW;
+        return new Output(terminal.out(), bytes, Output.KeyValueMode.KEYS_AND_VALUES, outputRelease);
     }
 
-    public void say(String line) {
+    public void println(String line) {
         terminal.out().println(line);
     }
 
-    public void complain(String line) {
+    public void warn(String line) {
         terminal.out().flush();
         terminal.err().println(line);
     }
 
     /// Returns a progress bar, which is displayed only if the output is a terminal.
     ///
-    /// @param unit formats amounts
-    public Progress progress(ProgressBar.Visibility when, long total, LongFunction<String> unit) {
+    /// @param formatter formats amounts
+    public Progress progress(ProgressBar.Visibility visibility, long total, LongFunction<String> formatter) {
         if (terminal.console().get().isEmpty()) {
-            return Progress.UNSEEN;
+            return Progress.NONE;
         }
-        var bar = new ProgressBar(terminal.out(), terminal.width().getAsInt(), when, total, unit);
+        var bar = new ProgressBar(terminal.out(), terminal.width().getAsInt(), visibility, total, formatter);
         return new Progress() {
             @Override
-            public void add(long more) {
-                bar.add(more);
+            public void add(long amount) {
+                bar.add(amount);
             }
 
             @Override
@@ -170,7 +170,7 @@ public final class Session implements AutoCloseable {
         }
         // Java ignores SIGPIPE, and PrintStream swallows write errors.
         if (terminal.out().checkError()) {
-            throw CommandException.told(ExitCode.UNREAD);
+            throw CommandException.alreadyReported(ExitCode.BROKEN_PIPE);
         }
     }
 
@@ -213,7 +213,7 @@ public final class Session implements AutoCloseable {
         var method = ClusterGrpc.getMemberListMethod();
         var request = MemberListRequest.getDefaultInstance();
         try {
-            return connect(target().as(null)).call(method, request, RetryPolicy.ALWAYS, timeout());
+            return connect(target().withLogin(null)).call(method, request, RetryPolicy.ALWAYS, timeout());
         } catch (RpcException e) {
             if (!Refusal.USER_EMPTY.text().equals(e.getMessage())) {
                 throw e;
@@ -231,11 +231,11 @@ public final class Session implements AutoCloseable {
     }
 
     /// Opens an additional connection, which closes with the session.
-    public Rpc connect(Target to) throws CommandException {
+    public Rpc connect(Target destination) throws CommandException {
         try {
-            var opened = Rpc.to(to);
-            cleanups.add(opened::close);
-            return opened;
+            var connection = Rpc.connect(destination);
+            cleanups.add(connection::close);
+            return connection;
         } catch (RpcException e) {
             throw new CommandException(ExitCode.BAD_CONNECTION, e.getMessage());
         } catch (IllegalArgumentException e) {
@@ -250,25 +250,25 @@ public final class Session implements AutoCloseable {
 
     /// Like [#client()], but waits a limited time for a connection. For operations that would otherwise wait
     /// indefinitely.
-    public Client connected() throws CommandException, IOException {
+    public Client connectedClient() throws CommandException, IOException {
         var dialTimeout = flags().duration("dial-timeout");
-        var limit = dialTimeout.compareTo(timeout()) > 0 ? dialTimeout : timeout();
-        return client(target(), to -> to.connected(limit));
+        var connectTimeout = dialTimeout.compareTo(timeout()) > 0 ? dialTimeout : timeout();
+        return client(target(), destination -> destination.connectedClient(connectTimeout));
     }
 
     /// Opens a client for another target. It closes with the session.
-    public Client client(Target to) throws CommandException {
-        return client(to, Target::client);
+    public Client client(Target destination) throws CommandException {
+        return client(destination, Target::client);
     }
 
-    private Client client(Target to, Function<Target, Client> factory) throws CommandException {
-        targets.add(to);
+    private Client client(Target destination, Function<Target, Client> factory) throws CommandException {
+        targets.add(destination);
         try {
-            var opened = factory.apply(to);
-            cleanups.add(opened::close);
-            return opened;
+            var connection = factory.apply(destination);
+            cleanups.add(connection::close);
+            return connection;
         } catch (EtcdException e) {
-            throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.told(e));
+            throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.goMessage(e));
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
@@ -276,49 +276,49 @@ public final class Session implements AutoCloseable {
 
     /// Returns one diagnosis per unreachable endpoint if the command failed for lack of a response, and otherwise
     /// an empty list.
-    public List<String> troubles(CommandException failure) throws InterruptedException {
+    public List<String> diagnose(CommandException failure) throws InterruptedException {
         var message = String.valueOf(failure.getMessage());
         if (NO_RESPONSE_ERRORS.stream().noneMatch(message::contains)) {
             return List.of();
         }
         var diagnoses = new ArrayList<Supplier<Optional<String>>>();
-        for (var each : new LinkedHashSet<>(targets)) {
-            for (var endpoint : each.endpoints()) {
-                diagnoses.add(() -> ConnectionDiagnosis.of(endpoint, each.encryption()));
+        for (var usedTarget : new LinkedHashSet<>(targets)) {
+            for (var endpoint : usedTarget.endpoints()) {
+                diagnoses.add(() -> ConnectionDiagnosis.of(endpoint, usedTarget.encryption()));
             }
         }
-        return ConnectionDiagnosis.within(DIAGNOSIS_LIMIT, diagnoses);
+        return ConnectionDiagnosis.runAll(DIAGNOSIS_TIMEOUT, diagnoses);
     }
 
     /// Registers an action to run when the session closes.
-    public void atEnd(Runnable last) {
-        cleanups.add(last);
+    public void onClose(Runnable cleanup) {
+        cleanups.add(cleanup);
     }
 
     /// Makes an idempotent call, which may be retried.
-    public <Q, A> A ask(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
+    public <Q, A> A callIdempotent(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
         return call(method, request, RetryPolicy.ALWAYS, timeout(), ExitCode.ERROR);
     }
 
     /// Makes a non-idempotent call, which is retried only if it was not sent.
-    public <Q, A> A order(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
+    public <Q, A> A callOnce(MethodDescriptor<Q, A> method, Q request) throws CommandException, IOException {
         return call(method, request, RetryPolicy.IF_NOT_SENT, timeout(), ExitCode.ERROR);
     }
 
     /// Makes a call with the given timeout, or none if it is null.
     ///
-    /// @param ifFails the exit code if the call fails
+    /// @param failureCode the exit code if the call fails
     public <Q, A> A call(
             MethodDescriptor<Q, A> method,
             Q request,
             RetryPolicy retryPolicy,
             @Nullable Duration timeout,
-            ExitCode ifFails)
+            ExitCode failureCode)
             throws CommandException, IOException {
         try {
             return rpc().call(method, request, retryPolicy, timeout);
         } catch (RpcException e) {
-            throw new CommandException(ifFails, e.getMessage());
+            throw new CommandException(failureCode, e.getMessage());
         }
     }
 
@@ -333,26 +333,27 @@ public final class Session implements AutoCloseable {
         return consistency.equals("s");
     }
 
-    public void needs(boolean condition, String otherwise) throws CommandException {
+    public void require(boolean condition, String message) throws CommandException {
         if (!condition) {
-            throw CommandException.badArguments(otherwise);
+            throw CommandException.badArguments(message);
         }
     }
 
-    public static ByteString bytes(String word) {
-        return RawText.bytes(word);
+    public static ByteString bytes(String argument) {
+        return RawText.bytes(argument);
     }
 
-    public static Key key(String word) {
-        return Key.of(bytes(word).asReadOnlyByteBuffer());
+    public static Key key(String argument) {
+        return Key.of(bytes(argument).asReadOnlyByteBuffer());
     }
 
-    public static long number(String text, ExitCode exit, String before, String after, int radix)
+    public static long parseNumber(
+            String text, ExitCode exitCode, String messagePrefix, String messageSuffix, int radix)
             throws CommandException {
         try {
             return GoStrconv.parseInt(text, radix);
         } catch (IllegalArgumentException e) {
-            throw new CommandException(exit, before + e.getMessage() + after);
+            throw new CommandException(exitCode, messagePrefix + e.getMessage() + messageSuffix);
         }
     }
 

@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 /// Handles SIGHUP, SIGINT and SIGTERM for commands that must release something before they exit. The command then exits
 /// with its own code; the JVM forces the exit only if that takes too long.
 ///
-/// While no instance is open, a signal [ends the process immediately][#endProgram]. Confined to the thread that runs
+/// While no instance is open, a signal [ends the process immediately][#restoreDefaultAction]. Confined to the thread
+/// that runs
 /// the command; instances are closed in reverse order of opening.
 public final class Signals implements AutoCloseable {
     private static final long GRACE_PERIOD_SECONDS = 10;
@@ -30,7 +31,7 @@ public final class Signals implements AutoCloseable {
 
     /// Restores the OS default action, so that a signal kills the process. The JVM would instead exit with a code,
     /// after which a shell continues its script despite Ctrl-C and systemd marks a stopped service as failed.
-    public static void endProgram() {
+    public static void restoreDefaultAction() {
         if (ProcessHandle.current().pid() == 1) {
             return; // PID 1, as in a container, ignores the default action and must exit by itself
         }
@@ -47,11 +48,11 @@ public final class Signals implements AutoCloseable {
 
     private static void restoreJvmHandlers() {
         try {
-            for (var each : JVM_HANDLERS.entrySet()) {
-                var _ = setHandler(each.getKey(), each.getValue());
+            for (var entry : JVM_HANDLERS.entrySet()) {
+                var _ = setHandler(entry.getKey(), entry.getValue());
             }
-        } catch (ReflectiveOperationException impossible) {
-            throw new IllegalStateException("cannot restore the previous signal handler", impossible);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("cannot restore the previous signal handler", e);
         }
         JVM_HANDLERS.clear();
     }
@@ -62,17 +63,17 @@ public final class Signals implements AutoCloseable {
     private static Object setHandler(String signal, Object handler) throws ReflectiveOperationException {
         var signalType = Class.forName("sun.misc.Signal");
         var handlerType = Class.forName("sun.misc.SignalHandler");
-        var named = signalType.getConstructor(String.class).newInstance(signal);
+        var signalObject = signalType.getConstructor(String.class).newInstance(signal);
         return Objects.requireNonNull(
-                signalType.getMethod("handle", signalType, handlerType).invoke(null, named, handler));
+                signalType.getMethod("handle", signalType, handlerType).invoke(null, signalObject, handler));
     }
 
-    /// Runs `then` if a signal arrives while the result is open, and then allows a grace period for cleanup.
+    /// Runs `action` if a signal arrives while the result is open, and then allows a grace period for cleanup.
     ///
     /// @throws CanceledException if a signal has already arrived
-    static Signals on(Runnable then) {
-        return last(() -> {
-            then.run();
+    static Signals onSignal(Runnable action) {
+        return onSignalWithoutGrace(() -> {
+            action.run();
             try {
                 TimeUnit.SECONDS.sleep(GRACE_PERIOD_SECONDS);
             } catch (InterruptedException e) {
@@ -84,13 +85,13 @@ public final class Signals implements AutoCloseable {
     /// Allows a grace period for cleanup if a signal arrives while the result is open.
     ///
     /// @throws CanceledException if a signal has already arrived
-    public static Signals leaveTime() {
-        return on(() -> {});
+    public static Signals withGracePeriod() {
+        return onSignal(() -> {});
     }
 
-    /// Like [#on], but without a grace period: the JVM exits as soon as `then` returns.
-    static Signals last(Runnable then) {
-        var signals = new Signals(then);
+    /// Like [#onSignal], but without a grace period: the JVM exits as soon as `action` returns.
+    static Signals onSignalWithoutGrace(Runnable action) {
+        var signals = new Signals(action);
         restoreJvmHandlers();
         try {
             Runtime.getRuntime().addShutdownHook(signals.hook);
@@ -109,7 +110,7 @@ public final class Signals implements AutoCloseable {
                 return; // shutdown has just begun; the next wait reports the signal
             }
             if (outermost) {
-                endProgram();
+                restoreDefaultAction();
             }
         }
     }

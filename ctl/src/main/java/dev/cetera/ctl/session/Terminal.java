@@ -27,7 +27,7 @@ public record Terminal(
         Supplier<Optional<Console>> console,
         Consumer<Echo> echo,
         IntSupplier width) {
-    private static final DateTimeFormatter LOGGED =
+    private static final DateTimeFormatter LOG_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSS", Locale.ROOT);
 
     public Terminal {
@@ -39,13 +39,13 @@ public record Terminal(
     /// @param level the letter of the log level
     public void log(char level, String text) {
         out.flush();
-        err.println(LOGGED.format(LocalDateTime.now(ZoneId.systemDefault())) + " " + level + " | " + text);
+        err.println(LOG_TIME_FORMAT.format(LocalDateTime.now(ZoneId.systemDefault())) + " " + level + " | " + text);
     }
 
     /// Returns the directory for temporary files: `TMPDIR`, or else the JVM's.
     public Path temporaryDirectory() {
-        var given = environment.getOrDefault("TMPDIR", "");
-        return Path.of(given.isEmpty() ? System.getProperty("java.io.tmpdir") : given);
+        var tmpDir = environment.getOrDefault("TMPDIR", "");
+        return Path.of(tmpDir.isEmpty() ? System.getProperty("java.io.tmpdir") : tmpDir);
     }
 
     /// Whether the terminal echoes input.

@@ -20,7 +20,7 @@ public final class KeyHistory {
     private KeyHistory() {}
 
     /// Receives the rows of the key bucket in revision order.
-    public interface Rows {
+    public interface RowVisitor {
         void accept(byte[] revisionKey, byte[] value) throws IOException;
     }
 
@@ -41,37 +41,42 @@ public final class KeyHistory {
     /// @param scratch a directory for temporary files
     public static Outcome<KvHash> hash(Disk disk, Path file, long revision, Path scratch) throws IOException {
         try (var tx = Bolt.view(disk, file)) {
-            long compacted = compactRevision(tx);
-            var newest = new AtomicLong(Math.max(1, compacted));
-            scan(tx, file, Long.MAX_VALUE, (key, _) -> newest.accumulateAndGet(Revision.mainOf(key), Math::max));
-            if (revision > newest.get()) {
+            long compactRevision = compactRevision(tx);
+            var newestRevision = new AtomicLong(Math.max(1, compactRevision));
+            scan(
+                    tx,
+                    file,
+                    Long.MAX_VALUE,
+                    (key, _) -> newestRevision.accumulateAndGet(Revision.mainOf(key), Math::max));
+            if (revision > newestRevision.get()) {
                 return new Outcome.Refused<>(Refusal.FUTURE_REVISION);
             }
-            if (revision > 0 && revision < compacted) {
+            if (revision > 0 && revision < compactRevision) {
                 return new Outcome.Refused<>(Refusal.COMPACTED);
             }
-            long upTo = revision > 0 ? revision : newest.get();
+            long maxRevision = revision > 0 ? revision : newestRevision.get();
             // As in KvHash, a compacted row is hashed only if it is its key's current one. If no key exists at the
             // revision, the rows that were current at the compaction count instead.
             try (var live = new LiveRows(file, scratch);
                     var liveAtCompaction = new LiveRows(file, scratch)) {
-                scan(tx, file, upTo, live::add);
+                scan(tx, file, maxRevision, live::add);
                 if (live.liveKeys() == 0) {
-                    scan(tx, file, compacted, liveAtCompaction::add);
+                    scan(tx, file, compactRevision, liveAtCompaction::add);
                 }
-                int hash = checksum(tx, upTo, compacted, live.liveKeys() == 0 ? liveAtCompaction : live);
-                return new Outcome.Done<>(new KvHash(hash, upTo, compacted));
+                int hash = checksum(tx, maxRevision, compactRevision, live.liveKeys() == 0 ? liveAtCompaction : live);
+                return new Outcome.Success<>(new KvHash(hash, maxRevision, compactRevision));
             }
         }
     }
 
-    private static int checksum(ReadTx tx, long upTo, long compacted, LiveRows kept) throws IOException {
+    private static int checksum(ReadTx tx, long maxRevision, long compactRevision, LiveRows liveRows)
+            throws IOException {
         var crc = new CRC32C();
         crc.update(Bucket.KEY.bytes());
         var rows = new AtomicLong();
-        scan(tx, tx.path(), upTo, (key, value) -> {
-            long number = rows.incrementAndGet();
-            if (Revision.mainOf(key) > compacted || kept.isLive(number, value)) {
+        scan(tx, tx.path(), maxRevision, (key, value) -> {
+            long rowNumber = rows.incrementAndGet();
+            if (Revision.mainOf(key) > compactRevision || liveRows.isLive(rowNumber, value)) {
                 crc.update(key);
                 crc.update(value);
             }
@@ -79,8 +84,8 @@ public final class KeyHistory {
         return (int) crc.getValue();
     }
 
-    /// Passes the rows up to revision `upTo` to `rows`.
-    public static void scan(ReadTx tx, Path file, long upTo, Rows rows) throws IOException {
+    /// Passes the rows up to revision `maxRevision` to `rows`.
+    public static void scan(ReadTx tx, Path file, long maxRevision, RowVisitor rows) throws IOException {
         var bucket = tx.bucket(Bucket.KEY.bytes());
         if (bucket == null) {
             return;
@@ -91,7 +96,7 @@ public final class KeyHistory {
             if (!Revision.isKey(key)) {
                 throw new CorruptionException(file, -1, "invalid revision in bucket key");
             }
-            if (Revision.mainOf(key) > upTo) {
+            if (Revision.mainOf(key) > maxRevision) {
                 return;
             }
             rows.accept(key, cursor.value());
@@ -119,9 +124,9 @@ public final class KeyHistory {
     }
 
     /// Returns the revision of the scheduled or finished compaction, or -1 if there is none.
-    private static long compaction(ReadTx tx, MetaKey which) throws IOException {
+    private static long compaction(ReadTx tx, MetaKey metaKey) throws IOException {
         var meta = tx.bucket(Bucket.META.bytes());
-        var stored = meta == null ? null : meta.get(which.bytes());
+        var stored = meta == null ? null : meta.get(metaKey.bytes());
         return stored == null ? -1 : Revision.mainOf(stored);
     }
 }

@@ -15,7 +15,7 @@ public final class LiveRows implements Closeable {
     private final Path source;
 
     /// The number of each key's newest row, or [#DELETED].
-    private final ScratchTable newest;
+    private final ScratchTable newestRowByKey;
 
     private long rows;
     private long liveKeys;
@@ -26,7 +26,7 @@ public final class LiveRows implements Closeable {
     /// @param scratch a directory for temporary files
     public LiveRows(Path source, Path scratch) {
         this.source = source;
-        this.newest = new ScratchTable(scratch);
+        this.newestRowByKey = new ScratchTable(scratch);
     }
 
     /// Adds the next row.
@@ -34,11 +34,11 @@ public final class LiveRows implements Closeable {
     /// @throws CorruptionException if it is not a key-value record
     public void add(byte[] revisionKey, byte[] value) throws IOException {
         var keyValue = KeyValue.of(value);
-        if (!keyValue.isSound()) {
+        if (!keyValue.isWellFormed()) {
             throw new CorruptionException(source, -1, "invalid key-value record in bucket key");
         }
         boolean deleted = Revision.isTombstone(revisionKey);
-        long previous = newest.put(keyValue.key(), deleted ? DELETED : rows + 1);
+        long previous = newestRowByKey.put(keyValue.key(), deleted ? DELETED : rows + 1);
         liveKeys += (deleted ? 0 : 1) - (previous > 0 ? 1 : 0);
         rows++;
     }
@@ -54,12 +54,12 @@ public final class LiveRows implements Closeable {
     }
 
     /// Returns whether the row with this number and value holds the current value of its key.
-    public boolean isLive(long number, byte[] value) {
-        return newest.get(KeyValue.of(value).key()) == number;
+    public boolean isLive(long rowNumber, byte[] value) {
+        return newestRowByKey.get(KeyValue.of(value).key()) == rowNumber;
     }
 
     @Override
     public void close() {
-        newest.close();
+        newestRowByKey.close();
     }
 }

@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
 /// @param revisionBump the amount by which to raise the revision, which is then marked as compacted; 0 to leave it
 ///     unchanged
 public record Restore(
-        Disk disk, Path snapDirectory, Path walDirectory, Resolved founding, long memberId, long revisionBump) {
+        Disk disk, Path snapDirectory, Path walDirectory, Resolved initialCluster, long memberId, long revisionBump) {
     private static final long TERM = 1;
 
     /// Converts the backend, which must already be in place as `db`, for the new cluster and writes the WAL.
@@ -55,9 +55,9 @@ public record Restore(
             // A file from a data directory has checksums, which the commit below drops.
             RecordCheck.verify(file);
         }
-        try (var bolt = Bolt.open(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, snapDirectory.resolve("db"), BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
-            resetCluster(tx, founding.members(), founding.members().size(), TERM);
+            resetCluster(tx, initialCluster.members(), initialCluster.members().size(), TERM);
             if (revisionBump > 0) {
                 bumpRevision(tx);
             }
@@ -94,18 +94,18 @@ public record Restore(
         var keys = bucket(tx, Bucket.KEY);
         var meta = bucket(tx, Bucket.META);
         var cursor = keys.cursor();
-        long latest = cursor.last() ? Revision.mainOf(cursor.key()) : 0;
+        long latestRevision = cursor.last() ? Revision.mainOf(cursor.key()) : 0;
         // A compaction may have removed the newest rows, and the revision must not go back.
         for (var compaction : List.of(MetaKey.SCHEDULED_COMPACTION, MetaKey.FINISHED_COMPACTION)) {
             var stored = meta.get(compaction.bytes());
-            latest = stored == null ? latest : Math.max(latest, Revision.mainOf(stored));
+            latestRevision = stored == null ? latestRevision : Math.max(latestRevision, Revision.mainOf(stored));
         }
-        if (revisionBump > Long.MAX_VALUE - latest) {
-            throw new IOException("--bump-revision " + revisionBump + " overflows revision " + latest);
+        if (revisionBump > Long.MAX_VALUE - latestRevision) {
+            throw new IOException("--bump-revision " + revisionBump + " overflows revision " + latestRevision);
         }
-        var bumped = Revision.putKey(latest + revisionBump, 0);
-        keys.put(bumped, new byte[0]);
-        meta.put(MetaKey.SCHEDULED_COMPACTION.bytes(), bumped);
+        var bumpedKey = Revision.putKey(latestRevision + revisionBump, 0);
+        keys.put(bumpedKey, new byte[0]);
+        meta.put(MetaKey.SCHEDULED_COMPACTION.bytes(), bumpedKey);
     }
 
     private static byte[] bigEndian(long value) {
@@ -116,9 +116,9 @@ public record Restore(
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    private static BucketWriter bucket(WriteTx tx, Bucket which) throws IOException {
-        var found = tx.bucket(which.bytes());
-        return found == null ? tx.createBucket(which.bytes()) : found;
+    private static BucketWriter bucket(WriteTx tx, Bucket name) throws IOException {
+        var existing = tx.bucket(name.bytes());
+        return existing == null ? tx.createBucket(name.bytes()) : existing;
     }
 
     private static void clear(BucketWriter bucket) throws IOException {
@@ -136,7 +136,7 @@ public record Restore(
         var v2Store = new V2Store();
         var members = new Members(v2Store);
         var entries = new ArrayList<Entry>();
-        for (var change : founding.confChanges()) {
+        for (var change : initialCluster.confChanges()) {
             try {
                 var _ = members.apply(change);
             } catch (V2FormatException e) {
@@ -144,10 +144,10 @@ public record Restore(
             }
             entries.add(new Entry(TERM, entries.size() + 1, EntryType.CONF_CHANGE, RaftCodec.encode(change)));
         }
-        var ids = founding.members().stream().map(member -> member.id()).toList();
+        var ids = initialCluster.members().stream().map(member -> member.id()).toList();
         var commit = entries.size();
 
-        try (var wal = Wal.create(disk, walDirectory, new Wal.Metadata(memberId, founding.clusterId()))) {
+        try (var wal = Wal.create(disk, walDirectory, new Wal.Metadata(memberId, initialCluster.clusterId()))) {
             wal.append(new HardState(TERM, ids.getFirst(), commit), entries);
             wal.sync();
             var meta = new SnapshotMeta(commit, TERM, ConfState.of(List.copyOf(ids)));

@@ -18,30 +18,30 @@ public final class RestoreDirectories implements AutoCloseable {
     private static final String LOST_AND_FOUND = "lost+found";
 
     private final Disk disk;
-    private final Path member;
+    private final Path memberDirectory;
     private final Path staging;
     private final Path wal;
     /// The directories that did not exist, each before its parent.
-    private final ArrayDeque<Path> created = new ArrayDeque<>();
+    private final ArrayDeque<Path> createdDirectories = new ArrayDeque<>();
 
     private boolean published;
 
-    /// Creates an instance for two directories, which must both be [vacant][#isVacant].
+    /// Creates an instance for two directories, which must both be [vacant][#isAbsentOrEmpty].
     public RestoreDirectories(Disk disk, Path dataDirectory, Path walDirectory) {
         this.disk = disk;
-        this.member = dataDirectory.toAbsolutePath().resolve("member");
-        this.staging = member.resolveSibling(STAGING);
+        this.memberDirectory = dataDirectory.toAbsolutePath().resolve("member");
+        this.staging = memberDirectory.resolveSibling(STAGING);
         var normalWal = walDirectory.toAbsolutePath().normalize();
-        this.wal = normalWal.startsWith(member.normalize())
-                ? staging.resolve(member.normalize().relativize(normalWal))
+        this.wal = normalWal.startsWith(memberDirectory.normalize())
+                ? staging.resolve(memberDirectory.normalize().relativize(normalWal))
                 : walDirectory.toAbsolutePath();
     }
 
     /// Whether a directory is absent, or holds nothing but `lost+found` and the leftover of a killed restore.
-    public static boolean isVacant(Path directory) {
+    public static boolean isAbsentOrEmpty(Path directory) {
         try {
             return !Files.exists(directory, LinkOption.NOFOLLOW_LINKS)
-                    || contents(directory).stream().allMatch(each -> each.endsWith(STAGING));
+                    || contents(directory).stream().allMatch(path -> path.endsWith(STAGING));
         } catch (IOException e) {
             return false; // a file, a dangling link, or not readable
         }
@@ -63,12 +63,12 @@ public final class RestoreDirectories implements AutoCloseable {
 
     /// Durably renames the member directory to its final name.
     public void publish() throws IOException {
-        for (var directory : created) {
+        for (var directory : createdDirectories) {
             disk.syncDirectory(directory.resolve(".."));
         }
-        disk.rename(staging, member);
+        disk.rename(staging, memberDirectory);
         published = true;
-        disk.syncDirectory(member.resolve(".."));
+        disk.syncDirectory(memberDirectory.resolve(".."));
     }
 
     @Override
@@ -78,14 +78,14 @@ public final class RestoreDirectories implements AutoCloseable {
         }
         deleteTree(staging);
         if (Files.isDirectory(wal)) {
-            for (var each : contents(wal)) {
-                var name = each.getFileName().toString();
+            for (var path : contents(wal)) {
+                var name = path.getFileName().toString();
                 if (name.endsWith(".wal") || name.endsWith(".tmp")) {
-                    Files.delete(each);
+                    Files.delete(path);
                 }
             }
         }
-        for (var directory : created) {
+        for (var directory : createdDirectories) {
             Files.deleteIfExists(directory);
         }
     }
@@ -96,21 +96,21 @@ public final class RestoreDirectories implements AutoCloseable {
             create(parent);
         }
         if (!Files.isDirectory(directory)) {
-            created.push(Files.createDirectory(directory, SnapshotFile.PRIVATE));
+            createdDirectories.push(Files.createDirectory(directory, SnapshotFile.OWNER_ONLY));
         }
     }
 
     private static List<Path> contents(Path directory) throws IOException {
-        try (var all = Files.list(directory)) {
-            return all.filter(each -> !each.endsWith(LOST_AND_FOUND)).toList();
+        try (var paths = Files.list(directory)) {
+            return paths.filter(path -> !path.endsWith(LOST_AND_FOUND)).toList();
         }
     }
 
     private static void deleteTree(Path root) throws IOException {
         if (Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
-            try (var all = Files.walk(root)) {
-                for (var each : all.toList().reversed()) {
-                    Files.delete(each);
+            try (var paths = Files.walk(root)) {
+                for (var path : paths.toList().reversed()) {
+                    Files.delete(path);
                 }
             }
         }

@@ -26,7 +26,7 @@ public final class ScratchFile implements Closeable {
     private @Nullable FileChannel file;
 
     /// The length of the file. The buffer holds the whole records after it.
-    private long spilled;
+    private long spilledBytes;
 
     public ScratchFile(Path directory) {
         this.directory = directory;
@@ -34,7 +34,7 @@ public final class ScratchFile implements Closeable {
 
     /// Appends a record and returns its offset.
     public long add(byte[] record) throws IOException {
-        long offset = spilled + buffer.position();
+        long offset = spilledBytes + buffer.position();
         int bytes = Integer.BYTES + record.length;
         if (bytes > buffer.remaining()) {
             spill(buffer.flip());
@@ -55,7 +55,7 @@ public final class ScratchFile implements Closeable {
     }
 
     public void forEach(Visitor visitor) throws IOException {
-        for (long offset = 0; offset < spilled + buffer.position(); ) {
+        for (long offset = 0; offset < spilledBytes + buffer.position(); ) {
             var record = get(offset);
             visitor.accept(record);
             offset += Integer.BYTES + record.length;
@@ -63,14 +63,14 @@ public final class ScratchFile implements Closeable {
     }
 
     public void clear() {
-        spilled = 0;
+        spilledBytes = 0;
         buffer.clear();
     }
 
     private byte[] read(long offset, int length) throws IOException {
         var bytes = ByteBuffer.allocate(length);
-        if (offset >= spilled) {
-            buffer.get((int) (offset - spilled), bytes.array());
+        if (offset >= spilledBytes) {
+            buffer.get((int) (offset - spilledBytes), bytes.array());
             return bytes.array();
         }
         while (bytes.hasRemaining()) {
@@ -90,7 +90,7 @@ public final class ScratchFile implements Closeable {
                     StandardOpenOption.DELETE_ON_CLOSE);
         }
         while (bytes.hasRemaining()) {
-            spilled += file.write(bytes, spilled);
+            spilledBytes += file.write(bytes, spilledBytes);
         }
     }
 

@@ -49,12 +49,12 @@ public final class ScratchTable implements Closeable {
             return 0;
         }
         var digest = ByteBuffer.wrap(sha256.digest(key));
-        return at(table, find(digest.getLong(), digest.getLong()) + 2);
+        return longAt(table, find(digest.getLong(), digest.getLong()) + 2);
     }
 
     private long store(long high, long low, long value) {
         long index = find(high, low);
-        long previous = at(table, index + 2);
+        long previous = longAt(table, index + 2);
         if (previous == 0) {
             size++;
         }
@@ -68,18 +68,18 @@ public final class ScratchTable implements Closeable {
     private long find(long high, long low) {
         for (long slot = high & (slots - 1); ; slot = (slot + 1) & (slots - 1)) {
             long index = slot * SLOT_LONGS;
-            if (at(table, index + 2) == 0 || (at(table, index) == high && at(table, index + 1) == low)) {
+            if (longAt(table, index + 2) == 0 || (longAt(table, index) == high && longAt(table, index + 1) == low)) {
                 return index;
             }
         }
     }
 
-    private static long at(MemorySegment segment, long index) {
+    private static long longAt(MemorySegment segment, long index) {
         return segment.getAtIndex(ValueLayout.JAVA_LONG, index);
     }
 
     private void grow() throws IOException {
-        var old = table;
+        var oldTable = table;
         long oldSlots = slots;
         try (var _ = arena) {
             arena = Arena.ofConfined();
@@ -88,8 +88,8 @@ public final class ScratchTable implements Closeable {
             long bytes = slots * SLOT_LONGS * Long.BYTES;
             table = bytes <= MAX_NATIVE_BYTES ? arena.allocate(bytes, Long.BYTES) : map(bytes);
             for (long index = 0; index < oldSlots * SLOT_LONGS; index += SLOT_LONGS) {
-                if (at(old, index + 2) != 0) {
-                    store(at(old, index), at(old, index + 1), at(old, index + 2));
+                if (longAt(oldTable, index + 2) != 0) {
+                    store(longAt(oldTable, index), longAt(oldTable, index + 1), longAt(oldTable, index + 2));
                 }
             }
         }

@@ -23,18 +23,18 @@ import java.util.function.LongConsumer;
 /// no hash.
 public final class SnapshotFile {
     /// Owner-only permissions for a member's directories.
-    public static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
+    public static final FileAttribute<Set<PosixFilePermission>> OWNER_ONLY =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     private static final int HASH_BYTES = 32;
-    private static final int SECTOR = 512;
-    private static final int CHUNK = 1 << 20;
+    private static final int SECTOR_BYTES = 512;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     private SnapshotFile() {}
 
     /// Returns whether a file of this size ends with a hash.
     public static boolean hasHash(long bytes) {
-        return bytes % SECTOR == HASH_BYTES;
+        return bytes % SECTOR_BYTES == HASH_BYTES;
     }
 
     /// Whether the hash is verified.
@@ -56,27 +56,27 @@ public final class SnapshotFile {
     public static final class WrongHashException extends Exception {
         private static final long serialVersionUID = 1;
 
-        WrongHashException(byte[] expected, byte[] found) {
-            super("expected sha256 " + decimal(expected) + ", got " + decimal(found));
+        WrongHashException(byte[] expected, byte[] actual) {
+            super("expected sha256 " + decimal(expected) + ", got " + decimal(actual));
         }
 
         private static String decimal(byte[] bytes) {
-            var all = new StringBuilder("[");
-            for (byte each : bytes) {
-                all.append(all.length() == 1 ? "" : " ").append(each & 0xff);
+            var text = new StringBuilder("[");
+            for (byte value : bytes) {
+                text.append(text.length() == 1 ? "" : " ").append(value & 0xff);
             }
-            return all.append(']').toString();
+            return text.append(']').toString();
         }
     }
 
     /// Copies a snapshot, strips the hash from the copy, and verifies it according to `checks`.
     ///
     /// @param progress receives the size of each copied chunk
-    public static void copy(InputStream from, Path to, Checks checks, LongConsumer progress)
+    public static void copy(InputStream source, Path destination, Checks checks, LongConsumer progress)
             throws IOException, MissingHashException, WrongHashException {
-        copy(from, to, progress);
-        Files.setPosixFilePermissions(to, PosixFilePermissions.fromString("rw-------"));
-        try (var file = new RandomAccessFile(to.toFile(), "rw")) {
+        copy(source, destination, progress);
+        Files.setPosixFilePermissions(destination, PosixFilePermissions.fromString("rw-------"));
+        try (var file = new RandomAccessFile(destination.toFile(), "rw")) {
             boolean hashed = hasHash(file.length());
             if (!hashed) {
                 if (checks == Checks.HASH) {
@@ -89,31 +89,31 @@ public final class SnapshotFile {
             file.readFully(expected);
             file.setLength(file.length() - HASH_BYTES);
             if (checks == Checks.HASH) {
-                var found = hash(file);
-                if (!Arrays.equals(expected, found)) {
-                    throw new WrongHashException(expected, found);
+                var actual = hash(file);
+                if (!Arrays.equals(expected, actual)) {
+                    throw new WrongHashException(expected, actual);
                 }
             }
             file.getChannel().force(true);
         }
     }
 
-    private static void copy(InputStream in, Path to, LongConsumer progress) throws IOException {
-        try (var out = Files.newOutputStream(to, StandardOpenOption.CREATE_NEW)) {
-            var chunk = new byte[CHUNK];
-            for (int read = in.read(chunk); read >= 0; read = in.read(chunk)) {
-                out.write(chunk, 0, read);
-                progress.accept(read);
+    private static void copy(InputStream in, Path destination, LongConsumer progress) throws IOException {
+        try (var out = Files.newOutputStream(destination, StandardOpenOption.CREATE_NEW)) {
+            var chunk = new byte[CHUNK_BYTES];
+            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
+                out.write(chunk, 0, count);
+                progress.accept(count);
             }
         }
     }
 
     private static byte[] hash(RandomAccessFile file) throws IOException {
         var digest = sha256();
-        var chunk = new byte[CHUNK];
+        var chunk = new byte[CHUNK_BYTES];
         file.seek(0);
-        for (int read = file.read(chunk); read >= 0; read = file.read(chunk)) {
-            digest.update(chunk, 0, read);
+        for (int count = file.read(chunk); count >= 0; count = file.read(chunk)) {
+            digest.update(chunk, 0, count);
         }
         return digest.digest();
     }
@@ -129,9 +129,9 @@ public final class SnapshotFile {
             }
             long length = size - HASH_BYTES;
             var digest = sha256();
-            var chunk = ByteBuffer.allocate((int) Math.min(CHUNK, size));
-            for (long at = 0; at < length; at += CHUNK) {
-                var _ = file.read(chunk.clear().limit((int) Math.min(CHUNK, length - at)), at);
+            var chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, size));
+            for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
+                var _ = file.read(chunk.clear().limit((int) Math.min(CHUNK_BYTES, length - offset)), offset);
                 digest.update(chunk.flip());
             }
             var expected = new byte[HASH_BYTES];

@@ -21,19 +21,19 @@ public final class SnapshotStream extends InputStream {
 
     @Override
     public int read() throws IOException {
-        var one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        var singleByte = new byte[1];
+        return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
-        int count = in.read(into, offset, length);
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+        int count = in.read(buffer, offset, length);
         if (count > 0) {
             var joined = Arrays.copyOf(tail, tail.length + count);
-            System.arraycopy(into, offset, joined, tail.length, count);
-            int content = Math.max(0, joined.length - digest.getDigestLength());
-            digest.update(joined, 0, content);
-            tail = Arrays.copyOfRange(joined, content, joined.length);
+            System.arraycopy(buffer, offset, joined, tail.length, count);
+            int contentLength = Math.max(0, joined.length - digest.getDigestLength());
+            digest.update(joined, 0, contentLength);
+            tail = Arrays.copyOfRange(joined, contentLength, joined.length);
             size += count;
         }
         return count;

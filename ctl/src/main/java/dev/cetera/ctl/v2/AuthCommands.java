@@ -19,7 +19,7 @@ final class AuthCommands {
 
     private static void change(V2Session session, String method, String state)
             throws IOException, InterruptedException {
-        session.noArguments();
+        session.requireNoArguments();
         var _ = session.send(V2Request.of(method, "/v2/auth/enable")).expect(200, 201);
         session.println("Authentication " + state);
     }

@@ -36,7 +36,7 @@ final class BackupCommand {
         var target = Path.of(session.flags().text("backup-dir"));
         var targetWal = wal(session, "backup-wal-dir", target);
         for (var directory : List.of(target.resolve("member"), targetWal)) {
-            if (!RestoreDirectories.isVacant(directory)) {
+            if (!RestoreDirectories.isAbsentOrEmpty(directory)) {
                 throw new IOException("expected " + GoStrconv.quote(directory.toString()) + " to be empty");
             }
         }
@@ -57,20 +57,20 @@ final class BackupCommand {
     }
 
     private static Path wal(V2Session session, String flag, Path dataDirectory) {
-        var given = session.flags().text(flag);
-        return given.isEmpty() ? dataDirectory.resolve("member/wal") : Path.of(given);
+        var flagValue = session.flags().text(flag);
+        return flagValue.isEmpty() ? dataDirectory.resolve("member/wal") : Path.of(flagValue);
     }
 
     /// Takes the backend's lock, which a running member holds, without changing the file.
     private static Closeable lock(V2Session session, Disk disk, Path backend) throws IOException, InterruptedException {
-        for (boolean first = true; ; first = false) {
+        for (boolean firstAttempt = true; ; firstAttempt = false) {
             // Reopen on each attempt, because defragmentation replaces the file.
             var file = disk.open(backend, OpenMode.READ);
             if (file.tryLock(LockKind.FLOCK)) {
                 return file;
             }
             file.close();
-            if (first) {
+            if (firstAttempt) {
                 session.terminal().err().println("waiting to acquire lock on " + backend);
             }
             Thread.sleep(LOCK_RETRY);

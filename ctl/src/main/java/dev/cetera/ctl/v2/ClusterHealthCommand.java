@@ -18,7 +18,7 @@ final class ClusterHealthCommand {
             "check the health of every member",
             ClusterHealthCommand::run,
             Flag.bool("forever", false, "repeat every 10 seconds until interrupted")
-                    .or("f"));
+                    .withShorthand("f"));
 
     /// Gson reads both `"true"` and `true` into the string.
     record Health(@Nullable String health) {}
@@ -30,9 +30,9 @@ final class ClusterHealthCommand {
         List<Member> members;
         try {
             members = MemberCommands.list(client);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             session.println("cluster may be unhealthy: failed to list members");
-            throw ExitException.error(ExitException.SERVER_ERROR, failed);
+            throw ExitException.error(ExitException.SERVER_ERROR, e);
         }
         if (session.flags().is("forever")) {
             session.untilSignal(() -> {
@@ -55,9 +55,9 @@ final class ClusterHealthCommand {
             healthy += check(session, member) ? 1 : 0;
             session.flush();
         }
-        boolean all = healthy == members.size();
-        session.println("cluster is " + (all ? "healthy" : healthy == 0 ? "unavailable" : "degraded"));
-        return all;
+        boolean allHealthy = healthy == members.size();
+        session.println("cluster is " + (allHealthy ? "healthy" : healthy == 0 ? "unavailable" : "degraded"));
+        return allHealthy;
     }
 
     private static boolean check(V2Session session, Member member) throws IOException, InterruptedException {
@@ -70,9 +70,9 @@ final class ClusterHealthCommand {
                 var state = healthy ? "healthy" : "unhealthy";
                 session.println(subject + " is " + state + ": got " + state + " result from " + url);
                 return healthy;
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 session.println("failed to check the health of " + subject + " on " + url + ": Get " + url + "/health: "
-                        + failed.getMessage());
+                        + e.getMessage());
             }
         }
         session.println(subject + " is unreachable: "

@@ -20,7 +20,7 @@ final class KeyCommands {
     private static final Flag TTL = Flag.number("ttl", 0, "seconds until the key expires; 0 for never");
     private static final Flag SORT = Flag.bool("sort", false, "sort by key");
     private static final Flag QUORUM =
-            Flag.bool("quorum", false, "read through the raft log").or("q");
+            Flag.bool("quorum", false, "read through the raft log").withShorthand("q");
 
     static final List<Command<V2Session>> COMMANDS = List.of(
             Command.of(
@@ -40,7 +40,7 @@ final class KeyCommands {
                     KeyCommands::remove,
                     Flag.bool("dir", false, "also delete an empty directory"),
                     Flag.bool("recursive", false, "also delete a directory and its contents")
-                            .or("r"),
+                            .withShorthand("r"),
                     Flag.text("with-value", "", "only if the key has this value"),
                     Flag.number("with-index", 0, "only if the key has this modified index")),
             Command.of(
@@ -53,7 +53,7 @@ final class KeyCommands {
                     "list a directory",
                     KeyCommands::list,
                     SORT,
-                    Flag.bool("recursive", false, "include subdirectories").or("r"),
+                    Flag.bool("recursive", false, "include subdirectories").withShorthand("r"),
                     Flag.bool("p", false, "end directories with a slash"),
                     QUORUM),
             Command.of(
@@ -102,8 +102,8 @@ final class KeyCommands {
         var client = session.client();
         try {
             return KeyResult.of(client.send(request));
-        } catch (IOException failed) {
-            throw ExitException.error(ExitException.SERVER_ERROR, failed);
+        } catch (IOException e) {
+            throw ExitException.error(ExitException.SERVER_ERROR, e);
         }
     }
 
@@ -146,7 +146,7 @@ final class KeyCommands {
     private static void make(V2Session session) throws IOException, InterruptedException {
         if (session.flags().is("in-order")) {
             var request = request("POST", key(session)).withForm(valueForm(session));
-            call(session, request.as(Kind.ONCE)).print(session);
+            call(session, request.withKind(Kind.ONCE)).print(session);
         } else {
             put(session, Map.of("prevExist", "false"));
         }
@@ -169,7 +169,7 @@ final class KeyCommands {
 
     private static V2Request putRequest(String key, Map<String, String> query) throws ExitException {
         boolean creates = "false".equals(query.get("prevExist"));
-        return request("PUT", key).withQuery(query).as(creates ? Kind.ONCE : Kind.REPEATABLE);
+        return request("PUT", key).withQuery(query).withKind(creates ? Kind.ONCE : Kind.REPEATABLE);
     }
 
     private static Map<String, String> ttlForm(V2Session session) {
@@ -220,7 +220,7 @@ final class KeyCommands {
 
     private static void delete(V2Session session, Map<String, String> query) throws IOException, InterruptedException {
         var result =
-                call(session, request("DELETE", key(session)).withQuery(query).as(Kind.ONCE));
+                call(session, request("DELETE", key(session)).withQuery(query).withKind(Kind.ONCE));
         if (!result.node().dir() || !session.format().equals("simple")) {
             result.print(session);
         }

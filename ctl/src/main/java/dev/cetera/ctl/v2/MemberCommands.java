@@ -45,15 +45,15 @@ final class MemberCommands {
     }
 
     private static void print(V2Session session) throws IOException, InterruptedException {
-        session.noArguments();
+        session.requireNoArguments();
         var members = list(session.client());
         Member leader;
         try {
             leader = session.send(V2Request.of("GET", PATH + "/leader"))
                     .expect(200)
                     .json(Member.class);
-        } catch (IOException failed) {
-            throw new IOException("Failed to get leader:  " + failed.getMessage(), failed);
+        } catch (IOException e) {
+            throw new IOException("Failed to get leader:  " + e.getMessage(), e);
         }
         for (var member : members) {
             var peerUrls = "peerURLs=" + String.join(",", member.peerURLs());
@@ -87,8 +87,8 @@ final class MemberCommands {
         List<Member> members;
         try {
             members = list(client);
-        } catch (IOException failed) {
-            throw new IOException("Error while verifying ID against known members: " + failed.getMessage(), failed);
+        } catch (IOException e) {
+            throw new IOException("Error while verifying ID against known members: " + e.getMessage(), e);
         }
         if (members.stream().noneMatch(member -> member.id().equals(id))) {
             var hints = members.stream()
@@ -101,9 +101,8 @@ final class MemberCommands {
         try {
             var _ = client.send(V2Request.of("DELETE", V2Request.resource(PATH, id)))
                     .expect(204, 410);
-        } catch (IOException failed) {
-            throw new IOException(
-                    "Received an error trying to remove member " + id + ": " + failed.getMessage(), failed);
+        } catch (IOException e) {
+            throw new IOException("Received an error trying to remove member " + id + ": " + e.getMessage(), e);
         }
         session.println("Removed member " + id + " from cluster");
     }
@@ -122,8 +121,8 @@ final class MemberCommands {
     private static Map<String, List<String>> peerUrls(List<String> urls) throws IOException {
         try {
             return Map.of("peerURLs", PeerUrls.parse(urls));
-        } catch (BadClusterException invalid) {
-            throw new IOException(invalid.getMessage(), invalid);
+        } catch (BadClusterException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 }

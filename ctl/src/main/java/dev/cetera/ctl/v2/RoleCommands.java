@@ -51,7 +51,7 @@ final class RoleCommands {
                 Flag.text("path", "", "a key, or a prefix followed by *"),
                 Flag.bool("read", false, "the permission to read"),
                 Flag.bool("write", false, "the permission to write"),
-                Flag.bool("readwrite", false, "both permissions").or("rw"));
+                Flag.bool("readwrite", false, "both permissions").withShorthand("rw"));
     }
 
     private static String name(V2Session session) throws IOException {
@@ -86,7 +86,7 @@ final class RoleCommands {
     }
 
     private static void list(V2Session session) throws IOException, InterruptedException {
-        session.noArguments();
+        session.requireNoArguments();
         var response = session.send(V2Request.of("GET", PATH));
         if (response.status() != 200) {
             throw response.unexpectedStatus(); // like etcdctl, omit the server's message
@@ -104,11 +104,11 @@ final class RoleCommands {
     private static void changePermission(V2Session session, String change) throws IOException, InterruptedException {
         var permissions = new Permissions(paths(session));
         var name = name(session);
-        var before = read(session, name);
+        var oldRole = read(session, name);
         var request = request("PUT", name).withJson(Map.of("role", name, change, permissions));
-        var after = session.send(request).expect(200).json(Role.class);
+        var newRole = session.send(request).expect(200).json(Role.class);
         var unchanged = "Role unchanged; already " + (change.equals("grant") ? "granted" : "revoked");
-        session.println((after.equals(before) ? unchanged : "") + "Role " + name + " updated");
+        session.println((newRole.equals(oldRole) ? unchanged : "") + "Role " + name + " updated");
     }
 
     private static Paths paths(V2Session session) throws IOException {

@@ -71,7 +71,7 @@ final class UserCommands {
     }
 
     private static void list(V2Session session) throws IOException, InterruptedException {
-        session.noArguments();
+        session.requireNoArguments();
         var users = session.send(V2Request.of("GET", PATH)).expect(200).json(Users.class);
         V2Response.orEmpty(users.users()).forEach(user -> session.println(user.user()));
     }

@@ -60,7 +60,7 @@ final class V2Client implements AutoCloseable {
             return numbered("", errors);
         }
 
-        boolean reachedNone() {
+        boolean allConnectsFailed() {
             return errors.stream().allMatch(ConnectException.class::isInstance);
         }
 
@@ -84,7 +84,7 @@ final class V2Client implements AutoCloseable {
         return List.copyOf(endpoints);
     }
 
-    void use(List<String> urls) {
+    void setEndpoints(List<String> urls) {
         endpoints.clear();
         endpoints.addAll(urls);
         Collections.shuffle(endpoints);
@@ -100,14 +100,15 @@ final class V2Client implements AutoCloseable {
                     return response;
                 }
                 errors.add(serverError(endpoint, response.status()));
-            } catch (DeadlineException timedOut) {
-                throw timedOut;
-            } catch (IOException failed) {
-                errors.add(failed);
+            } catch (DeadlineException e) {
+                throw e;
+            } catch (IOException e) {
+                errors.add(e);
             }
             Collections.rotate(endpoints, -1);
-            var last = errors.getLast();
-            boolean hadNoEffect = last instanceof ConnectException || last.getCause() instanceof SSLHandshakeException;
+            var lastError = errors.getLast();
+            boolean hadNoEffect =
+                    lastError instanceof ConnectException || lastError.getCause() instanceof SSLHandshakeException;
             if (request.kind() == Kind.ONCE && !hadNoEffect) {
                 break;
             }
@@ -153,8 +154,8 @@ final class V2Client implements AutoCloseable {
             return new V2Response(response.statusCode(), index, response.body());
         } catch (TimeoutException _) {
             throw new DeadlineException();
-        } catch (ExecutionException failed) {
-            throw translate(endpoint, Objects.requireNonNullElse(failed.getCause(), failed));
+        } catch (ExecutionException e) {
+            throw translate(endpoint, Objects.requireNonNullElse(e.getCause(), e));
         } finally {
             pending.cancel(true);
         }

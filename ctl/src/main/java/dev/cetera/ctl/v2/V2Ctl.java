@@ -36,20 +36,20 @@ public final class V2Ctl {
         try {
             run(V2CommandLine.read(ROOT, arguments));
             return 0;
-        } catch (V2CommandLine.BadFlagException bad) {
-            terminal.out().print("Incorrect Usage.\n\n" + V2Help.page(bad.command()));
-            return failed(ExitException.FAILURE, String.valueOf(bad.getMessage()));
-        } catch (ExitException exit) {
-            return failed(exit.code(), String.valueOf(exit.getMessage()));
-        } catch (CommandException ended) {
-            return failed(ended.code(), String.valueOf(ended.getMessage()));
-        } catch (IOException failed) {
-            return failed(ExitException.FAILURE, IoErrors.of(failed));
+        } catch (V2CommandLine.BadFlagException e) {
+            terminal.out().print("Incorrect Usage.\n\n" + V2Help.page(e.command()));
+            return fail(ExitException.FAILURE, String.valueOf(e.getMessage()));
+        } catch (ExitException e) {
+            return fail(e.code(), String.valueOf(e.getMessage()));
+        } catch (CommandException e) {
+            return fail(e.code(), String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            return fail(ExitException.FAILURE, IoErrors.describe(e));
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return ExitException.FAILURE;
-        } catch (Exception unexpected) {
-            return failed(ExitException.FAILURE, unexpected.toString());
+        } catch (Exception e) {
+            return fail(ExitException.FAILURE, e.toString());
         }
     }
 
@@ -68,10 +68,10 @@ public final class V2Ctl {
         }
     }
 
-    private void help(Command<V2Session> group, List<String> words) throws ExitException {
+    private void help(Command<V2Session> group, List<String> arguments) throws ExitException {
         var topic = group;
-        boolean helpRequested = !words.isEmpty() && List.of("help", "h").contains(words.getFirst());
-        for (var word : words.subList(helpRequested ? 1 : 0, words.size())) {
+        boolean helpRequested = !arguments.isEmpty() && List.of("help", "h").contains(arguments.getFirst());
+        for (var word : arguments.subList(helpRequested ? 1 : 0, arguments.size())) {
             topic = V2CommandLine.child(topic, word);
             if (topic == null) {
                 throw new ExitException(ExitException.UNKNOWN_COMMAND, "No help topic for '" + word + "'");
@@ -80,7 +80,7 @@ public final class V2Ctl {
         terminal.out().print(V2Help.page(topic));
     }
 
-    private int failed(int code, String message) {
+    private int fail(int code, String message) {
         terminal.out().flush();
         if (!message.isEmpty()) {
             terminal.err().println(message);

@@ -45,8 +45,8 @@ record V2Request(String method, String target, String contentType, String body, 
         return new V2Request(method, target, "application/json", new Gson().toJson(new TreeMap<>(fields)), kind);
     }
 
-    V2Request as(Kind other) {
-        return new V2Request(method, target, contentType, body, other);
+    V2Request withKind(Kind newKind) {
+        return new V2Request(method, target, contentType, body, newKind);
     }
 
     /// Returns the absolute path without empty, `.` and `..` segments. A final slash is kept.

@@ -32,21 +32,21 @@ final class V2Session implements AutoCloseable {
             Flag.bool("debug", false, "print each request as a curl command"),
             Flag.bool("no-sync", false, "use the given endpoints instead of those that the members advertise"),
             Flag.text("output", "simple", "output format: simple, extended or json")
-                    .or("o"),
+                    .withShorthand("o"),
             Flag.text("discovery-srv", "", "domain whose SRV records name the endpoints")
-                    .or("D"),
+                    .withShorthand("D"),
             Flag.bool("insecure-discovery", false, "also use discovered endpoints without TLS"),
-            Flag.text("peers", "", "old name of --endpoints").or("C"),
+            Flag.text("peers", "", "old name of --endpoints").withShorthand("C"),
             Flag.text("endpoint", "", "old name of --endpoints"),
             Flag.text("endpoints", "", "comma-separated client URLs (default: " + DEFAULT_ENDPOINTS + ")"),
             Flag.text("cert-file", "", "client certificate"),
             Flag.text("key-file", "", "private key of the client certificate"),
             Flag.text("ca-file", "", "CA certificates that verify the members"),
             Flag.text("username", "", "name[:password]; prompts if the password is omitted")
-                    .or("u"),
+                    .withShorthand("u"),
             Flag.duration("timeout", "2s", "time for one endpoint to begin its response"),
             Flag.duration("total-timeout", "5s", "time for a request on all endpoints, except a watch"),
-            Flag.bool("version", false, "print the version").or("v"));
+            Flag.bool("version", false, "print the version").withShorthand("v"));
 
     private final V2CommandLine<V2Session> line;
     private final Terminal terminal;
@@ -77,7 +77,7 @@ final class V2Session implements AutoCloseable {
         return arguments();
     }
 
-    void noArguments() throws IOException {
+    void requireNoArguments() throws IOException {
         var _ = arguments(0, "No arguments accepted");
     }
 
@@ -94,7 +94,7 @@ final class V2Session implements AutoCloseable {
     /// @throws CommandException if the output is closed
     void flush() throws CommandException {
         if (terminal.out().checkError()) {
-            throw CommandException.told(ExitCode.UNREAD);
+            throw CommandException.alreadyReported(ExitCode.BROKEN_PIPE);
         }
     }
 
@@ -108,12 +108,12 @@ final class V2Session implements AutoCloseable {
     }
 
     /// Splits `name:password`, or prompts for the password.
-    List<String> credentials(String given, String prompt) throws IOException {
-        return given.contains(":") ? List.of(given.split(":", 2)) : List.of(given, password(prompt));
+    List<String> credentials(String userSpec, String prompt) throws IOException {
+        return userSpec.contains(":") ? List.of(userSpec.split(":", 2)) : List.of(userSpec, password(prompt));
     }
 
     String password(String prompt) throws IOException {
-        return new PasswordPrompt(terminal).ask(prompt);
+        return new PasswordPrompt(terminal).readPassword(prompt);
     }
 
     V2Response send(V2Request request) throws IOException, InterruptedException {
@@ -125,34 +125,34 @@ final class V2Session implements AutoCloseable {
         if (client != null) {
             return client;
         }
-        var created = create();
+        var newClient = create();
         if (!line.globals().is("no-sync")) {
-            debug("start to sync cluster using endpoints(" + String.join(",", created.endpoints()) + ")");
-            sync(created);
-            debug("got endpoints(" + String.join(",", created.endpoints()) + ") after sync");
+            debug("start to sync cluster using endpoints(" + String.join(",", newClient.endpoints()) + ")");
+            sync(newClient);
+            debug("got endpoints(" + String.join(",", newClient.endpoints()) + ") after sync");
         }
-        return logEndpoints(created);
+        return logEndpoints(newClient);
     }
 
     V2Client clientWithoutSync() throws IOException {
         return logEndpoints(create());
     }
 
-    private V2Client logEndpoints(V2Client created) {
-        debug("Cluster-Endpoints: " + String.join(", ", created.endpoints()));
-        return created;
+    private V2Client logEndpoints(V2Client newClient) {
+        debug("Cluster-Endpoints: " + String.join(", ", newClient.endpoints()));
+        return newClient;
     }
 
-    private void sync(V2Client created) throws ExitException, InterruptedException {
+    private void sync(V2Client newClient) throws ExitException, InterruptedException {
         List<String> urls;
         try {
-            urls = MemberCommands.list(created).stream()
+            urls = MemberCommands.list(newClient).stream()
                     .flatMap(member -> member.clientURLs().stream())
                     .toList();
-        } catch (IOException failed) {
-            if (failed instanceof V2Client.DeadlineException
-                    || (failed instanceof V2Client.UnavailableException unavailable && unavailable.reachedNone())) {
-                throw ExitException.error(ExitException.BAD_CONNECTION, failed);
+        } catch (IOException e) {
+            if (e instanceof V2Client.DeadlineException
+                    || (e instanceof V2Client.UnavailableException unavailable && unavailable.allConnectsFailed())) {
+                throw ExitException.error(ExitException.BAD_CONNECTION, e);
             }
             return; // the given endpoints may still be able to serve the command
         }
@@ -160,10 +160,10 @@ final class V2Session implements AutoCloseable {
             terminal.err().println("etcd cluster has no published client endpoints.");
             terminal.err()
                     .println("Try '--no-sync' if you want to access non-published client endpoints("
-                            + String.join(",", created.endpoints()) + ").");
+                            + String.join(",", newClient.endpoints()) + ").");
             throw ExitException.error(ExitException.SERVER_ERROR, new IOException("client: no endpoints available"));
         }
-        created.use(urls);
+        newClient.setEndpoints(urls);
     }
 
     private V2Client create() throws IOException {
@@ -175,28 +175,28 @@ final class V2Session implements AutoCloseable {
         if (totalTimeout.isPositive()) {
             http.connectTimeout(totalTimeout);
         }
-        var created = new V2Client(http.build(), options);
-        created.use(endpoints);
-        client = created;
-        return created;
+        var newClient = new V2Client(http.build(), options);
+        newClient.setEndpoints(endpoints);
+        client = newClient;
+        return newClient;
     }
 
     private List<String> endpoints() throws IOException {
-        var discovered = discovered();
+        var discovered = discoverEndpoints();
         if (!discovered.isEmpty()) {
             return discovered;
         }
-        var given = Stream.of("endpoints", "endpoint", "peers")
+        var configured = Stream.of("endpoints", "endpoint", "peers")
                 .map(this::setting)
                 .filter(value -> !value.isEmpty())
                 .findFirst()
                 .orElse(DEFAULT_ENDPOINTS);
-        return Stream.of(given.split(",", -1))
+        return Stream.of(configured.split(",", -1))
                 .map(url -> url.contains("://") ? url : "http://" + url)
                 .toList();
     }
 
-    private List<String> discovered() throws IOException {
+    private List<String> discoverEndpoints() throws IOException {
         var domain = setting("discovery-srv");
         var urls = new ArrayList<String>();
         for (var record : domain.isEmpty() ? List.<SrvRecord>of() : SrvRecord.clients(domain, "")) {
@@ -225,8 +225,8 @@ final class V2Session implements AutoCloseable {
         var serverName = isDiscoveryInsecure() ? "" : setting("discovery-srv");
         try {
             return TlsContexts.context(path("ca-file"), certificate, key, TlsContexts.Checks.ALL, serverName);
-        } catch (IllegalArgumentException unusable) {
-            throw new IOException(unusable.getMessage(), unusable);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -238,14 +238,16 @@ final class V2Session implements AutoCloseable {
         if (setting("username").isEmpty()) {
             return "";
         }
-        var both = String.join(":", credentials(setting("username"), "Password: "));
-        return "Basic " + Base64.getEncoder().encodeToString(RawText.bytes(both).toByteArray());
+        var userAndPassword = String.join(":", credentials(setting("username"), "Password: "));
+        return "Basic "
+                + Base64.getEncoder()
+                        .encodeToString(RawText.bytes(userAndPassword).toByteArray());
     }
 
     /// Returns a global flag, or its environment variable if the flag is empty.
     private String setting(String flag) {
-        var given = line.globals().text(flag);
-        return given.isEmpty() ? variable(flag) : given;
+        var flagValue = line.globals().text(flag);
+        return flagValue.isEmpty() ? variable(flag) : flagValue;
     }
 
     private String variable(String flag) {

@@ -13,7 +13,7 @@ import java.util.Map;
 final class WatchCommands {
     private static final Flag AFTER_INDEX = Flag.number("after-index", 0, "start after this index instead of now");
     private static final Flag RECURSIVE =
-            Flag.bool("recursive", false, "include all keys below <key>").or("r");
+            Flag.bool("recursive", false, "include all keys below <key>").withShorthand("r");
 
     static final List<Command<V2Session>> COMMANDS = List.of(
             Command.of(
@@ -21,7 +21,7 @@ final class WatchCommands {
                     "print the next change of a key",
                     WatchCommands::watch,
                     Flag.bool("forever", false, "print all changes until interrupted")
-                            .or("f"),
+                            .withShorthand("f"),
                     AFTER_INDEX,
                     RECURSIVE),
             Command.of(
@@ -38,10 +38,10 @@ final class WatchCommands {
 
     private WatchCommands(V2Session session, String key) throws IOException, InterruptedException {
         client = session.client();
-        request = KeyCommands.request("GET", key).as(V2Request.Kind.WATCH);
+        request = KeyCommands.request("GET", key).withKind(V2Request.Kind.WATCH);
         recursive = session.flags().is("recursive");
-        long after = session.flags().number("after-index");
-        waitIndex = after == 0 ? 0 : after + 1;
+        long afterIndex = session.flags().number("after-index");
+        waitIndex = afterIndex == 0 ? 0 : afterIndex + 1;
     }
 
     private KeyResult next() throws ExitException, InterruptedException {
@@ -55,8 +55,8 @@ final class WatchCommands {
             var result = KeyResult.of(response);
             waitIndex = result.node().modifiedIndex() + 1;
             return result;
-        } catch (IOException failed) {
-            throw ExitException.error(ExitException.SERVER_ERROR, failed);
+        } catch (IOException e) {
+            throw ExitException.error(ExitException.SERVER_ERROR, e);
         }
     }
 
@@ -83,13 +83,13 @@ final class WatchCommands {
     /// Takes `KEY -- COMMAND...` or `COMMAND... KEY`.
     private static void execWatch(V2Session session) throws IOException, InterruptedException, CommandException {
         var _ = session.client();
-        var words = session.arguments();
-        boolean keyFirst = words.lastIndexOf("--") > 0;
-        if (words.size() < (keyFirst ? 3 : 2)) {
+        var args = session.arguments();
+        boolean keyFirst = args.lastIndexOf("--") > 0;
+        if (args.size() < (keyFirst ? 3 : 2)) {
             throw ExitException.badArguments("key and command to exec required");
         }
-        var command = keyFirst ? words.subList(2, words.size()) : words.subList(0, words.size() - 1);
-        var watch = new WatchCommands(session, keyFirst ? words.getFirst() : words.getLast());
+        var command = keyFirst ? args.subList(2, args.size()) : args.subList(0, args.size() - 1);
+        var watch = new WatchCommands(session, keyFirst ? args.getFirst() : args.getLast());
         session.untilSignal(() -> {
             while (true) {
                 var event = watch.next();

@@ -35,7 +35,7 @@ final class BackupWriterTest {
             .txn("-b", "-c")
             .txn("a=2");
     private final List<String> warnings = new ArrayList<>();
-    private long committed;
+    private long committedRevision;
     private boolean snapshotted;
 
     /// Continues the backup up to revision 7, with a snapshot at each odd revision.
@@ -45,8 +45,8 @@ final class BackupWriterTest {
                 writer.startChain(ModelCluster.ID, cluster.position(1));
             }
             for (long revision = writer.committed().end().revision(); revision <= 7; revision++) {
-                cluster.log(writer, revision);
-                committed = revision;
+                cluster.appendLog(writer, revision);
+                committedRevision = revision;
                 if (revision % 2 == 1 && revision < 7) {
                     var _ = cluster.snapshot(disk, DIR, writer);
                     snapshotted = true;
@@ -58,43 +58,43 @@ final class BackupWriterTest {
         }
     }
 
-    private FakeDisk recorded() throws IOException {
+    private FakeDisk diskWithBackup() throws IOException {
         var disk = new FakeDisk(1);
         record(disk, false);
         return disk;
     }
 
-    private static Chain chain(Disk disk) throws IOException {
+    private static Chain lastChain(Disk disk) throws IOException {
         return Catalog.read(disk, DIR).chains().getLast();
     }
 
     @ParameterizedTest
     @EnumSource(names = {"CRASH", "SHORT_WRITE", "NO_SPACE"})
-    void aFaultAtAnyOperationKeepsAllCommitsAndShowsNoDamage(Fault fault) throws IOException {
-        var whole = new FakeDisk(1);
-        record(whole, true);
-        for (long operation = 1; operation <= whole.operations(); operation++) {
-            committed = 0;
+    void diskFaultAtAnyOperationLosesNoCommit(Fault fault) throws IOException {
+        var faultlessDisk = new FakeDisk(1);
+        record(faultlessDisk, true);
+        for (long operation = 1; operation <= faultlessDisk.operations(); operation++) {
+            committedRevision = 0;
             snapshotted = false;
             var disk = new FakeDisk(operation);
             disk.failAt(operation, fault);
             assertThatThrownBy(() -> record(disk, true)).isInstanceOfAny(IOException.class, SimulatedCrash.class);
-            long promised = committed;
+            long durableRevision = committedRevision;
             boolean restorable = snapshotted;
 
-            for (var after : List.of(disk.kill(), disk.crash())) {
+            for (var recoveredDisk : List.of(disk.kill(), disk.crash())) {
                 if (restorable) {
-                    assertThat(chain(after).problems()).isEmpty();
-                    var range = chain(after).ranges().getFirst();
+                    assertThat(lastChain(recoveredDisk).problems()).isEmpty();
+                    var range = lastChain(recoveredDisk).ranges().getFirst();
                     assertThat(range.firstRevision()).isLessThanOrEqualTo(3);
-                    assertThat(range.lastRevision()).as("at %d", operation).isGreaterThanOrEqualTo(promised);
-                    for (var snapshot : chain(after).snapshots()) {
-                        snapshot.check(after);
+                    assertThat(range.lastRevision()).as("at %d", operation).isGreaterThanOrEqualTo(durableRevision);
+                    for (var snapshot : lastChain(recoveredDisk).snapshots()) {
+                        snapshot.check(recoveredDisk);
                     }
                 }
-                record(after, false);
+                record(recoveredDisk, false);
                 assertThat(warnings).as("at %d", operation).isEmpty();
-                var log = ModelCluster.logOf(after, chain(after));
+                var log = ModelCluster.logOf(recoveredDisk, lastChain(recoveredDisk));
                 assertThat(LOG).endsWith(log.toArray(String[]::new));
                 assertThat(log).hasSizeGreaterThanOrEqualTo(4);
             }
@@ -103,15 +103,15 @@ final class BackupWriterTest {
 
     @Test
     void everyFlippedBitOfASegmentIsReportedOrHarmless() throws IOException {
-        var intact = recorded();
+        var intactDisk = diskWithBackup();
         var path = DIR.resolve(FileNames.segment(1, 3));
-        for (int at = 0; at < intact.size(path); at++) {
-            var disk = intact.copy();
-            disk.flipBit(path, at, at % 8);
-            if (at >= SegmentHeader.FIRST_COMMIT && at < SegmentHeader.BYTES) {
-                assertThat(ModelCluster.logOf(disk, chain(disk))).isEqualTo(LOG);
+        for (int offset = 0; offset < intactDisk.size(path); offset++) {
+            var disk = intactDisk.copy();
+            disk.flipBit(path, offset, offset % 8);
+            if (offset >= SegmentHeader.FIRST_COMMIT_OFFSET && offset < SegmentHeader.BYTES) {
+                assertThat(ModelCluster.logOf(disk, lastChain(disk))).isEqualTo(LOG);
             } else {
-                assertThatThrownBy(() -> ModelCluster.logOf(disk, chain(disk)))
+                assertThatThrownBy(() -> ModelCluster.logOf(disk, lastChain(disk)))
                         .hasMessageContaining(path.toString())
                         .hasMessageMatching(".*the last good revision is [34]");
             }
@@ -120,29 +120,30 @@ final class BackupWriterTest {
 
     @Test
     void everyTruncationOfTheNewestSegmentIsDamageAndATornTailIsNot() throws IOException {
-        var disk = recorded();
+        var disk = diskWithBackup();
         var path = DIR.resolve(FileNames.segment(1, 5));
         var bytes = disk.bytes(path);
         for (int length = 0; length < bytes.length; length++) {
             disk.put(path, Arrays.copyOf(bytes, length));
-            assertThat(chain(disk).problems()).singleElement().asString().contains(path.toString());
-            var damage = catchThrowableOfType(DamagedLogException.class, () -> ModelCluster.logOf(disk, chain(disk)));
+            assertThat(lastChain(disk).problems()).singleElement().asString().contains(path.toString());
+            var damage =
+                    catchThrowableOfType(DamagedLogException.class, () -> ModelCluster.logOf(disk, lastChain(disk)));
             assertThat(damage.lastGoodRevision()).isBetween(length == bytes.length - 1 ? 6L : 5L, 6L);
         }
         disk.put(path, Arrays.copyOf(bytes, bytes.length + 40));
-        assertThat(ModelCluster.logOf(disk, chain(disk))).isEqualTo(LOG);
+        assertThat(ModelCluster.logOf(disk, lastChain(disk))).isEqualTo(LOG);
     }
 
     @Test
-    void aMissingSegmentIsNamedEvenIfItWasTheNewest() throws IOException {
+    void missingSegmentIsReportedEvenIfItWasTheNewest() throws IOException {
         for (long base : List.of(3L, 5L)) {
-            var disk = recorded();
+            var disk = diskWithBackup();
             var path = DIR.resolve(FileNames.segment(1, base));
             disk.delete(path);
             var expected = "missing log segment (" + path + "); the last good revision is " + base;
-            assertThat(chain(disk).problems()).containsExactly(expected);
-            assertThatThrownBy(() -> ModelCluster.logOf(disk, chain(disk))).hasMessage(expected);
-            assertThat(chain(disk).ranges())
+            assertThat(lastChain(disk).problems()).containsExactly(expected);
+            assertThatThrownBy(() -> ModelCluster.logOf(disk, lastChain(disk))).hasMessage(expected);
+            assertThat(lastChain(disk).ranges())
                     .extracting(range -> range.firstRevision() + "-" + range.lastRevision())
                     .isEqualTo(base == 3 ? List.of("1-3", "5-7") : List.of("1-5"));
         }
@@ -150,7 +151,7 @@ final class BackupWriterTest {
 
     @Test
     void aDamagedLogIsKeptAndFollowedByANewChain() throws IOException {
-        var disk = recorded();
+        var disk = diskWithBackup();
         var path = DIR.resolve(FileNames.segment(1, 5));
         disk.flipBit(path, disk.size(path) - 1, 0);
         var damaged = disk.bytes(path);
@@ -165,8 +166,8 @@ final class BackupWriterTest {
     }
 
     @Test
-    void aNewerFormatIsRefusedAndLeftAlone() throws IOException {
-        var disk = recorded();
+    void newerFormatIsRejectedAndNotModified() throws IOException {
+        var disk = diskWithBackup();
         var path = DIR.resolve(FileNames.segment(1, 3));
         var bytes = disk.bytes(path);
         SegmentHeader.withChecksum(ByteBuffer.wrap(bytes).position(8).putInt(2));
@@ -178,41 +179,43 @@ final class BackupWriterTest {
 
     @Test
     void retentionKeepsTheLastIntactSnapshotBeforeTheCutoffWithItsLog() throws IOException {
-        var disk = recorded();
+        var disk = diskWithBackup();
         disk.put(DIR.resolve("notes.txt"), new byte[1]);
         assertThat(Retention.apply(disk, DIR, ModelCluster.time(2), warnings::add))
                 .isZero();
 
-        var newest = chain(disk).snapshots().getLast().path();
+        var newest = lastChain(disk).snapshots().getLast().path();
         disk.flipBit(newest, 100, 0);
         assertThat(Retention.apply(disk, DIR, ModelCluster.time(1000), warnings::add))
                 .isEqualTo(2);
         assertThat(warnings).singleElement().asString().contains(newest.toString());
-        assertThat(ModelCluster.logOf(disk, chain(disk))).isEqualTo(LOG.subList(2, 6));
+        assertThat(ModelCluster.logOf(disk, lastChain(disk))).isEqualTo(LOG.subList(2, 6));
 
         disk.flipBit(newest, 100, 0);
         assertThat(Retention.apply(disk, DIR, ModelCluster.time(1000), warnings::add))
                 .isEqualTo(2);
-        assertThat(chain(disk).ranges())
+        assertThat(lastChain(disk).ranges())
                 .containsExactly(new Chain.Range(5, 7, ModelCluster.time(5), ModelCluster.time(7), 1));
         assertThat(disk.list(DIR)).contains("notes.txt");
     }
 
     @Test
     void aSnapshotDatedInTheFutureExpiresWithALaterOneAndSupersedesNothing() throws IOException {
-        var disk = recorded();
-        var second = chain(disk).snapshots().get(1);
+        var disk = diskWithBackup();
+        var second = lastChain(disk).snapshots().get(1);
         disk.rename(second.path(), DIR.resolve(FileNames.snapshot(1, 3, Instant.parse("9999-01-01T00:00:00Z"))));
         assertThat(Retention.apply(disk, DIR, ModelCluster.time(4), warnings::add))
                 .isZero();
         assertThat(Retention.apply(disk, DIR, ModelCluster.time(5), warnings::add))
                 .isEqualTo(4);
-        assertThat(chain(disk).snapshots()).extracting(BaseSnapshot::revision).containsExactly(5L);
+        assertThat(lastChain(disk).snapshots())
+                .extracting(BaseSnapshot::revision)
+                .containsExactly(5L);
     }
 
     @Test
-    void anEndedChainStaysUntilTheNextCoversTheCutoff() throws IOException {
-        var disk = recorded();
+    void retentionKeepsAnEndedChainUntilTheNextCoversTheCutoff() throws IOException {
+        var disk = diskWithBackup();
         cluster.txn("e=1").txn("e=2");
         try (var writer = BackupWriter.open(disk, DIR, warnings::add)) {
             writer.endChain(Gap.COMPACTED);

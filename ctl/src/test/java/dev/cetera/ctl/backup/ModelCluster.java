@@ -43,11 +43,11 @@ public final class ModelCluster {
             var keyValue = KeyValue.newBuilder()
                     .setKey(ByteString.copyFromUtf8(parts[0]))
                     .setModRevision(revision);
-            var old = keys.get(parts[0]);
+            var previous = keys.get(parts[0]);
             if (parts.length > 1) {
                 keyValue.setValue(ByteString.copyFromUtf8(parts[1]))
-                        .setCreateRevision(old == null ? revision : old.getCreateRevision())
-                        .setVersion(old == null ? 1 : old.getVersion() + 1)
+                        .setCreateRevision(previous == null ? revision : previous.getCreateRevision())
+                        .setVersion(previous == null ? 1 : previous.getVersion() + 1)
                         .setLease(parts.length > 2 ? Long.parseLong(parts[2]) : 0);
             }
             var type = parts.length > 1 ? Event.EventType.PUT : Event.EventType.DELETE;
@@ -67,8 +67,8 @@ public final class ModelCluster {
 
     public SortedMap<String, KeyValue> keys(long revision) {
         var keys = new TreeMap<String, KeyValue>();
-        for (long at = 2; at <= revision; at++) {
-            for (var event : events(at)) {
+        for (long current = 2; current <= revision; current++) {
+            for (var event : events(current)) {
                 keys.compute(event.getKv().getKey().toStringUtf8(), (_, _) -> isDelete(event) ? null : event.getKv());
             }
         }
@@ -85,14 +85,14 @@ public final class ModelCluster {
     }
 
     /// Logs and commits the revisions that follow the writer's last commit.
-    public void log(LogWriter writer, long upTo) throws IOException {
-        for (long at = writer.committed().end().revision() + 1; at <= upTo; at++) {
-            for (var event : events(at)) {
+    public void appendLog(LogWriter writer, long maxRevision) throws IOException {
+        for (long current = writer.committed().end().revision() + 1; current <= maxRevision; current++) {
+            for (var event : events(current)) {
                 writer.change(isDelete(event), row(event));
             }
-            writer.endRevision(time(at).toEpochMilli(), time(at - 1).toEpochMilli());
+            writer.endRevision(time(current).toEpochMilli(), time(current - 1).toEpochMilli());
         }
-        writer.commit(position(upTo));
+        writer.commit(position(maxRevision));
     }
 
     /// Adds a snapshot of the writer's last revision, and ends the segment.
@@ -124,29 +124,31 @@ public final class ModelCluster {
     }
 
     /// Returns what `HashKV` gives, by the code of the `hashkv` command.
-    public RecordedHash hash(long revision, long compacted) throws IOException {
+    public RecordedHash hash(long revision, long compactRevision) throws IOException {
         var scratch = Path.of(System.getProperty("java.io.tmpdir"));
-        return switch (KeyHistory.hash(backend(revision, compacted), DB, revision, scratch)) {
-            case Outcome.Done(var hash) -> new RecordedHash(revision, hash.compactRevision(), hash.hash());
-            case Outcome.Refused(var why) -> throw new AssertionError(why);
+        return switch (KeyHistory.hash(backend(revision, compactRevision), DB, revision, scratch)) {
+            case Outcome.Success(var hash) -> new RecordedHash(revision, hash.compactRevision(), hash.hash());
+            case Outcome.Refused(var refusal) -> throw new AssertionError(refusal);
         };
     }
 
-    private FakeDisk backend(long revision, long compacted) throws IOException {
+    private FakeDisk backend(long revision, long compactRevision) throws IOException {
         var disk = new FakeDisk(1);
-        try (var bolt = Bolt.open(disk, DB, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, DB, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             var rows = tx.createBucket(Bucket.KEY.bytes());
-            for (long at = 2; at <= revision; at++) {
+            for (long current = 2; current <= revision; current++) {
                 int sub = 0;
-                for (var event : events(at)) {
-                    rows.put(isDelete(event) ? Revision.tombstoneKey(at, sub) : Revision.putKey(at, sub), row(event));
+                for (var event : events(current)) {
+                    rows.put(
+                            isDelete(event) ? Revision.tombstoneKey(current, sub) : Revision.putKey(current, sub),
+                            row(event));
                     sub++;
                 }
             }
-            if (compacted > 0) {
+            if (compactRevision > 0) {
                 tx.createBucket(Bucket.META.bytes())
-                        .put(MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(compacted, 0));
+                        .put(MetaKey.SCHEDULED_COMPACTION.bytes(), Revision.putKey(compactRevision, 0));
             }
             tx.commit();
         }

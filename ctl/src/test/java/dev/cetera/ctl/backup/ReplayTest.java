@@ -61,7 +61,7 @@ final class ReplayTest {
     }
 
     private void txn(String... changes) throws IOException {
-        cluster.txn(changes).log(writer, cluster.revision());
+        cluster.txn(changes).appendLog(writer, cluster.revision());
     }
 
     private List<Chain> chains() throws IOException {
@@ -70,7 +70,7 @@ final class ReplayTest {
 
     private Replay.Result restore(long revision, Replay.Options options) throws IOException {
         Files.deleteIfExists(db);
-        var result = Replay.to(disk, RestorePoint.atRevision(chains(), revision), db, options, warnings::add);
+        var result = Replay.writeBackend(disk, RestorePoint.atRevision(chains(), revision), db, options, warnings::add);
         assertThat(ModelCluster.keysIn(db)).isEqualTo(cluster.keys(revision));
         return result;
     }
@@ -80,7 +80,7 @@ final class ReplayTest {
         return Verification.of(disk, chains().getFirst(), root);
     }
 
-    private long rows() throws IOException {
+    private long countRows() throws IOException {
         var rows = new ArrayList<byte[]>();
         try (var tx = Bolt.view(disk, db)) {
             KeyHistory.scan(tx, db, Long.MAX_VALUE, (key, _) -> rows.add(key));
@@ -114,15 +114,15 @@ final class ReplayTest {
             changes += revision == 1 ? 0 : cluster.events(revision).size();
             assertThat(restore(revision, COMPACTING).keys())
                     .isEqualTo(cluster.keys(revision).size())
-                    .isEqualTo(rows());
+                    .isEqualTo(countRows());
             var _ = restore(revision, new Replay.Options(true, 600));
-            assertThat(rows()).isEqualTo(changes);
+            assertThat(countRows()).isEqualTo(changes);
         }
         assertThat(verify()).isEqualTo(new Verification.Result(1, 4, 30, 30, 0, 31, List.of()));
     }
 
     @Test
-    void aRevisionMaySpanBlocksBatchesAndTableSizes() throws IOException {
+    void revisionLargerThanABlockOrBatchIsRestored() throws IOException {
         var value = "v".repeat(500);
         txn(IntStream.range(0, 5000).mapToObj(i -> "k" + i + "=" + value).toArray(String[]::new));
         txn(IntStream.range(0, 2500).mapToObj(i -> "-k" + 2 * i).toArray(String[]::new));
@@ -169,10 +169,10 @@ final class ReplayTest {
     }
 
     @Test
-    void theAlarmsOfTheSnapshotAreCleared() throws IOException {
+    void restoreClearsTheAlarmsOfTheSnapshot() throws IOException {
         txn("a=1");
         var snapshot = snapshot().path();
-        try (var bolt = Bolt.open(disk, snapshot, BoltOptions.DEFAULTS);
+        try (var bolt = Bolt.openCount(disk, snapshot, BoltOptions.DEFAULTS);
                 var tx = bolt.write()) {
             tx.createBucket(Bucket.ALARM.bytes()).put(new byte[] {8, 1, 16, 1}, new byte[0]);
             tx.commit();
@@ -192,7 +192,7 @@ final class ReplayTest {
     }
 
     @Test
-    void aDamagedSnapshotIsNamedAndAnOlderOneIsUsed() throws IOException {
+    void damagedSnapshotIsReportedAndAnOlderOneIsUsed() throws IOException {
         txn("a=1");
         var damaged = snapshot().path();
         txn("a=2");
@@ -208,11 +208,11 @@ final class ReplayTest {
         txn("a=2");
         var _ = snapshot();
         txn("a=3");
-        var three = ModelCluster.time(3);
-        var before = RestorePoint.atTime(disk, chains(), three.minusMillis(1));
+        var timeOfRevision3 = ModelCluster.time(3);
+        var before = RestorePoint.atTime(disk, chains(), timeOfRevision3.minusMillis(1));
         assertThat(before.revision()).isEqualTo(2);
         assertThat(before.completeAt()).isEqualTo(ModelCluster.time(2));
-        var exact = RestorePoint.atTime(disk, chains(), three);
+        var exact = RestorePoint.atTime(disk, chains(), timeOfRevision3);
         assertThat(exact.revision()).isEqualTo(3);
         assertThat(exact.completeAt()).isNull();
         assertThatThrownBy(() -> RestorePoint.atTime(disk, chains(), ModelCluster.time(0)))
@@ -222,7 +222,7 @@ final class ReplayTest {
     }
 
     @Test
-    void aRevisionOfTwoHistoriesNeedsAChain() throws IOException {
+    void revisionInTwoChainsRequiresTheChainFlag() throws IOException {
         txn("a=1");
         txn("a=2");
         writer.endChain(Gap.REVISION_DECREASED);

@@ -12,19 +12,19 @@ class LatencySamplesTest {
     @Test
     void theSummaryHasTheRateTheSlowestAndTheStandardDeviation() {
         var latencySamples = new LatencySamples();
-        latencySamples.done(SECOND);
-        latencySamples.done(3 * SECOND);
-        latencySamples.failed("no");
-        latencySamples.failed("no");
+        latencySamples.recordSuccess(SECOND);
+        latencySamples.recordSuccess(3 * SECOND);
+        latencySamples.recordFailure("no");
+        latencySamples.recordFailure("no");
         var summary = latencySamples.summary(4 * SECOND);
         assertThat(summary.perSecond()).isEqualTo(0.5);
-        assertThat(summary.slowest()).isEqualTo(3.0);
-        assertThat(summary.deviation()).isEqualTo(1.0, within(1e-9));
+        assertThat(summary.slowestSeconds()).isEqualTo(3.0);
+        assertThat(summary.stddevSeconds()).isEqualTo(1.0, within(1e-9));
         assertThat(summary.errors()).containsExactly(entry("no", 2));
     }
 
     @Test
-    void nothingAtAllComesToNothing() {
+    void summaryWithoutSamplesIsAllZeros() {
         assertThat(new LatencySamples().summary(SECOND))
                 .isEqualTo(new LatencySamples.Summary(0, 0, 0, java.util.Map.of()));
     }

@@ -9,32 +9,33 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class LoadGeneratorTest {
-    private final Set<ByteString> written = ConcurrentHashMap.newKeySet();
+    private final Set<ByteString> writtenKeys = ConcurrentHashMap.newKeySet();
     private final LatencySamples latencySamples = new LatencySamples();
     private final ByteString prefix = ByteString.copyFromUtf8("/p/");
 
     @Test
-    void allKeysAreWrittenOnceEachBehindThePrefix() throws InterruptedException {
-        var told = new AtomicInteger();
-        new LoadGenerator(7, prefix, 16, latencySamples, written::add).all(1_000, told::incrementAndGet);
-        assertThat(written).hasSize(1_000).allMatch(key -> key.startsWith(prefix) && key.size() == 3 + 16);
-        assertThat(told).hasValue(1_000);
+    void writesTheRequestedNumberOfDistinctKeysUnderThePrefix() throws InterruptedException {
+        var callbacks = new AtomicInteger();
+        new LoadGenerator(7, prefix, 16, latencySamples, writtenKeys::add)
+                .runUnthrottled(1_000, callbacks::incrementAndGet);
+        assertThat(writtenKeys).hasSize(1_000).allMatch(key -> key.startsWith(prefix) && key.size() == 3 + 16);
+        assertThat(callbacks).hasValue(1_000);
         assertThat(latencySamples.summary(1_000_000_000L).perSecond()).isEqualTo(1_000);
     }
 
     @Test
-    void atAPaceThereAreAsManyAsItHasRoomFor() throws InterruptedException {
-        new LoadGenerator(3, prefix, 16, latencySamples, written::add)
-                .atPace(new RateLimiter(1_000, 50, System.nanoTime(), 50_000_000));
-        assertThat(written).hasSize(50);
+    void rateLimitedRunWritesRateTimesDurationKeys() throws InterruptedException {
+        new LoadGenerator(3, prefix, 16, latencySamples, writtenKeys::add)
+                .runAtRate(new RateLimiter(1_000, 50, System.nanoTime(), 50_000_000));
+        assertThat(writtenKeys).hasSize(50);
     }
 
     @Test
-    void whatFailsIsCountedByItsReasonAndNothingStops() throws InterruptedException {
+    void failedWritesAreCountedByReasonAndDoNotStopTheRun() throws InterruptedException {
         new LoadGenerator(2, prefix, 16, latencySamples, _ -> {
                     throw new IllegalStateException("no space");
                 })
-                .all(10, () -> {});
+                .runUnthrottled(10, () -> {});
         assertThat(latencySamples.summary(1).errors()).containsEntry("no space", 10);
     }
 }

@@ -11,15 +11,15 @@ class RateLimiterTest {
     @Test
     void writesAreDueAtEvenIntervalsUntilTheTimeIsOver() {
         var rateLimiter = new RateLimiter(4, 2, 0, SECOND);
-        for (long due = 0; due < SECOND; due += SECOND / 4) {
-            assertThat(rateLimiter.next(0)).hasValue(due);
+        for (long dueNanos = 0; dueNanos < SECOND; dueNanos += SECOND / 4) {
+            assertThat(rateLimiter.next(0)).hasValue(dueNanos);
         }
         assertThat(rateLimiter.next(0)).isEmpty();
         assertThat(rateLimiter.next(0)).isEmpty();
     }
 
     @Test
-    void whoComesLateMakesUpForNoMoreThanTheBacklog() {
+    void catchUpAfterADelayIsLimitedToTheBacklog() {
         var rateLimiter = new RateLimiter(10, 2, 0, 60 * SECOND);
         assertThat(rateLimiter.next(0)).hasValue(0);
         // Ten writes were missed during a pause of one second.

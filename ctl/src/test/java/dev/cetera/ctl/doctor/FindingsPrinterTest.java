@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 final class FindingsPrinterTest {
     @Test
-    void namesStayText() {
+    void controlCharactersAndShellSyntaxInNamesAreEscaped() {
         var name = "a\u001b[2J\n$(b)'";
         var finding = new Finding(Severity.WARNING, "quota", name, "is full", "# First:\nuse " + Remedies.quote(name));
         assertThat(FindingsPrinter.lines(List.of(finding)))

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.etcdserverpb.Member;
 import dev.cetera.api.etcdserverpb.StatusResponse;
-import dev.cetera.ctl.doctor.HashCheck.Hashed;
+import dev.cetera.ctl.doctor.HashCheck.MemberHash;
 import dev.cetera.ctl.doctor.MemberState.Sample;
 import dev.cetera.mvcc.KvHash;
 import dev.cetera.prometheus.MemberMetrics;
@@ -36,42 +36,46 @@ final class LiveChecksTest {
                 List.of(members));
     }
 
-    private static Sample idle(MemberState member) {
+    private static Sample idleSample(MemberState member) {
         return new Sample(member, member);
     }
 
-    private static Sample moving(String name, long from, long to) {
+    private static Sample advancingSample(String name, long from, long to) {
         return new Sample(member(name, status(from, from), ""), member(name, status(to, to), ""));
     }
 
-    private static List<String> found(Consumer<Findings> check) {
-        return found("", check);
+    private static List<String> findingsOf(Consumer<Findings> check) {
+        return findingsOf("", check);
     }
 
-    private static List<String> found(String target, Consumer<Findings> check) {
-        var findings = new Findings(Releases.named(target));
+    private static List<String> findingsOf(String target, Consumer<Findings> check) {
+        var findings = new Findings(Releases.byName(target));
         check.accept(findings);
         return findings.sorted().stream()
-                .map(each -> (each.severity() + " " + each.check() + " " + each.member()).strip())
+                .map(finding -> (finding.severity() + " " + finding.check() + " " + finding.member()).strip())
                 .toList();
     }
 
     @Test
-    void lagIsMeasuredFromTheFirstSampleSoThatAHighWriteRateIsNone() {
-        var samples = List.of(moving("a", 5000, 90_000), moving("b", 100, 4000), moving("c", 100, 3999));
-        assertThat(found(all -> AvailabilityChecks.run(3, samples, all))).containsExactly("WARNING member-lagging c");
+    void highWriteRateIsNotReportedAsLag() {
+        var samples = List.of(
+                advancingSample("a", 5000, 90_000), advancingSample("b", 100, 4000), advancingSample("c", 100, 3999));
+        assertThat(findingsOf(findings -> AvailabilityChecks.run(3, samples, findings)))
+                .containsExactly("WARNING member-lagging c");
     }
 
     @Test
     void anIsolatedMemberPreventsAChangeOfRelease() {
-        var samples = List.of(moving("a", 5, 5), idle(member("b", status(5, 5).setLeader(0), "")));
-        assertThat(found(all -> AvailabilityChecks.run(3, samples, all))).containsExactly("WARNING member-isolated b");
-        assertThat(found("3.7", all -> AvailabilityChecks.run(3, samples, all)))
+        var samples = List.of(
+                advancingSample("a", 5, 5), idleSample(member("b", status(5, 5).setLeader(0), "")));
+        assertThat(findingsOf(findings -> AvailabilityChecks.run(3, samples, findings)))
+                .containsExactly("WARNING member-isolated b");
+        assertThat(findingsOf("3.7", findings -> AvailabilityChecks.run(3, samples, findings)))
                 .containsExactly("UNSAFE member-isolated b");
     }
 
     @Test
-    void metricsReplaceAForbiddenStatus() {
+    void checksFallBackToMetricsWhenStatusIsDenied() {
         var metrics = MemberMetrics.parse("""
                 # TYPE etcd_server_has_leader gauge
                 etcd_server_has_leader 1
@@ -85,18 +89,22 @@ final class LiveChecksTest {
         var member = new MemberState(metrics.memberId(), "a", "a:2379", null, metrics, List.of());
         assertThat(member.id()).isEqualTo(-1);
         assertThat(member.release()).hasToString("3.4.45");
-        var samples = List.of(idle(member), moving("b", 1_300_000, 1_300_000));
-        assertThat(found(all -> AvailabilityChecks.run(2, samples, all))).containsExactly("WARNING member-lagging a");
-        assertThat(found(all -> StorageChecks.run(member, null, all))).containsExactly("WARNING quota a");
+        var samples = List.of(idleSample(member), advancingSample("b", 1_300_000, 1_300_000));
+        assertThat(findingsOf(findings -> AvailabilityChecks.run(2, samples, findings)))
+                .containsExactly("WARNING member-lagging a");
+        assertThat(findingsOf(findings -> StorageChecks.run(member, null, findings)))
+                .containsExactly("WARNING quota a");
     }
 
     @Test
-    void revisionsDifferOnlyIfBothSamplesShowIt() {
-        var lost = member("b", status(10, 8), "");
-        assertThat(found(all -> ConsistencyChecks.run(List.of(moving("a", 10, 10), idle(lost)), all)))
+    void revisionMismatchIsReportedOnlyIfBothSamplesShowIt() {
+        var diverged = member("b", status(10, 8), "");
+        assertThat(findingsOf(findings ->
+                        ConsistencyChecks.run(List.of(advancingSample("a", 10, 10), idleSample(diverged)), findings)))
                 .containsExactly("UNSAFE revision-mismatch");
         var applying = new Sample(member("b", status(10, 10), ""), member("b", status(10, 11), ""));
-        assertThat(found(all -> ConsistencyChecks.run(List.of(moving("a", 10, 10), applying, moving("c", 8, 8)), all)))
+        assertThat(findingsOf(findings -> ConsistencyChecks.run(
+                        List.of(advancingSample("a", 10, 10), applying, advancingSample("c", 8, 8)), findings)))
                 .isEmpty();
     }
 
@@ -104,23 +112,24 @@ final class LiveChecksTest {
     void authRevisionsAndMemberListsAreComparedAmongCurrentMembers() {
         var voter = Member.newBuilder().setID(1).build();
         var learner = voter.toBuilder().setIsLearner(true).build();
-        var first = idle(member("a", status(10, 10), "etcd_debugging_auth_revision 5", voter));
-        var differing = idle(member("b", status(10, 10), "etcd_debugging_auth_revision 7", learner));
-        var behind = idle(member("c", status(9, 9), "etcd_debugging_auth_revision 4", learner));
-        assertThat(found(all -> ConsistencyChecks.run(List.of(first, behind, moving("d", 10, 10)), all)))
+        var first = idleSample(member("a", status(10, 10), "etcd_debugging_auth_revision 5", voter));
+        var differing = idleSample(member("b", status(10, 10), "etcd_debugging_auth_revision 7", learner));
+        var behind = idleSample(member("c", status(9, 9), "etcd_debugging_auth_revision 4", learner));
+        assertThat(findingsOf(findings ->
+                        ConsistencyChecks.run(List.of(first, behind, advancingSample("d", 10, 10)), findings)))
                 .isEmpty();
-        assertThat(found(all -> ConsistencyChecks.run(List.of(first, differing), all)))
+        assertThat(findingsOf(findings -> ConsistencyChecks.run(List.of(first, differing), findings)))
                 .containsExactly("WARNING auth-revision-mismatch", "WARNING member-list-mismatch");
     }
 
     @Test
     void onlyHashesOfTheSameRangeAreCompared() {
-        var first = new Hashed(1, "a", new KvHash(111, 20, 10));
-        var differing = new Hashed(2, "b", new KvHash(222, 20, 10));
-        var compactedLater = new Hashed(3, "c", new KvHash(333, 20, 15));
-        assertThat(found(all -> HashCheck.compare(List.of(first, compactedLater), all)))
+        var first = new MemberHash(1, "a", new KvHash(111, 20, 10));
+        var differing = new MemberHash(2, "b", new KvHash(222, 20, 10));
+        var compactedLater = new MemberHash(3, "c", new KvHash(333, 20, 15));
+        assertThat(findingsOf(findings -> HashCheck.compare(List.of(first, compactedLater), findings)))
                 .containsExactly("INFO not-checked");
-        assertThat(found(all -> HashCheck.compare(List.of(first, differing), all)))
+        assertThat(findingsOf(findings -> HashCheck.compare(List.of(first, differing), findings)))
                 .containsExactly("UNSAFE hash-mismatch");
     }
 
@@ -129,11 +138,11 @@ final class LiveChecksTest {
         var a = member("a", status(1, 1), "");
         var b = member("b", status(1, 1), "");
         var stalled = member("c", status(1, 1), "");
-        var all = List.of(a, b, stalled);
+        var members = List.of(a, b, stalled);
         var before = Map.of(a.id(), 50L, b.id(), 50L, stalled.id(), 7L);
         var now = Map.of(a.id(), 61L, b.id(), 60L, stalled.id(), 7L);
-        assertThat(HashCheck.commonRevision(all, before, now)).isEqualTo(7);
-        assertThat(found(findings -> assertThat(HashCheck.withoutStalled(all, before, now, findings))
+        assertThat(HashCheck.commonRevision(members, before, now)).isEqualTo(7);
+        assertThat(findingsOf(findings -> assertThat(HashCheck.withoutStalled(members, before, now, findings))
                         .containsExactly(a, b)))
                 .containsExactly("INFO not-checked c");
         assertThat(HashCheck.commonRevision(List.of(a, b), before, now)).isEqualTo(60);
@@ -143,58 +152,65 @@ final class LiveChecksTest {
                 .isZero();
     }
 
-    private static List<String> storage(StatusResponse.Builder status, long compacted, String metrics) {
-        return found(all -> StorageChecks.run(member("a", status, metrics), new KvHash(0, 0, compacted), all));
+    private static List<String> storageFindings(StatusResponse.Builder status, long compactRevision, String metrics) {
+        return findingsOf(findings ->
+                StorageChecks.run(member("a", status, metrics), new KvHash(0, 0, compactRevision), findings));
     }
 
     @Test
-    void space() {
-        assertThat(storage(status(1, 1).setDbSize(799).setDbSizeQuota(1000), -1, ""))
+    void highQuotaUsageAndFragmentationAreReported() {
+        assertThat(storageFindings(status(1, 1).setDbSize(799).setDbSizeQuota(1000), -1, ""))
                 .isEmpty();
-        assertThat(storage(status(1, 1).setDbSize(800).setDbSizeQuota(1000), -1, ""))
+        assertThat(storageFindings(status(1, 1).setDbSize(800).setDbSizeQuota(1000), -1, ""))
                 .containsExactly("WARNING quota a");
-        assertThat(storage(status(1, 1).setDbSize(2_000_000_000), -1, "")).containsExactly("WARNING quota a");
-        assertThat(storage(status(1, 1).setDbSize(2_000_000_000).setDbSizeQuota(-1), -1, ""))
+        assertThat(storageFindings(status(1, 1).setDbSize(2_000_000_000), -1, ""))
+                .containsExactly("WARNING quota a");
+        assertThat(storageFindings(status(1, 1).setDbSize(2_000_000_000).setDbSizeQuota(-1), -1, ""))
                 .isEmpty();
-        assertThat(storage(status(1, 1).setDbSize(5_000_000_000L), -1, "")).isEmpty();
-        assertThat(storage(status(1, 1).setDbSize(300_000_000).setDbSizeInUse(100_000_000), -1, ""))
+        assertThat(storageFindings(status(1, 1).setDbSize(5_000_000_000L), -1, ""))
+                .isEmpty();
+        assertThat(storageFindings(status(1, 1).setDbSize(300_000_000).setDbSizeInUse(100_000_000), -1, ""))
                 .containsExactly("INFO fragmentation a");
-        assertThat(storage(status(1, 1).setDbSize(300_000).setDbSizeInUse(100), -1, ""))
+        assertThat(storageFindings(status(1, 1).setDbSize(300_000).setDbSizeInUse(100), -1, ""))
                 .isEmpty();
     }
 
     @Test
-    void compaction() {
-        assertThat(storage(status(1, 100_000), -1, "")).isEmpty();
-        assertThat(storage(status(1, 100_001), -1, "")).containsExactly("WARNING no-compaction a");
-        assertThat(storage(status(1, 500_000).setDbSize(49).setDbSizeQuota(100), 7, ""))
+    void longUncompactedHistoryIsReported() {
+        assertThat(storageFindings(status(1, 100_000), -1, "")).isEmpty();
+        assertThat(storageFindings(status(1, 100_001), -1, "")).containsExactly("WARNING no-compaction a");
+        assertThat(storageFindings(status(1, 500_000).setDbSize(49).setDbSizeQuota(100), 7, ""))
                 .isEmpty();
-        assertThat(storage(status(1, 500_000).setDbSize(50).setDbSizeQuota(100), 7, ""))
+        assertThat(storageFindings(status(1, 500_000).setDbSize(50).setDbSizeQuota(100), 7, ""))
                 .containsExactly("WARNING no-compaction a");
     }
 
     @Test
-    void diskLatency() {
+    void slowDiskIsReportedAboveOnePercentOfSlowSyncs() {
         var fsyncs =
                 "etcd_disk_wal_fsync_duration_seconds_bucket{le=\"0.128\"} %d\netcd_disk_wal_fsync_duration_seconds_count %d";
-        assertThat(storage(status(1, 1), -1, fsyncs.formatted(990, 1000))).isEmpty();
-        assertThat(storage(status(1, 1), -1, fsyncs.formatted(989, 1000))).containsExactly("WARNING slow-disk a");
-        assertThat(storage(status(1, 1), -1, fsyncs.formatted(50, 99))).isEmpty();
+        assertThat(storageFindings(status(1, 1), -1, fsyncs.formatted(990, 1000)))
+                .isEmpty();
+        assertThat(storageFindings(status(1, 1), -1, fsyncs.formatted(989, 1000)))
+                .containsExactly("WARNING slow-disk a");
+        assertThat(storageFindings(status(1, 1), -1, fsyncs.formatted(50, 99))).isEmpty();
         var commits = fsyncs.replace("wal_fsync", "backend_commit").replace("128", "256");
-        assertThat(storage(status(1, 1), -1, commits.formatted(900, 1000))).containsExactly("WARNING slow-disk a");
+        assertThat(storageFindings(status(1, 1), -1, commits.formatted(900, 1000)))
+                .containsExactly("WARNING slow-disk a");
     }
 
     @Test
-    void patchReleases() {
-        var old = member("a", status(1, 1).setVersion("3.5.2"), "etcd_debugging_auth_revision 3");
-        var last = member("b", status(1, 1).setVersion("3.5.37"), "");
-        assertThat(found("3.6", all -> ReleaseChecks.patches(old, all)))
+    void buggyAndMixedPatchReleasesAreReported() {
+        var oldPatch = member("a", status(1, 1).setVersion("3.5.2"), "etcd_debugging_auth_revision 3");
+        var lastPatch = member("b", status(1, 1).setVersion("3.5.37"), "");
+        assertThat(findingsOf("3.6", findings -> ReleaseChecks.checkPatchRelease(oldPatch, findings)))
                 .containsExactly("WARNING patch-bugs a", "WARNING upgrade-path a");
-        assertThat(found("3.6", all -> ReleaseChecks.patches(last, all))).isEmpty();
-        assertThat(found(all -> ReleaseChecks.patchMix(List.of(old, last), all)))
+        assertThat(findingsOf("3.6", findings -> ReleaseChecks.checkPatchRelease(lastPatch, findings)))
+                .isEmpty();
+        assertThat(findingsOf(findings -> ReleaseChecks.checkPatchMix(List.of(oldPatch, lastPatch), findings)))
                 .containsExactly("WARNING patch-mix");
         var withoutUsers = member("a", status(1, 1).setVersion("3.5.2"), "etcd_debugging_auth_revision 1");
-        assertThat(found(all -> ReleaseChecks.patchMix(List.of(withoutUsers, last), all)))
+        assertThat(findingsOf(findings -> ReleaseChecks.checkPatchMix(List.of(withoutUsers, lastPatch), findings)))
                 .isEmpty();
     }
 }

@@ -10,20 +10,20 @@ import org.junit.jupiter.api.Test;
 
 class JsonPrinterTest {
     @Test
-    void zeroValuesAreLeftOutAndChoicesHaveGosNames() {
-        var answer = TxnResponse.newBuilder()
+    void zeroValuesAreOmittedAndOneofsHaveGoNames() {
+        var response = TxnResponse.newBuilder()
                 .setHeader(ResponseHeader.newBuilder().setClusterId(-1).setRevision(2))
                 .setSucceeded(true)
                 .addResponses(ResponseOp.newBuilder().setResponsePut(PutResponse.getDefaultInstance()))
                 .build();
 
-        assertThat(JsonPrinter.of(answer))
+        assertThat(JsonPrinter.of(response))
                 .isEqualTo("{\"header\":{\"cluster_id\":18446744073709551615,\"revision\":2},\"succeeded\":true,"
                         + "\"responses\":[{\"Response\":{\"ResponsePut\":{}}}]}");
     }
 
     @Test
-    void textIsEscapedForHtmlToo() {
+    void htmlCharactersAreEscaped() {
         assertThat(new JsonPrinter().text("a<b>&\"\n").toString()).isEqualTo("\"a\\u003cb\\u003e\\u0026\\\"\\n\"");
     }
 }

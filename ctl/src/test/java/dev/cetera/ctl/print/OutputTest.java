@@ -11,22 +11,22 @@ import org.junit.jupiter.api.Test;
 class OutputTest {
     /// Encoding the whole line at once would keep several copies of it in the heap.
     @Test
-    void aLongLineIsNeverEncodedAsAWhole() {
+    void longLineIsWrittenInChunks() {
         int length = 1 << 20;
-        var longest = new AtomicInteger();
+        var maxWriteBytes = new AtomicInteger();
         var stream = new OutputStream() {
             @Override
-            public void write(int one) {}
+            public void write(int value) {}
 
             @Override
-            public void write(byte[] from, int offset, int count) {
-                longest.accumulateAndGet(count, Math::max);
+            public void write(byte[] bytes, int offset, int count) {
+                maxWriteBytes.accumulateAndGet(count, Math::max);
             }
         };
-        var printed = new PrintStream(stream, false, StandardCharsets.UTF_8);
+        var printStream = new PrintStream(stream, false, StandardCharsets.UTF_8);
 
-        new Output(printed, Output.Bytes.RAW, Output.Pairs.KEYS_AND_VALUES).line("a".repeat(length));
+        new Output(printStream, Output.Encoding.RAW, Output.KeyValueMode.KEYS_AND_VALUES).line("a".repeat(length));
 
-        assertThat(longest.get()).isBetween(1, length / 2);
+        assertThat(maxWriteBytes.get()).isBetween(1, length / 2);
     }
 }

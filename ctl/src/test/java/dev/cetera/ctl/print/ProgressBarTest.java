@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 class ProgressBarTest {
     private static final long SECOND = 1_000_000_000L;
 
-    private static String line(long done, ProgressBar.Stage stage, long seconds, int width) {
-        return ProgressBar.line(done, 60, String::valueOf, seconds * SECOND, stage, width);
+    private static String line(long completed, ProgressBar.Stage stage, long seconds, int width) {
+        return ProgressBar.line(completed, 60, String::valueOf, seconds * SECOND, stage, width);
     }
 
     @Test
@@ -25,19 +25,19 @@ class ProgressBarTest {
     }
 
     @Test
-    void whereThereIsNoRoomThereIsNoBar() {
+    void narrowTerminalShowsOnlyTheCounters() {
         assertThat(line(30, ProgressBar.Stage.RUNNING, 10, 0)).isEqualTo(" 30 / 60   50.00% 10s");
     }
 
     @Test
-    void whatIsDoneInAMomentIsNotShown() {
+    void delayedBarIsNotShownForAShortOperation() {
         var out = new ByteArrayOutputStream();
         var stream = new PrintStream(out, true, StandardCharsets.UTF_8);
-        try (var bar = new ProgressBar(stream, 40, ProgressBar.Visibility.WHEN_IT_TAKES_LONG, 60, String::valueOf)) {
+        try (var bar = new ProgressBar(stream, 40, ProgressBar.Visibility.DELAYED, 60, String::valueOf)) {
             bar.add(60);
         }
         assertThat(out.size()).isZero();
-        try (var bar = new ProgressBar(stream, 40, ProgressBar.Visibility.AT_ONCE, 60, String::valueOf)) {
+        try (var bar = new ProgressBar(stream, 40, ProgressBar.Visibility.IMMEDIATE, 60, String::valueOf)) {
             bar.add(60);
         }
         assertThat(out.toString(StandardCharsets.UTF_8)).endsWith("! 100.00% 0s\n");

@@ -7,10 +7,10 @@ import org.junit.jupiter.api.Test;
 
 class TableTest {
     @Test
-    void headersAreCentredAndCellsStandToTheRight() {
+    void headersAreCenteredAndCellsAreRightAligned() {
         var table = new Table(List.of("ID", "name"), List.of(List.of("5c76a", "default"), List.of("1", "b")));
 
-        assertThat(table.drawn(Table.Frame.ASCII)).isEqualTo("""
+        assertThat(table.render(Table.Frame.ASCII)).isEqualTo("""
                 +-------+---------+
                 |  ID   |  NAME   |
                 +-------+---------+

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /// The choice between TLS and cleartext for an endpoint.
 class TargetTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /// The first bytes of the HTTP/2 preface and of a TLS handshake.
     private static final int CLEARTEXT = 'P';
@@ -24,22 +24,23 @@ class TargetTest {
     ///
     /// @param connect returns what closes the connection
     @SuppressWarnings("NullAway") // it misses @Nullable on a nested type in a class file
-    private static int first(String scheme, Function<Target, Runnable> connect) throws IOException {
-        var encryption = new Target.Encryption(null, null, null, null, Target.TlsMode.UNLESS_HTTP, Target.Checks.ALL);
+    private static int firstByteSent(String scheme, Function<Target, Runnable> connect) throws IOException {
+        var encryption =
+                new Target.TlsSettings(null, null, null, null, Target.TlsMode.UNLESS_HTTP, Target.CertVerification.ALL);
         try (var member = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            member.setSoTimeout((int) SOON.toMillis());
+            member.setSoTimeout((int) TIMEOUT.toMillis());
             var endpoint = scheme + "127.0.0.1:" + member.getLocalPort();
             var close = connect.apply(new Target(
                     List.of(endpoint),
-                    SOON,
-                    SOON,
-                    SOON,
+                    TIMEOUT,
+                    TIMEOUT,
+                    TIMEOUT,
                     encryption,
                     null,
                     "",
                     new ClientConfig.Limits(1 << 20, 1 << 20)));
             try (var connection = member.accept()) {
-                connection.setSoTimeout((int) SOON.toMillis());
+                connection.setSoTimeout((int) TIMEOUT.toMillis());
                 return connection.getInputStream().read();
             } finally {
                 close.run();
@@ -48,12 +49,13 @@ class TargetTest {
     }
 
     @Test
-    void httpIsCleartextThoughTlsIsWanted() throws IOException {
-        List<Function<Target, Runnable>> ways = List.of(to -> Rpc.to(to)::close, to -> to.client()::close);
-        for (var connect : ways) {
-            assertThat(first("http://", connect)).isEqualTo(CLEARTEXT);
-            assertThat(first("https://", connect)).isEqualTo(TLS);
-            assertThat(first("", connect)).isEqualTo(TLS);
+    void httpSchemeUsesCleartextEvenIfTlsIsConfigured() throws IOException {
+        List<Function<Target, Runnable>> connectors =
+                List.of(target -> Rpc.connect(target)::close, target -> target.client()::close);
+        for (var connect : connectors) {
+            assertThat(firstByteSent("http://", connect)).isEqualTo(CLEARTEXT);
+            assertThat(firstByteSent("https://", connect)).isEqualTo(TLS);
+            assertThat(firstByteSent("", connect)).isEqualTo(TLS);
         }
     }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class InterruptibleWaitTest {
     /// A pending interrupt would abort the cleanup that removes a waiter's key from a lock or an election.
     @Test
-    void whatInterruptsAStepInterruptsNothingAfterIt() {
+    void interruptFlagIsClearedAfterAnInterruptedStep() {
         assertThatThrownBy(() -> InterruptibleWait.interruptibly(() -> {
                     Thread.currentThread().interrupt();
                     throw new CommandException(ExitCode.ERROR, "interrupted");

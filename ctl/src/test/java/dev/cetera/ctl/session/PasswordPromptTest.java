@@ -15,26 +15,27 @@ import org.junit.jupiter.api.Test;
 class PasswordPromptTest {
     /// As in `ceteractl --user root get a > file`.
     @Test
-    void aPasswordIsNotShownWhileItIsTypedEvenIfTheOutputGoesElsewhere() throws IOException {
-        var switched = new ArrayList<Terminal.Echo>();
-        var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-        var typed = new ByteArrayInputStream("secret\n".getBytes(StandardCharsets.UTF_8)) {
+    void passwordIsNotEchoedEvenIfOutputIsRedirected() throws IOException {
+        var echoChanges = new ArrayList<Terminal.Echo>();
+        var nullStream = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+        var stdin = new ByteArrayInputStream("secret\n".getBytes(StandardCharsets.UTF_8)) {
             @Override
             public synchronized int read() {
-                assertThat(switched).containsExactly(Terminal.Echo.OFF);
+                assertThat(echoChanges).containsExactly(Terminal.Echo.OFF);
                 return super.read();
             }
 
             @Override
-            public synchronized int read(byte[] into, int offset, int length) {
-                assertThat(switched).containsExactly(Terminal.Echo.OFF);
-                return super.read(into, offset, length);
+            public synchronized int read(byte[] buffer, int offset, int length) {
+                assertThat(echoChanges).containsExactly(Terminal.Echo.OFF);
+                return super.read(buffer, offset, length);
             }
         };
-        var terminal = new Terminal(typed, nowhere, nowhere, Map.of(), Optional::empty, switched::add, () -> 80);
+        var terminal =
+                new Terminal(stdin, nullStream, nullStream, Map.of(), Optional::empty, echoChanges::add, () -> 80);
 
-        assertThat(new PasswordPrompt(terminal).ask("Password: ")).isEqualTo("secret");
+        assertThat(new PasswordPrompt(terminal).readPassword("Password: ")).isEqualTo("secret");
 
-        assertThat(switched).containsExactly(Terminal.Echo.OFF, Terminal.Echo.ON);
+        assertThat(echoChanges).containsExactly(Terminal.Echo.OFF, Terminal.Echo.ON);
     }
 }

@@ -39,7 +39,7 @@ public final class Campaign {
 
     private String run() throws IOException, InterruptedException {
         for (int i = 0;
-                i == 0 || System.nanoTime() - beginNanos < settings.length().toNanos();
+                i == 0 || System.nanoTime() - beginNanos < settings.duration().toNanos();
                 i++) {
             long seed = settings.seed() + i;
             Path directory = Files.createDirectories(settings.directory().resolve("round-" + seed));
@@ -49,12 +49,12 @@ public final class Campaign {
                 roundStats = Round.run(settings, seed, directory, log, line -> roundStatus = line);
             } catch (AssertionError failure) {
                 throw new AssertionError(
-                        "round " + (i + 1) + " failed: " + failure.getMessage() + "\nthe evidence is in "
-                                + directory + "; to reproduce: " + settings.again(seed),
+                        "round " + (i + 1) + " failed: " + failure.getMessage() + "\nthe evidence is in " + directory
+                                + "; to reproduce: " + settings.replayCommand(seed),
                         failure);
             }
             campaignStats = campaignStats.plus(roundStats);
-            if (settings.leavings() == Settings.FileRetention.DELETED) {
+            if (settings.fileRetention() == Settings.FileRetention.DELETED) {
                 Directories.delete(directory);
             }
         }

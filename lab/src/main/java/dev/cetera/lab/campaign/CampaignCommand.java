@@ -108,12 +108,13 @@ public final class CampaignCommand implements Callable<Integer> {
     /// Returns the server program with automatic builds disabled. `bin/lab` has already built it, and a restarting
     /// member must not wait for the compiler.
     private Program program() {
-        Program program =
-                Program.named(server).with(Map.of("CETERA_BUILD", "never")).withoutWarmUp();
+        Program program = Program.named(server)
+                .withEnvironment(Map.of("CETERA_BUILD", "never"))
+                .withoutWarmUp();
         try {
             var _ = program.version();
-        } catch (UncheckedIOException | IllegalStateException noServer) {
-            throw usageError("--server " + server + ": " + noServer.getMessage());
+        } catch (UncheckedIOException | IllegalStateException e) {
+            throw usageError("--server " + server + ": " + e.getMessage());
         }
         return program;
     }
@@ -121,7 +122,7 @@ public final class CampaignCommand implements Callable<Integer> {
     private Set<Settings.Capability> capabilities(Path directory, Progress progress)
             throws IOException, InterruptedException {
         var capabilities = EnumSet.noneOf(Settings.Capability.class);
-        if (SmallDisk.possible(directory)) {
+        if (SmallDisk.isSupported(directory)) {
             capabilities.add(Settings.Capability.DISKS);
         } else {
             progress.println("disabled: full disks (this process cannot mount file systems)");

@@ -12,23 +12,23 @@ import java.util.TreeMap;
 /// Statistics of one or more campaign rounds. Immutable.
 ///
 /// @param rounds the rounds without a violation
-/// @param undecided those of `rounds` whose history was too complex to check completely
+/// @param undecidedRounds those of `rounds` whose history was too complex to check completely
 /// @param elections the times from the loss of a leader until the next one took over
 /// @param outages the periods longer than an election timeout in which no write was acknowledged
 /// @param events the events delivered to watches
-/// @param legs the streams that watches used
-/// @param compared the backends found identical to another one
+/// @param watchStreams the streams that watches used
+/// @param matchingBackends the backends found identical to another one
 /// @param snapshots the snapshot transfers started
 record CampaignStats(
         int rounds,
-        int undecided,
+        int undecidedRounds,
         Map<OperationKind, OutcomeCounts.Row> calls,
         Map<String, Integer> faults,
         List<Duration> elections,
         List<Duration> outages,
         long events,
-        int legs,
-        int compared,
+        int watchStreams,
+        int matchingBackends,
         int snapshots) {
     static final CampaignStats NONE = new CampaignStats(0, 0, Map.of(), Map.of(), List.of(), List.of(), 0, 0, 0, 0);
 
@@ -39,35 +39,35 @@ record CampaignStats(
         outages = List.copyOf(outages);
     }
 
-    CampaignStats plus(CampaignStats more) {
+    CampaignStats plus(CampaignStats addend) {
         var allCalls = new EnumMap<OperationKind, OutcomeCounts.Row>(OperationKind.class);
         allCalls.putAll(calls);
-        more.calls.forEach((kind, row) -> allCalls.merge(
+        addend.calls.forEach((kind, row) -> allCalls.merge(
                 kind,
                 row,
-                (one, other) -> new OutcomeCounts.Row(
-                        one.answered() + other.answered(),
-                        one.refused() + other.refused(),
-                        one.unknown() + other.unknown())));
+                (first, second) -> new OutcomeCounts.Row(
+                        first.succeeded() + second.succeeded(),
+                        first.rejected() + second.rejected(),
+                        first.unknown() + second.unknown())));
         var allFaults = new TreeMap<>(faults);
-        more.faults.forEach((fault, count) -> allFaults.merge(fault, count, Integer::sum));
+        addend.faults.forEach((fault, count) -> allFaults.merge(fault, count, Integer::sum));
         return new CampaignStats(
-                rounds + more.rounds,
-                undecided + more.undecided,
+                rounds + addend.rounds,
+                undecidedRounds + addend.undecidedRounds,
                 allCalls,
                 allFaults,
-                joined(elections, more.elections),
-                joined(outages, more.outages),
-                events + more.events,
-                legs + more.legs,
-                compared + more.compared,
-                snapshots + more.snapshots);
+                concat(elections, addend.elections),
+                concat(outages, addend.outages),
+                events + addend.events,
+                watchStreams + addend.watchStreams,
+                matchingBackends + addend.matchingBackends,
+                snapshots + addend.snapshots);
     }
 
-    private static <T> List<T> joined(List<T> one, List<T> other) {
-        var all = new ArrayList<>(one);
-        all.addAll(other);
-        return all;
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        var combined = new ArrayList<>(first);
+        combined.addAll(second);
+        return combined;
     }
 
     /// Returns the total number of faults of all kinds.

@@ -21,10 +21,10 @@ final class ClockFaults {
     }
 
     List<Fault> all() {
-        return clocks.isEmpty() ? List.of() : List.of(new Fault("clock step", 12, this::set));
+        return clocks.isEmpty() ? List.of() : List.of(new Fault("clock step", 12, this::stepClock));
     }
 
-    private void set() throws IOException, InterruptedException {
+    private void stepClock() throws IOException, InterruptedException {
         Member victim = faultCluster.victim();
         FakeTimeClock fakeTimeClock = clocks.get(victim);
         if (fakeTimeClock == null) {
@@ -32,8 +32,8 @@ final class ClockFaults {
         }
         int maxSeconds = faultCluster.random().nextBoolean() ? 30 : SECONDS_PER_DAY;
         int seconds = faultCluster.random().nextInt(2 * maxSeconds) - maxSeconds;
-        faultCluster.note("the clock of " + victim.name() + " is set to " + seconds + " s from real time");
-        fakeTimeClock.set(seconds);
+        faultCluster.logEvent("the clock of " + victim.name() + " is set to " + seconds + " s from real time");
+        fakeTimeClock.setOffset(seconds);
         faultCluster.sleepUpTo(2000);
     }
 }

@@ -25,7 +25,7 @@ final class Compactor {
 
     private final LongSupplier newestRevision;
     private final Random random;
-    private final List<Operation> recorded = new ArrayList<>();
+    private final List<Operation> recordedOperations = new ArrayList<>();
     private int calls;
 
     /// Creates a compactor. `newestRevision` supplies the latest known revision.
@@ -44,7 +44,7 @@ final class Compactor {
                 .setRevision(Math.max(1, newest - random.nextInt(50)))
                 .build();
         int index = calls++;
-        recorded.add(new Operation(
+        recordedOperations.add(new Operation(
                 index,
                 FIRST_CLIENT_ID + index,
                 name,
@@ -69,19 +69,19 @@ final class Compactor {
     }
 
     private synchronized void recordResponse(int index, CompactionResponse response) {
-        Operation called = recorded.get(index);
-        recorded.set(index, called.with(System.nanoTime(), new Outcome.Answered(response)));
+        Operation pending = recordedOperations.get(index);
+        recordedOperations.set(index, pending.withOutcome(System.nanoTime(), new Outcome.Succeeded(response)));
     }
 
     /// Returns `history` merged with this client's operations, ordered by call time.
-    synchronized History into(History history) {
-        var all = new ArrayList<>(history.operations());
-        all.addAll(recorded);
-        all.sort(Comparator.comparingLong(Operation::called));
-        var numbered = new ArrayList<Operation>();
-        for (Operation one : all) {
-            numbered.add(one.numbered(numbered.size()));
+    synchronized History mergeInto(History history) {
+        var operations = new ArrayList<>(history.operations());
+        operations.addAll(recordedOperations);
+        operations.sort(Comparator.comparingLong(Operation::startNanos));
+        var renumbered = new ArrayList<Operation>();
+        for (Operation operation : operations) {
+            renumbered.add(operation.withNumber(renumbered.size()));
         }
-        return new History(numbered, history.watches(), history.settled(), history.members());
+        return new History(renumbered, history.watches(), history.isSettled(), history.maxMembers());
     }
 }

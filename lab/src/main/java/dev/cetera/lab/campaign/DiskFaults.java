@@ -39,29 +39,29 @@ final class DiskFaults {
         if (disk == null) {
             throw new IllegalStateException("no small disk for " + victim.name());
         }
-        faultCluster.note("the disk of " + victim.name() + " is full");
-        faultCluster.excuse(victim);
+        faultCluster.logEvent("the disk of " + victim.name() + " is full");
+        faultCluster.allowExit(victim);
         disk.fill();
         try {
             faultCluster.sleepUpTo(6000);
             if (faultCluster.random().nextBoolean()) {
-                faultCluster.note("kill " + victim.name());
+                faultCluster.logEvent("kill " + victim.name());
                 faultCluster.kill(victim);
                 // The restart may fail too, since the disk is still full.
-                faultCluster.revive(victim);
+                faultCluster.restartIfDown(victim);
                 faultCluster.sleepUpTo(4000);
             }
         } finally {
             disk.free();
         }
-        boolean ended = !victim.alive();
-        faultCluster.note("freed disk space of " + victim.name() + (ended ? ", which has exited" : ""));
+        boolean hasExited = !victim.isAlive();
+        faultCluster.logEvent("freed disk space of " + victim.name() + (hasExited ? ", which has exited" : ""));
         // Allow an exit again: a restart clears the allowance, and the disk error may still stop the member shortly.
-        faultCluster.excuse(victim);
-        if (!ended && faultCluster.random().nextBoolean()) {
+        faultCluster.allowExit(victim);
+        if (!hasExited && faultCluster.random().nextBoolean()) {
             faultCluster.stop(victim);
         }
-        faultCluster.revive();
+        faultCluster.restartIfDown();
         disarm();
     }
 
@@ -70,11 +70,11 @@ final class DiskFaults {
     private void disarm() {
         for (Member member : faultCluster.cluster().running()) {
             try {
-                disarm(faultCluster.cluster().direct(member));
+                disarm(faultCluster.cluster().connection(member));
                 return;
-            } catch (StatusRuntimeException unavailable) {
-                faultCluster.note("cannot disarm alarms through " + member.name() + ": "
-                        + unavailable.getStatus().getCode());
+            } catch (StatusRuntimeException e) {
+                faultCluster.logEvent("cannot disarm alarms through " + member.name() + ": "
+                        + e.getStatus().getCode());
             }
         }
     }
@@ -84,12 +84,12 @@ final class DiskFaults {
     /// @throws StatusRuntimeException if a call fails
     static void disarm(RawConnection rawConnection) {
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
-        var raised = maintenance
+        var alarms = maintenance
                 .withDeadlineAfter(CALL_TIMEOUT)
                 .alarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.GET)
                         .build());
-        for (AlarmMember alarm : raised.getAlarmsList()) {
+        for (AlarmMember alarm : alarms.getAlarmsList()) {
             var _ = maintenance
                     .withDeadlineAfter(CALL_TIMEOUT)
                     .alarm(AlarmRequest.newBuilder()

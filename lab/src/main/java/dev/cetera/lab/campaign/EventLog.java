@@ -20,7 +20,7 @@ final class EventLog implements AutoCloseable {
     private final PrintWriter file;
     private final Consumer<String> log;
     private final Map<String, Integer> faults = new TreeMap<>();
-    private final Set<String> current = new HashSet<>();
+    private final Set<String> activeFaults = new HashSet<>();
 
     /// Opens the log. Timestamps are relative to `beginNanos`, a [System#nanoTime] value.
     EventLog(Path file, long beginNanos, Consumer<String> log) throws IOException {
@@ -30,7 +30,7 @@ final class EventLog implements AutoCloseable {
     }
 
     /// Logs a timestamped event.
-    synchronized void note(String event) {
+    synchronized void logEvent(String event) {
         String line = String.format(Locale.ROOT, "%8.2f s  %s", (System.nanoTime() - beginNanos) / 1e9, event);
         file.println(line);
         file.flush();
@@ -39,16 +39,16 @@ final class EventLog implements AutoCloseable {
 
     synchronized void faultStarted(String fault) {
         faults.merge(fault, 1, Integer::sum);
-        current.add(fault);
+        activeFaults.add(fault);
     }
 
     synchronized void faultEnded(String fault) {
-        current.remove(fault);
+        activeFaults.remove(fault);
     }
 
     /// Returns the names of the active faults.
-    synchronized String current() {
-        return String.join(" + ", current);
+    synchronized String activeFaults() {
+        return String.join(" + ", activeFaults);
     }
 
     /// Returns how often each fault was injected, by name.

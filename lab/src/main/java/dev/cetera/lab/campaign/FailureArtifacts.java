@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
 /// - `history.txt`: all client requests and responses;
 /// - `smallest.txt`: the reduced history that still shows the violation.
 record FailureArtifacts(Path directory) {
-    void keep(Throwable failure, @Nullable History history) throws IOException {
+    void save(Throwable failure, @Nullable History history) throws IOException {
         try (var out =
                 new PrintWriter(Files.newBufferedWriter(directory.resolve("broken.txt"), StandardCharsets.UTF_8))) {
             failure.printStackTrace(out);
         }
         if (history != null) {
-            keep(history);
+            save(history);
         }
         if (failure instanceof Violation violation) {
             Files.writeString(
@@ -32,7 +32,7 @@ record FailureArtifacts(Path directory) {
         }
     }
 
-    void keep(History history) throws IOException {
+    void save(History history) throws IOException {
         Files.writeString(directory.resolve("history.txt"), Transcript.of(history));
     }
 }

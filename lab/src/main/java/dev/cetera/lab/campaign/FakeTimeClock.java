@@ -22,7 +22,7 @@ final class FakeTimeClock {
     FakeTimeClock(Path library, Path file) throws IOException {
         this.library = library;
         this.file = file;
-        set(0);
+        setOffset(0);
     }
 
     /// Returns the path of libfaketime, or null if it is not installed.
@@ -31,8 +31,8 @@ final class FakeTimeClock {
             if (!Files.isDirectory(root)) {
                 continue;
             }
-            try (DirectoryStream<Path> below = Files.newDirectoryStream(root, Files::isDirectory)) {
-                for (Path directory : below) {
+            try (DirectoryStream<Path> subdirectories = Files.newDirectoryStream(root, Files::isDirectory)) {
+                for (Path directory : subdirectories) {
                     // Either lib/x86_64-linux-gnu/faketime or lib/faketime.
                     for (Path candidate : List.of(directory, directory.resolve("faketime"))) {
                         Path library = candidate.resolve("libfaketimeMT.so.1");
@@ -47,8 +47,8 @@ final class FakeTimeClock {
     }
 
     /// Returns `program` configured to use this clock.
-    Program of(Program program) {
-        return program.with(Map.of(
+    Program applyTo(Program program) {
+        return program.withEnvironment(Map.of(
                 "LD_PRELOAD",
                 library.toString(),
                 "FAKETIME_TIMESTAMP_FILE",
@@ -64,9 +64,9 @@ final class FakeTimeClock {
     }
 
     /// Sets the offset from real time, in seconds. The process picks it up within about a second.
-    void set(long seconds) throws IOException {
-        Path next = file.resolveSibling(file.getFileName() + ".next");
-        Files.writeString(next, String.format("%+d%n", seconds));
-        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    void setOffset(long seconds) throws IOException {
+        Path temporary = file.resolveSibling(file.getFileName() + ".next");
+        Files.writeString(temporary, String.format("%+d%n", seconds));
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

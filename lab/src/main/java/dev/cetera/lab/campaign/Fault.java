@@ -6,18 +6,18 @@ import java.util.Random;
 
 /// A kind of fault.
 ///
-/// @param share the weight of this fault in the random selection
-record Fault(String name, int share, Action deed) {
+/// @param weight the weight of this fault in the random selection
+record Fault(String name, int weight, Action action) {
     /// Injects the fault and then removes it. Members that it leaves stopped are restarted elsewhere.
     @FunctionalInterface
     interface Action {
-        void happen() throws IOException, InterruptedException;
+        void inject() throws IOException, InterruptedException;
     }
 
-    static Fault any(List<Fault> faults, Random random) {
-        int roll = random.nextInt(faults.stream().mapToInt(Fault::share).sum());
+    static Fault pickRandom(List<Fault> faults, Random random) {
+        int roll = random.nextInt(faults.stream().mapToInt(Fault::weight).sum());
         for (Fault fault : faults) {
-            roll -= fault.share;
+            roll -= fault.weight;
             if (roll < 0) {
                 return fault;
             }

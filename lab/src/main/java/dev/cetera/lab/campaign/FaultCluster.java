@@ -29,8 +29,8 @@ final class FaultCluster {
     private final Random random;
     private final int startMillis;
     private final Map<Member, Program> programs = new HashMap<>();
-    /// The members that may be down: those killed or stopped on purpose, and those passed to [#excuse].
-    private final Set<Member> killed = new HashSet<>();
+    /// The members that may be down: those killed or stopped on purpose, and those passed to [#allowExit].
+    private final Set<Member> expectedDown = new HashSet<>();
     /// Held while a fault changes the network conditions.
     private final Lock networkLock = new ReentrantLock();
 
@@ -76,15 +76,15 @@ final class FaultCluster {
         return startMillis;
     }
 
-    void note(String event) {
-        eventLog.note(event);
+    void logEvent(String event) {
+        eventLog.logEvent(event);
     }
 
     /// Returns all members in random order.
     List<Member> shuffled() {
-        var all = new ArrayList<>(cluster.members());
-        Collections.shuffle(all, random);
-        return all;
+        var members = new ArrayList<>(cluster.members());
+        Collections.shuffle(members, random);
+        return members;
     }
 
     /// Returns the leader with probability 1/2 if there is one, and otherwise a random member.
@@ -107,7 +107,7 @@ final class FaultCluster {
         if (isRunning(member)) {
             leaderMonitor.recordLoss(member);
             member.kill();
-            killed.add(member);
+            expectedDown.add(member);
         }
     }
 
@@ -116,30 +116,30 @@ final class FaultCluster {
         if (isRunning(member)) {
             leaderMonitor.recordLoss(member);
             var _ = member.terminate();
-            killed.add(member);
+            expectedDown.add(member);
         }
     }
 
     /// Restarts all members that are down.
-    void revive() throws IOException, InterruptedException {
+    void restartIfDown() throws IOException, InterruptedException {
         for (Member member : cluster.members()) {
-            revive(member);
+            restartIfDown(member);
         }
     }
 
-    void revive(Member member) throws IOException, InterruptedException {
+    void restartIfDown(Member member) throws IOException, InterruptedException {
         if (!isRunning(member)) {
-            killed.remove(member);
+            expectedDown.remove(member);
             member.launch(program(member));
         }
     }
 
     /// Returns whether the member's process is alive.
     ///
-    /// @throws AssertionError if it exited without having been killed, stopped or passed to [#excuse]
+    /// @throws AssertionError if it exited without having been killed, stopped or passed to [#allowExit]
     private boolean isRunning(Member member) throws InterruptedException {
-        boolean alive = member.alive();
-        if (!alive && !killed.contains(member)) {
+        boolean alive = member.isAlive();
+        if (!alive && !expectedDown.contains(member)) {
             throw new AssertionError(member.name() + " ended by itself with " + member.awaitExit() + "; its log ends:\n"
                     + member.logTail());
         }
@@ -155,14 +155,14 @@ final class FaultCluster {
     }
 
     /// Allows `member` to exit, or to have exited, without failing the round. Applies until its next restart.
-    void excuse(Member member) {
-        killed.add(member);
+    void allowExit(Member member) {
+        expectedDown.add(member);
     }
 
     /// Waits until all members are healthy. Returns false on timeout.
     boolean awaitAllHealthy(long timeoutNanos) throws InterruptedException {
-        long begin = System.nanoTime();
-        while (System.nanoTime() - begin < timeoutNanos) {
+        long startNanos = System.nanoTime();
+        while (System.nanoTime() - startNanos < timeoutNanos) {
             if (cluster.members().stream().allMatch(FaultCluster::isHealthy)) {
                 return true;
             }
@@ -173,8 +173,8 @@ final class FaultCluster {
 
     private static boolean isHealthy(Member member) {
         try {
-            return member.healthy();
-        } catch (IOException unreachable) {
+            return member.isHealthy();
+        } catch (IOException e) {
             return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

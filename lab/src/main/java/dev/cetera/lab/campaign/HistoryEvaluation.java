@@ -31,14 +31,18 @@ final class HistoryEvaluation {
     /// Checks the history and returns the round's statistics. Throws a [dev.cetera.lab.check.Violation] if a
     /// guarantee was violated.
     CampaignStats evaluate(
-            OutcomeCounts calls, Map<String, Integer> faults, List<Duration> elections, int compared, int snapshots) {
+            OutcomeCounts calls,
+            Map<String, Integer> faults,
+            List<Duration> elections,
+            int matchingBackends,
+            int snapshots) {
         Linearization linearization = Checks.check(history, timeTolerance);
         long events = 0;
         int streams = 0;
         for (Watch watch : history.watches()) {
-            for (Watch.WatchStream watchStream : watch.legs()) {
+            for (Watch.WatchStream watchStream : watch.streams()) {
                 streams++;
-                events += watchStream.told().stream()
+                events += watchStream.responses().stream()
                         .mapToInt(timedResponse -> timedResponse.response().getEventsCount())
                         .sum();
             }
@@ -52,29 +56,29 @@ final class HistoryEvaluation {
                 outages(),
                 events,
                 streams,
-                compared,
+                matchingBackends,
                 snapshots);
     }
 
     /// Returns the gaps between consecutive write acknowledgements that exceed the election timeout.
     private List<Duration> outages() {
-        long[] acknowledged = history.operations().stream()
+        long[] ackNanos = history.operations().stream()
                 .filter(HistoryEvaluation::isWrite)
-                .mapToLong(Operation::ended)
+                .mapToLong(Operation::endNanos)
                 .sorted()
                 .toArray();
-        var found = new ArrayList<Duration>();
-        for (int i = 1; i < acknowledged.length; i++) {
-            Duration gap = Duration.ofNanos(acknowledged[i] - acknowledged[i - 1]);
+        var gaps = new ArrayList<Duration>();
+        for (int i = 1; i < ackNanos.length; i++) {
+            Duration gap = Duration.ofNanos(ackNanos[i] - ackNanos[i - 1]);
             if (gap.compareTo(settings.electionTimeout()) > 0) {
-                found.add(gap);
+                gaps.add(gap);
             }
         }
-        return found;
+        return gaps;
     }
 
     private static boolean isWrite(Operation operation) {
-        return operation.outcome() instanceof Outcome.Answered(var response)
+        return operation.outcome() instanceof Outcome.Succeeded(var response)
                 && (response instanceof PutResponse
                         || response instanceof DeleteRangeResponse
                         || response instanceof TxnResponse);

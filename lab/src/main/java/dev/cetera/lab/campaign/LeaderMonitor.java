@@ -45,7 +45,7 @@ final class LeaderMonitor implements AutoCloseable {
         this.thread = Thread.ofPlatform().name("leader-monitor").daemon().unstarted(this::run);
     }
 
-    static LeaderMonitor over(List<Member> members) {
+    static LeaderMonitor start(List<Member> members) {
         var leaderMonitor = new LeaderMonitor(members);
         leaderMonitor.thread.start();
         return leaderMonitor;
@@ -57,13 +57,13 @@ final class LeaderMonitor implements AutoCloseable {
                 poll();
                 TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL_NANOS);
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     private void poll() throws InterruptedException {
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         var responses = new LinkedHashMap<Member, Future<StatusResponse>>();
         members.forEach((member, rawConnection) -> {
             rawConnection.channel().resetConnectBackoff();
@@ -73,62 +73,63 @@ final class LeaderMonitor implements AutoCloseable {
                             .withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                             .status(StatusRequest.getDefaultInstance()));
         });
-        Observation seen = null;
+        Observation observed = null;
         long newestTerm = 0;
         long newestRevision = 0;
         for (var entry : responses.entrySet()) {
             StatusResponse status;
             try {
                 status = entry.getValue().get();
-            } catch (ExecutionException down) {
+            } catch (ExecutionException e) {
                 continue;
             }
             newestRevision = Math.max(newestRevision, status.getHeader().getRevision());
             if (status.getRaftTerm() > newestTerm) {
                 newestTerm = status.getRaftTerm();
-                seen = null;
+                observed = null;
             }
             if (status.getRaftTerm() == newestTerm
                     && status.getLeader() == status.getHeader().getMemberId()) {
-                seen = new Observation(entry.getKey(), newestTerm);
+                observed = new Observation(entry.getKey(), newestTerm);
             }
         }
-        recordPoll(seen, newestRevision, begin, System.nanoTime());
+        recordPoll(observed, newestRevision, startNanos, System.nanoTime());
     }
 
-    private synchronized void recordPoll(@Nullable Observation seen, long newestRevision, long begin, long end) {
+    private synchronized void recordPoll(
+            @Nullable Observation observed, long newestRevision, long startNanos, long endNanos) {
         revision = Math.max(revision, newestRevision);
-        observation = seen;
+        observation = observed;
         notifyAll();
-        if (seen == null) {
+        if (observed == null) {
             return;
         }
-        if (!seen.equals(lastLeader)) {
-            electionWindows.add(new ElectionWindow(lastConfirmedNanos, end));
-            lastLeader = seen;
-            if (lostLeader != null && lostLeader != seen.leader()) {
-                elections.add(Duration.ofNanos(end - lostNanos));
+        if (!observed.equals(lastLeader)) {
+            electionWindows.add(new ElectionWindow(lastConfirmedNanos, endNanos));
+            lastLeader = observed;
+            if (lostLeader != null && lostLeader != observed.leader()) {
+                elections.add(Duration.ofNanos(endNanos - lostNanos));
             }
             lostLeader = null;
         }
-        lastConfirmedNanos = begin;
+        lastConfirmedNanos = startNanos;
     }
 
     /// Returns the leader found by the last poll, or null if it found none.
     synchronized @Nullable Member leader() {
-        Observation seen = observation;
-        return seen == null ? null : seen.leader();
+        Observation observed = observation;
+        return observed == null ? null : observed.leader();
     }
 
     /// Waits for a leader other than `member` and returns it. Returns null on timeout.
     synchronized @Nullable Member awaitLeaderOtherThan(Member member, long timeoutNanos) throws InterruptedException {
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (observation == null || observation.leader() == member) {
-            long left = timeoutNanos - (System.nanoTime() - begin);
-            if (left <= 0) {
+            long remainingNanos = timeoutNanos - (System.nanoTime() - startNanos);
+            if (remainingNanos <= 0) {
                 return null;
             }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
         return observation.leader();
     }
@@ -148,11 +149,11 @@ final class LeaderMonitor implements AutoCloseable {
 
     /// Returns the intervals so far in which the leader may have changed.
     synchronized List<ElectionWindow> electionWindows() {
-        var all = new ArrayList<>(electionWindows);
+        var windows = new ArrayList<>(electionWindows);
         if (observation == null) {
-            all.add(new ElectionWindow(lastConfirmedNanos, System.nanoTime()));
+            windows.add(new ElectionWindow(lastConfirmedNanos, System.nanoTime()));
         }
-        return all;
+        return windows;
     }
 
     /// Returns the times from the loss of a leader until another member took over.

@@ -30,7 +30,7 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
 
     private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
-    private record Connection(Endpoint door, ManagedChannel channel) {}
+    private record Connection(Endpoint endpoint, ManagedChannel channel) {}
 
     private final List<Connection> connections = new ArrayList<>();
 
@@ -38,7 +38,7 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
     LiveEndpoints(List<Member> members, Executor callbackExecutor) {
         for (Member member : members) {
             for (int i = 0; i < CONNECTIONS; i++) {
-                ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", member.clientEntrance())
+                ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", member.advertisedClientPort())
                         .usePlaintext()
                         .executor(callbackExecutor)
                         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
@@ -53,15 +53,15 @@ final class LiveEndpoints implements Endpoints, AutoCloseable {
     /// Returns a random endpoint, usually a connected one. A call to a member that is down fails immediately and
     /// only adds an unknown outcome to the history, so a few such calls suffice.
     @Override
-    public @Nullable Endpoint any(Random random) {
+    public @Nullable Endpoint pick(Random random) {
         Connection connection = connections.get(random.nextInt(connections.size()));
         for (int i = 0; i < connections.size() && !isConnected(connection); i++) {
             if (random.nextInt(DISCONNECTED_ODDS) == 0) {
-                return connection.door();
+                return connection.endpoint();
             }
             connection = connections.get(random.nextInt(connections.size()));
         }
-        return isConnected(connection) ? connection.door() : null;
+        return isConnected(connection) ? connection.endpoint() : null;
     }
 
     private static boolean isConnected(Connection connection) {

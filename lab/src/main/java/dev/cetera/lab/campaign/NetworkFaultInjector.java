@@ -34,20 +34,20 @@ final class NetworkFaultInjector implements AutoCloseable {
         try {
             while (true) {
                 TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
-                happen(Fault.any(faults, random));
+                inject(Fault.pickRandom(faults, random));
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | RuntimeException e) {
             failure = e;
         }
     }
 
-    private void happen(Fault fault) throws IOException, InterruptedException {
+    private void inject(Fault fault) throws IOException, InterruptedException {
         faultCluster.networkLock().lockInterruptibly();
         try {
             eventLog.faultStarted(fault.name());
-            fault.deed().happen();
+            fault.action().inject();
         } finally {
             eventLog.faultEnded(fault.name());
             faultCluster.networkLock().unlock();

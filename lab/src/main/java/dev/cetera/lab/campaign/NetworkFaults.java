@@ -55,18 +55,17 @@ final class NetworkFaults {
 
     private void dropResponses() throws InterruptedException {
         String member = randomMember();
-        eventLog.note("responses of " + member + " to clients are dropped");
+        eventLog.logEvent("responses of " + member + " to clients are dropped");
         network.set(member, CLIENTS, Conditions.SILENT);
         sleepUpTo(3000);
         // The requests have arrived; the reset discards their responses.
         network.reset(CLIENTS, member);
-        network.set(member, CLIENTS, Conditions.FAIR);
+        network.set(member, CLIENTS, Conditions.HEALTHY);
     }
 
     private void disconnectClients() throws InterruptedException {
         String member = randomMember();
-        applyTemporarily(
-                "clients cannot reach " + member, bothDirections(CLIENTS, member), Conditions.REFUSED, 3000);
+        applyTemporarily("clients cannot reach " + member, bothDirections(CLIENTS, member), Conditions.REFUSED, 3000);
     }
 
     private void delayClients() throws InterruptedException {
@@ -83,10 +82,11 @@ final class NetworkFaults {
     }
 
     private void splitInTwo() throws InterruptedException {
-        var all = new ArrayList<>(members);
-        Collections.shuffle(all, random);
-        List<String> part = all.subList(0, 2);
-        applyTemporarily(part + " are partitioned off", linksAround(part), silentOrRefused(), 6 * electionMillis);
+        var shuffled = new ArrayList<>(members);
+        Collections.shuffle(shuffled, random);
+        List<String> minority = shuffled.subList(0, 2);
+        applyTemporarily(
+                minority + " are partitioned off", linksAround(minority), silentOrRefused(), 6 * electionMillis);
     }
 
     private void partitionPair() throws InterruptedException {
@@ -140,16 +140,16 @@ final class NetworkFaults {
                 linksAround(List.of(member)).stream()
                         .filter(directedLink -> directedLink.to.equals(member))
                         .toList(),
-                Conditions.FAIR.withRate(rate),
+                Conditions.HEALTHY.withRate(rate),
                 6 * electionMillis);
     }
 
     private void resetConnections() {
-        eventLog.note("connections between members are reset");
-        for (String one : members) {
-            for (String other : members) {
-                if (one.compareTo(other) < 0 && random.nextInt(3) > 0) {
-                    network.reset(one, other);
+        eventLog.logEvent("connections between members are reset");
+        for (String first : members) {
+            for (String second : members) {
+                if (first.compareTo(second) < 0 && random.nextInt(3) > 0) {
+                    network.reset(first, second);
                 }
             }
         }
@@ -157,15 +157,15 @@ final class NetworkFaults {
 
     private void applyTemporarily(String description, List<DirectedLink> links, Conditions conditions, int maxMillis)
             throws InterruptedException {
-        boolean silent = conditions.passage() == Conditions.LinkState.SILENT;
-        eventLog.note(description + (silent ? ", silently" : ""));
+        boolean silent = conditions.state() == Conditions.LinkState.SILENT;
+        eventLog.logEvent(description + (silent ? ", silently" : ""));
         links.forEach(directedLink -> network.set(directedLink.from, directedLink.to, conditions));
         sleepUpTo(maxMillis);
         if (silent && random.nextBoolean()) {
             links.forEach(directedLink -> network.reset(directedLink.from, directedLink.to));
         }
-        links.forEach(directedLink -> network.set(directedLink.from, directedLink.to, Conditions.FAIR));
-        eventLog.note("healed: " + description);
+        links.forEach(directedLink -> network.set(directedLink.from, directedLink.to, Conditions.HEALTHY));
+        eventLog.logEvent("healed: " + description);
     }
 
     private void sleepUpTo(int maxMillis) throws InterruptedException {
@@ -178,7 +178,7 @@ final class NetworkFaults {
 
     private Conditions delay(int maxMillis) {
         long maxNanos = TimeUnit.MILLISECONDS.toNanos(1 + random.nextInt(maxMillis));
-        return Conditions.FAIR.withDelay(maxNanos / 2, maxNanos / 2 + 1);
+        return Conditions.HEALTHY.withDelay(maxNanos / 2, maxNanos / 2 + 1);
     }
 
     private String randomMember() {
@@ -191,8 +191,8 @@ final class NetworkFaults {
         return new DirectedLink(members.get(from), members.get(to));
     }
 
-    private static List<DirectedLink> bothDirections(String one, String other) {
-        return List.of(new DirectedLink(one, other), new DirectedLink(other, one));
+    private static List<DirectedLink> bothDirections(String first, String second) {
+        return List.of(new DirectedLink(first, second), new DirectedLink(second, first));
     }
 
     /// Returns all links between `inside` and the other members. Unidentified peers count as outside.

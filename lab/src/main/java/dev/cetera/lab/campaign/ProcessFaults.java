@@ -51,90 +51,90 @@ final class ProcessFaults {
 
     private void killOne() throws IOException, InterruptedException {
         Member victim = faultCluster.victim();
-        faultCluster.note("kill " + victim.name());
+        faultCluster.logEvent("kill " + victim.name());
         faultCluster.kill(victim);
         faultCluster.sleepUpTo(4000);
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private void killMajority() throws IOException, InterruptedException {
-        List<Member> all = faultCluster.shuffled();
-        List<Member> victims = all.subList(0, all.size() / 2 + 1);
-        faultCluster.note("kill " + names(victims));
+        List<Member> members = faultCluster.shuffled();
+        List<Member> victims = members.subList(0, members.size() / 2 + 1);
+        faultCluster.logEvent("kill " + names(victims));
         for (Member victim : victims) {
             faultCluster.kill(victim);
         }
         faultCluster.sleepUpTo(1000);
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private void killAll() throws IOException, InterruptedException {
-        faultCluster.note("kill all");
+        faultCluster.logEvent("kill all");
         for (Member victim : faultCluster.shuffled()) {
             faultCluster.kill(victim);
         }
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private void stopOne() throws IOException, InterruptedException {
         Member victim = faultCluster.victim();
-        faultCluster.note("stop " + victim.name());
+        faultCluster.logEvent("stop " + victim.name());
         faultCluster.stop(victim);
         faultCluster.sleepUpTo(1000);
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private void freeze(List<Member> victims, int maxMillis) throws IOException, InterruptedException {
-        faultCluster.note("freeze " + names(victims));
+        faultCluster.logEvent("freeze " + names(victims));
         for (Member victim : victims) {
             faultCluster.leaderMonitor().recordLoss(victim);
-            victim.freeze();
+            victim.suspend();
         }
         try {
             faultCluster.sleepUpTo(maxMillis);
         } finally {
             for (Member victim : victims) {
-                victim.thaw();
+                victim.resume();
             }
         }
-        faultCluster.note("thawed");
+        faultCluster.logEvent("thawed");
     }
 
     private void crashLoop() throws IOException, InterruptedException {
         Member victim = faultCluster.victim();
         int crashes = 2 + faultCluster.random().nextInt(CRASHES);
-        faultCluster.note("kill " + victim.name() + " " + crashes + " times");
-        long begin = System.nanoTime();
-        for (int i = 0; i < crashes && System.nanoTime() - begin < MAX_LOOP_NANOS; i++) {
+        faultCluster.logEvent("kill " + victim.name() + " " + crashes + " times");
+        long startNanos = System.nanoTime();
+        for (int i = 0; i < crashes && System.nanoTime() - startNanos < MAX_LOOP_NANOS; i++) {
             faultCluster.kill(victim);
-            faultCluster.revive(victim);
+            faultCluster.restartIfDown(victim);
             faultCluster.sleepUpTo(faultCluster.startMillis());
         }
         faultCluster.kill(victim);
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private void killDefragmenting() throws IOException, InterruptedException {
         Member victim = faultCluster.victim();
-        faultCluster.note("kill " + victim.name() + " in a defragmentation");
+        faultCluster.logEvent("kill " + victim.name() + " in a defragmentation");
         ListenableFuture<DefragmentResponse> call = MaintenanceGrpc.newFutureStub(
-                        faultCluster.cluster().direct(victim).channel())
+                        faultCluster.cluster().connection(victim).channel())
                 .defragment(DefragmentRequest.getDefaultInstance());
         faultCluster.sleepUpTo(30);
         faultCluster.kill(victim);
         call.cancel(true);
         faultCluster.sleepUpTo(500);
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private void killCompacting() throws IOException, InterruptedException {
         Member victim = faultCluster.victim();
-        faultCluster.note("kill " + victim.name() + " in a compaction");
-        compactor.compact(faultCluster.cluster().direct(victim).channel(), victim.name());
+        faultCluster.logEvent("kill " + victim.name() + " in a compaction");
+        compactor.compact(faultCluster.cluster().connection(victim).channel(), victim.name());
         faultCluster.sleepUpTo(60);
         faultCluster.kill(victim);
         faultCluster.sleepUpTo(500);
-        faultCluster.revive();
+        faultCluster.restartIfDown();
     }
 
     private static String names(List<Member> members) {

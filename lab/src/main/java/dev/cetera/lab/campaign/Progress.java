@@ -20,8 +20,8 @@ final class Progress implements AutoCloseable {
     private Progress(PrintStream out, boolean terminal) {
         this.out = out;
         this.terminal = terminal;
-        long pause = terminal ? 500 : 15_000;
-        this.thread = Thread.ofPlatform().name("progress").daemon().unstarted(() -> run(pause));
+        long pauseMillis = terminal ? 500 : 15_000;
+        this.thread = Thread.ofPlatform().name("progress").daemon().unstarted(() -> run(pauseMillis));
     }
 
     static Progress onStandardOutput() {
@@ -43,7 +43,7 @@ final class Progress implements AutoCloseable {
                 TimeUnit.MILLISECONDS.sleep(pauseMillis);
                 draw();
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

@@ -15,14 +15,16 @@ final class Report {
     static String of(CampaignStats campaignStats) {
         var text = new StringBuilder();
         text.append(String.format(Locale.ROOT, "%n%-28s %10s %10s %10s%n", "calls", "answered", "refused", "unknown"));
-        var all = new OutcomeCounts.Row(0, 0, 0);
+        var total = new OutcomeCounts.Row(0, 0, 0);
         for (var entry : new EnumMap<OperationKind, OutcomeCounts.Row>(campaignStats.calls()).entrySet()) {
             OutcomeCounts.Row row = entry.getValue();
-            line(text, entry.getKey().toString().toLowerCase(Locale.ROOT).replace('_', ' '), row);
-            all = new OutcomeCounts.Row(
-                    all.answered() + row.answered(), all.refused() + row.refused(), all.unknown() + row.unknown());
+            appendRow(text, entry.getKey().toString().toLowerCase(Locale.ROOT).replace('_', ' '), row);
+            total = new OutcomeCounts.Row(
+                    total.succeeded() + row.succeeded(),
+                    total.rejected() + row.rejected(),
+                    total.unknown() + row.unknown());
         }
-        line(text, "all", all);
+        appendRow(text, "all", total);
         text.append(String.format(Locale.ROOT, "%n%-28s %10s%n", "faults", "times"));
         new TreeMap<>(campaignStats.faults())
                 .forEach((fault, count) -> text.append(String.format(Locale.ROOT, "%-28s %,10d%n", fault, count)));
@@ -35,20 +37,20 @@ final class Report {
                 distribution(campaignStats.elections()),
                 distribution(campaignStats.outages()),
                 campaignStats.events(),
-                campaignStats.legs(),
+                campaignStats.watchStreams(),
                 campaignStats.snapshots(),
-                campaignStats.compared(),
+                campaignStats.matchingBackends(),
                 campaignStats.rounds(),
                 campaignStats.rounds() == 1 ? "round" : "rounds",
-                campaignStats.undecided() == 0
+                campaignStats.undecidedRounds() == 0
                         ? ""
-                        : "; " + campaignStats.undecided() + " too complex to check completely"));
+                        : "; " + campaignStats.undecidedRounds() + " too complex to check completely"));
         return text.toString();
     }
 
-    private static void line(StringBuilder text, String name, OutcomeCounts.Row row) {
+    private static void appendRow(StringBuilder text, String name, OutcomeCounts.Row row) {
         text.append(String.format(
-                Locale.ROOT, "%-28s %,10d %,10d %,10d%n", name, row.answered(), row.refused(), row.unknown()));
+                Locale.ROOT, "%-28s %,10d %,10d %,10d%n", name, row.succeeded(), row.rejected(), row.unknown()));
     }
 
     private static String distribution(List<Duration> values) {

@@ -93,9 +93,9 @@ final class Round {
             return round.run();
         } catch (IOException | RuntimeException | Error failure) {
             awaitEndAfterCtrlC();
-            round.eventLog.note(failure.toString());
-            round.eventLog.note("to reproduce: " + settings.again(seed));
-            round.keepEvidence(failure);
+            round.eventLog.logEvent(failure.toString());
+            round.eventLog.logEvent("to reproduce: " + settings.replayCommand(seed));
+            round.saveEvidence(failure);
             throw failure instanceof AssertionError assertion
                     ? assertion
                     : new AssertionError(failure.toString(), failure);
@@ -110,20 +110,20 @@ final class Round {
     private static void awaitEndAfterCtrlC() throws InterruptedException {
         try {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {}));
-        } catch (IllegalStateException ending) {
+        } catch (IllegalStateException e) {
             TimeUnit.DAYS.sleep(1);
         }
     }
 
     /// Saves the evidence, disk space permitting. The failure is reported even if saving fails.
-    private void keepEvidence(Throwable failure) {
+    private void saveEvidence(Throwable failure) {
         try {
-            new FailureArtifacts(directory).keep(failure, history);
+            new FailureArtifacts(directory).save(failure, history);
             for (SmallDisk disk : disks.values()) {
-                disk.keep();
+                disk.preserveContents();
             }
         } catch (IOException e) {
-            eventLog.note("cannot save all evidence: " + e);
+            eventLog.logEvent("cannot save all evidence: " + e);
         }
     }
 
@@ -132,13 +132,13 @@ final class Round {
                 "--snapshot-count=" + SNAPSHOT_COUNT,
                 "--election-timeout=" + settings.electionMillis(),
                 "--heartbeat-interval=" + settings.electionMillis() / 10);
-        try (Cluster cluster = Cluster.behind(network, directory, settings.members(), flags)) {
+        try (Cluster cluster = Cluster.withProxies(network, directory, settings.members(), flags)) {
             Map<Member, Program> programs = setUpMembers(cluster);
-            long begin = System.nanoTime();
+            long startNanos = System.nanoTime();
             cluster.start(cluster.members().stream().map(programs::get).toList());
-            int startMillis = Math.toIntExact((System.nanoTime() - begin) / 1_000_000);
-            cluster.introduce(network);
-            try (LeaderMonitor leaderMonitor = LeaderMonitor.over(cluster.members());
+            int startMillis = Math.toIntExact((System.nanoTime() - startNanos) / 1_000_000);
+            cluster.registerIds(network);
+            try (LeaderMonitor leaderMonitor = LeaderMonitor.start(cluster.members());
                     LiveScheduler scheduler = new LiveScheduler();
                     LiveEndpoints endpoints = new LiveEndpoints(cluster.members(), scheduler.executor())) {
                 var workload = new Workload(scheduler, endpoints, profile(), clientsRandom);
@@ -152,40 +152,40 @@ final class Round {
     private CampaignStats run(FaultCluster faultCluster, LiveScheduler scheduler, Workload workload)
             throws IOException, InterruptedException {
         var compactor = new Compactor(faultCluster.leaderMonitor()::revision, random);
-        scheduler.in(0, workload::begin);
-        scheduler.in(STATUS_NANOS, () -> reportStatus(scheduler, workload, 0));
+        scheduler.schedule(0, workload::start);
+        scheduler.schedule(STATUS_NANOS, () -> reportStatus(scheduler, workload, 0));
         try {
             injectFaults(faultCluster, compactor);
             heal(faultCluster);
             history = awaitFinalHistory(scheduler, workload, compactor);
         } finally {
             if (history == null) {
-                history = compactor.into(scheduler.call(() -> workload.history(false, settings.members())));
+                history = compactor.mergeInto(scheduler.call(() -> workload.history(false, settings.members())));
             }
         }
         var timeTolerance = new TimeTolerance(
                 CLOCK_RATE, OVERDUE_NANOS, faultCluster.leaderMonitor().electionWindows());
-        eventLog.note("comparing the members");
-        var _ = faultCluster.cluster().awaitSame();
-        int compared = compareBackends(faultCluster);
-        if (settings.leavings() == Settings.FileRetention.KEPT) {
-            new FailureArtifacts(directory).keep(history);
+        eventLog.logEvent("comparing the members");
+        var _ = faultCluster.cluster().awaitConvergence();
+        int matchingBackends = compareBackends(faultCluster);
+        if (settings.fileRetention() == Settings.FileRetention.KEPT) {
+            new FailureArtifacts(directory).save(history);
         }
-        eventLog.note("checking " + history.operations().size() + " calls");
+        eventLog.logEvent("checking " + history.operations().size() + " calls");
         return new HistoryEvaluation(settings, history, timeTolerance)
                 .evaluate(
-                        scheduler.call(workload::tally),
+                        scheduler.call(workload::outcomeCounts),
                         eventLog.faults(),
                         faultCluster.leaderMonitor().elections(),
-                        compared,
+                        matchingBackends,
                         snapshots(faultCluster.cluster()));
     }
 
     /// Gives the members small disks and fake clocks, each in about half of all rounds if the machine supports it.
     /// Returns each member's program.
     private Map<Member, Program> setUpMembers(Cluster cluster) throws IOException, InterruptedException {
-        boolean smallDisks = random.nextBoolean() && settings.means().contains(Settings.Capability.DISKS);
-        boolean fakeClocks = random.nextBoolean() && settings.means().contains(Settings.Capability.CLOCKS);
+        boolean smallDisks = random.nextBoolean() && settings.capabilities().contains(Settings.Capability.DISKS);
+        boolean fakeClocks = random.nextBoolean() && settings.capabilities().contains(Settings.Capability.CLOCKS);
         Path library = fakeClocks ? FakeTimeClock.library() : null;
         var programs = new HashMap<Member, Program>();
         for (Member member : cluster.members()) {
@@ -196,28 +196,28 @@ final class Round {
             if (library != null) {
                 FakeTimeClock fakeTimeClock = new FakeTimeClock(library, directory.resolve(member.name() + ".clock"));
                 clocks.put(member, fakeTimeClock);
-                programs.put(member, fakeTimeClock.of(settings.program()));
+                programs.put(member, fakeTimeClock.applyTo(settings.program()));
             }
         }
         return programs;
     }
 
     private Profile profile() {
-        Profile usual = Profile.usual(clientsRandom).withOperators();
+        Profile base = Profile.randomMix(clientsRandom).withAdminOperations();
         // Real time is expensive, so the load is denser than in the simulator.
         var dense = new Profile(
-                usual.clients() + 2,
-                usual.watchers(),
-                usual.watchStreams(),
-                usual.keys(),
-                usual.counters(),
-                usual.leases(),
+                base.clients() + 2,
+                base.watchers(),
+                base.watchStreams(),
+                base.keys(),
+                base.counters(),
+                base.leases(),
                 DurationRange.ofMillis(1, 20 + clientsRandom.nextInt(100)),
                 DurationRange.ofMillis(100, 6000),
-                usual.largestValue(),
-                usual.leastTtl(),
-                usual.mostTtl(),
-                usual.shares(),
+                base.maxValueBytes(),
+                base.minTtl(),
+                base.maxTtl(),
+                base.weights(),
                 Profile.Progress.BOOKMARK);
         return isCetera() ? dense : dense.forEtcd();
     }
@@ -227,14 +227,15 @@ final class Round {
     }
 
     /// Reports the status and reschedules itself. Runs on the clients' thread.
-    private void reportStatus(LiveScheduler scheduler, Workload workload, int before) {
-        var total = workload.tally().total();
-        int calls = total.answered() + total.refused() + total.unknown();
+    private void reportStatus(LiveScheduler scheduler, Workload workload, int previousCalls) {
+        var total = workload.outcomeCounts().total();
+        int calls = total.succeeded() + total.rejected() + total.unknown();
         int faults =
                 eventLog.faults().values().stream().mapToInt(Integer::intValue).sum();
         status.accept(String.format(
-                "%d faults, %,d calls, %,d/s  %s", faults, calls, 2 * (calls - before), eventLog.current()));
-        scheduler.in(STATUS_NANOS, () -> reportStatus(scheduler, workload, calls));
+                "%d faults, %,d calls, %,d/s  %s",
+                faults, calls, 2 * (calls - previousCalls), eventLog.activeFaults()));
+        scheduler.schedule(STATUS_NANOS, () -> reportStatus(scheduler, workload, calls));
     }
 
     private void injectFaults(FaultCluster faultCluster, Compactor compactor) throws IOException, InterruptedException {
@@ -244,15 +245,15 @@ final class Round {
         faults.addAll(new ClockFaults(faultCluster, clocks).all());
         // Let the clients write some data before the first fault.
         faultCluster.sleepUpTo(2000);
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         try (var _ = new NetworkFaultInjector(
                 faultCluster, eventLog, new Random(random.nextLong()), settings.electionMillis())) {
-            while (System.nanoTime() - begin < settings.round().toNanos()) {
+            while (System.nanoTime() - startNanos < settings.roundDuration().toNanos()) {
                 // Restart members that exited since the last fault, so that the next fault finds them running.
-                faultCluster.revive();
-                Fault fault = Fault.any(faults, random);
+                faultCluster.restartIfDown();
+                Fault fault = Fault.pickRandom(faults, random);
                 eventLog.faultStarted(fault.name());
-                fault.deed().happen();
+                fault.action().inject();
                 eventLog.faultEnded(fault.name());
                 if (random.nextInt(4) > 0) {
                     // Members start slowly on a busy machine, and most faults should hit members that are already
@@ -266,14 +267,14 @@ final class Round {
 
     /// Restarts the members that are down, waits until all are healthy and disarms any alarms.
     private void heal(FaultCluster faultCluster) throws IOException, InterruptedException {
-        eventLog.note("all faults have ended");
-        faultCluster.revive();
+        eventLog.logEvent("all faults have ended");
+        faultCluster.restartIfDown();
         Cluster cluster = faultCluster.cluster();
         for (Member member : cluster.members()) {
-            member.awaitHealthy(Cluster.PATIENCE);
+            member.awaitHealthy(Cluster.WAIT_TIMEOUT);
         }
         cluster.eventually("no alarm is raised", () -> {
-            DiskFaults.disarm(cluster.direct(cluster.leader()));
+            DiskFaults.disarm(cluster.connection(cluster.leader()));
             return true;
         });
         // Give the clients time to reconnect.
@@ -283,24 +284,24 @@ final class Round {
     /// Waits for all calls and watches to complete, and returns the full history.
     private History awaitFinalHistory(LiveScheduler scheduler, Workload workload, Compactor compactor)
             throws InterruptedException {
-        scheduler.in(0, workload::goOnInPeace);
+        scheduler.schedule(0, workload::disableDisruptions);
         TimeUnit.MILLISECONDS.sleep(QUIET_PERIOD_MILLIS);
-        scheduler.in(0, workload::end);
-        Await.await("every call has its outcome", Cluster.PATIENCE, () -> scheduler.call(workload::isIdle));
+        scheduler.schedule(0, workload::stopAndDisableAuth);
+        Await.await("every call has its outcome", Cluster.WAIT_TIMEOUT, () -> scheduler.call(workload::isIdle));
         if (!isCetera()) {
             // etcd does not signal when a watch has received all events.
             TimeUnit.SECONDS.sleep(2);
         }
         // Check and capture in one task: at any time, an expiring lease can deliver events to some watches before
         // others.
-        var settled = new ArrayList<History>();
+        var finalHistory = new ArrayList<History>();
         Await.await(
                 "every watch is active and has received all events",
-                Cluster.PATIENCE,
-                () -> settled.addAll(scheduler.call(() -> workload.isSettled()
+                Cluster.WAIT_TIMEOUT,
+                () -> finalHistory.addAll(scheduler.call(() -> workload.isSettled()
                         ? List.of(workload.history(true, settings.members()))
                         : List.<History>of())));
-        return compactor.into(settled.getFirst());
+        return compactor.mergeInto(finalHistory.getFirst());
     }
 
     /// Kills all members once they have applied and committed the same entries, and compares their backends.
@@ -308,9 +309,9 @@ final class Round {
     /// not compared.
     private int compareBackends(FaultCluster faultCluster) throws IOException, InterruptedException {
         Cluster cluster = faultCluster.cluster();
-        var last = new AtomicLong();
+        var lastRevision = new AtomicLong();
         cluster.eventually("a last write is acknowledged", () -> {
-            last.set(cluster.direct(cluster.member(0))
+            lastRevision.set(cluster.connection(cluster.member(0))
                     .kv(CALL_TIMEOUT)
                     .put(PutRequest.newBuilder().setKey(LAST_KEY).build())
                     .getHeader()
@@ -319,8 +320,8 @@ final class Round {
         });
         for (Member member : cluster.members()) {
             cluster.eventually(
-                    member.name() + " has reached revision " + last,
-                    () -> cluster.status(member).getHeader().getRevision() >= last.get());
+                    member.name() + " has reached revision " + lastRevision,
+                    () -> cluster.status(member).getHeader().getRevision() >= lastRevision.get());
         }
         TimeUnit.MILLISECONDS.sleep(COMMIT_MILLIS);
         for (Member member : cluster.members()) {
@@ -334,11 +335,11 @@ final class Round {
         ReplicaConsistency.difference(digests).ifPresent(difference -> {
             throw new AssertionError("ReplicaConsistency: " + difference);
         });
-        long different = digests.stream()
+        long distinctIndexes = digests.stream()
                 .map(ReplicaConsistency.Digest::index)
                 .distinct()
                 .count();
-        return Math.toIntExact(digests.size() - different);
+        return Math.toIntExact(digests.size() - distinctIndexes);
     }
 
     private int snapshots(Cluster cluster) {

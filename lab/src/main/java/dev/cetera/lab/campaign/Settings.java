@@ -9,23 +9,23 @@ import java.util.stream.Stream;
 
 /// The configuration of a campaign. Immutable.
 ///
-/// @param length the time after which no new round starts; the first round always runs
-/// @param round the duration of fault injection in each round, excluding recovery and checks
+/// @param duration the time after which no new round starts; the first round always runs
+/// @param roundDuration the duration of fault injection in each round, excluding recovery and checks
 /// @param electionTimeout the members' election timeout
 /// @param seed the seed of the first round
 /// @param directory the directory for the members' data and logs
-/// @param means the optional kinds of fault injection that are enabled
-/// @param leavings whether to keep the files of rounds that passed
+/// @param capabilities the optional kinds of fault injection that are enabled
+/// @param fileRetention whether to keep the files of rounds that passed
 public record Settings(
         Program program,
         int members,
-        Duration length,
-        Duration round,
+        Duration duration,
+        Duration roundDuration,
         Duration electionTimeout,
         long seed,
         Path directory,
-        Set<Capability> means,
-        FileRetention leavings) {
+        Set<Capability> capabilities,
+        FileRetention fileRetention) {
     /// A kind of fault injection that only some machines support.
     public enum Capability {
         /// Full disks. Requires permission to mount file systems.
@@ -41,7 +41,7 @@ public record Settings(
     }
 
     public Settings {
-        means = Set.copyOf(means);
+        capabilities = Set.copyOf(capabilities);
     }
 
     int electionMillis() {
@@ -49,13 +49,13 @@ public record Settings(
     }
 
     /// Returns the command that replays the round with the given seed.
-    String again(long roundSeed) {
+    String replayCommand(long roundSeed) {
         String disabled = Stream.of(Capability.values())
-                .filter(capability -> !means.contains(capability))
+                .filter(capability -> !capabilities.contains(capability))
                 .map(Capability::name)
                 .collect(Collectors.joining(","));
         return "bin/lab campaign --seed " + roundSeed + " --members " + members + " --server " + program.name()
-                + " --round " + round.toSeconds() + " --election-timeout " + electionTimeout.toMillis()
+                + " --round " + roundDuration.toSeconds() + " --election-timeout " + electionTimeout.toMillis()
                 + (disabled.isEmpty() ? "" : " --without " + disabled);
     }
 }

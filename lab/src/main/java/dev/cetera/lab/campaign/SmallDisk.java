@@ -20,31 +20,31 @@ final class SmallDisk implements AutoCloseable {
     /// Enough for two full WAL segments and a member's other files.
     private static final String SIZE = "size=192m";
 
-    private static final int BLOCK = 64 << 10;
+    private static final int BLOCK_BYTES = 64 << 10;
 
     private final Path directory;
-    private final Path ballast;
+    private final Path fillerFile;
     private final Thread shutdownHook;
     private boolean mounted = true;
 
     private SmallDisk(Path directory) {
         this.directory = directory;
-        this.ballast = directory.resolve("ballast");
+        this.fillerFile = directory.resolve("ballast");
         this.shutdownHook = new Thread(this::unmount, "unmount " + directory);
     }
 
     /// Returns whether this process can mount file systems, by trying it under `directory`.
-    static boolean possible(Path directory) throws IOException, InterruptedException {
-        Path trial = Files.createDirectories(directory.resolve("mount"));
+    static boolean isSupported(Path directory) throws IOException, InterruptedException {
+        Path mountPoint = Files.createDirectories(directory.resolve("mount"));
         try {
-            if (run(List.of("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", trial.toString())) != 0) {
+            if (run(List.of("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", mountPoint.toString())) != 0) {
                 return false;
             }
-            return run(List.of("umount", trial.toString())) == 0;
-        } catch (IOException noSuchProgram) {
+            return run(List.of("umount", mountPoint.toString())) == 0;
+        } catch (IOException e) {
             return false;
         } finally {
-            Files.delete(trial);
+            Files.delete(mountPoint);
         }
     }
 
@@ -70,12 +70,12 @@ final class SmallDisk implements AutoCloseable {
     /// Uses up all free space.
     void fill() throws IOException {
         try (FileChannel file = FileChannel.open(
-                ballast, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
-            int size = BLOCK;
+                fillerFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.APPEND)) {
+            int size = BLOCK_BYTES;
             while (size > 0) {
                 try {
                     var _ = file.write(ByteBuffer.allocate(size));
-                } catch (IOException full) {
+                } catch (IOException e) {
                     size /= 2;
                 }
             }
@@ -84,12 +84,12 @@ final class SmallDisk implements AutoCloseable {
 
     /// Releases the space that [#fill] used.
     void free() throws IOException {
-        Files.deleteIfExists(ballast);
+        Files.deleteIfExists(fillerFile);
     }
 
     /// Unmounts the tmpfs and preserves its contents on the underlying disk, at the same path. It must no longer be
     /// in use.
-    void keep() throws IOException {
+    void preserveContents() throws IOException {
         Path copy = directory.resolveSibling(directory.getFileName() + ".kept");
         free();
         copyTree(directory, copy);

@@ -41,75 +41,76 @@ final class SnapshotFaults {
         return faultCluster.cluster().members().size() < 3
                 ? List.of()
                 : List.of(
-                        new Fault("receiver of a snapshot killed", 6, () -> lag(this::killReceiver)),
-                        new Fault("sender of a snapshot killed", 3, () -> lag(this::killSender)),
-                        new Fault("snapshot interrupted", 5, () -> lag(receiver -> {})));
+                        new Fault("receiver of a snapshot killed", 6, () -> forceSnapshot(this::killReceiver)),
+                        new Fault("sender of a snapshot killed", 3, () -> forceSnapshot(this::killSender)),
+                        new Fault("snapshot interrupted", 5, () -> forceSnapshot(receiver -> {})));
     }
 
     private interface FollowUp {
-        void happen(Member receiver) throws IOException, InterruptedException;
+        void inject(Member receiver) throws IOException, InterruptedException;
     }
 
-    private void lag(FollowUp followUp) throws IOException, InterruptedException {
+    private void forceSnapshot(FollowUp followUp) throws IOException, InterruptedException {
         Member receiver = faultCluster.follower();
         faultCluster.networkLock().lock();
         try {
             if (!faultCluster.awaitAllHealthy(TimeUnit.SECONDS.toNanos(HEALTHY_SECONDS))) {
-                faultCluster.note("skipped: not all members are healthy");
+                faultCluster.logEvent("skipped: not all members are healthy");
                 return;
             }
             faultCluster.kill(receiver);
-            int filled = fill(receiver);
-            faultCluster.note(receiver.name() + " is down and lags by " + filled + " entries");
-            int seen = faultCluster.network().snapshotsTo(receiver.name());
+            int entryCount = growLog(receiver);
+            faultCluster.logEvent(receiver.name() + " is down and lags by " + entryCount + " entries");
+            int previousSnapshots = faultCluster.network().snapshotsTo(receiver.name());
             // Throttle the transfer so that a fault can hit it midway, and abort it after a random byte count.
-            var slow = Conditions.FAIR
+            var throttled = Conditions.HEALTHY
                     .withRate(100_000 + faultCluster.random().nextInt(900_000))
-                    .withSnapshotsBrokenAfter(1 + faultCluster.random().nextInt(150_000));
+                    .withSnapshotsAbortedAfter(1 + faultCluster.random().nextInt(150_000));
             for (Member sender : faultCluster.cluster().others(receiver)) {
-                faultCluster.network().set(sender.name(), receiver.name(), slow);
+                faultCluster.network().set(sender.name(), receiver.name(), throttled);
             }
-            faultCluster.revive(receiver);
-            boolean begun = faultCluster
+            faultCluster.restartIfDown(receiver);
+            boolean transferStarted = faultCluster
                     .network()
-                    .awaitSnapshot(receiver.name(), seen, TimeUnit.SECONDS.toNanos(SNAPSHOT_SECONDS));
-            faultCluster.note(begun ? "a snapshot is in flight to " + receiver.name() : "no snapshot was needed");
+                    .awaitSnapshot(receiver.name(), previousSnapshots, TimeUnit.SECONDS.toNanos(SNAPSHOT_SECONDS));
+            faultCluster.logEvent(
+                    transferStarted ? "a snapshot is in flight to " + receiver.name() : "no snapshot was needed");
             faultCluster.sleepUpTo(300);
-            followUp.happen(receiver);
+            followUp.inject(receiver);
         } finally {
             for (Member sender : faultCluster.cluster().others(receiver)) {
-                faultCluster.network().set(sender.name(), receiver.name(), Conditions.FAIR);
+                faultCluster.network().set(sender.name(), receiver.name(), Conditions.HEALTHY);
             }
             faultCluster.networkLock().unlock();
         }
     }
 
     private void killReceiver(Member receiver) throws IOException, InterruptedException {
-        faultCluster.note("kill " + receiver.name());
+        faultCluster.logEvent("kill " + receiver.name());
         faultCluster.kill(receiver);
         faultCluster.sleepUpTo(500);
-        faultCluster.revive(receiver);
+        faultCluster.restartIfDown(receiver);
     }
 
     private void killSender(Member receiver) throws IOException, InterruptedException {
         Member leader = faultCluster.leaderMonitor().leader();
         if (leader != null && leader != receiver) {
-            faultCluster.note("kill " + leader.name());
+            faultCluster.logEvent("kill " + leader.name());
             faultCluster.kill(leader);
             faultCluster.sleepUpTo(1000);
-            faultCluster.revive(leader);
+            faultCluster.restartIfDown(leader);
         }
     }
 
     /// Grows the raft log without changing any key, using write transactions whose comparison always fails. Returns
     /// the number of responses.
-    private int fill(Member excluded) throws InterruptedException {
+    private int growLog(Member excluded) throws InterruptedException {
         Member target =
                 faultCluster.leaderMonitor().awaitLeaderOtherThan(excluded, TimeUnit.SECONDS.toNanos(LEADER_SECONDS));
         if (target == null) {
             return 0;
         }
-        RawConnection rawConnection = faultCluster.cluster().direct(target);
+        RawConnection rawConnection = faultCluster.cluster().connection(target);
         rawConnection.channel().resetConnectBackoff();
         var request = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()

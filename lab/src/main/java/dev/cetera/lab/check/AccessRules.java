@@ -27,7 +27,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.model.AuthModel;
-import dev.cetera.lab.model.AuthModel.Use;
+import dev.cetera.lab.model.AuthModel.Access;
 import dev.cetera.lab.model.KeyRange;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -64,47 +64,48 @@ public final class AccessRules {
         record NoPassword(String user) implements Fact {}
     }
 
-    /// The interval in which a change took effect. `ended` is [Operation#NEVER] if the outcome is unknown.
-    private record Change(long called, long ended) {}
+    /// The interval in which a change took effect. `endNanos` is [Operation#NEVER] if the outcome is unknown.
+    private record Interval(long startNanos, long endNanos) {}
 
     /// All changes to one fact.
     ///
-    /// @param on the changes that make it true if they take effect
-    /// @param off the changes that make it false if they take effect
-    /// @param perhaps the changes that may make it false if they take effect
-    private record Changes(List<Change> on, List<Change> off, List<Change> perhaps) {
+    /// @param setters the changes that make it true if they take effect
+    /// @param clearers the changes that make it false if they take effect
+    /// @param possibleClearers the changes that may make it false if they take effect
+    private record Changes(List<Interval> setters, List<Interval> clearers, List<Interval> possibleClearers) {
         Changes() {
             this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
         }
 
         /// Returns whether the fact may be true at some time in the interval.
-        boolean mayHold(Change during) {
-            return on.stream()
-                    .anyMatch(one -> one.called() <= during.ended()
-                            && off.stream()
-                                    .noneMatch(other -> other.ended() != Operation.NEVER
-                                            && other.called() >= one.ended()
-                                            && other.ended() <= during.called()));
+        boolean mayHold(Interval interval) {
+            return setters.stream()
+                    .anyMatch(setter -> setter.startNanos() <= interval.endNanos()
+                            && clearers.stream()
+                                    .noneMatch(clearer -> clearer.endNanos() != Operation.NEVER
+                                            && clearer.startNanos() >= setter.endNanos()
+                                            && clearer.endNanos() <= interval.startNanos()));
         }
 
         /// Returns whether the fact is certainly true throughout the interval.
-        boolean holds(Change during) {
-            return on.stream()
-                    .anyMatch(one -> one.ended() <= during.called()
-                            && noneIntervenes(off, one, during)
-                            && noneIntervenes(perhaps, one, during));
+        boolean holds(Interval interval) {
+            return setters.stream()
+                    .anyMatch(setter -> setter.endNanos() <= interval.startNanos()
+                            && noneIntervenes(clearers, setter, interval)
+                            && noneIntervenes(possibleClearers, setter, interval));
         }
 
-        private static boolean noneIntervenes(List<Change> others, Change since, Change during) {
+        private static boolean noneIntervenes(List<Interval> others, Interval setter, Interval interval) {
             return others.stream()
-                    .allMatch(other -> other.ended() <= since.called() || other.called() >= during.ended());
+                    .allMatch(other ->
+                            other.endNanos() <= setter.startNanos() || other.startNanos() >= interval.endNanos());
         }
     }
 
     /// The permission that a request requires.
-    private record RequiredPermission(Use use, KeyRange range) {
-        static RequiredPermission of(Use use, ByteString key, ByteString end) {
-            return new RequiredPermission(use, KeyRange.of(key, end));
+    private record RequiredPermission(Access access, KeyRange range) {
+        static RequiredPermission of(Access access, ByteString key, ByteString end) {
+            return new RequiredPermission(access, KeyRange.of(key, end));
         }
     }
 
@@ -135,69 +136,73 @@ public final class AccessRules {
         return facts.computeIfAbsent(fact, _ -> new Changes());
     }
 
-    private static Change change(Operation operation) {
-        return new Change(operation.called(), operation.ended());
+    private static Interval intervalOf(Operation operation) {
+        return new Interval(operation.startNanos(), operation.endNanos());
     }
 
     private void recordGrants(Operation operation) {
-        if (operation.outcome() instanceof Outcome.Refused) {
+        if (operation.outcome() instanceof Outcome.Rejected) {
             return;
         }
         switch (operation.request()) {
-            case AuthEnableRequest _ -> changes(new Fact.Enabled()).on().add(change(operation));
+            case AuthEnableRequest _ -> changes(new Fact.Enabled()).setters().add(intervalOf(operation));
             case AuthUserAddRequest add
             when !add.getOptions().getNoPassword() ->
                 changes(new Fact.Password(add.getName(), add.getPassword()))
-                        .on()
-                        .add(change(operation));
+                        .setters()
+                        .add(intervalOf(operation));
             case AuthUserAddRequest add ->
-                changes(new Fact.NoPassword(add.getName())).on().add(change(operation));
-            case AuthUserChangePasswordRequest other ->
-                changes(new Fact.Password(other.getName(), other.getPassword()))
-                        .on()
-                        .add(change(operation));
+                changes(new Fact.NoPassword(add.getName())).setters().add(intervalOf(operation));
+            case AuthUserChangePasswordRequest passwordChange ->
+                changes(new Fact.Password(passwordChange.getName(), passwordChange.getPassword()))
+                        .setters()
+                        .add(intervalOf(operation));
             case AuthUserGrantRoleRequest grant ->
-                changes(new Fact.Member(grant.getUser(), grant.getRole())).on().add(change(operation));
+                changes(new Fact.Member(grant.getUser(), grant.getRole()))
+                        .setters()
+                        .add(intervalOf(operation));
             case AuthRoleGrantPermissionRequest grant ->
-                changes(new Fact.Granted(grant.getName(), grant.getPerm())).on().add(change(operation));
+                changes(new Fact.Granted(grant.getName(), grant.getPerm()))
+                        .setters()
+                        .add(intervalOf(operation));
             default -> {}
         }
     }
 
     private void recordRevocations(Operation operation) {
-        if (operation.outcome() instanceof Outcome.Refused) {
+        if (operation.outcome() instanceof Outcome.Rejected) {
             return;
         }
         switch (operation.request()) {
-            case AuthDisableRequest _ -> changes(new Fact.Enabled()).off().add(change(operation));
+            case AuthDisableRequest _ -> changes(new Fact.Enabled()).clearers().add(intervalOf(operation));
             case AuthUserRevokeRoleRequest revoke ->
                 revokeMatching(operation, new Fact.Member(revoke.getName(), revoke.getRole())::equals);
             case AuthUserDeleteRequest delete ->
                 revokeMatching(operation, fact -> switch (fact) {
                     case Fact.Enabled(), Fact.Granted _ -> false;
-                    case Fact.Member one -> one.user().equals(delete.getName());
-                    case Fact.Password one -> one.user().equals(delete.getName());
-                    case Fact.NoPassword one -> one.user().equals(delete.getName());
+                    case Fact.Member candidate -> candidate.user().equals(delete.getName());
+                    case Fact.Password candidate -> candidate.user().equals(delete.getName());
+                    case Fact.NoPassword candidate -> candidate.user().equals(delete.getName());
                 });
-            case AuthUserChangePasswordRequest other ->
+            case AuthUserChangePasswordRequest passwordChange ->
                 revokeMatching(
                         operation,
                         fact -> fact instanceof Fact.Password(var user, var password)
-                                && user.equals(other.getName())
-                                && !password.equals(other.getPassword()));
+                                && user.equals(passwordChange.getName())
+                                && !password.equals(passwordChange.getPassword()));
             case AuthRoleDeleteRequest delete ->
                 revokeMatching(operation, fact -> switch (fact) {
                     case Fact.Enabled(), Fact.Password _, Fact.NoPassword _ -> false;
-                    case Fact.Member one -> one.role().equals(delete.getRole());
-                    case Fact.Granted one -> one.role().equals(delete.getRole());
+                    case Fact.Member candidate -> candidate.role().equals(delete.getRole());
+                    case Fact.Granted candidate -> candidate.role().equals(delete.getRole());
                 });
             case AuthRoleRevokePermissionRequest revoke ->
                 revokeMatching(
                         operation,
-                        fact -> fact instanceof Fact.Granted one
-                                && one.role().equals(revoke.getRole())
-                                && hasRange(one.permission(), revoke.getKey(), revoke.getRangeEnd()));
-            case AuthRoleGrantPermissionRequest grant -> replace(operation, grant);
+                        fact -> fact instanceof Fact.Granted candidate
+                                && candidate.role().equals(revoke.getRole())
+                                && hasRange(candidate.permission(), revoke.getKey(), revoke.getRangeEnd()));
+            case AuthRoleGrantPermissionRequest grant -> recordReplacedPermission(operation, grant);
             default -> {}
         }
     }
@@ -209,13 +214,13 @@ public final class AccessRules {
     private void revokeMatching(Operation operation, Predicate<Fact> affected) {
         facts.forEach((fact, changes) -> {
             if (affected.test(fact)) {
-                changes.off().add(change(operation));
+                changes.clearers().add(intervalOf(operation));
             }
         });
     }
 
     /// Records that a grant may replace the role's earlier permission on the same range.
-    private void replace(Operation operation, AuthRoleGrantPermissionRequest grant) {
+    private void recordReplacedPermission(Operation operation, AuthRoleGrantPermissionRequest grant) {
         facts.forEach((fact, changes) -> {
             if (fact instanceof Fact.Granted(var role, var permission)
                     && role.equals(grant.getName())
@@ -224,7 +229,7 @@ public final class AccessRules {
                             permission,
                             grant.getPerm().getKey(),
                             grant.getPerm().getRangeEnd())) {
-                changes.perhaps().add(change(operation));
+                changes.possibleClearers().add(intervalOf(operation));
             }
         });
     }
@@ -251,12 +256,12 @@ public final class AccessRules {
         var required = new ArrayList<RequiredPermission>();
         addRequired(operation.request(), required);
         switch (operation.outcome()) {
-            case Outcome.Answered _ -> {
-                if (changes(new Fact.Enabled()).holds(change(operation))) {
+            case Outcome.Succeeded _ -> {
+                if (changes(new Fact.Enabled()).holds(intervalOf(operation))) {
                     checkWasPermitted(operation, required);
                 }
             }
-            case Outcome.Refused(var _, var text) -> {
+            case Outcome.Rejected(var _, var text) -> {
                 if (text.equals(Refusal.PERMISSION_DENIED.text()) && !dependsOnLeases(operation.request())) {
                     checkDenialJustified(operation, required);
                 }
@@ -267,19 +272,19 @@ public final class AccessRules {
 
     private void checkLogin(Operation operation, AuthenticateRequest login) {
         var password = changes(new Fact.Password(login.getName(), login.getPassword()));
-        if (operation.outcome() instanceof Outcome.Answered && !password.mayHold(change(operation))) {
+        if (operation.outcome() instanceof Outcome.Succeeded && !password.mayHold(intervalOf(operation))) {
             throw new Violation(NAME, Transcript.line(operation) + ": logged in with a wrong password", history);
         }
-        if (operation.outcome() instanceof Outcome.Refused(var _, var text)
+        if (operation.outcome() instanceof Outcome.Rejected(var _, var text)
                 && (text.equals(Refusal.AUTH_FAILED.text()) || text.equals(Refusal.NO_PASSWORD_USER.text()))
-                && password.holds(change(operation))
-                && !changes(new Fact.NoPassword(login.getName())).mayHold(change(operation))) {
+                && password.holds(intervalOf(operation))
+                && !changes(new Fact.NoPassword(login.getName())).mayHold(intervalOf(operation))) {
             throw new Violation(NAME, Transcript.line(operation) + ": the correct password was rejected", history);
         }
     }
 
     private void checkRenewal(Operation operation) {
-        if (operation.outcome() instanceof Outcome.Refused(var _, var text)
+        if (operation.outcome() instanceof Outcome.Rejected(var _, var text)
                 && text.equals(Refusal.INVALID_TOKEN.text())) {
             throw new Violation(NAME, Transcript.line(operation) + ": a renewal needs no valid token", history);
         }
@@ -294,26 +299,26 @@ public final class AccessRules {
     private void checkRootOnly(Operation operation) {
         var login = history.operations().stream()
                 .filter(other -> other.client() == operation.client()
-                        && other.ended() <= operation.called()
+                        && other.endNanos() <= operation.startNanos()
                         && other.request() instanceof AuthenticateRequest
-                        && other.outcome() instanceof Outcome.Answered)
+                        && other.outcome() instanceof Outcome.Succeeded)
                 .reduce((_, last) -> last);
-        if (operation.outcome() instanceof Outcome.Answered
+        if (operation.outcome() instanceof Outcome.Succeeded
                 && !operation.user().isEmpty()
                 && login.isPresent()
-                && changes(new Fact.Enabled()).holds(new Change(login.get().called(), operation.ended()))) {
+                && changes(new Fact.Enabled()).holds(new Interval(login.get().startNanos(), operation.endNanos()))) {
             throw new Violation(NAME, Transcript.line(operation) + ": a root-only request succeeded", history);
         }
     }
 
     private void checkWasPermitted(Operation operation, List<RequiredPermission> required) {
         for (var requiredPermission : required) {
-            var ranges =
-                    ranges(operation.user(), requiredPermission.use(), changes -> changes.mayHold(change(operation)));
+            var ranges = ranges(
+                    operation.user(), requiredPermission.access(), changes -> changes.mayHold(intervalOf(operation)));
             if (!AuthModel.covers(ranges, requiredPermission.range())) {
                 throw new Violation(
                         NAME,
-                        Transcript.line(operation) + ": no permission to " + requiredPermission.use() + " "
+                        Transcript.line(operation) + ": no permission to " + requiredPermission.access() + " "
                                 + requiredPermission.range(),
                         history);
             }
@@ -322,8 +327,8 @@ public final class AccessRules {
 
     private void checkDenialJustified(Operation operation, List<RequiredPermission> required) {
         boolean hadAllPermissions = required.stream().allMatch(requiredPermission -> {
-            var ranges =
-                    ranges(operation.user(), requiredPermission.use(), changes -> changes.holds(change(operation)));
+            var ranges = ranges(
+                    operation.user(), requiredPermission.access(), changes -> changes.holds(intervalOf(operation)));
             return AuthModel.covers(ranges, requiredPermission.range());
         });
         if (hadAllPermissions) {
@@ -332,11 +337,11 @@ public final class AccessRules {
     }
 
     /// Returns the ranges that the user may access, counting only the facts that satisfy the predicate.
-    private List<KeyRange> ranges(String user, Use use, Predicate<Changes> inEffect) {
+    private List<KeyRange> ranges(String user, Access access, Predicate<Changes> inEffect) {
         var ranges = new ArrayList<KeyRange>();
         facts.forEach((fact, changes) -> {
             if (fact instanceof Fact.Granted(var role, var permission)
-                    && AuthModel.isFor(permission, use)
+                    && AuthModel.grantsAccess(permission, access)
                     && inEffect.test(changes)
                     && inEffect.test(facts.getOrDefault(new Fact.Member(user, role), new Changes()))) {
                 ranges.add(KeyRange.of(permission.getKey(), permission.getRangeEnd()));
@@ -350,22 +355,22 @@ public final class AccessRules {
     private static void addRequired(Message request, List<RequiredPermission> required) {
         switch (request) {
             case PutRequest put -> {
-                required.add(RequiredPermission.of(Use.WRITE, put.getKey(), ByteString.EMPTY));
+                required.add(RequiredPermission.of(Access.WRITE, put.getKey(), ByteString.EMPTY));
                 if (put.getPrevKv()) {
-                    required.add(RequiredPermission.of(Use.READ, put.getKey(), ByteString.EMPTY));
+                    required.add(RequiredPermission.of(Access.READ, put.getKey(), ByteString.EMPTY));
                 }
             }
             case DeleteRangeRequest delete -> {
-                required.add(RequiredPermission.of(Use.WRITE, delete.getKey(), delete.getRangeEnd()));
+                required.add(RequiredPermission.of(Access.WRITE, delete.getKey(), delete.getRangeEnd()));
                 if (delete.getPrevKv()) {
-                    required.add(RequiredPermission.of(Use.READ, delete.getKey(), delete.getRangeEnd()));
+                    required.add(RequiredPermission.of(Access.READ, delete.getKey(), delete.getRangeEnd()));
                 }
             }
             case RangeRequest range ->
-                required.add(RequiredPermission.of(Use.READ, range.getKey(), range.getRangeEnd()));
+                required.add(RequiredPermission.of(Access.READ, range.getKey(), range.getRangeEnd()));
             case TxnRequest txn -> {
                 for (var compare : txn.getCompareList()) {
-                    required.add(RequiredPermission.of(Use.READ, compare.getKey(), compare.getRangeEnd()));
+                    required.add(RequiredPermission.of(Access.READ, compare.getKey(), compare.getRangeEnd()));
                 }
                 txn.getSuccessList().forEach(op -> addRequired(op, required));
                 txn.getFailureList().forEach(op -> addRequired(op, required));

@@ -16,28 +16,30 @@ public final class Availability {
 
     /// Checks all calls made during a fault-free period.
     ///
-    /// @param from the start of the period, some time after the last fault
-    /// @param until the end of the period, in which clients waited for responses without a timeout
+    /// @param fromNanos the start of the period, some time after the last fault
+    /// @param untilNanos the end of the period, in which clients waited for responses without a timeout
     /// @param members the members that were running throughout
     /// @return the number of calls checked
     /// @throws Violation if a call has no definite outcome
-    public static int check(History history, long from, long until, Set<String> members) {
+    public static int check(History history, long fromNanos, long untilNanos, Set<String> members) {
         var calls = history.operations().stream()
-                .filter(call -> call.called() >= from && call.called() < until && members.contains(call.member()))
+                .filter(call -> call.startNanos() >= fromNanos
+                        && call.startNanos() < untilNanos
+                        && members.contains(call.member()))
                 .toList();
         for (var call : calls) {
             if (lacksOutcome(call)) {
                 throw new Violation(
                         NAME,
                         "no fault was active, but there was no response to " + Transcript.line(call),
-                        new History(List.of(call), List.of(), false, history.members()));
+                        new History(List.of(call), List.of(), false, history.maxMembers()));
             }
         }
         return calls.size();
     }
 
     private static boolean lacksOutcome(Operation call) {
-        return call.outcome() instanceof Outcome.Unknown(var why)
-                && !why.startsWith(Status.Code.RESOURCE_EXHAUSTED.name());
+        return call.outcome() instanceof Outcome.Unknown(var reason)
+                && !reason.startsWith(Status.Code.RESOURCE_EXHAUSTED.name());
     }
 }

@@ -36,62 +36,64 @@ public final class BackendInvariants {
     ///
     /// @param members the cluster membership at the same applied index
     /// @return a description of the first violation, if any
-    public static Optional<String> fault(Backend backend, Membership members) throws IOException {
+    public static Optional<String> findViolation(Backend backend, Membership members) throws IOException {
         try (var snapshot = backend.snapshot()) {
-            var leftovers = compactionLeftovers(snapshot);
-            var wrong = leftovers.isPresent() ? leftovers : wrongMembers(snapshot, members.members());
-            return wrong.isPresent() ? wrong : wrongMeta(snapshot, members.version());
+            var leftovers = checkCompaction(snapshot);
+            var violation = leftovers.isPresent() ? leftovers : checkMembers(snapshot, members.members());
+            return violation.isPresent() ? violation : checkMeta(snapshot, members.version());
         }
     }
 
-    private static Optional<String> wrongMeta(Snapshot snapshot, @Nullable Version version) throws IOException {
+    private static Optional<String> checkMeta(Snapshot snapshot, @Nullable Version version) throws IOException {
         var stored = snapshot.get(Bucket.META, MetaKey.STORAGE_VERSION.bytes());
-        var found = stored == null ? null : new String(stored, UTF_8);
+        var actual = stored == null ? null : new String(stored, UTF_8);
         var expected = version != null && Feature.STORAGE_VERSION.in(version) ? version.text() : null;
-        if (!Objects.equals(found, expected)) {
-            return Optional.of("the storage version is " + found + " at cluster version " + version);
+        if (!Objects.equals(actual, expected)) {
+            return Optional.of("the storage version is " + actual + " at cluster version " + version);
         }
         return (snapshot.get(Bucket.META, MetaKey.TERM.bytes()) != null) == Feature.RAFT_META_KEYS.in(version)
                 ? Optional.empty()
                 : Optional.of("the presence of meta key term is wrong for cluster version " + version);
     }
 
-    private static Optional<String> compactionLeftovers(Snapshot snapshot) throws IOException {
-        var done = snapshot.get(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes());
-        if (done == null || !snapshot.has(Bucket.KEY)) {
+    private static Optional<String> checkCompaction(Snapshot snapshot) throws IOException {
+        var finishedCompaction = snapshot.get(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes());
+        if (finishedCompaction == null || !snapshot.has(Bucket.KEY)) {
             return Optional.empty();
         }
-        long compacted = Revision.mainOf(done);
-        var newest = new HashMap<ByteString, Long>();
+        long compactRevision = Revision.mainOf(finishedCompaction);
+        var newestRevisions = new HashMap<ByteString, Long>();
         var cursor = snapshot.cursor(Bucket.KEY);
-        for (boolean more = cursor.first(); more && Revision.mainOf(cursor.key()) <= compacted; more = cursor.next()) {
+        for (boolean hasEntry = cursor.first();
+                hasEntry && Revision.mainOf(cursor.key()) <= compactRevision;
+                hasEntry = cursor.next()) {
             long main = Revision.mainOf(cursor.key());
             var key = KeyValue.parseFrom(cursor.value()).getKey();
-            var before = newest.put(key, main);
-            if (before != null) {
-                return Optional.of("the compaction at " + compacted + " has left revision " + before + " of "
-                        + key.toStringUtf8() + " beside " + main);
+            var previousRevision = newestRevisions.put(key, main);
+            if (previousRevision != null) {
+                return Optional.of("the compaction at " + compactRevision + " has left revision " + previousRevision
+                        + " of " + key.toStringUtf8() + " beside " + main);
             }
-            if (Revision.isTombstone(cursor.key()) && main != compacted) {
-                return Optional.of("the compaction at " + compacted + " has left the deletion of " + key.toStringUtf8()
-                        + " at " + main);
+            if (Revision.isTombstone(cursor.key()) && main != compactRevision) {
+                return Optional.of("the compaction at " + compactRevision + " has left the deletion of "
+                        + key.toStringUtf8() + " at " + main);
             }
         }
         return Optional.empty();
     }
 
-    private static Optional<String> wrongMembers(Snapshot snapshot, List<Member> members) throws IOException {
+    private static Optional<String> checkMembers(Snapshot snapshot, List<Member> members) throws IOException {
         var expected = new TreeSet<String>();
         members.forEach(member -> expected.add(MemberId.text(member.id())));
-        var found = new TreeSet<String>();
+        var actual = new TreeSet<String>();
         if (snapshot.has(Bucket.MEMBERS)) {
             var cursor = snapshot.cursor(Bucket.MEMBERS);
-            for (boolean more = cursor.first(); more; more = cursor.next()) {
-                found.add(new String(cursor.key(), UTF_8));
+            for (boolean hasEntry = cursor.first(); hasEntry; hasEntry = cursor.next()) {
+                actual.add(new String(cursor.key(), UTF_8));
             }
         }
-        return found.equals(expected)
+        return actual.equals(expected)
                 ? Optional.empty()
-                : Optional.of("bucket members has " + found + ", and members are " + expected);
+                : Optional.of("bucket members has " + actual + ", and members are " + expected);
     }
 }

@@ -13,7 +13,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.model.State;
-import dev.cetera.mvcc.Outcome.Done;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +21,17 @@ import org.jspecify.annotations.Nullable;
 /// expected result. Immutable.
 ///
 /// @param request the request; a lease grant includes the ID that the member assigned
-/// @param ended the response time, or [Operation#NEVER] if the outcome is unknown
-/// @param from the lowest store revision that can precede the operation, according to its response
-/// @param until the highest such revision
-record Call(Operation operation, Kind kind, Message request, long called, long ended, long from, long until) {
+/// @param endNanos the response time, or [Operation#NEVER] if the outcome is unknown
+/// @param minRevision the lowest store revision that can precede the operation, according to its response
+/// @param maxRevision the highest such revision
+record Call(
+        Operation operation,
+        Kind kind,
+        Message request,
+        long startNanos,
+        long endNanos,
+        long minRevision,
+        long maxRevision) {
     enum Kind {
         /// Created revision `from + 1`.
         WRITE,
@@ -34,7 +41,7 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
         GRANT,
         REVOCATION,
         /// Was rejected because of the store's state.
-        REFUSED,
+        REJECTED,
         /// A mutation that may or may not have taken effect.
         UNKNOWN
     }
@@ -46,21 +53,21 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             Refusal.COMPACTED.text(),
             Refusal.FUTURE_REVISION.text());
 
-    private static final long ANY = Long.MAX_VALUE;
+    private static final long ANY_REVISION = Long.MAX_VALUE;
 
     /// Returns the call for an operation, or null if it needs no linearization point, such as a serializable read.
     static @Nullable Call of(Operation operation) {
-        if (Requests.isSerializable(operation.request()) || !isOrdered(operation.request())) {
+        if (Requests.isSerializable(operation.request()) || !needsLinearizationPoint(operation.request())) {
             return null;
         }
         return switch (operation.outcome()) {
-            case Outcome.Answered(var response) -> answered(operation, response);
-            case Outcome.Refused refused -> refused(operation, refused.text());
-            case Outcome.Unknown _ -> unknown(operation);
+            case Outcome.Succeeded(var response) -> ofResponse(operation, response);
+            case Outcome.Rejected error -> ofError(operation, error.text());
+            case Outcome.Unknown _ -> ofUnknownOutcome(operation);
         };
     }
 
-    private static boolean isOrdered(Message request) {
+    private static boolean needsLinearizationPoint(Message request) {
         return request instanceof PutRequest
                 || request instanceof DeleteRangeRequest
                 || request instanceof TxnRequest
@@ -70,48 +77,48 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
                 || request instanceof LeaseRevokeRequest;
     }
 
-    private static Call answered(Operation operation, Message response) {
+    private static Call ofResponse(Operation operation, Message response) {
         long headerRevision = Requests.header(response).getRevision();
         return switch (operation.request()) {
             case LeaseGrantRequest grant -> {
-                long id = response instanceof LeaseGrantResponse granted ? granted.getID() : grant.getID();
-                var complete = grant.toBuilder().setID(id).build();
-                yield of(operation, Kind.GRANT, complete, operation.ended(), 1, headerRevision);
+                long id = response instanceof LeaseGrantResponse grantResponse ? grantResponse.getID() : grant.getID();
+                var grantWithId = grant.toBuilder().setID(id).build();
+                yield of(operation, Kind.GRANT, grantWithId, operation.endNanos(), 1, headerRevision);
             }
             case LeaseRevokeRequest revoke ->
-                of(operation, Kind.REVOCATION, revoke, operation.ended(), 1, headerRevision);
+                of(operation, Kind.REVOCATION, revoke, operation.endNanos(), 1, headerRevision);
             case CompactionRequest compaction ->
-                of(operation, Kind.COMPACTION, compaction, operation.ended(), headerRevision, headerRevision);
+                of(operation, Kind.COMPACTION, compaction, operation.endNanos(), headerRevision, headerRevision);
             default ->
-                Requests.changed(response)
+                Requests.reportsWrite(response)
                         ? of(
                                 operation,
                                 Kind.WRITE,
                                 operation.request(),
-                                operation.ended(),
+                                operation.endNanos(),
                                 headerRevision - 1,
                                 headerRevision - 1)
                         : of(
                                 operation,
                                 Kind.READ,
                                 operation.request(),
-                                operation.ended(),
+                                operation.endNanos(),
                                 headerRevision,
                                 headerRevision);
         };
     }
 
-    private static @Nullable Call refused(Operation operation, String text) {
+    private static @Nullable Call ofError(Operation operation, String text) {
         if (text.equals(Refusal.NO_SPACE.text())) {
             // A request proposed before the NOSPACE alarm is still applied.
-            return unknown(operation);
+            return ofUnknownOutcome(operation);
         }
-        return STATE_DEPENDENT_ERRORS.contains(text) && RequestValidity.refusal(operation.request()) == null
-                ? of(operation, Kind.REFUSED, operation.request(), operation.ended(), 1, ANY)
+        return STATE_DEPENDENT_ERRORS.contains(text) && RequestValidity.validate(operation.request()) == null
+                ? of(operation, Kind.REJECTED, operation.request(), operation.endNanos(), 1, ANY_REVISION)
                 : null;
     }
 
-    private static @Nullable Call unknown(Operation operation) {
+    private static @Nullable Call ofUnknownOutcome(Operation operation) {
         boolean needsNoOrder = switch (operation.request()) {
             case RangeRequest _ -> true;
             case TxnRequest txn -> Requests.isReadOnly(txn);
@@ -121,18 +128,19 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
             case LeaseRevokeRequest _ -> true;
             default -> false;
         };
-        return needsNoOrder || RequestValidity.refusal(operation.request()) != null
+        return needsNoOrder || RequestValidity.validate(operation.request()) != null
                 ? null
-                : of(operation, Kind.UNKNOWN, operation.request(), Operation.NEVER, 1, ANY);
+                : of(operation, Kind.UNKNOWN, operation.request(), Operation.NEVER, 1, ANY_REVISION);
     }
 
-    private static Call of(Operation operation, Kind kind, Message request, long ended, long from, long until) {
-        return new Call(operation, kind, request, operation.called(), ended, from, until);
+    private static Call of(
+            Operation operation, Kind kind, Message request, long endNanos, long minRevision, long maxRevision) {
+        return new Call(operation, kind, request, operation.startNanos(), endNanos, minRevision, maxRevision);
     }
 
-    boolean isRefusedFor(Refusal why) {
-        return operation.outcome() instanceof Outcome.Refused refused
-                && refused.text().equals(why.text());
+    boolean isRejectedWith(Refusal expected) {
+        return operation.outcome() instanceof Outcome.Rejected refused
+                && refused.text().equals(expected.text());
     }
 
     /// Returns whether this call only reads or writes keys and was not rejected.
@@ -140,19 +148,21 @@ record Call(Operation operation, Kind kind, Message request, long called, long e
         return switch (kind) {
             case WRITE, READ -> true;
             case UNKNOWN -> !(request instanceof CompactionRequest) && !(request instanceof LeaseGrantRequest);
-            case COMPACTION, GRANT, REVOCATION, REFUSED -> false;
+            case COMPACTION, GRANT, REVOCATION, REJECTED -> false;
         };
     }
 
     /// Returns whether the model's step matches the observed outcome.
-    boolean fits(State.Step step) {
+    boolean matches(State.Step step) {
         return switch (operation.outcome()) {
-            case Outcome.Refused refused ->
-                kind == Kind.UNKNOWN ? step.outcome() instanceof Done : step.mayFailWith(refused.text());
-            case Outcome.Unknown _ -> step.outcome() instanceof Done;
-            case Outcome.Answered(var response) ->
-                step.outcome() instanceof Done(var expected)
-                        && (kind == Kind.GRANT || kind == Kind.REVOCATION || expected.equals(Requests.bare(response)));
+            case Outcome.Rejected error ->
+                kind == Kind.UNKNOWN ? step.outcome() instanceof Success : step.mayFailWith(error.text());
+            case Outcome.Unknown _ -> step.outcome() instanceof Success;
+            case Outcome.Succeeded(var response) ->
+                step.outcome() instanceof Success(var expected)
+                        && (kind == Kind.GRANT
+                                || kind == Kind.REVOCATION
+                                || expected.equals(Requests.withRevisionOnlyHeader(response)));
         };
     }
 }

@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 /// Confined to one search.
 ///
 /// One rule enforces real-time order: a call may be linearized only after every call that ended before it began. Calls
-/// invoked after [#limit] must wait.
+/// invoked after [#earliestPendingEnd] must wait.
 final class CallIndex {
     private final List<Call> calls = new ArrayList<>();
-    private final BitSet done = new BitSet();
+    private final BitSet linearized = new BitSet();
 
     /// The linearized calls in order, used as an undo stack.
-    private final int[] trail;
+    private final int[] undoStack;
 
-    private int trailSize;
+    private int undoStackSize;
 
     /// The calls that must be linearized, sorted by end time.
     private final int[] byEnd;
@@ -39,16 +39,16 @@ final class CallIndex {
 
     /// A position in `byEnd`. Invariant: all calls before it are linearized.
     private int firstByEnd;
-    private int remaining;
+    private int pendingCount;
 
     private final Map<Long, Integer> writes = new HashMap<>();
     private final Map<Long, int[]> reads = new HashMap<>();
 
     /// The calls that must be linearized but are neither writes nor reads, sorted by invocation time.
-    private final int[] others;
+    private final int[] otherCalls;
 
     private int firstOther;
-    private final int[] unknowns;
+    private final int[] unknownCalls;
 
     /// For each revision, the number of calls that must still be linearized before the store advances past it.
     private final Map<Long, int[]> pendingByRevision = new HashMap<>();
@@ -59,31 +59,31 @@ final class CallIndex {
     /// Indexes a history.
     ///
     /// @param depth selects the calls to include
-    CallIndex(History history, LinearizabilitySearch.Depth depth) {
+    CallIndex(History history, LinearizabilitySearch.Scope depth) {
         for (var operation : history.operations()) {
             var call = Call.of(operation);
-            if (call != null && (depth == LinearizabilitySearch.Depth.ALL || call.isKeyOperation())) {
+            if (call != null && (depth == LinearizabilitySearch.Scope.ALL || call.isKeyOperation())) {
                 calls.add(call);
             }
         }
-        trail = new int[calls.size()];
+        undoStack = new int[calls.size()];
         salts = new SplittableRandom(4711).longs(calls.size()).toArray();
-        byEnd = sorted(call -> call.kind() != Call.Kind.UNKNOWN, Comparator.comparingLong(Call::ended));
-        remaining = byEnd.length;
-        var byCall = Comparator.comparingLong(Call::called);
-        unknowns = sorted(call -> call.kind() == Call.Kind.UNKNOWN, byCall);
-        others = sorted(
+        byEnd = sortedIndexes(call -> call.kind() != Call.Kind.UNKNOWN, Comparator.comparingLong(Call::endNanos));
+        pendingCount = byEnd.length;
+        var byStart = Comparator.comparingLong(Call::startNanos);
+        unknownCalls = sortedIndexes(call -> call.kind() == Call.Kind.UNKNOWN, byStart);
+        otherCalls = sortedIndexes(
                 call -> switch (call.kind()) {
-                    case GRANT, REVOCATION, COMPACTION, REFUSED -> true;
+                    case GRANT, REVOCATION, COMPACTION, REJECTED -> true;
                     case WRITE, READ, UNKNOWN -> false;
                 },
-                byCall);
+                byStart);
         rankByEnd = ranks(byEnd);
-        rankOfOther = ranks(others);
+        rankOfOther = ranks(otherCalls);
         var readsByRevision = new HashMap<Long, List<Integer>>();
-        for (int i : sorted(call -> call.kind() == Call.Kind.READ, byCall)) {
+        for (int i : sortedIndexes(call -> call.kind() == Call.Kind.READ, byStart)) {
             readsByRevision
-                    .computeIfAbsent(calls.get(i).from(), _ -> new ArrayList<>())
+                    .computeIfAbsent(calls.get(i).minRevision(), _ -> new ArrayList<>())
                     .add(i);
         }
         readsByRevision.forEach((revision, list) ->
@@ -91,14 +91,14 @@ final class CallIndex {
         for (int i = 0; i < calls.size(); i++) {
             var call = calls.get(i);
             if (call.kind() == Call.Kind.WRITE) {
-                writes.put(call.from() + 1, i);
-            } else if (call.until() != Long.MAX_VALUE) {
-                pendingByRevision.computeIfAbsent(call.until(), _ -> new int[1])[0]++;
+                writes.put(call.minRevision() + 1, i);
+            } else if (call.maxRevision() != Long.MAX_VALUE) {
+                pendingByRevision.computeIfAbsent(call.maxRevision(), _ -> new int[1])[0]++;
             }
         }
     }
 
-    private int[] sorted(Predicate<Call> filter, Comparator<Call> order) {
+    private int[] sortedIndexes(Predicate<Call> filter, Comparator<Call> order) {
         return IntStream.range(0, calls.size())
                 .filter(i -> filter.test(calls.get(i)))
                 .boxed()
@@ -118,8 +118,8 @@ final class CallIndex {
 
     // Queries
 
-    Call call(int number) {
-        return calls.get(number);
+    Call call(int index) {
+        return calls.get(index);
     }
 
     /// Returns the acknowledged write that created a revision, or -1 if there is none.
@@ -131,56 +131,58 @@ final class CallIndex {
         return reads.getOrDefault(revision, new int[0]);
     }
 
-    int[] unknowns() {
-        return unknowns;
+    int[] unknownCalls() {
+        return unknownCalls;
     }
 
-    boolean isDone(int number) {
-        return done.get(number);
+    boolean isLinearized(int index) {
+        return linearized.get(index);
     }
 
     /// Returns whether all required calls are linearized.
     boolean isComplete() {
-        return remaining == 0;
+        return pendingCount == 0;
     }
 
     /// Returns the number of linearized calls.
-    int progress() {
-        return trailSize;
+    int linearizedCount() {
+        return undoStackSize;
     }
 
     /// Returns whether no call remains to be linearized before the store advances past this revision.
-    boolean mayLeave(long revision) {
-        var left = pendingByRevision.get(revision);
-        return left == null || left[0] == 0;
+    boolean canAdvancePast(long revision) {
+        var pending = pendingByRevision.get(revision);
+        return pending == null || pending[0] == 0;
     }
 
     /// Returns the earliest end time of a pending call. Calls invoked after it cannot be linearized yet.
-    long limit() {
-        while (firstByEnd < byEnd.length && done.get(byEnd[firstByEnd])) {
+    long earliestPendingEnd() {
+        while (firstByEnd < byEnd.length && linearized.get(byEnd[firstByEnd])) {
             firstByEnd++;
         }
-        return firstByEnd < byEnd.length ? calls.get(byEnd[firstByEnd]).ended() : Operation.NEVER;
+        return firstByEnd < byEnd.length ? calls.get(byEnd[firstByEnd]).endNanos() : Operation.NEVER;
     }
 
     /// Returns the pending call that ended first, or null if none is left.
     @Nullable
     Call earliestPending() {
-        return limit() == Operation.NEVER ? null : calls.get(byEnd[firstByEnd]);
+        return earliestPendingEnd() == Operation.NEVER ? null : calls.get(byEnd[firstByEnd]);
     }
 
     /// Returns the grants, revocations, compactions and rejected calls that may be linearized now.
-    List<Integer> others(long limit) {
-        while (firstOther < others.length && done.get(others[firstOther])) {
+    List<Integer> eligibleOtherCalls(long limitNanos) {
+        while (firstOther < otherCalls.length && linearized.get(otherCalls[firstOther])) {
             firstOther++;
         }
-        var open = new ArrayList<Integer>();
-        for (int i = firstOther; i < others.length && calls.get(others[i]).called() <= limit; i++) {
-            if (!done.get(others[i])) {
-                open.add(others[i]);
+        var eligible = new ArrayList<Integer>();
+        for (int i = firstOther;
+                i < otherCalls.length && calls.get(otherCalls[i]).startNanos() <= limitNanos;
+                i++) {
+            if (!linearized.get(otherCalls[i])) {
+                eligible.add(otherCalls[i]);
             }
         }
-        return open;
+        return eligible;
     }
 
     /// Returns a hash of the set of linearized calls. Collisions are very unlikely.
@@ -190,33 +192,33 @@ final class CallIndex {
 
     // Linearizing and backtracking
 
-    void linearize(int number) {
-        done.set(number);
-        trail[trailSize++] = number;
-        count(number, -1);
+    void linearize(int index) {
+        linearized.set(index);
+        undoStack[undoStackSize++] = index;
+        updateCounts(index, -1);
     }
 
-    /// Backtracks until only `progress` calls are linearized.
-    void backtrackTo(int progress) {
-        while (trailSize > progress) {
-            int number = trail[--trailSize];
-            done.clear(number);
-            count(number, 1);
-            firstByEnd = Math.min(firstByEnd, rankByEnd[number]);
-            firstOther = Math.min(firstOther, rankOfOther[number]);
+    /// Backtracks until only `linearizedCount` calls are linearized.
+    void backtrackTo(int linearizedCount) {
+        while (undoStackSize > linearizedCount) {
+            int index = undoStack[--undoStackSize];
+            linearized.clear(index);
+            updateCounts(index, 1);
+            firstByEnd = Math.min(firstByEnd, rankByEnd[index]);
+            firstOther = Math.min(firstOther, rankOfOther[index]);
         }
     }
 
-    private void count(int number, int change) {
-        fingerprint ^= salts[number];
-        var call = calls.get(number);
+    private void updateCounts(int index, int delta) {
+        fingerprint ^= salts[index];
+        var call = calls.get(index);
         if (call.kind() != Call.Kind.UNKNOWN) {
-            remaining += change;
+            pendingCount += delta;
         }
-        if (call.kind() != Call.Kind.WRITE && call.until() != Long.MAX_VALUE) {
-            var left = pendingByRevision.get(call.until());
-            if (left != null) {
-                left[0] += change;
+        if (call.kind() != Call.Kind.WRITE && call.maxRevision() != Long.MAX_VALUE) {
+            var pending = pendingByRevision.get(call.maxRevision());
+            if (pending != null) {
+                pending[0] += delta;
             }
         }
     }

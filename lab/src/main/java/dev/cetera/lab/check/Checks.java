@@ -31,7 +31,7 @@ public final class Checks {
         RevisionAlgebra.check(history);
         AccessRules.check(history);
         var linearization = StrictSerializability.check(history, Set.of(), maxSteps);
-        var excluded = new HashSet<LeaseEnd>();
+        var excluded = new HashSet<LeaseExpiry>();
         while (linearization.isDecided()) {
             WatchGuarantees.check(history, linearization);
             var tentativeViolation = LeaseRules.check(history, linearization, timeTolerance);
@@ -39,7 +39,7 @@ public final class Checks {
                 return linearization;
             }
             // The cause of an unobserved revision is a guess. Retry with this lease expiry excluded.
-            if (excluded.size() == MAX_EXCLUDED_EXPIRIES || !excluded.add(tentativeViolation.end())) {
+            if (excluded.size() == MAX_EXCLUDED_EXPIRIES || !excluded.add(tentativeViolation.expiry())) {
                 throw tentativeViolation.violation();
             }
             try {

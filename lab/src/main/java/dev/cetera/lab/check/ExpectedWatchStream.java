@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 final class ExpectedWatchStream {
     /// A received event.
     ///
-    /// @param response the index of the stream's response that carried it
-    record Arrival(int response, long at, Event event) {
+    /// @param responseIndex the index of the stream's response that carried it
+    record ReceivedEvent(int responseIndex, long timeNanos, Event event) {
         long revision() {
             return event.getKv().getModRevision();
         }
@@ -34,47 +34,47 @@ final class ExpectedWatchStream {
     /// An unknown start revision: the watch started at the current revision and received no response.
     static final long UNKNOWN_START = Long.MAX_VALUE;
 
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[] {0});
+    private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[] {0});
 
     private final History history;
     private final Linearization linearization;
     private final Watch watch;
-    private final int number;
+    private final int streamIndex;
     private final KeyRange range;
-    private final long start;
-    private final List<Arrival> arrivals = new ArrayList<>();
+    private final long startRevision;
+    private final List<ReceivedEvent> receivedEvents = new ArrayList<>();
 
     /// Creates the expectation for one stream.
     ///
-    /// @param number the index of the stream within the watch
-    ExpectedWatchStream(History history, Linearization linearization, Watch watch, int number) {
+    /// @param streamIndex the index of the stream within the watch
+    ExpectedWatchStream(History history, Linearization linearization, Watch watch, int streamIndex) {
         this.history = history;
         this.linearization = linearization;
         this.watch = watch;
-        this.number = number;
+        this.streamIndex = streamIndex;
         this.range = range(watchStream().request());
-        this.start = start();
-        for (int i = 0; i < watchStream().told().size(); i++) {
-            var timedResponse = watchStream().told().get(i);
+        this.startRevision = computeStartRevision();
+        for (int i = 0; i < watchStream().responses().size(); i++) {
+            var timedResponse = watchStream().responses().get(i);
             for (var event : timedResponse.response().getEventsList()) {
-                arrivals.add(new Arrival(i, timedResponse.at(), event));
+                receivedEvents.add(new ReceivedEvent(i, timedResponse.receivedNanos(), event));
             }
         }
     }
 
     /// Returns the watched key range. An empty key means the smallest key.
     static KeyRange range(WatchCreateRequest request) {
-        return KeyRange.of(request.getKey().isEmpty() ? ZERO : request.getKey(), request.getRangeEnd());
+        return KeyRange.of(request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey(), request.getRangeEnd());
     }
 
-    private long start() {
+    private long computeStartRevision() {
         long requested = watchStream().request().getStartRevision();
         if (requested != 0) {
             return Math.max(2, requested);
         }
-        return watchStream().told().isEmpty()
+        return watchStream().responses().isEmpty()
                 ? UNKNOWN_START
-                : watchStream().told().getFirst().response().getHeader().getRevision() + 1;
+                : watchStream().responses().getFirst().response().getHeader().getRevision() + 1;
     }
 
     History history() {
@@ -86,12 +86,12 @@ final class ExpectedWatchStream {
     }
 
     Watch.WatchStream watchStream() {
-        return watch.legs().get(number);
+        return watch.streams().get(streamIndex);
     }
 
     /// Returns the earlier streams of the same watch.
-    List<Watch.WatchStream> before() {
-        return watch.legs().subList(0, number);
+    List<Watch.WatchStream> earlierStreams() {
+        return watch.streams().subList(0, streamIndex);
     }
 
     KeyRange range() {
@@ -99,17 +99,17 @@ final class ExpectedWatchStream {
     }
 
     /// Returns the first revision that the stream should receive, or [#UNKNOWN_START].
-    long first() {
-        return start;
+    long startRevision() {
+        return startRevision;
     }
 
-    List<Arrival> arrivals() {
-        return arrivals;
+    List<ReceivedEvent> receivedEvents() {
+        return receivedEvents;
     }
 
     /// Returns whether the stream must have received all events by the end of the history.
-    boolean isFinished() {
-        return history.settled() && watchStream().end() == Watch.End.HISTORY;
+    boolean mustBeComplete() {
+        return history.isSettled() && watchStream().end() == Watch.End.STILL_OPEN;
     }
 
     static boolean isBookmark(WatchResponse response) {
@@ -119,7 +119,7 @@ final class ExpectedWatchStream {
                 && response.getEventsCount() == 0;
     }
 
-    boolean wants(Event event) {
+    boolean matches(Event event) {
         return range.contains(event.getKv().getKey())
                 && !watchStream()
                         .request()
@@ -129,28 +129,27 @@ final class ExpectedWatchStream {
 
     /// Returns the events of a revision that the stream should receive. The list is empty for a revision outside
     /// the linearization.
-    List<Event> wanted(long revision) {
+    List<Event> expectedEvents(long revision) {
         if (revision < 2 || revision > linearization.revision()) {
             return List.of();
         }
-        return linearization.chapter(revision).events().stream()
-                .filter(this::wants)
+        return linearization.recordAt(revision).events().stream()
+                .filter(this::matches)
                 .toList();
     }
 
     /// Returns the compactions that may have taken effect by the given time.
-    Stream<CompactionRequest> compactionsBy(long at) {
+    Stream<CompactionRequest> compactionsBy(long timeNanos) {
         return history.operations().stream()
-                .filter(operation -> operation.called() <= at && !(operation.outcome() instanceof Outcome.Refused))
+                .filter(operation ->
+                        operation.startNanos() <= timeNanos && !(operation.outcome() instanceof Outcome.Rejected))
                 .map(Operation::request)
                 .filter(CompactionRequest.class::isInstance)
                 .map(CompactionRequest.class::cast);
     }
 
-    Violation violation(String guarantee, String complaint) {
+    Violation violation(String guarantee, String message) {
         return new Violation(
-                guarantee,
-                "watch " + watch.number() + ", " + Transcript.line(watchStream()) + ": " + complaint,
-                history);
+                guarantee, "watch " + watch.number() + ", " + Transcript.line(watchStream()) + ": " + message, history);
     }
 }

@@ -48,11 +48,11 @@ final class HistoryShrinker {
     }
 
     /// Returns whether the candidate violates the same guarantee, and if so keeps it as the best so far.
-    private boolean keepIfFailing(History smaller) {
-        long cost = smaller.operations().size() + 10L;
-        for (var watch : smaller.watches()) {
-            cost += watch.legs().stream()
-                    .mapToInt(watchStream -> watchStream.told().size())
+    private boolean keepIfFailing(History candidate) {
+        long cost = candidate.operations().size() + 10L;
+        for (var watch : candidate.watches()) {
+            cost += watch.streams().stream()
+                    .mapToInt(watchStream -> watchStream.responses().size())
                     .sum();
         }
         budget -= cost;
@@ -61,7 +61,7 @@ final class HistoryShrinker {
             return false;
         }
         try {
-            Checks.checkOnce(smaller, timeTolerance, MAX_STEPS);
+            Checks.checkOnce(candidate, timeTolerance, MAX_STEPS);
             return false;
         } catch (Violation violation) {
             if (!violation.guarantee().equals(best.guarantee())) {
@@ -75,78 +75,80 @@ final class HistoryShrinker {
     // Shortest failing prefix
 
     private void truncateOperations() {
-        var whole = best.history();
-        int failing = whole.operations().size();
+        var history = best.history();
+        int failing = history.operations().size();
         int passing = 0;
         while (failing - passing > 1) {
-            int half = (failing + passing) / 2;
-            if (keepIfFailing(prefix(whole, whole.operations().get(half - 1).called()))) {
-                failing = half;
+            int middle = (failing + passing) / 2;
+            if (keepIfFailing(
+                    prefix(history, history.operations().get(middle - 1).startNanos()))) {
+                failing = middle;
             } else {
-                passing = half;
+                passing = middle;
             }
         }
-        var at = whole.operations().isEmpty()
+        var timeNanos = history.operations().isEmpty()
                 ? 0
-                : whole.operations().get(Math.max(0, failing - 1)).called();
-        truncateWatches(at);
+                : history.operations().get(Math.max(0, failing - 1)).startNanos();
+        truncateWatches(timeNanos);
     }
 
     /// Shortens the prefix further by bisecting on the arrival times of watch responses.
-    private void truncateWatches(long from) {
-        var whole = best.history();
-        var times = whole.watches().stream()
-                .flatMap(watch -> watch.legs().stream())
-                .flatMap(watchStream -> watchStream.told().stream())
-                .map(Watch.TimedResponse::at)
-                .filter(at -> at >= from)
+    private void truncateWatches(long fromNanos) {
+        var history = best.history();
+        var times = history.watches().stream()
+                .flatMap(watch -> watch.streams().stream())
+                .flatMap(watchStream -> watchStream.responses().stream())
+                .map(Watch.TimedResponse::receivedNanos)
+                .filter(timeNanos -> timeNanos >= fromNanos)
                 .sorted()
                 .toList();
         int failing = times.size();
         int passing = 0;
         while (failing - passing > 1) {
-            int half = (failing + passing) / 2;
-            if (keepIfFailing(prefix(whole, times.get(half - 1)))) {
-                failing = half;
+            int middle = (failing + passing) / 2;
+            if (keepIfFailing(prefix(history, times.get(middle - 1)))) {
+                failing = middle;
             } else {
-                passing = half;
+                passing = middle;
             }
         }
     }
 
-    private static History prefix(History whole, long until) {
-        var operations = whole.operations().stream()
-                .filter(operation -> operation.called() <= until)
-                .map(operation -> operation.ended() <= until ? operation : forget(operation))
+    private static History prefix(History history, long untilNanos) {
+        var operations = history.operations().stream()
+                .filter(operation -> operation.startNanos() <= untilNanos)
+                .map(operation -> operation.endNanos() <= untilNanos ? operation : discardOutcome(operation))
                 .toList();
         var watches = new ArrayList<Watch>();
-        for (var watch : whole.watches()) {
-            var legs = new ArrayList<Watch.WatchStream>();
-            for (var watchStream : watch.legs()) {
-                if (watchStream.asked() <= until) {
-                    legs.add(prefix(watchStream, until));
+        for (var watch : history.watches()) {
+            var streams = new ArrayList<Watch.WatchStream>();
+            for (var watchStream : watch.streams()) {
+                if (watchStream.sentNanos() <= untilNanos) {
+                    streams.add(prefix(watchStream, untilNanos));
                 }
             }
-            if (!legs.isEmpty()) {
-                watches.add(new Watch(watch.number(), legs));
+            if (!streams.isEmpty()) {
+                watches.add(new Watch(watch.number(), streams));
             }
         }
-        return new History(operations, watches, false, whole.members());
+        return new History(operations, watches, false, history.maxMembers());
     }
 
-    private static Watch.WatchStream prefix(Watch.WatchStream watchStream, long until) {
-        var responses =
-                watchStream.told().stream().filter(one -> one.at() <= until).toList();
+    private static Watch.WatchStream prefix(Watch.WatchStream watchStream, long untilNanos) {
+        var responses = watchStream.responses().stream()
+                .filter(response -> response.receivedNanos() <= untilNanos)
+                .toList();
         return new Watch.WatchStream(
                 watchStream.member(),
                 watchStream.request(),
-                watchStream.asked(),
+                watchStream.sentNanos(),
                 responses,
-                responses.size() == watchStream.told().size() ? watchStream.end() : Watch.End.HISTORY);
+                responses.size() == watchStream.responses().size() ? watchStream.end() : Watch.End.STILL_OPEN);
     }
 
-    private static Operation forget(Operation operation) {
-        return operation.with(Operation.NEVER, new Outcome.Unknown("forgotten"));
+    private static Operation discardOutcome(Operation operation) {
+        return operation.withOutcome(Operation.NEVER, new Outcome.Unknown("forgotten"));
     }
 
     // Removing watches and operations
@@ -157,23 +159,24 @@ final class HistoryShrinker {
                 var history = best.history();
                 var watches = new ArrayList<>(history.watches());
                 watches.subList(from, Math.min(from + size, watches.size())).clear();
-                if (!keepIfFailing(new History(history.operations(), watches, history.settled(), history.members()))) {
+                if (!keepIfFailing(
+                        new History(history.operations(), watches, history.isSettled(), history.maxMembers()))) {
                     from += size;
                 }
             }
         }
     }
 
-    /// Applies `change` to ever smaller chunks of operations, keeping each result that still fails.
-    private void dropOperations(UnaryOperator<@Nullable Operation> change) {
+    /// Applies `transform` to ever smaller chunks of operations, keeping each result that still fails.
+    private void dropOperations(UnaryOperator<@Nullable Operation> transform) {
         for (int size = best.history().operations().size(); size >= 1; size /= 2) {
             for (int from = 0; from < best.history().operations().size() && tries > 0 && budget > 0; ) {
                 var history = best.history();
-                var changed = changed(history.operations(), from, from + size, change);
+                var changed = transformRange(history.operations(), from, from + size, transform);
                 boolean isSmaller = !changed.equals(history.operations());
                 if (isSmaller
                         && keepIfFailing(
-                                new History(changed, history.watches(), history.settled(), history.members()))) {
+                                new History(changed, history.watches(), history.isSettled(), history.maxMembers()))) {
                     from += size - (history.operations().size() - changed.size());
                 } else {
                     from += size;
@@ -182,14 +185,14 @@ final class HistoryShrinker {
         }
     }
 
-    private static List<Operation> changed(
-            List<Operation> operations, int from, int until, UnaryOperator<@Nullable Operation> change) {
+    private static List<Operation> transformRange(
+            List<Operation> operations, int from, int until, UnaryOperator<@Nullable Operation> transform) {
         var changed = new ArrayList<Operation>();
         for (int i = 0; i < operations.size(); i++) {
             var operation = operations.get(i);
-            var now = from <= i && i < until ? change.apply(operation) : operation;
-            if (now != null) {
-                changed.add(now);
+            var replacement = from <= i && i < until ? transform.apply(operation) : operation;
+            if (replacement != null) {
+                changed.add(replacement);
             }
         }
         return changed;
@@ -198,7 +201,7 @@ final class HistoryShrinker {
     /// Returns null if the operation can be removed. An operation that may have created a revision is kept, because
     /// that revision would otherwise be a new violation.
     private static @Nullable Operation removedIfSafe(@Nullable Operation operation) {
-        if (operation == null || operation.outcome() instanceof Outcome.Refused) {
+        if (operation == null || operation.outcome() instanceof Outcome.Rejected) {
             return null;
         }
         if (Requests.isAuthRequest(operation.request())) {
@@ -218,7 +221,7 @@ final class HistoryShrinker {
         if (operation == null || operation.outcome() instanceof Outcome.Unknown) {
             return operation;
         }
-        boolean stays = operation.request() instanceof LeaseGrantRequest grant && grant.getID() == 0;
-        return stays ? operation : forget(operation);
+        boolean keepsOutcome = operation.request() instanceof LeaseGrantRequest grant && grant.getID() == 0;
+        return keepsOutcome ? operation : discardOutcome(operation);
     }
 }

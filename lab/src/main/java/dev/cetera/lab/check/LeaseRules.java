@@ -46,7 +46,7 @@ public final class LeaseRules {
     private final Linearization linearization;
     private final TimeTolerance timeTolerance;
     private final TreeMap<Long, LeaseLifecycle> leases = new TreeMap<>();
-    private boolean unknownIds;
+    private boolean hasUnknownIds;
 
     private LeaseRules(History history, Linearization linearization, TimeTolerance timeTolerance) {
         this.history = history;
@@ -56,7 +56,7 @@ public final class LeaseRules {
 
     /// A lease violation that holds unless the linearization is wrong in assuming that a certain revision ended the
     /// lease.
-    record TentativeViolation(LeaseEnd end, Violation violation) {}
+    record TentativeViolation(LeaseExpiry expiry, Violation violation) {}
 
     /// Checks all lease observations of a history for consistency.
     ///
@@ -69,31 +69,31 @@ public final class LeaseRules {
     }
 
     private @Nullable TentativeViolation check() {
-        history.operations().forEach(this::note);
-        for (var revisionRecord : linearization.chapters()) {
+        history.operations().forEach(this::recordOperation);
+        for (var revisionRecord : linearization.records()) {
             if (revisionRecord.lease() != 0) {
-                lifecycle(revisionRecord.lease()).ended(revisionRecord);
+                lifecycle(revisionRecord.lease()).recordEnd(revisionRecord);
             }
         }
-        if (history.settled()) {
-            noteKeysAtTheEnd();
+        if (history.isSettled()) {
+            recordFinalKeys();
         }
         for (var lifecycle : leases.values()) {
-            var failure = lifecycle.complaint(timeTolerance);
+            var failure = lifecycle.findViolation(timeTolerance);
             if (failure != null) {
                 var violation = violation("lease " + Long.toHexString(lifecycle.id()) + ": " + failure.text());
-                if (failure.end() == 0) {
+                if (failure.endRevision() == 0) {
                     throw violation;
                 }
-                return new TentativeViolation(new LeaseEnd(lifecycle.id(), failure.end()), violation);
+                return new TentativeViolation(new LeaseExpiry(lifecycle.id(), failure.endRevision()), violation);
             }
         }
         history.operations().forEach(this::checkResponse);
         return null;
     }
 
-    private Violation violation(String complaint) {
-        return new Violation(NAME, complaint, history);
+    private Violation violation(String message) {
+        return new Violation(NAME, message, history);
     }
 
     private LeaseLifecycle lifecycle(long id) {
@@ -102,25 +102,26 @@ public final class LeaseRules {
 
     // Recording observations
 
-    private void note(Operation operation) {
+    private void recordOperation(Operation operation) {
         switch (operation.outcome()) {
-            case Outcome.Answered _ -> noteResponse(operation);
-            case Outcome.Refused refused -> noteRefusal(operation, refused.text());
-            case Outcome.Unknown _ -> noteUnknown(operation);
+            case Outcome.Succeeded _ -> recordResponse(operation);
+            case Outcome.Rejected error -> recordError(operation, error.text());
+            case Outcome.Unknown _ -> recordUnknownOutcome(operation);
         }
     }
 
-    private void noteResponse(Operation operation) {
-        if (!(operation.outcome() instanceof Outcome.Answered(var response))) {
+    private void recordResponse(Operation operation) {
+        if (!(operation.outcome() instanceof Outcome.Succeeded(var response))) {
             return;
         }
         switch (response) {
-            case LeaseGrantResponse granted -> lifecycle(granted.getID()).granted(operation, granted.getTTL());
-            case LeaseKeepAliveResponse renewed -> {
-                if (renewed.getTTL() > 0) {
-                    lifecycle(renewed.getID()).renewed(operation, renewed.getTTL());
+            case LeaseGrantResponse grantResponse ->
+                lifecycle(grantResponse.getID()).recordGrant(operation, grantResponse.getTTL());
+            case LeaseKeepAliveResponse keepAlive -> {
+                if (keepAlive.getTTL() > 0) {
+                    lifecycle(keepAlive.getID()).recordRenewal(operation, keepAlive.getTTL());
                 } else {
-                    lifecycle(renewed.getID()).gone(operation);
+                    lifecycle(keepAlive.getID()).recordMissing(operation);
                 }
             }
             case RangeResponse range
@@ -131,16 +132,16 @@ public final class LeaseRules {
                         .map(KeyValue::getLease)
                         .filter(lease -> lease != 0)
                         .distinct()
-                        .forEach(lease -> lifecycle(lease).alive(operation));
+                        .forEach(lease -> lifecycle(lease).recordAlive(operation));
             default -> {
                 switch (operation.request()) {
                     case LeaseRevokeRequest revoke -> {
-                        lifecycle(revoke.getID()).revocation(operation);
-                        lifecycle(revoke.getID()).gone(operation);
+                        lifecycle(revoke.getID()).recordRevocation(operation);
+                        lifecycle(revoke.getID()).recordMissing(operation);
                     }
                     case PutRequest put -> {
                         if (put.getLease() != 0) {
-                            lifecycle(put.getLease()).alive(operation);
+                            lifecycle(put.getLease()).recordAlive(operation);
                         }
                     }
                     default -> {}
@@ -149,47 +150,48 @@ public final class LeaseRules {
         }
     }
 
-    private void noteRefusal(Operation operation, String text) {
+    private void recordError(Operation operation, String text) {
         if (text.equals(Refusal.LEASE_NOT_FOUND.text())) {
             switch (operation.request()) {
-                case PutRequest put -> lifecycle(put.getLease()).gone(operation);
-                case LeaseRevokeRequest revoke -> lifecycle(revoke.getID()).gone(operation);
+                case PutRequest put -> lifecycle(put.getLease()).recordMissing(operation);
+                case LeaseRevokeRequest revoke -> lifecycle(revoke.getID()).recordMissing(operation);
                 default -> {}
             }
         } else if (text.equals(Refusal.LEASE_EXISTS.text()) && operation.request() instanceof LeaseGrantRequest grant) {
-            lifecycle(grant.getID()).alive(operation);
+            lifecycle(grant.getID()).recordAlive(operation);
         }
     }
 
-    private void noteUnknown(Operation operation) {
+    private void recordUnknownOutcome(Operation operation) {
         switch (operation.request()) {
             case LeaseGrantRequest grant -> {
-                unknownIds |= grant.getID() == 0;
-                lifecycle(grant.getID()).unknownGrant(operation);
+                hasUnknownIds |= grant.getID() == 0;
+                lifecycle(grant.getID()).recordUnknownGrant(operation);
             }
-            case LeaseRevokeRequest revoke -> lifecycle(revoke.getID()).revocation(operation);
-            case LeaseKeepAliveRequest renewal -> lifecycle(renewal.getID()).unknownRenewal(operation);
+            case LeaseRevokeRequest revoke -> lifecycle(revoke.getID()).recordRevocation(operation);
+            case LeaseKeepAliveRequest renewal -> lifecycle(renewal.getID()).recordUnknownRenewal(operation);
             default -> {}
         }
     }
 
     /// Records that a lease is alive at the end if it still has a key whose deletion a watch would have reported.
-    private void noteKeysAtTheEnd() {
-        long end = 0;
+    private void recordFinalKeys() {
+        long endNanos = 0;
         for (var operation : history.operations()) {
-            end = Math.max(end, operation.ended() == Operation.NEVER ? operation.called() : operation.ended());
+            endNanos = Math.max(
+                    endNanos, operation.endNanos() == Operation.NEVER ? operation.startNanos() : operation.endNanos());
         }
         for (var kv : linearization.keysAt(linearization.revision())) {
             if (kv.getLease() != 0 && isWatched(kv.getKey())) {
-                lifecycle(kv.getLease()).alive(end, Transcript.kv(kv) + " still exists at the end");
+                lifecycle(kv.getLease()).recordAlive(endNanos, Transcript.kv(kv) + " still exists at the end");
             }
         }
     }
 
     private boolean isWatched(ByteString key) {
         return history.watches().stream()
-                .flatMap(watch -> watch.legs().stream())
-                .anyMatch(watchStream -> watchStream.end() == Watch.End.HISTORY
+                .flatMap(watch -> watch.streams().stream())
+                .anyMatch(watchStream -> watchStream.end() == Watch.End.STILL_OPEN
                         && !watchStream.request().getFiltersList().contains(FilterType.NODELETE)
                         && ExpectedWatchStream.range(watchStream.request()).contains(key));
     }
@@ -197,20 +199,20 @@ public final class LeaseRules {
     // Individual responses
 
     private void checkResponse(Operation operation) {
-        if (!(operation.outcome() instanceof Outcome.Answered(var response))) {
+        if (!(operation.outcome() instanceof Outcome.Succeeded(var response))) {
             return;
         }
         switch (response) {
-            case LeaseKeepAliveResponse renewed -> {
+            case LeaseKeepAliveResponse keepAlive -> {
                 long requestedId = ((LeaseKeepAliveRequest) operation.request()).getID();
-                require(renewed.getID() == requestedId, operation, "wrong lease ID");
+                require(keepAlive.getID() == requestedId, operation, "wrong lease ID");
                 require(
-                        renewed.getTTL() <= 0 || lifecycle(requestedId).mayBeGranted(renewed.getTTL()),
+                        keepAlive.getTTL() <= 0 || lifecycle(requestedId).mayBeGranted(keepAlive.getTTL()),
                         operation,
                         "no grant had that TTL");
             }
-            case LeaseTimeToLiveResponse left ->
-                checkTimeToLive(operation, (LeaseTimeToLiveRequest) operation.request(), left);
+            case LeaseTimeToLiveResponse timeToLive ->
+                checkTimeToLive(operation, (LeaseTimeToLiveRequest) operation.request(), timeToLive);
             case LeaseLeasesResponse list ->
                 checkList(
                         operation,
@@ -219,34 +221,35 @@ public final class LeaseRules {
         }
     }
 
-    private void checkList(Operation operation, List<Long> listed) {
-        for (long id : listed) {
+    private void checkList(Operation operation, List<Long> listedIds) {
+        for (long id : listedIds) {
             require(
-                    unknownIds || lifecycle(id).mayExistBy(operation.ended()),
+                    hasUnknownIds || lifecycle(id).mayExistBy(operation.endNanos()),
                     operation,
                     "no client requested lease " + Long.toHexString(id));
         }
         for (var lifecycle : leases.values()) {
             require(
-                    listed.contains(lifecycle.id())
-                            || lifecycle.certainlyAliveUntil(operation, timeTolerance) <= operation.ended(),
+                    listedIds.contains(lifecycle.id())
+                            || lifecycle.certainlyAliveUntil(operation, timeTolerance) <= operation.endNanos(),
                     operation,
                     "the list omits lease " + Long.toHexString(lifecycle.id()));
         }
     }
 
-    private void require(boolean holds, Operation operation, String complaint) {
-        if (!holds) {
-            throw violation(Transcript.line(operation) + ": " + complaint);
+    private void require(boolean condition, Operation operation, String message) {
+        if (!condition) {
+            throw violation(Transcript.line(operation) + ": " + message);
         }
     }
 
     private void checkTimeToLive(
             Operation operation, LeaseTimeToLiveRequest request, LeaseTimeToLiveResponse response) {
         require(response.getID() == request.getID(), operation, "wrong lease ID");
-        long until = lifecycle(request.getID()).certainlyAliveUntil(operation, timeTolerance);
+        long aliveUntil = lifecycle(request.getID()).certainlyAliveUntil(operation, timeTolerance);
         require(
-                until <= operation.ended() || response.getTTL() >= (until - operation.ended()) / SECOND - 1,
+                aliveUntil <= operation.endNanos()
+                        || response.getTTL() >= (aliveUntil - operation.endNanos()) / SECOND - 1,
                 operation,
                 "the remaining TTL is too low");
         if (response.getGrantedTTL() == 0) {
@@ -256,11 +259,8 @@ public final class LeaseRules {
                     "an ended lease must have TTL -1 and no keys");
             return;
         }
-        require(
-                lifecycle(request.getID()).mayBeGranted(response.getGrantedTTL()),
-                operation,
-                "no grant had that TTL");
-        double maxTtl = response.getGrantedTTL() * (1 + timeTolerance.clockRate())
+        require(lifecycle(request.getID()).mayBeGranted(response.getGrantedTTL()), operation, "no grant had that TTL");
+        double maxTtl = response.getGrantedTTL() * (1 + timeTolerance.maxClockDrift())
                 + (double) timeTolerance.overdueNanos() / SECOND
                 + 1;
         require(
@@ -275,10 +275,10 @@ public final class LeaseRules {
     private void checkKeys(Operation operation, long lease, LeaseTimeToLiveResponse response) {
         var reported = new HashSet<>(response.getKeysList());
         require(reported.size() == response.getKeysCount(), operation, "a key is listed twice");
-        long newest = newestBy(operation.ended());
-        var after = attached(lease, newest);
+        long newest = maxRevisionAt(operation.endNanos());
+        var after = attachedKeys(lease, newest);
         for (long revision = newest; revision >= 1; revision--) {
-            var before = attached(lease, revision);
+            var before = attachedKeys(lease, revision);
             if (isBetween(before, reported, after)) {
                 return;
             }
@@ -289,8 +289,8 @@ public final class LeaseRules {
 
     /// Returns the newest revision that can exist at the given time. The leader supplies the keys, and may be ahead
     /// of the revision in the responding member's header.
-    private long newestBy(long time) {
-        return linearization.chapters().stream()
+    private long maxRevisionAt(long time) {
+        return linearization.records().stream()
                 .takeWhile(revisionRecord -> revisionRecord.notBefore() <= time)
                 .mapToLong(Linearization.RevisionRecord::revision)
                 .reduce(1, Math::max);
@@ -303,7 +303,7 @@ public final class LeaseRules {
                 && before.stream().allMatch(key -> reported.contains(key) || !after.contains(key));
     }
 
-    private Set<ByteString> attached(long lease, long revision) {
+    private Set<ByteString> attachedKeys(long lease, long revision) {
         var keys = new HashSet<ByteString>();
         for (var kv : linearization.keysAt(revision)) {
             if (kv.getLease() == lease) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// compaction with unknown outcome takes effect when a response depends on it.
 final class LinearizabilitySearch {
     /// The part of the history that a search covers.
-    enum Depth {
+    enum Scope {
         /// Only key operations. Every lease always exists and may delete its keys at any time; compactions and
         /// rejections are ignored. This relaxation has few choices and fails fast, and if it has no order,
         /// neither does the full history.
@@ -44,11 +44,11 @@ final class LinearizabilitySearch {
 
     /// The result of a search.
     sealed interface Result {
-        record Found(List<Transition> turns, State last) implements Result {}
+        record Found(List<Transition> transitions, State finalState) implements Result {}
 
-        record Impossible(String why) implements Result {}
+        record Impossible(String reason) implements Result {}
 
-        record Undecided(String why) implements Result {}
+        record Undecided(String reason) implements Result {}
     }
 
     /// One state change.
@@ -58,93 +58,93 @@ final class LinearizabilitySearch {
     record Transition(@Nullable Call call, long lease, State after) {}
 
     private record Move(int call, long lease) {
-        static final int NOBODY = -1;
+        static final int NO_CALL = -1;
 
         static Move linearize(int call) {
             return new Move(call, 0);
         }
 
-        static Move end(long lease) {
-            return new Move(NOBODY, lease);
+        static Move expire(long lease) {
+            return new Move(NO_CALL, lease);
         }
     }
 
-    private record Tried(long state, long done) {}
+    private record MemoKey(long stateHash, long linearizedHash) {}
 
     /// A node on the search path.
     private static final class Node {
         final State state;
-        final @Nullable Transition turn;
-        final int progressBefore;
+        final @Nullable Transition transition;
+        final int linearizedBefore;
         List<Move> moves = List.of();
-        int next;
+        int nextMove;
         boolean refuted;
 
-        Node(State state, @Nullable Transition transition, int progressBefore) {
+        Node(State state, @Nullable Transition transition, int linearizedBefore) {
             this.state = state;
-            this.turn = transition;
-            this.progressBefore = progressBefore;
+            this.transition = transition;
+            this.linearizedBefore = linearizedBefore;
         }
     }
 
-    private final Depth depth;
+    private final Scope scope;
     private final CallIndex callIndex;
     private final RevisionObservations revisionObservations;
     private final RevisionObservations hints;
     private final SerializableReads serializableReads;
-    private final Set<LeaseEnd> excluded;
+    private final Set<LeaseExpiry> excludedExpiries;
     private final int maxSteps;
-    private final Map<Long, Integer> grants = new HashMap<>();
+    private final Map<Long, Integer> grantCounts = new HashMap<>();
     private final Set<Long> referencedLeases = new TreeSet<>();
-    private final Map<Long, Long> lastUse = new HashMap<>();
+    private final Map<Long, Long> lastUseRevisions = new HashMap<>();
     private final Map<Integer, Long> pinnedRevisions = new HashMap<>();
-    private final Set<Tried> tried = new HashSet<>();
+    private final Set<MemoKey> visited = new HashSet<>();
     private final List<Node> path = new ArrayList<>();
     private int steps;
-    private int furthest = -1;
-    private String furthestFailure = "";
+    private int maxLinearized = -1;
+    private String deepestFailure = "";
 
     /// Prepares a search.
     ///
     /// @param revisionObservations the observations that every revision must match
     /// @param hints the observations to prefer when there is a choice
-    /// @param excluded the lease expiries to rule out
+    /// @param excludedExpiries the lease expiries to rule out
     /// @param maxSteps the number of moves after which the search gives up
     LinearizabilitySearch(
             History history,
-            Depth depth,
+            Scope scope,
             RevisionObservations revisionObservations,
             RevisionObservations hints,
-            Set<LeaseEnd> excluded,
+            Set<LeaseExpiry> excludedExpiries,
             int maxSteps) {
-        this.depth = depth;
-        this.callIndex = new CallIndex(history, depth);
+        this.scope = scope;
+        this.callIndex = new CallIndex(history, scope);
         this.revisionObservations = revisionObservations;
         this.hints = hints;
         this.serializableReads = new SerializableReads(history);
-        this.excluded = excluded;
+        this.excludedExpiries = excludedExpiries;
         this.maxSteps = maxSteps;
         for (var operation : history.operations()) {
-            noteLeases(operation);
+            indexLeases(operation);
         }
-        noteUniquePuts(history);
+        pinUniquePuts(history);
     }
 
     private State initialState() {
         var state = State.EMPTY;
-        if (depth == Depth.KEYS) {
+        if (scope == Scope.KEYS) {
             for (long lease : referencedLeases) {
-                state = granted(state, lease);
+                state = withLease(state, lease);
             }
         }
         return state;
     }
 
-    private static State granted(State state, long lease) {
+    private static State withLease(State state, long lease) {
         return state.apply(LeaseGrantRequest.newBuilder().setID(lease).build()).after();
     }
 
-    private void noteLeases(Operation operation) {
+    private void indexLeases(Operation operation) {
         for (var put : Requests.puts(operation.request())) {
             if (put.getLease() != 0) {
                 referencedLeases.add(put.getLease());
@@ -152,44 +152,45 @@ final class LinearizabilitySearch {
         }
         var call = Call.of(operation);
         if (call != null && call.request() instanceof LeaseGrantRequest grant) {
-            grants.merge(grant.getID(), 1, Integer::sum);
+            grantCounts.merge(grant.getID(), 1, Integer::sum);
         }
         if (call != null
                 && call.kind() == Call.Kind.WRITE
                 && call.request() instanceof PutRequest put
                 && put.getLease() != 0) {
-            lastUse.merge(put.getLease(), call.from() + 1, Math::max);
+            lastUseRevisions.merge(put.getLease(), call.minRevision() + 1, Math::max);
         }
     }
 
     /// Pins an unknown operation to a revision if it is the only writer of a key and value observed at that revision.
-    private void noteUniquePuts(History history) {
+    private void pinUniquePuts(History history) {
         record Value(ByteString key, ByteString value) {}
         var counts = new HashMap<Value, Integer>();
-        var copied = new HashSet<ByteString>();
+        var ignoreValueKeys = new HashSet<ByteString>();
         for (var operation : history.operations()) {
             for (var put : Requests.puts(operation.request())) {
                 counts.merge(new Value(put.getKey(), put.getValue()), 1, Integer::sum);
                 if (put.getIgnoreValue()) {
-                    copied.add(put.getKey());
+                    ignoreValueKeys.add(put.getKey());
                 }
             }
         }
-        var seen = new HashMap<Value, TreeSet<Long>>();
+        var observedRevisions = new HashMap<Value, TreeSet<Long>>();
         revisionObservations
                 .puts()
                 .forEach((revision, keys) -> keys.values()
-                        .forEach(kv -> seen.computeIfAbsent(new Value(kv.getKey(), kv.getValue()), _ -> new TreeSet<>())
+                        .forEach(kv -> observedRevisions
+                                .computeIfAbsent(new Value(kv.getKey(), kv.getValue()), _ -> new TreeSet<>())
                                 .add(revision)));
-        for (int number : callIndex.unknowns()) {
-            for (var put : Requests.puts(callIndex.call(number).request())) {
+        for (int callNumber : callIndex.unknownCalls()) {
+            for (var put : Requests.puts(callIndex.call(callNumber).request())) {
                 var value = new Value(put.getKey(), put.getValue());
-                var at = seen.get(value);
-                if (at != null
-                        && at.size() == 1
+                var revisions = observedRevisions.get(value);
+                if (revisions != null
+                        && revisions.size() == 1
                         && counts.getOrDefault(value, 0) == 1
-                        && !copied.contains(put.getKey())) {
-                    pinnedRevisions.put(number, at.first());
+                        && !ignoreValueKeys.contains(put.getKey())) {
+                    pinnedRevisions.put(callNumber, revisions.first());
                 }
             }
         }
@@ -201,38 +202,38 @@ final class LinearizabilitySearch {
             var node = path.getLast();
             if (!node.refuted && isComplete(node.state)) {
                 var transitions = path.stream()
-                        .map(one -> one.turn)
+                        .map(pathNode -> pathNode.transition)
                         .filter(transition -> transition != null)
                         .toList();
                 return new Result.Found(transitions, node.state);
             }
-            if (node.next == node.moves.size()) {
-                leave();
+            if (node.nextMove == node.moves.size()) {
+                backtrack();
                 continue;
             }
             if (++steps > maxSteps) {
                 return new Result.Undecided(
-                        "no order was found in " + maxSteps + " steps; deepest failure: " + furthestFailure);
+                        "no order was found in " + maxSteps + " steps; deepest failure: " + deepestFailure);
             }
-            var move = node.moves.get(node.next++);
-            var before = callIndex.progress();
+            var move = node.moves.get(node.nextMove++);
+            var linearizedBefore = callIndex.linearizedCount();
             var transition = applyMove(node.state, move);
-            if (move.call() != Move.NOBODY) {
+            if (move.call() != Move.NO_CALL) {
                 callIndex.linearize(move.call());
             }
-            enter(new Node(transition.after(), transition, before));
+            enter(new Node(transition.after(), transition, linearizedBefore));
         }
-        return new Result.Impossible(furthestFailure);
+        return new Result.Impossible(deepestFailure);
     }
 
     private boolean isComplete(State state) {
-        return callIndex.isComplete() && state.revision() >= revisionObservations.newest();
+        return callIndex.isComplete() && state.revision() >= revisionObservations.newestRevision();
     }
 
     private Transition applyMove(State state, Move move) {
-        if (move.call() == Move.NOBODY) {
+        if (move.call() == Move.NO_CALL) {
             var after = state.endLease(move.lease());
-            return new Transition(null, move.lease(), depth == Depth.KEYS ? granted(after, move.lease()) : after);
+            return new Transition(null, move.lease(), scope == Scope.KEYS ? withLease(after, move.lease()) : after);
         }
         var call = callIndex.call(move.call());
         long lease = call.request() instanceof LeaseRevokeRequest revoke ? revoke.getID() : 0;
@@ -246,31 +247,31 @@ final class LinearizabilitySearch {
             node.refuted = true;
             return;
         }
-        if (linearizeReads(node.state) && (isComplete(node.state) || isNew(node.state))) {
+        if (linearizeReads(node.state) && (isComplete(node.state) || markVisited(node.state))) {
             node.moves = moves(node.state);
         }
     }
 
     private boolean matchesSerializableReads(State state) {
-        var wrong = serializableReads.complaint(state);
-        if (wrong != null && callIndex.progress() > furthest) {
-            furthest = callIndex.progress();
-            furthestFailure = wrong;
+        var mismatch = serializableReads.findMismatch(state);
+        if (mismatch != null && callIndex.linearizedCount() > maxLinearized) {
+            maxLinearized = callIndex.linearizedCount();
+            deepestFailure = mismatch;
         }
-        return wrong == null;
+        return mismatch == null;
     }
 
-    private boolean isNew(State state) {
-        return tried.add(new Tried(state.print(), callIndex.fingerprint()));
+    private boolean markVisited(State state) {
+        return visited.add(new MemoKey(state.fingerprint(), callIndex.fingerprint()));
     }
 
-    private void leave() {
+    private void backtrack() {
         var node = path.removeLast();
-        callIndex.backtrackTo(node.progressBefore);
+        callIndex.backtrackTo(node.linearizedBefore);
     }
 
-    private long limit(State state) {
-        return Math.min(callIndex.limit(), revisionObservations.knownBy(state.revision() + 1));
+    private long startTimeLimit(State state) {
+        return Math.min(callIndex.earliestPendingEnd(), revisionObservations.firstObservedAt(state.revision() + 1));
     }
 
     // Calls without effects
@@ -279,29 +280,29 @@ final class LinearizabilitySearch {
     ///
     /// @return false if a read at this revision has a wrong response
     private boolean linearizeReads(State state) {
-        boolean more = true;
-        while (more) {
-            more = false;
-            long limit = limit(state);
-            for (int number : callIndex.readsAt(state.revision())) {
-                var call = callIndex.call(number);
-                if (call.called() > limit) {
+        boolean madeProgress = true;
+        while (madeProgress) {
+            madeProgress = false;
+            long limitNanos = startTimeLimit(state);
+            for (int callNumber : callIndex.readsAt(state.revision())) {
+                var call = callIndex.call(callNumber);
+                if (call.startNanos() > limitNanos) {
                     break;
                 }
-                if (!callIndex.isDone(number)) {
-                    if (!call.fits(state.apply(call.request()))) {
+                if (!callIndex.isLinearized(callNumber)) {
+                    if (!call.matches(state.apply(call.request()))) {
                         recordMismatch(state, call);
                         return false;
                     }
-                    callIndex.linearize(number);
-                    more = true;
+                    callIndex.linearize(callNumber);
+                    madeProgress = true;
                 }
             }
-            for (int number : callIndex.others(limit)) {
-                var call = callIndex.call(number);
-                if (call.kind() == Call.Kind.REFUSED && call.fits(state.apply(call.request()))) {
-                    callIndex.linearize(number);
-                    more = true;
+            for (int callNumber : callIndex.eligibleOtherCalls(limitNanos)) {
+                var call = callIndex.call(callNumber);
+                if (call.kind() == Call.Kind.REJECTED && call.matches(state.apply(call.request()))) {
+                    callIndex.linearize(callNumber);
+                    madeProgress = true;
                 }
             }
         }
@@ -309,9 +310,9 @@ final class LinearizabilitySearch {
     }
 
     private void recordMismatch(State state, Call call) {
-        if (callIndex.progress() > furthest) {
-            furthest = callIndex.progress();
-            furthestFailure = Transcript.line(call.operation()) + " is wrong at revision " + state.revision()
+        if (callIndex.linearizedCount() > maxLinearized) {
+            maxLinearized = callIndex.linearizedCount();
+            deepestFailure = Transcript.line(call.operation()) + " is wrong at revision " + state.revision()
                     + ": expected "
                     + Transcript.outcome(state.apply(call.request()).outcome());
         }
@@ -320,37 +321,37 @@ final class LinearizabilitySearch {
     // Calls with effects
 
     private List<Move> moves(State state) {
-        long limit = limit(state);
-        var open = callIndex.others(limit);
+        long limitNanos = startTimeLimit(state);
+        var eligible = callIndex.eligibleOtherCalls(limitNanos);
         var moves = new ArrayList<Move>();
-        addGrants(state, open, moves);
-        boolean mayLeave = callIndex.mayLeave(state.revision());
+        addGrants(state, eligible, moves);
+        boolean canAdvance = callIndex.canAdvancePast(state.revision());
         int write = callIndex.writeOf(state.revision() + 1);
-        boolean isKnown = state.revision() < revisionObservations.newest();
-        if (mayLeave && write >= 0) {
-            addWrite(state, write, limit, moves);
+        boolean isNextObserved = state.revision() < revisionObservations.newestRevision();
+        if (canAdvance && write >= 0) {
+            addWrite(state, write, limitNanos, moves);
         }
-        for (int number : open) {
-            var call = callIndex.call(number);
+        for (int callNumber : eligible) {
+            var call = callIndex.call(callNumber);
             switch (call.kind()) {
                 case COMPACTION -> {
-                    if (call.from() == state.revision()) {
-                        if (call.fits(state.apply(call.request()))) {
-                            moves.add(Move.linearize(number));
+                    if (call.minRevision() == state.revision()) {
+                        if (call.matches(state.apply(call.request()))) {
+                            moves.add(Move.linearize(callNumber));
                         } else {
                             recordMismatch(state, call);
                         }
                     }
                 }
-                case REVOCATION -> addKeylessRevocation(state, number, limit, moves);
-                case REFUSED -> addMovesForRejection(state, call, limit, moves);
+                case REVOCATION -> addKeylessRevocation(state, callNumber, limitNanos, moves);
+                case REJECTED -> addMovesForRejection(state, call, limitNanos, moves);
                 default -> {}
             }
         }
         // These moves come last: until the calls above are linearized, later requests are not eligible, and only lease
         // expiries could explain the revision. A revision that no client observed is tried only to explain a response.
-        if (mayLeave && (write < 0 || !isKnown)) {
-            addUnacknowledged(state, open, limit, moves);
+        if (canAdvance && (write < 0 || !isNextObserved)) {
+            addUnacknowledged(state, eligible, limitNanos, moves);
         }
         if (moves.isEmpty()) {
             recordDeadEnd(state);
@@ -359,28 +360,30 @@ final class LinearizabilitySearch {
     }
 
     private void recordDeadEnd(State state) {
-        var urgent = callIndex.earliestPending();
-        if (urgent != null && urgent.kind() == Call.Kind.REFUSED) {
-            recordMismatch(state, urgent);
+        var earliestPending = callIndex.earliestPending();
+        if (earliestPending != null && earliestPending.kind() == Call.Kind.REJECTED) {
+            recordMismatch(state, earliestPending);
         }
-        if (callIndex.progress() > furthest) {
-            furthest = callIndex.progress();
-            long next = state.revision() + 1;
-            int write = callIndex.writeOf(next);
-            furthestFailure = "after revision " + state.revision() + " "
+        if (callIndex.linearizedCount() > maxLinearized) {
+            maxLinearized = callIndex.linearizedCount();
+            long nextRevision = state.revision() + 1;
+            int write = callIndex.writeOf(nextRevision);
+            deepestFailure = "after revision " + state.revision() + " "
                     + (write >= 0
                             ? Transcript.line(callIndex.call(write).operation()) + " must be next"
-                            : "no operation can have created revision " + next)
-                    + (urgent == null ? "" : "; the earliest pending call is " + Transcript.line(urgent.operation()));
+                            : "no operation can have created revision " + nextRevision)
+                    + (earliestPending == null
+                            ? ""
+                            : "; the earliest pending call is " + Transcript.line(earliestPending.operation()));
         }
     }
 
-    private void addGrants(State state, List<Integer> open, List<Move> moves) {
-        for (int number : open) {
-            var call = callIndex.call(number);
-            if (call.kind() == Call.Kind.GRANT && state.revision() <= call.until()) {
-                if (call.fits(state.apply(call.request()))) {
-                    moves.add(Move.linearize(number));
+    private void addGrants(State state, List<Integer> eligible, List<Move> moves) {
+        for (int callNumber : eligible) {
+            var call = callIndex.call(callNumber);
+            if (call.kind() == Call.Kind.GRANT && state.revision() <= call.maxRevision()) {
+                if (call.matches(state.apply(call.request()))) {
+                    moves.add(Move.linearize(callNumber));
                 } else if (call.request() instanceof LeaseGrantRequest grant) {
                     addKeylessExpiry(state, grant.getID(), moves);
                 }
@@ -388,60 +391,60 @@ final class LinearizabilitySearch {
         }
     }
 
-    private void addWrite(State state, int number, long limit, List<Move> moves) {
-        var call = callIndex.call(number);
-        if (call.called() > limit) {
+    private void addWrite(State state, int callNumber, long limitNanos, List<Move> moves) {
+        var call = callIndex.call(callNumber);
+        if (call.startNanos() > limitNanos) {
             return;
         }
         var step = state.apply(call.request());
         // The write's events depend on the state, and other observations may show more of them than its response does.
-        if (call.fits(step)
-                && revisionObservations.allow(
+        if (call.matches(step)
+                && revisionObservations.isConsistentWith(
                         step.after().revision(),
                         step.after().eventsOf(step.after().revision()))) {
-            moves.add(Move.linearize(number));
+            moves.add(Move.linearize(callNumber));
             return;
         }
-        if (step.outcome() instanceof Refused(var why) && why == Refusal.LEASE_NOT_FOUND) {
-            addUnknownGrants(state, call, limit, moves);
+        if (step.outcome() instanceof Refused(var error) && error == Refusal.LEASE_NOT_FOUND) {
+            addUnknownGrants(state, call, limitNanos, moves);
         }
         recordMismatch(state, call);
     }
 
     /// Adds the candidate causes of the next revision, which no acknowledged write created.
-    private void addUnacknowledged(State state, List<Integer> open, long limit, List<Move> moves) {
+    private void addUnacknowledged(State state, List<Integer> eligible, long limitNanos, List<Move> moves) {
         var likely = new ArrayList<Move>();
-        var others = new ArrayList<Move>();
-        for (int number : open) {
-            var call = callIndex.call(number);
-            if (call.kind() == Call.Kind.REVOCATION && state.revision() < call.until()) {
-                addIfAllowed(state, Move.linearize(number), likely, others);
+        var unlikely = new ArrayList<Move>();
+        for (int callNumber : eligible) {
+            var call = callIndex.call(callNumber);
+            if (call.kind() == Call.Kind.REVOCATION && state.revision() < call.maxRevision()) {
+                addIfAllowed(state, Move.linearize(callNumber), likely, unlikely);
             }
         }
-        for (int number : callIndex.unknowns()) {
-            var call = callIndex.call(number);
-            if (call.called() > limit) {
+        for (int callNumber : callIndex.unknownCalls()) {
+            var call = callIndex.call(callNumber);
+            if (call.startNanos() > limitNanos) {
                 break;
             }
-            if (!callIndex.isDone(number)
-                    && pinnedRevisions.getOrDefault(number, state.revision() + 1) == state.revision() + 1) {
+            if (!callIndex.isLinearized(callNumber)
+                    && pinnedRevisions.getOrDefault(callNumber, state.revision() + 1) == state.revision() + 1) {
                 var step = state.apply(call.request());
                 if (step.after().revision() > state.revision()) {
-                    addIfAllowed(state, Move.linearize(number), likely, others);
-                } else if (step.outcome() instanceof Refused(var why) && why == Refusal.LEASE_NOT_FOUND) {
-                    addUnknownGrants(state, call, limit, others);
+                    addIfAllowed(state, Move.linearize(callNumber), likely, unlikely);
+                } else if (step.outcome() instanceof Refused(var error) && error == Refusal.LEASE_NOT_FOUND) {
+                    addUnknownGrants(state, call, limitNanos, unlikely);
                 }
             }
         }
         for (long lease : leasesWithKeys(state)) {
-            boolean usedLater =
-                    grants.getOrDefault(lease, 0) == 1 && lastUse.getOrDefault(lease, 0L) > state.revision() + 1;
-            if (!usedLater && !excluded.contains(new LeaseEnd(lease, state.revision() + 1))) {
-                addIfAllowed(state, Move.end(lease), likely, others);
+            boolean usedLater = grantCounts.getOrDefault(lease, 0) == 1
+                    && lastUseRevisions.getOrDefault(lease, 0L) > state.revision() + 1;
+            if (!usedLater && !excludedExpiries.contains(new LeaseExpiry(lease, state.revision() + 1))) {
+                addIfAllowed(state, Move.expire(lease), likely, unlikely);
             }
         }
         moves.addAll(likely);
-        moves.addAll(others);
+        moves.addAll(unlikely);
     }
 
     private static Set<Long> leasesWithKeys(State state) {
@@ -454,83 +457,83 @@ final class LinearizabilitySearch {
         return leases;
     }
 
-    private void addIfAllowed(State state, Move move, List<Move> likely, List<Move> others) {
+    private void addIfAllowed(State state, Move move, List<Move> likely, List<Move> unlikely) {
         var after = applyMove(state, move).after();
         if (after.revision() == state.revision()) {
             return;
         }
         var events = after.eventsOf(after.revision());
-        if (revisionObservations.allow(after.revision(), events)) {
-            (hints.allow(after.revision(), events) ? likely : others).add(move);
+        if (revisionObservations.isConsistentWith(after.revision(), events)) {
+            (hints.isConsistentWith(after.revision(), events) ? likely : unlikely).add(move);
         }
     }
 
     /// Adds the revocation of a lease without keys, which creates no revision.
-    private void addKeylessRevocation(State state, int number, long limit, List<Move> moves) {
-        var call = callIndex.call(number);
+    private void addKeylessRevocation(State state, int callNumber, long limitNanos, List<Move> moves) {
+        var call = callIndex.call(callNumber);
         var step = state.apply(call.request());
-        if (!call.fits(step)) {
+        if (!call.matches(step)) {
             recordMismatch(state, call);
             if (call.request() instanceof LeaseRevokeRequest revoke) {
-                addUnknownGrant(state, revoke.getID(), limit, moves);
+                addUnknownGrant(state, revoke.getID(), limitNanos, moves);
             }
-        } else if (step.after().revision() == state.revision() && state.revision() <= call.until()) {
-            moves.add(Move.linearize(number));
+        } else if (step.after().revision() == state.revision() && state.revision() <= call.maxRevision()) {
+            moves.add(Move.linearize(callNumber));
         }
     }
 
     // Deferred effects
 
     /// Adds the moves that could explain a rejected call.
-    private void addMovesForRejection(State state, Call refused, long limit, List<Move> moves) {
-        if (refused.isRefusedFor(Refusal.LEASE_NOT_FOUND)) {
-            for (var put : Requests.puts(refused.request())) {
+    private void addMovesForRejection(State state, Call rejectedCall, long limitNanos, List<Move> moves) {
+        if (rejectedCall.isRejectedWith(Refusal.LEASE_NOT_FOUND)) {
+            for (var put : Requests.puts(rejectedCall.request())) {
                 addKeylessExpiry(state, put.getLease(), moves);
             }
         } else {
             // The call failed for another reason, so its leases must have existed.
-            addUnknownGrants(state, refused, limit, moves);
+            addUnknownGrants(state, rejectedCall, limitNanos, moves);
         }
-        switch (refused.request()) {
+        switch (rejectedCall.request()) {
             case LeaseRevokeRequest revoke -> addKeylessExpiry(state, revoke.getID(), moves);
-            case LeaseGrantRequest grant -> addUnknownGrant(state, grant.getID(), limit, moves);
+            case LeaseGrantRequest grant -> addUnknownGrant(state, grant.getID(), limitNanos, moves);
             default -> {}
         }
-        for (int number : callIndex.unknowns()) {
-            var call = callIndex.call(number);
-            if (call.called() > limit) {
+        for (int callNumber : callIndex.unknownCalls()) {
+            var call = callIndex.call(callNumber);
+            if (call.startNanos() > limitNanos) {
                 break;
             }
-            if (!callIndex.isDone(number)
+            if (!callIndex.isLinearized(callNumber)
                     && call.request() instanceof CompactionRequest
-                    && call.fits(state.apply(call.request()))) {
-                moves.add(Move.linearize(number));
+                    && call.matches(state.apply(call.request()))) {
+                moves.add(Move.linearize(callNumber));
             }
         }
     }
 
     private static void addKeylessExpiry(State state, long lease, List<Move> moves) {
-        var move = Move.end(lease);
-        if (lease != 0 && state.hasLease(lease) && state.attached(lease).isEmpty() && !moves.contains(move)) {
+        var move = Move.expire(lease);
+        if (lease != 0 && state.hasLease(lease) && state.attachedKeys(lease).isEmpty() && !moves.contains(move)) {
             moves.add(move);
         }
     }
 
-    private void addUnknownGrants(State state, Call call, long limit, List<Move> moves) {
+    private void addUnknownGrants(State state, Call call, long limitNanos, List<Move> moves) {
         for (var put : Requests.puts(call.request())) {
             if (put.getLease() != 0) {
-                addUnknownGrant(state, put.getLease(), limit, moves);
+                addUnknownGrant(state, put.getLease(), limitNanos, moves);
             }
         }
     }
 
-    private void addUnknownGrant(State state, long lease, long limit, List<Move> moves) {
-        for (int number : callIndex.unknowns()) {
-            var move = Move.linearize(number);
-            if (!callIndex.isDone(number)
+    private void addUnknownGrant(State state, long lease, long limitNanos, List<Move> moves) {
+        for (int callNumber : callIndex.unknownCalls()) {
+            var move = Move.linearize(callNumber);
+            if (!callIndex.isLinearized(callNumber)
                     && !state.hasLease(lease)
-                    && callIndex.call(number).called() <= limit
-                    && callIndex.call(number).request() instanceof LeaseGrantRequest grant
+                    && callIndex.call(callNumber).startNanos() <= limitNanos
+                    && callIndex.call(callNumber).request() instanceof LeaseGrantRequest grant
                     && grant.getID() == lease
                     && !moves.contains(move)) {
                 moves.add(move);

@@ -29,39 +29,39 @@ public final class Linearization {
     }
 
     private final List<RevisionRecord> records;
-    private final State last;
-    private final @Nullable String undecided;
+    private final State finalState;
+    private final @Nullable String undecidedReason;
 
-    private Linearization(List<RevisionRecord> records, State last, @Nullable String undecided) {
+    private Linearization(List<RevisionRecord> records, State finalState, @Nullable String undecidedReason) {
         this.records = List.copyOf(records);
-        this.last = last;
-        this.undecided = undecided;
+        this.finalState = finalState;
+        this.undecidedReason = undecidedReason;
     }
 
     /// Returns a decided linearization.
     ///
     /// @param records one record per revision, contiguous from revision 2
-    static Linearization of(List<RevisionRecord> records, State last) {
-        return new Linearization(records, last, null);
+    static Linearization of(List<RevisionRecord> records, State finalState) {
+        return new Linearization(records, finalState, null);
     }
 
-    static Linearization undecided(String why) {
-        return new Linearization(List.of(), State.EMPTY, why);
+    static Linearization undecided(String reason) {
+        return new Linearization(List.of(), State.EMPTY, reason);
     }
 
     /// Returns false if the search reached its step limit. In that case there are no revision records, and the
     /// history is neither confirmed nor refuted.
     public boolean isDecided() {
-        return undecided == null;
+        return undecidedReason == null;
     }
 
     /// Returns why the search gave up, or null if it did not.
     public @Nullable String undecided() {
-        return undecided;
+        return undecidedReason;
     }
 
     /// Returns one record per revision, starting at revision 2.
-    public List<RevisionRecord> chapters() {
+    public List<RevisionRecord> records() {
         return records;
     }
 
@@ -71,17 +71,17 @@ public final class Linearization {
     }
 
     /// Returns the record of a revision between 2 and [#revision].
-    public RevisionRecord chapter(long revision) {
+    public RevisionRecord recordAt(long revision) {
         return records.get((int) revision - 2);
     }
 
     /// Returns all key-values at a revision, sorted by key.
     public List<KeyValue> keysAt(long revision) {
-        return last.keysAt(revision);
+        return finalState.keysAt(revision);
     }
 
     /// Returns the final state.
-    State last() {
-        return last;
+    State finalState() {
+        return finalState;
     }
 }

@@ -48,7 +48,7 @@ public final class ReplicaConsistency {
     /// @param buckets the keys and values that must match; a long value is replaced by its size and checksum
     public record Digest(String member, long index, Map<Bucket, SortedMap<ByteString, ByteString>> buckets) {}
 
-    private static final int LONG_VALUE = 64;
+    private static final int MAX_INLINE_VALUE_BYTES = 64;
 
     private ReplicaConsistency() {}
 
@@ -67,23 +67,23 @@ public final class ReplicaConsistency {
     }
 
     private static Digest of(String member, Snapshot snapshot) throws IOException {
-        var accepted = snapshot.get(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes());
-        long compacted = accepted == null ? -1 : Revision.mainOf(accepted);
+        var scheduledCompaction = snapshot.get(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes());
+        long compactRevision = scheduledCompaction == null ? -1 : Revision.mainOf(scheduledCompaction);
         var buckets = new EnumMap<Bucket, SortedMap<ByteString, ByteString>>(Bucket.class);
         for (var bucket : Bucket.values()) {
             if (snapshot.has(bucket)) {
-                buckets.put(bucket, read(snapshot, bucket, compacted));
+                buckets.put(bucket, read(snapshot, bucket, compactRevision));
             }
         }
         return new Digest(member, snapshot.consistentIndex(), buckets);
     }
 
-    private static SortedMap<ByteString, ByteString> read(Snapshot snapshot, Bucket bucket, long compacted)
+    private static SortedMap<ByteString, ByteString> read(Snapshot snapshot, Bucket bucket, long compactRevision)
             throws IOException {
         var rows = new TreeMap<ByteString, ByteString>(ByteString.unsignedLexicographicalComparator());
-        var newest = new HashMap<ByteString, ByteString>();
+        var newestRows = new HashMap<ByteString, ByteString>();
         var cursor = snapshot.cursor(bucket);
-        for (boolean more = cursor.first(); more; more = cursor.next()) {
+        for (boolean hasEntry = cursor.first(); hasEntry; hasEntry = cursor.next()) {
             var key = cursor.key();
             var value = cursor.value();
             switch (bucket) {
@@ -95,13 +95,14 @@ public final class ReplicaConsistency {
                 case MEMBERS -> rows.put(ByteString.copyFrom(key), normalizedMember(value));
                 case KEY -> {
                     var row = ByteString.copyFrom(key);
-                    if (Revision.mainOf(key) <= compacted) {
-                        var before = newest.put(KeyValue.parseFrom(value).getKey(), row);
-                        if (before != null) {
-                            rows.remove(before);
+                    if (Revision.mainOf(key) <= compactRevision) {
+                        var previousRow =
+                                newestRows.put(KeyValue.parseFrom(value).getKey(), row);
+                        if (previousRow != null) {
+                            rows.remove(previousRow);
                         }
                     }
-                    if (Revision.mainOf(key) > compacted || !Revision.isTombstone(key)) {
+                    if (Revision.mainOf(key) > compactRevision || !Revision.isTombstone(key)) {
                         rows.put(row, shortened(value));
                     }
                 }
@@ -113,7 +114,7 @@ public final class ReplicaConsistency {
 
     private static boolean isMemberLocal(byte[] metaKey) {
         return Arrays.equals(metaKey, "term".getBytes(UTF_8))
-                || Arrays.stream(MetaKey.values()).anyMatch(own -> Arrays.equals(own.bytes(), metaKey));
+                || Arrays.stream(MetaKey.values()).anyMatch(localKey -> Arrays.equals(localKey.bytes(), metaKey));
     }
 
     private static ByteString normalizedMember(byte[] json) {
@@ -123,7 +124,7 @@ public final class ReplicaConsistency {
                 member.remove("name");
             }
             return ByteString.copyFromUtf8(member.toString());
-        } catch (JsonParseException | IllegalStateException damaged) {
+        } catch (JsonParseException | IllegalStateException e) {
             return ByteString.copyFrom(json); // corrupt JSON is compared as raw bytes
         }
     }
@@ -134,7 +135,7 @@ public final class ReplicaConsistency {
     }
 
     private static ByteString shortened(byte[] value) {
-        if (value.length <= LONG_VALUE) {
+        if (value.length <= MAX_INLINE_VALUE_BYTES) {
             return ByteString.copyFrom(value);
         }
         var crc = new CRC32C();
@@ -148,9 +149,9 @@ public final class ReplicaConsistency {
     ///
     /// @return a description of the first difference, with its bucket and key
     public static Optional<String> difference(List<Digest> digests) {
-        var firsts = new HashMap<Long, Digest>();
+        var firstByIndex = new HashMap<Long, Digest>();
         for (var digest : digests) {
-            var first = firsts.putIfAbsent(digest.index(), digest);
+            var first = firstByIndex.putIfAbsent(digest.index(), digest);
             if (first != null && !first.buckets().equals(digest.buckets())) {
                 return Optional.of(difference(first, digest));
             }
@@ -158,24 +159,24 @@ public final class ReplicaConsistency {
         return Optional.empty();
     }
 
-    private static String difference(Digest one, Digest other) {
+    private static String difference(Digest first, Digest second) {
         for (var bucket : Bucket.values()) {
-            var rows = one.buckets().getOrDefault(bucket, NO_ROWS);
-            var others = other.buckets().getOrDefault(bucket, NO_ROWS);
+            var rows = first.buckets().getOrDefault(bucket, NO_ROWS);
+            var otherRows = second.buckets().getOrDefault(bucket, NO_ROWS);
             var keys = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
             keys.addAll(rows.keySet());
-            keys.addAll(others.keySet());
+            keys.addAll(otherRows.keySet());
             for (var key : keys) {
                 var value = rows.get(key);
-                var otherValue = others.get(key);
+                var otherValue = otherRows.get(key);
                 if (value == null || !value.equals(otherValue)) {
-                    return "after entry " + one.index() + " bucket " + bucket + " differs in key " + text(bucket, key)
-                            + ": " + one.member() + " has " + text(value) + ", " + other.member() + " has "
+                    return "after entry " + first.index() + " bucket " + bucket + " differs in key " + text(bucket, key)
+                            + ": " + first.member() + " has " + text(value) + ", " + second.member() + " has "
                             + text(otherValue);
                 }
             }
         }
-        return "after entry " + one.index() + " " + one.member() + " and " + other.member()
+        return "after entry " + first.index() + " " + first.member() + " and " + second.member()
                 + " do not have the same buckets";
     }
 

@@ -25,24 +25,24 @@ final class RequestValidity {
     private RequestValidity() {}
 
     /// Returns why a request is invalid, or null if it is valid.
-    static @Nullable Refusal refusal(Message request) {
+    static @Nullable Refusal validate(Message request) {
         return switch (request) {
-            case RangeRequest range -> range(range);
-            case DeleteRangeRequest delete -> key(delete.getKey());
-            case PutRequest put -> put(put);
+            case RangeRequest range -> validateRange(range);
+            case DeleteRangeRequest delete -> validateKey(delete.getKey());
+            case PutRequest put -> validatePut(put);
             case TxnRequest txn -> {
-                var why = txn(txn, MAX_TXN_OPS);
-                yield why != null || isDistinct(txn) ? why : Refusal.DUPLICATE_KEY;
+                var error = validateTxn(txn, MAX_TXN_OPS);
+                yield error != null || hasNoDuplicateKeys(txn) ? error : Refusal.DUPLICATE_KEY;
             }
             default -> null;
         };
     }
 
-    private static @Nullable Refusal key(ByteString key) {
+    private static @Nullable Refusal validateKey(ByteString key) {
         return key.isEmpty() ? Refusal.EMPTY_KEY : null;
     }
 
-    private static @Nullable Refusal range(RangeRequest range) {
+    private static @Nullable Refusal validateRange(RangeRequest range) {
         if (range.getKey().isEmpty()) {
             return Refusal.EMPTY_KEY;
         }
@@ -51,7 +51,7 @@ final class RequestValidity {
         return isUnrecognized ? Refusal.INVALID_SORT_OPTION : null;
     }
 
-    private static @Nullable Refusal put(PutRequest put) {
+    private static @Nullable Refusal validatePut(PutRequest put) {
         if (put.getKey().isEmpty()) {
             return Refusal.EMPTY_KEY;
         }
@@ -61,24 +61,25 @@ final class RequestValidity {
         return put.getIgnoreLease() && put.getLease() != 0 ? Refusal.LEASE_PROVIDED : null;
     }
 
-    private static @Nullable Refusal txn(TxnRequest txn, int budget) {
+    private static @Nullable Refusal validateTxn(TxnRequest txn, int maxOps) {
         int opCount = Math.max(txn.getCompareCount(), Math.max(txn.getSuccessCount(), txn.getFailureCount()));
-        if (opCount > budget) {
+        if (opCount > maxOps) {
             return Refusal.TOO_MANY_OPS;
         }
         if (txn.getCompareList().stream().map(Compare::getKey).anyMatch(ByteString::isEmpty)) {
             return Refusal.EMPTY_KEY;
         }
         for (var op : Requests.ops(txn).toList()) {
-            var why = switch (op.getRequestCase()) {
-                case REQUEST_RANGE -> range(op.getRequestRange());
-                case REQUEST_PUT -> put(op.getRequestPut());
-                case REQUEST_DELETE_RANGE -> key(op.getRequestDeleteRange().getKey());
-                case REQUEST_TXN -> txn(op.getRequestTxn(), budget - opCount);
+            var error = switch (op.getRequestCase()) {
+                case REQUEST_RANGE -> validateRange(op.getRequestRange());
+                case REQUEST_PUT -> validatePut(op.getRequestPut());
+                case REQUEST_DELETE_RANGE ->
+                    validateKey(op.getRequestDeleteRange().getKey());
+                case REQUEST_TXN -> validateTxn(op.getRequestTxn(), maxOps - opCount);
                 case REQUEST_NOT_SET -> Refusal.KEY_NOT_FOUND;
             };
-            if (why != null) {
-                return why;
+            if (error != null) {
+                return error;
             }
         }
         return null;
@@ -87,52 +88,53 @@ final class RequestValidity {
     // Duplicate keys
 
     /// The keys that a transaction branch puts and the ranges that it deletes.
-    private record Written(Set<ByteString> puts, List<KeyRange> deletions) {}
+    private record WriteSet(Set<ByteString> puts, List<KeyRange> deletions) {}
 
-    private static boolean isDistinct(TxnRequest txn) {
-        return written(txn.getSuccessList()) != null && written(txn.getFailureList()) != null;
+    private static boolean hasNoDuplicateKeys(TxnRequest txn) {
+        return collectWrites(txn.getSuccessList()) != null && collectWrites(txn.getFailureList()) != null;
     }
 
     /// Returns the writes of a branch, or null if a key is put twice or both put and deleted.
-    private static @Nullable Written written(List<RequestOp> ops) {
-        var all = new Written(new HashSet<>(), new ArrayList<>());
+    private static @Nullable WriteSet collectWrites(List<RequestOp> ops) {
+        var writes = new WriteSet(new HashSet<>(), new ArrayList<>());
         for (var op : ops) {
             if (op.hasRequestDeleteRange()) {
                 var delete = op.getRequestDeleteRange();
-                all.deletions().add(literalRange(delete));
+                writes.deletions().add(literalRange(delete));
             }
         }
         for (var op : ops) {
-            if (op.hasRequestTxn() && !addNested(all, op.getRequestTxn())) {
+            if (op.hasRequestTxn() && !addNested(writes, op.getRequestTxn())) {
                 return null;
             }
         }
         for (var op : ops) {
             if (op.hasRequestPut()) {
                 var key = op.getRequestPut().getKey();
-                if (isDeleted(all, key) || !all.puts().add(key)) {
+                if (isDeleted(writes, key) || !writes.puts().add(key)) {
                     return null;
                 }
             }
         }
-        return all;
+        return writes;
     }
 
     /// Adds the writes of a nested transaction. Only one of its branches runs, so the two may write the same keys.
-    private static boolean addNested(Written all, TxnRequest nested) {
-        var then = written(nested.getSuccessList());
-        var otherwise = written(nested.getFailureList());
-        if (then == null || otherwise == null) {
+    private static boolean addNested(WriteSet writes, TxnRequest nested) {
+        var successWrites = collectWrites(nested.getSuccessList());
+        var failureWrites = collectWrites(nested.getFailureList());
+        if (successWrites == null || failureWrites == null) {
             return false;
         }
-        var puts = new HashSet<>(then.puts());
-        puts.addAll(otherwise.puts());
-        if (puts.stream().anyMatch(key -> isDeleted(all, key) || all.puts().contains(key))) {
+        var puts = new HashSet<>(successWrites.puts());
+        puts.addAll(failureWrites.puts());
+        if (puts.stream()
+                .anyMatch(key -> isDeleted(writes, key) || writes.puts().contains(key))) {
             return false;
         }
-        all.puts().addAll(puts);
-        all.deletions().addAll(then.deletions());
-        all.deletions().addAll(otherwise.deletions());
+        writes.puts().addAll(puts);
+        writes.deletions().addAll(successWrites.deletions());
+        writes.deletions().addAll(failureWrites.deletions());
         return true;
     }
 
@@ -144,7 +146,7 @@ final class RequestValidity {
                 : new KeyRange(delete.getKey(), delete.getRangeEnd());
     }
 
-    private static boolean isDeleted(Written all, ByteString key) {
-        return all.deletions().stream().anyMatch(range -> range.contains(key));
+    private static boolean isDeleted(WriteSet writes, ByteString key) {
+        return writes.deletions().stream().anyMatch(range -> range.contains(key));
     }
 }

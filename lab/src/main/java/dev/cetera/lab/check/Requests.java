@@ -62,20 +62,20 @@ final class Requests {
     }
 
     /// Returns whether a response reports a write.
-    static boolean changed(Message response) {
+    static boolean reportsWrite(Message response) {
         return switch (response) {
             case PutResponse _ -> true;
             case DeleteRangeResponse delete -> delete.getDeleted() > 0;
-            case TxnResponse txn -> txn.getResponsesList().stream().anyMatch(Requests::changed);
+            case TxnResponse txn -> txn.getResponsesList().stream().anyMatch(Requests::reportsWrite);
             default -> false;
         };
     }
 
-    private static boolean changed(ResponseOp op) {
+    private static boolean reportsWrite(ResponseOp op) {
         return switch (op.getResponseCase()) {
             case RESPONSE_PUT -> true;
-            case RESPONSE_DELETE_RANGE -> changed(op.getResponseDeleteRange());
-            case RESPONSE_TXN -> changed(op.getResponseTxn());
+            case RESPONSE_DELETE_RANGE -> reportsWrite(op.getResponseDeleteRange());
+            case RESPONSE_TXN -> reportsWrite(op.getResponseTxn());
             case RESPONSE_RANGE, RESPONSE_NOT_SET -> false;
         };
     }
@@ -89,7 +89,7 @@ final class Requests {
     }
 
     /// Returns the response with only the revision in its header, for comparison with the model.
-    static Message bare(Message response) {
+    static Message withRevisionOnlyHeader(Message response) {
         var field = response.getDescriptorForType().findFieldByName("header");
         if (field == null) {
             return response;

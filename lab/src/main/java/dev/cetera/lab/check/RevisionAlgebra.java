@@ -36,10 +36,10 @@ public final class RevisionAlgebra {
     private record Version(ByteString key, long modRevision) {}
 
     /// The header of a member's response, and when the response was produced.
-    private record HeaderObservation(long earliest, long latest, ResponseHeader header, String where) {}
+    private record HeaderObservation(long earliest, long latest, ResponseHeader header, String context) {}
 
     private final History history;
-    private final Map<Long, Operation> writers = new HashMap<>();
+    private final Map<Long, Operation> writesByRevision = new HashMap<>();
     private final Map<Version, KeyValue> versions = new HashMap<>();
     private final Map<String, Long> memberIds = new HashMap<>();
     private final Map<String, List<HeaderObservation>> headersByMember = new TreeMap<>();
@@ -58,49 +58,49 @@ public final class RevisionAlgebra {
 
     private void check() {
         for (var operation : history.operations()) {
-            if (operation.outcome() instanceof Outcome.Answered(var response)) {
+            if (operation.outcome() instanceof Outcome.Succeeded(var response)) {
                 checkResponse(operation, response);
             }
         }
-        history.watches().forEach(watch -> watch.legs().forEach(this::checkStream));
+        history.watches().forEach(watch -> watch.streams().forEach(this::checkStream));
         var uptimeIntervals = new UptimeIntervals(history);
         headersByMember.forEach((member, headers) -> checkOrder(member, headers, uptimeIntervals));
     }
 
-    private Violation violation(String where, String complaint) {
-        return new Violation(NAME, where + ": " + complaint, history);
+    private Violation violation(String context, String message) {
+        return new Violation(NAME, context + ": " + message, history);
     }
 
-    private void require(boolean holds, String where, String complaint) {
-        if (!holds) {
-            throw violation(where, complaint);
+    private void require(boolean condition, String context, String message) {
+        if (!condition) {
+            throw violation(context, message);
         }
     }
 
     // Individual responses
 
     private void checkResponse(Operation operation, Message response) {
-        var where = Transcript.line(operation);
+        var context = Transcript.line(operation);
         var header = Requests.header(response);
-        checkHeader(operation.member(), header, where);
+        checkHeader(operation.member(), header, context);
         headersByMember
                 .computeIfAbsent(operation.member(), _ -> new ArrayList<>())
-                .add(new HeaderObservation(operation.called(), operation.ended(), header, where));
-        if (!showsKeys(response)) {
+                .add(new HeaderObservation(operation.startNanos(), operation.endNanos(), header, context));
+        if (!isKvResponse(response)) {
             return;
         }
-        require(header.getRevision() >= 1, where, "the header has no revision");
-        if (Requests.changed(response)) {
-            require(header.getRevision() >= 2, where, "a write cannot have revision 1");
-            var other = writers.putIfAbsent(header.getRevision(), operation);
-            if (other != null) {
-                throw violation(where, "another write has that revision: " + Transcript.line(other));
+        require(header.getRevision() >= 1, context, "the header has no revision");
+        if (Requests.reportsWrite(response)) {
+            require(header.getRevision() >= 2, context, "a write cannot have revision 1");
+            var otherWrite = writesByRevision.putIfAbsent(header.getRevision(), operation);
+            if (otherWrite != null) {
+                throw violation(context, "another write has that revision: " + Transcript.line(otherWrite));
             }
         }
-        checkKeys(response, header.getRevision(), where);
+        checkKeys(response, header.getRevision(), context);
     }
 
-    private static boolean showsKeys(Message response) {
+    private static boolean isKvResponse(Message response) {
         return response instanceof PutResponse
                 || response instanceof RangeResponse
                 || response instanceof DeleteRangeResponse
@@ -108,37 +108,37 @@ public final class RevisionAlgebra {
                 || response instanceof HashKVResponse;
     }
 
-    private void checkHeader(String member, ResponseHeader header, String where) {
+    private void checkHeader(String member, ResponseHeader header, String context) {
         if (header.getClusterId() != 0) {
-            require(clusterId == 0 || clusterId == header.getClusterId(), where, "the cluster ID changed");
+            require(clusterId == 0 || clusterId == header.getClusterId(), context, "the cluster ID changed");
             clusterId = header.getClusterId();
         }
         if (header.getMemberId() != 0) {
-            var other = memberIds.putIfAbsent(member, header.getMemberId());
-            require(other == null || other == header.getMemberId(), where, "the member ID changed");
+            var knownId = memberIds.putIfAbsent(member, header.getMemberId());
+            require(knownId == null || knownId == header.getMemberId(), context, "the member ID changed");
         }
     }
 
-    private void checkKeys(Message response, long revision, String where) {
+    private void checkKeys(Message response, long revision, String context) {
         switch (response) {
             case RangeResponse range -> {
-                range.getKvsList().forEach(kv -> checkKeyValue(kv, revision, where));
-                require(range.getCount() >= range.getKvsCount(), where, "count is below the number of keys");
+                range.getKvsList().forEach(kv -> checkKeyValue(kv, revision, context));
+                require(range.getCount() >= range.getKvsCount(), context, "count is below the number of keys");
             }
             case PutResponse put -> {
                 if (put.hasPrevKv()) {
-                    checkKeyValue(put.getPrevKv(), revision - 1, where);
+                    checkKeyValue(put.getPrevKv(), revision - 1, context);
                 }
             }
             case DeleteRangeResponse delete ->
-                delete.getPrevKvsList().forEach(kv -> checkKeyValue(kv, revision, where));
+                delete.getPrevKvsList().forEach(kv -> checkKeyValue(kv, revision, context));
             case TxnResponse txn -> {
                 for (var op : txn.getResponsesList()) {
                     switch (op.getResponseCase()) {
-                        case RESPONSE_RANGE -> checkKeys(op.getResponseRange(), revision, where);
-                        case RESPONSE_PUT -> checkKeys(op.getResponsePut(), revision, where);
-                        case RESPONSE_DELETE_RANGE -> checkKeys(op.getResponseDeleteRange(), revision, where);
-                        case RESPONSE_TXN -> checkKeys(op.getResponseTxn(), revision, where);
+                        case RESPONSE_RANGE -> checkKeys(op.getResponseRange(), revision, context);
+                        case RESPONSE_PUT -> checkKeys(op.getResponsePut(), revision, context);
+                        case RESPONSE_DELETE_RANGE -> checkKeys(op.getResponseDeleteRange(), revision, context);
+                        case RESPONSE_TXN -> checkKeys(op.getResponseTxn(), revision, context);
                         case RESPONSE_NOT_SET -> {}
                     }
                 }
@@ -147,29 +147,30 @@ public final class RevisionAlgebra {
         }
     }
 
-    private void checkKeyValue(KeyValue kv, long revision, String where) {
-        checkNumbers(kv, revision, where);
-        var same = versions.putIfAbsent(new Version(kv.getKey(), kv.getModRevision()), kv);
+    private void checkKeyValue(KeyValue kv, long revision, String context) {
+        checkRevisionsAndVersion(kv, revision, context);
+        var previous = versions.putIfAbsent(new Version(kv.getKey(), kv.getModRevision()), kv);
         // A keys-only range omits the value.
-        if (same != null && !same.equals(kv)) {
-            boolean valueIsHidden = same.getValue().isEmpty() || kv.getValue().isEmpty();
+        if (previous != null && !previous.equals(kv)) {
+            boolean isValueOmitted =
+                    previous.getValue().isEmpty() || kv.getValue().isEmpty();
             require(
-                    valueIsHidden && withoutValue(same).equals(withoutValue(kv)),
-                    where,
-                    Transcript.kv(kv) + " was earlier returned as " + Transcript.kv(same));
+                    isValueOmitted && withoutValue(previous).equals(withoutValue(kv)),
+                    context,
+                    Transcript.kv(kv) + " was earlier returned as " + Transcript.kv(previous));
         }
     }
 
-    private void checkNumbers(KeyValue kv, long revision, String where) {
-        long created = kv.getCreateRevision();
-        long modified = kv.getModRevision();
+    private void checkRevisionsAndVersion(KeyValue kv, long revision, String context) {
+        long createRevision = kv.getCreateRevision();
+        long modRevision = kv.getModRevision();
         boolean isConsistent = kv.getVersion() >= 1
-                && created >= 2
-                && created <= modified
-                && (kv.getVersion() == 1) == (created == modified)
-                && kv.getVersion() - 1 <= modified - created;
-        require(isConsistent, where, "inconsistent revisions and version: " + Transcript.kv(kv));
-        require(modified <= revision, where, "newer than the response's revision: " + Transcript.kv(kv));
+                && createRevision >= 2
+                && createRevision <= modRevision
+                && (kv.getVersion() == 1) == (createRevision == modRevision)
+                && kv.getVersion() - 1 <= modRevision - createRevision;
+        require(isConsistent, context, "inconsistent revisions and version: " + Transcript.kv(kv));
+        require(modRevision <= revision, context, "newer than the response's revision: " + Transcript.kv(kv));
     }
 
     private static KeyValue withoutValue(KeyValue kv) {
@@ -179,28 +180,31 @@ public final class RevisionAlgebra {
     // Watches
 
     private void checkStream(Watch.WatchStream watchStream) {
-        var where = Transcript.line(watchStream);
-        for (var timedResponse : watchStream.told()) {
+        var context = Transcript.line(watchStream);
+        for (var timedResponse : watchStream.responses()) {
             var header = timedResponse.response().getHeader();
-            checkHeader(watchStream.member(), header, where);
+            checkHeader(watchStream.member(), header, context);
             for (var event : timedResponse.response().getEventsList()) {
-                checkEvent(event, where);
+                checkEvent(event, context);
             }
         }
         long term = 0;
-        for (var timedResponse : watchStream.told()) {
-            long now = timedResponse.response().getHeader().getRaftTerm();
-            require(now == 0 || now >= term, where, "the term decreased from " + term + " to " + now);
-            term = Math.max(term, now);
+        for (var timedResponse : watchStream.responses()) {
+            long responseTerm = timedResponse.response().getHeader().getRaftTerm();
+            require(
+                    responseTerm == 0 || responseTerm >= term,
+                    context,
+                    "the term decreased from " + term + " to " + responseTerm);
+            term = Math.max(term, responseTerm);
         }
     }
 
-    private void checkEvent(Event event, String where) {
+    private void checkEvent(Event event, String context) {
         if (event.getType() == Event.EventType.PUT) {
-            checkNumbers(event.getKv(), event.getKv().getModRevision(), where);
+            checkRevisionsAndVersion(event.getKv(), event.getKv().getModRevision(), context);
         }
         if (event.hasPrevKv()) {
-            checkNumbers(event.getPrevKv(), event.getKv().getModRevision() - 1, where);
+            checkRevisionsAndVersion(event.getPrevKv(), event.getKv().getModRevision() - 1, context);
         }
     }
 
@@ -209,33 +213,35 @@ public final class RevisionAlgebra {
     /// Checks that a call sees at least the revision and term of every call that ended before it began. This holds
     /// only between restarts, because a member may lose state that it had not persisted.
     private void checkOrder(String member, List<HeaderObservation> headers, UptimeIntervals uptimeIntervals) {
-        var byResponse = new ArrayList<>(headers);
-        byResponse.sort((a, b) -> Long.compare(a.latest(), b.latest()));
-        var byCall = new ArrayList<>(headers);
-        byCall.sort((a, b) -> Long.compare(a.earliest(), b.earliest()));
+        var byEnd = new ArrayList<>(headers);
+        byEnd.sort((a, b) -> Long.compare(a.latest(), b.latest()));
+        var byStart = new ArrayList<>(headers);
+        byStart.sort((a, b) -> Long.compare(a.earliest(), b.earliest()));
         for (var interval : uptimeIntervals.of(member)) {
             long revision = 0;
             long term = 0;
-            int answered = 0;
-            for (var one : byCall) {
-                if (!interval.contains(one.earliest(), one.latest())) {
+            int endedCount = 0;
+            for (var observation : byStart) {
+                if (!interval.contains(observation.earliest(), observation.latest())) {
                     continue;
                 }
-                for (; answered < byResponse.size() && byResponse.get(answered).latest() < one.earliest(); answered++) {
-                    var earlier = byResponse.get(answered);
+                for (;
+                        endedCount < byEnd.size() && byEnd.get(endedCount).latest() < observation.earliest();
+                        endedCount++) {
+                    var earlier = byEnd.get(endedCount);
                     if (interval.contains(earlier.earliest(), earlier.latest())) {
                         revision = Math.max(revision, earlier.header().getRevision());
                         term = Math.max(term, earlier.header().getRaftTerm());
                     }
                 }
-                var header = one.header();
+                var header = observation.header();
                 require(
                         header.getRevision() == 0 || header.getRevision() >= revision,
-                        one.where(),
+                        observation.context(),
                         "the member reported revision " + revision + " before");
                 require(
                         header.getRaftTerm() == 0 || header.getRaftTerm() >= term,
-                        one.where(),
+                        observation.context(),
                         "the member reported term " + term + " before");
             }
         }

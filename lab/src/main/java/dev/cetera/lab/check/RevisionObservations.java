@@ -36,7 +36,7 @@ final class RevisionObservations {
     private record UnchangedInterval(long after, long until) {}
 
     /// Records that a watch received all events of its range between two revisions, inclusive.
-    private record Covered(KeyRange range, Set<FilterType> filters, long from, long until) {
+    private record WatchedInterval(KeyRange range, Set<FilterType> filters, long from, long until) {
         boolean covers(long revision, Event event) {
             return from <= revision
                     && revision <= until
@@ -50,17 +50,17 @@ final class RevisionObservations {
     private final Map<Long, Set<ByteString>> deletions = new HashMap<>();
 
     /// For each revision, the key orders in which watches received its events.
-    private final Map<Long, Set<List<ByteString>>> orders = new HashMap<>();
+    private final Map<Long, Set<List<ByteString>>> eventOrders = new HashMap<>();
 
-    private final Map<ByteString, List<UnchangedInterval>> unchanged = new HashMap<>();
-    private final List<Covered> covered = new ArrayList<>();
+    private final Map<ByteString, List<UnchangedInterval>> unchangedIntervals = new HashMap<>();
+    private final List<WatchedInterval> watchedIntervals = new ArrayList<>();
 
     /// For each observed revision, the time it was first observed. [#index] lowers it to the first observation of
     /// that or any later revision.
-    private final TreeMap<Long, Long> knownBy = new TreeMap<>();
+    private final TreeMap<Long, Long> firstObservedNanos = new TreeMap<>();
 
     /// For each revision, the invocation time of the last operation that saw it as the current revision.
-    private final Map<Long, Long> lastRead = new HashMap<>();
+    private final Map<Long, Long> lastReadNanos = new HashMap<>();
 
     private RevisionObservations() {}
 
@@ -69,21 +69,21 @@ final class RevisionObservations {
         /// Responses and watch events, assuming that watches are complete and ordered.
         ALL,
         /// Responses and watch events, without assuming that watches are complete or ordered.
-        TOLD,
-        ANSWERS
+        WATCH_EVENTS,
+        RESPONSES_ONLY
     }
 
     static RevisionObservations of(History history, Trust trust) {
         var revisionObservations = new RevisionObservations();
         history.operations().forEach(revisionObservations::add);
-        if (trust != Trust.ANSWERS) {
+        if (trust != Trust.RESPONSES_ONLY) {
             history.watches()
-                    .forEach(watch -> watch.legs()
-                            .forEach(watchStream -> revisionObservations.add(watchStream, history.settled())));
+                    .forEach(watch -> watch.streams()
+                            .forEach(watchStream -> revisionObservations.add(watchStream, history.isSettled())));
         }
         if (trust != Trust.ALL) {
-            revisionObservations.covered.clear();
-            revisionObservations.orders.clear();
+            revisionObservations.watchedIntervals.clear();
+            revisionObservations.eventOrders.clear();
         }
         revisionObservations.index();
         return revisionObservations;
@@ -92,71 +92,71 @@ final class RevisionObservations {
     // Queries
 
     /// Returns the newest revision that any client observed.
-    long newest() {
-        return Math.max(1, knownBy.lastKey());
+    long newestRevision() {
+        return Math.max(1, firstObservedNanos.lastKey());
     }
 
     /// Returns the time by which a client knew that the revision existed, or [Operation#NEVER] if none did.
-    long knownBy(long revision) {
-        var shown = knownBy.ceilingEntry(revision);
-        return shown == null ? Operation.NEVER : shown.getValue();
+    long firstObservedAt(long revision) {
+        var entry = firstObservedNanos.ceilingEntry(revision);
+        return entry == null ? Operation.NEVER : entry.getValue();
     }
 
     /// Returns the invocation time of the last operation that saw this revision as current, or `Long.MIN_VALUE` if
     /// there is none. The next revision was created after that time.
     long lastReadOf(long revision) {
-        return lastRead.getOrDefault(revision, Long.MIN_VALUE);
+        return lastReadNanos.getOrDefault(revision, Long.MIN_VALUE);
     }
 
     /// Returns whether these events are consistent with the observations of the revision.
-    boolean allow(long revision, List<Event> events) {
-        var wantedPuts = puts.getOrDefault(revision, Map.of());
-        var wantedDeletions = deletions.getOrDefault(revision, Set.of());
-        int foundPuts = 0;
-        int foundDeletions = 0;
+    boolean isConsistentWith(long revision, List<Event> events) {
+        var expectedPuts = puts.getOrDefault(revision, Map.of());
+        var expectedDeletions = deletions.getOrDefault(revision, Set.of());
+        int matchedPuts = 0;
+        int matchedDeletions = 0;
         for (var event : events) {
             var key = event.getKv().getKey();
             if (event.getType() == Event.EventType.PUT) {
-                var wanted = wantedPuts.get(key);
-                foundPuts += wanted != null ? 1 : 0;
-                if (wanted == null ? isCovered(revision, event) : !wanted.equals(event.getKv())) {
+                var expected = expectedPuts.get(key);
+                matchedPuts += expected != null ? 1 : 0;
+                if (expected == null ? isCovered(revision, event) : !expected.equals(event.getKv())) {
                     return false;
                 }
             } else {
-                boolean wanted = wantedDeletions.contains(key);
-                foundDeletions += wanted ? 1 : 0;
-                if (!wanted && isCovered(revision, event)) {
+                boolean expected = expectedDeletions.contains(key);
+                matchedDeletions += expected ? 1 : 0;
+                if (!expected && isCovered(revision, event)) {
                     return false;
                 }
             }
-            for (var span : unchanged.getOrDefault(key, List.of())) {
-                if (span.after() < revision && revision <= span.until()) {
+            for (var interval : unchangedIntervals.getOrDefault(key, List.of())) {
+                if (interval.after() < revision && revision <= interval.until()) {
                     return false;
                 }
             }
         }
-        return foundPuts == wantedPuts.size()
-                && foundDeletions == wantedDeletions.size()
+        return matchedPuts == expectedPuts.size()
+                && matchedDeletions == expectedDeletions.size()
                 && isInOrder(revision, events);
     }
 
     private boolean isInOrder(long revision, List<Event> events) {
         var keys = events.stream().map(event -> event.getKv().getKey()).toList();
-        for (var order : orders.getOrDefault(revision, Set.of())) {
-            int before = -1;
+        for (var order : eventOrders.getOrDefault(revision, Set.of())) {
+            int previousPosition = -1;
             for (var key : order) {
-                int place = keys.indexOf(key);
-                if (place < before) {
+                int position = keys.indexOf(key);
+                if (position < previousPosition) {
                     return false;
                 }
-                before = place;
+                previousPosition = position;
             }
         }
         return true;
     }
 
     private boolean isCovered(long revision, Event event) {
-        return covered.stream().anyMatch(one -> one.covers(revision, event));
+        return watchedIntervals.stream().anyMatch(interval -> interval.covers(revision, event));
     }
 
     /// Returns all observed key-values by mod revision.
@@ -167,75 +167,77 @@ final class RevisionObservations {
     // Recording
 
     private void add(Operation operation) {
-        if (operation.outcome() instanceof Outcome.Answered(var response)) {
-            long shown = Requests.header(response).getRevision();
-            observeRevision(shown, operation.ended());
+        if (operation.outcome() instanceof Outcome.Succeeded(var response)) {
+            long headerRevision = Requests.header(response).getRevision();
+            observeRevision(headerRevision, operation.endNanos());
             var call = Call.of(operation);
-            if (call != null && call.from() == call.until()) {
-                lastRead.merge(call.from(), call.called(), Math::max);
+            if (call != null && call.minRevision() == call.maxRevision()) {
+                lastReadNanos.merge(call.minRevision(), call.startNanos(), Math::max);
             }
-            add(operation.request(), response, shown);
+            add(operation.request(), response, headerRevision);
         }
     }
 
-    private void observeRevision(long revision, long at) {
-        knownBy.merge(revision, at, Math::min);
+    private void observeRevision(long revision, long timeNanos) {
+        firstObservedNanos.merge(revision, timeNanos, Math::min);
     }
 
     /// Records the key-values in a response.
     ///
-    /// @param shown the revision that the response reflects
-    private void add(Message request, Message response, long shown) {
+    /// @param headerRevision the revision that the response reflects
+    private void add(Message request, Message response, long headerRevision) {
         switch (response) {
-            case RangeResponse ranged
+            case RangeResponse rangeResponse
             when request instanceof RangeRequest range -> {
-                long at = range.getRevision() > 0 ? range.getRevision() : shown;
-                ranged.getKvsList().forEach(kv -> observeKeyValue(kv, at, range.getKeysOnly()));
+                long readRevision = range.getRevision() > 0 ? range.getRevision() : headerRevision;
+                rangeResponse.getKvsList().forEach(kv -> observeKeyValue(kv, readRevision, range.getKeysOnly()));
             }
             case PutResponse put -> {
                 if (put.hasPrevKv()) {
-                    observeKeyValue(put.getPrevKv(), shown - 1, false);
+                    observeKeyValue(put.getPrevKv(), headerRevision - 1, false);
                 }
             }
-            case DeleteRangeResponse deleted
+            case DeleteRangeResponse deleteResponse
             when request instanceof DeleteRangeRequest -> {
-                for (var kv : deleted.getPrevKvsList()) {
-                    observeKeyValue(kv, shown - 1, false);
-                    deletions.computeIfAbsent(shown, _ -> new HashSet<>()).add(kv.getKey());
+                for (var kv : deleteResponse.getPrevKvsList()) {
+                    observeKeyValue(kv, headerRevision - 1, false);
+                    deletions
+                            .computeIfAbsent(headerRevision, _ -> new HashSet<>())
+                            .add(kv.getKey());
                 }
             }
-            case TxnResponse txn when request instanceof TxnRequest txnRequest -> add(txnRequest, txn, shown);
+            case TxnResponse txn when request instanceof TxnRequest txnRequest -> add(txnRequest, txn, headerRevision);
             default -> {}
         }
     }
 
-    private void add(TxnRequest request, TxnResponse response, long shown) {
+    private void add(TxnRequest request, TxnResponse response, long headerRevision) {
         var ops = response.getSucceeded() ? request.getSuccessList() : request.getFailureList();
         for (int i = 0; i < Math.min(ops.size(), response.getResponsesCount()); i++) {
-            add(ops.get(i), response.getResponses(i), shown);
+            add(ops.get(i), response.getResponses(i), headerRevision);
         }
     }
 
-    private void add(RequestOp op, ResponseOp response, long shown) {
+    private void add(RequestOp op, ResponseOp response, long headerRevision) {
         if (op.hasRequestTxn()) {
-            add(op.getRequestTxn(), response.getResponseTxn(), shown);
+            add(op.getRequestTxn(), response.getResponseTxn(), headerRevision);
         } else if (op.hasRequestRange()) {
             // The range may run between the transaction's own writes, and its header then has their revision. The keys
             // are known to be unchanged only up to the previous revision.
-            var ranged = response.getResponseRange();
-            add(op.getRequestRange(), ranged, ranged.getHeader().getRevision() - 1);
+            var rangeResponse = response.getResponseRange();
+            add(op.getRequestRange(), rangeResponse, rangeResponse.getHeader().getRevision() - 1);
         } else if (op.hasRequestPut()) {
-            add(op.getRequestPut(), response.getResponsePut(), shown);
+            add(op.getRequestPut(), response.getResponsePut(), headerRevision);
         } else if (op.hasRequestDeleteRange()) {
-            add(op.getRequestDeleteRange(), response.getResponseDeleteRange(), shown);
+            add(op.getRequestDeleteRange(), response.getResponseDeleteRange(), headerRevision);
         }
     }
 
     /// Records that a key-value was current at a revision.
-    private void observeKeyValue(KeyValue kv, long at, boolean withoutValue) {
-        unchanged
+    private void observeKeyValue(KeyValue kv, long readRevision, boolean withoutValue) {
+        unchangedIntervals
                 .computeIfAbsent(kv.getKey(), _ -> new ArrayList<>())
-                .add(new UnchangedInterval(kv.getModRevision(), at));
+                .add(new UnchangedInterval(kv.getModRevision(), readRevision));
         if (!withoutValue) {
             puts.computeIfAbsent(kv.getModRevision(), _ -> new HashMap<>()).putIfAbsent(kv.getKey(), kv);
         }
@@ -243,30 +245,33 @@ final class RevisionObservations {
 
     private void add(Watch.WatchStream watchStream, boolean settled) {
         var request = watchStream.request();
-        long from = request.getStartRevision();
-        long last = 0;
-        for (var timedResponse : watchStream.told()) {
+        long startRevision = request.getStartRevision();
+        long lastRevision = 0;
+        for (var timedResponse : watchStream.responses()) {
             var response = timedResponse.response();
-            if (response.getCreated() && from <= 0) {
-                from = response.getHeader().getRevision() + 1;
+            if (response.getCreated() && startRevision <= 0) {
+                startRevision = response.getHeader().getRevision() + 1;
             }
-            observeRevision(response.getHeader().getRevision(), timedResponse.at());
+            observeRevision(response.getHeader().getRevision(), timedResponse.receivedNanos());
             if (ExpectedWatchStream.isBookmark(response)) {
-                last = Math.max(last, response.getHeader().getRevision());
+                lastRevision = Math.max(lastRevision, response.getHeader().getRevision());
             }
             addOrder(response.getEventsList());
             for (var event : response.getEventsList()) {
-                last = Math.max(last, event.getKv().getModRevision());
-                observeRevision(event.getKv().getModRevision(), timedResponse.at());
+                lastRevision = Math.max(lastRevision, event.getKv().getModRevision());
+                observeRevision(event.getKv().getModRevision(), timedResponse.receivedNanos());
                 add(event);
             }
         }
-        if (settled && watchStream.end() == Watch.End.HISTORY) {
-            last = Operation.NEVER;
+        if (settled && watchStream.end() == Watch.End.STILL_OPEN) {
+            lastRevision = Operation.NEVER;
         }
-        if (from > 0 && last > 0) {
-            covered.add(
-                    new Covered(ExpectedWatchStream.range(request), Set.copyOf(request.getFiltersList()), from, last));
+        if (startRevision > 0 && lastRevision > 0) {
+            watchedIntervals.add(new WatchedInterval(
+                    ExpectedWatchStream.range(request),
+                    Set.copyOf(request.getFiltersList()),
+                    startRevision,
+                    lastRevision));
         }
     }
 
@@ -278,7 +283,7 @@ final class RevisionObservations {
         }
         keys.forEach((revision, order) -> {
             if (order.size() > 1) {
-                orders.computeIfAbsent(revision, _ -> new HashSet<>()).add(order);
+                eventOrders.computeIfAbsent(revision, _ -> new HashSet<>()).add(order);
             }
         });
     }
@@ -298,11 +303,11 @@ final class RevisionObservations {
     }
 
     private void index() {
-        knownBy.putIfAbsent(1L, Operation.NEVER);
+        firstObservedNanos.putIfAbsent(1L, Operation.NEVER);
         long earliest = Operation.NEVER;
-        for (var shown : knownBy.descendingMap().entrySet()) {
-            earliest = Math.min(earliest, shown.getValue());
-            shown.setValue(earliest);
+        for (var entry : firstObservedNanos.descendingMap().entrySet()) {
+            earliest = Math.min(earliest, entry.getValue());
+            entry.setValue(earliest);
         }
     }
 }

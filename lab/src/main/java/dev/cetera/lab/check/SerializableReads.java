@@ -6,7 +6,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.model.State;
-import dev.cetera.mvcc.Outcome.Done;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +20,7 @@ final class SerializableReads {
 
     SerializableReads(History history) {
         for (var operation : history.operations()) {
-            if (operation.outcome() instanceof Outcome.Answered(var response)) {
+            if (operation.outcome() instanceof Outcome.Succeeded(var response)) {
                 if (operation.request() instanceof HashKVRequest hash && hash.getRevision() > 0) {
                     add(hash.getRevision(), operation);
                 } else if (operation.request() instanceof HashKVRequest
@@ -37,18 +37,18 @@ final class SerializableReads {
 
     /// Describes the first response that contradicts the state's current revision, or returns null if all match.
     @Nullable
-    String complaint(State state) {
+    String findMismatch(State state) {
         for (var operation : byRevision.getOrDefault(state.revision(), List.of())) {
-            var complaint = complaint(state, operation);
-            if (complaint != null) {
-                return Transcript.line(operation) + ": expected at that revision: " + complaint;
+            var mismatch = findMismatch(state, operation);
+            if (mismatch != null) {
+                return Transcript.line(operation) + ": expected at that revision: " + mismatch;
             }
         }
         return null;
     }
 
-    private static @Nullable String complaint(State state, Operation operation) {
-        if (!(operation.outcome() instanceof Outcome.Answered(var response))) {
+    private static @Nullable String findMismatch(State state, Operation operation) {
+        if (!(operation.outcome() instanceof Outcome.Succeeded(var response))) {
             return null;
         }
         if (response instanceof HashKVResponse hash) {
@@ -57,7 +57,8 @@ final class SerializableReads {
         }
         // Ignore compactions: the read succeeded, so the member had not yet compacted that revision.
         var step = state.asOf(state.revision()).apply(operation.request());
-        return step.outcome() instanceof Done(var expected) && expected.equals(Requests.bare(response))
+        return step.outcome() instanceof Success(var expected)
+                        && expected.equals(Requests.withRevisionOnlyHeader(response))
                 ? null
                 : Transcript.outcome(step.outcome());
     }

@@ -36,11 +36,11 @@ public final class StrictSerializability {
             Refusal.INVALID_SORT_OPTION.text());
 
     private final History history;
-    private final Set<LeaseEnd> excluded;
+    private final Set<LeaseExpiry> excludedExpiries;
 
-    private StrictSerializability(History history, Set<LeaseEnd> excluded) {
+    private StrictSerializability(History history, Set<LeaseExpiry> excludedExpiries) {
         this.history = history;
-        this.excluded = excluded;
+        this.excludedExpiries = excludedExpiries;
     }
 
     /// Searches for a valid order.
@@ -53,53 +53,53 @@ public final class StrictSerializability {
 
     /// Searches for a valid order within a step limit.
     ///
-    /// @param excluded the lease expiries to rule out
-    static Linearization check(History history, Set<LeaseEnd> excluded, int maxSteps) {
-        return new StrictSerializability(history, excluded).check(maxSteps);
+    /// @param excludedExpiries the lease expiries to rule out
+    static Linearization check(History history, Set<LeaseExpiry> excludedExpiries, int maxSteps) {
+        return new StrictSerializability(history, excludedExpiries).check(maxSteps);
     }
 
     private Linearization check(int maxSteps) {
-        history.operations().forEach(this::checkRefusal);
-        var hints = RevisionObservations.of(history, RevisionObservations.Trust.TOLD);
-        checkCount(hints.newest());
-        var impossible = new ArrayList<String>();
+        history.operations().forEach(this::checkValidation);
+        var hints = RevisionObservations.of(history, RevisionObservations.Trust.WATCH_EVENTS);
+        checkRevisionCount(hints.newestRevision());
+        var failureReasons = new ArrayList<String>();
         // A watch may have received wrong events or missed some. In that case a lower trust level finds an order, and
         // the watch checkers report the violation.
         for (var trust : RevisionObservations.Trust.values()) {
-            var linearization = search(RevisionObservations.of(history, trust), hints, maxSteps, impossible);
+            var linearization = search(RevisionObservations.of(history, trust), hints, maxSteps, failureReasons);
             if (linearization != null) {
                 return linearization;
             }
         }
-        throw violation(impossible.getLast());
+        throw violation(failureReasons.getLast());
     }
 
-    private Violation violation(String complaint) {
-        return new Violation(NAME, complaint, history);
+    private Violation violation(String message) {
+        return new Violation(NAME, message, history);
     }
 
     /// Searches with key operations only, then with all operations.
     ///
-    /// @param impossible collects the reason if no order exists
+    /// @param failureReasons collects the reason if no order exists
     /// @return the linearization, or null if no order exists
     private @Nullable Linearization search(
             RevisionObservations revisionObservations,
             RevisionObservations hints,
             int maxSteps,
-            List<String> impossible) {
+            List<String> failureReasons) {
         Linearization linearization = null;
-        for (var depth : LinearizabilitySearch.Depth.values()) {
-            linearization =
-                    switch (new LinearizabilitySearch(history, depth, revisionObservations, hints, excluded, maxSteps)
-                            .run()) {
-                        case LinearizabilitySearch.Result.Found(var transitions, var last) ->
-                            toLinearization(transitions, last, revisionObservations);
-                        case LinearizabilitySearch.Result.Undecided(var why) -> Linearization.undecided(why);
-                        case LinearizabilitySearch.Result.Impossible(var why) -> {
-                            impossible.add(why);
-                            yield null;
-                        }
-                    };
+        for (var scope : LinearizabilitySearch.Scope.values()) {
+            linearization = switch (new LinearizabilitySearch(
+                            history, scope, revisionObservations, hints, excludedExpiries, maxSteps)
+                    .run()) {
+                case LinearizabilitySearch.Result.Found(var transitions, var finalState) ->
+                    toLinearization(transitions, finalState, revisionObservations);
+                case LinearizabilitySearch.Result.Undecided(var reason) -> Linearization.undecided(reason);
+                case LinearizabilitySearch.Result.Impossible(var reason) -> {
+                    failureReasons.add(reason);
+                    yield null;
+                }
+            };
             if (linearization == null || !linearization.isDecided()) {
                 return linearization;
             }
@@ -108,20 +108,22 @@ public final class StrictSerializability {
     }
 
     private static Linearization toLinearization(
-            List<LinearizabilitySearch.Transition> transitions, State last, RevisionObservations revisionObservations) {
+            List<LinearizabilitySearch.Transition> transitions,
+            State finalState,
+            RevisionObservations revisionObservations) {
         var records = new ArrayList<Linearization.RevisionRecord>();
         long notBefore = Long.MIN_VALUE;
         for (var transition : transitions) {
             long revision = transition.after().revision();
             var call = transition.call();
-            boolean isPlaced = call != null
+            boolean hasFixedPosition = call != null
                     && switch (call.kind()) {
                         case WRITE, COMPACTION -> true;
                         case UNKNOWN, REVOCATION -> revision > records.size() + 1;
-                        case READ, GRANT, REFUSED -> false;
+                        case READ, GRANT, REJECTED -> false;
                     };
-            if (call != null && isPlaced) {
-                notBefore = Math.max(notBefore, call.called());
+            if (call != null && hasFixedPosition) {
+                notBefore = Math.max(notBefore, call.startNanos());
             }
             if (revision > records.size() + 1) {
                 notBefore = Math.max(notBefore, revisionObservations.lastReadOf(revision - 1));
@@ -131,49 +133,49 @@ public final class StrictSerializability {
                         call == null ? null : call.operation(),
                         transition.lease(),
                         notBefore,
-                        revisionObservations.knownBy(revision)));
+                        revisionObservations.firstObservedAt(revision)));
             }
         }
-        return Linearization.of(records, last);
+        return Linearization.of(records, finalState);
     }
 
     // Checks that need no search
 
     /// Checks that a request fails validation if and only if it is invalid.
-    private void checkRefusal(Operation operation) {
-        var expected = RequestValidity.refusal(operation.request());
-        if (operation.outcome() instanceof Outcome.Answered && expected != null) {
+    private void checkValidation(Operation operation) {
+        var expected = RequestValidity.validate(operation.request());
+        if (operation.outcome() instanceof Outcome.Succeeded && expected != null) {
             throw violation(Transcript.line(operation) + ": must be rejected with " + expected.text());
         }
-        if (operation.outcome() instanceof Outcome.Refused refused
+        if (operation.outcome() instanceof Outcome.Rejected error
                 && expected == null
-                && VALIDATION_ERRORS.contains(refused.text())) {
+                && VALIDATION_ERRORS.contains(error.text())) {
             throw violation(Transcript.line(operation) + ": a valid request failed validation");
         }
-        if (operation.outcome() instanceof Outcome.Refused refused
+        if (operation.outcome() instanceof Outcome.Rejected error
                 && operation.request() instanceof RangeRequest range
                 && range.getSerializable()) {
-            checkRefused(operation, range, refused.text());
+            checkRejectedRead(operation, range, error.text());
         }
     }
 
     /// Checks that there are enough requests to account for all observed revisions.
-    private void checkCount(long newest) {
-        long writers = history.operations().stream()
+    private void checkRevisionCount(long newestRevision) {
+        long possibleWrites = history.operations().stream()
                 .filter(operation -> !(operation.request() instanceof RangeRequest))
                 .count();
-        if (newest - 1 > writers) {
-            throw violation(
-                    "revision " + newest + " was observed, but only " + writers + " requests can have written");
+        if (newestRevision - 1 > possibleWrites) {
+            throw violation("revision " + newestRevision + " was observed, but only " + possibleWrites
+                    + " requests can have written");
         }
     }
 
     // Rejected serializable reads
 
-    private void checkRefused(Operation operation, RangeRequest range, String text) {
+    private void checkRejectedRead(Operation operation, RangeRequest range, String text) {
         boolean possible = true;
         if (text.equals(Refusal.COMPACTED.text())) {
-            possible = mayBeCompacted(range.getRevision(), operation.ended());
+            possible = mayBeCompacted(range.getRevision(), operation.endNanos());
         } else if (text.equals(Refusal.FUTURE_REVISION.text())) {
             possible = range.getRevision() > 1;
         }
@@ -182,11 +184,11 @@ public final class StrictSerializability {
         }
     }
 
-    private boolean mayBeCompacted(long revision, long by) {
+    private boolean mayBeCompacted(long revision, long timeNanos) {
         return history.operations().stream()
                 .anyMatch(operation -> operation.request() instanceof CompactionRequest compaction
-                        && !(operation.outcome() instanceof Outcome.Refused)
-                        && operation.called() <= by
+                        && !(operation.outcome() instanceof Outcome.Rejected)
+                        && operation.startNanos() <= timeNanos
                         && compaction.getRevision() > revision);
     }
 }

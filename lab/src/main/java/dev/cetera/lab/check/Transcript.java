@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 
 /// Formats a history as text in etcdctl-like syntax, with one line per operation and per watch response.
 public final class Transcript {
-    private static final int MAX_VALUE = 24;
+    private static final int MAX_VALUE_BYTES = 24;
 
     private Transcript() {}
 
@@ -40,23 +40,23 @@ public final class Transcript {
         var text = new StringBuilder();
         history.operations().forEach(operation -> text.append(line(operation)).append('\n'));
         for (var watch : history.watches()) {
-            for (var watchStream : watch.legs()) {
+            for (var watchStream : watch.streams()) {
                 text.append("watch ")
                         .append(watch.number())
                         .append(' ')
                         .append(line(watchStream))
                         .append('\n');
                 watchStream
-                        .told()
+                        .responses()
                         .forEach(timedResponse -> text.append("    ")
-                                .append(millis(timedResponse.at()))
+                                .append(millis(timedResponse.receivedNanos()))
                                 .append(' ')
                                 .append(line(timedResponse.response()))
                                 .append('\n'));
                 text.append("    ").append(watchStream.end()).append('\n');
             }
         }
-        return text.append(history.settled() ? "settled\n" : "").toString();
+        return text.append(history.isSettled() ? "settled\n" : "").toString();
     }
 
     // Operations
@@ -65,8 +65,8 @@ public final class Transcript {
         return "#%d %s-%s client %d%s at %s: %s -> %s"
                 .formatted(
                         operation.number(),
-                        millis(operation.called()),
-                        operation.ended() == Operation.NEVER ? "" : millis(operation.ended()),
+                        millis(operation.startNanos()),
+                        operation.endNanos() == Operation.NEVER ? "" : millis(operation.endNanos()),
                         operation.client(),
                         user(operation.user()),
                         operation.member(),
@@ -84,17 +84,17 @@ public final class Transcript {
 
     private static String outcome(Outcome outcome) {
         return switch (outcome) {
-            case Outcome.Answered(var response) -> response(response);
-            case Outcome.Refused(var code, var text) -> "refused, " + code + ": " + text;
-            case Outcome.Unknown(var why) -> "unknown (" + why + ")";
+            case Outcome.Succeeded(var response) -> response(response);
+            case Outcome.Rejected(var code, var text) -> "refused, " + code + ": " + text;
+            case Outcome.Unknown(var reason) -> "unknown (" + reason + ")";
         };
     }
 
     /// Formats an outcome of the reference model.
     static String outcome(dev.cetera.mvcc.Outcome<? extends Message> outcome) {
         return switch (outcome) {
-            case dev.cetera.mvcc.Outcome.Done(var response) -> response(response);
-            case dev.cetera.mvcc.Outcome.Refused(var why) -> "refused: " + why.text();
+            case dev.cetera.mvcc.Outcome.Success(var response) -> response(response);
+            case dev.cetera.mvcc.Outcome.Refused(var reason) -> "refused: " + reason.text();
         };
     }
 
@@ -123,7 +123,7 @@ public final class Transcript {
 
     private static String range(RangeRequest request) {
         var text = new StringBuilder("get ").append(range(request.getKey(), request.getRangeEnd()));
-        var rest = request.toBuilder()
+        var otherFields = request.toBuilder()
                 .clearKey()
                 .clearRangeEnd()
                 .clearRevision()
@@ -135,7 +135,7 @@ public final class Transcript {
         if (request.getSerializable()) {
             text.append(" --consistency=s");
         }
-        var options = raw(rest);
+        var options = raw(otherFields);
         return options.isEmpty()
                 ? text.toString()
                 : text.append(" {").append(options).append('}').toString();
@@ -146,7 +146,7 @@ public final class Transcript {
     }
 
     private static String compare(Compare compare) {
-        var given = switch (compare.getTargetUnionCase()) {
+        var operand = switch (compare.getTargetUnionCase()) {
             case VERSION -> Long.toString(compare.getVersion());
             case CREATE_REVISION -> Long.toString(compare.getCreateRevision());
             case MOD_REVISION -> Long.toString(compare.getModRevision());
@@ -155,7 +155,7 @@ public final class Transcript {
             case TARGETUNION_NOT_SET -> "0";
         };
         return compare.getTarget() + "(" + range(compare.getKey(), compare.getRangeEnd()) + ") " + compare.getResult()
-                + " " + given;
+                + " " + operand;
     }
 
     private static String ops(List<RequestOp> ops) {
@@ -217,8 +217,8 @@ public final class Transcript {
 
     /// Formats bytes, abbreviating a long value to its prefix and length.
     static String text(ByteString bytes) {
-        var text = TextFormat.escapeBytes(bytes.substring(0, Math.min(bytes.size(), MAX_VALUE)));
-        return bytes.size() <= MAX_VALUE ? text : text + "...(" + bytes.size() + ")";
+        var text = TextFormat.escapeBytes(bytes.substring(0, Math.min(bytes.size(), MAX_VALUE_BYTES)));
+        return bytes.size() <= MAX_VALUE_BYTES ? text : text + "...(" + bytes.size() + ")";
     }
 
     private static String raw(Message message) {
@@ -229,7 +229,7 @@ public final class Transcript {
 
     static String line(Watch.WatchStream watchStream) {
         return "%s at %s: %s"
-                .formatted(millis(watchStream.asked()), watchStream.member(), request(watchStream.request()));
+                .formatted(millis(watchStream.sentNanos()), watchStream.member(), request(watchStream.request()));
     }
 
     private static String request(WatchCreateRequest request) {

@@ -15,8 +15,8 @@ final class UptimeIntervals {
     /// @param until the time of the last response on this stream or an overlapping one
     record Interval(long from, long until) {
         /// Returns whether the call lies entirely within this interval. A call that began earlier may span a restart.
-        boolean contains(long called, long ended) {
-            return from <= called && ended <= until;
+        boolean contains(long startNanos, long endNanos) {
+            return from <= startNanos && endNanos <= until;
         }
     }
 
@@ -25,30 +25,30 @@ final class UptimeIntervals {
     UptimeIntervals(History history) {
         var streams = new HashMap<String, List<Interval>>();
         for (var watch : history.watches()) {
-            for (var watchStream : watch.legs()) {
-                if (!watchStream.told().isEmpty()) {
+            for (var watchStream : watch.streams()) {
+                if (!watchStream.responses().isEmpty()) {
                     streams.computeIfAbsent(watchStream.member(), _ -> new ArrayList<>())
                             .add(new Interval(
-                                    watchStream.told().getFirst().at(),
-                                    watchStream.told().getLast().at()));
+                                    watchStream.responses().getFirst().receivedNanos(),
+                                    watchStream.responses().getLast().receivedNanos()));
                 }
             }
         }
-        streams.forEach((member, intervals) -> byMember.put(member, joined(intervals)));
+        streams.forEach((member, intervals) -> byMember.put(member, mergeOverlapping(intervals)));
     }
 
-    private static List<Interval> joined(List<Interval> intervals) {
+    private static List<Interval> mergeOverlapping(List<Interval> intervals) {
         intervals.sort(Comparator.comparingLong(Interval::from));
-        var joined = new ArrayList<Interval>();
+        var merged = new ArrayList<Interval>();
         for (var interval : intervals) {
-            var last = joined.isEmpty() ? null : joined.getLast();
+            var last = merged.isEmpty() ? null : merged.getLast();
             if (last != null && interval.from() <= last.until()) {
-                joined.set(joined.size() - 1, new Interval(last.from(), Math.max(last.until(), interval.until())));
+                merged.set(merged.size() - 1, new Interval(last.from(), Math.max(last.until(), interval.until())));
             } else {
-                joined.add(interval);
+                merged.add(interval);
             }
         }
-        return joined;
+        return merged;
     }
 
     List<Interval> of(String member) {

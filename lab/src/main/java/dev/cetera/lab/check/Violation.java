@@ -10,36 +10,36 @@ public final class Violation extends AssertionError {
     private static final int MAX_LINES = 80;
 
     private final String guarantee;
-    private final String complaint;
+    private final String description;
     private final transient History history;
 
     /// The violation found in the shrunk history; empty if it is the same as the original.
-    private final String complaintOfSmallest;
+    private final String shrunkDescription;
 
     /// Creates a violation.
     ///
     /// @param guarantee the checker's name, such as `StrictSerializability` or `WatchUnique`
-    /// @param complaint a description of the violation
+    /// @param description a description of the violation
     /// @param history the failing history
-    public Violation(String guarantee, String complaint, History history) {
-        this(guarantee, complaint, history, "");
+    public Violation(String guarantee, String description, History history) {
+        this(guarantee, description, history, "");
     }
 
-    private Violation(String guarantee, String complaint, History history, String complaintOfSmallest) {
-        super(guarantee + ": " + complaint);
+    private Violation(String guarantee, String description, History history, String shrunkDescription) {
+        super(guarantee + ": " + description);
         this.guarantee = guarantee;
-        this.complaint = complaint;
+        this.description = description;
         this.history = history;
-        this.complaintOfSmallest = complaintOfSmallest;
+        this.shrunkDescription = shrunkDescription;
     }
 
     /// Returns this violation with a smaller history that violates the same guarantee. If that history fails
     /// differently, the message includes both descriptions.
-    Violation withShrunkHistory(Violation smaller) {
-        var other = smaller.complaint.equals(complaint) ? "" : smaller.complaint;
-        var shown = new Violation(guarantee, complaint, smaller.history, other);
-        shown.setStackTrace(getStackTrace());
-        return shown;
+    Violation withShrunkHistory(Violation shrunk) {
+        var otherDescription = shrunk.description.equals(description) ? "" : shrunk.description;
+        var combined = new Violation(guarantee, description, shrunk.history, otherDescription);
+        combined.setStackTrace(getStackTrace());
+        return combined;
     }
 
     /// Returns the name of the checker that failed.
@@ -48,8 +48,8 @@ public final class Violation extends AssertionError {
     }
 
     /// Returns the description of the violation.
-    public String complaint() {
-        return complaint;
+    public String description() {
+        return description;
     }
 
     /// Returns the smallest failing history found.
@@ -69,7 +69,7 @@ public final class Violation extends AssertionError {
         var lines = transcript().lines().toList();
         int skipped = Math.max(0, lines.size() - MAX_LINES);
         return super.getMessage() + "\n"
-                + (complaintOfSmallest.isEmpty() ? "" : "in the shrunk history: " + complaintOfSmallest + "\n")
+                + (shrunkDescription.isEmpty() ? "" : "in the shrunk history: " + shrunkDescription + "\n")
                 + (skipped == 0 ? "" : skipped + " lines omitted\n")
                 + String.join("\n", lines.subList(skipped, lines.size()));
     }

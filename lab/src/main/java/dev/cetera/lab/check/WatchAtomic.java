@@ -9,10 +9,10 @@ final class WatchAtomic {
 
     static void check(ExpectedWatchStream expectedWatchStream) {
         checkFragments(expectedWatchStream);
-        var arrivals = expectedWatchStream.arrivals();
-        for (int i = 0; i < arrivals.size(); i++) {
-            var arrival = arrivals.get(i);
-            boolean isFirst = i == 0 || arrivals.get(i - 1).revision() != arrival.revision();
+        var events = expectedWatchStream.receivedEvents();
+        for (int i = 0; i < events.size(); i++) {
+            var received = events.get(i);
+            boolean isFirst = i == 0 || events.get(i - 1).revision() != received.revision();
             if (isFirst) {
                 checkRevision(expectedWatchStream, i);
             }
@@ -20,41 +20,43 @@ final class WatchAtomic {
     }
 
     private static void checkFragments(ExpectedWatchStream expectedWatchStream) {
-        var responses = expectedWatchStream.watchStream().told();
+        var responses = expectedWatchStream.watchStream().responses();
         for (int i = 0; i + 1 < responses.size(); i++) {
-            var part = responses.get(i).response();
+            var response = responses.get(i).response();
             var next = responses.get(i + 1).response();
             boolean continues = next.getEventsCount() > 0
-                    && next.getHeader().getRevision() == part.getHeader().getRevision();
-            if (part.getFragment() && !continues) {
+                    && next.getHeader().getRevision() == response.getHeader().getRevision();
+            if (response.getFragment() && !continues) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "the response of revision " + part.getHeader().getRevision() + " was fragmented, but"
+                        "the response of revision " + response.getHeader().getRevision() + " was fragmented, but"
                                 + " has no final fragment");
             }
         }
     }
 
-    private static void checkRevision(ExpectedWatchStream expectedWatchStream, int first) {
-        var arrivals = expectedWatchStream.arrivals();
-        var responses = expectedWatchStream.watchStream().told();
-        long revision = arrivals.get(first).revision();
-        int end = first;
-        while (end < arrivals.size() && arrivals.get(end).revision() == revision) {
-            int previous = arrivals.get(Math.max(first, end - 1)).response();
-            if (arrivals.get(end).response() != previous
+    private static void checkRevision(ExpectedWatchStream expectedWatchStream, int firstIndex) {
+        var events = expectedWatchStream.receivedEvents();
+        var responses = expectedWatchStream.watchStream().responses();
+        long revision = events.get(firstIndex).revision();
+        int end = firstIndex;
+        while (end < events.size() && events.get(end).revision() == revision) {
+            int previous = events.get(Math.max(firstIndex, end - 1)).responseIndex();
+            if (events.get(end).responseIndex() != previous
                     && !responses.get(previous).response().getFragment()) {
                 throw expectedWatchStream.violation(
                         NAME, "the events of revision " + revision + " arrived in two responses");
             }
             end++;
         }
-        int last = arrivals.get(end - 1).response();
+        int last = events.get(end - 1).responseIndex();
         boolean continues = responses.get(last).response().getFragment() && last == responses.size() - 1;
-        int wanted = expectedWatchStream.wanted(revision).size();
-        if (end - first < wanted && !continues) {
+        int expectedCount = expectedWatchStream.expectedEvents(revision).size();
+        if (end - firstIndex < expectedCount && !continues) {
             throw expectedWatchStream.violation(
-                    NAME, "revision " + revision + " has " + wanted + " events, but " + (end - first) + " arrived");
+                    NAME,
+                    "revision " + revision + " has " + expectedCount + " events, but " + (end - firstIndex)
+                            + " arrived");
         }
     }
 }

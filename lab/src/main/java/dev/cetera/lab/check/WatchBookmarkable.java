@@ -15,13 +15,13 @@ final class WatchBookmarkable {
     private WatchBookmarkable() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        if (expectedWatchStream.first() == ExpectedWatchStream.UNKNOWN_START) {
+        if (expectedWatchStream.startRevision() == ExpectedWatchStream.UNKNOWN_START) {
             return;
         }
-        long next = expectedWatchStream.first();
+        long nextRevision = expectedWatchStream.startRevision();
         long bookmark = 0;
         int revisions = 0;
-        for (var timedResponse : expectedWatchStream.watchStream().told()) {
+        for (var timedResponse : expectedWatchStream.watchStream().responses()) {
             var response = timedResponse.response();
             long headerRevision = response.getHeader().getRevision();
             for (var event : response.getEventsList()) {
@@ -34,25 +34,26 @@ final class WatchBookmarkable {
                     throw expectedWatchStream.violation(
                             NAME, Transcript.event(event) + " is newer than header revision " + headerRevision);
                 }
-                revisions += revision >= next ? 1 : 0;
-                next = Math.max(next, revision + 1);
+                revisions += revision >= nextRevision ? 1 : 0;
+                nextRevision = Math.max(nextRevision, revision + 1);
             }
-            if (ExpectedWatchStream.isBookmark(response) && headerRevision < expectedWatchStream.first() - 1) {
+            if (ExpectedWatchStream.isBookmark(response) && headerRevision < expectedWatchStream.startRevision() - 1) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "it reported revision " + headerRevision + ", but starts at " + expectedWatchStream.first());
+                        "it reported revision " + headerRevision + ", but starts at "
+                                + expectedWatchStream.startRevision());
             }
             if (ExpectedWatchStream.isBookmark(response)
-                    || (isLastOfEvents(response) && revisions < MAX_BATCH_REVISIONS)) {
-                checkNoneMissing(expectedWatchStream, next, headerRevision);
+                    || (isFinalEventResponse(response) && revisions < MAX_BATCH_REVISIONS)) {
+                checkNoneMissing(expectedWatchStream, nextRevision, headerRevision);
                 bookmark = Math.max(bookmark, headerRevision);
-                next = Math.max(next, headerRevision + 1);
+                nextRevision = Math.max(nextRevision, headerRevision + 1);
             }
             revisions = response.getFragment() ? revisions : 0;
         }
     }
 
-    private static boolean isLastOfEvents(WatchResponse response) {
+    private static boolean isFinalEventResponse(WatchResponse response) {
         return response.getEventsCount() > 0 && !response.getFragment();
     }
 
@@ -61,11 +62,11 @@ final class WatchBookmarkable {
             throw expectedWatchStream.violation(NAME, "it reported revision " + bookmark + ", which does not exist");
         }
         for (long revision = from; revision <= bookmark; revision++) {
-            var wanted = expectedWatchStream.wanted(revision);
-            if (!wanted.isEmpty()) {
+            var expected = expectedWatchStream.expectedEvents(revision);
+            if (!expected.isEmpty()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "it reported revision " + bookmark + ", and " + Transcript.event(wanted.getFirst())
+                        "it reported revision " + bookmark + ", and " + Transcript.event(expected.getFirst())
                                 + " had not arrived");
             }
         }

@@ -12,40 +12,45 @@ final class WatchCompaction {
     private WatchCompaction() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        var responses = expectedWatchStream.watchStream().told();
+        var responses = expectedWatchStream.watchStream().responses();
         if (responses.isEmpty()) {
             return;
         }
         var last = responses.getLast();
-        long compacted = last.response().getCompactRevision();
-        if (compacted != 0) {
-            checkCancelled(expectedWatchStream, compacted, last.at());
-        } else if (expectedWatchStream.isFinished()
-                || !expectedWatchStream.arrivals().isEmpty()) {
+        long compactRevision = last.response().getCompactRevision();
+        if (compactRevision != 0) {
+            checkCanceled(expectedWatchStream, compactRevision, last.receivedNanos());
+        } else if (expectedWatchStream.mustBeComplete()
+                || !expectedWatchStream.receivedEvents().isEmpty()) {
             checkNotCompacted(expectedWatchStream);
         }
     }
 
-    private static void checkCancelled(ExpectedWatchStream expectedWatchStream, long compacted, long at) {
-        if (!expectedWatchStream.watchStream().told().getLast().response().getCanceled()) {
+    private static void checkCanceled(ExpectedWatchStream expectedWatchStream, long compactRevision, long timeNanos) {
+        if (!expectedWatchStream.watchStream().responses().getLast().response().getCanceled()) {
             throw expectedWatchStream.violation(NAME, "it got a compact revision, but was not canceled");
         }
-        if (expectedWatchStream.compactionsBy(at).noneMatch(compaction -> compaction.getRevision() == compacted)) {
-            throw expectedWatchStream.violation(NAME, "revision " + compacted + " was never compacted");
+        if (expectedWatchStream
+                .compactionsBy(timeNanos)
+                .noneMatch(compaction -> compaction.getRevision() == compactRevision)) {
+            throw expectedWatchStream.violation(NAME, "revision " + compactRevision + " was never compacted");
         }
         long requested = expectedWatchStream.watchStream().request().getStartRevision();
-        long next = requested != 0 ? requested : expectedWatchStream.first();
-        for (var timedResponse : expectedWatchStream.watchStream().told()) {
+        long nextRevision = requested != 0 ? requested : expectedWatchStream.startRevision();
+        for (var timedResponse : expectedWatchStream.watchStream().responses()) {
             for (var event : timedResponse.response().getEventsList()) {
-                next = Math.max(next, event.getKv().getModRevision() + 1);
+                nextRevision = Math.max(nextRevision, event.getKv().getModRevision() + 1);
             }
             if (ExpectedWatchStream.isBookmark(timedResponse.response())) {
-                next = Math.max(next, timedResponse.response().getHeader().getRevision() + 1);
+                nextRevision = Math.max(
+                        nextRevision, timedResponse.response().getHeader().getRevision() + 1);
             }
         }
-        if (next >= compacted) {
+        if (nextRevision >= compactRevision) {
             throw expectedWatchStream.violation(
-                    NAME, "canceled for compact revision " + compacted + ", but needed only " + next + " and later");
+                    NAME,
+                    "canceled for compact revision " + compactRevision + ", but needed only " + nextRevision
+                            + " and later");
         }
     }
 
@@ -59,14 +64,14 @@ final class WatchCompaction {
         }
         var uptimes = new UptimeIntervals(expectedWatchStream.history()).of(watchStream.member());
         for (var operation : expectedWatchStream.history().operations()) {
-            boolean compacts = operation.outcome() instanceof Outcome.Answered
+            boolean compactsStart = operation.outcome() instanceof Outcome.Succeeded
                     && operation.request() instanceof CompactionRequest compaction
                     && compaction.getRevision() > start
                     && isBefore(operation, expectedWatchStream);
-            if (compacts
+            if (compactsStart
                     && uptimes.stream()
-                            .anyMatch(interval ->
-                                    interval.from() <= operation.called() && watchStream.asked() <= interval.until())) {
+                            .anyMatch(interval -> interval.from() <= operation.startNanos()
+                                    && watchStream.sentNanos() <= interval.until())) {
                 throw expectedWatchStream.violation(
                         NAME, "not canceled, though its start was compacted: " + Transcript.line(operation));
             }
@@ -75,6 +80,6 @@ final class WatchCompaction {
 
     private static boolean isBefore(Operation operation, ExpectedWatchStream expectedWatchStream) {
         return operation.member().equals(expectedWatchStream.watchStream().member())
-                && operation.ended() < expectedWatchStream.watchStream().asked();
+                && operation.endNanos() < expectedWatchStream.watchStream().sentNanos();
     }
 }

@@ -11,50 +11,50 @@ final class WatchExact {
     private WatchExact() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        for (var arrival : expectedWatchStream.arrivals()) {
-            var event = expectedEvent(expectedWatchStream, arrival);
+        for (var received : expectedWatchStream.receivedEvents()) {
+            var event = expectedEvent(expectedWatchStream, received);
             if (event == null) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " never happened");
+                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + " never happened");
             }
-            if (arrival.at()
+            if (received.timeNanos()
                     < expectedWatchStream
                             .linearization()
-                            .chapter(arrival.revision())
+                            .recordAt(received.revision())
                             .notBefore()) {
                 throw expectedWatchStream.violation(
-                        NAME, Transcript.event(arrival.event()) + " arrived before it can have happened");
+                        NAME, Transcript.event(received.event()) + " arrived before it can have happened");
             }
-            var complaint = checkPrevKv(expectedWatchStream, arrival, event);
-            if (complaint != null) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + ": " + complaint);
+            var mismatch = checkPrevKv(expectedWatchStream, received, event);
+            if (mismatch != null) {
+                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + ": " + mismatch);
             }
         }
     }
 
     private static @Nullable Event expectedEvent(
-            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
-        return expectedWatchStream.wanted(arrival.revision()).stream()
-                .filter(event -> event.getType() == arrival.event().getType()
-                        && event.getKv().equals(arrival.event().getKv()))
+            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.ReceivedEvent received) {
+        return expectedWatchStream.expectedEvents(received.revision()).stream()
+                .filter(event -> event.getType() == received.event().getType()
+                        && event.getKv().equals(received.event().getKv()))
                 .findFirst()
                 .orElse(null);
     }
 
     private static @Nullable String checkPrevKv(
-            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival, Event expected) {
+            ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.ReceivedEvent received, Event expected) {
         boolean wantsPrevKv = expectedWatchStream.watchStream().request().getPrevKv();
-        if (!arrival.event().hasPrevKv()) {
+        if (!received.event().hasPrevKv()) {
             boolean mayBeMissing = !wantsPrevKv
                     || !expected.hasPrevKv()
                     || expectedWatchStream
-                            .compactionsBy(arrival.at())
-                            .anyMatch(compaction -> compaction.getRevision() >= arrival.revision());
+                            .compactionsBy(received.timeNanos())
+                            .anyMatch(compaction -> compaction.getRevision() >= received.revision());
             return mayBeMissing ? null : "expected prev_kv " + Transcript.kv(expected.getPrevKv());
         }
         if (!wantsPrevKv) {
             return "prev_kv was not requested";
         }
-        return arrival.event().getPrevKv().equals(expected.getPrevKv())
+        return received.event().getPrevKv().equals(expected.getPrevKv())
                 ? null
                 : "expected prev_kv " + (expected.hasPrevKv() ? Transcript.kv(expected.getPrevKv()) : "to be absent");
     }

@@ -7,14 +7,14 @@ final class WatchFiltered {
     private WatchFiltered() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        for (var arrival : expectedWatchStream.arrivals()) {
-            if (!expectedWatchStream.wants(arrival.event())) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " was not requested");
+        for (var received : expectedWatchStream.receivedEvents()) {
+            if (!expectedWatchStream.matches(received.event())) {
+                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + " was not requested");
             }
-            if (arrival.revision() < expectedWatchStream.first()) {
+            if (received.revision() < expectedWatchStream.startRevision()) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        Transcript.event(arrival.event()) + " precedes revision " + expectedWatchStream.first()
+                        Transcript.event(received.event()) + " precedes revision " + expectedWatchStream.startRevision()
                                 + ", at which the watch starts");
             }
         }

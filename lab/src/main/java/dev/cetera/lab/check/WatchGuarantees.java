@@ -27,8 +27,8 @@ public final class WatchGuarantees {
     /// @throws Violation named after the violated guarantee
     public static void check(History history, Linearization linearization) {
         for (var watch : history.watches()) {
-            for (int number = 0; number < watch.legs().size(); number++) {
-                var expectedWatchStream = new ExpectedWatchStream(history, linearization, watch, number);
+            for (int streamIndex = 0; streamIndex < watch.streams().size(); streamIndex++) {
+                var expectedWatchStream = new ExpectedWatchStream(history, linearization, watch, streamIndex);
                 WatchLifecycle.check(expectedWatchStream);
                 WatchUnique.check(expectedWatchStream);
                 WatchOrdered.check(expectedWatchStream);

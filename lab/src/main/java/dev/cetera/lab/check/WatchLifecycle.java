@@ -11,9 +11,9 @@ final class WatchLifecycle {
     private WatchLifecycle() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        var responses = expectedWatchStream.watchStream().told();
+        var responses = expectedWatchStream.watchStream().responses();
         if (responses.isEmpty()) {
-            if (expectedWatchStream.isFinished()) {
+            if (expectedWatchStream.mustBeComplete()) {
                 throw expectedWatchStream.violation(NAME, "it was never created");
             }
             return;
@@ -32,33 +32,36 @@ final class WatchLifecycle {
     }
 
     private static void checkIds(ExpectedWatchStream expectedWatchStream) {
-        var responses = expectedWatchStream.watchStream().told();
+        var responses = expectedWatchStream.watchStream().responses();
         long id = responses.getFirst().response().getWatchId();
-        for (var one : responses) {
-            boolean hasExpectedId = one.response().getWatchId() == id || ExpectedWatchStream.isBookmark(one.response());
+        for (var timedResponse : responses) {
+            boolean hasExpectedId = timedResponse.response().getWatchId() == id
+                    || ExpectedWatchStream.isBookmark(timedResponse.response());
             if (!hasExpectedId) {
                 throw expectedWatchStream.violation(
                         NAME,
-                        "its ID changed from " + id + " to " + one.response().getWatchId());
+                        "its ID changed from " + id + " to "
+                                + timedResponse.response().getWatchId());
             }
         }
     }
 
     private static void checkEnd(ExpectedWatchStream expectedWatchStream) {
         var watchStream = expectedWatchStream.watchStream();
-        var last = watchStream.told().getLast().response();
+        var last = watchStream.responses().getLast().response();
         if (watchStream.end() == Watch.End.CANCELED_BY_MEMBER && !last.getCanceled()) {
             throw expectedWatchStream.violation(NAME, "it was canceled without a cancel response");
         }
-        if (last.getCanceled() && (watchStream.end() == Watch.End.HISTORY || watchStream.end() == Watch.End.BROKEN)) {
+        if (last.getCanceled()
+                && (watchStream.end() == Watch.End.STILL_OPEN || watchStream.end() == Watch.End.DISCONNECTED)) {
             throw expectedWatchStream.violation(NAME, "it continued after a cancel response");
         }
         boolean hasValidRange = !expectedWatchStream.range().isEmpty();
-        boolean forNoReason = last.getCanceled()
+        boolean lacksCancelReason = last.getCanceled()
                 && watchStream.end() == Watch.End.CANCELED_BY_MEMBER
                 && last.getCompactRevision() == 0
                 && last.getCancelReason().isEmpty();
-        if (forNoReason && hasValidRange) {
+        if (lacksCancelReason && hasValidRange) {
             throw expectedWatchStream.violation(NAME, "it was canceled without a reason");
         }
         if (!hasValidRange && !last.getCanceled()) {

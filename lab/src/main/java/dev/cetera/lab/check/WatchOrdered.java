@@ -7,35 +7,36 @@ final class WatchOrdered {
     private WatchOrdered() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        ExpectedWatchStream.Arrival before = null;
-        for (var arrival : expectedWatchStream.arrivals()) {
-            if (before != null && isOutOfOrder(expectedWatchStream, before, arrival)) {
+        ExpectedWatchStream.ReceivedEvent previous = null;
+        for (var received : expectedWatchStream.receivedEvents()) {
+            if (previous != null && isOutOfOrder(expectedWatchStream, previous, received)) {
                 throw expectedWatchStream.violation(
-                        NAME, Transcript.event(arrival.event()) + " arrived after " + Transcript.event(before.event()));
+                        NAME,
+                        Transcript.event(received.event()) + " arrived after " + Transcript.event(previous.event()));
             }
-            before = arrival;
+            previous = received;
         }
     }
 
     private static boolean isOutOfOrder(
             ExpectedWatchStream expectedWatchStream,
-            ExpectedWatchStream.Arrival before,
-            ExpectedWatchStream.Arrival arrival) {
-        if (before.revision() != arrival.revision()) {
-            return before.revision() > arrival.revision();
+            ExpectedWatchStream.ReceivedEvent previous,
+            ExpectedWatchStream.ReceivedEvent received) {
+        if (previous.revision() != received.revision()) {
+            return previous.revision() > received.revision();
         }
-        int earlier = position(expectedWatchStream, before);
-        int later = position(expectedWatchStream, arrival);
+        int earlier = position(expectedWatchStream, previous);
+        int later = position(expectedWatchStream, received);
         return earlier >= 0 && later >= 0 && earlier > later;
     }
 
     /// Returns the event's position within its revision, or -1 if it never happened.
-    private static int position(ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.Arrival arrival) {
-        var events = expectedWatchStream.wanted(arrival.revision());
+    private static int position(ExpectedWatchStream expectedWatchStream, ExpectedWatchStream.ReceivedEvent received) {
+        var events = expectedWatchStream.expectedEvents(received.revision());
         for (int i = 0; i < events.size(); i++) {
             var event = events.get(i);
-            if (event.getKv().getKey().equals(arrival.key())
-                    && event.getType() == arrival.event().getType()) {
+            if (event.getKv().getKey().equals(received.key())
+                    && event.getType() == received.event().getType()) {
                 return i;
             }
         }

@@ -11,19 +11,19 @@ final class WatchReliable {
     private WatchReliable() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        if (expectedWatchStream.first() == ExpectedWatchStream.UNKNOWN_START) {
+        if (expectedWatchStream.startRevision() == ExpectedWatchStream.UNKNOWN_START) {
             return;
         }
-        var arrivals = expectedWatchStream.arrivals();
-        long next = expectedWatchStream.first();
-        for (var arrival : arrivals) {
-            checkNothingBetween(expectedWatchStream, next, arrival.revision() - 1);
-            next = Math.max(next, arrival.revision() + 1);
+        var events = expectedWatchStream.receivedEvents();
+        long nextRevision = expectedWatchStream.startRevision();
+        for (var received : events) {
+            checkNothingBetween(expectedWatchStream, nextRevision, received.revision() - 1);
+            nextRevision = Math.max(nextRevision, received.revision() + 1);
         }
-        if (expectedWatchStream.isFinished()) {
+        if (expectedWatchStream.mustBeComplete()) {
             checkNothingBetween(
                     expectedWatchStream,
-                    next,
+                    nextRevision,
                     expectedWatchStream.linearization().revision());
         }
     }
@@ -32,18 +32,20 @@ final class WatchReliable {
         for (long revision = from;
                 revision <= Math.min(until, expectedWatchStream.linearization().revision());
                 revision++) {
-            var wanted = expectedWatchStream.wanted(revision);
-            if (!wanted.isEmpty()) {
-                var created = expectedWatchStream
+            var expected = expectedWatchStream.expectedEvents(revision);
+            if (!expected.isEmpty()) {
+                var createHeader = expectedWatchStream
                         .watchStream()
-                        .told()
+                        .responses()
                         .getFirst()
                         .response()
                         .getHeader();
-                boolean inThePast = expectedWatchStream.watchStream().request().getStartRevision() != 0
-                        && revision <= created.getRevision();
+                boolean precedesCreation =
+                        expectedWatchStream.watchStream().request().getStartRevision() != 0
+                                && revision <= createHeader.getRevision();
                 throw expectedWatchStream.violation(
-                        inThePast ? RESUMABLE : NAME, Transcript.event(wanted.getFirst()) + " was not delivered");
+                        precedesCreation ? RESUMABLE : NAME,
+                        Transcript.event(expected.getFirst()) + " was not delivered");
             }
         }
     }

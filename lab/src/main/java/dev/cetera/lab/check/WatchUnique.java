@@ -11,25 +11,25 @@ final class WatchUnique {
     private WatchUnique() {}
 
     static void check(ExpectedWatchStream expectedWatchStream) {
-        var known = new HashSet<Change>();
-        for (var watchStream : expectedWatchStream.before()) {
-            for (var timedResponse : watchStream.told()) {
+        var delivered = new HashSet<EventId>();
+        for (var watchStream : expectedWatchStream.earlierStreams()) {
+            for (var timedResponse : watchStream.responses()) {
                 timedResponse.response().getEventsList().stream()
-                        .map(WatchUnique::change)
-                        .filter(change -> change.revision() < expectedWatchStream.first())
-                        .forEach(known::add);
+                        .map(WatchUnique::eventId)
+                        .filter(eventId -> eventId.revision() < expectedWatchStream.startRevision())
+                        .forEach(delivered::add);
             }
         }
-        for (var arrival : expectedWatchStream.arrivals()) {
-            if (!known.add(change(arrival.event()))) {
-                throw expectedWatchStream.violation(NAME, Transcript.event(arrival.event()) + " was delivered twice");
+        for (var received : expectedWatchStream.receivedEvents()) {
+            if (!delivered.add(eventId(received.event()))) {
+                throw expectedWatchStream.violation(NAME, Transcript.event(received.event()) + " was delivered twice");
             }
         }
     }
 
-    private record Change(long revision, ByteString key, Event.EventType type) {}
+    private record EventId(long revision, ByteString key, Event.EventType type) {}
 
-    private static Change change(Event event) {
-        return new Change(event.getKv().getModRevision(), event.getKv().getKey(), event.getType());
+    private static EventId eventId(Event event) {
+        return new EventId(event.getKv().getModRevision(), event.getKv().getKey(), event.getType());
     }
 }

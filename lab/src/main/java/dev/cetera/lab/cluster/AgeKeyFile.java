@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 public record AgeKeyFile(Path file, String recipient) {
     public static AgeKeyFile create(Path file) throws IOException, InterruptedException {
         var keygen = ReferencePrograms.path("age", "age-keygen").toString();
-        int code = new ProcessBuilder(keygen, "-o", file.toString()).start().waitFor();
-        var recipient = Pattern.compile("age1\\w+").matcher(code == 0 ? Files.readString(file) : "");
+        int exitCode = new ProcessBuilder(keygen, "-o", file.toString()).start().waitFor();
+        var recipient = Pattern.compile("age1\\w+").matcher(exitCode == 0 ? Files.readString(file) : "");
         if (!recipient.find()) {
-            throw new IOException("age-keygen wrote no key to " + file + "; exit code " + code);
+            throw new IOException("age-keygen wrote no key to " + file + "; exit code " + exitCode);
         }
         return new AgeKeyFile(file, recipient.group());
     }

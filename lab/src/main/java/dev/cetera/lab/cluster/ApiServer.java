@@ -24,16 +24,16 @@ public final class ApiServer implements AutoCloseable {
     /// Starts the process.
     ///
     /// @param tls the certificate for its own port and for its connection to the store
-    public ApiServer(Path directory, ClusterTls tls, String store) throws IOException {
-        this(directory, tls, store, tls);
+    public ApiServer(Path directory, ClusterTls tls, String etcdEndpoint) throws IOException {
+        this(directory, tls, etcdEndpoint, tls);
     }
 
     /// Starts the process with a separate certificate for its connection to the store.
-    public ApiServer(Path directory, ClusterTls tls, String store, ClusterTls storeTls) throws IOException {
+    public ApiServer(Path directory, ClusterTls tls, String etcdEndpoint, ClusterTls etcdTls) throws IOException {
         this.tls = tls;
         int port;
-        try (var free = Ports.hold()) {
-            port = free.getLocalPort();
+        try (var reservedPort = Ports.reserve()) {
+            port = reservedPort.getLocalPort();
         }
         url = "https://127.0.0.1:" + port;
         log = directory.resolve("kube-apiserver.log");
@@ -42,10 +42,10 @@ public final class ApiServer implements AutoCloseable {
         process = new ProcessBuilder(
                         ReferencePrograms.path("kubernetes-server", "kube-apiserver")
                                 .toString(),
-                        "--etcd-servers=" + store,
-                        "--etcd-cafile=" + storeTls.authority(),
-                        "--etcd-certfile=" + storeTls.certificate(),
-                        "--etcd-keyfile=" + storeTls.key(),
+                        "--etcd-servers=" + etcdEndpoint,
+                        "--etcd-cafile=" + etcdTls.caFile(),
+                        "--etcd-certfile=" + etcdTls.certificate(),
+                        "--etcd-keyfile=" + etcdTls.key(),
                         "--bind-address=127.0.0.1",
                         "--advertise-address=127.0.0.1",
                         "--endpoint-reconciler-type=none",
@@ -104,7 +104,7 @@ public final class ApiServer implements AutoCloseable {
                 contexts: [{name: test, context: {cluster: test, user: admin}}]
                 clusters: [{name: test, cluster: {server: "%s", certificate-authority: "%s"}}]
                 users: [{name: admin, user: {token: %s}}]
-                """.formatted(url, tls.authority(), TOKEN);
+                """.formatted(url, tls.caFile(), TOKEN);
     }
 
     public String log() throws IOException {

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class Cluster implements AutoCloseable {
     /// The timeout for every wait. Two cores that compile, test and run three servers can be this slow; anything
     /// longer is a hang.
-    public static final Duration PATIENCE = Duration.ofSeconds(60);
+    public static final Duration WAIT_TIMEOUT = Duration.ofSeconds(60);
 
     /// The name of all non-members in a [Network].
     public static final String CLIENTS = "clients";
@@ -59,53 +59,54 @@ public final class Cluster implements AutoCloseable {
     public static Cluster of(Path root, int size, String... flags) throws IOException {
         var cluster = new Cluster(root, List.of(flags));
         for (int i = 1; i <= size; i++) {
-            cluster.members.add(Member.in(root, "m" + i));
+            cluster.members.add(Member.create(root, "m" + i));
         }
         return cluster.withInitialCluster();
     }
 
     /// As [#of], with TLS on all peer and client connections.
-    public static Cluster encrypted(ClusterTls clusterTls, Path root, int size, String... flags) throws IOException {
+    public static Cluster withTls(ClusterTls clusterTls, Path root, int size, String... flags) throws IOException {
         var cluster = new Cluster(root, List.of(flags), clusterTls);
         for (int i = 1; i <= size; i++) {
-            cluster.members.add(Member.in(root, "m" + i, clusterTls));
+            cluster.members.add(Member.create(root, "m" + i, clusterTls));
         }
         return cluster.withInitialCluster();
     }
 
-    /// As [#of], but peers and clients reach each member only through the proxies of `network`. Call [#introduce]
+    /// As [#of], but peers and clients reach each member only through the proxies of `network`. Call [#registerIds]
     /// once the members are healthy.
-    public static Cluster behind(Network network, Path root, int size, List<String> flags) throws IOException {
+    public static Cluster withProxies(Network network, Path root, int size, List<String> flags) throws IOException {
         var cluster = new Cluster(root, flags);
         for (int i = 1; i <= size; i++) {
-            Member member = Member.in(root, "m" + i);
-            member.behind(network);
+            Member member = Member.create(root, "m" + i);
+            member.routeThroughProxies(network);
             cluster.members.add(member);
         }
         return cluster.withInitialCluster();
     }
 
     /// Registers each member's ID and name with `network`.
-    public void introduce(Network network) {
+    public void registerIds(Network network) {
         for (Member member : members) {
             eventually(member.name() + " reports its member ID", () -> {
-                network.know(Long.toHexString(status(member).getHeader().getMemberId()), member.name());
+                network.register(Long.toHexString(status(member).getHeader().getMemberId()), member.name());
                 return true;
             });
         }
     }
 
     private Cluster withInitialCluster() {
-        String all = members.stream()
+        String initialCluster = members.stream()
                 .map(member -> member.name() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
-        members.forEach(member -> member.bootstrap(bootstrapFlags(all, "new")));
+        members.forEach(member -> member.setBootstrapFlags(bootstrapFlags(initialCluster, "new")));
         return this;
     }
 
-    private List<String> bootstrapFlags(String initial, String state) {
+    private List<String> bootstrapFlags(String initialCluster, String state) {
         return Stream.concat(
-                        Stream.of("--initial-cluster=" + initial, "--initial-cluster-state=" + state), flags.stream())
+                        Stream.of("--initial-cluster=" + initialCluster, "--initial-cluster-state=" + state),
+                        flags.stream())
                 .toList();
     }
 
@@ -117,7 +118,7 @@ public final class Cluster implements AutoCloseable {
         for (int i = 0; i < members.size(); i++) {
             members.get(i).launch(programs.get(i));
         }
-        members.forEach(member -> member.awaitHealthy(PATIENCE));
+        members.forEach(member -> member.awaitHealthy(WAIT_TIMEOUT));
         return this;
     }
 
@@ -132,50 +133,50 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Returns the member at a zero-based index.
-    public Member member(int place) {
-        return members.get(place);
+    public Member member(int index) {
+        return members.get(index);
     }
 
     /// Returns the members whose process is running.
     public List<Member> running() {
-        return members.stream().filter(Member::alive).toList();
+        return members.stream().filter(Member::isAlive).toList();
     }
 
-    public List<Member> others(Member than) {
-        return members.stream().filter(member -> member != than).toList();
+    public List<Member> others(Member excluded) {
+        return members.stream().filter(member -> member != excluded).toList();
     }
 
     /// Returns a cached connection to `member`, which [#close] closes.
-    public RawConnection direct(Member member) {
+    public RawConnection connection(Member member) {
         return connections.computeIfAbsent(member, RawConnection::new);
     }
 
     /// Returns the member's local status.
     public StatusResponse status(Member member) {
-        return direct(member).maintenance(CALL_TIMEOUT).status(StatusRequest.getDefaultInstance());
+        return connection(member).maintenance(CALL_TIMEOUT).status(StatusRequest.getDefaultInstance());
     }
 
     /// Waits until all running members report the same running leader, and returns it.
     public Member leader() {
-        var found = new ArrayList<Member>();
-        Await.await("all running members have one leader", PATIENCE, () -> {
-            found.clear();
-            var seen = new HashMap<Long, Member>();
+        var leaders = new ArrayList<Member>();
+        Await.await("all running members have one leader", WAIT_TIMEOUT, () -> {
+            leaders.clear();
+            var membersById = new HashMap<Long, Member>();
             long leader = 0;
             boolean agreed = true;
             for (Member member : running()) {
                 StatusResponse status = status(member);
-                seen.put(status.getHeader().getMemberId(), member);
+                membersById.put(status.getHeader().getMemberId(), member);
                 agreed &= leader == 0 || leader == status.getLeader();
                 leader = status.getLeader();
             }
-            Member named = seen.get(leader);
-            if (named != null) {
-                found.add(named);
+            Member leaderMember = membersById.get(leader);
+            if (leaderMember != null) {
+                leaders.add(leaderMember);
             }
-            return agreed && named != null;
+            return agreed && leaderMember != null;
         });
-        return found.getFirst();
+        return leaders.getFirst();
     }
 
     /// Transfers leadership to `target` and waits until all running members agree.
@@ -188,7 +189,7 @@ public final class Cluster implements AutoCloseable {
         eventually("leadership moves to " + target.name(), () -> {
             Member current = leader();
             if (current != target) {
-                var _ = direct(current)
+                var _ = connection(current)
                         .maintenance(MEMBERSHIP_TIMEOUT)
                         .moveLeader(MoveLeaderRequest.newBuilder()
                                 .setTargetID(status(target).getHeader().getMemberId())
@@ -200,54 +201,54 @@ public final class Cluster implements AutoCloseable {
 
     /// Waits until every running voter has applied the addition of a member. A joiner may fetch the member list from
     /// any of them, and exits if it is not in it.
-    public void awaitListed(Member added) {
+    public void awaitListed(Member newMember) {
         for (Member member : running()) {
             eventually(
-                    member.name() + " lists " + added.name(),
-                    () -> status(member).getIsLearner() || idOf(added, member) != 0);
+                    member.name() + " lists " + newMember.name(),
+                    () -> status(member).getIsLearner() || idOf(newMember, member) != 0);
         }
     }
 
     /// Adds a member with a new name via a running member, and returns it unstarted. It joins when it is started.
-    public Member add(String name, Member through) throws IOException {
-        return add(Member.in(root, name, clusterTls), through, false);
+    public Member add(String name, Member via) throws IOException {
+        return add(Member.create(root, name, clusterTls), via, false);
     }
 
     /// As [#add], for a learner.
-    public Member addLearner(String name, Member through) throws IOException {
-        return add(Member.in(root, name, clusterTls), through, true);
+    public Member addLearner(String name, Member via) throws IOException {
+        return add(Member.create(root, name, clusterTls), via, true);
     }
 
     /// As [#addLearner(String,Member)], for a learner that peers reach only through a proxy of `network`.
-    public Member addLearner(String name, Member through, Network network) throws IOException {
-        Member added = Member.in(root, name);
-        added.behind(network);
-        return add(added, through, true);
+    public Member addLearner(String name, Member via, Network network) throws IOException {
+        Member newMember = Member.create(root, name);
+        newMember.routeThroughProxies(network);
+        return add(newMember, via, true);
     }
 
-    private Member add(Member added, Member through, boolean learner) {
-        String name = added.name();
+    private Member add(Member newMember, Member via, boolean isLearner) {
+        String name = newMember.name();
         // The request is rejected while any member has been connected for less than five seconds. An earlier attempt
         // may also have succeeded.
         eventually(name + " is added", () -> {
-            if (idOf(added, through) == 0) {
-                var _ = direct(through)
+            if (idOf(newMember, via) == 0) {
+                var _ = connection(via)
                         .cluster(MEMBERSHIP_TIMEOUT)
                         .memberAdd(MemberAddRequest.newBuilder()
-                                .addPeerURLs(added.peerUrl())
-                                .setIsLearner(learner)
+                                .addPeerURLs(newMember.peerUrl())
+                                .setIsLearner(isLearner)
                                 .build());
             }
-            return idOf(added, through) != 0;
+            return idOf(newMember, via) != 0;
         });
-        awaitListed(added);
-        members.add(added);
-        String all = listMembers(through).stream()
+        awaitListed(newMember);
+        members.add(newMember);
+        String initialCluster = listMembers(via).stream()
                 .map(member ->
                         (member.getName().isEmpty() ? nameOf(member) : member.getName()) + "=" + member.getPeerURLs(0))
                 .collect(Collectors.joining(","));
-        added.bootstrap(bootstrapFlags(all, "existing"));
-        return added;
+        newMember.setBootstrapFlags(bootstrapFlags(initialCluster, "existing"));
+        return newMember;
     }
 
     private String nameOf(dev.cetera.api.etcdserverpb.Member listed) {
@@ -259,14 +260,14 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Promotes a learner through a voter, and waits until the learner has applied the promotion.
-    public void promote(Member learner, Member through) {
+    public void promote(Member learner, Member via) {
         // The request is rejected until the learner has caught up.
         eventually(learner.name() + " is promoted", () -> {
             if (status(learner).getIsLearner()) {
-                var _ = direct(through)
+                var _ = connection(via)
                         .cluster(MEMBERSHIP_TIMEOUT)
                         .memberPromote(MemberPromoteRequest.newBuilder()
-                                .setID(idOf(learner, through))
+                                .setID(idOf(learner, via))
                                 .build());
             }
             return !status(learner).getIsLearner();
@@ -274,78 +275,82 @@ public final class Cluster implements AutoCloseable {
     }
 
     /// Removes `member` via another member. If its process is running, it is expected to exit by itself.
-    public void remove(Member member, Member through) {
+    public void remove(Member member, Member via) {
         eventually(member.name() + " is removed", () -> {
-            long id = idOf(member, through);
+            long id = idOf(member, via);
             if (id != 0) {
-                var _ = direct(through)
+                var _ = connection(via)
                         .cluster(MEMBERSHIP_TIMEOUT)
                         .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
             }
-            return idOf(member, through) == 0;
+            return idOf(member, via) == 0;
         });
         members.remove(member);
         removed.add(member);
     }
 
-    /// Returns the ID of `member` in the member list of `through`, or 0 if it is not listed.
-    public long idOf(Member member, Member through) {
-        return listMembers(through).stream()
+    /// Returns the ID of `member` in the member list of `via`, or 0 if it is not listed.
+    public long idOf(Member member, Member via) {
+        return listMembers(via).stream()
                 .filter(listed -> listed.getPeerURLsList().contains(member.peerUrl()))
                 .mapToLong(dev.cetera.api.etcdserverpb.Member::getID)
                 .findFirst()
                 .orElse(0);
     }
 
-    private List<dev.cetera.api.etcdserverpb.Member> listMembers(Member through) {
-        return direct(through)
+    private List<dev.cetera.api.etcdserverpb.Member> listMembers(Member via) {
+        return connection(via)
                 .cluster(CALL_TIMEOUT)
                 .memberList(MemberListRequest.getDefaultInstance())
                 .getMembersList();
     }
 
     /// Waits until all running members have the same revision, keys and history.
-    public StateDigest awaitSame() {
-        var found = new ArrayList<StateDigest>();
+    public StateDigest awaitConvergence() {
+        var digests = new ArrayList<StateDigest>();
         try {
             eventually("all members have the same state", () -> {
-                found.clear();
-                long newest = 0;
+                digests.clear();
+                long newestRevision = 0;
                 for (Member member : running()) {
-                    newest = Math.max(newest, status(member).getHeader().getRevision());
+                    newestRevision =
+                            Math.max(newestRevision, status(member).getHeader().getRevision());
                 }
                 for (Member member : running()) {
-                    found.add(StateDigest.of(direct(member), newest));
+                    digests.add(StateDigest.of(connection(member), newestRevision));
                 }
-                return StateDigest.same(found);
+                return StateDigest.allMatch(digests);
             });
         } catch (AssertionError e) {
-            throw new AssertionError(e.getMessage() + "; last digests of " + names(running()) + ": " + found, e);
+            throw new AssertionError(e.getMessage() + "; last digests of " + names(running()) + ": " + digests, e);
         }
-        return found.getFirst();
+        return digests.getFirst();
     }
 
     private static String names(List<Member> members) {
         return members.stream().map(Member::name).collect(Collectors.joining(", "));
     }
 
-    /// Waits up to [#PATIENCE] for `condition`. A failure includes the tail of every member's log.
-    public void eventually(String what, Callable<Boolean> condition) {
+    /// Waits up to [#WAIT_TIMEOUT] for `condition`. A failure includes the tail of every member's log.
+    public void eventually(String description, Callable<Boolean> condition) {
         try {
-            Await.await(what, PATIENCE, condition);
+            Await.await(description, WAIT_TIMEOUT, condition);
         } catch (AssertionError e) {
-            throw new AssertionError(withLogs(what, e), e);
+            throw new AssertionError(withLogs(description, e), e);
         }
     }
 
-    private String withLogs(String what, AssertionError e) {
-        var text = new StringBuilder(what).append(" (").append(e.getMessage()).append(')');
+    private String withLogs(String description, AssertionError e) {
+        var text = new StringBuilder(description)
+                .append(" (")
+                .append(e.getMessage())
+                .append(')');
         Throwable cause = e.getCause();
-        if (cause instanceof StatusRuntimeException refusal) {
-            text.append(", last error: ").append(refusal.getMessage());
+        if (cause instanceof StatusRuntimeException statusError) {
+            text.append(", last error: ").append(statusError.getMessage());
         }
         for (Member member : members) {
-            text.append("\n--- ").append(member.name()).append(member.alive() ? ", running" : ", ended");
+            text.append("\n--- ").append(member.name()).append(member.isAlive() ? ", running" : ", ended");
             text.append(", its log ends:\n").append(member.logTailWithThreadDump());
         }
         return text.toString();

@@ -21,10 +21,10 @@ import org.bouncycastle.operator.OperatorCreationException;
 /// The certificate that all members and clients of a cluster use for mutual TLS. Immutable, though the files may
 /// change.
 ///
-/// @param authority the PEM file of the issuing CA
+/// @param caFile the PEM file of the issuing CA
 /// @param certificate the PEM file of the certificate, valid for `127.0.0.1` and for both server and client use
 /// @param key its private key, in PKCS#8
-public record ClusterTls(Path authority, Path certificate, Path key) {
+public record ClusterTls(Path caFile, Path certificate, Path key) {
     private static final char[] NO_PASSWORD = {};
 
     /// Generates temporary files with an RSA key of 2,048 bits, which is what kubeadm issues by default.
@@ -35,8 +35,7 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
             throw new IllegalStateException("cannot generate certificates", e);
         }
         var type = TrainingCertificates.RSA;
-        return new ClusterTls(
-                TrainingCertificates.authorities(directory), type.certificate(directory), type.key(directory));
+        return new ClusterTls(TrainingCertificates.caFile(directory), type.certificate(directory), type.key(directory));
     }
 
     /// Returns the TLS flags for a member.
@@ -44,11 +43,11 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
         return List.of(
                 "--cert-file=" + certificate,
                 "--key-file=" + key,
-                "--trusted-ca-file=" + authority,
+                "--trusted-ca-file=" + caFile,
                 "--client-cert-auth",
                 "--peer-cert-file=" + certificate,
                 "--peer-key-file=" + key,
-                "--peer-trusted-ca-file=" + authority,
+                "--peer-trusted-ca-file=" + caFile,
                 "--peer-client-cert-auth");
     }
 
@@ -56,7 +55,7 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
     public SslContext forGrpc() {
         try {
             return GrpcSslContexts.forClient()
-                    .trustManager(authority.toFile())
+                    .trustManager(caFile.toFile())
                     .keyManager(certificate.toFile(), key.toFile())
                     .build();
         } catch (IOException e) {
@@ -68,17 +67,17 @@ public record ClusterTls(Path authority, Path certificate, Path key) {
         try {
             var store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
-            store.setCertificateEntry("authority", read(authority));
+            store.setCertificateEntry("authority", read(caFile));
             store.setKeyEntry(
                     "own", Pem.blocks(Files.readAllBytes(key)).getFirst().privateKey(), NO_PASSWORD, new Certificate[] {
                         read(certificate)
                     });
-            var trust = TrustManagerFactory.getInstance("PKIX");
-            trust.init(store);
-            var own = KeyManagerFactory.getInstance("PKIX");
-            own.init(store, NO_PASSWORD);
+            var trustManagers = TrustManagerFactory.getInstance("PKIX");
+            trustManagers.init(store);
+            var keyManagers = KeyManagerFactory.getInstance("PKIX");
+            keyManagers.init(store, NO_PASSWORD);
             var context = SSLContext.getInstance("TLS");
-            context.init(own.getKeyManagers(), trust.getTrustManagers(), null);
+            context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
             return context;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

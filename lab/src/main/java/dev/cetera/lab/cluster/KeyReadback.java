@@ -15,24 +15,24 @@ import org.jspecify.annotations.Nullable;
 final class KeyReadback {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
 
-    private final Map<ByteString, KeyValue> found = new HashMap<>();
+    private final Map<ByteString, KeyValue> stored = new HashMap<>();
     private final Set<ByteString> requested = new HashSet<>();
 
     static KeyReadback of(RawConnection member) {
         var keyReadback = new KeyReadback();
         for (String prefix : Writer.PREFIXES) {
-            var all = RangeRequest.newBuilder()
+            var prefixRange = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(prefix + "/"))
                     .setRangeEnd(ByteString.copyFromUtf8(prefix + "0"))
                     .build();
-            member.scan(all, CALL_TIMEOUT, kv -> keyReadback.found.put(kv.getKey(), kv));
+            member.scan(prefixRange, CALL_TIMEOUT, kv -> keyReadback.stored.put(kv.getKey(), kv));
         }
         return keyReadback;
     }
 
     private @Nullable KeyValue find(ByteString key) {
         requested.add(key);
-        return found.get(key);
+        return stored.get(key);
     }
 
     /// Returns the key's value as a number, or 0 if the key does not exist.
@@ -55,10 +55,10 @@ final class KeyReadback {
 
     /// Returns the number of stored keys that were never looked up.
     long unexpectedKeyCount() {
-        return found.keySet().stream().filter(key -> !requested.contains(key)).count();
+        return stored.keySet().stream().filter(key -> !requested.contains(key)).count();
     }
 
-    Map<ByteString, KeyValue> all() {
-        return found;
+    Map<ByteString, KeyValue> keyValues() {
+        return stored;
     }
 }

@@ -46,10 +46,10 @@ public final class Member implements AutoCloseable {
     /// The advertised ports: either the listening ports or those of proxies in front of them.
     private int advertisedPeerPort;
 
-    private int clientEntrance;
+    private int advertisedClientPort;
 
     /// The cluster flags passed at every start, in addition to the name and URLs.
-    private List<String> bootstrap;
+    private List<String> bootstrapFlags;
 
     /// Volatile because the shutdown hook reads it.
     private volatile @Nullable Process process;
@@ -72,41 +72,42 @@ public final class Member implements AutoCloseable {
                         .connectTimeout(Duration.ofSeconds(2))
                         .sslContext(clusterTls.forHttp())
                         .build();
-        this.reservedPorts = List.of(Ports.hold(), Ports.hold());
+        this.reservedPorts = List.of(Ports.reserve(), Ports.reserve());
         this.clientPort = reservedPorts.getFirst().getLocalPort();
         this.peerPort = reservedPorts.getLast().getLocalPort();
-        this.clientEntrance = clientPort;
+        this.advertisedClientPort = clientPort;
         this.advertisedPeerPort = peerPort;
-        this.bootstrap = List.of("--initial-cluster=" + name + "=" + peerUrl());
+        this.bootstrapFlags = List.of("--initial-cluster=" + name + "=" + peerUrl());
     }
 
     /// Creates an unstarted member on free loopback ports, with its data directory and log under `root`.
-    public static Member in(Path root, String name) throws IOException {
-        return in(root, name, null);
+    public static Member create(Path root, String name) throws IOException {
+        return create(root, name, null);
     }
 
     /// Creates an unstarted member that uses TLS for all client and peer connections, unless `clusterTls` is null.
-    public static Member in(Path root, String name, @Nullable ClusterTls clusterTls) throws IOException {
+    public static Member create(Path root, String name, @Nullable ClusterTls clusterTls) throws IOException {
         return new Member(name, root.resolve(name + ".etcd"), root.resolve(name + ".log"), clusterTls);
     }
 
     /// Creates an unstarted member with the same data directory, different ports and its own log, named after `kind`.
-    public Member rival(String kind) throws IOException {
+    public Member withSameDataDir(String kind) throws IOException {
         return new Member(name, dataDir, log.resolveSibling(name + "-rival-" + kind + ".log"), clusterTls);
     }
 
     /// Routes peer and client traffic through proxies. Must be called before the first start. This class and
     /// [RawConnection] still connect directly.
-    void behind(Network network) throws IOException {
-        advertisedPeerPort = network.peers(name, Ports.hold(), peerPort).entrance();
-        clientEntrance =
-                network.clients(Cluster.CLIENTS, name, Ports.hold(), clientPort).entrance();
-        bootstrap = List.of("--initial-cluster=" + name + "=" + peerUrl());
+    void routeThroughProxies(Network network) throws IOException {
+        advertisedPeerPort =
+                network.startPeerProxy(name, Ports.reserve(), peerPort).listenPort();
+        advertisedClientPort = network.startClientProxy(Cluster.CLIENTS, name, Ports.reserve(), clientPort)
+                .listenPort();
+        bootstrapFlags = List.of("--initial-cluster=" + name + "=" + peerUrl());
     }
 
     /// Sets the cluster flags for all future starts.
-    void bootstrap(List<String> flags) {
-        this.bootstrap = List.copyOf(flags);
+    void setBootstrapFlags(List<String> flags) {
+        this.bootstrapFlags = List.copyOf(flags);
     }
 
     public String name() {
@@ -136,8 +137,8 @@ public final class Member implements AutoCloseable {
     }
 
     /// Returns the advertised client port, which is the proxy's if there is one.
-    public int clientEntrance() {
-        return clientEntrance;
+    public int advertisedClientPort() {
+        return advertisedClientPort;
     }
 
     /// Returns the advertised peer URL.
@@ -151,7 +152,7 @@ public final class Member implements AutoCloseable {
 
     /// Returns the TLS configuration, or null without TLS.
     @Nullable
-    ClusterTls encryption() {
+    ClusterTls tls() {
         return clusterTls;
     }
 
@@ -161,18 +162,18 @@ public final class Member implements AutoCloseable {
 
     /// Returns the process ID of the running server.
     public long pid() {
-        return running().pid();
+        return requireProcess().pid();
     }
 
     /// Returns whether the process is running.
-    public boolean alive() {
-        Process last = process;
-        return last != null && last.isAlive();
+    public boolean isAlive() {
+        Process current = process;
+        return current != null && current.isAlive();
     }
 
     /// Omits `--initial-cluster` from all future starts, as discovery requires.
     public void omitInitialCluster() {
-        bootstrap = List.of();
+        bootstrapFlags = List.of();
     }
 
     /// Releases the reserved ports before the first start, so that connections are refused as they are for a member
@@ -184,35 +185,35 @@ public final class Member implements AutoCloseable {
     }
 
     /// Starts `program` and waits until the member reports that it is healthy.
-    public Member start(Program program, String... moreFlags) throws IOException, InterruptedException {
-        launch(program, moreFlags);
+    public Member start(Program program, String... extraFlags) throws IOException, InterruptedException {
+        launch(program, extraFlags);
         awaitHealthy(START_TIMEOUT);
         return this;
     }
 
     /// Starts the program and returns immediately.
-    public void launch(Program next, String... moreFlags) throws IOException {
-        Process before = process;
-        if (before != null && before.isAlive()) {
+    public void launch(Program nextProgram, String... extraFlags) throws IOException {
+        Process previous = process;
+        if (previous != null && previous.isAlive()) {
             throw new IllegalStateException(name + " is already running");
         }
-        var command = new ArrayList<>(next.command());
+        var command = new ArrayList<>(nextProgram.command());
         command.addAll(List.of(
                 "--name=" + name,
                 "--data-dir=" + dataDir,
                 "--listen-client-urls=" + endpoint(),
-                "--advertise-client-urls=" + scheme() + clientEntrance,
+                "--advertise-client-urls=" + scheme() + advertisedClientPort,
                 "--listen-peer-urls=" + scheme() + peerPort,
                 "--initial-advertise-peer-urls=" + peerUrl()));
         if (clusterTls != null) {
             command.addAll(clusterTls.flags());
         }
-        command.addAll(bootstrap);
-        command.addAll(List.of(moreFlags));
+        command.addAll(bootstrapFlags);
+        command.addAll(List.of(extraFlags));
         var builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        builder.environment().putAll(next.environment());
+        builder.environment().putAll(nextProgram.environment());
         if (!shutdownHookAdded) {
             shutdownHookAdded = true;
             Runtime.getRuntime().addShutdownHook(new Thread(this::close, "end " + name));
@@ -226,15 +227,15 @@ public final class Member implements AutoCloseable {
             started = builder.start();
             process = started;
         }
-        program = next;
+        program = nextProgram;
         started.getOutputStream().close();
     }
 
     /// Waits until `/health` reports healthy. If the process exits instead, fails immediately with the tail of the log.
-    public void awaitHealthy(Duration deadline) {
-        Process started = running();
+    public void awaitHealthy(Duration timeout) {
+        Process started = requireProcess();
         try {
-            Await.await(name + " is healthy", deadline, () -> !started.isAlive() || healthy());
+            Await.await(name + " is healthy", timeout, () -> !started.isAlive() || isHealthy());
         } catch (AssertionError e) {
             throw new AssertionError(e.getMessage() + "; its log ends:\n" + logTailWithThreadDump(), e);
         }
@@ -244,7 +245,7 @@ public final class Member implements AutoCloseable {
     }
 
     /// Returns whether the member is serving and has a leader.
-    public boolean healthy() throws IOException, InterruptedException {
+    public boolean isHealthy() throws IOException, InterruptedException {
         return get("/health").body().contains("true");
     }
 
@@ -259,18 +260,18 @@ public final class Member implements AutoCloseable {
 
     /// Sends SIGTERM and returns the exit code.
     public int terminate() throws InterruptedException {
-        running().destroy();
+        requireProcess().destroy();
         return awaitExit();
     }
 
     /// Sends SIGKILL and waits for the process to exit.
     public void kill() throws InterruptedException {
-        running().destroyForcibly();
+        requireProcess().destroyForcibly();
         awaitExit();
     }
 
     /// Suspends the process with SIGSTOP.
-    public void freeze() throws IOException, InterruptedException {
+    public void suspend() throws IOException, InterruptedException {
         signal("STOP");
         // One thread takes the signal and then stops the others, which serve requests until it has been scheduled.
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
@@ -297,34 +298,34 @@ public final class Member implements AutoCloseable {
         }
     }
 
-    /// Resumes the process with SIGCONT after [#freeze].
-    public void thaw() throws IOException, InterruptedException {
+    /// Resumes the process with SIGCONT after [#suspend].
+    public void resume() throws IOException, InterruptedException {
         signal("CONT");
     }
 
     private void signal(String signal) throws IOException, InterruptedException {
-        int code = new ProcessBuilder("kill", "-" + signal, Long.toString(pid()))
+        int exitCode = new ProcessBuilder("kill", "-" + signal, Long.toString(pid()))
                 .inheritIO()
                 .start()
                 .waitFor();
-        if (code != 0) {
-            throw new IOException("kill -" + signal + " " + pid() + " ended with " + code);
+        if (exitCode != 0) {
+            throw new IOException("kill -" + signal + " " + pid() + " ended with " + exitCode);
         }
     }
 
     /// Waits for the process to exit and returns its exit code.
     public int awaitExit() throws InterruptedException {
-        Process ending = running();
-        if (!ending.waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        Process exiting = requireProcess();
+        if (!exiting.waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
             throw new AssertionError(name + " did not end within " + STOP_TIMEOUT + "; its log ends:\n" + logTail());
         }
-        return ending.exitValue();
+        return exiting.exitValue();
     }
 
-    /// Returns the log after the first `from` bytes. See [#logLength].
-    public String logFrom(long from) throws IOException {
-        byte[] all = Files.readAllBytes(log);
-        return new String(all, (int) from, all.length - (int) from, StandardCharsets.UTF_8);
+    /// Returns the log after the first `offset` bytes. See [#logLength].
+    public String logFrom(long offset) throws IOException {
+        byte[] bytes = Files.readAllBytes(log);
+        return new String(bytes, (int) offset, bytes.length - (int) offset, StandardCharsets.UTF_8);
     }
 
     /// Returns the size of the log in bytes.
@@ -336,7 +337,7 @@ public final class Member implements AutoCloseable {
     /// log. Go etcd exits on that signal.
     String logTailWithThreadDump() {
         String tail = logTail();
-        if (alive()) {
+        if (isAlive()) {
             try {
                 signal("QUIT");
             } catch (IOException e) {
@@ -358,7 +359,7 @@ public final class Member implements AutoCloseable {
         }
     }
 
-    private Process running() {
+    private Process requireProcess() {
         Process current = process;
         if (current == null) {
             throw new IllegalStateException(name + " was never started");
@@ -370,10 +371,10 @@ public final class Member implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        Process last = process;
+        Process current = process;
         // onExit() waits by process ID, which another process may have received since this one ended.
-        if (last != null && last.isAlive()) {
-            last.destroyForcibly().onExit().join();
+        if (current != null && current.isAlive()) {
+            current.destroyForcibly().onExit().join();
         }
         for (ServerSocket port : reservedPorts) {
             try {

@@ -24,8 +24,8 @@ public final class Minio implements AutoCloseable {
     public Minio(Path root) throws IOException {
         directory = root.resolve("minio");
         Files.createDirectories(directory.resolve("data/backups"));
-        try (var free = Ports.hold()) {
-            address = "127.0.0.1:" + free.getLocalPort();
+        try (var reservedPort = Ports.reserve()) {
+            address = "127.0.0.1:" + reservedPort.getLocalPort();
         }
     }
 
@@ -69,14 +69,14 @@ public final class Minio implements AutoCloseable {
         process = command.redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
-        Await.await("MinIO is ready; see " + log, Cluster.PATIENCE, this::isReady);
+        Await.await("MinIO is ready; see " + log, Cluster.WAIT_TIMEOUT, this::isReady);
         return this;
     }
 
     private boolean isReady() throws IOException {
         var url = URI.create("http://" + address + "/minio/health/cluster").toURL();
         var connection = (HttpURLConnection) url.openConnection();
-        connection.setReadTimeout((int) Cluster.PATIENCE.toMillis());
+        connection.setReadTimeout((int) Cluster.WAIT_TIMEOUT.toMillis());
         try {
             return connection.getResponseCode() == HttpURLConnection.HTTP_OK;
         } finally {

@@ -13,32 +13,32 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// to itself.
 public final class Ports {
     /// Below the ephemeral ports of Linux (32768) and of IANA (49152).
-    private static final int FIRST = 12_000;
+    private static final int FIRST_PORT = 12_000;
 
-    private static final int END = 32_000;
+    private static final int END_PORT = 32_000;
 
     private static final int ATTEMPTS = 1000;
 
     private static final int BACKLOG = 64;
 
     /// Ports are issued in sequence, so that a concurrent test does not get the port of a server that is down.
-    private static final AtomicInteger NEXT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
+    private static final AtomicInteger NEXT_OFFSET =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt(END_PORT - FIRST_PORT));
 
     private Ports() {}
 
     /// Binds a free port. The caller either closes the socket just before a server binds the port, or accepts
     /// connections on it.
-    public static ServerSocket hold() throws IOException {
-        IOException last = new IOException("no free port");
+    public static ServerSocket reserve() throws IOException {
+        IOException lastError = new IOException("no free port");
         for (int i = 0; i < ATTEMPTS; i++) {
-            int port = FIRST + Math.floorMod(NEXT.getAndIncrement(), END - FIRST);
+            int port = FIRST_PORT + Math.floorMod(NEXT_OFFSET.getAndIncrement(), END_PORT - FIRST_PORT);
             try {
                 return new ServerSocket(port, BACKLOG, InetAddress.getLoopbackAddress());
-            } catch (IOException taken) {
-                last = taken;
+            } catch (IOException e) {
+                lastError = e;
             }
         }
-        throw last;
+        throw lastError;
     }
 }

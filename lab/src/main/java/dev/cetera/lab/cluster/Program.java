@@ -68,9 +68,10 @@ public record Program(String name, List<String> command, Map<String, String> env
     /// As [#underTest()], but uses the AOT caches only if they exist. Training takes longer than a few starts save.
     public static Program underTestWithoutTraining() {
         String userOptions = Objects.requireNonNullElse(System.getenv("CETERA_JAVA_OPTS"), "");
-        String own = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
+        String testOptions = "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining"
                 + " -XX:+UseSerialGC -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500";
-        return built().with(Map.of("CETERA_JAVA_OPTS", own + " -XX:-VerifySharedSpaces " + userOptions));
+        return built().withEnvironment(
+                        Map.of("CETERA_JAVA_OPTS", testOptions + " -XX:-VerifySharedSpaces " + userOptions));
     }
 
     /// As [#named], for a test: `cetera` is [#underTest()], which never starts a build.
@@ -114,12 +115,12 @@ public record Program(String name, List<String> command, Map<String, String> env
 
     /// Returns Go etcd versions other than the one on the `PATH`: the `etcd` in each directory of the
     /// colon-separated `CETERA_ETCD_BINARIES`, or the reference programs for 3.2 and 3.3 if that variable is unset.
-    public static List<Program> moreEtcds() {
+    public static List<Program> otherEtcdVersions() {
         String folders = System.getenv("CETERA_ETCD_BINARIES");
         if (folders == null) {
             return List.of(etcd("3.2"), etcd("3.3"));
         }
-        var found = new ArrayList<Program>();
+        var programs = new ArrayList<Program>();
         for (String folder : folders.split(File.pathSeparator, -1)) {
             if (!folder.isBlank()) {
                 Path binary = Path.of(folder).resolve("etcd");
@@ -128,10 +129,10 @@ public record Program(String name, List<String> command, Map<String, String> env
                             "CETERA_ETCD_BINARIES=" + folders + ": expected a program " + binary);
                 }
                 Program program = named(binary.toString());
-                found.add(new Program("etcd-" + program.version(), program.command(), Map.of()));
+                programs.add(new Program("etcd-" + program.version(), program.command(), Map.of()));
             }
         }
-        return found;
+        return programs;
     }
 
     /// Returns the x.y.z version that `--version` prints.
@@ -149,29 +150,29 @@ public record Program(String name, List<String> command, Map<String, String> env
     }
 
     /// Returns a copy with additional environment variables.
-    public Program with(Map<String, String> more) {
-        var all = new HashMap<>(environment);
-        all.putAll(more);
-        return new Program(name, command, all);
+    public Program withEnvironment(Map<String, String> variables) {
+        var merged = new HashMap<>(environment);
+        merged.putAll(variables);
+        return new Program(name, command, merged);
     }
 
     /// Returns a copy that does not warm up unless a flag says so. That saves seconds of CPU time at each start.
     public Program withoutWarmUp() {
-        return name.startsWith("etcd") ? this : with(Map.of("ETCD_WARM_UP", "false"));
+        return name.startsWith("etcd") ? this : withEnvironment(Map.of("ETCD_WARM_UP", "false"));
     }
 
     /// Returns a copy with a maximum heap such as `512m`, or this program for null. Go etcd ignores the setting.
     public Program withHeap(@Nullable String heap) {
         String variable = "CETERA_JAVA_OPTS";
         String options = environment.getOrDefault(variable, Objects.requireNonNullElse(System.getenv(variable), ""));
-        return heap == null ? this : with(Map.of(variable, options + " -Xmx" + heap));
+        return heap == null ? this : withEnvironment(Map.of(variable, options + " -Xmx" + heap));
     }
 
     /// Returns a copy that passes additional flags at every start.
     public Program withFlags(String... flags) {
-        var all = new ArrayList<>(command);
-        all.addAll(List.of(flags));
-        return new Program(name, all, environment);
+        var extendedCommand = new ArrayList<>(command);
+        extendedCommand.addAll(List.of(flags));
+        return new Program(name, extendedCommand, environment);
     }
 
     /// Returns the directory that contains `bin/cetera`. The search goes upward from `cetera.root`, which `bin/lab`

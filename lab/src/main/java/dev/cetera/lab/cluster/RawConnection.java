@@ -32,15 +32,15 @@ public final class RawConnection implements AutoCloseable {
     /// The smallest key. As a range end, it means that the range is unbounded.
     public static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 
-    private static final ByteString SUCCESSOR = FIRST_KEY;
-    private static final int IN_FLIGHT = 512;
+    private static final ByteString NEXT_KEY_SUFFIX = FIRST_KEY;
+    private static final int MAX_IN_FLIGHT = 512;
     private static final int PAGE_SIZE = 5000;
 
     private final ManagedChannel channel;
 
     public RawConnection(Member member) {
         URI endpoint = URI.create(member.endpoint());
-        ClusterTls clusterTls = member.encryption();
+        ClusterTls clusterTls = member.tls();
         var builder = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
                 .maxInboundMessageSize(256 << 20);
         this.channel = (clusterTls == null ? builder.usePlaintext() : builder.sslContext(clusterTls.forGrpc())).build();
@@ -77,17 +77,20 @@ public final class RawConnection implements AutoCloseable {
         return channel;
     }
 
-    /// Passes every key of a large range to `each`, in key order. The range is read in pages, each within
+    /// Passes every key of a large range to `consumer`, in key order. The range is read in pages, each within
     /// `deadline`. Unless the request sets a revision, the pages may come from different revisions.
-    public void scan(RangeRequest whole, Duration deadline, Consumer<KeyValue> each) {
-        ByteString from = whole.getKey();
+    public void scan(RangeRequest request, Duration deadline, Consumer<KeyValue> consumer) {
+        ByteString startKey = request.getKey();
         RangeResponse page;
         do {
             page = kv(deadline)
-                    .range(whole.toBuilder().setKey(from).setLimit(PAGE_SIZE).build());
-            for (KeyValue found : page.getKvsList()) {
-                each.accept(found);
-                from = found.getKey().concat(SUCCESSOR);
+                    .range(request.toBuilder()
+                            .setKey(startKey)
+                            .setLimit(PAGE_SIZE)
+                            .build());
+            for (KeyValue keyValue : page.getKvsList()) {
+                consumer.accept(keyValue);
+                startKey = keyValue.getKey().concat(NEXT_KEY_SUFFIX);
             }
         } while (page.getMore());
     }
@@ -95,10 +98,10 @@ public final class RawConnection implements AutoCloseable {
     /// Sends `count` puts concurrently and returns when all are acknowledged.
     public void putAll(long count, LongFunction<PutRequest> request) throws InterruptedException {
         var kv = KVGrpc.newStub(channel);
-        var free = new Semaphore(IN_FLIGHT);
+        var permits = new Semaphore(MAX_IN_FLIGHT);
         var failure = new AtomicReference<@Nullable Throwable>();
         for (long i = 0; i < count && failure.get() == null; i++) {
-            free.acquire();
+            permits.acquire();
             kv.put(request.apply(i), new StreamObserver<>() {
                 @Override
                 public void onNext(PutResponse response) {
@@ -108,16 +111,16 @@ public final class RawConnection implements AutoCloseable {
                 @Override
                 public void onError(Throwable error) {
                     failure.compareAndSet(null, error);
-                    free.release();
+                    permits.release();
                 }
 
                 @Override
                 public void onCompleted() {
-                    free.release();
+                    permits.release();
                 }
             });
         }
-        free.acquire(IN_FLIGHT);
+        permits.acquire(MAX_IN_FLIGHT);
         Throwable error = failure.get();
         if (error != null) {
             throw new AssertionError("a put failed: " + Status.fromThrowable(error), error);

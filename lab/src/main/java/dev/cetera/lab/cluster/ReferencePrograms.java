@@ -35,9 +35,9 @@ public final class ReferencePrograms {
             try (var out = process.getInputStream()) {
                 directory = new String(out.readAllBytes(), StandardCharsets.UTF_8).strip();
             }
-            int code = process.onExit().join().exitValue();
-            if (code != 0) {
-                throw new IllegalStateException("bin/reference " + name + " ended with exit code " + code);
+            int exitCode = process.onExit().join().exitValue();
+            if (exitCode != 0) {
+                throw new IllegalStateException("bin/reference " + name + " ended with exit code " + exitCode);
             }
             return Path.of(directory);
         } catch (IOException e) {

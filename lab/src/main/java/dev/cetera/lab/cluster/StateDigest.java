@@ -14,28 +14,29 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /// A comparable summary of one member's state at one revision.
 ///
-/// @param visible the digest of all keys with their values and revisions
-/// @param count the number of keys
-/// @param history etcd's hash of the history since the last compaction; absent if the member is too old to provide it
+/// @param keysDigest the digest of all keys with their values and revisions
+/// @param keyCount the number of keys
+/// @param historyHash etcd's hash of the history since the last compaction; absent if the member is too old to provide
+/// it
 ///     (3.2)
-public record StateDigest(long revision, String visible, long count, OptionalInt history) {
+public record StateDigest(long revision, String keysDigest, long keyCount, OptionalInt historyHash) {
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     static StateDigest of(RawConnection member, long revision) {
         MessageDigest digest = sha256();
         var count = new AtomicLong();
-        var everything = RangeRequest.newBuilder()
+        var allKeys = RangeRequest.newBuilder()
                 .setKey(RawConnection.FIRST_KEY)
                 .setRangeEnd(RawConnection.FIRST_KEY)
                 .setRevision(revision)
                 .setSerializable(true)
                 .build();
-        member.scan(everything, CALL_TIMEOUT, kv -> {
+        member.scan(allKeys, CALL_TIMEOUT, kv -> {
             digest.update(kv.toByteArray());
             count.incrementAndGet();
         });
         return new StateDigest(
-                revision, HexFormat.of().formatHex(digest.digest()), count.get(), history(member, revision));
+                revision, HexFormat.of().formatHex(digest.digest()), count.get(), fetchHistoryHash(member, revision));
     }
 
     private static MessageDigest sha256() {
@@ -46,7 +47,7 @@ public record StateDigest(long revision, String visible, long count, OptionalInt
         }
     }
 
-    private static OptionalInt history(RawConnection member, long revision) {
+    private static OptionalInt fetchHistoryHash(RawConnection member, long revision) {
         try {
             return OptionalInt.of(member.maintenance(CALL_TIMEOUT)
                     .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
@@ -60,18 +61,18 @@ public record StateDigest(long revision, String visible, long count, OptionalInt
     }
 
     /// Returns whether all digests agree. A digest without a history hash is compared by its visible keys only.
-    static boolean same(List<StateDigest> all) {
-        boolean visible = all.stream()
-                        .map(one -> one.revision + "/" + one.count + "/" + one.visible)
+    static boolean allMatch(List<StateDigest> digests) {
+        boolean keysMatch = digests.stream()
+                        .map(digest -> digest.revision + "/" + digest.keyCount + "/" + digest.keysDigest)
                         .distinct()
                         .count()
                 == 1;
-        boolean history = all.stream()
-                        .map(StateDigest::history)
+        boolean historiesMatch = digests.stream()
+                        .map(StateDigest::historyHash)
                         .filter(OptionalInt::isPresent)
                         .distinct()
                         .count()
                 <= 1;
-        return visible && history;
+        return keysMatch && historiesMatch;
     }
 }

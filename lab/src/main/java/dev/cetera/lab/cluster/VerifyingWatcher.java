@@ -23,24 +23,24 @@ public final class VerifyingWatcher implements AutoCloseable {
     private static final long RETRY_NANOS = 20_000_000;
 
     private final List<RawConnection> members = new ArrayList<>();
-    private final Map<ByteString, KeyValue> newest = new HashMap<>();
+    private final Map<ByteString, KeyValue> latestByKey = new HashMap<>();
     private final StringBuilder problems = new StringBuilder();
     private final Thread thread;
-    private long seen;
-    private int streams;
+    private long lastRevision;
+    private int streamCount;
     private volatile boolean stopping;
 
-    private VerifyingWatcher(List<Member> members, int first, long after) {
+    private VerifyingWatcher(List<Member> members, int firstMember, long afterRevision) {
         for (int i = 0; i < members.size(); i++) {
-            this.members.add(new RawConnection(members.get((first + i) % members.size())));
+            this.members.add(new RawConnection(members.get((firstMember + i) % members.size())));
         }
-        this.seen = after;
+        this.lastRevision = afterRevision;
         this.thread = Thread.ofPlatform().name("watching").daemon().unstarted(this::run);
     }
 
-    /// Starts watching from revision 1, initially on the member at index `first`.
-    public static VerifyingWatcher start(List<Member> members, int first) {
-        var verifyingWatcher = new VerifyingWatcher(members, first, 0);
+    /// Starts watching from revision 1, initially on the member at index `firstMember`.
+    public static VerifyingWatcher start(List<Member> members, int firstMember) {
+        var verifyingWatcher = new VerifyingWatcher(members, firstMember, 0);
         verifyingWatcher.thread.start();
         return verifyingWatcher;
     }
@@ -52,7 +52,7 @@ public final class VerifyingWatcher implements AutoCloseable {
         }
     }
 
-    private void watch(RawConnection member, CountDownLatch end) {
+    private void watch(RawConnection member, CountDownLatch streamClosed) {
         StreamObserver<WatchRequest> requests = member.watch().watch(new StreamObserver<>() {
             @Override
             public void onNext(WatchResponse response) {
@@ -61,22 +61,22 @@ public final class VerifyingWatcher implements AutoCloseable {
 
             @Override
             public void onError(Throwable error) {
-                end.countDown();
+                streamClosed.countDown();
             }
 
             @Override
             public void onCompleted() {
-                end.countDown();
+                streamClosed.countDown();
             }
         });
         requests.onNext(WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
                         .setKey(RawConnection.FIRST_KEY)
                         .setRangeEnd(RawConnection.FIRST_KEY)
-                        .setStartRevision(seen() + 1))
+                        .setStartRevision(lastRevision() + 1))
                 .build());
         try {
-            end.await();
+            streamClosed.await();
         } catch (InterruptedException e) {
             requests.onError(e);
         }
@@ -84,50 +84,51 @@ public final class VerifyingWatcher implements AutoCloseable {
 
     private synchronized void handleResponse(WatchResponse response) {
         if (response.getCreated()) {
-            streams++;
+            streamCount++;
         }
         if (response.getCanceled()) {
             problems.append("cancelled: ").append(response.getCancelReason()).append('\n');
         }
         for (Event event : response.getEventsList()) {
             KeyValue kv = event.getKv();
-            KeyValue before = newest.put(kv.getKey(), kv);
-            boolean inOrder = kv.getModRevision() >= seen;
-            boolean next = event.getType() == Event.EventType.DELETE
+            KeyValue previous = latestByKey.put(kv.getKey(), kv);
+            boolean inOrder = kv.getModRevision() >= lastRevision;
+            boolean isNextVersion = event.getType() == Event.EventType.DELETE
                     || kv.getVersion() == 1
-                    || (before != null && kv.getVersion() == before.getVersion() + 1);
-            if (!inOrder || !next || (before != null && before.getModRevision() >= kv.getModRevision())) {
+                    || (previous != null && kv.getVersion() == previous.getVersion() + 1);
+            if (!inOrder || !isNextVersion || (previous != null && previous.getModRevision() >= kv.getModRevision())) {
                 problems.append(kv.getKey().toStringUtf8())
                         .append(" in version ")
                         .append(kv.getVersion());
                 problems.append(" at revision ").append(kv.getModRevision()).append(" arrived after revision ");
-                problems.append(seen).append(before == null ? "" : ", previous version " + before.getVersion());
+                problems.append(lastRevision)
+                        .append(previous == null ? "" : ", previous version " + previous.getVersion());
                 problems.append('\n');
             }
-            seen = kv.getModRevision();
+            lastRevision = kv.getModRevision();
         }
     }
 
     /// Returns the revision of the latest event.
-    public synchronized long seen() {
-        return seen;
+    public synchronized long lastRevision() {
+        return lastRevision;
     }
 
     /// Returns how many times the watch was created, including the first time.
-    public synchronized int streams() {
-        return streams;
+    public synchronized int streamCount() {
+        return streamCount;
     }
 
     /// Waits for the events up to `revision`, and fails unless they match the keys that `member` stores.
     public void verify(Member member, long revision) {
-        Await.await("the watch reaches revision " + revision, Cluster.PATIENCE, () -> seen() >= revision);
+        Await.await("the watch reaches revision " + revision, Cluster.WAIT_TIMEOUT, () -> lastRevision() >= revision);
         Map<ByteString, KeyValue> stored;
         try (var rawConnection = new RawConnection(member)) {
-            stored = KeyReadback.of(rawConnection).all();
+            stored = KeyReadback.of(rawConnection).keyValues();
         }
         synchronized (this) {
             stored.forEach((key, kv) -> {
-                KeyValue event = newest.get(key);
+                KeyValue event = latestByKey.get(key);
                 if (event == null || event.getModRevision() != kv.getModRevision() || !event.equals(kv)) {
                     problems.append("stored: ")
                             .append(kv)

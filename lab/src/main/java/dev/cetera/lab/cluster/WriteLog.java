@@ -11,28 +11,28 @@ public final class WriteLog {
     private static final int MAX_VIOLATIONS = 20;
 
     /// Pairs of send time and acknowledgment time, from [System#nanoTime], in acknowledgment order.
-    private long[] writes = new long[1 << 12];
+    private long[] timestamps = new long[1 << 12];
 
-    private int used;
+    private int timestampCount;
     private long newestRevision;
     private final Map<String, Integer> failures = new HashMap<>();
     private final StringBuilder violations = new StringBuilder();
     private int violationCount;
 
-    synchronized void acknowledged(long sentNanos, long nowNanos, long revision) {
-        if (used == writes.length) {
-            writes = Arrays.copyOf(writes, used * 2);
+    synchronized void recordAck(long sentNanos, long nowNanos, long revision) {
+        if (timestampCount == timestamps.length) {
+            timestamps = Arrays.copyOf(timestamps, timestampCount * 2);
         }
-        writes[used++] = sentNanos;
-        writes[used++] = nowNanos;
+        timestamps[timestampCount++] = sentNanos;
+        timestamps[timestampCount++] = nowNanos;
         newestRevision = Math.max(newestRevision, revision);
     }
 
-    synchronized void failed(String how) {
-        failures.merge(how, 1, Integer::sum);
+    synchronized void recordFailure(String reason) {
+        failures.merge(reason, 1, Integer::sum);
     }
 
-    synchronized void broken(String violation) {
+    synchronized void recordViolation(String violation) {
         if (++violationCount <= MAX_VIOLATIONS) {
             violations.append(violation).append('\n');
         }
@@ -40,7 +40,7 @@ public final class WriteLog {
 
     /// Returns the number of acknowledged writes.
     public synchronized int count() {
-        return used / 2;
+        return timestampCount / 2;
     }
 
     /// Returns the highest acknowledged revision. A linearizable read that starts now must observe it.
@@ -51,9 +51,9 @@ public final class WriteLog {
     /// Returns the longest gap between acknowledgments that began at or after `fromNanos`.
     public synchronized long longestGapNanos(long fromNanos) {
         long longest = 0;
-        for (int i = 2; i < used; i += 2) {
-            if (writes[i - 1] - fromNanos >= 0) {
-                longest = Math.max(longest, writes[i + 1] - writes[i - 1]);
+        for (int i = 2; i < timestampCount; i += 2) {
+            if (timestamps[i - 1] - fromNanos >= 0) {
+                longest = Math.max(longest, timestamps[i + 1] - timestamps[i - 1]);
             }
         }
         return longest;

@@ -26,19 +26,19 @@ final class Writer {
     private static final long UNKNOWN = 0;
 
     final int number;
-    final CountDownLatch ended = new CountDownLatch(1);
+    final CountDownLatch stopped = new CountDownLatch(1);
     private final List<RawConnection> members;
     private final WriteLog writeLog;
     private final Random random;
     private final Duration deadline;
-    private int current;
+    private int memberIndex;
 
     /// The revision of each put by sequence number, or [#UNKNOWN] if it was not acknowledged.
-    private long[] puts = new long[1 << 10];
+    private long[] putRevisions = new long[1 << 10];
 
     private int putCount;
-    private final long[] acknowledged = new long[COUNTERS];
-    private final long[] tried = new long[COUNTERS];
+    private final long[] ackedIncrements = new long[COUNTERS];
+    private final long[] attemptedIncrements = new long[COUNTERS];
 
     Writer(int number, List<RawConnection> members, WriteLog writeLog, Random random, Duration deadline) {
         this.number = number;
@@ -46,11 +46,11 @@ final class Writer {
         this.writeLog = writeLog;
         this.random = random;
         this.deadline = deadline;
-        this.current = number % members.size();
+        this.memberIndex = number % members.size();
     }
 
-    static ByteString putKey(int writer, int put) {
-        return ByteString.copyFromUtf8("put/" + writer + "/" + put);
+    static ByteString putKey(int writer, int sequence) {
+        return ByteString.copyFromUtf8("put/" + writer + "/" + sequence);
     }
 
     static ByteString counterKey(int counter) {
@@ -59,21 +59,21 @@ final class Writer {
 
     /// Returns the key that counts this writer's applied increments of the counter. It is written in the same
     /// transaction as the counter.
-    static ByteString doneKey(int counter, int writer) {
+    static ByteString incrementsKey(int counter, int writer) {
         return ByteString.copyFromUtf8("done/" + counter + "/" + writer);
     }
 
-    long acknowledged(int counter) {
-        return acknowledged[counter];
+    long ackedIncrements(int counter) {
+        return ackedIncrements[counter];
     }
 
-    long tried(int counter) {
-        return tried[counter];
+    long attemptedIncrements(int counter) {
+        return attemptedIncrements[counter];
     }
 
     /// Performs one read, put or increment.
     void step() {
-        RawConnection member = members.get(current);
+        RawConnection member = members.get(memberIndex);
         try {
             switch (random.nextInt(5)) {
                 case 0 -> read(member);
@@ -85,38 +85,39 @@ final class Writer {
             if (Writers.isTransient(e)) {
                 // The description of an exceeded deadline differs on every call.
                 boolean deadlineExceeded = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
-                writeLog.failed(status.getCode() + (deadlineExceeded ? "" : " " + status.getDescription()));
+                writeLog.recordFailure(status.getCode() + (deadlineExceeded ? "" : " " + status.getDescription()));
             } else {
-                writeLog.broken("writer " + number + " got an unexpected error: " + status);
+                writeLog.recordViolation("writer " + number + " got an unexpected error: " + status);
             }
-            current = (current + 1) % members.size();
+            memberIndex = (memberIndex + 1) % members.size();
         }
     }
 
     private void read(RawConnection member) {
-        long floor = writeLog.newestRevision();
-        long seen = Writers.read(member, deadline, counterKey(0));
-        if (seen < floor) {
-            writeLog.broken("writer " + number + " read at revision " + seen + ", expected at least " + floor);
+        long minRevision = writeLog.newestRevision();
+        long readRevision = Writers.read(member, deadline, counterKey(0));
+        if (readRevision < minRevision) {
+            writeLog.recordViolation(
+                    "writer " + number + " read at revision " + readRevision + ", expected at least " + minRevision);
         }
     }
 
     private void put(RawConnection member) {
-        if (putCount == puts.length) {
-            puts = Arrays.copyOf(puts, putCount * 2);
+        if (putCount == putRevisions.length) {
+            putRevisions = Arrays.copyOf(putRevisions, putCount * 2);
         }
-        int put = putCount++;
-        puts[put] = UNKNOWN;
-        long sent = System.nanoTime();
+        int sequence = putCount++;
+        putRevisions[sequence] = UNKNOWN;
+        long sentNanos = System.nanoTime();
         long revision = member.kv(deadline)
                 .put(PutRequest.newBuilder()
-                        .setKey(putKey(number, put))
-                        .setValue(value(put))
+                        .setKey(putKey(number, sequence))
+                        .setValue(value(sequence))
                         .build())
                 .getHeader()
                 .getRevision();
-        puts[put] = revision;
-        writeLog.acknowledged(sent, System.nanoTime(), revision);
+        putRevisions[sequence] = revision;
+        writeLog.recordAck(sentNanos, System.nanoTime(), revision);
     }
 
     private static ByteString value(long value) {
@@ -128,36 +129,37 @@ final class Writer {
     /// attempt writes the same increment count unless it finds that the previous one was applied.
     private void increment(RawConnection member, int counter) {
         ByteString counterKey = counterKey(counter);
-        ByteString doneKey = doneKey(counter, number);
-        TxnResponse now = member.kv(deadline)
+        ByteString incrementsKey = incrementsKey(counter, number);
+        TxnResponse snapshot = member.kv(deadline)
                 .txn(TxnRequest.newBuilder()
                         .addSuccess(get(counterKey))
-                        .addSuccess(get(doneKey))
+                        .addSuccess(get(incrementsKey))
                         .build());
-        long done = value(now, 1);
-        if (done < acknowledged[counter] || done > tried[counter]) {
-            writeLog.broken("writer " + number + " finds " + done + " increments of counter " + counter
-                    + ", acknowledged " + acknowledged[counter] + ", tried " + tried[counter]);
+        long increments = value(snapshot, 1);
+        if (increments < ackedIncrements[counter] || increments > attemptedIncrements[counter]) {
+            writeLog.recordViolation("writer " + number + " finds " + increments + " increments of counter " + counter
+                    + ", acknowledged " + ackedIncrements[counter] + ", tried " + attemptedIncrements[counter]);
         }
-        acknowledged[counter] = done;
-        tried[counter] = done + 1;
-        long before = value(now, 0);
+        ackedIncrements[counter] = increments;
+        attemptedIncrements[counter] = increments + 1;
+        long counterValue = value(snapshot, 0);
         var compare = Compare.newBuilder().setKey(counterKey).setResult(Compare.CompareResult.EQUAL);
-        if (before == 0) {
+        if (counterValue == 0) {
             compare.setTarget(Compare.CompareTarget.VERSION).setVersion(0);
         } else {
-            compare.setTarget(Compare.CompareTarget.VALUE).setValue(value(before));
+            compare.setTarget(Compare.CompareTarget.VALUE).setValue(value(counterValue));
         }
-        long sent = System.nanoTime();
-        TxnResponse swapped = member.kv(deadline)
+        long sentNanos = System.nanoTime();
+        TxnResponse casResponse = member.kv(deadline)
                 .txn(TxnRequest.newBuilder()
                         .addCompare(compare)
-                        .addSuccess(set(counterKey, before + 1))
-                        .addSuccess(set(doneKey, done + 1))
+                        .addSuccess(set(counterKey, counterValue + 1))
+                        .addSuccess(set(incrementsKey, increments + 1))
                         .build());
-        if (swapped.getSucceeded()) {
-            acknowledged[counter] = done + 1;
-            writeLog.acknowledged(sent, System.nanoTime(), swapped.getHeader().getRevision());
+        if (casResponse.getSucceeded()) {
+            ackedIncrements[counter] = increments + 1;
+            writeLog.recordAck(
+                    sentNanos, System.nanoTime(), casResponse.getHeader().getRevision());
         }
     }
 
@@ -183,14 +185,14 @@ final class Writer {
 
     /// Reports to `problem` each put whose stored state differs from what was acknowledged.
     void verifyPuts(KeyReadback keyReadback, Consumer<String> problem) {
-        for (int put = 0; put < putCount; put++) {
-            ByteString key = putKey(number, put);
+        for (int sequence = 0; sequence < putCount; sequence++) {
+            ByteString key = putKey(number, sequence);
             long revision = keyReadback.revision(key);
-            if (puts[put] != UNKNOWN && revision != puts[put]) {
-                problem.accept(key.toStringUtf8() + " was acknowledged at revision " + puts[put] + ", is "
+            if (putRevisions[sequence] != UNKNOWN && revision != putRevisions[sequence]) {
+                problem.accept(key.toStringUtf8() + " was acknowledged at revision " + putRevisions[sequence] + ", is "
                         + (revision == 0 ? "not there" : "at " + revision));
             }
-            if (revision != 0 && (keyReadback.value(key) != put || keyReadback.version(key) != 1)) {
+            if (revision != 0 && (keyReadback.value(key) != sequence || keyReadback.version(key) != 1)) {
                 problem.accept(key.toStringUtf8() + " is " + keyReadback.value(key) + " in version "
                         + keyReadback.version(key));
             }

@@ -37,17 +37,18 @@ public final class Writers implements AutoCloseable {
 
     /// Starts writing to `members`, including those that are down, and returns after the first writes are acknowledged.
     public static Writers start(List<Member> members, Pace pace, long seed) {
-        var all = new Writers();
+        var group = new Writers();
         for (Member member : members) {
-            all.connections.add(new RawConnection(member));
+            group.connections.add(new RawConnection(member));
         }
         for (int i = 0; i < pace.writers(); i++) {
-            Writer writer = new Writer(i, all.connections, all.writeLog, new Random(seed * 31 + i), pace.deadline());
-            all.writers.add(writer);
-            Thread.ofPlatform().name("writer-" + i).daemon().start(() -> all.run(writer, pace));
+            Writer writer =
+                    new Writer(i, group.connections, group.writeLog, new Random(seed * 31 + i), pace.deadline());
+            group.writers.add(writer);
+            Thread.ofPlatform().name("writer-" + i).daemon().start(() -> group.run(writer, pace));
         }
-        all.awaitMore(pace.writers());
-        return all;
+        group.awaitMore(pace.writers());
+        return group;
     }
 
     private void run(Writer writer, Pace pace) {
@@ -57,9 +58,9 @@ public final class Writers implements AutoCloseable {
                 LockSupport.parkNanos(pace.pause().toNanos());
             }
         } catch (RuntimeException e) {
-            writeLog.broken("a writer failed: " + e);
+            writeLog.recordViolation("a writer failed: " + e);
         } finally {
-            writer.ended.countDown();
+            writer.stopped.countDown();
         }
     }
 
@@ -68,21 +69,21 @@ public final class Writers implements AutoCloseable {
         connections.add(new RawConnection(member));
     }
 
-    public WriteLog timeline() {
+    public WriteLog writeLog() {
         return writeLog;
     }
 
     /// Waits until `count` more writes are acknowledged.
     public void awaitMore(int count) {
-        int enough = writeLog.count() + count;
-        Await.await(count + " more writes", Cluster.PATIENCE, () -> writeLog.count() >= enough);
+        int targetCount = writeLog.count() + count;
+        Await.await(count + " more writes", Cluster.WAIT_TIMEOUT, () -> writeLog.count() >= targetCount);
     }
 
     /// Stops writing and waits for in-flight calls to finish.
     public void stop() throws InterruptedException {
         stopping = true;
         for (Writer writer : writers) {
-            writer.ended.await();
+            writer.stopped.await();
         }
     }
 
@@ -91,13 +92,13 @@ public final class Writers implements AutoCloseable {
         try (var rawConnection = new RawConnection(member)) {
             KeyReadback keyReadback = KeyReadback.of(rawConnection);
             for (Writer writer : writers) {
-                writer.verifyPuts(keyReadback, problem -> writeLog.broken(member.name() + ": " + problem));
+                writer.verifyPuts(keyReadback, problem -> writeLog.recordViolation(member.name() + ": " + problem));
             }
             for (int counter = 0; counter < Writer.COUNTERS; counter++) {
                 verifyCounter(member, keyReadback, counter);
             }
             if (keyReadback.unexpectedKeyCount() > 0) {
-                writeLog.broken(
+                writeLog.recordViolation(
                         member.name() + " holds " + keyReadback.unexpectedKeyCount() + " keys that no writer put");
             }
         }
@@ -107,18 +108,19 @@ public final class Writers implements AutoCloseable {
     private void verifyCounter(Member member, KeyReadback keyReadback, int counter) {
         long increments = 0;
         for (Writer writer : writers) {
-            long done = keyReadback.value(Writer.doneKey(counter, writer.number));
-            if (done < writer.acknowledged(counter) || done > writer.tried(counter)) {
-                writeLog.broken(member.name() + ": counter " + counter + " has " + done + " increments of writer "
-                        + writer.number + ", acknowledged " + writer.acknowledged(counter) + ", tried "
-                        + writer.tried(counter));
+            long applied = keyReadback.value(Writer.incrementsKey(counter, writer.number));
+            if (applied < writer.ackedIncrements(counter) || applied > writer.attemptedIncrements(counter)) {
+                writeLog.recordViolation(
+                        member.name() + ": counter " + counter + " has " + applied + " increments of writer "
+                                + writer.number + ", acknowledged " + writer.ackedIncrements(counter) + ", tried "
+                                + writer.attemptedIncrements(counter));
             }
-            increments += done;
+            increments += applied;
         }
         long value = keyReadback.value(Writer.counterKey(counter));
         long version = keyReadback.version(Writer.counterKey(counter));
         if (value != increments || version != increments) {
-            writeLog.broken(member.name() + ": counter " + counter + " is " + value + " after " + version
+            writeLog.recordViolation(member.name() + ": counter " + counter + " is " + value + " after " + version
                     + " changes, but there were " + increments + " increments");
         }
     }

@@ -24,21 +24,21 @@ final class ApiServerSuite {
                 member.endpoint())) {
             api.awaitReady();
             cluster.eventually("the default namespace exists", () -> create(api) == CREATED);
-            double before = Run.cpuSeconds(cluster);
+            double cpuBefore = Run.cpuSeconds(cluster);
             for (long i = 0; i < run.scaled(WRITES); i++) {
                 int status = create(api);
                 if (status != CREATED) {
                     throw new IOException("kube-apiserver refused a ConfigMap with status " + status);
                 }
             }
-            run.cost("CPU for 3,700 object writes, s", Run.cpuSeconds(cluster) - before);
-            run.cost("memory, MB", run.residentMegabytes());
+            run.recordCost("CPU for 3,700 object writes, s", Run.cpuSeconds(cluster) - cpuBefore);
+            run.recordCost("memory, MB", run.residentMegabytes());
 
             member.terminate();
             member.start(run.program());
             cluster.eventually("the API server writes again", () -> create(api) == CREATED);
             run.idle(RECONNECT_MILLIS);
-            run.cost("CPU to restart, s", Run.cpuSeconds(cluster));
+            run.recordCost("CPU to restart, s", Run.cpuSeconds(cluster));
         }
     }
 

@@ -20,25 +20,25 @@ final class CommandLineSuite {
         var command = new ArrayList<>(List.of(program.toString(), "get", "key", "--endpoints=" + endpoint));
         var tls = run.cluster().tls();
         if (tls != null) {
-            command.addAll(List.of("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key()));
+            command.addAll(List.of("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key()));
         }
         var builder = new ProcessBuilder(command)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT);
         builder.environment().putAll(run.program().environment());
         // The first command may have to train an AOT cache. It also warms up the member.
-        seconds(builder);
+        timeCommand(builder);
         run.idle(1_000);
         for (long i = 0; i < run.scaled(COMMANDS); i++) {
-            run.cost("one get, s", seconds(builder));
+            run.recordCost("one get, s", timeCommand(builder));
         }
     }
 
-    private static double seconds(ProcessBuilder builder) throws IOException, InterruptedException {
+    private static double timeCommand(ProcessBuilder builder) throws IOException, InterruptedException {
         long start = System.nanoTime();
-        int code = builder.start().waitFor();
-        if (code != 0) {
-            throw new IOException(builder.command().getFirst() + " ended with exit code " + code);
+        int exitCode = builder.start().waitFor();
+        if (exitCode != 0) {
+            throw new IOException(builder.command().getFirst() + " ended with exit code " + exitCode);
         }
         return (System.nanoTime() - start) / 1e9;
     }

@@ -68,15 +68,15 @@ public final class CompareCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        var line = Objects.requireNonNull(spec).commandLine();
+        var commandLine = Objects.requireNonNull(spec).commandLine();
         if (rounds < 1) {
-            throw new ParameterException(line, "--rounds " + rounds + ": expected at least 1");
+            throw new ParameterException(commandLine, "--rounds " + rounds + ": expected at least 1");
         }
         if (!(scale > 0)) {
-            throw new ParameterException(line, "--scale " + scale + ": expected more than 0");
+            throw new ParameterException(commandLine, "--scale " + scale + ": expected more than 0");
         }
         var programs = serverOptions.programs().stream()
-                .map(program -> program.with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
+                .map(program -> program.withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest")))
                 .toList();
         var names = programs.stream().map(Program::name).toList();
         var figures = new Figures(names);
@@ -86,13 +86,15 @@ public final class CompareCommand implements Callable<Integer> {
                     run(suite, program, (figure, value) -> {
                         var titled = new Figure(suite.title + ": " + figure.name(), figure.better());
                         figures.add(titled, program.name(), value);
-                        line.getErr().printf(Locale.ROOT, "%s, %s: %.3f%n", program.name(), titled.name(), value);
+                        commandLine
+                                .getErr()
+                                .printf(Locale.ROOT, "%s, %s: %.3f%n", program.name(), titled.name(), value);
                     });
                 }
             }
         }
-        line.getOut().print(figures.table());
-        line.getOut().flush();
+        commandLine.getOut().print(figures.table());
+        commandLine.getOut().flush();
         if (plot != null) {
             var caption = String.join(" divided by ", names) + ", logarithmic; a bar to the right favours the first";
             Files.writeString(plot, RatioPlot.svg(caption, figures));
@@ -102,15 +104,15 @@ public final class CompareCommand implements Callable<Integer> {
 
     private void run(Suite suite, Program program, ObjDoubleConsumer<Figure> results)
             throws IOException, InterruptedException {
-        ServerOptions.Use use = cluster -> {
+        ServerOptions.ClusterAction measurement = cluster -> {
             long startNanos = System.nanoTime();
             cluster.start(Collections.nCopies(suite.members, program));
             double startSeconds = (System.nanoTime() - startNanos) / 1e9;
             suite.measurement.take(new Run(program, cluster, startSeconds, scale, results));
         };
         switch (suite.security) {
-            case PLAINTEXT -> serverOptions.fresh(suite.members, use);
-            case MUTUAL_TLS -> serverOptions.freshWithTls(suite.members, use);
+            case PLAINTEXT -> serverOptions.withNewCluster(suite.members, measurement);
+            case MUTUAL_TLS -> serverOptions.withNewTlsCluster(suite.members, measurement);
         }
     }
 }

@@ -33,7 +33,7 @@ final class GoLoad implements AutoCloseable {
                 List.of(ReferencePrograms.path("go-load", "go-load").toString()));
         var tls = cluster.tls();
         if (tls != null) {
-            command.addAll(List.of("-ca=" + tls.authority(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
+            command.addAll(List.of("-ca=" + tls.caFile(), "-cert=" + tls.certificate(), "-key=" + tls.key()));
         }
         cluster.members().stream().map(Member::endpoint).forEach(command::add);
         process = new ProcessBuilder(command)
@@ -45,10 +45,10 @@ final class GoLoad implements AutoCloseable {
     ///
     /// @throws IOException if a request failed, which also ends the process
     Outcome run(String name, long... arguments) throws IOException {
-        double before = Run.cpuSeconds(cluster);
+        double cpuBefore = Run.cpuSeconds(cluster);
         start(name, arguments);
         var outcome = await();
-        return new Outcome(outcome.operations, outcome.seconds, outcome.p99Millis, Run.cpuSeconds(cluster) - before);
+        return new Outcome(outcome.operations, outcome.seconds, outcome.p99Millis, Run.cpuSeconds(cluster) - cpuBefore);
     }
 
     /// Starts a command, during which members may be restarted.

@@ -25,41 +25,41 @@ final class KeyValueSuite {
         try (var load = new GoLoad(run.cluster())) {
             firstRequests(run, load);
             load.run("put", CLIENTS, run.scaled(3 * FIRST_PUTS), 0);
-            run.cost("memory after 200,000 puts on 100,000 keys, MB", run.residentMegabytes());
+            run.recordCost("memory after 200,000 puts on 100,000 keys, MB", run.residentMegabytes());
             long warmUp = (long) WARM_UP_MILLIS * run.cluster().members().size();
-            var puts = warm(run, load, "put", CLIENTS, warmUp);
-            run.capacity("warm puts per second", puts.perSecond());
-            run.cost("CPU per warm put, µs", puts.cpuMicrosPerOperation());
-            var gets = warm(run, load, "get", CLIENTS, warmUp / 3);
-            run.capacity("warm gets per second", gets.perSecond());
-            run.cost("CPU per warm get, µs", gets.cpuMicrosPerOperation());
-            run.capacity(
+            var puts = measureWarm(run, load, "put", CLIENTS, warmUp);
+            run.recordCapacity("warm puts per second", puts.perSecond());
+            run.recordCost("CPU per warm put, µs", puts.cpuMicrosPerOperation());
+            var gets = measureWarm(run, load, "get", CLIENTS, warmUp / 3);
+            run.recordCapacity("warm gets per second", gets.perSecond());
+            run.recordCost("CPU per warm get, µs", gets.cpuMicrosPerOperation());
+            run.recordCapacity(
                     "one client's puts per second",
-                    warm(run, load, "put", 1, warmUp / 5).perSecond());
+                    measureWarm(run, load, "put", 1, warmUp / 5).perSecond());
         }
     }
 
     private static void firstRequests(Run run, GoLoad load) throws IOException, InterruptedException {
         StartSuite.timeUntilServing(run);
         run.idle(StartSuite.SETTLE_MILLIS);
-        run.cost("CPU to start, s", Run.cpuSeconds(run.cluster()));
-        run.cost("memory when idle, MB", run.residentMegabytes());
-        run.cost("anonymous memory when idle, MB", run.unreclaimableMegabytes());
-        run.cost(
+        run.recordCost("CPU to start, s", Run.cpuSeconds(run.cluster()));
+        run.recordCost("memory when idle, MB", run.residentMegabytes());
+        run.recordCost("anonymous memory when idle, MB", run.unreclaimableMegabytes());
+        run.recordCost(
                 "first request of a kind, most ms above a later one",
                 load.run("first").p99Millis());
         var connections = load.run("connect", FIRST_CONNECTIONS);
         if (run.cluster().tls() != null) {
-            run.cost("CPU for the first 65 connections, s", connections.cpuSeconds());
+            run.recordCost("CPU for the first 65 connections, s", connections.cpuSeconds());
         }
         load.run("connect", CONNECTIONS - FIRST_CONNECTIONS);
         var puts = load.run("put", CLIENTS, run.scaled(FIRST_PUTS), 0);
-        run.capacity("first 50,000 puts, per second", puts.perSecond());
-        run.cost("first 50,000 puts, p99 in ms", puts.p99Millis());
+        run.recordCapacity("first 50,000 puts, per second", puts.perSecond());
+        run.recordCost("first 50,000 puts, p99 in ms", puts.p99Millis());
     }
 
     /// Measures an operation after a warm-up. etcd has no JIT compiler and skips the warm-up.
-    private static GoLoad.Outcome warm(Run run, GoLoad load, String operation, int clients, long warmUpMillis)
+    private static GoLoad.Outcome measureWarm(Run run, GoLoad load, String operation, int clients, long warmUpMillis)
             throws IOException {
         if (!run.isEtcd()) {
             load.run(operation, clients, 0, run.scaled(warmUpMillis));

@@ -20,7 +20,7 @@ final class NodesSuite {
     static void measure(Run run) throws IOException {
         try (var load = new GoLoad(run.cluster())) {
             load.run("connect", CONNECTIONS);
-            long highest = 0;
+            long maxNodes = 0;
             int failures = 0;
             for (int step = 0; step < MAX_STEPS && failures < FAILURES_IN_A_ROW; step++) {
                 long nodes = run.scaled(Math.round(FIRST_NODES * Math.pow(GROWTH, step)));
@@ -28,20 +28,20 @@ final class NodesSuite {
                 double p99Millis;
                 try {
                     p99Millis = load.run("kubernetes", run.scaled(STEP_MILLIS)).p99Millis();
-                } catch (IOException failed) {
+                } catch (IOException e) {
                     if (step == 0) {
-                        throw failed;
+                        throw e;
                     }
                     break; // an overloaded server refuses requests; go-load has printed the error
                 }
                 if (p99Millis < MAX_P99_MILLIS) {
-                    highest = nodes;
+                    maxNodes = nodes;
                     failures = 0;
                 } else {
                     failures++;
                 }
             }
-            run.capacity("nodes with p99 under 100 ms", (double) highest);
+            run.recordCapacity("nodes with p99 under 100 ms", (double) maxNodes);
         }
     }
 }

@@ -29,12 +29,12 @@ record Run(Program program, Cluster cluster, double startSeconds, double scale, 
     }
 
     /// Records a metric for which higher is better.
-    void capacity(String name, double value) {
+    void recordCapacity(String name, double value) {
         results.accept(new Figure(name, Better.HIGHER), value);
     }
 
     /// Records a metric for which lower is better.
-    void cost(String name, double value) {
+    void recordCost(String name, double value) {
         results.accept(new Figure(name, Better.LOWER), value);
     }
 

@@ -18,12 +18,12 @@ final class StartSuite {
     private StartSuite() {}
 
     static void timeUntilServing(Run run) {
-        run.cost("time until a new cluster serves, s", run.startSeconds());
+        run.recordCost("time until a new cluster serves, s", run.startSeconds());
     }
 
     static void idleMemory(Run run) throws IOException, InterruptedException {
         run.idle(IDLE_MILLIS);
-        run.cost("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
+        run.recordCost("anonymous memory after two idle minutes, MB", run.unreclaimableMegabytes());
     }
 
     static void restarts(Run run) throws IOException, InterruptedException {
@@ -31,7 +31,7 @@ final class StartSuite {
         try (var load = new GoLoad(run.cluster())) {
             run.idle(SETTLE_MILLIS);
             var first = load.run("steady", PUTS_PER_SECOND, run.scaled(FIRST_MILLIS));
-            run.cost("first 5 s of 1,000 puts a second, p99 in ms", first.p99Millis());
+            run.recordCost("first 5 s of 1,000 puts a second, p99 in ms", first.p99Millis());
             if (!run.isEtcd()) {
                 load.run("steady", PUTS_PER_SECOND, run.scaled(BEFORE_RESTARTS_MILLIS));
             }
@@ -43,7 +43,7 @@ final class StartSuite {
                 member.start(run.program());
                 Thread.sleep(Math.max(0, periodMillis - (System.nanoTime() - startNanos) / 1_000_000));
             }
-            run.cost(
+            run.recordCost(
                     "1,000 puts a second while members restart in turn, p99 in ms",
                     load.await().p99Millis());
         }

@@ -13,22 +13,22 @@ final class SteadySuite {
     private SteadySuite() {}
 
     static void measure(Run run) throws IOException, InterruptedException {
-        run.cost("idle after the start, CPU per member, % of a core", idlePercent(run));
+        run.recordCost("idle after the start, CPU per member, % of a core", idlePercent(run));
 
         try (var load = new GoLoad(run.cluster())) {
             load.run("steady", PUTS_PER_SECOND, run.scaled(run.isEtcd() ? SETTLE_MILLIS : WARM_UP_MILLIS));
             var puts = load.run("steady", PUTS_PER_SECOND, run.scaled(MEASURE_MILLIS));
-            run.cost("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
-            run.cost("1,000 puts a second, p99 in ms", puts.p99Millis());
-            run.cost("idle after that load, CPU per member, % of a core", idlePercent(run));
+            run.recordCost("1,000 puts a second, CPU per put, µs", puts.cpuMicrosPerOperation());
+            run.recordCost("1,000 puts a second, p99 in ms", puts.p99Millis());
+            run.recordCost("idle after that load, CPU per member, % of a core", idlePercent(run));
         }
     }
 
     private static double idlePercent(Run run) throws IOException, InterruptedException {
         run.idle(SETTLE_MILLIS);
-        double before = Run.cpuSeconds(run.cluster());
+        double cpuBefore = Run.cpuSeconds(run.cluster());
         run.idle(IDLE_MILLIS);
-        double cores = (Run.cpuSeconds(run.cluster()) - before) * 1e3 / (double) run.scaled(IDLE_MILLIS);
+        double cores = (Run.cpuSeconds(run.cluster()) - cpuBefore) * 1e3 / (double) run.scaled(IDLE_MILLIS);
         return 100 * cores / run.cluster().members().size();
     }
 }

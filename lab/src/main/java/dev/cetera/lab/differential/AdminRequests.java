@@ -33,7 +33,7 @@ final class AdminRequests {
                         .build());
     }
 
-    static Request add(String url, boolean learner) {
+    static Request memberAdd(String url, boolean learner) {
         return new Request(
                 "MemberAdd",
                 MemberAddRequest.newBuilder()
@@ -42,12 +42,12 @@ final class AdminRequests {
                         .build());
     }
 
-    static Request promote(long member) {
+    static Request memberPromote(long member) {
         return new Request(
                 "MemberPromote", MemberPromoteRequest.newBuilder().setID(member).build());
     }
 
-    static Request remove(long member) {
+    static Request memberRemove(long member) {
         return new Request(
                 "MemberRemove", MemberRemoveRequest.newBuilder().setID(member).build());
     }
@@ -68,10 +68,10 @@ final class AdminRequests {
 
     Request next() {
         return switch (values.below(16)) {
-            case 0, 1 -> values.percent(10) ? Request.empty("MemberAdd") : add(url(), values.percent(50));
-            case 2 -> remove(member());
-            case 3 -> promote(member());
-            case 4, 5 -> update();
+            case 0, 1 -> values.percent(10) ? Request.empty("MemberAdd") : memberAdd(url(), values.percent(50));
+            case 2 -> memberRemove(member());
+            case 3 -> memberPromote(member());
+            case 4, 5 -> memberUpdate();
             case 6 ->
                 new Request(
                         "MemberList",
@@ -98,7 +98,7 @@ final class AdminRequests {
         };
     }
 
-    private Request update() {
+    private Request memberUpdate() {
         int member = values.between(1, 4);
         String url = values.percent(60) ? Placeholders.peerUrl(member) : url();
         return new Request(

@@ -36,7 +36,7 @@ final class AuthRequests {
     private final Values values;
 
     /// Previously granted ranges, reused so that some revocations and repeated grants match an existing permission.
-    private final List<Values.Range> granted = new ArrayList<>();
+    private final List<Values.Range> grantedRanges = new ArrayList<>();
 
     AuthRequests(Values values) {
         this.values = values;
@@ -56,7 +56,7 @@ final class AuthRequests {
             if (values.percent(60)) {
                 requests.add(grant(role, Permission.Type.READWRITE_VALUE, Values.prefix("/data/")));
             }
-            for (int more = values.percent(15) ? 16 : values.below(4); more > 0; more--) {
+            for (int remaining = values.percent(15) ? 16 : values.below(4); remaining > 0; remaining--) {
                 requests.add(grant(role, values.below(3), values.range()));
             }
         }
@@ -139,11 +139,11 @@ final class AuthRequests {
                     "RoleGrantPermission",
                     AuthRoleGrantPermissionRequest.newBuilder().setName(role()).build());
         }
-        return grant(role(), values.constant(3), range(25));
+        return grant(role(), values.enumNumber(3), range(25));
     }
 
     private Request grant(String role, int type, Values.Range range) {
-        granted.add(range);
+        grantedRanges.add(range);
         var permission = Permission.newBuilder()
                 .setPermTypeValue(type)
                 .setKey(range.key())
@@ -168,7 +168,9 @@ final class AuthRequests {
     }
 
     private Values.Range range(int percentGranted) {
-        return !granted.isEmpty() && values.percent(percentGranted) ? values.oneOf(granted) : values.range();
+        return !grantedRanges.isEmpty() && values.percent(percentGranted)
+                ? values.oneOf(grantedRanges)
+                : values.range();
     }
 
     private static Request addUser(String name, String password) {

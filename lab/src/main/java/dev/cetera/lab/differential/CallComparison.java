@@ -43,7 +43,7 @@ final class CallComparison {
     private final Set<Script.Option> options;
     private final Deployment mixed;
     private final Deployment reference;
-    private final AtomicReference<Facts> facts;
+    private final AtomicReference<TrackedState> trackedState;
     private final Report report;
     private final Watches watches = new Watches();
     private final Map<Caller.User, Tokens> tokens = new HashMap<>();
@@ -53,13 +53,13 @@ final class CallComparison {
             Set<Script.Option> options,
             Deployment mixed,
             Deployment reference,
-            AtomicReference<Facts> facts,
+            AtomicReference<TrackedState> trackedState,
             Report report) {
         this.topology = topology;
         this.options = options;
         this.mixed = mixed;
         this.reference = reference;
-        this.facts = facts;
+        this.trackedState = trackedState;
         this.report = report;
     }
 
@@ -77,7 +77,7 @@ final class CallComparison {
         Call effective = token.equals(Tokens.NONE)
                 ? new Call(call.member(), new Caller.Anonymous(), call.rpc(), call.request())
                 : call;
-        var situation = new Situation(effective, topology, facts(), options, read -> {
+        var situation = new Situation(effective, topology, trackedState(), options, read -> {
             prepare(reference, call);
             return reference
                     .client()
@@ -85,8 +85,8 @@ final class CallComparison {
                     .succeeded();
         });
         Plan plan = Plan.of(situation);
-        if (plan.skippedFor() != null) {
-            report.count(plan.skippedFor());
+        if (plan.skipReason() != null) {
+            report.count(plan.skipReason());
             return false;
         }
         report.countCall();
@@ -94,25 +94,25 @@ final class CallComparison {
             compareWatch(situation, create, token);
             return false;
         }
-        Both<Outcome> outcomes;
-        if (plan.refusals().isEmpty()) {
+        ResultPair<Outcome> outcomes;
+        if (plan.allowedErrors().isEmpty()) {
             outcomes = sendToBoth(call, token);
         } else {
             Outcome actual = send(mixed, call, token.mixed());
-            KnownDifference refusal = plan.explainRefusal(actual);
-            if (refusal != null) {
-                report.count(refusal);
+            KnownDifference difference = plan.explainRejection(actual);
+            if (difference != null) {
+                report.count(difference);
                 dropStaleToken(call, actual);
                 return false;
             }
             report.setHarmfulCallAdmitted(plan.harmful());
-            outcomes = new Both<>(actual, send(reference, call, token.reference()));
+            outcomes = new ResultPair<>(actual, send(reference, call, token.reference()));
         }
-        if (!agree(situation, outcomes.mixed(), outcomes.reference())
+        if (!checkAgreement(situation, outcomes.mixed(), outcomes.reference())
                 && !call.rpc().isReadOnly()) {
             return true;
         }
-        followUp(call, outcomes.mixed(), outcomes.reference());
+        recordEffects(call, outcomes.mixed(), outcomes.reference());
         return plan.harmful();
     }
 
@@ -138,11 +138,12 @@ final class CallComparison {
 
     /// A member caches the hash of a compaction when that has finished in the background, so a HashKV at its
     /// revision is repeated while the outcomes differ.
-    private Both<Outcome> sendToBoth(Call call, Tokens token) {
-        boolean mayRace = call.request() instanceof HashKVRequest hash && hash.getRevision() == facts().compacted();
+    private ResultPair<Outcome> sendToBoth(Call call, Tokens token) {
+        boolean mayRace = call.request() instanceof HashKVRequest hash
+                && hash.getRevision() == trackedState().compactRevision();
         for (int attempt = 1; ; attempt++) {
-            Both<Outcome> outcomes =
-                    Both.run(() -> send(mixed, call, token.mixed()), () -> send(reference, call, token.reference()));
+            ResultPair<Outcome> outcomes = ResultPair.run(
+                    () -> send(mixed, call, token.mixed()), () -> send(reference, call, token.reference()));
             if (!mayRace
                     || attempt == HASH_ATTEMPTS
                     || Normalizer.normalize(call.request(), outcomes.mixed())
@@ -169,40 +170,40 @@ final class CallComparison {
         int member = situation.call().member();
         prepare(mixed, situation.call());
         prepare(reference, situation.call());
-        var inMixed = new WatchStream(mixed.client().channel(member, token.mixed()), create);
-        var inReference = new WatchStream(reference.client().channel(member, token.reference()), create);
-        Outcome actual = awaitCreation(mixed, inMixed);
-        Outcome expected = awaitCreation(reference, inReference);
-        if (agree(situation, actual, expected) && isWatching(actual) && isWatching(expected)) {
-            watches.add(situation.call(), inMixed, inReference);
+        var mixedStream = new WatchStream(mixed.client().channel(member, token.mixed()), create);
+        var referenceStream = new WatchStream(reference.client().channel(member, token.reference()), create);
+        Outcome actual = awaitCreation(mixed, mixedStream);
+        Outcome expected = awaitCreation(reference, referenceStream);
+        if (checkAgreement(situation, actual, expected) && isWatching(actual) && isWatching(expected)) {
+            watches.add(situation.call(), mixedStream, referenceStream);
         } else {
-            inMixed.close();
-            inReference.close();
+            mixedStream.close();
+            referenceStream.close();
         }
     }
 
     private static Outcome awaitCreation(Deployment cluster, WatchStream stream) {
-        cluster.processes().await("Watch", () -> stream.first() == null ? "no response" : null);
-        Outcome first = Objects.requireNonNull(stream.first());
+        cluster.processes().await("Watch", () -> stream.createOutcome() == null ? "no response" : null);
+        Outcome first = Objects.requireNonNull(stream.createOutcome());
         if (first.isIndefinite()) {
             throw cluster.processes().failure(Kind.TIMEOUT, "Watch", first.toString());
         }
-        return first.map(cluster.client().placeholders()::abstracted);
+        return first.map(cluster.client().placeholders()::toPlaceholders);
     }
 
     private static boolean isWatching(Outcome creation) {
         return creation.response() instanceof WatchResponse response && !response.getCanceled();
     }
 
-    private boolean agree(Situation situation, Outcome rawActual, Outcome rawExpected) {
+    private boolean checkAgreement(Situation situation, Outcome rawActual, Outcome rawExpected) {
         Outcome actual = Normalizer.normalize(situation.request(), rawActual);
         Outcome expected = Normalizer.normalize(situation.request(), rawExpected);
         if (actual.equals(expected)) {
             return true;
         }
-        KnownDifference known = Plan.explain(situation, actual, expected);
-        if (known != null) {
-            report.count(known);
+        KnownDifference difference = Plan.explain(situation, actual, expected);
+        if (difference != null) {
+            report.count(difference);
             return true;
         }
         Call call = situation.call();
@@ -215,10 +216,10 @@ final class CallComparison {
     }
 
     /// Records the effects of a call on which the clusters agree.
-    private void followUp(Call call, Outcome actual, Outcome expected) {
+    private void recordEffects(Call call, Outcome actual, Outcome expected) {
         dropStaleToken(call, expected);
         if (expected.succeeded()) {
-            facts.set(facts().after(call.request()));
+            trackedState.set(trackedState().after(call.request()));
         }
         if (call.request() instanceof AuthenticateRequest login && expected.succeeded() && actual.succeeded()) {
             tokens.put(
@@ -250,9 +251,10 @@ final class CallComparison {
 
     private void readAlarms() {
         Outcome alarms = reference.client().sendAsRoot(topology.leader(), Request.empty("Alarm"));
-        facts.set(facts().withAlarms(alarms.as(AlarmResponse.class).getAlarmsList().stream()
-                .map(AlarmMember::getAlarm)
-                .collect(Collectors.toUnmodifiableSet())));
+        trackedState.set(trackedState()
+                .withAlarms(alarms.as(AlarmResponse.class).getAlarmsList().stream()
+                        .map(AlarmMember::getAlarm)
+                        .collect(Collectors.toUnmodifiableSet())));
     }
 
     private Tokens tokens(Caller caller) {
@@ -260,9 +262,9 @@ final class CallComparison {
             case Caller.Anonymous _ -> Tokens.NONE;
             case Caller.Forged(String token) -> new Tokens(token, token, 0);
             case Caller.User user -> {
-                tokens.values().removeIf(old -> System.nanoTime() - old.issuedAt() > TOKEN_LIFETIME.toNanos());
-                if (!tokens.containsKey(user) && facts().authEnabled()) {
-                    Request login = Client.login(user.name(), facts());
+                tokens.values().removeIf(cached -> System.nanoTime() - cached.issuedAt() > TOKEN_LIFETIME.toNanos());
+                if (!tokens.containsKey(user) && trackedState().authEnabled()) {
+                    Request login = Client.login(user.name(), trackedState());
                     var _ = compare(new Call(user.issuer(), new Caller.Anonymous(), login.rpc(), login.message()));
                 }
                 yield tokens.getOrDefault(user, Tokens.NONE);
@@ -274,7 +276,7 @@ final class CallComparison {
         return login.as(AuthenticateResponse.class).getToken();
     }
 
-    private Facts facts() {
-        return Objects.requireNonNull(facts.get());
+    private TrackedState trackedState() {
+        return Objects.requireNonNull(trackedState.get());
     }
 }

@@ -97,20 +97,21 @@ final class CallGenerator {
             } else {
                 request = choice < 84 ? admin.next() : auth.next();
             }
-            int member = entry(request);
+            int member = pickMember(request);
             calls.add(new Call(member, caller(member, choice < 74 ? 30 : 75), request.rpc(), request.message()));
         }
     }
 
     /// Picks the member that receives a request. Reads favor Cetera members, because a read on a Go member does not
     /// exercise Cetera.
-    private int entry(Request request) {
+    private int pickMember(Request request) {
         List<Integer> members = values.percent(25) ? topology.running() : topology.runningVoters();
-        List<Integer> cetera = members.stream()
+        List<Integer> ceteraMembers = members.stream()
                 .filter(member -> topology.server(member).isCetera())
                 .toList();
-        boolean atCetera = !cetera.isEmpty() && values.percent(request.rpc().isReadOnly() ? 80 : 25);
-        return values.oneOf(atCetera ? cetera : members);
+        boolean atCetera =
+                !ceteraMembers.isEmpty() && values.percent(request.rpc().isReadOnly() ? 80 : 25);
+        return values.oneOf(atCetera ? ceteraMembers : members);
     }
 
     private Caller caller(int member, int percentRoot) {

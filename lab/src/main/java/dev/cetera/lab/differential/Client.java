@@ -49,7 +49,7 @@ final class Client implements AutoCloseable {
     private final Processes processes;
     private final Placeholders placeholders = new Placeholders();
     private final Topology topology;
-    private final Supplier<Facts> facts;
+    private final Supplier<TrackedState> trackedState;
     private final boolean encodesEmptyEnds;
     private final Map<Integer, RawConnection> connections = new HashMap<>();
 
@@ -57,13 +57,13 @@ final class Client implements AutoCloseable {
     private final Map<Integer, String> rootTokens = new HashMap<>();
 
     /// The members that have applied all entries so far.
-    private final Set<Integer> current = new HashSet<>();
+    private final Set<Integer> caughtUpMembers = new HashSet<>();
 
-    Client(Processes processes, Topology topology, Supplier<Facts> facts, boolean encodesEmptyEnds) {
+    Client(Processes processes, Topology topology, Supplier<TrackedState> trackedState, boolean encodesEmptyEnds) {
         this.encodesEmptyEnds = encodesEmptyEnds;
         this.processes = processes;
         this.topology = topology;
-        this.facts = facts;
+        this.trackedState = trackedState;
         for (int number = 1; number <= Topology.MAX_MEMBERS; number++) {
             var member = processes.member(number);
             placeholders.register(number, member.peerUrl(), member.endpoint());
@@ -78,16 +78,16 @@ final class Client implements AutoCloseable {
     /// read.
     Outcome attempt(int member, @Nullable String token, Request request) {
         if (!request.rpc().isReadOnly()) {
-            current.clear();
+            caughtUpMembers.clear();
         }
         Message resolved = placeholders.resolve(request.message());
-        Message sent = encodesEmptyEnds ? Messages.withExplicitEmpty(resolved, "range_end") : resolved;
+        Message wireRequest = encodesEmptyEnds ? Messages.withExplicitEmpty(resolved, "range_end") : resolved;
         var options = CallOptions.DEFAULT.withDeadlineAfter(DEADLINE);
         var context = Context.current().withCancellation();
         Context previous = context.attach();
         try {
             Iterator<Message> responses = ClientCalls.blockingServerStreamingCall(
-                    channel(member, token), request.rpc().method(), options, sent);
+                    channel(member, token), request.rpc().method(), options, wireRequest);
             if (!responses.hasNext()) {
                 return new Outcome(null, "OK: no response");
             }
@@ -95,13 +95,13 @@ final class Client implements AutoCloseable {
             var blob = merged.getDescriptorForType().findFieldByName("blob");
             while (!request.rpc().is("Observe") && responses.hasNext()) {
                 Message next = responses.next();
-                var before = blob == null ? null : (ByteString) merged.getField(blob);
+                var blobSoFar = blob == null ? null : (ByteString) merged.getField(blob);
                 merged.mergeFrom(next);
-                if (before != null) {
-                    merged.setField(blob, before.concat((ByteString) next.getField(blob)));
+                if (blobSoFar != null) {
+                    merged.setField(blob, blobSoFar.concat((ByteString) next.getField(blob)));
                 }
             }
-            return Outcome.of(placeholders.abstracted(merged.build()));
+            return Outcome.of(placeholders.toPlaceholders(merged.build()));
         } catch (StatusRuntimeException e) {
             return Outcome.of(e.getStatus());
         } finally {
@@ -111,19 +111,19 @@ final class Client implements AutoCloseable {
 
     /// Returns a definite outcome. Only idempotent requests are retried.
     Outcome send(int member, @Nullable String token, Request request) {
-        var last = new AtomicReference<Outcome>();
+        var lastOutcome = new AtomicReference<Outcome>();
         processes.await(request.rpc().name(), () -> {
             Outcome outcome = attempt(member, token, request);
-            last.set(outcome);
-            if (outcome.isIndefinite() && !isRepeatable(request)) {
+            lastOutcome.set(outcome);
+            if (outcome.isIndefinite() && !isIdempotent(request)) {
                 throw processes.failure(Kind.TIMEOUT, request.rpc().name(), "m" + member + ": " + outcome);
             }
             return outcome.isIndefinite() ? "m" + member + ": " + outcome : null;
         });
-        return Objects.requireNonNull(last.get());
+        return Objects.requireNonNull(lastOutcome.get());
     }
 
-    private static boolean isRepeatable(Request request) {
+    private static boolean isIdempotent(Request request) {
         return request.rpc().isReadOnly()
                 || request.rpc().is("Authenticate", "LeaseKeepAlive")
                 || (request.message() instanceof AlarmRequest alarm
@@ -152,13 +152,13 @@ final class Client implements AutoCloseable {
     /// Returns root's token for `member`, or null if authentication is disabled.
     @Nullable
     String rootToken(int member) {
-        if (!facts.get().authEnabled()) {
+        if (!trackedState.get().authEnabled()) {
             return null;
         }
         if (!rootTokens.containsKey(member)) {
             // A learner issues no tokens.
             boolean learner = topology.learners().contains(member);
-            Outcome login = send(learner ? topology.leader() : member, null, login(Caller.ROOT, facts.get()));
+            Outcome login = send(learner ? topology.leader() : member, null, login(Caller.ROOT, trackedState.get()));
             if (!login.succeeded()) {
                 throw processes.failure(Kind.STATE, "root's password", "m" + member + ": " + login);
             }
@@ -170,18 +170,18 @@ final class Client implements AutoCloseable {
         return rootTokens.get(member);
     }
 
-    static Request login(String user, Facts facts) {
+    static Request login(String user, TrackedState trackedState) {
         return new Request(
                 "Authenticate",
                 AuthenticateRequest.newBuilder()
                         .setName(user)
-                        .setPassword(facts.password(user))
+                        .setPassword(trackedState.password(user))
                         .build());
     }
 
     /// Waits until a member has applied every entry that was acknowledged so far.
     void catchUp(int member) {
-        if (current.contains(member)) {
+        if (caughtUpMembers.contains(member)) {
             return;
         }
         if (topology.learners().contains(member)) {
@@ -192,7 +192,7 @@ final class Client implements AutoCloseable {
             // A linearizable read waits for the entries before it checks permissions, so it needs no token.
             var _ = send(member, null, BARRIER);
         }
-        current.add(member);
+        caughtUpMembers.add(member);
     }
 
     /// Reads the index from `/metrics`, which needs no token.
@@ -232,6 +232,6 @@ final class Client implements AutoCloseable {
         connections.values().forEach(RawConnection::close);
         connections.clear();
         rootTokens.clear();
-        current.clear();
+        caughtUpMembers.clear();
     }
 }

@@ -40,15 +40,15 @@ final class Deployment implements AutoCloseable {
 
     private boolean downgradeEnabled;
 
-    Deployment(Side side, Path directory, Programs programs, Topology topology, Supplier<Facts> facts)
+    Deployment(Side side, Path directory, Programs programs, Topology topology, Supplier<TrackedState> trackedState)
             throws IOException {
         this.side = side;
         this.topology = topology;
         this.programs = programs;
         this.processes = new Processes(side, directory);
-        this.client =
-                new Client(processes, topology, facts, programs.options().contains(Script.Option.EXPLICIT_EMPTY_ENDS));
-        this.workloads = new Workloads(processes, client, facts);
+        this.client = new Client(
+                processes, topology, trackedState, programs.options().contains(Script.Option.EXPLICIT_EMPTY_ENDS));
+        this.workloads = new Workloads(processes, client, trackedState);
         this.tools = new OfflineTools(processes, client);
         this.initialClusterFlag = initialCluster(topology.members());
         for (int member : topology.members()) {
@@ -66,14 +66,14 @@ final class Deployment implements AutoCloseable {
 
     /// Performs a step and returns its output, which must be the same in both clusters.
     String perform(Step step) throws IOException, InterruptedException {
-        String report = "";
+        String output = "";
         if (step instanceof Launch launch) {
             launch(launch);
         } else if (step instanceof Operation operation) {
-            report = perform(operation);
+            output = perform(operation);
         }
-        settle();
-        return report;
+        awaitPredictedState();
+        return output;
     }
 
     private void launch(Launch launch) throws IOException, InterruptedException {
@@ -125,19 +125,19 @@ final class Deployment implements AutoCloseable {
             case ADD_VOTER, ADD_LEARNER -> {
                 processes.member(member).releasePorts();
                 boolean learner = operation.action() == Step.Action.ADD_LEARNER;
-                return require(via, AdminRequests.add(Placeholders.peerUrl(member), learner));
+                return sendExpectingSuccess(via, AdminRequests.memberAdd(Placeholders.peerUrl(member), learner));
             }
             case PROMOTE -> {
                 // etcd 3.4.23 forwards a promotion without its token.
-                return promote(member, topology.version().since(Release.V3_5) ? via : topology.leader());
+                return promote(member, topology.version().isAtLeast(Release.V3_5) ? via : topology.leader());
             }
             case REMOVE -> {
                 processes.expectExit(member);
-                String report = require(via, AdminRequests.remove(member));
-                if (processes.member(member).alive()) {
+                String output = sendExpectingSuccess(via, AdminRequests.memberRemove(member));
+                if (processes.member(member).isAlive()) {
                     processes.kill(member);
                 }
-                return report;
+                return output;
             }
             case FILL -> workloads.fill(member, Programs.entriesToForceSnapshot(topology.version()));
             case EXPIRE -> workloads.expireLease(member);
@@ -162,7 +162,7 @@ final class Deployment implements AutoCloseable {
         if (Files.exists(processes.member(member).dataDir())) {
             return List.of();
         }
-        if (!topology.isFounder(member)) {
+        if (!topology.isInitialMember(member)) {
             return List.of(
                     "--initial-cluster-state=existing", "--initial-cluster=" + initialCluster(topology.members()));
         }
@@ -188,22 +188,22 @@ final class Deployment implements AutoCloseable {
     }
 
     private String promote(int learner, int via) {
-        Request request = AdminRequests.promote(learner);
-        var last = new AtomicReference<Outcome>();
+        Request request = AdminRequests.memberPromote(learner);
+        var lastOutcome = new AtomicReference<Outcome>();
         processes.await("promote", () -> {
             Outcome outcome = client.sendAsRoot(via, request);
-            last.set(outcome);
+            lastOutcome.set(outcome);
             return outcome.failedWith("in sync with leader") ? outcome.toString() : null;
         });
-        return report(request, Objects.requireNonNull(last.get()));
+        return formatOutcome(request, Objects.requireNonNull(lastOutcome.get()));
     }
 
-    private String require(int via, Request request) {
+    private String sendExpectingSuccess(int via, Request request) {
         client.catchUp(via);
-        return report(request, client.sendAsRoot(via, request));
+        return formatOutcome(request, client.sendAsRoot(via, request));
     }
 
-    private String report(Request request, Outcome outcome) {
+    private String formatOutcome(Request request, Outcome outcome) {
         if (!outcome.succeeded()) {
             throw processes.failure(Finding.Kind.RESPONSE, request.rpc().name(), "refused: " + outcome);
         }
@@ -240,7 +240,7 @@ final class Deployment implements AutoCloseable {
         for (int member : topology.running()) {
             logLengths.put(member, processes.member(member).logLength());
         }
-        var _ = require(
+        var _ = sendExpectingSuccess(
                 via,
                 AdminRequests.downgrade(
                         DowngradeAction.ENABLE, topology.version().toString()));
@@ -259,9 +259,9 @@ final class Deployment implements AutoCloseable {
         restartOutdatedMembers();
     }
 
-    private String log(int member, long from) {
+    private String log(int member, long offset) {
         try {
-            return processes.member(member).logFrom(from);
+            return processes.member(member).logFrom(offset);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -285,7 +285,7 @@ final class Deployment implements AutoCloseable {
     }
 
     /// Waits until all running members are serving and caught up, with the predicted cluster version and leader.
-    void settle() {
+    void awaitPredictedState() {
         if (!topology.hasQuorum()) {
             return;
         }
@@ -359,7 +359,7 @@ final class Deployment implements AutoCloseable {
     }
 
     private Release releaseOf(int member) {
-        return Objects.requireNonNull(topology.referenceServer(member).go());
+        return Objects.requireNonNull(topology.referenceServer(member).goRelease());
     }
 
     private String initialCluster(Collection<Integer> members) {

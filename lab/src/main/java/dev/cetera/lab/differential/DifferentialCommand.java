@@ -96,8 +96,8 @@ public final class DifferentialCommand implements Callable<Integer> {
                 new Runner(program(), root, duration(shrinkMinutes), command().getOut());
         histories.runWith(runner);
         runner.printSummary();
-        try (var kept = Files.list(root)) {
-            if (kept.findAny().isEmpty()) {
+        try (var keptFiles = Files.list(root)) {
+            if (keptFiles.findAny().isEmpty()) {
                 Files.delete(root);
             }
         }
@@ -128,8 +128,10 @@ public final class DifferentialCommand implements Callable<Integer> {
     }
 
     private Program program() {
-        Program built = Program.underTest();
-        return cetera == null ? built : new Program(built.name(), List.of(cetera.toString()), built.environment());
+        Program defaultProgram = Program.underTest();
+        return cetera == null
+                ? defaultProgram
+                : new Program(defaultProgram.name(), List.of(cetera.toString()), defaultProgram.environment());
     }
 
     private static Duration duration(double minutes) {

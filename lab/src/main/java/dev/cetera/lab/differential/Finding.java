@@ -16,7 +16,7 @@ record Finding(Kind kind, String subject, String details) {
         TIMEOUT
     }
 
-    boolean isLike(Finding other) {
+    boolean isSameFailure(Finding other) {
         return kind == other.kind && subject.equals(other.subject);
     }
 

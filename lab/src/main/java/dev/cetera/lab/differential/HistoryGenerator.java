@@ -21,8 +21,8 @@ import java.util.TreeMap;
 final class HistoryGenerator {
     private final Release release;
     private final Values values;
-    private final Release initial;
-    private final int founders;
+    private final Release initialRelease;
+    private final int initialMembers;
     private final Topology topology;
     private final CallGenerator calls;
     private final Set<Option> options = EnumSet.noneOf(Option.class);
@@ -32,12 +32,12 @@ final class HistoryGenerator {
         this.release = release;
         // Random's first values are similar for adjacent seeds.
         values = new Values(new Random(new SplittableRandom(seed * 10 + release.minor()).nextLong()));
-        initial = olderOrSame();
-        founders = values.oneOf(List.of(2, 3, 3, 3));
-        topology = new Topology(initial, founders);
+        initialRelease = pickInitialRelease();
+        initialMembers = values.oneOf(List.of(2, 3, 3, 3));
+        topology = new Topology(initialRelease, initialMembers);
         calls = new CallGenerator(values, topology);
         // etcd 3.3 and 3.4 read such a range as open-ended.
-        if (initial.since(Release.V3_5) && Math.floorMod(seed, 3) == 0) {
+        if (initialRelease.isAtLeast(Release.V3_5) && Math.floorMod(seed, 3) == 0) {
             options.add(Option.EXPLICIT_EMPTY_ENDS);
         }
     }
@@ -48,7 +48,7 @@ final class HistoryGenerator {
 
     /// Picks the initial release. A quarter of the histories start older and reach the target release by an upgrade
     /// or a restore.
-    private Release olderOrSame() {
+    private Release pickInitialRelease() {
         if (release.equals(Release.V3_3) || values.percent(75)) {
             return release;
         }
@@ -57,7 +57,7 @@ final class HistoryGenerator {
 
     private Script generate() {
         // etcd 3.3.15 retries a request with an outdated JWT forever.
-        if (initial.since(Release.V3_4) && values.percent(20)) {
+        if (initialRelease.isAtLeast(Release.V3_4) && values.percent(20)) {
             options.add(Option.JWT);
         }
         if (calls.needsSmallQuota()) {
@@ -67,53 +67,53 @@ final class HistoryGenerator {
             options.add(Option.FREQUENT_SNAPSHOTS);
         }
         bootstrap();
-        if (initial.next().equals(release) && values.percent(65)) {
+        if (initialRelease.next().equals(release) && values.percent(65)) {
             upgrade();
-        } else if (initial.before(release)) {
+        } else if (initialRelease.isBefore(release)) {
             restore(release);
         }
         for (int i = values.between(1, 3); i > 0; i--) {
             scenario();
         }
-        return new Script(initial, founders, options, steps);
+        return new Script(initialRelease, initialMembers, options, steps);
     }
 
     private void bootstrap() {
-        if (founders == 2 || !initial.equals(release) || values.percent(50)) {
-            add(new Launch(Mode.START, mixed(founders, initial)));
-            work();
+        if (initialMembers == 2 || !initialRelease.equals(release) || values.percent(50)) {
+            add(new Launch(Mode.START, mixedServers(initialMembers, initialRelease)));
+            addCalls();
             return;
         }
         // The third initial member starts late or never, so the cluster version is provisional.
         boolean allGo = values.percent(55);
-        add(new Launch(Mode.START, allGo ? Map.of(1, go(), 2, go()) : mixed(2, initial)));
-        work();
+        add(new Launch(Mode.START, allGo ? Map.of(1, goServer(), 2, goServer()) : mixedServers(2, initialRelease)));
+        addCalls();
         if (values.percent(45)) {
-            takeOver();
+            replaceProgram();
         }
         if (values.percent(70)) {
             start(3, allGo ? Server.CETERA : anyServer());
-            work();
-        } else if (values.percent(50) && add(new Operation(Action.REMOVE, 3, voter()))) {
+            addCalls();
+        } else if (values.percent(50) && add(new Operation(Action.REMOVE, 3, randomVoter()))) {
             join();
         }
     }
 
     private void scenario() {
         switch (values.below(16)) {
-            case 0, 1, 2, 3 -> takeOver();
+            case 0, 1, 2, 3 -> replaceProgram();
             case 4, 5, 6 -> join();
             case 7 -> remove();
-            case 8, 9 -> lag();
+            case 8, 9 -> catchUpBySnapshot();
             case 10 -> restore(topology.version());
             case 11 -> forceNewCluster();
             case 12 -> restartAll();
             case 13 -> {
-                add(new Operation(Action.EXPIRE, voter()));
-                work();
+                add(new Operation(Action.EXPIRE, randomVoter()));
+                addCalls();
             }
             default -> {
-                if (topology.version().since(Release.V3_6)) {
+                if (topology.version().isAtLeast(Release.V3_6)) {
                     downgrade();
                 } else {
                     upgrade();
@@ -122,18 +122,18 @@ final class HistoryGenerator {
         }
     }
 
-    private void takeOver() {
+    private void replaceProgram() {
         int member = values.oneOf(topology.running());
-        Server next = values.percent(85) ? otherKind(member) : topology.server(member);
+        Server next = values.percent(85) ? otherImplementation(member) : topology.server(member);
         stop(member);
         if (values.percent(30)) {
             add(new Operation(values.percent(50) ? Action.DEFRAG : Action.INSPECT, member));
         }
         if (values.percent(50)) {
-            work();
+            addCalls();
         }
         restart(member, next);
-        work();
+        addCalls();
     }
 
     private void join() {
@@ -141,31 +141,31 @@ final class HistoryGenerator {
         while (member <= Topology.MAX_MEMBERS && !topology.isUnused(member)) {
             member++;
         }
-        boolean learner = values.percent(60) && add(new Operation(Action.ADD_LEARNER, member, voter()));
-        if (!learner && !add(new Operation(Action.ADD_VOTER, member, voter()))) {
+        boolean learner = values.percent(60) && add(new Operation(Action.ADD_LEARNER, member, randomVoter()));
+        if (!learner && !add(new Operation(Action.ADD_VOTER, member, randomVoter()))) {
             return;
         }
         // A repeated request within the same second yields the same member ID.
-        add(calls.asRoot(AdminRequests.add(Placeholders.peerUrl(member), values.percent(25) == learner)));
+        add(calls.asRoot(AdminRequests.memberAdd(Placeholders.peerUrl(member), values.percent(25) == learner)));
         if (values.percent(35)) {
-            takeOver();
+            replaceProgram();
         }
         start(member, anyServer());
-        work();
-        if (values.percent(70) && add(new Operation(Action.PROMOTE, member, voter()))) {
-            work();
+        addCalls();
+        if (values.percent(70) && add(new Operation(Action.PROMOTE, member, randomVoter()))) {
+            addCalls();
         }
     }
 
     private void remove() {
         int member = values.oneOf(topology.members());
-        if (topology.members().size() > 2 && add(new Operation(Action.REMOVE, member, voter()))) {
-            work();
+        if (topology.members().size() > 2 && add(new Operation(Action.REMOVE, member, randomVoter()))) {
+            addCalls();
         }
         join();
     }
 
-    private void lag() {
+    private void catchUpBySnapshot() {
         int member = values.oneOf(topology.running());
         if (topology.runningVoters().size() < 3) {
             join();
@@ -173,32 +173,32 @@ final class HistoryGenerator {
         }
         options.add(Option.FREQUENT_SNAPSHOTS);
         stop(member);
-        work();
+        addCalls();
         if (topology.hasQuorum()) {
-            add(new Operation(Action.FILL, voter()));
+            add(new Operation(Action.FILL, randomVoter()));
         }
         restart(member, anyServer());
-        work();
+        addCalls();
     }
 
     private void restore(Release target) {
-        int source = voter();
+        int source = randomVoter();
         if (values.percent(25) && topology.allows(new Operation(Action.BACKUP, source))) {
             add(new Operation(Action.STOP, source));
             add(new Operation(Action.COPY_BACKEND, source));
         } else if (add(new Operation(Action.BACKUP, source))) {
-            work();
+            addCalls();
         } else {
             return;
         }
-        add(new Launch(Mode.RESTORE, mixed(values.between(2, 3), target)));
-        work();
+        add(new Launch(Mode.RESTORE, mixedServers(values.between(2, 3), target)));
+        addCalls();
     }
 
     private void forceNewCluster() {
-        int member = voter();
-        if (add(new Launch(Mode.FORCE_NEW_CLUSTER, Map.of(member, otherKind(member))))) {
-            work();
+        int member = randomVoter();
+        if (add(new Launch(Mode.FORCE_NEW_CLUSTER, Map.of(member, otherImplementation(member))))) {
+            addCalls();
             join();
         }
     }
@@ -206,11 +206,11 @@ final class HistoryGenerator {
     private void restartAll() {
         var servers = new TreeMap<Integer, Server>();
         for (int member : topology.running()) {
-            servers.put(member, topology.isProvisional() ? topology.server(member) : otherKind(member));
+            servers.put(member, topology.isProvisional() ? topology.server(member) : otherImplementation(member));
             add(new Operation(Action.KILL, member));
         }
         add(new Launch(Mode.START, servers));
-        work();
+        addCalls();
     }
 
     private void upgrade() {
@@ -220,14 +220,14 @@ final class HistoryGenerator {
         replaceGoMembers(topology.version().next());
         for (int member : topology.runningVoters()) {
             if (add(new Operation(Action.UPGRADE, member))) {
-                work();
+                addCalls();
             }
         }
     }
 
     private void downgrade() {
-        if (add(new Operation(Action.DOWNGRADE, voter()))) {
-            work();
+        if (add(new Operation(Action.DOWNGRADE, randomVoter()))) {
+            addCalls();
             replaceGoMembers(topology.version());
         }
     }
@@ -237,16 +237,16 @@ final class HistoryGenerator {
             if (!topology.server(member).isCetera()) {
                 add(new Operation(Action.STOP, member));
                 restart(member, new Server(target));
-                work();
+                addCalls();
             }
         }
     }
 
     /// Adds calls, half of the time after a leader change.
-    private void work() {
+    private void addCalls() {
         if (topology.hasQuorum()) {
             if (values.percent(50)) {
-                add(new Operation(Action.LEAD, voter()));
+                add(new Operation(Action.LEAD, randomVoter()));
             }
             calls.next(values.between(25, 90)).forEach(this::add);
         }
@@ -276,7 +276,7 @@ final class HistoryGenerator {
     }
 
     /// Returns programs for members 1 to `count`, with at least one Cetera and one Go member.
-    private Map<Integer, Server> mixed(int count, Release goRelease) {
+    private Map<Integer, Server> mixedServers(int count, Release goRelease) {
         var servers = new TreeMap<Integer, Server>();
         int cetera = values.below(count);
         for (int i = 0; i < count; i++) {
@@ -286,19 +286,19 @@ final class HistoryGenerator {
         return servers;
     }
 
-    private int voter() {
+    private int randomVoter() {
         return values.oneOf(topology.runningVoters());
     }
 
-    private Server go() {
+    private Server goServer() {
         return new Server(topology.version());
     }
 
     private Server anyServer() {
-        return values.percent(50) ? Server.CETERA : go();
+        return values.percent(50) ? Server.CETERA : goServer();
     }
 
-    private Server otherKind(int member) {
-        return topology.server(member).isCetera() ? go() : Server.CETERA;
+    private Server otherImplementation(int member) {
+        return topology.server(member).isCetera() ? goServer() : Server.CETERA;
     }
 }

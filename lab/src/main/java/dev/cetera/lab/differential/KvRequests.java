@@ -84,16 +84,16 @@ final class KvRequests {
             range.setRevision(values.revision());
         }
         if (values.percent(35)) {
-            range.setSortOrderValue(values.constant(3)).setSortTargetValue(values.constant(5));
+            range.setSortOrderValue(values.enumNumber(3)).setSortTargetValue(values.enumNumber(5));
         }
         if (values.percent(20)) {
-            range.setMinModRevision(filter()).setMaxModRevision(filter());
-            range.setMinCreateRevision(filter()).setMaxCreateRevision(filter());
+            range.setMinModRevision(revisionFilter()).setMaxModRevision(revisionFilter());
+            range.setMinCreateRevision(revisionFilter()).setMaxCreateRevision(revisionFilter());
         }
         return range.build();
     }
 
-    private long filter() {
+    private long revisionFilter() {
         return values.percent(35) ? values.revision() : 0;
     }
 
@@ -148,7 +148,7 @@ final class KvRequests {
     private Compare compare() {
         Values.Range keys = values.percent(60) ? new Values.Range(values.key(), ByteString.EMPTY) : values.range();
         var compare = Compare.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
-        compare.setResultValue(values.constant(4)).setTargetValue(values.constant(5));
+        compare.setResultValue(values.enumNumber(4)).setTargetValue(values.enumNumber(5));
         // The operand sometimes belongs to another target, or is missing.
         switch (values.percent(10) ? values.below(6) : compare.getTargetValue()) {
             case Compare.CompareTarget.VERSION_VALUE -> compare.setVersion(values.smallNumber());
@@ -172,7 +172,7 @@ final class KvRequests {
             create.setWatchId(values.smallNumber());
         }
         while (values.percent(20)) {
-            create.addFiltersValue(values.constant(2));
+            create.addFiltersValue(values.enumNumber(2));
         }
         return WatchRequest.newBuilder().setCreateRequest(create).build();
     }

@@ -24,10 +24,10 @@ final class LeaseRequests {
     private static final List<Long> ODD_TTLS = List.of(0L, 1L, 3L, -1L, Long.MIN_VALUE, MAX_TTL, MAX_TTL + 1);
 
     private final Values values;
-    private int names;
+    private int nameCount;
 
     /// The lease of the last Lock or Campaign.
-    private long holder = 1;
+    private long holderLease = 1;
 
     LeaseRequests(Values values) {
         this.values = values;
@@ -66,28 +66,31 @@ final class LeaseRequests {
     }
 
     private Request acquire() {
-        names++;
-        holder = values.between(1, 4);
+        nameCount++;
+        holderLease = values.between(1, 4);
         if (values.percent(40)) {
             return new Request(
                     "Lock",
-                    LockRequest.newBuilder().setName(name()).setLease(holder).build());
+                    LockRequest.newBuilder()
+                            .setName(name())
+                            .setLease(holderLease)
+                            .build());
         }
         return new Request(
                 "Campaign",
                 CampaignRequest.newBuilder()
                         .setName(name())
-                        .setLease(holder)
+                        .setLease(holderLease)
                         .setValue(values.value())
                         .build());
     }
 
     private Request useLastName() {
-        ByteString key = name().concat(Values.bytes("/" + holder));
+        ByteString key = name().concat(Values.bytes("/" + holderLease));
         var leader = LeaderKey.newBuilder()
                 .setName(name())
                 .setKey(key)
-                .setLease(holder)
+                .setLease(holderLease)
                 .setRev(values.revision());
         return switch (values.below(6)) {
             case 0 ->
@@ -111,6 +114,6 @@ final class LeaseRequests {
     }
 
     private ByteString name() {
-        return Values.bytes("/app/lock" + names);
+        return Values.bytes("/app/lock" + nameCount);
     }
 }

@@ -38,8 +38,8 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
     private static final Request ALL_KEYS = new Request(
             "Range",
             RangeRequest.newBuilder()
-                    .setKey(Values.ALL)
-                    .setRangeEnd(Values.ALL)
+                    .setKey(Values.ZERO_BYTE)
+                    .setRangeEnd(Values.ZERO_BYTE)
                     .setSerializable(true)
                     .build());
 
@@ -57,8 +57,8 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
         if (topology.learners().contains(member)) {
             return new MemberState(items, false);
         }
-        items.put("leases", served(client, member, "LeaseLeases"));
-        items.put("members", served(client, member, "MemberList"));
+        items.put("leases", fetchNormalized(client, member, "LeaseLeases"));
+        items.put("members", fetchNormalized(client, member, "MemberList"));
         Outcome hash = currentHash(client, member);
         items.put("history", hash.response() instanceof HashKVResponse response ? text(response) : hash.toString());
         Outcome snapshot = client.sendAsRoot(member, Request.empty("Snapshot"));
@@ -96,7 +96,7 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
                 .toList();
     }
 
-    private static String served(Client client, int member, String method) {
+    private static String fetchNormalized(Client client, int member, String method) {
         Request request = Request.empty(method);
         return Normalizer.normalize(request.message(), client.sendAsRoot(member, request))
                 .map(response -> Messages.without(response, "header"))
@@ -108,25 +108,25 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
         try {
             Files.write(file, snapshot.toByteArray());
             try (ReadTx backend = Bolt.view(Disk.real(), file)) {
-                rows(backend, Bucket.AUTH, (key, value) -> items.put("auth " + text(key), hex(value)));
-                rows(backend, Bucket.AUTH_USERS, (key, value) -> items.put("user " + text(key), user(value)));
-                rows(
+                forEachRow(backend, Bucket.AUTH, (key, value) -> items.put("auth " + text(key), hex(value)));
+                forEachRow(backend, Bucket.AUTH_USERS, (key, value) -> items.put("user " + text(key), user(value)));
+                forEachRow(
                         backend,
                         Bucket.AUTH_ROLES,
                         (key, value) -> items.put("role " + text(key), ScriptFormat.print(Role.parseFrom(value))));
-                rows(
+                forEachRow(
                         backend,
                         Bucket.LEASE,
                         (key, value) -> items.put("lease " + hex(key), ScriptFormat.print(Lease.parseFrom(value))));
-                rows(
+                forEachRow(
                         backend,
                         Bucket.ALARM,
                         (key, _) -> items.put(
-                                "alarm " + ScriptFormat.print(placeholders.abstracted(AlarmMember.parseFrom(key))),
+                                "alarm " + ScriptFormat.print(placeholders.toPlaceholders(AlarmMember.parseFrom(key))),
                                 "raised"));
                 // Older releases do not read these rows, and leave stale ones.
-                if (version.since(Release.V3_6)) {
-                    rows(
+                if (version.isAtLeast(Release.V3_6)) {
+                    forEachRow(
                             backend,
                             Bucket.MEMBERS,
                             (key, value) -> items.put(
@@ -143,11 +143,11 @@ record MemberState(SortedMap<String, String> items, boolean complete) {
         void accept(ByteString key, ByteString value) throws IOException;
     }
 
-    private static void rows(ReadTx backend, Bucket name, RowReader reader) throws IOException {
+    private static void forEachRow(ReadTx backend, Bucket name, RowReader reader) throws IOException {
         var bucket = backend.bucket(name.bytes());
         if (bucket != null) {
             var cursor = bucket.cursor();
-            for (boolean more = cursor.first(); more; more = cursor.next()) {
+            for (boolean hasEntry = cursor.first(); hasEntry; hasEntry = cursor.next()) {
                 reader.accept(ByteString.copyFrom(cursor.key()), ByteString.copyFrom(cursor.value()));
             }
         }

@@ -14,22 +14,22 @@ final class Messages {
 
     /// Returns all messages of a type within `message`, including itself, in depth-first order.
     static <T extends Message> List<T> find(Message message, Class<T> type) {
-        var found = new ArrayList<T>();
+        var matches = new ArrayList<T>();
         if (type.isInstance(message)) {
-            found.add(type.cast(message));
+            matches.add(type.cast(message));
         }
         message.getAllFields().forEach((field, value) -> {
             for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
                 if (element instanceof Message nested) {
-                    found.addAll(find(nested, type));
+                    matches.addAll(find(nested, type));
                 }
             }
         });
-        return found;
+        return matches;
     }
 
-    /// Applies `change` to every message within `message`, inner ones first, and then to `message`.
-    static Message rewrite(Message message, UnaryOperator<Message> change) {
+    /// Applies `transform` to every message within `message`, inner ones first, and then to `message`.
+    static Message rewrite(Message message, UnaryOperator<Message> transform) {
         Message.Builder builder = message.toBuilder();
         message.getAllFields().forEach((field, value) -> {
             if (field.getJavaType() != FieldDescriptor.JavaType.MESSAGE) {
@@ -40,11 +40,11 @@ final class Messages {
                     field.isRepeated()
                             ? ((List<?>) value)
                                     .stream()
-                                            .map(nested -> rewrite((Message) nested, change))
+                                            .map(nested -> rewrite((Message) nested, transform))
                                             .toList()
-                            : rewrite((Message) value, change));
+                            : rewrite((Message) value, transform));
         });
-        return change.apply(builder.build());
+        return transform.apply(builder.build());
     }
 
     /// Clears the fields with these names, at any depth.

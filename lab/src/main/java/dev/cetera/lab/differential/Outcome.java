@@ -39,8 +39,8 @@ record Outcome(@Nullable Message response, String error) {
         return type.cast(Objects.requireNonNull(response, error));
     }
 
-    Outcome map(UnaryOperator<Message> change) {
-        return response == null ? this : of(change.apply(response));
+    Outcome map(UnaryOperator<Message> transform) {
+        return response == null ? this : of(transform.apply(response));
     }
 
     @Override

@@ -32,7 +32,7 @@ final class Placeholders {
     private final Map<String, String> placeholderUrls = new HashMap<>();
     private final Map<String, Long> numberByPeerUrl = new HashMap<>();
     private final Map<Long, Long> realIds = new HashMap<>();
-    private final Map<Long, Long> numbers = new HashMap<>();
+    private final Map<Long, Long> numbersById = new HashMap<>();
 
     static String peerUrl(int member) {
         return "peer:m" + member;
@@ -86,12 +86,12 @@ final class Placeholders {
     }
 
     /// Replaces this cluster's values in a response with placeholders, and records the IDs of the listed members.
-    Message abstracted(Message response) {
+    Message toPlaceholders(Message response) {
         for (Member member : Messages.find(response, Member.class)) {
             Long number = member.getPeerURLsCount() == 1 ? numberByPeerUrl.get(member.getPeerURLs(0)) : null;
             if (number != null) {
                 realIds.put(number, member.getID());
-                numbers.put(member.getID(), number);
+                numbersById.put(member.getID(), number);
             }
         }
         return Messages.rewrite(response, nested -> switch (nested) {
@@ -115,7 +115,7 @@ final class Placeholders {
 
     /// Returns the number of the member with this ID, or `id` itself if it is unknown.
     long number(long id) {
-        return numbers.getOrDefault(id, id);
+        return numbersById.getOrDefault(id, id);
     }
 
     private long realId(long number) {

@@ -40,13 +40,13 @@ final class Processes implements AutoCloseable {
     private final Map<Integer, Server> running = new TreeMap<>();
 
     /// The number of bytes of each log that have been searched for a panic.
-    private final Map<Integer, Long> searched = new HashMap<>();
+    private final Map<Integer, Long> searchedLogBytes = new HashMap<>();
 
     Processes(Side side, Path directory) throws IOException {
         this.side = side;
         this.directory = Files.createDirectories(directory);
         for (int number = 1; number <= Topology.MAX_MEMBERS; number++) {
-            Member member = Member.in(directory, "m" + number);
+            Member member = Member.create(directory, "m" + number);
             member.omitInitialCluster();
             members.put(number, member);
         }
@@ -114,11 +114,11 @@ final class Processes implements AutoCloseable {
         return Files.readString(output);
     }
 
-    /// Polls `obstacle` until it returns null. A non-null result describes what is still pending.
-    void await(String subject, Supplier<@Nullable String> obstacle) {
+    /// Polls `pendingReason` until it returns null. A non-null result describes what is still pending.
+    void await(String subject, Supplier<@Nullable String> pendingReason) {
         long start = System.nanoTime();
         long pause = FIRST_POLL.toNanos();
-        for (String reason = obstacle.get(); reason != null; reason = obstacle.get()) {
+        for (String reason = pendingReason.get(); reason != null; reason = pendingReason.get()) {
             checkForExit();
             if (System.nanoTime() - start > TIMEOUT.toNanos()) {
                 throw failure(Kind.TIMEOUT, subject, reason);
@@ -138,7 +138,7 @@ final class Processes implements AutoCloseable {
 
     void checkForExit() {
         running.forEach((number, server) -> {
-            if (!member(number).alive()) {
+            if (!member(number).isAlive()) {
                 searchLog(number);
                 throw crash(number, "exited; its log ends:\n" + member(number).logTail());
             }
@@ -149,11 +149,11 @@ final class Processes implements AutoCloseable {
         try {
             Member member = member(number);
             long length = member.logLength();
-            var panic = PANIC.matcher(member.logFrom(searched.getOrDefault(number, 0L)));
+            var panic = PANIC.matcher(member.logFrom(searchedLogBytes.getOrDefault(number, 0L)));
             if (panic.find()) {
                 throw crash(number, "logged: " + panic.group());
             }
-            searched.put(number, length);
+            searchedLogBytes.put(number, length);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

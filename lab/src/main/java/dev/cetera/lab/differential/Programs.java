@@ -27,13 +27,13 @@ record Programs(Program cetera, Set<Option> options, Path jwtKey) {
 
     /// Returns the number of entries after which a leader of this or a later release has compacted all earlier ones.
     static int entriesToForceSnapshot(Release release) {
-        int kept = release.since(Release.V3_5) ? CATCH_UP_ENTRIES : DEFAULT_CATCH_UP_ENTRIES;
-        return kept + SNAPSHOT_COUNT + LOG_COMPACTION_INTERVAL;
+        int retainedEntries = release.isAtLeast(Release.V3_5) ? CATCH_UP_ENTRIES : DEFAULT_CATCH_UP_ENTRIES;
+        return retainedEntries + SNAPSHOT_COUNT + LOG_COMPACTION_INTERVAL;
     }
 
     /// Returns the program whose `snapshot` and `defrag` subcommands handle the files of a release.
     static String offlineTool(Release release) {
-        Path tool = release.since(Release.V3_5)
+        Path tool = release.isAtLeast(Release.V3_5)
                 ? ReferencePrograms.path("etcdctl-3.7", "etcdutl")
                 : ReferencePrograms.path("etcd-" + release, "etcdctl");
         return tool.toString();
@@ -45,7 +45,7 @@ record Programs(Program cetera, Set<Option> options, Path jwtKey) {
     Program member(Server server, Release release) {
         // The strict check depends on how long members have been connected. Topology protects the quorum instead.
         var flags = new ArrayList<>(List.of("--strict-reconfig-check=false"));
-        if (server.isCetera() || release.since(Release.V3_4)) {
+        if (server.isCetera() || release.isAtLeast(Release.V3_4)) {
             flags.add("--bcrypt-cost=4");
         }
         if (options.contains(Option.JWT)) {
@@ -56,8 +56,8 @@ record Programs(Program cetera, Set<Option> options, Path jwtKey) {
         }
         if (options.contains(Option.FREQUENT_SNAPSHOTS)) {
             flags.add("--snapshot-count=" + SNAPSHOT_COUNT);
-            if (release.since(Release.V3_5)) {
-                String prefix = release.since(Release.V3_6) ? "--" : "--experimental-";
+            if (release.isAtLeast(Release.V3_5)) {
+                String prefix = release.isAtLeast(Release.V3_6) ? "--" : "--experimental-";
                 flags.add(prefix + "snapshot-catchup-entries=" + CATCH_UP_ENTRIES);
             }
         }

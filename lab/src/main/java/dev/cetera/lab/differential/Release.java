@@ -18,11 +18,11 @@ record Release(int minor) implements Comparable<Release> {
                 .orElseThrow(() -> new IllegalArgumentException("release " + text + ": expected one of " + ALL));
     }
 
-    boolean before(Release other) {
+    boolean isBefore(Release other) {
         return minor < other.minor;
     }
 
-    boolean since(Release other) {
+    boolean isAtLeast(Release other) {
         return minor >= other.minor;
     }
 

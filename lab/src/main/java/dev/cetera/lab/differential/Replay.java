@@ -31,23 +31,27 @@ final class Replay {
     private final Topology topology;
     private final Deployment mixed;
     private final Deployment reference;
-    private final AtomicReference<Facts> facts;
+    private final AtomicReference<TrackedState> trackedState;
     private final Report report = new Report();
     private final CallComparison calls;
     private final StateComparison states;
-    private Facts factsOfBackup = Facts.INITIAL;
-    private int step;
+    private TrackedState stateAtBackup = TrackedState.INITIAL;
+    private int stepIndex;
 
     /// The last step after which all members had the same state.
-    private int lastAgreement = -1;
+    private int lastAgreedStep = -1;
 
     private Replay(
-            Script script, Topology topology, Deployment mixed, Deployment reference, AtomicReference<Facts> facts) {
+            Script script,
+            Topology topology,
+            Deployment mixed,
+            Deployment reference,
+            AtomicReference<TrackedState> trackedState) {
         this.topology = topology;
         this.mixed = mixed;
         this.reference = reference;
-        this.facts = facts;
-        this.calls = new CallComparison(topology, script.options(), mixed, reference, facts, report);
+        this.trackedState = trackedState;
+        this.calls = new CallComparison(topology, script.options(), mixed, reference, trackedState, report);
         this.states = new StateComparison(topology, mixed, reference);
     }
 
@@ -56,23 +60,24 @@ final class Replay {
     static Report run(Script script, Program cetera, Path directory) throws IOException {
         Path jwtKey = Files.writeString(Files.createDirectories(directory).resolve("jwt.key"), "test-secret".repeat(4));
         var programs = new Programs(cetera, script.options(), jwtKey);
-        var topology = new Topology(script.release(), script.founders());
-        var facts = new AtomicReference<>(Facts.INITIAL);
-        try (var mixed = new Deployment(Side.MIXED, directory.resolve("mixed"), programs, topology, facts::get);
-                var reference =
-                        new Deployment(Side.REFERENCE, directory.resolve("all-go"), programs, topology, facts::get);
+        var topology = new Topology(script.release(), script.initialMembers());
+        var trackedState = new AtomicReference<>(TrackedState.INITIAL);
+        try (var mixed = new Deployment(Side.MIXED, directory.resolve("mixed"), programs, topology, trackedState::get);
+                var reference = new Deployment(
+                        Side.REFERENCE, directory.resolve("all-go"), programs, topology, trackedState::get);
                 var trace = new PrintWriter(Files.newBufferedWriter(directory.resolve("steps.log")), true)) {
-            return new Replay(script, topology, mixed, reference, facts).run(script.steps(), trace);
+            return new Replay(script, topology, mixed, reference, trackedState).run(script.steps(), trace);
         }
     }
 
     private Report run(List<Step> steps, PrintWriter trace) {
         try {
-            for (step = 0; step < steps.size(); step++) {
-                report.beginStep(step);
-                if (topology.allows(steps.get(step))) {
-                    trace.println(Instant.now() + " step " + (step + 1) + ": " + ScriptFormat.print(steps.get(step)));
-                    perform(steps.get(step));
+            for (stepIndex = 0; stepIndex < steps.size(); stepIndex++) {
+                report.beginStep(stepIndex);
+                if (topology.allows(steps.get(stepIndex))) {
+                    trace.println(Instant.now() + " step " + (stepIndex + 1) + ": "
+                            + ScriptFormat.print(steps.get(stepIndex)));
+                    perform(steps.get(stepIndex));
                 }
             }
             calls.closeWatches();
@@ -83,57 +88,57 @@ final class Replay {
         return report;
     }
 
-    private void perform(Step next) {
-        if (next instanceof Call call) {
-            if (calls.compare(call) || step - lastAgreement > CALLS_BETWEEN_COMPARISONS) {
+    private void perform(Step nextStep) {
+        if (nextStep instanceof Call call) {
+            if (calls.compare(call) || stepIndex - lastAgreedStep > CALLS_BETWEEN_COMPARISONS) {
                 compareStates();
             }
             return;
         }
         report.countLifeCycleStep();
         calls.closeWatches();
-        prepare(next);
-        topology.apply(next);
-        performInBoth(next);
-        if (!(next instanceof Operation operation && operation.action() == Action.LEAD)) {
+        prepare(nextStep);
+        topology.apply(nextStep);
+        performInBoth(nextStep);
+        if (!(nextStep instanceof Operation operation && operation.action() == Action.LEAD)) {
             compareStates();
         }
     }
 
-    private void prepare(Step next) {
-        Action action = next instanceof Operation operation ? operation.action() : null;
-        Mode mode = next instanceof Launch launch ? launch.mode() : null;
+    private void prepare(Step nextStep) {
+        Action action = nextStep instanceof Operation operation ? operation.action() : null;
+        Mode mode = nextStep instanceof Launch launch ? launch.mode() : null;
         if (mode != null || action == Action.UPGRADE || action == Action.DOWNGRADE) {
             calls.dropTokens();
         }
         if (action == Action.BACKUP || action == Action.COPY_BACKEND) {
-            factsOfBackup = Objects.requireNonNull(facts.get());
+            stateAtBackup = Objects.requireNonNull(trackedState.get());
         }
         if (mode == Mode.RESTORE) {
-            facts.set(factsOfBackup);
+            trackedState.set(stateAtBackup);
         } else if (topology.hasQuorum()) {
-            boolean stops = action == Action.STOP || action == Action.KILL || action == Action.UPGRADE;
+            boolean stopsMember = action == Action.STOP || action == Action.KILL || action == Action.UPGRADE;
             // On restart, etcd 3.3 and 3.4 apply the entries after the last key change again: auth entries twice, and
             // writes that an alarm had rejected.
-            boolean marks = (stops || mode == Mode.FORCE_NEW_CLUSTER)
-                    && topology.version().before(Release.V3_5);
+            boolean writesMarker = (stopsMember || mode == Mode.FORCE_NEW_CLUSTER)
+                    && topology.version().isBefore(Release.V3_5);
             for (Deployment cluster : List.of(mixed, reference)) {
-                if (marks) {
+                if (writesMarker) {
                     var _ = cluster.client().sendAsRoot(topology.leader(), MARKER);
                 }
                 topology.running().forEach(cluster.client()::catchUp);
             }
-            if (marks) {
+            if (writesMarker) {
                 // This commits the backends, so that offline tools find the same revision after a kill.
                 compareStates();
             }
         }
     }
 
-    private void performInBoth(Step next) {
-        Both<String> reports = Both.run(() -> mixed.perform(next), () -> reference.perform(next));
+    private void performInBoth(Step nextStep) {
+        ResultPair<String> reports = ResultPair.run(() -> mixed.perform(nextStep), () -> reference.perform(nextStep));
         if (!reports.mixed().equals(reports.reference())) {
-            String text = ScriptFormat.print(next);
+            String text = ScriptFormat.print(nextStep);
             report.add(new Finding(
                     Finding.Kind.RESPONSE,
                     text.split(" ", -1)[0],
@@ -143,16 +148,16 @@ final class Replay {
 
     private void compareStates() {
         states.checkBoth();
-        lastAgreement = step;
+        lastAgreedStep = stepIndex;
     }
 
     /// Decides which cluster is at fault. A crash is reported in preference to the timeouts that it causes.
     private void diagnose(ReplayException failure) {
-        ReplayException ofReference = failure.side() == Side.REFERENCE
+        ReplayException referenceFailure = failure.side() == Side.REFERENCE
                 ? Objects.requireNonNullElse(failureOf(reference.processes()::checkForCrash), failure)
                 : failureOf(states::checkReference);
-        if (ofReference != null) {
-            report.failReference(ofReference.finding(), lastAgreement);
+        if (referenceFailure != null) {
+            report.failReference(referenceFailure.finding(), lastAgreedStep);
         } else {
             report.add(Objects.requireNonNullElse(failureOf(mixed.processes()::checkForCrash), failure)
                     .finding());

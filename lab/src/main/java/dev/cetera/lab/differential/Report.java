@@ -20,7 +20,7 @@ final class Report {
     }
 
     private final List<Entry> findings = new ArrayList<>();
-    private final Map<KnownDifference, Integer> known = new EnumMap<>(KnownDifference.class);
+    private final Map<KnownDifference, Integer> differenceCounts = new EnumMap<>(KnownDifference.class);
     private @Nullable Entry referenceFailure;
     private int step;
     private int calls;
@@ -39,7 +39,7 @@ final class Report {
     }
 
     Map<KnownDifference, Integer> knownDifferences() {
-        return Collections.unmodifiableMap(known);
+        return Collections.unmodifiableMap(differenceCounts);
     }
 
     int calls() {
@@ -70,7 +70,7 @@ final class Report {
     }
 
     void count(KnownDifference difference) {
-        known.merge(difference, 1, Integer::sum);
+        differenceCounts.merge(difference, 1, Integer::sum);
     }
 
     /// Records whether Cetera admitted a call that can harm Go members. If so, a failure of the all-Go cluster
@@ -84,12 +84,12 @@ final class Report {
     }
 
     /// Records a failure of etcd itself, and drops the findings since the last step at which all members agreed.
-    void failReference(Finding finding, int lastAgreement) {
+    void failReference(Finding finding, int lastAgreedStep) {
         if (harmfulCallAdmitted) {
             add(finding);
             return;
         }
-        findings.removeIf(entry -> entry.step() > lastAgreement);
+        findings.removeIf(entry -> entry.step() > lastAgreedStep);
         referenceFailure = new Entry(step, finding);
     }
 }

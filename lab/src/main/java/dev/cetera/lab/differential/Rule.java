@@ -8,19 +8,19 @@ sealed interface Rule {
     record Skipped(Predicate<Situation> applies) implements Rule {}
 
     /// The call would crash Go members or make members diverge, so a Go member must not receive it. It is sent only
-    /// if `guarded` holds, and is then treated as [Refused].
+    /// if `guarded` holds, and is then treated as [Rejected].
     record Harmful(Predicate<Situation> applies, Predicate<Situation> guarded, String error) implements Rule {
         Harmful(Predicate<Situation> applies, String error) {
-            this(applies, Situation::entersAtCetera, error);
+            this(applies, Situation::isSentToCetera, error);
         }
     }
 
     /// Cetera may reject the call with an error that matches the regular expression. The call is then not sent to
     /// the all-Go cluster, and the next state comparison verifies that it had no effect.
-    record Refused(Predicate<Situation> applies, String error) implements Rule {}
+    record Rejected(Predicate<Situation> applies, String error) implements Rule {}
 
     /// The call is sent to both clusters, and the outcomes may differ as `tolerance` allows.
-    record Answered(Tolerance tolerance) implements Rule {}
+    record Tolerated(Tolerance tolerance) implements Rule {}
 
     interface Tolerance {
         boolean accepts(Situation situation, Outcome mixed, Outcome reference);

@@ -30,7 +30,7 @@ final class Runner {
     private final Duration shrinkTime;
     private final PrintWriter out;
     private final Map<Verdict, Integer> verdicts = new EnumMap<>(Verdict.class);
-    private final Map<KnownDifference, Integer> known = new EnumMap<>(KnownDifference.class);
+    private final Map<KnownDifference, Integer> differenceCounts = new EnumMap<>(KnownDifference.class);
     private long calls;
     private long lifeCycleSteps;
 
@@ -46,14 +46,14 @@ final class Runner {
 
     Verdict run(String name, Script script) throws IOException {
         long start = System.nanoTime();
-        Path files = directory.resolve(name);
-        Report report = replay(script, files);
+        Path runDirectory = directory.resolve(name);
+        Report report = replay(script, runDirectory);
         boolean confirmed = false;
         for (int attempt = 1; report.timedOut() && !confirmed && attempt < ATTEMPTS; attempt++) {
             out.println(name + ": repeating after a timeout");
             print(report);
             Report previous = report;
-            report = replay(script, files);
+            report = replay(script, runDirectory);
             confirmed = failAtSameStep(previous, report);
         }
         Verdict verdict = report.timedOut() && !confirmed ? Verdict.INCONCLUSIVE : verdictOf(report);
@@ -67,13 +67,13 @@ final class Runner {
                 Duration.ofNanos(System.nanoTime() - start).toSeconds());
         print(report);
         if (verdict == Verdict.PASSED) {
-            Directories.delete(files);
+            Directories.delete(runDirectory);
         } else {
-            Files.writeString(files.resolve("history.txt"), ScriptFormat.print(script));
-            out.println("  script, logs and data: " + files);
+            Files.writeString(runDirectory.resolve("history.txt"), ScriptFormat.print(script));
+            out.println("  script, logs and data: " + runDirectory);
         }
         if (verdict == Verdict.FAILED && shrinkTime.isPositive() && !report.timedOut()) {
-            shrink(script, report.findings().getFirst(), files);
+            shrink(script, report.findings().getFirst(), runDirectory);
         }
         out.flush();
         return verdict;
@@ -81,7 +81,7 @@ final class Runner {
 
     void printSummary() {
         out.println("histories: " + verdicts + "; " + calls + " calls, " + lifeCycleSteps + " life-cycle steps");
-        out.println("known differences: " + known);
+        out.println("known differences: " + differenceCounts);
         out.flush();
     }
 
@@ -96,54 +96,55 @@ final class Runner {
         return report.referenceFailure() == null ? Verdict.PASSED : Verdict.ETCD_BUG;
     }
 
-    private static boolean failAtSameStep(Report one, Report other) {
-        return !one.findings().isEmpty()
-                && !other.findings().isEmpty()
-                && one.findings().getFirst().step()
-                        == other.findings().getFirst().step();
+    private static boolean failAtSameStep(Report first, Report second) {
+        return !first.findings().isEmpty()
+                && !second.findings().isEmpty()
+                && first.findings().getFirst().step()
+                        == second.findings().getFirst().step();
     }
 
     private void count(Verdict verdict, Report report) {
         verdicts.merge(verdict, 1, Integer::sum);
-        report.knownDifferences().forEach((difference, count) -> known.merge(difference, count, Integer::sum));
+        report.knownDifferences()
+                .forEach((difference, count) -> differenceCounts.merge(difference, count, Integer::sum));
         calls += report.calls();
         lifeCycleSteps += report.lifeCycleSteps();
     }
 
     private void print(Report report) {
         report.findings().forEach(entry -> out.print(entry.toString().indent(2)));
-        Report.Entry ofReference = report.referenceFailure();
-        if (ofReference != null) {
-            out.print(("in the all-Go cluster, " + ofReference).indent(2));
+        Report.Entry referenceFailure = report.referenceFailure();
+        if (referenceFailure != null) {
+            out.print(("in the all-Go cluster, " + referenceFailure).indent(2));
         }
         out.flush();
     }
 
-    private void shrink(Script script, Report.Entry failure, Path files) throws IOException {
+    private void shrink(Script script, Report.Entry failure, Path runDirectory) throws IOException {
         long start = System.nanoTime();
         int length = Math.min(failure.step() + 1, script.steps().size());
-        Path trial = files.resolve("trial");
+        Path trial = runDirectory.resolve("trial");
         Script shortest = Shrinker.shrink(
                 script.withSteps(script.steps().subList(0, length)),
                 candidate -> reproduces(candidate, failure.finding(), trial),
                 () -> System.nanoTime() - start > shrinkTime.toNanos());
         Directories.delete(trial);
-        Path file = Files.writeString(files.resolve("shrunk.txt"), ScriptFormat.print(shortest));
+        Path file = Files.writeString(runDirectory.resolve("shrunk.txt"), ScriptFormat.print(shortest));
         out.println("  shrunk to " + shortest.steps().size() + " steps; replay with --script " + file);
         out.print(ScriptFormat.print(shortest).indent(4));
     }
 
-    private boolean reproduces(Script script, Finding finding, Path files) {
+    private boolean reproduces(Script script, Finding finding, Path runDirectory) {
         try {
-            return replay(script, files).findings().stream()
-                    .anyMatch(entry -> entry.finding().isLike(finding));
+            return replay(script, runDirectory).findings().stream()
+                    .anyMatch(entry -> entry.finding().isSameFailure(finding));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Report replay(Script script, Path files) throws IOException {
-        Directories.delete(files);
-        return Replay.run(script, cetera, files);
+    private Report replay(Script script, Path runDirectory) throws IOException {
+        Directories.delete(runDirectory);
+        return Replay.run(script, cetera, runDirectory);
     }
 }

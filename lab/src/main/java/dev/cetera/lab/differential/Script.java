@@ -8,8 +8,8 @@ import java.util.Set;
 /// Every subsequence of its steps is also a valid script, because [Replay] skips steps that [Topology] does not allow.
 ///
 /// @param release the release with which the cluster is bootstrapped
-/// @param founders the number of initial members
-record Script(Release release, int founders, Set<Option> options, List<Step> steps) {
+/// @param initialMembers the number of initial members
+record Script(Release release, int initialMembers, Set<Option> options, List<Step> steps) {
     /// Flags for all members.
     enum Option {
         /// JWTs in place of simple tokens.
@@ -23,14 +23,15 @@ record Script(Release release, int founders, Set<Option> options, List<Step> ste
     }
 
     Script {
-        if (founders < 1 || founders > Topology.MAX_MEMBERS) {
-            throw new IllegalArgumentException("founders " + founders + ": expected 1 to " + Topology.MAX_MEMBERS);
+        if (initialMembers < 1 || initialMembers > Topology.MAX_MEMBERS) {
+            throw new IllegalArgumentException(
+                    "founders " + initialMembers + ": expected 1 to " + Topology.MAX_MEMBERS);
         }
         options = Set.copyOf(options);
         steps = List.copyOf(steps);
     }
 
-    Script withSteps(List<Step> other) {
-        return new Script(release, founders, options, other);
+    Script withSteps(List<Step> newSteps) {
+        return new Script(release, initialMembers, options, newSteps);
     }
 }

@@ -36,7 +36,7 @@ final class ScriptFormat {
     private ScriptFormat() {}
 
     static String print(Script script) {
-        var text = new StringBuilder(HEADER + " " + script.release() + " " + script.founders());
+        var text = new StringBuilder(HEADER + " " + script.release() + " " + script.initialMembers());
         script.options().stream().sorted().forEach(option -> text.append(' ').append(keyword(option)));
         script.steps().forEach(step -> text.append('\n').append(print(step)));
         return text.append('\n').toString();

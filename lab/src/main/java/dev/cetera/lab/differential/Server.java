@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The program that a member runs.
 ///
-/// @param go the release of Go etcd, or null for Cetera
-record Server(@Nullable Release go) {
+/// @param goRelease the release of Go etcd, or null for Cetera
+record Server(@Nullable Release goRelease) {
     static final Server CETERA = new Server(null);
 
     private static final String GO_PREFIX = "etcd-";
@@ -21,11 +21,11 @@ record Server(@Nullable Release go) {
     }
 
     boolean isCetera() {
-        return go == null;
+        return goRelease == null;
     }
 
     @Override
     public String toString() {
-        return go == null ? "cetera" : GO_PREFIX + go;
+        return goRelease == null ? "cetera" : GO_PREFIX + goRelease;
     }
 }

@@ -39,7 +39,7 @@ final class Shrinker {
             var options = EnumSet.noneOf(Script.Option.class);
             options.addAll(best.options());
             options.remove(option);
-            attempt(new Script(best.release(), best.founders(), options, best.steps()));
+            attempt(new Script(best.release(), best.initialMembers(), options, best.steps()));
         }
         for (int i = best.steps().size() - 1; i >= 0; i--) {
             simplifyRequest(i);
@@ -48,10 +48,10 @@ final class Shrinker {
     }
 
     /// Drops all calls of a kind at once, except the last step, which shows the failure.
-    private void dropCalls(Predicate<Call> kind) {
+    private void dropCalls(Predicate<Call> filter) {
         var steps = new ArrayList<>(best.steps());
         if (!steps.isEmpty()) {
-            steps.subList(0, steps.size() - 1).removeIf(step -> step instanceof Call call && kind.test(call));
+            steps.subList(0, steps.size() - 1).removeIf(step -> step instanceof Call call && filter.test(call));
             attempt(best.withSteps(steps));
         }
     }
@@ -93,9 +93,9 @@ final class Shrinker {
             }
             List<?> elements = (List<?>) value;
             for (int i = 0; i < elements.size(); i++) {
-                var rest = new ArrayList<>(elements);
-                Message dropped = (Message) rest.remove(i);
-                simpler.add(message.toBuilder().setField(field, rest).build());
+                var remaining = new ArrayList<>(elements);
+                Message dropped = (Message) remaining.remove(i);
+                simpler.add(message.toBuilder().setField(field, remaining).build());
                 for (Message part : simplifications(dropped)) {
                     simpler.add(
                             message.toBuilder().setRepeatedField(field, i, part).build());
@@ -106,16 +106,16 @@ final class Shrinker {
     }
 
     private boolean attempt(Script candidate) {
-        Script possible = withoutImpossibleSteps(candidate);
-        if (possible.equals(best) || possible.steps().isEmpty() || timeIsUp.getAsBoolean() || !fails.test(possible)) {
+        Script valid = withoutImpossibleSteps(candidate);
+        if (valid.equals(best) || valid.steps().isEmpty() || timeIsUp.getAsBoolean() || !fails.test(valid)) {
             return false;
         }
-        best = possible;
+        best = valid;
         return true;
     }
 
     private static Script withoutImpossibleSteps(Script script) {
-        var topology = new Topology(script.release(), script.founders());
+        var topology = new Topology(script.release(), script.initialMembers());
         var steps = new ArrayList<Step>();
         for (Step step : script.steps()) {
             if (topology.allows(step)) {

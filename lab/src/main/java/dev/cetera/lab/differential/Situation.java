@@ -18,7 +18,11 @@ import java.util.function.Predicate;
 ///
 /// @param readSucceeds tries a read-only transaction in the all-Go cluster with the caller's credentials
 record Situation(
-        Call call, Topology topology, Facts facts, Set<Script.Option> options, Predicate<TxnRequest> readSucceeds) {
+        Call call,
+        Topology topology,
+        TrackedState trackedState,
+        Set<Script.Option> options,
+        Predicate<TxnRequest> readSucceeds) {
     boolean is(String... methods) {
         return call.rpc().is(methods);
     }
@@ -32,27 +36,27 @@ record Situation(
         return Messages.find(request(), type).stream().anyMatch(condition);
     }
 
-    boolean entersAtCetera() {
+    boolean isSentToCetera() {
         return topology.server(call.member()).isCetera();
     }
 
     /// Returns whether the member that receives the call runs or presents a release older than `release`.
-    boolean entryBefore(Release release) {
-        return Objects.requireNonNull(topology.referenceServer(call.member()).go())
-                .before(release);
+    boolean isReceiverBefore(Release release) {
+        return Objects.requireNonNull(topology.referenceServer(call.member()).goRelease())
+                .isBefore(release);
     }
 
-    boolean anyBefore(Release release) {
-        return topology.referenceReleases().first().before(release);
+    boolean hasMemberBefore(Release release) {
+        return topology.referenceReleases().first().isBefore(release);
     }
 
     /// Returns whether some members run `release` or a later one while others run an earlier one.
     boolean spans(Release release) {
-        return anyBefore(release) && topology.referenceReleases().last().since(release);
+        return hasMemberBefore(release) && topology.referenceReleases().last().isAtLeast(release);
     }
 
-    boolean entersAtCeteraOf(Release presented) {
-        return entersAtCetera() && !entryBefore(presented) && entryBefore(presented.next());
+    boolean isSentToCeteraOf(Release presented) {
+        return isSentToCetera() && !isReceiverBefore(presented) && isReceiverBefore(presented.next());
     }
 
     /// Returns the password that the call sets, or an empty string if it sets none.
@@ -66,17 +70,20 @@ record Situation(
 
     /// Returns whether authentication is enabled and the call may be denied. Even root's JWT can be outdated.
     boolean mayBeDenied() {
-        return facts.authEnabled()
+        return trackedState.authEnabled()
                 && (options.contains(Script.Option.JWT) || !call.caller().isRoot());
     }
 
     /// Returns whether the caller has a JWT, which stays valid when users and roles change.
     boolean hasJwt() {
-        return facts.authEnabled() && options.contains(Script.Option.JWT) && call.caller() instanceof Caller.User;
+        return trackedState.authEnabled()
+                && options.contains(Script.Option.JWT)
+                && call.caller() instanceof Caller.User;
     }
 
     boolean callerIsDeleted() {
-        return call.caller() instanceof Caller.User user && !facts.passwords().containsKey(user.name());
+        return call.caller() instanceof Caller.User user
+                && !trackedState.passwords().containsKey(user.name());
     }
 
     boolean setsPassword() {
@@ -90,7 +97,7 @@ record Situation(
     /// Returns whether this is a transaction that may delete a key and put it again. etcd's check for duplicate keys
     /// overlooks an open-ended range.
     boolean putsAfterOpenDelete(Predicate<PutRequest> condition) {
-        return has(DeleteRangeRequest.class, delete -> delete.getRangeEnd().equals(Values.ALL))
+        return has(DeleteRangeRequest.class, delete -> delete.getRangeEnd().equals(Values.ZERO_BYTE))
                 && has(PutRequest.class, condition);
     }
 

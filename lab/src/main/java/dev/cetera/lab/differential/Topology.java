@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 final class Topology {
     static final int MAX_MEMBERS = 7;
 
-    private static final class Slot {
-        final boolean founder;
+    private static final class MemberSlot {
+        final boolean isInitialMember;
         boolean learner;
         boolean running;
 
@@ -41,31 +41,31 @@ final class Topology {
         Server server;
 
         /// The release that runs in this member's place in the all-Go cluster.
-        Release reference;
+        Release referenceRelease;
 
-        Slot(boolean founder, boolean learner, Release reference) {
-            this.founder = founder;
+        MemberSlot(boolean isInitialMember, boolean learner, Release referenceRelease) {
+            this.isInitialMember = isInitialMember;
             this.learner = learner;
-            this.reference = reference;
+            this.referenceRelease = referenceRelease;
         }
     }
 
-    private final SortedMap<Integer, Slot> members = new TreeMap<>();
+    private final SortedMap<Integer, MemberSlot> members = new TreeMap<>();
     private final Set<Integer> removed = new TreeSet<>();
-    private final Release initial;
+    private final Release initialRelease;
     private Release version;
     private boolean provisional = true;
     private boolean downgrading;
     private int preferredLeader = 1;
 
     /// The cluster version of the last backup.
-    private @Nullable Release backup;
+    private @Nullable Release backupVersion;
 
-    Topology(Release release, int founders) {
-        initial = release;
+    Topology(Release release, int initialMembers) {
+        initialRelease = release;
         version = release;
-        for (int member = 1; member <= founders; member++) {
-            members.put(member, new Slot(true, false, release));
+        for (int member = 1; member <= initialMembers; member++) {
+            members.put(member, new MemberSlot(true, false, release));
         }
     }
 
@@ -86,7 +86,7 @@ final class Topology {
 
     /// Returns whether the cluster has or had members of a release before this one.
     boolean hasRunBefore(Release release) {
-        return initial.before(release) || version.before(release);
+        return initialRelease.isBefore(release) || version.isBefore(release);
     }
 
     boolean isDowngrading() {
@@ -113,8 +113,8 @@ final class Topology {
         return running().contains(member);
     }
 
-    boolean isFounder(int member) {
-        return slot(member).founder;
+    boolean isInitialMember(int member) {
+        return slot(member).isInitialMember;
     }
 
     boolean isUnused(int member) {
@@ -126,12 +126,12 @@ final class Topology {
     }
 
     boolean hasQuorum() {
-        return isQuorum(runningVoters().size(), voters());
+        return isQuorum(runningVoters().size(), voterCount());
     }
 
     int leader() {
-        List<Integer> voters = runningVoters();
-        return voters.contains(preferredLeader) ? preferredLeader : voters.getFirst();
+        List<Integer> candidates = runningVoters();
+        return candidates.contains(preferredLeader) ? preferredLeader : candidates.getFirst();
     }
 
     /// Returns the program of a started member in the mixed cluster.
@@ -141,15 +141,15 @@ final class Topology {
 
     /// Returns the program of a started member in the all-Go cluster.
     Server referenceServer(int member) {
-        return new Server(slot(member).reference);
+        return new Server(slot(member).referenceRelease);
     }
 
     /// Returns the releases that the mixed cluster's Go members last ran.
     SortedSet<Release> goReleases() {
         var releases = new TreeSet<Release>();
-        for (Slot slot : members.values()) {
+        for (MemberSlot slot : members.values()) {
             if (slot.server != null && !slot.server.isCetera()) {
-                releases.add(slot.reference);
+                releases.add(slot.referenceRelease);
             }
         }
         return releases;
@@ -158,7 +158,7 @@ final class Topology {
     /// Returns the releases of the all-Go cluster's members.
     SortedSet<Release> referenceReleases() {
         var releases = new TreeSet<Release>();
-        members.values().forEach(slot -> releases.add(slot.reference));
+        members.values().forEach(slot -> releases.add(slot.referenceRelease));
         return releases;
     }
 
@@ -183,7 +183,7 @@ final class Topology {
                 add.getPeerURLsCount() == 0
                         || add.getPeerURLsList().stream().anyMatch(url -> isTaken(url) || Placeholders.isInvalid(url))
                         || (add.getIsLearner()
-                                && version.since(Release.V3_4)
+                                && version.isAtLeast(Release.V3_4)
                                 && !learners().isEmpty());
             case MemberRemoveRequest remove -> !isMember(remove.getID());
             case MemberUpdateRequest update ->
@@ -210,35 +210,35 @@ final class Topology {
             case START ->
                 launch.servers().entrySet().stream().allMatch(entry -> canStart(entry.getKey(), entry.getValue()));
             case RESTORE ->
-                backup != null
-                        && !restoredVersion(launch).before(backup)
+                backupVersion != null
+                        && !restoredVersion(launch).isBefore(backupVersion)
                         && servers.stream()
                                 .allMatch(server -> server.isCetera()
-                                        || restoredVersion(launch).equals(server.go()));
+                                        || restoredVersion(launch).equals(server.goRelease()));
             case FORCE_NEW_CLUSTER ->
                 servers.size() == 1
                         && isSteady()
                         && runningVoters().contains(first)
-                        && slot(first).reference.equals(version)
-                        && servers.stream().allMatch(server -> server.isCetera() || version.equals(server.go()));
+                        && slot(first).referenceRelease.equals(version)
+                        && servers.stream().allMatch(server -> server.isCetera() || version.equals(server.goRelease()));
         };
     }
 
     private boolean canStart(int member, Server server) {
-        Slot slot = members.get(member);
+        MemberSlot slot = members.get(member);
         if (slot == null || slot.running) {
             return false;
         }
-        boolean joins = slot.server == null && !slot.founder;
+        boolean joins = slot.server == null && !slot.isInitialMember;
         if (joins && (downgrading || !hasQuorum())) {
             return false;
         }
-        Release release = server.go();
+        Release release = server.goRelease();
         if (release == null) {
             // While the version is provisional, a data directory does not record the release, so Cetera must learn it
             // from a Go member.
             return !provisional
-                    || (slot.server == null && slot.founder)
+                    || (slot.server == null && slot.isInitialMember)
                     || !select(other -> other.running && !Server.CETERA.equals(other.server))
                             .isEmpty()
                     || server.equals(slot.server);
@@ -249,36 +249,38 @@ final class Topology {
 
     private boolean allows(Operation operation) {
         int member = operation.member();
-        boolean served = hasQuorum() && runningVoters().contains(operation.via());
-        boolean changeable = served && !downgrading && member != operation.via();
+        boolean isServable = hasQuorum() && runningVoters().contains(operation.via());
+        boolean canChangeMembership = isServable && !downgrading && member != operation.via();
         return switch (operation.action()) {
             case STOP, KILL -> isRunning(member);
-            case LEAD, FILL, EXPIRE -> served;
+            case LEAD, FILL, EXPIRE -> isServable;
             case ADD_VOTER ->
-                changeable && isUnused(member) && isQuorum(runningVoters().size(), voters() + 1);
-            case ADD_LEARNER ->
-                changeable
+                canChangeMembership
                         && isUnused(member)
-                        && version.since(Release.V3_4)
+                        && isQuorum(runningVoters().size(), voterCount() + 1);
+            case ADD_LEARNER ->
+                canChangeMembership
+                        && isUnused(member)
+                        && version.isAtLeast(Release.V3_4)
                         && learners().isEmpty();
-            case PROMOTE -> changeable && isRunning(member) && slot(member).learner;
+            case PROMOTE -> canChangeMembership && isRunning(member) && slot(member).learner;
             case REMOVE ->
-                changeable
+                canChangeMembership
                         && members.containsKey(member)
                         && member != leader()
                         && (!runningVoters().contains(member)
-                                || isQuorum(runningVoters().size() - 1, voters() - 1));
+                                || isQuorum(runningVoters().size() - 1, voterCount() - 1));
             case UPGRADE ->
-                served
+                isServable
                         && isSteady()
                         && server(member).isCetera()
                         && goReleases().equals(Set.of(version.next()));
             case DOWNGRADE ->
-                served
+                isServable
                         && isSteady()
-                        && version.since(Release.V3_6)
+                        && version.isAtLeast(Release.V3_6)
                         && referenceReleases().equals(Set.of(version));
-            case BACKUP -> served && !provisional && !downgrading;
+            case BACKUP -> isServable && !provisional && !downgrading;
             case COPY_BACKEND -> isStopped(member) && !provisional && !downgrading;
             case DEFRAG, INSPECT -> isStopped(member);
         };
@@ -308,7 +310,7 @@ final class Topology {
                 downgrading = false;
                 members.clear();
                 removed.clear();
-                launch.servers().keySet().forEach(member -> members.put(member, new Slot(true, false, version)));
+                launch.servers().keySet().forEach(member -> members.put(member, new MemberSlot(true, false, version)));
             }
             case FORCE_NEW_CLUSTER -> {
                 removed.addAll(members.keySet());
@@ -317,9 +319,9 @@ final class Topology {
             }
         }
         for (Map.Entry<Integer, Server> entry : launch.servers().entrySet()) {
-            Slot slot = slot(entry.getKey());
+            MemberSlot slot = slot(entry.getKey());
             slot.server = entry.getValue();
-            slot.reference = Objects.requireNonNullElse(entry.getValue().go(), version);
+            slot.referenceRelease = Objects.requireNonNullElse(entry.getValue().goRelease(), version);
             slot.running = true;
         }
     }
@@ -329,8 +331,8 @@ final class Topology {
         switch (operation.action()) {
             case STOP, KILL -> slot(member).running = false;
             case LEAD -> preferredLeader = member;
-            case ADD_VOTER -> members.put(member, new Slot(false, false, version));
-            case ADD_LEARNER -> members.put(member, new Slot(false, true, version));
+            case ADD_VOTER -> members.put(member, new MemberSlot(false, false, version));
+            case ADD_LEARNER -> members.put(member, new MemberSlot(false, true, version));
             case PROMOTE -> slot(member).learner = false;
             case REMOVE -> {
                 members.remove(member);
@@ -341,7 +343,7 @@ final class Topology {
                 downgrading = true;
                 changeVersion(version.previous());
             }
-            case BACKUP, COPY_BACKEND -> backup = version;
+            case BACKUP, COPY_BACKEND -> backupVersion = version;
             case FILL, EXPIRE, DEFRAG, INSPECT -> {}
         }
     }
@@ -350,19 +352,19 @@ final class Topology {
     private void changeVersion(Release target) {
         version = target;
         members.values().forEach(slot -> slot.changedOnline |= slot.server != null && slot.server.isCetera());
-        for (Slot slot : members.values()) {
+        for (MemberSlot slot : members.values()) {
             if (Server.CETERA.equals(slot.server)) {
-                slot.reference = target;
+                slot.referenceRelease = target;
             }
         }
     }
 
     private Release restoredVersion(Launch launch) {
         return launch.servers().values().stream()
-                .map(Server::go)
+                .map(Server::goRelease)
                 .filter(Objects::nonNull)
                 .findFirst()
-                .orElse(Objects.requireNonNull(backup));
+                .orElse(Objects.requireNonNull(backupVersion));
     }
 
     private boolean isSteady() {
@@ -381,19 +383,19 @@ final class Topology {
         return members.keySet().stream().map(Placeholders::peerUrl).anyMatch(url::equals);
     }
 
-    private int voters() {
+    private int voterCount() {
         return members.size() - learners().size();
     }
 
-    private static boolean isQuorum(int available, int voters) {
-        return available > voters / 2;
+    private static boolean isQuorum(int available, int voterCount) {
+        return available > voterCount / 2;
     }
 
-    private Slot slot(int member) {
+    private MemberSlot slot(int member) {
         return Objects.requireNonNull(members.get(member));
     }
 
-    private List<Integer> select(Predicate<Slot> condition) {
+    private List<Integer> select(Predicate<MemberSlot> condition) {
         return members.entrySet().stream()
                 .filter(entry -> condition.test(entry.getValue()))
                 .map(Map.Entry::getKey)

@@ -7,7 +7,7 @@ import java.util.Random;
 
 /// Generates random field values, including extreme ones, from small sets so that requests collide. Not thread-safe.
 final class Values {
-    static final ByteString ALL = bytes("\0");
+    static final ByteString ZERO_BYTE = bytes("\0");
 
     private static final List<String> KEYS = List.of("/app/1", "/app/2", "/app/3", "/data/1", "/data/9", "/z", "a");
     private static final List<String> ODD_KEYS = List.of("", "\0", "\377", "\377\377", "/app/", "/app0", "/app/1\0");
@@ -44,9 +44,9 @@ final class Values {
         return random.nextInt(bound);
     }
 
-    /// Returns a number from `least` to `most`, inclusive.
-    int between(int least, int most) {
-        return least + random.nextInt(most - least + 1);
+    /// Returns a number from `min` to `max`, inclusive.
+    int between(int min, int max) {
+        return min + random.nextInt(max - min + 1);
     }
 
     <T> T oneOf(List<T> choices) {
@@ -63,7 +63,7 @@ final class Values {
         return switch (below(10)) {
             case 0, 1, 2, 3 -> new Range(key(), ByteString.EMPTY);
             case 4, 5 -> prefix(oneOf(PREFIXES));
-            case 6 -> new Range(percent(50) ? ALL : key(), ALL);
+            case 6 -> new Range(percent(50) ? ZERO_BYTE : key(), ZERO_BYTE);
             default -> new Range(key(), key());
         };
     }
@@ -95,7 +95,7 @@ final class Values {
     }
 
     /// Returns the number of one of `count` enum constants or, rarely, an out-of-range number.
-    int constant(int count) {
+    int enumNumber(int count) {
         return percent(2) ? oneOf(List.of(count, 99, -1)) : below(count);
     }
 }

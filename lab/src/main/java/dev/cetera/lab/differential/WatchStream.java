@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC's threads write the records; one other thread uses the stream.
 final class WatchStream implements AutoCloseable {
-    private final AtomicReference<@Nullable Outcome> first = new AtomicReference<>();
+    private final AtomicReference<@Nullable Outcome> createOutcome = new AtomicReference<>();
     private final AtomicReference<@Nullable String> cancellation = new AtomicReference<>();
     private final List<String> received = new CopyOnWriteArrayList<>();
     private final ClientCallStreamObserver<WatchRequest> requests;
@@ -30,7 +30,7 @@ final class WatchStream implements AutoCloseable {
                 .watch(new StreamObserver<>() {
                     @Override
                     public void onNext(WatchResponse response) {
-                        if (!first.compareAndSet(null, Outcome.of(response))) {
+                        if (!createOutcome.compareAndSet(null, Outcome.of(response))) {
                             record(response);
                         }
                     }
@@ -58,15 +58,15 @@ final class WatchStream implements AutoCloseable {
     }
 
     private void end(Outcome outcome) {
-        if (!first.compareAndSet(null, outcome)) {
+        if (!createOutcome.compareAndSet(null, outcome)) {
             received.add(outcome.toString());
         }
     }
 
     /// Returns the response to the create request, or null if it has not arrived.
     @Nullable
-    Outcome first() {
-        return first.get();
+    Outcome createOutcome() {
+        return createOutcome.get();
     }
 
     /// Returns everything received after the first response.
@@ -75,16 +75,17 @@ final class WatchStream implements AutoCloseable {
     }
 
     boolean startsInThePast() {
-        return startRevision != 0 && startRevision <= creation().getHeader().getRevision();
+        return startRevision != 0
+                && startRevision <= createResponse().getHeader().getRevision();
     }
 
-    private WatchResponse creation() {
-        return Objects.requireNonNull(first.get()).as(WatchResponse.class);
+    private WatchResponse createResponse() {
+        return Objects.requireNonNull(createOutcome.get()).as(WatchResponse.class);
     }
 
     /// Sends a request to cancel the stream's watcher.
     void cancelWatcher() {
-        long id = creation().getWatchId();
+        long id = createResponse().getWatchId();
         requests.onNext(WatchRequest.newBuilder()
                 .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(id))
                 .build());

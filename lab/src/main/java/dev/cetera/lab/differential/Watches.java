@@ -21,18 +21,18 @@ final class Watches {
     private record Pair(Call call, WatchStream mixed, WatchStream reference) {}
 
     private final List<Pair> open = new ArrayList<>();
-    private long lastOpened;
+    private long lastOpenedNanos;
 
     void add(Call call, WatchStream mixed, WatchStream reference) {
         open.add(new Pair(call, mixed, reference));
-        lastOpened = System.nanoTime();
+        lastOpenedNanos = System.nanoTime();
     }
 
     /// Waits until both streams of each watch have received the same events, cancels them, and returns the differences.
     List<Finding> compareAndClose() {
         var findings = new ArrayList<Finding>();
         if (!open.isEmpty()) {
-            LockSupport.parkNanos(lastOpened + MINIMUM_AGE.toNanos() - System.nanoTime());
+            LockSupport.parkNanos(lastOpenedNanos + MINIMUM_AGE.toNanos() - System.nanoTime());
         }
         for (Pair pair : open) {
             try (WatchStream mixed = pair.mixed();
@@ -65,13 +65,13 @@ final class Watches {
     private static boolean becomeEqual(Supplier<List<String>> first, Supplier<List<String>> second, int minimum) {
         long start = System.nanoTime();
         while (true) {
-            List<String> one = first.get();
-            List<String> other = second.get();
-            int common = Math.min(one.size(), other.size());
-            if (common >= minimum && one.equals(other)) {
+            List<String> firstItems = first.get();
+            List<String> secondItems = second.get();
+            int commonLength = Math.min(firstItems.size(), secondItems.size());
+            if (commonLength >= minimum && firstItems.equals(secondItems)) {
                 return true;
             }
-            if (!one.subList(0, common).equals(other.subList(0, common))
+            if (!firstItems.subList(0, commonLength).equals(secondItems.subList(0, commonLength))
                     || System.nanoTime() - start > TIMEOUT.toNanos()) {
                 return false;
             }

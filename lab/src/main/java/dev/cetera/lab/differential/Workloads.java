@@ -25,12 +25,12 @@ final class Workloads {
 
     private final Processes processes;
     private final Client client;
-    private final Supplier<Facts> facts;
+    private final Supplier<TrackedState> trackedState;
 
-    Workloads(Processes processes, Client client, Supplier<Facts> facts) {
+    Workloads(Processes processes, Client client, Supplier<TrackedState> trackedState) {
         this.processes = processes;
         this.client = client;
-        this.facts = facts;
+        this.trackedState = trackedState;
     }
 
     /// Appends entries that delete a key which does not exist. They change nothing, so their order does not matter.
@@ -62,7 +62,7 @@ final class Workloads {
     /// Attaches a key to a short lease and waits until the leader revokes it. Does nothing during an alarm, which
     /// would reject both requests.
     void expireLease(int member) {
-        if (!facts.get().alarms().isEmpty()) {
+        if (!trackedState.get().alarms().isEmpty()) {
             return;
         }
         var grant = LeaseGrantRequest.newBuilder().setID(EXPIRING_LEASE).setTTL(SHORT_TTL);

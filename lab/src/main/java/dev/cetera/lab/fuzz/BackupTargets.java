@@ -28,9 +28,9 @@ import java.util.zip.InflaterInputStream;
 final class BackupTargets {
     private static final Path DIRECTORY = Path.of("/backup");
     private static final Path SEGMENT = DIRECTORY.resolve("00000001-0000000000000000001.log");
-    private static final int COMMIT = 44;
-    private static final int BLOCKS = 156;
-    private static final int BLOCK_HEADER = 24;
+    private static final int COMMIT_OFFSET = 44;
+    private static final int BLOCKS_OFFSET = 156;
+    private static final int BLOCK_HEADER_BYTES = 24;
 
     private BackupTargets() {}
 
@@ -41,10 +41,10 @@ final class BackupTargets {
                         List.of(seedSegment(1), seedSegment(3)),
                         Set.of(BackupException.class),
                         BackupTargets::read)
-                .with(BackupTargets::mutateRecords)
-                .repairedBy(BackupTargets::repair)
+                .withMutations(BackupTargets::mutateRecords)
+                .withRepair(BackupTargets::repair)
                 // zlib expands data by at most about 1000:1, and each of the three reads copies the result a few times.
-                .within(new Budget(8L << 20, 20_000, 2_000));
+                .withBudget(new Budget(8L << 20, 20_000, 2_000));
     }
 
     private static byte[] seedSegment(int commits) throws IOException {
@@ -105,41 +105,42 @@ final class BackupTargets {
 
     /// Mutates the uncompressed records of the first block, and drops the other blocks.
     private static byte[] mutateRecords(byte[] file, Random random) {
-        int start = BLOCKS + BLOCK_HEADER;
+        int start = BLOCKS_OFFSET + BLOCK_HEADER_BYTES;
         byte[] records;
         try (var in =
                 new InflaterInputStream(new ByteArrayInputStream(file, start, Math.max(0, file.length - start)))) {
-            records = Havoc.ONCE.apply(in.readNBytes(1 << 20), random);
-        } catch (IOException unreadable) {
+            records = Havoc.INSTANCE.apply(in.readNBytes(1 << 20), random);
+        } catch (IOException e) {
             return file;
         }
         try (var in = new DeflaterInputStream(new ByteArrayInputStream(records))) {
             var data = in.readAllBytes();
-            var changed =
+            var mutated =
                     ByteBuffer.allocate(start + data.length).put(file, 0, start).put(data);
-            changed.putLong(COMMIT, changed.capacity()).putLong(COMMIT + 8, changed.getLong(BLOCKS + 8));
-            return repair(changed.putInt(BLOCKS, data.length)
-                    .putInt(BLOCKS + 4, records.length)
+            mutated.putLong(COMMIT_OFFSET, mutated.capacity())
+                    .putLong(COMMIT_OFFSET + 8, mutated.getLong(BLOCKS_OFFSET + 8));
+            return repair(mutated.putInt(BLOCKS_OFFSET, data.length)
+                    .putInt(BLOCKS_OFFSET + 4, records.length)
                     .array());
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static byte[] repair(byte[] input) {
-        if (input.length < BLOCKS) {
+        if (input.length < BLOCKS_OFFSET) {
             return input;
         }
         var file = ByteBuffer.wrap(input.clone());
-        int[] parts = {0, 16, COMMIT, 100, BLOCKS};
-        for (int i = 1; i < parts.length; i++) {
-            file.putInt(parts[i] - 4, checksum(file, parts[i - 1], parts[i] - parts[i - 1] - 4));
+        int[] boundaries = {0, 16, COMMIT_OFFSET, 100, BLOCKS_OFFSET};
+        for (int i = 1; i < boundaries.length; i++) {
+            file.putInt(boundaries[i] - 4, checksum(file, boundaries[i - 1], boundaries[i] - boundaries[i - 1] - 4));
         }
-        for (int at = BLOCKS; at + BLOCK_HEADER <= input.length; ) {
-            int length = Math.clamp(file.getInt(at), 0, input.length - at - BLOCK_HEADER);
-            file.putInt(at + 16, checksum(file, at + BLOCK_HEADER, length));
-            file.putInt(at + 20, checksum(file, at, 20));
-            at += BLOCK_HEADER + length;
+        for (int offset = BLOCKS_OFFSET; offset + BLOCK_HEADER_BYTES <= input.length; ) {
+            int length = Math.clamp(file.getInt(offset), 0, input.length - offset - BLOCK_HEADER_BYTES);
+            file.putInt(offset + 16, checksum(file, offset + BLOCK_HEADER_BYTES, length));
+            file.putInt(offset + 20, checksum(file, offset, 20));
+            offset += BLOCK_HEADER_BYTES + length;
         }
         return file.array();
     }

@@ -15,8 +15,8 @@ import java.util.Random;
 ///          | high water u64 | txid u64 | FNV-1a u64
 /// ```
 final class BoltPages {
-    private static final int HEADER = 16;
-    private static final int ELEMENT = 16;
+    private static final int HEADER_BYTES = 16;
+    private static final int ELEMENT_BYTES = 16;
     private static final int META_END = 80;
 
     private BoltPages() {}
@@ -25,34 +25,34 @@ final class BoltPages {
         int pageSize = pageSize(input);
         int pages = input.length / pageSize;
         if (pages < 3) {
-            return Havoc.ONCE.apply(input, random);
+            return Havoc.INSTANCE.apply(input, random);
         }
-        byte[] changed = input.clone();
-        var file = ByteBuffer.wrap(changed).order(ByteOrder.LITTLE_ENDIAN);
+        byte[] mutated = input.clone();
+        var file = ByteBuffer.wrap(mutated).order(ByteOrder.LITTLE_ENDIAN);
         int page = random.nextInt(8) == 0 ? random.nextInt(2) : 2 + random.nextInt(pages - 2);
-        int at = page * pageSize;
+        int pageOffset = page * pageSize;
         if (page < 2) {
-            mutateMeta(file, at, pages, random);
-            return changed;
+            mutateMeta(file, pageOffset, pages, random);
+            return mutated;
         }
         switch (random.nextInt(8)) {
-            case 0 -> copy(changed, at, random.nextInt(pages) * pageSize, pageSize, 0);
+            case 0 -> copy(mutated, pageOffset, random.nextInt(pages) * pageSize, pageSize, 0);
             case 1 -> {
                 // Keep the page ID, and copy the rest from another page.
-                copy(changed, at, random.nextInt(pages) * pageSize, pageSize, 8);
+                copy(mutated, pageOffset, random.nextInt(pages) * pageSize, pageSize, 8);
             }
-            case 2 -> mutateHeader(file, at, random);
-            case 3, 4, 5 -> mutateElement(file, at, pageSize, pages, random);
+            case 2 -> mutateHeader(file, pageOffset, random);
+            case 3, 4, 5 -> mutateElement(file, pageOffset, pageSize, pages, random);
             case 6 -> {
-                int inside = at + HEADER + random.nextInt(pageSize - HEADER);
-                changed[inside] = (byte) random.nextInt();
+                int offset = pageOffset + HEADER_BYTES + random.nextInt(pageSize - HEADER_BYTES);
+                mutated[offset] = (byte) random.nextInt();
             }
             default -> {
-                int inside = at + HEADER + random.nextInt((pageSize - HEADER) / 8) * 8;
-                file.putLong(inside, random.nextBoolean() ? random.nextInt(pages) : Havoc.extreme(random));
+                int offset = pageOffset + HEADER_BYTES + random.nextInt((pageSize - HEADER_BYTES) / 8) * 8;
+                file.putLong(offset, random.nextBoolean() ? random.nextInt(pages) : Havoc.extreme(random));
             }
         }
-        return changed;
+        return mutated;
     };
 
     private static int pageSize(byte[] input) {
@@ -65,52 +65,59 @@ final class BoltPages {
         return 4096;
     }
 
-    private static void copy(byte[] file, int to, int from, int pageSize, int skipped) {
+    private static void copy(byte[] file, int to, int from, int pageSize, int skippedBytes) {
         System.arraycopy(
-                Arrays.copyOfRange(file, from + skipped, from + pageSize), 0, file, to + skipped, pageSize - skipped);
+                Arrays.copyOfRange(file, from + skippedBytes, from + pageSize),
+                0,
+                file,
+                to + skippedBytes,
+                pageSize - skippedBytes);
     }
 
-    private static void mutateMeta(ByteBuffer file, int at, int pages, Random random) {
+    private static void mutateMeta(ByteBuffer file, int pageOffset, int pages, Random random) {
         switch (random.nextInt(7)) {
-            case 0 -> file.putInt(at + 24, random.nextBoolean() ? 1024 << random.nextInt(15) : random.nextInt());
-            case 1 -> file.putLong(at + 32, random.nextInt(pages + 2));
-            case 2 -> file.putLong(at + 48, random.nextBoolean() ? -1 : random.nextInt(pages + 2));
-            case 3 -> file.putLong(at + 56, random.nextInt(pages + 4));
-            case 4 -> file.putLong(at + 56, Havoc.extreme(random));
-            case 5 -> file.putLong(at + 64, Havoc.extreme(random));
-            default -> file.putLong(at + 32 + 8 * random.nextInt(5), Havoc.extreme(random));
+            case 0 ->
+                file.putInt(pageOffset + 24, random.nextBoolean() ? 1024 << random.nextInt(15) : random.nextInt());
+            case 1 -> file.putLong(pageOffset + 32, random.nextInt(pages + 2));
+            case 2 -> file.putLong(pageOffset + 48, random.nextBoolean() ? -1 : random.nextInt(pages + 2));
+            case 3 -> file.putLong(pageOffset + 56, random.nextInt(pages + 4));
+            case 4 -> file.putLong(pageOffset + 56, Havoc.extreme(random));
+            case 5 -> file.putLong(pageOffset + 64, Havoc.extreme(random));
+            default -> file.putLong(pageOffset + 32 + 8 * random.nextInt(5), Havoc.extreme(random));
         }
     }
 
-    private static void mutateHeader(ByteBuffer file, int at, Random random) {
+    private static void mutateHeader(ByteBuffer file, int pageOffset, Random random) {
         switch (random.nextInt(4)) {
-            case 0 -> file.putLong(at, Havoc.extreme(random));
-            case 1 -> file.putShort(at + 8, (short) (1 << random.nextInt(6)));
-            case 2 -> file.putShort(at + 10, (short) random.nextInt(random.nextBoolean() ? 0x10000 : 300));
-            default -> file.putInt(at + 12, random.nextBoolean() ? random.nextInt(4) : (int) Havoc.extreme(random));
+            case 0 -> file.putLong(pageOffset, Havoc.extreme(random));
+            case 1 -> file.putShort(pageOffset + 8, (short) (1 << random.nextInt(6)));
+            case 2 -> file.putShort(pageOffset + 10, (short) random.nextInt(random.nextBoolean() ? 0x10000 : 300));
+            default ->
+                file.putInt(pageOffset + 12, random.nextBoolean() ? random.nextInt(4) : (int) Havoc.extreme(random));
         }
     }
 
-    private static void mutateElement(ByteBuffer file, int at, int pageSize, int pages, Random random) {
-        int count = Math.min(file.getShort(at + 10) & 0xffff, (pageSize - HEADER) / ELEMENT);
+    private static void mutateElement(ByteBuffer file, int pageOffset, int pageSize, int pages, Random random) {
+        int count = Math.min(file.getShort(pageOffset + 10) & 0xffff, (pageSize - HEADER_BYTES) / ELEMENT_BYTES);
         if (count == 0) {
-            mutateHeader(file, at, random);
+            mutateHeader(file, pageOffset, random);
             return;
         }
-        int element = at + HEADER + ELEMENT * random.nextInt(count);
-        boolean leaf = file.getShort(at + 8) == 2;
+        int elementOffset = pageOffset + HEADER_BYTES + ELEMENT_BYTES * random.nextInt(count);
+        boolean leaf = file.getShort(pageOffset + 8) == 2;
         int field = random.nextInt(4);
         if (leaf && field == 0) {
-            file.putInt(element, random.nextInt(3));
+            file.putInt(elementOffset, random.nextInt(3));
         } else if (!leaf && field >= 2) {
-            file.putLong(element + 8, random.nextInt(pages + 1));
+            file.putLong(elementOffset + 8, random.nextInt(pages + 1));
         } else if (random.nextBoolean()) {
-            int other = at + HEADER + ELEMENT * random.nextInt(count);
-            int shift = (other - element) * random.nextInt(2);
-            file.putInt(element + 4 * field, file.getInt(other + 4 * field) + shift);
+            int otherOffset = pageOffset + HEADER_BYTES + ELEMENT_BYTES * random.nextInt(count);
+            int shift = (otherOffset - elementOffset) * random.nextInt(2);
+            file.putInt(elementOffset + 4 * field, file.getInt(otherOffset + 4 * field) + shift);
         } else {
             file.putInt(
-                    element + 4 * field, random.nextBoolean() ? random.nextInt(pageSize) : (int) Havoc.extreme(random));
+                    elementOffset + 4 * field,
+                    random.nextBoolean() ? random.nextInt(pageSize) : (int) Havoc.extreme(random));
         }
     }
 
@@ -118,13 +125,13 @@ final class BoltPages {
     static byte[] repair(byte[] input) {
         byte[] repaired = input.clone();
         var file = ByteBuffer.wrap(repaired).order(ByteOrder.LITTLE_ENDIAN);
-        for (int at : new int[] {0, pageSize(input)}) {
-            if (at + META_END <= repaired.length) {
+        for (int pageOffset : new int[] {0, pageSize(input)}) {
+            if (pageOffset + META_END <= repaired.length) {
                 long hash = 0xcbf29ce484222325L;
-                for (int i = at + 16; i < at + 72; i++) {
+                for (int i = pageOffset + 16; i < pageOffset + 72; i++) {
                     hash = (hash ^ (repaired[i] & 0xff)) * 0x100000001b3L;
                 }
-                file.putLong(at + 72, hash);
+                file.putLong(pageOffset + 72, hash);
             }
         }
         return repaired;

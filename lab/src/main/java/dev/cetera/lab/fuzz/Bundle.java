@@ -25,9 +25,9 @@ record Bundle(List<Part> parts) {
     }
 
     Bundle and(String name, byte[] bytes) {
-        var more = new ArrayList<>(parts);
-        more.add(new Part(name, bytes));
-        return new Bundle(more);
+        var extended = new ArrayList<>(parts);
+        extended.add(new Part(name, bytes));
+        return new Bundle(extended);
     }
 
     static Bundle unpack(byte[] input) {
@@ -58,33 +58,33 @@ record Bundle(List<Part> parts) {
 
     /// Returns a mutation that applies one of `inner` to a random part. Occasionally it removes, copies, renames or
     /// overwrites the part instead.
-    static Mutation within(Mutation... inner) {
+    static Mutation mutatingPart(Mutation... inner) {
         return (input, random) -> {
             var parts = new ArrayList<>(unpack(input).parts);
             if (parts.isEmpty()) {
-                return Havoc.ONCE.apply(input, random);
+                return Havoc.INSTANCE.apply(input, random);
             }
-            int at = random.nextInt(parts.size());
+            int index = random.nextInt(parts.size());
             if (random.nextInt(12) == 0) {
-                rearrange(parts, at, random);
+                rearrange(parts, index, random);
             } else {
-                var part = parts.get(at);
-                byte[] changed = inner[random.nextInt(inner.length)].apply(part.bytes, random);
-                parts.set(at, new Part(part.name, changed));
+                var part = parts.get(index);
+                byte[] mutated = inner[random.nextInt(inner.length)].apply(part.bytes, random);
+                parts.set(index, new Part(part.name, mutated));
             }
             return new Bundle(parts).pack();
         };
     }
 
-    private static void rearrange(List<Part> parts, int at, Random random) {
-        var part = parts.get(at);
+    private static void rearrange(List<Part> parts, int index, Random random) {
+        var part = parts.get(index);
         switch (random.nextInt(4)) {
-            case 0 -> parts.remove(at);
+            case 0 -> parts.remove(index);
             case 1 -> parts.add(new Part(renamed(part.name, random), part.bytes));
-            case 2 -> parts.set(at, new Part(renamed(part.name, random), part.bytes));
+            case 2 -> parts.set(index, new Part(renamed(part.name, random), part.bytes));
             default -> {
-                int other = random.nextInt(parts.size());
-                parts.set(at, new Part(part.name, parts.get(other).bytes));
+                int otherIndex = random.nextInt(parts.size());
+                parts.set(index, new Part(part.name, parts.get(otherIndex).bytes));
             }
         }
     }
@@ -96,13 +96,13 @@ record Bundle(List<Part> parts) {
             bytes[random.nextInt(bytes.length)] = (byte) "0123456789abcdef".charAt(random.nextInt(16));
             return new String(bytes, ISO_8859_1);
         }
-        return new String(Havoc.ONCE.apply(bytes, random), ISO_8859_1);
+        return new String(Havoc.INSTANCE.apply(bytes, random), ISO_8859_1);
     }
 
-    /// Returns a function that applies `how` to every part.
-    static UnaryOperator<byte[]> each(UnaryOperator<byte[]> how) {
+    /// Returns a function that applies `transform` to every part.
+    static UnaryOperator<byte[]> mappingParts(UnaryOperator<byte[]> transform) {
         return input -> new Bundle(unpack(input).parts.stream()
-                        .map(part -> new Part(part.name, how.apply(part.bytes)))
+                        .map(part -> new Part(part.name, transform.apply(part.bytes)))
                         .toList())
                 .pack();
     }

@@ -51,8 +51,8 @@ final class ConsoleTargets {
     static FuzzTarget value() {
         var seeds = List.of(JSON.getBytes(UTF_8), YAML.getBytes(UTF_8), new byte[] {0, '\\', 'x', -1, '\n'});
         return FuzzTarget.of("console-value", seeds, Set.of(), ConsoleTargets::render)
-                .with(JsonMutation.ONCE, Havoc.ONCE)
-                .within(BUDGET);
+                .withMutations(JsonMutation.INSTANCE, Havoc.INSTANCE)
+                .withBudget(BUDGET);
     }
 
     /// Returns a target that renders the protobuf envelope of a Kubernetes object.
@@ -71,8 +71,8 @@ final class ConsoleTargets {
                         input -> render(KUBERNETES_MAGIC
                                 .concat(ByteString.copyFrom(input))
                                 .toByteArray()))
-                .with(ProtoMutation.ONCE)
-                .within(BUDGET);
+                .withMutations(ProtoMutation.INSTANCE)
+                .withBudget(BUDGET);
     }
 
     /// Encodes pairs of field number and value.
@@ -99,13 +99,13 @@ final class ConsoleTargets {
         require(!INVISIBLE.matcher(DecodedValue.summary(input)).find(), "the summary has invisible characters");
         var value = new DecodedValue(input);
         for (var format : value.formats()) {
-            var whole = value.render(format, MAX_CHARS);
-            require(whole.format() == format, "an offered format was not used");
-            require(whole.text().length() <= MAX_CHARS, "the rendering exceeds its limit");
-            require(!INVISIBLE.matcher(whole.text()).find(), "the rendering has invisible characters");
-            var start = value.render(format, SHORT_CHARS);
-            require(whole.text().startsWith(start.text()), "a truncated rendering is not a prefix");
-            require(start.truncated() == (whole.text().length() > SHORT_CHARS), "truncation is misreported");
+            var full = value.render(format, MAX_CHARS);
+            require(full.format() == format, "an offered format was not used");
+            require(full.text().length() <= MAX_CHARS, "the rendering exceeds its limit");
+            require(!INVISIBLE.matcher(full.text()).find(), "the rendering has invisible characters");
+            var shortened = value.render(format, SHORT_CHARS);
+            require(full.text().startsWith(shortened.text()), "a truncated rendering is not a prefix");
+            require(shortened.truncated() == (full.text().length() > SHORT_CHARS), "truncation is misreported");
         }
         if (value.formats().contains(Format.JSON) && !bytes.startsWith(KUBERNETES_MAGIC)) {
             require(bytes.isValidUtf8(), "invalid UTF-8 is shown as JSON");
@@ -118,8 +118,8 @@ final class ConsoleTargets {
     static FuzzTarget editor() {
         var seeds = List.of(JSON.getBytes(UTF_8), YAML.getBytes(UTF_8));
         return FuzzTarget.of("console-editor", seeds, Set.of(), input -> edit(new String(input, UTF_8)))
-                .with(JsonMutation.ONCE, Havoc.ONCE)
-                .within(BUDGET);
+                .withMutations(JsonMutation.INSTANCE, Havoc.INSTANCE)
+                .withBudget(BUDGET);
     }
 
     private static String edit(String text) {
@@ -151,7 +151,7 @@ final class ConsoleTargets {
                         List.of(seed.getBytes(UTF_8)),
                         Set.of(ConsoleException.class),
                         ConsoleTargets::readImport)
-                .with(JsonMutation.ONCE, Havoc.ONCE);
+                .withMutations(JsonMutation.INSTANCE, Havoc.INSTANCE);
     }
 
     private static String readImport(byte[] input) {
@@ -165,13 +165,13 @@ final class ConsoleTargets {
             var object = entries.get(i).getAsJsonObject();
             require(entry.key().startsWith(file.prefix()), "a key is outside the prefix");
             require(keys.add(entry.key()), "a key is repeated");
-            require(holds(object, "key", entry.key().bytes()), "another key would be imported");
-            require(holds(object, "value", entry.value().bytes()), "another value would be imported");
+            require(hasFieldValue(object, "key", entry.key().bytes()), "another key would be imported");
+            require(hasFieldValue(object, "value", entry.value().bytes()), "another value would be imported");
         }
         return entries.size() + " entries";
     }
 
-    private static boolean holds(JsonObject entry, String field, byte[] bytes) {
+    private static boolean hasFieldValue(JsonObject entry, String field, byte[] bytes) {
         return entry.has(field)
                 ? entry.get(field).getAsString().equals(new String(bytes, UTF_8))
                 : Arrays.equals(

@@ -43,33 +43,33 @@ final class CredentialTargets {
     /// Returns a target that reads its input as a simple token, as a JWT, and as the claims of a correctly
     /// signed JWT.
     static FuzzTarget token() throws IOException {
-        var simple = TokenOptions.tokens("simple", 0, () -> 0);
-        simple.enabled();
-        simple.opened(SIMPLE_SECRET + 5, "root");
+        var simpleTokens = TokenOptions.createProvider("simple", 0, () -> 0);
+        simpleTokens.onAuthEnabled();
+        simpleTokens.onTokenIssued(SIMPLE_SECRET + 5, "root");
         var secretFile = Files.write(Files.createTempFile("secret", ".key"), SECRET);
         TokenProvider jwt;
         try {
-            jwt = TokenOptions.tokens("jwt,sign-method=HS256,priv-key=" + secretFile, 0, () -> 0);
+            jwt = TokenOptions.createProvider("jwt,sign-method=HS256,priv-key=" + secretFile, 0, () -> 0);
         } finally {
             Files.delete(secretFile);
         }
         var claims = JWT_CLAIMS.getBytes(UTF_8);
         var seeds = List.of(claims, sign(claims).getBytes(UTF_8), (SIMPLE_SECRET + 4).getBytes(UTF_8));
-        return FuzzTarget.of("token", seeds, Set.of(), input -> readToken(simple, jwt, input))
-                .with(JsonMutation.ONCE, Havoc.ONCE);
+        return FuzzTarget.of("token", seeds, Set.of(), input -> readToken(simpleTokens, jwt, input))
+                .withMutations(JsonMutation.INSTANCE, Havoc.INSTANCE);
     }
 
-    private static String readToken(TokenProvider simple, TokenProvider jwt, byte[] input) {
+    private static String readToken(TokenProvider simpleTokens, TokenProvider jwt, byte[] input) {
         var token = new String(input, ISO_8859_1);
-        long index = simple.knownFrom(token);
-        if (simple.read(token) != null) {
+        long index = simpleTokens.requiredIndex(token);
+        if (simpleTokens.verify(token) != null) {
             require(token.startsWith(SIMPLE_SECRET) && (index == 4 || index == 5), "a forged simple token is valid");
         }
-        if (jwt.read(token) != null) {
+        if (jwt.verify(token) != null) {
             var issued = sign(JWT_CLAIMS.getBytes(UTF_8));
             require(token.trim().startsWith(issued.substring(0, issued.lastIndexOf('.') + 1)), "a forged JWT is valid");
         }
-        var claim = jwt.read(sign(input));
+        var claim = jwt.verify(sign(input));
         if (claim != null) {
             var claims = JsonParser.parseString(new String(input, UTF_8)).getAsJsonObject();
             require(claims.get("username").getAsString().equals(claim.user()), "the JWT names another user");
@@ -108,25 +108,25 @@ final class CredentialTargets {
     private static String verify(X509Certificate presented, X509Certificate ca, X509Certificate leaf)
             throws CertificateException {
         var name = CommonName.of(presented);
-        boolean covered = SubjectNames.covers(presented, "a.members.test");
+        boolean coversName = SubjectNames.covers(presented, "a.members.test");
         if (isTrusted(presented, ca)) {
             var signed = presented.getTBSCertificate();
             require(
                     Arrays.equals(signed, leaf.getTBSCertificate()) || Arrays.equals(signed, ca.getTBSCertificate()),
                     "a forged certificate is trusted");
         }
-        boolean asRoot = isTrusted(presented, presented);
-        boolean asIssuer = isTrusted(leaf, presented);
+        boolean isTrustedAsRoot = isTrusted(presented, presented);
+        boolean isTrustedAsIssuer = isTrusted(leaf, presented);
         new CertificateVerifier(List.of(presented)).verifyServer(List.of(presented), "127.0.0.1:2379");
         require(SubjectNames.covers(presented, "127.0.0.1"), "a server is verified for an address that it lacks");
-        return name + ", covered " + covered + ", as root " + asRoot + ", as issuer " + asIssuer;
+        return name + ", covered " + coversName + ", as root " + isTrustedAsRoot + ", as issuer " + isTrustedAsIssuer;
     }
 
     private static boolean isTrusted(X509Certificate certificate, X509Certificate root) {
         try {
             new CertificateVerifier(List.of(root)).verifyClient(List.of(certificate));
             return true;
-        } catch (VerificationException refused) {
+        } catch (VerificationException e) {
             return false;
         }
     }
@@ -161,7 +161,7 @@ final class CredentialTargets {
         var seed = HexFormat.of().parseHex(headers + extensions);
         return FuzzTarget.of("client-hello", List.of(seed), Set.of(), input -> {
             var buffer = Unpooled.wrappedBuffer(input);
-            var name = ServerNames.requested(buffer);
+            var name = ServerNames.requestedName(buffer);
             require(buffer.readableBytes() == input.length, "bytes of the handshake were consumed");
             require(name.length() <= 255, "the name is too long for the log");
             return name;

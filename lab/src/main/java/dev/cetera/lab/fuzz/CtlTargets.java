@@ -57,27 +57,29 @@ final class CtlTargets {
 
     private static String readArguments(List<String> arguments)
             throws UsageException, CommandLine.NoSuchCommandException {
-        String v2;
+        String v2Result;
         try {
             var line = V2CommandLine.read(Commands.ROOT, arguments);
             require(arguments.containsAll(line.arguments()), "an argument was invented");
-            v2 = values(line.command(), line.flags()).toString();
-        } catch (V2CommandLine.BadFlagException refused) {
-            v2 = "refused";
+            v2Result = values(line.command(), line.flags()).toString();
+        } catch (V2CommandLine.BadFlagException e) {
+            v2Result = "refused";
         }
         var line = CommandLine.read(Commands.ROOT, arguments);
-        require(line.command().equals(CommandLine.named(Commands.ROOT, arguments)), "help would name another command");
-        require(arguments.containsAll(line.words()), "an argument was invented");
-        require(line.beforeDashes() <= line.words().size(), "the dashes are beyond the arguments");
+        require(
+                line.command().equals(CommandLine.findCommand(Commands.ROOT, arguments)),
+                "help would name another command");
+        require(arguments.containsAll(line.args()), "an argument was invented");
+        require(line.argsBeforeSeparator() <= line.args().size(), "the dashes are beyond the arguments");
         return line.command().name() + values(line.command(), line.flags()) + values(Commands.ROOT, line.flags())
-                + ", v2: " + v2;
+                + ", v2: " + v2Result;
     }
 
     /// Reads each given flag as its type, which must succeed once the line was accepted.
     private static List<Object> values(Command<?> command, Flags flags) {
         var values = new ArrayList<Object>();
         for (var flag : command.ownFlags()) {
-            if (flags.isGiven(flag.name())) {
+            if (flags.isSet(flag.name())) {
                 values.add(
                         switch (flag.kind()) {
                             case BOOL -> flags.is(flag.name());
@@ -120,7 +122,7 @@ final class CtlTargets {
         }
         try {
             return TxnCommand.request(line).getRequestCase().toString();
-        } catch (CommandException refused) {
+        } catch (CommandException e) {
             return isComparison(line) ? "comparison" : "neither";
         }
     }
@@ -128,7 +130,7 @@ final class CtlTargets {
     private static boolean isComparison(String line) {
         try {
             return CompareParser.parse(line).isInitialized();
-        } catch (CommandException refused) {
+        } catch (CommandException e) {
             return false;
         }
     }

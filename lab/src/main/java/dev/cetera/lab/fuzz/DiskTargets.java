@@ -28,8 +28,8 @@ import java.util.zip.CRC32C;
 /// Fuzz targets for WAL and snapshot files.
 final class DiskTargets {
     private static final Path WAL_DIR = Path.of("/member/wal");
-    private static final Path SNAPSHOTS = Path.of("/member/snap");
-    private static final WalOptions SMALL = new WalOptions(2048);
+    private static final Path SNAPSHOT_DIR = Path.of("/member/snap");
+    private static final WalOptions SMALL_SEGMENTS = new WalOptions(2048);
     private static final Wal.Metadata METADATA = new Wal.Metadata(0x1234, 0xabcd);
 
     private DiskTargets() {}
@@ -38,16 +38,18 @@ final class DiskTargets {
 
     /// Returns a target for a WAL directory. It lists the snapshot records, reads the WAL, opens it with repair,
     /// appends an entry and reads it again.
-    static FuzzTarget log() throws IOException {
+    static FuzzTarget wal() throws IOException {
         return FuzzTarget.of("wal", List.of(seedWal(3), seedWal(40)), Set.of(IOException.class), DiskTargets::readWal)
-                .with(Bundle.within(WalFrames.MUTATION, Havoc.ONCE), Bundle.within(WalFrames.MUTATION))
-                .repairedBy(Bundle.each(WalFrames::repair))
-                .within(new Budget(16L << 20, 100, 2_000));
+                .withMutations(
+                        Bundle.mutatingPart(WalFrames.MUTATION, Havoc.INSTANCE),
+                        Bundle.mutatingPart(WalFrames.MUTATION))
+                .withRepair(Bundle.mappingParts(WalFrames::repair))
+                .withBudget(new Budget(16L << 20, 100, 2_000));
     }
 
     private static byte[] seedWal(int entries) throws IOException {
         var disk = new FakeDisk(1);
-        try (var wal = Wal.create(disk, WAL_DIR, METADATA, SMALL)) {
+        try (var wal = Wal.create(disk, WAL_DIR, METADATA, SMALL_SEGMENTS)) {
             for (int i = 1; i <= entries; i++) {
                 var type = i % 7 == 0 ? EntryType.CONF_CHANGE : EntryType.NORMAL;
                 wal.append(
@@ -92,53 +94,53 @@ final class DiskTargets {
         var disk = disk(input, WAL_DIR);
         var marks = Wal.validSnapshots(disk, WAL_DIR);
         var start = marks.isEmpty() ? Wal.SnapshotMark.NONE : marks.get(Math.floorMod(input.length, marks.size()));
-        IOException unreadable = null;
-        Wal.Replay read = null;
+        IOException readError = null;
+        Wal.Replay readReplay = null;
         try {
-            read = Wal.read(disk, WAL_DIR, start);
-            requireConsecutive(read, start);
-        } catch (IOException failure) {
-            unreadable = failure;
+            readReplay = Wal.read(disk, WAL_DIR, start);
+            requireConsecutive(readReplay, start);
+        } catch (IOException e) {
+            readError = e;
         }
-        Wal.Replay opened;
-        Entry more;
+        Wal.Replay openedReplay;
+        Entry appended;
         try (var log = openWal(disk, start)) {
-            opened = log.replay;
-            requireConsecutive(opened, start);
-            long last = opened.entries().isEmpty()
+            openedReplay = log.replay;
+            requireConsecutive(openedReplay, start);
+            long lastIndex = openedReplay.entries().isEmpty()
                     ? start.index()
-                    : opened.entries().getLast().index();
-            if (last == Long.MAX_VALUE) {
+                    : openedReplay.entries().getLast().index();
+            if (lastIndex == Long.MAX_VALUE) {
                 return "full";
             }
-            more = new Entry(Long.MAX_VALUE, last + 1, EntryType.NORMAL, new byte[100]);
-            log.wal.append(new HardState(Long.MAX_VALUE, 1, 0), List.of(more));
+            appended = new Entry(Long.MAX_VALUE, lastIndex + 1, EntryType.NORMAL, new byte[100]);
+            log.wal.append(new HardState(Long.MAX_VALUE, 1, 0), List.of(appended));
             log.wal.sync();
         }
-        if (read != null && !read.equals(opened)) {
-            throw new AssertionError("read " + read + " but opened " + opened);
+        if (readReplay != null && !readReplay.equals(openedReplay)) {
+            throw new AssertionError("read " + readReplay + " but opened " + openedReplay);
         }
-        var expected = new ArrayList<>(opened.entries());
-        expected.add(more);
-        try (var again = openWal(disk, start)) {
-            if (!again.replay.entries().equals(expected)) {
-                throw new AssertionError("wrote " + expected + " but read " + again.replay.entries());
+        var expected = new ArrayList<>(openedReplay.entries());
+        expected.add(appended);
+        try (var reopened = openWal(disk, start)) {
+            if (!reopened.replay.entries().equals(expected)) {
+                throw new AssertionError("wrote " + expected + " but read " + reopened.replay.entries());
             }
         }
-        return (unreadable == null ? "read " : "opened only ")
-                + Math.min(2, opened.entries().size()) + " " + Math.min(3, marks.size());
+        return (readError == null ? "read " : "opened only ")
+                + Math.min(2, openedReplay.entries().size()) + " " + Math.min(3, marks.size());
     }
 
-    private record OpenLog(Wal wal, Wal.Replay replay) implements AutoCloseable {
+    private record OpenWal(Wal wal, Wal.Replay replay) implements AutoCloseable {
         @Override
         public void close() throws IOException {
             wal.close();
         }
     }
 
-    private static OpenLog openWal(FakeDisk disk, Wal.SnapshotMark start) throws IOException {
-        var opened = Wal.open(disk, WAL_DIR, start, (_, _) -> {}, SMALL);
-        return new OpenLog(opened.wal(), opened.replay());
+    private static OpenWal openWal(FakeDisk disk, Wal.SnapshotMark start) throws IOException {
+        var opened = Wal.open(disk, WAL_DIR, start, (_, _) -> {}, SMALL_SEGMENTS);
+        return new OpenWal(opened.wal(), opened.replay());
     }
 
     private static void requireConsecutive(Wal.Replay replay, Wal.SnapshotMark start) {
@@ -162,8 +164,9 @@ final class DiskTargets {
                 .and("db.tmp.0", new byte[3])
                 .and("db", new byte[9]);
         return FuzzTarget.of("snap", List.of(seed.pack()), Set.of(IOException.class), DiskTargets::readSnapshots)
-                .with(Bundle.within(ProtoMutation.ONCE), Bundle.within(DiskTargets::mutateSnapshot))
-                .repairedBy(Bundle.each(DiskTargets::repairSnapshot));
+                .withMutations(
+                        Bundle.mutatingPart(ProtoMutation.INSTANCE), Bundle.mutatingPart(DiskTargets::mutateSnapshot))
+                .withRepair(Bundle.mappingParts(DiskTargets::repairSnapshot));
     }
 
     private static Snapshot snapshot(long index) {
@@ -175,15 +178,15 @@ final class DiskTargets {
 
     private static byte[] savedSnapshot(long index) throws IOException {
         var disk = new FakeDisk(1);
-        disk.createDirectories(SNAPSHOTS);
-        var snapshots = new Snapshots(disk, SNAPSHOTS, (_, _) -> {});
+        disk.createDirectories(SNAPSHOT_DIR);
+        var snapshots = new Snapshots(disk, SNAPSHOT_DIR, (_, _) -> {});
         var snapshot = snapshot(index);
         snapshots.save(snapshot);
         return disk.bytes(snapshots.file(snapshot.meta()));
     }
 
     private static byte[] mutateSnapshot(byte[] file, java.util.Random random) {
-        return repairSnapshot(ProtoMutation.ONCE.apply(file, random));
+        return repairSnapshot(ProtoMutation.INSTANCE.apply(file, random));
     }
 
     /// Re-encodes a snapshot file as a correct checksum followed by the data. Returns a malformed file unchanged.
@@ -204,15 +207,15 @@ final class DiskTargets {
                     .varint(1, crc.getValue())
                     .bytes(2, data)
                     .toBytes();
-        } catch (dev.cetera.raftpb.MalformedException unreadable) {
+        } catch (dev.cetera.raftpb.MalformedException e) {
             return file;
         }
     }
 
     private static String readSnapshots(byte[] input) throws IOException {
-        var disk = disk(input, SNAPSHOTS);
-        var snapshots = new Snapshots(disk, SNAPSHOTS, (_, _) -> {});
-        var newest = snapshots.newest(meta -> meta.index() != 1);
+        var disk = disk(input, SNAPSHOT_DIR);
+        var snapshots = new Snapshots(disk, SNAPSHOT_DIR, (_, _) -> {});
+        var newest = snapshots.loadNewest(meta -> meta.index() != 1);
         snapshots.removeLeftovers(newest == null ? 0 : newest.meta().index());
         snapshots.purge(1, null);
         snapshots.deleteDatabases(index -> index > 9);
@@ -225,9 +228,9 @@ final class DiskTargets {
             return "none";
         }
         snapshots.save(newest);
-        var again = Snapshots.load(disk, snapshots.file(newest.meta()));
-        if (!again.equals(newest)) {
-            throw new AssertionError("saved " + newest.meta() + " but loaded " + again.meta());
+        var reloaded = Snapshots.load(disk, snapshots.file(newest.meta()));
+        if (!reloaded.equals(newest)) {
+            throw new AssertionError("saved " + newest.meta() + " but loaded " + reloaded.meta());
         }
         return newest.data().length == 0 ? "empty" : "found";
     }
@@ -236,16 +239,16 @@ final class DiskTargets {
 
     /// Returns a target for the v2 store's JSON in a snapshot. It checks the round trip and loads the membership
     /// from the store.
-    static FuzzTarget tree() throws IOException {
+    static FuzzTarget v2Store() throws IOException {
         return FuzzTarget.of(
                         "v2-tree",
-                        List.of(savedTree()),
+                        List.of(savedV2Store()),
                         Set.of(dev.cetera.v2.V2FormatException.class),
-                        DiskTargets::readTree)
-                .with(JsonMutation.ONCE);
+                        DiskTargets::readV2Store)
+                .withMutations(JsonMutation.INSTANCE);
     }
 
-    static byte[] savedTree() throws IOException {
+    static byte[] savedV2Store() throws IOException {
         try (var stateMachineFixture = StateMachineFixture.fresh()) {
             var members = stateMachineFixture.machine().members();
             members.apply(Members.publish(7, 1, new Member.Attributes("m1", List.of("http://h:2379"))));
@@ -255,22 +258,22 @@ final class DiskTargets {
             for (var request : StateTargets.v2Requests()) {
                 stateMachineFixture.apply(EntryType.NORMAL, request.toByteArray());
             }
-            return stateMachineFixture.machine().saveLegacy();
+            return stateMachineFixture.machine().saveV2Store();
         }
     }
 
-    private static String readTree(byte[] input) throws IOException {
+    private static String readV2Store(byte[] input) throws IOException {
         var store = new V2Store();
         store.recover(input);
         byte[] saved = store.save();
-        var again = new V2Store();
-        again.recover(saved);
-        if (!java.util.Arrays.equals(again.save(), saved)) {
+        var reloaded = new V2Store();
+        reloaded.recover(saved);
+        if (!java.util.Arrays.equals(reloaded.save(), saved)) {
             throw new AssertionError(
-                    "saved " + new String(saved, UTF_8) + " but recovered " + new String(again.save(), UTF_8));
+                    "saved " + new String(saved, UTF_8) + " but recovered " + new String(reloaded.save(), UTF_8));
         }
         var members = new Members(store);
         members.load();
-        return "members " + Math.min(3, members.now().members().size());
+        return "members " + Math.min(3, members.current().members().size());
     }
 }

@@ -57,7 +57,7 @@ final class FakeMember implements InvocationHandler {
         if (method.getReturnType() == Node.class) {
             return proxy; // the same node for every caller
         }
-        if (method.getName().equals("asksWho")) {
+        if (method.getName().equals("isAuthEnabled")) {
             return false;
         }
         if (method.getName().equals("divergence")) {
@@ -67,10 +67,10 @@ final class FakeMember implements InvocationHandler {
             respond(method.getName(), arguments);
             return null;
         }
-        return value(method.getReturnType());
+        return defaultValue(method.getReturnType());
     }
 
-    private @Nullable Object value(Class<?> type) {
+    private @Nullable Object defaultValue(Class<?> type) {
         if (type == boolean.class) {
             return true;
         }
@@ -93,8 +93,8 @@ final class FakeMember implements InvocationHandler {
     @SuppressWarnings("unchecked") // the called method's signature fixes the response type
     private void respond(String method, Object[] arguments) throws IOException {
         var callback = (Callback<Object>) arguments[arguments.length - 1];
-        if (method.equals("caughtUp") || method.equals("linearize") || method.equals("renewAsPrimary")) {
-            callback.done(7L);
+        if (method.equals("awaitApplied") || method.equals("linearize") || method.equals("renewAsPrimary")) {
+            callback.onSuccess(7L);
             return;
         }
         var fixture = stateMachineFixture;
@@ -111,7 +111,7 @@ final class FakeMember implements InvocationHandler {
             case LeaseGrantRequest grant -> propose(request.setLeaseGrant(grant), callback);
             case LeaseRevokeRequest revoke -> propose(request.setLeaseRevoke(revoke), callback);
             case AlarmRequest alarm -> propose(request.setAlarm(alarm), callback);
-            case null, default -> callback.refused(Refusal.STOPPED);
+            case null, default -> callback.onError(Refusal.STOPPED);
         }
     }
 
@@ -123,20 +123,22 @@ final class FakeMember implements InvocationHandler {
     private static void range(StateMachineFixture fixture, RangeRequest request, Callback<Object> callback)
             throws IOException {
         switch (fixture.machine().read(RangeRequests.spec(request))) {
-            case Outcome.Done<RangeBatch.Result>(var found) ->
-                callback.done(new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count()));
-            case Outcome.Refused<RangeBatch.Result>(var reason) -> callback.refused(reason);
+            case Outcome.Success<RangeBatch.Result>(var result) ->
+                callback.onSuccess(
+                        new RawRangeResponse(result.revision(), result.kvs(), result.more(), result.count()));
+            case Outcome.Refused<RangeBatch.Result>(var reason) -> callback.onError(reason);
         }
     }
 
     private static void complete(Outcome<?> outcome, Callback<Object> callback) throws IOException {
         switch (outcome) {
-            case Outcome.Done<?>(DeferredResponse deferred) ->
-                callback.done(StreamedResponse.complete(deferred.readAll()));
-            case Outcome.Done<?>(TxnResponse txn) -> callback.done(StreamedResponse.complete(txn));
-            case Outcome.Done<?>(DeleteRangeResponse delete) -> callback.done(StreamedResponse.complete(delete));
-            case Outcome.Done<?>(var response) -> callback.done(response);
-            case Outcome.Refused<?>(var reason) -> callback.refused(reason);
+            case Outcome.Success<?>(DeferredResponse deferred) ->
+                callback.onSuccess(StreamedResponse.complete(deferred.readAll()));
+            case Outcome.Success<?>(TxnResponse txn) -> callback.onSuccess(StreamedResponse.complete(txn));
+            case Outcome.Success<?>(DeleteRangeResponse delete) ->
+                callback.onSuccess(StreamedResponse.complete(delete));
+            case Outcome.Success<?>(var response) -> callback.onSuccess(response);
+            case Outcome.Refused<?>(var reason) -> callback.onError(reason);
         }
     }
 
@@ -147,14 +149,14 @@ final class FakeMember implements InvocationHandler {
         try {
             applied = java.util.Objects.requireNonNull(stateMachineFixture)
                     .apply(EntryType.NORMAL, request.build().toByteArray());
-        } catch (IOException fatal) {
-            throw new UncheckedIOException("a client's request would stop all members", fatal);
+        } catch (IOException e) {
+            throw new UncheckedIOException("a client's request would stop all members", e);
         }
         var outcome = switch (applied) {
-            case ApplyResult.Request it -> it.outcome();
-            case ApplyResult.Compacting it -> it.outcome();
-            case ApplyResult.Revoked it -> it.outcome();
-            case ApplyResult.Account it -> it.outcome();
+            case ApplyResult.Request result -> result.outcome();
+            case ApplyResult.Compacting result -> result.outcome();
+            case ApplyResult.LeaseRevoked result -> result.outcome();
+            case ApplyResult.AuthRequest result -> result.outcome();
             default -> throw new AssertionError("a request was applied as " + applied);
         };
         complete(outcome, callback);

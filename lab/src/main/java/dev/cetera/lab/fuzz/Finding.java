@@ -16,21 +16,21 @@ record Finding(String kind, String text) {
         return kind.equals(MEMORY) || kind.equals(SLOW);
     }
 
-    static Finding thrown(Throwable thrown) {
+    static Finding ofThrowable(Throwable error) {
         var text = new StringWriter();
-        thrown.printStackTrace(new PrintWriter(text));
-        return new Finding(thrown.getClass().getSimpleName() + " at " + location(thrown), text.toString());
+        error.printStackTrace(new PrintWriter(text));
+        return new Finding(error.getClass().getSimpleName() + " at " + location(error), text.toString());
     }
 
     /// Returns the innermost product method on the stack trace, or else the line of the lab's failed check.
-    private static String location(Throwable thrown) {
-        for (var frame : thrown.getStackTrace()) {
+    private static String location(Throwable error) {
+        for (var frame : error.getStackTrace()) {
             if (frame.getClassName().startsWith("dev.cetera.")
                     && !frame.getClassName().startsWith(LAB_PACKAGE)) {
                 return frame.getClassName() + "." + frame.getMethodName();
             }
         }
-        for (var frame : thrown.getStackTrace()) {
+        for (var frame : error.getStackTrace()) {
             if (frame.getClassName().startsWith(LAB_PACKAGE)
                     && !frame.getMethodName().equals("require")) {
                 return frame.getClassName() + "." + frame.getMethodName() + ":" + frame.getLineNumber();
@@ -48,10 +48,11 @@ record Finding(String kind, String text) {
         return new Finding("hang", text.toString());
     }
 
-    static Finding memory(long allocated, long allowed, int length) {
+    static Finding memory(long allocatedBytes, long allowedBytes, int length) {
         return new Finding(
                 MEMORY,
-                "allocated " + allocated + " bytes for an input of " + length + " bytes; the limit is " + allowed);
+                "allocated " + allocatedBytes + " bytes for an input of " + length + " bytes; the limit is "
+                        + allowedBytes);
     }
 
     static Finding slow(long millis, int length) {

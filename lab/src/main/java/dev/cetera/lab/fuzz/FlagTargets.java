@@ -53,7 +53,7 @@ final class FlagTargets {
 
     /// Returns a target whose input has one argument per line. Lines that start with `ETCD_` are environment variables.
     static FuzzTarget flags() {
-        var first = """
+        var firstSeed = """
                 --name=m1
                 --data-dir
                 /d
@@ -65,7 +65,7 @@ final class FlagTargets {
                 --election-timeout=1000
                 --grpc-keepalive-min-time=5s
                 --quota-backend-bytes=-1""";
-        var second = """
+        var secondSeed = """
                 --initial-cluster=m1=http://h:2380,m2=http://i:2380
                 --name=m1
                 --initial-advertise-peer-urls=http://h:2380
@@ -78,7 +78,7 @@ final class FlagTargets {
                 ETCD_SNAPSHOT_COUNT=10000
                 ETCD_STRICT_RECONFIG_CHECK=f
                 --metrics=extensive""";
-        var seeds = List.of(first.getBytes(UTF_8), second.getBytes(UTF_8));
+        var seeds = List.of(firstSeed.getBytes(UTF_8), secondSeed.getBytes(UTF_8));
         return FuzzTarget.of("flags", seeds, Set.of(), input -> {
                     var arguments = new ArrayList<String>();
                     var environment = new HashMap<String, String>();
@@ -86,16 +86,16 @@ final class FlagTargets {
                         if (CONFIG_FILE.matcher(line).find()) {
                             continue;
                         }
-                        int equals = line.indexOf('=');
-                        if (line.startsWith("ETCD_") && equals > 0) {
-                            environment.put(line.substring(0, equals), line.substring(equals + 1));
+                        int separatorIndex = line.indexOf('=');
+                        if (line.startsWith("ETCD_") && separatorIndex > 0) {
+                            environment.put(line.substring(0, separatorIndex), line.substring(separatorIndex + 1));
                         } else {
                             arguments.add(line);
                         }
                     }
-                    return shape(CommandLine.read(arguments, environment));
+                    return label(CommandLine.read(arguments, environment));
                 })
-                .with(FlagTargets::replaceWord, FlagTargets::replaceWord, FlagTargets::mutateLine);
+                .withMutations(FlagTargets::replaceWord, FlagTargets::replaceWord, FlagTargets::mutateLine);
     }
 
     /// Returns a target for a configuration file in YAML or JSON.
@@ -124,22 +124,22 @@ final class FlagTargets {
                     var file = Files.createTempFile("settings", ".yml");
                     try {
                         Files.write(file, input);
-                        return shape(CommandLine.read(List.of("--config-file", file.toString()), Map.of()));
+                        return label(CommandLine.read(List.of("--config-file", file.toString()), Map.of()));
                     } finally {
                         Files.delete(file);
                     }
                 })
-                .with(FlagTargets::replaceWord, FlagTargets::mutateLine);
+                .withMutations(FlagTargets::replaceWord, FlagTargets::mutateLine);
     }
 
-    private static String shape(Outcome outcome) {
+    private static String label(Outcome outcome) {
         return switch (outcome) {
             case Outcome.Run run -> "run, notes " + Math.min(3, run.notes().size());
             case Outcome.Proxy proxy -> "proxy " + proxy.command();
             case Outcome.Dev _ -> "dev";
             case Outcome.Print _ -> "print";
-            case Outcome.Unreadable(var message, var _) -> "unreadable " + messagePrefix(message);
-            case Outcome.Contradiction(var message, var _, var _) -> "contradiction " + messagePrefix(message);
+            case Outcome.UsageError(var message, var _) -> "unreadable " + messagePrefix(message);
+            case Outcome.InvalidConfig(var message, var _, var _) -> "contradiction " + messagePrefix(message);
             case Outcome.Fatal(var _, var message, int _, var _) -> "fatal " + messagePrefix(message);
         };
     }
@@ -151,21 +151,23 @@ final class FlagTargets {
     /// Replaces a value, or a part of one, with a dictionary word.
     private static byte[] replaceWord(byte[] input, Random random) {
         var lines = new ArrayList<>(List.of(new String(input, UTF_8).split("\n", -1)));
-        int at = random.nextInt(lines.size());
-        var parts = lines.get(at).split("(?<=[=,:.])", -1);
+        int index = random.nextInt(lines.size());
+        var parts = lines.get(index).split("(?<=[=,:.])", -1);
         parts[random.nextInt(parts.length)] = DICTIONARY.get(random.nextInt(DICTIONARY.size()));
-        lines.set(at, String.join("", parts));
+        lines.set(index, String.join("", parts));
         return String.join("\n", lines).getBytes(UTF_8);
     }
 
     private static byte[] mutateLine(byte[] input, Random random) {
         var lines = new ArrayList<>(List.of(new String(input, UTF_8).split("\n", -1)));
-        int at = random.nextInt(lines.size());
+        int index = random.nextInt(lines.size());
         switch (random.nextInt(3)) {
-            case 0 -> lines.remove(at);
-            case 1 -> lines.add(random.nextInt(lines.size() + 1), lines.get(at));
+            case 0 -> lines.remove(index);
+            case 1 -> lines.add(random.nextInt(lines.size() + 1), lines.get(index));
             default ->
-                lines.set(at, "ETCD_" + lines.get(at).replaceFirst("^-+", "").replace('-', '_'));
+                lines.set(
+                        index,
+                        "ETCD_" + lines.get(index).replaceFirst("^-+", "").replace('-', '_'));
         }
         return String.join("\n", lines).getBytes(UTF_8);
     }

@@ -44,7 +44,7 @@ public final class FuzzCommand implements Callable<Integer> {
     private int seed = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
 
     @Option(names = "--evidence", description = "Directory for findings and logs (default: ${DEFAULT-VALUE}).")
-    private Path evidence = Path.of("fuzz-evidence");
+    private Path evidenceDir = Path.of("fuzz-evidence");
 
     @Option(names = "--corpus", description = "Directory with one subdirectory of additional seed inputs per target.")
     private @Nullable Path corpus;
@@ -83,7 +83,7 @@ public final class FuzzCommand implements Callable<Integer> {
         }
         System.out.println("seed " + seed);
         int findings = fuzz(target != null ? List.of(target) : Targets.names());
-        System.out.println(findings == 0 ? "no findings" : findings + " findings, see " + evidence);
+        System.out.println(findings == 0 ? "no findings" : findings + " findings, see " + evidenceDir);
         return findings == 0 ? 0 : 1;
     }
 
@@ -106,8 +106,8 @@ public final class FuzzCommand implements Callable<Integer> {
     }
 
     private int fuzz(String name, Duration time) throws IOException, InterruptedException {
-        var extra = corpus != null && Files.isDirectory(corpus.resolve(name)) ? corpus.resolve(name) : null;
-        var run = new JazzerRun(Targets.named(name), Harness.class, evidence.resolve(name), extra);
+        var extraCorpus = corpus != null && Files.isDirectory(corpus.resolve(name)) ? corpus.resolve(name) : null;
+        var run = new JazzerRun(Targets.named(name), Harness.class, evidenceDir.resolve(name), extraCorpus);
         var result = run.run(time, seed);
         var report = new StringBuilder(name + ": " + result.summary());
         for (var file : result.findings()) {
@@ -128,30 +128,30 @@ public final class FuzzCommand implements Callable<Integer> {
         if (name == null) {
             throw usageError("--replay needs --target");
         }
-        var verdict = judge(() -> Targets.named(name), Files.readAllBytes(input), JazzerRun.HANG);
+        var verdict = evaluate(() -> Targets.named(name), Files.readAllBytes(input), JazzerRun.HANG_TIMEOUT);
         System.out.println(verdict);
-        return verdict instanceof Verdict.Broken ? 1 : 0;
+        return verdict instanceof Verdict.Failed ? 1 : 0;
     }
 
     /// Runs a new target on its seeds and then on `input`. Uses a separate thread, because either step may hang.
-    static Verdict judge(Targets.Factory factory, byte[] input, Duration timeout) throws InterruptedException {
+    static Verdict evaluate(Targets.Factory factory, byte[] input, Duration timeout) throws InterruptedException {
         var task = new FutureTask<Verdict>(() -> {
-            var target = factory.make();
+            var target = factory.create();
             Oracle.warmUp(target);
             var verdicts = Recipes.expand(target, input).stream()
-                    .map(expanded -> Oracle.judge(target, expanded))
+                    .map(expanded -> Oracle.evaluate(target, expanded))
                     .toList();
             return verdicts.stream()
-                    .filter(Verdict.Broken.class::isInstance)
+                    .filter(Verdict.Failed.class::isInstance)
                     .findFirst()
                     .orElse(verdicts.getFirst());
         });
         var thread = Thread.ofPlatform().daemon().start(task);
         if (!thread.join(timeout)) {
-            return new Verdict.Broken(Finding.hang(thread));
+            return new Verdict.Failed(Finding.hang(thread));
         }
         return task.state() == Future.State.SUCCESS
                 ? task.resultNow()
-                : new Verdict.Broken(Finding.thrown(task.exceptionNow()));
+                : new Verdict.Failed(Finding.ofThrowable(task.exceptionNow()));
     }
 }

@@ -9,7 +9,7 @@ import java.util.function.UnaryOperator;
 /// @param name the target's name, in lower-case words
 /// @param seeds the valid inputs that mutation starts from
 /// @param reader parses one input and checks the result
-/// @param refusals the exceptions that signal invalid input; any other exception is a bug
+/// @param expectedExceptions the exceptions that signal invalid input; any other exception is a bug
 /// @param mutations the format-aware mutations, which [Recipes] apply
 /// @param repair recomputes checksums after a mutation; an input runs both with and without the repair
 /// @param budget the resource limits for one input
@@ -17,7 +17,7 @@ public record FuzzTarget(
         String name,
         List<byte[]> seeds,
         Reader reader,
-        Set<Class<? extends Exception>> refusals,
+        Set<Class<? extends Exception>> expectedExceptions,
         List<Mutation> mutations,
         UnaryOperator<byte[]> repair,
         Budget budget) {
@@ -27,50 +27,54 @@ public record FuzzTarget(
     public interface Reader {
         /// Parses the input and returns a label for the result, which a replay prints.
         ///
-        /// @throws Exception one of the target's `refusals`, if the input is invalid
+        /// @throws Exception one of the target's `expectedExceptions`, if the input is invalid
         /// @throws AssertionError if an accepted input yields an inconsistent result
         String read(byte[] input) throws Exception;
     }
 
     /// The resource limits for one input.
     ///
-    /// @param bytes the heap allocation allowed for any input
-    /// @param perByte the additional allocation allowed per input byte
-    /// @param millis the CPU time allowed
-    public record Budget(long bytes, long perByte, long millis) {
+    /// @param baseBytes the heap allocation allowed for any input
+    /// @param bytesPerInputByte the additional allocation allowed per input byte
+    /// @param cpuMillis the CPU time allowed
+    public record Budget(long baseBytes, long bytesPerInputByte, long cpuMillis) {
         /// The default budget. It allows for the fake disk and the oracle; a parser alone needs far less.
         static final Budget DEFAULT = new Budget(4L << 20, 200, 2_000);
 
         long forInput(int length) {
-            return bytes + perByte * length;
+            return baseBytes + bytesPerInputByte * length;
         }
     }
 
     public FuzzTarget {
         seeds = List.copyOf(seeds);
-        refusals = Set.copyOf(refusals);
+        expectedExceptions = Set.copyOf(expectedExceptions);
         mutations = List.copyOf(mutations);
     }
 
     /// Returns a target with generic mutations only, no checksum repair and the default budget.
     static FuzzTarget of(
-            String name, List<byte[]> seeds, Set<Class<? extends Exception>> refusals, FuzzTarget.Reader reader) {
-        return new FuzzTarget(name, seeds, reader, refusals, List.of(), UnaryOperator.identity(), Budget.DEFAULT);
+            String name,
+            List<byte[]> seeds,
+            Set<Class<? extends Exception>> expectedExceptions,
+            FuzzTarget.Reader reader) {
+        return new FuzzTarget(
+                name, seeds, reader, expectedExceptions, List.of(), UnaryOperator.identity(), Budget.DEFAULT);
     }
 
-    FuzzTarget with(Mutation... more) {
-        return new FuzzTarget(name, seeds, reader, refusals, List.of(more), repair, budget);
+    FuzzTarget withMutations(Mutation... newMutations) {
+        return new FuzzTarget(name, seeds, reader, expectedExceptions, List.of(newMutations), repair, budget);
     }
 
-    FuzzTarget repairedBy(UnaryOperator<byte[]> newRepair) {
-        return new FuzzTarget(name, seeds, reader, refusals, mutations, newRepair, budget);
+    FuzzTarget withRepair(UnaryOperator<byte[]> newRepair) {
+        return new FuzzTarget(name, seeds, reader, expectedExceptions, mutations, newRepair, budget);
     }
 
-    FuzzTarget within(Budget newBudget) {
-        return new FuzzTarget(name, seeds, reader, refusals, mutations, repair, newBudget);
+    FuzzTarget withBudget(Budget newBudget) {
+        return new FuzzTarget(name, seeds, reader, expectedExceptions, mutations, repair, newBudget);
     }
 
-    boolean isRefusal(Throwable thrown) {
-        return refusals.stream().anyMatch(refusal -> refusal.isInstance(thrown));
+    boolean isExpected(Throwable error) {
+        return expectedExceptions.stream().anyMatch(type -> type.isInstance(error));
     }
 }

@@ -50,8 +50,10 @@ final class GatewayTargets {
                 .and("/v3beta/maintenance/alarm", bytes("{\"action\":\"GET\",\"memberID\":null}"))
                 .and("/v3beta/kv/compaction", bytes("{\"revision\":2,\"physical\":true}"));
         return FuzzTarget.of("gateway-json", List.of(seed.pack()), Set.of(), GatewayTargets::post)
-                .with(Bundle.within(JsonMutation.ONCE), Bundle.within(JsonMutation.ONCE, Havoc.ONCE))
-                .within(new Budget(64L << 20, 1_000, 5_000));
+                .withMutations(
+                        Bundle.mutatingPart(JsonMutation.INSTANCE),
+                        Bundle.mutatingPart(JsonMutation.INSTANCE, Havoc.INSTANCE))
+                .withBudget(new Budget(64L << 20, 1_000, 5_000));
     }
 
     private static byte[] bytes(String text) {
@@ -62,15 +64,15 @@ final class GatewayTargets {
         try (var stateMachineFixture = StateMachineFixture.fresh()) {
             var services = new Services(
                     FakeMember.of(stateMachineFixture), LIMITS, new Metrics(Metrics.Detail.BASIC), List.of());
-            var calls = new InProcessChannel();
-            calls.serve(services);
-            var gateway = new Gateway(calls, LIMITS.maxMessageBytes(), 60_000);
-            var last = "nothing";
+            var channel = new InProcessChannel();
+            channel.serve(services);
+            var gateway = new Gateway(channel, LIMITS.maxMessageBytes(), 60_000);
+            var lastLabel = "nothing";
             for (var part : Bundle.unpack(input).parts()) {
-                last = post(gateway, part);
+                lastLabel = post(gateway, part);
             }
             stateMachineFixture.requireRestorable();
-            return last;
+            return lastLabel;
         }
     }
 
@@ -80,16 +82,16 @@ final class GatewayTargets {
         }
         var channel = new EmbeddedChannel(gateway.newHandler());
         channel.writeInbound(new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, part.name()));
-        var sizes = new Random(part.bytes().length);
-        for (int at = 0; at < part.bytes().length; ) {
-            int size = Math.min(part.bytes().length - at, 1 + sizes.nextInt(300));
-            channel.writeInbound(new DefaultHttpContent(Unpooled.copiedBuffer(part.bytes(), at, size)));
-            at += size;
+        var chunkSizes = new Random(part.bytes().length);
+        for (int offset = 0; offset < part.bytes().length; ) {
+            int size = Math.min(part.bytes().length - offset, 1 + chunkSizes.nextInt(300));
+            channel.writeInbound(new DefaultHttpContent(Unpooled.copiedBuffer(part.bytes(), offset, size)));
+            offset += size;
         }
         channel.writeInbound(LastHttpContent.EMPTY_LAST_CONTENT);
         channel.runPendingTasks();
         int status = 0;
-        boolean ended = false;
+        boolean isComplete = false;
         var body = new StringBuilder();
         for (var out = channel.<Object>readOutbound(); out != null; out = channel.readOutbound()) {
             if (out instanceof HttpResponse head) {
@@ -100,21 +102,21 @@ final class GatewayTargets {
             }
             if (out instanceof HttpContent content) {
                 body.append(content.content().toString(ISO_8859_1));
-                ended = out instanceof LastHttpContent;
+                isComplete = out instanceof LastHttpContent;
             }
             ReferenceCountUtil.release(out);
         }
         channel.finishAndReleaseAll(); // rethrows any exception from a handler
         if (status != 0) {
-            check(part.name(), body.toString(), ended);
+            check(part.name(), body.toString(), isComplete);
         }
         return part.name().substring(part.name().lastIndexOf('/') + 1) + " " + status;
     }
 
     /// Checks that a response is complete and that a JSON body is well-formed. An unknown gateway path gets a line
     /// of plain text; paths outside the gateway get no response here.
-    private static void check(String path, String body, boolean ended) {
-        if (!ended) {
+    private static void check(String path, String body, boolean isComplete) {
+        if (!isComplete) {
             throw new AssertionError(path + " got an incomplete response: " + body);
         }
         if (!body.startsWith("{")) {
@@ -124,8 +126,8 @@ final class GatewayTargets {
             for (var line : body.split("\n", -1)) {
                 var _ = JsonParser.parseString(line);
             }
-        } catch (JsonParseException malformed) {
-            throw new AssertionError(path + " got invalid JSON: " + body, malformed);
+        } catch (JsonParseException e) {
+            throw new AssertionError(path + " got invalid JSON: " + body, e);
         }
     }
 }

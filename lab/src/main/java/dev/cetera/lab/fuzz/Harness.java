@@ -23,7 +23,7 @@ public final class Harness {
     private static @Nullable Harness instance;
 
     private final FuzzTarget target;
-    private final Path evidence = Path.of(System.getProperty(EVIDENCE_PROPERTY));
+    private final Path evidenceDir = Path.of(System.getProperty(EVIDENCE_PROPERTY));
 
     /// The length of the saved input, by kind of finding.
     private final Map<String, Integer> savedLengths = new HashMap<>();
@@ -51,7 +51,7 @@ public final class Harness {
 
     private void run(byte[] generated) throws IOException {
         for (byte[] input : Recipes.expand(target, generated)) {
-            if (Oracle.judge(target, input) instanceof Verdict.Broken(var finding)) {
+            if (Oracle.evaluate(target, input) instanceof Verdict.Failed(var finding)) {
                 save(finding, input);
             }
         }
@@ -64,10 +64,10 @@ public final class Harness {
         }
         savedLengths.put(finding.kind(), input.length);
         var name = finding.kind().replaceAll("[^A-Za-z0-9.]+", "-");
-        Files.write(evidence.resolve(name), input);
-        Files.writeString(evidence.resolve(name + ".txt"), finding.kind() + "\n" + printable(finding.text()));
+        Files.write(evidenceDir.resolve(name), input);
+        Files.writeString(evidenceDir.resolve(name + ".txt"), finding.kind() + "\n" + printable(finding.text()));
         if (savedLength == null) {
-            System.out.println(FINDING_PREFIX + evidence.resolve(name));
+            System.out.println(FINDING_PREFIX + evidenceDir.resolve(name));
         }
     }
 

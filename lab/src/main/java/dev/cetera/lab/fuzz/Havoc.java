@@ -9,7 +9,7 @@ import java.util.Random;
 /// Bit flips, edits of byte ranges, and boundary values. The format-aware mutations apply them to a field's
 /// bytes.
 final class Havoc implements Mutation {
-    static final Havoc ONCE = new Havoc();
+    static final Havoc INSTANCE = new Havoc();
 
     /// Boundary values that parsers often mishandle.
     static final long[] EXTREMES = {
@@ -58,54 +58,56 @@ final class Havoc implements Mutation {
         if (input.length == 0) {
             return insert(input, 0, noise(random));
         }
-        int at = random.nextInt(input.length);
-        int length = 1 + random.nextInt(Math.min(MAX_RANGE_LENGTH, input.length - at));
+        int offset = random.nextInt(input.length);
+        int length = 1 + random.nextInt(Math.min(MAX_RANGE_LENGTH, input.length - offset));
         return switch (random.nextInt(14)) {
-            case 0, 1 -> set(input, at, input[at] ^ 1 << random.nextInt(8));
-            case 2 -> set(input, at, random.nextInt());
-            case 3 -> set(input, at, input[at] + random.nextInt(33) - 16);
-            case 4, 5 -> number(input, at, random);
-            case 6 -> Arrays.copyOf(input, at);
-            case 7 -> insert(Arrays.copyOf(input, at), at, Arrays.copyOfRange(input, at + length, input.length));
-            case 8 -> insert(input, at, noise(random));
-            case 9 -> insert(input, at, Arrays.copyOfRange(input, at, at + length));
-            case 10 -> overwrite(input, random.nextInt(input.length), Arrays.copyOfRange(input, at, at + length));
-            case 11 -> insert(input, at, varint(extreme(random)));
-            case 12 -> overwrite(input, at, filled(length, random.nextBoolean() ? 0 : 0xff));
+            case 0, 1 -> set(input, offset, input[offset] ^ 1 << random.nextInt(8));
+            case 2 -> set(input, offset, random.nextInt());
+            case 3 -> set(input, offset, input[offset] + random.nextInt(33) - 16);
+            case 4, 5 -> overwriteNumber(input, offset, random);
+            case 6 -> Arrays.copyOf(input, offset);
+            case 7 ->
+                insert(Arrays.copyOf(input, offset), offset, Arrays.copyOfRange(input, offset + length, input.length));
+            case 8 -> insert(input, offset, noise(random));
+            case 9 -> insert(input, offset, Arrays.copyOfRange(input, offset, offset + length));
+            case 10 ->
+                overwrite(input, random.nextInt(input.length), Arrays.copyOfRange(input, offset, offset + length));
+            case 11 -> insert(input, offset, varint(extreme(random)));
+            case 12 -> overwrite(input, offset, filled(length, random.nextBoolean() ? 0 : 0xff));
             default ->
-                insert(input, at, Long.toString(extreme(random)).getBytes(java.nio.charset.StandardCharsets.UTF_8));
+                insert(input, offset, Long.toString(extreme(random)).getBytes(java.nio.charset.StandardCharsets.UTF_8));
         };
     }
 
-    private static byte[] set(byte[] input, int at, int value) {
-        byte[] changed = input.clone();
-        changed[at] = (byte) value;
-        return changed;
+    private static byte[] set(byte[] input, int offset, int value) {
+        byte[] mutated = input.clone();
+        mutated[offset] = (byte) value;
+        return mutated;
     }
 
-    private static byte[] number(byte[] input, int at, Random random) {
+    private static byte[] overwriteNumber(byte[] input, int offset, Random random) {
         var order = random.nextBoolean() ? ByteOrder.LITTLE_ENDIAN : ByteOrder.BIG_ENDIAN;
         int width = 1 << random.nextInt(4);
-        int place = random.nextBoolean() ? at : at / width * width;
-        byte[] whole =
+        int position = random.nextBoolean() ? offset : offset / width * width;
+        byte[] longBytes =
                 ByteBuffer.allocate(8).order(order).putLong(extreme(random)).array();
         byte[] part = order == ByteOrder.LITTLE_ENDIAN
-                ? Arrays.copyOf(whole, width)
-                : Arrays.copyOfRange(whole, 8 - width, 8);
-        return overwrite(input, place, part);
+                ? Arrays.copyOf(longBytes, width)
+                : Arrays.copyOfRange(longBytes, 8 - width, 8);
+        return overwrite(input, position, part);
     }
 
-    static byte[] insert(byte[] input, int at, byte[] more) {
-        byte[] longer = Arrays.copyOf(input, input.length + more.length);
-        System.arraycopy(more, 0, longer, at, more.length);
-        System.arraycopy(input, at, longer, at + more.length, input.length - at);
-        return longer;
+    static byte[] insert(byte[] input, int offset, byte[] inserted) {
+        byte[] extended = Arrays.copyOf(input, input.length + inserted.length);
+        System.arraycopy(inserted, 0, extended, offset, inserted.length);
+        System.arraycopy(input, offset, extended, offset + inserted.length, input.length - offset);
+        return extended;
     }
 
-    private static byte[] overwrite(byte[] input, int at, byte[] with) {
-        byte[] changed = input.clone();
-        System.arraycopy(with, 0, changed, at, Math.min(with.length, input.length - at));
-        return changed;
+    private static byte[] overwrite(byte[] input, int offset, byte[] replacement) {
+        byte[] mutated = input.clone();
+        System.arraycopy(replacement, 0, mutated, offset, Math.min(replacement.length, input.length - offset));
+        return mutated;
     }
 
     private static byte[] noise(Random random) {
@@ -122,12 +124,12 @@ final class Havoc implements Mutation {
 
     static byte[] varint(long value) {
         var out = new ByteArrayOutputStream();
-        long rest = value;
-        while ((rest & ~0x7fL) != 0) {
-            out.write((int) (rest | 0x80));
-            rest >>>= 7;
+        long remaining = value;
+        while ((remaining & ~0x7fL) != 0) {
+            out.write((int) (remaining | 0x80));
+            remaining >>>= 7;
         }
-        out.write((int) rest);
+        out.write((int) remaining);
         return out.toByteArray();
     }
 }

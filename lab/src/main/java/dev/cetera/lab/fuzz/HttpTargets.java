@@ -34,11 +34,11 @@ import java.util.function.Supplier;
 /// Fuzz targets for HTTP/1.1 on the client and peer ports, from the codec to the handlers. Protocol detection, which
 /// separates HTTP/1.1 from gRPC, is not in the pipeline.
 final class HttpTargets {
-    private static final long CLUSTER = 0x9ae45c0afb30b22dL;
+    private static final long CLUSTER_ID = 0x9ae45c0afb30b22dL;
 
     /// A member ID that no mutated snapshot message will match by chance. A match would write the database on
     /// another thread.
-    private static final long MEMBER = 0x5ca1ab1e0ddba11L;
+    private static final long MEMBER_ID = 0x5ca1ab1e0ddba11L;
 
     private static final List<String> DICTIONARY = List.of(
             "Transfer-Encoding: chunked\r\n",
@@ -80,7 +80,7 @@ final class HttpTargets {
     static FuzzTarget peer() {
         var router = PeerEndpoints.router(FakeMember.of(null));
         var peers = new PeerTransport(
-                EventLoops.best(),
+                EventLoops.create(),
                 ClientTls.withoutFiles(),
                 PeerOptions.of(List.of("http://h:1"), 1_000_000_000L),
                 new Metrics(Metrics.Detail.BASIC),
@@ -93,7 +93,7 @@ final class HttpTargets {
                 X-Server-From: 22
                 """.replace("\n", "\r\n");
         var heartbeat =
-                new String(MessageCodec.encode(new Message.Heartbeat(MEMBER, 0x22, 3, 4, new byte[8])), ISO_8859_1);
+                new String(MessageCodec.encode(new Message.Heartbeat(MEMBER_ID, 0x22, 3, 4, new byte[8])), ISO_8859_1);
         var renewal =
                 new String(LeaseKeepAliveRequest.newBuilder().setID(7).build().toByteArray(), ISO_8859_1);
         var seeds = List.of(
@@ -114,14 +114,17 @@ final class HttpTargets {
     }
 
     private static FuzzTarget target(
-            String name, List<String> seeds, Supplier<HttpRouter> routes, Supplier<List<ChannelHandler>> front) {
+            String name,
+            List<String> seeds,
+            Supplier<HttpRouter> routes,
+            Supplier<List<ChannelHandler>> frontHandlers) {
         return FuzzTarget.of(
                         name,
                         seeds.stream().map(seed -> seed.getBytes(ISO_8859_1)).toList(),
                         Set.of(),
-                        input -> serve(input, routes, front.get()))
-                .with(HttpTargets::insertWord, HttpTargets::mutateLine, Havoc.ONCE)
-                .within(new Budget(8L << 20, 2_000, 2_000));
+                        input -> serve(input, routes, frontHandlers.get()))
+                .withMutations(HttpTargets::insertWord, HttpTargets::mutateLine, Havoc.INSTANCE)
+                .withBudget(new Budget(8L << 20, 2_000, 2_000));
     }
 
     private static byte[] insertWord(byte[] input, Random random) {
@@ -133,24 +136,24 @@ final class HttpTargets {
 
     private static byte[] mutateLine(byte[] input, Random random) {
         var lines = new java.util.ArrayList<>(List.of(new String(input, ISO_8859_1).split("(?<=\n)", -1)));
-        int at = random.nextInt(lines.size());
+        int index = random.nextInt(lines.size());
         switch (random.nextInt(3)) {
-            case 0 -> lines.remove(at);
-            case 1 -> lines.add(random.nextInt(lines.size() + 1), lines.get(at));
-            default -> java.util.Collections.swap(lines, at, random.nextInt(lines.size()));
+            case 0 -> lines.remove(index);
+            case 1 -> lines.add(random.nextInt(lines.size() + 1), lines.get(index));
+            default -> java.util.Collections.swap(lines, index, random.nextInt(lines.size()));
         }
         return String.join("", lines).getBytes(ISO_8859_1);
     }
 
     /// Feeds the input to the pipeline in random chunks. The input may close the connection, but no handler may throw.
-    private static String serve(byte[] input, Supplier<HttpRouter> routes, List<ChannelHandler> front)
+    private static String serve(byte[] input, Supplier<HttpRouter> routes, List<ChannelHandler> frontHandlers)
             throws ReflectiveOperationException, IOException {
-        var channel = new EmbeddedChannel(handlers(routes, front).toArray(ChannelHandler[]::new));
-        var sizes = new Random(input.length);
-        for (int at = 0; at < input.length && channel.isOpen(); ) {
-            int size = Math.min(input.length - at, 1 + sizes.nextInt(200));
-            channel.writeInbound(Unpooled.copiedBuffer(input, at, size));
-            at += size;
+        var channel = new EmbeddedChannel(handlers(routes, frontHandlers).toArray(ChannelHandler[]::new));
+        var chunkSizes = new Random(input.length);
+        for (int offset = 0; offset < input.length && channel.isOpen(); ) {
+            int size = Math.min(input.length - offset, 1 + chunkSizes.nextInt(200));
+            channel.writeInbound(Unpooled.copiedBuffer(input, offset, size));
+            offset += size;
         }
         int status = 0;
         int responses = 0;
@@ -168,29 +171,30 @@ final class HttpTargets {
 
     /// Returns a port's handlers. Uses reflection because the pipeline is package-private.
     @SuppressWarnings("unchecked") // matches the method's declared return type
-    private static List<ChannelHandler> handlers(Supplier<HttpRouter> routes, List<ChannelHandler> front)
+    private static List<ChannelHandler> handlers(Supplier<HttpRouter> routes, List<ChannelHandler> frontHandlers)
             throws ReflectiveOperationException {
         var handlers = Class.forName("dev.cetera.http.HttpPipeline")
                 .getDeclaredMethod("handlers", Supplier.class, List.class, long.class);
         handlers.setAccessible(true);
-        return (List<ChannelHandler>) java.util.Objects.requireNonNull(handlers.invoke(null, routes, front, 60_000L));
+        return (List<ChannelHandler>)
+                java.util.Objects.requireNonNull(handlers.invoke(null, routes, frontHandlers, 60_000L));
     }
 
     /// A receiver that accepts and discards messages.
     private static final class DiscardingReceiver implements RaftReceiver {
         @Override
         public long memberId() {
-            return MEMBER;
+            return MEMBER_ID;
         }
 
         @Override
         public long clusterId() {
-            return CLUSTER;
+            return CLUSTER_ID;
         }
 
         @Override
         public Membership membership() {
-            return new Membership(List.of(StateMachineFixture.FIRST), Set.of(9L), null);
+            return new Membership(List.of(StateMachineFixture.FIRST_MEMBER), Set.of(9L), null);
         }
 
         @Override

@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 /// agent cannot be unloaded. Immutable.
 ///
 /// @param entryPoint the class with Jazzer's entry methods, normally [Harness]
-/// @param evidence receives the findings, Jazzer's log and the corpus, which a later run resumes
+/// @param evidenceDir receives the findings, Jazzer's log and the corpus, which a later run resumes
 /// @param extraCorpus a directory of further inputs, which is only read
 record JazzerRun(
         FuzzTarget target,
         Class<?> entryPoint,
-        Path evidence,
+        Path evidenceDir,
         @Nullable Path extraCorpus) {
     /// The time after which one input counts as a hang.
-    static final Duration HANG = Duration.ofSeconds(30);
+    static final Duration HANG_TIMEOUT = Duration.ofSeconds(30);
 
     /// The product, and the libraries to which it passes untrusted text.
     private static final List<String> INSTRUMENTED = List.of("dev.cetera.**", "com.google.gson.**", "org.snakeyaml.**");
@@ -58,7 +58,7 @@ record JazzerRun(
     }
 
     Path log() {
-        return evidence.resolve("jazzer.log");
+        return evidenceDir.resolve("jazzer.log");
     }
 
     /// Fuzzes for the given time, which excludes the JVM's startup.
@@ -103,7 +103,7 @@ record JazzerRun(
                 "--enable-native-access=ALL-UNNAMED",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-D" + Harness.TARGET_PROPERTY + "=" + target.name(),
-                "-D" + Harness.EVIDENCE_PROPERTY + "=" + evidence,
+                "-D" + Harness.EVIDENCE_PROPERTY + "=" + evidenceDir,
                 "-cp",
                 System.getProperty("java.class.path"),
                 "com.code_intelligence.jazzer.Jazzer",
@@ -112,19 +112,19 @@ record JazzerRun(
                 "--instrumentation_excludes=" + String.join(File.pathSeparator, NOT_INSTRUMENTED),
                 "--custom_hook_includes=" + String.join(File.pathSeparator, INSTRUMENTED),
                 "--custom_hook_excludes=" + String.join(File.pathSeparator, NOT_INSTRUMENTED),
-                "--reproducer_path=" + evidence,
-                "-artifact_prefix=" + evidence + File.separator,
-                "-timeout=" + HANG.toSeconds(),
+                "--reproducer_path=" + evidenceDir,
+                "-artifact_prefix=" + evidenceDir + File.separator,
+                "-timeout=" + HANG_TIMEOUT.toSeconds(),
                 "-max_len=" + Recipes.maxInputLength(target)));
     }
 
     /// Writes each seed, and some recipes that mutate it, to the corpus. Returns the corpus directory.
     private Path writeSeeds() throws IOException {
-        var corpus = Files.createDirectories(evidence.resolve("corpus"));
+        var corpus = Files.createDirectories(evidenceDir.resolve("corpus"));
         for (int i = 0; i < target.seeds().size(); i++) {
             Files.write(corpus.resolve("seed-" + i), target.seeds().get(i));
             for (int recipe = 0; recipe < 30; recipe++) {
-                Files.write(corpus.resolve("seed-" + i + "-recipe-" + recipe), Recipes.numbered(i, recipe));
+                Files.write(corpus.resolve("seed-" + i + "-recipe-" + recipe), Recipes.recipe(i, recipe));
             }
         }
         return corpus;
@@ -134,7 +134,7 @@ record JazzerRun(
         var output = new String(Files.readAllBytes(log()), UTF_8);
         var findings = FINDING.matcher(output)
                 .results()
-                .map(found -> Path.of(found.group(found.group(1) != null ? 1 : 2)))
+                .map(match -> Path.of(match.group(match.group(1) != null ? 1 : 2)))
                 .distinct()
                 .toList();
         var progress = PROGRESS.matcher(output).results().toList();

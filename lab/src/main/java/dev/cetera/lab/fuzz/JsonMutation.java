@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /// Mutates one token or one whole value of a JSON text, and leaves the rest unchanged.
 final class JsonMutation implements Mutation {
-    static final JsonMutation ONCE = new JsonMutation();
+    static final JsonMutation INSTANCE = new JsonMutation();
 
     private static final Pattern TOKEN = Pattern.compile("\"(?:[^\"\\\\]|\\\\.)*+\"|[-+.\\w]+|\\s+|.", Pattern.DOTALL);
     private static final List<String> VALUES = List.of(
@@ -46,35 +46,35 @@ final class JsonMutation implements Mutation {
     public byte[] apply(byte[] input, Random random) {
         var tokens = tokens(new String(input, UTF_8));
         if (tokens.isEmpty()) {
-            return Havoc.ONCE.apply(input, random);
+            return Havoc.INSTANCE.apply(input, random);
         }
-        int at = random.nextInt(tokens.size());
-        int end = valueEnd(tokens, at);
+        int index = random.nextInt(tokens.size());
+        int end = valueEnd(tokens, index);
         switch (random.nextInt(9)) {
-            case 0 -> tokens.set(at, pick(random));
-            case 1 -> tokens.subList(at, end).clear();
-            case 2 -> tokens.addAll(at, List.copyOf(tokens.subList(at, end)));
-            case 3 -> Collections.swap(tokens, at, random.nextInt(tokens.size()));
+            case 0 -> tokens.set(index, randomValue(random));
+            case 1 -> tokens.subList(index, end).clear();
+            case 2 -> tokens.addAll(index, List.copyOf(tokens.subList(index, end)));
+            case 3 -> Collections.swap(tokens, index, random.nextInt(tokens.size()));
             case 4 -> {
-                tokens.subList(at, end).clear();
-                tokens.add(at, pick(random));
+                tokens.subList(index, end).clear();
+                tokens.add(index, randomValue(random));
             }
-            case 5 -> tokens.set(at, deep("[", 1 << random.nextInt(13)) + tokens.get(at));
-            case 6 -> tokens.set(at, deep("{\"Children\":{\"a\":", 1 << random.nextInt(11)) + tokens.get(at));
-            case 7 -> tokens.set(at, tokens.get(at).toUpperCase(java.util.Locale.ROOT));
+            case 5 -> tokens.set(index, nesting("[", 1 << random.nextInt(13)) + tokens.get(index));
+            case 6 -> tokens.set(index, nesting("{\"Children\":{\"a\":", 1 << random.nextInt(11)) + tokens.get(index));
+            case 7 -> tokens.set(index, tokens.get(index).toUpperCase(java.util.Locale.ROOT));
             default -> {
-                byte[] changed = Havoc.ONCE.apply(tokens.get(at).getBytes(UTF_8), random);
-                tokens.set(at, new String(changed, UTF_8));
+                byte[] mutated = Havoc.INSTANCE.apply(tokens.get(index).getBytes(UTF_8), random);
+                tokens.set(index, new String(mutated, UTF_8));
             }
         }
         return String.join("", tokens).getBytes(UTF_8);
     }
 
-    private static String pick(Random random) {
+    private static String randomValue(Random random) {
         return VALUES.get(random.nextInt(VALUES.size()));
     }
 
-    private static String deep(String open, int depth) {
+    private static String nesting(String open, int depth) {
         return open.repeat(depth);
     }
 

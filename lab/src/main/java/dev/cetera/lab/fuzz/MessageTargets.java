@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 
 /// Fuzz targets for raft messages between peers: single messages and both stream encodings.
 final class MessageTargets {
-    private static final long LOCAL = 0x11;
-    private static final long REMOTE = 0x22;
+    private static final long LOCAL_ID = 0x11;
+    private static final long REMOTE_ID = 0x22;
 
     private MessageTargets() {}
 
@@ -39,7 +39,7 @@ final class MessageTargets {
                         messages().stream().map(MessageCodec::encode).toList(),
                         Set.of(MalformedException.class),
                         MessageTargets::readMessage)
-                .with(ProtoMutation.ONCE);
+                .withMutations(ProtoMutation.INSTANCE);
     }
 
     private static List<Message> messages() {
@@ -48,23 +48,23 @@ final class MessageTargets {
                 new Entry(3, 8, EntryType.NORMAL, data),
                 new Entry(4, 9, EntryType.CONF_CHANGE, RaftCodec.encode(change())),
                 new Entry(5, 10, EntryType.CONF_CHANGE_V2, Entry.NO_DATA));
-        var conf = new ConfState(List.of(LOCAL, REMOTE), List.of(5L), List.of(), List.of(), false);
+        var conf = new ConfState(List.of(LOCAL_ID, REMOTE_ID), List.of(5L), List.of(), List.of(), false);
         var snapshot = new Snapshot(new SnapshotMeta(9, 4, conf), new byte[60]);
         return List.of(
-                new Message.Propose(LOCAL, REMOTE, List.of(new Payload(EntryType.NORMAL, data))),
-                new Message.Append(LOCAL, REMOTE, 5, 3, 7, entries, 6),
-                new Message.AppendAccepted(LOCAL, REMOTE, 5, 9),
-                new Message.AppendRejected(LOCAL, REMOTE, 5, 9, 8, 4),
-                new Message.VoteRequest(LOCAL, REMOTE, 6, Campaign.TRANSFER, 5, 10),
-                new Message.VoteRequest(LOCAL, REMOTE, 6, Campaign.PRE_VOTE, 5, 10),
-                new Message.VoteReply(LOCAL, REMOTE, 6, VoteKind.VOTE, true),
-                new Message.InstallSnapshot(LOCAL, REMOTE, 6, snapshot),
-                new Message.Heartbeat(LOCAL, REMOTE, 6, 9, data),
-                new Message.HeartbeatReply(LOCAL, REMOTE, 6, data),
-                new Message.TransferLeader(LOCAL, REMOTE, 6),
-                new Message.TimeoutNow(LOCAL, REMOTE, 6),
-                new Message.ReadIndex(LOCAL, REMOTE, data),
-                new Message.ReadIndexReply(LOCAL, REMOTE, 6, 9, data));
+                new Message.Propose(LOCAL_ID, REMOTE_ID, List.of(new Payload(EntryType.NORMAL, data))),
+                new Message.Append(LOCAL_ID, REMOTE_ID, 5, 3, 7, entries, 6),
+                new Message.AppendAccepted(LOCAL_ID, REMOTE_ID, 5, 9),
+                new Message.AppendRejected(LOCAL_ID, REMOTE_ID, 5, 9, 8, 4),
+                new Message.VoteRequest(LOCAL_ID, REMOTE_ID, 6, Campaign.TRANSFER, 5, 10),
+                new Message.VoteRequest(LOCAL_ID, REMOTE_ID, 6, Campaign.PRE_VOTE, 5, 10),
+                new Message.VoteReply(LOCAL_ID, REMOTE_ID, 6, VoteKind.VOTE, true),
+                new Message.InstallSnapshot(LOCAL_ID, REMOTE_ID, 6, snapshot),
+                new Message.Heartbeat(LOCAL_ID, REMOTE_ID, 6, 9, data),
+                new Message.HeartbeatReply(LOCAL_ID, REMOTE_ID, 6, data),
+                new Message.TransferLeader(LOCAL_ID, REMOTE_ID, 6),
+                new Message.TimeoutNow(LOCAL_ID, REMOTE_ID, 6),
+                new Message.ReadIndex(LOCAL_ID, REMOTE_ID, data),
+                new Message.ReadIndexReply(LOCAL_ID, REMOTE_ID, 6, 9, data));
     }
 
     private static ConfChange change() {
@@ -77,8 +77,8 @@ final class MessageTargets {
             return decoded.getClass().getSimpleName();
         }
         byte[] encoded = MessageCodec.encode(message);
-        if (!(MessageCodec.decode(encoded) instanceof Decoded.RaftMessage(Message again))
-                || !Arrays.equals(MessageCodec.encode(again), encoded)) {
+        if (!(MessageCodec.decode(encoded) instanceof Decoded.RaftMessage(Message decodedAgain))
+                || !Arrays.equals(MessageCodec.encode(decodedAgain), encoded)) {
             throw new AssertionError(message + " changes in a round trip");
         }
         return message.getClass().getSimpleName();
@@ -89,38 +89,38 @@ final class MessageTargets {
     static FuzzTarget messageStream() {
         var out = new ByteArrayOutputStream();
         for (var message : messages()) {
-            frame(out, MessageCodec.encode(message));
+            writeFrame(out, MessageCodec.encode(message));
         }
-        frame(out, MessageCodec.linkHeartbeat());
+        writeFrame(out, MessageCodec.linkHeartbeat());
         return stream("message-stream", out.toByteArray(), () -> open("MessageFrameReader"))
-                .with(MessageTargets::mutateFrame, Havoc.ONCE);
+                .withMutations(MessageTargets::mutateFrame, Havoc.INSTANCE);
     }
 
     static FuzzTarget appendStream() {
         var out = new ByteArrayOutputStream();
         out.write(0);
         out.write(2);
-        frame(out, MessageCodec.encode(messages().get(1)));
+        writeFrame(out, MessageCodec.encode(messages().get(1)));
         for (int i = 0; i < 3; i++) {
             out.write(1);
-            number(out, 2);
+            writeLong(out, 2);
             for (int j = 0; j < 2; j++) {
                 var entry = new Entry(5, 11 + 2 * i + j, EntryType.NORMAL, new byte[i * 10]);
                 var bytes = ByteBuffer.allocate(MessageCodec.size(entry));
                 MessageCodec.encode(entry, bytes);
-                frame(out, bytes.array());
+                writeFrame(out, bytes.array());
             }
-            number(out, 9);
+            writeLong(out, 9);
         }
-        return stream("append-stream", out.toByteArray(), () -> open("AppendFrameReader", LOCAL, REMOTE));
+        return stream("append-stream", out.toByteArray(), () -> open("AppendFrameReader", LOCAL_ID, REMOTE_ID));
     }
 
-    private static void frame(ByteArrayOutputStream out, byte[] message) {
-        number(out, message.length);
+    private static void writeFrame(ByteArrayOutputStream out, byte[] message) {
+        writeLong(out, message.length);
         out.writeBytes(message);
     }
 
-    private static void number(ByteArrayOutputStream out, long number) {
+    private static void writeLong(ByteArrayOutputStream out, long number) {
         out.writeBytes(ByteBuffer.allocate(8).putLong(number).array());
     }
 
@@ -136,16 +136,16 @@ final class MessageTargets {
             frames.add(frame);
         }
         if (frames.isEmpty()) {
-            return Havoc.ONCE.apply(input, random);
+            return Havoc.INSTANCE.apply(input, random);
         }
-        int at = random.nextInt(frames.size());
+        int index = random.nextInt(frames.size());
         switch (random.nextInt(6)) {
-            case 0 -> frames.remove(at);
-            case 1 -> frames.add(frames.get(at));
-            default -> frames.set(at, ProtoMutation.ONCE.apply(frames.get(at), random));
+            case 0 -> frames.remove(index);
+            case 1 -> frames.add(frames.get(index));
+            default -> frames.set(index, ProtoMutation.INSTANCE.apply(frames.get(index), random));
         }
         var out = new ByteArrayOutputStream();
-        frames.forEach(frame -> frame(out, frame));
+        frames.forEach(frame -> writeFrame(out, frame));
         byte[] rest = new byte[in.remaining()];
         in.get(rest);
         out.writeBytes(rest);
@@ -153,31 +153,31 @@ final class MessageTargets {
     }
 
     @FunctionalInterface
-    private interface Frames {
-        void read(ByteBuf in, Consumer<Decoded> each) throws Exception;
+    private interface FrameSource {
+        void read(ByteBuf in, Consumer<Decoded> consumer) throws Exception;
     }
 
     @FunctionalInterface
     private interface ReaderFactory {
-        Frames open() throws Exception;
+        FrameSource open() throws Exception;
     }
 
     /// Creates a frame reader. Uses reflection because the readers are package-private.
-    private static Frames open(String reader, long... ids) throws ReflectiveOperationException {
+    private static FrameSource open(String reader, long... ids) throws ReflectiveOperationException {
         var type = Class.forName("dev.cetera.peer.codec." + reader);
         var constructor = type.getDeclaredConstructors()[0];
         constructor.setAccessible(true);
         var read = type.getDeclaredMethod("read", ByteBuf.class, Consumer.class);
         read.setAccessible(true);
         var instance = constructor.newInstance(Arrays.stream(ids).boxed().toArray());
-        return (in, each) -> {
+        return (in, consumer) -> {
             try {
-                read.invoke(instance, in, each);
-            } catch (InvocationTargetException thrown) {
-                switch (java.util.Objects.requireNonNull(thrown.getCause())) {
+                read.invoke(instance, in, consumer);
+            } catch (InvocationTargetException e) {
+                switch (java.util.Objects.requireNonNull(e.getCause())) {
                     case Exception exception -> throw exception;
                     case Error error -> throw error;
-                    default -> throw thrown;
+                    default -> throw e;
                 }
             }
         };
@@ -187,30 +187,30 @@ final class MessageTargets {
     /// the same result.
     private static FuzzTarget stream(String name, byte[] seed, ReaderFactory readerFactory) {
         return FuzzTarget.of(name, List.of(seed), Set.of(MalformedException.class), input -> {
-            var whole = new ArrayList<String>();
-            var pieces = new ArrayList<String>();
-            var failure = read(readerFactory.open(), Unpooled.wrappedBuffer(input), whole);
+            var wholeMessages = new ArrayList<String>();
+            var chunkedMessages = new ArrayList<String>();
+            var failure = read(readerFactory.open(), Unpooled.wrappedBuffer(input), wholeMessages);
             var reader = readerFactory.open();
-            MalformedException failureInPieces = null;
-            var sizes = new Random(input.length);
-            for (int at = 0; at < input.length && failureInPieces == null; ) {
-                int size = Math.min(input.length - at, 1 + sizes.nextInt(24));
-                failureInPieces = read(reader, Unpooled.wrappedBuffer(input, at, size), pieces);
-                at += size;
+            MalformedException chunkedFailure = null;
+            var chunkSizes = new Random(input.length);
+            for (int offset = 0; offset < input.length && chunkedFailure == null; ) {
+                int size = Math.min(input.length - offset, 1 + chunkSizes.nextInt(24));
+                chunkedFailure = read(reader, Unpooled.wrappedBuffer(input, offset, size), chunkedMessages);
+                offset += size;
             }
-            if (!whole.equals(pieces) || (failure == null) != (failureInPieces == null)) {
-                throw new AssertionError(
-                        "read at once: " + whole + " " + failure + ", in chunks: " + pieces + " " + failureInPieces);
+            if (!wholeMessages.equals(chunkedMessages) || (failure == null) != (chunkedFailure == null)) {
+                throw new AssertionError("read at once: " + wholeMessages + " " + failure + ", in chunks: "
+                        + chunkedMessages + " " + chunkedFailure);
             }
             if (failure != null) {
                 throw failure;
             }
-            return Math.min(whole.size(), 4) + " messages";
+            return Math.min(wholeMessages.size(), 4) + " messages";
         });
     }
 
     private static @org.jspecify.annotations.Nullable MalformedException read(
-            Frames reader, ByteBuf in, List<String> messagesRead) throws Exception {
+            FrameSource reader, ByteBuf in, List<String> messagesRead) throws Exception {
         try {
             reader.read(
                     in,
@@ -220,8 +220,8 @@ final class MessageTargets {
                                             + message.getClass().getSimpleName()
                                     : decoded.toString()));
             return null;
-        } catch (MalformedException malformed) {
-            return malformed;
+        } catch (MalformedException e) {
+            return e;
         }
     }
 }

@@ -14,9 +14,9 @@ final class Oracle {
         record Accepted(String label) implements Verdict {}
 
         /// The input was rejected with an expected exception.
-        record Refused(String error) implements Verdict {}
+        record Rejected(String error) implements Verdict {}
 
-        record Broken(Finding finding) implements Verdict {}
+        record Failed(Finding finding) implements Verdict {}
     }
 
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -44,9 +44,9 @@ final class Oracle {
 
     /// Runs one input. An input that exceeds its budget is measured again, because the first run on a new path
     /// also loads and instruments classes.
-    static Verdict judge(FuzzTarget target, byte[] input) {
+    static Verdict evaluate(FuzzTarget target, byte[] input) {
         var verdict = measure(target, input);
-        return verdict instanceof Verdict.Broken(var finding) && finding.isOverBudget()
+        return verdict instanceof Verdict.Failed(var finding) && finding.isOverBudget()
                 ? measure(target, input)
                 : verdict;
     }
@@ -55,17 +55,17 @@ final class Oracle {
         long cpuBefore = THREADS.getCurrentThreadCpuTime();
         long allocatedBefore = THREADS.getCurrentThreadAllocatedBytes();
         var verdict = read(target, input.clone());
-        long allocated = THREADS.getCurrentThreadAllocatedBytes() - allocatedBefore;
-        long millis = (THREADS.getCurrentThreadCpuTime() - cpuBefore) / 1_000_000;
-        if (verdict instanceof Verdict.Broken) {
+        long allocatedBytes = THREADS.getCurrentThreadAllocatedBytes() - allocatedBefore;
+        long cpuMillis = (THREADS.getCurrentThreadCpuTime() - cpuBefore) / 1_000_000;
+        if (verdict instanceof Verdict.Failed) {
             return verdict;
         }
-        long allowed = target.budget().forInput(input.length);
-        if (allocated > allowed) {
-            return new Verdict.Broken(Finding.memory(allocated, allowed, input.length));
+        long allowedBytes = target.budget().forInput(input.length);
+        if (allocatedBytes > allowedBytes) {
+            return new Verdict.Failed(Finding.memory(allocatedBytes, allowedBytes, input.length));
         }
-        if (millis > target.budget().millis()) {
-            return new Verdict.Broken(Finding.slow(millis, input.length));
+        if (cpuMillis > target.budget().cpuMillis()) {
+            return new Verdict.Failed(Finding.slow(cpuMillis, input.length));
         }
         return verdict;
     }
@@ -73,10 +73,10 @@ final class Oracle {
     private static Verdict read(FuzzTarget target, byte[] input) {
         try {
             return new Verdict.Accepted(target.reader().read(input));
-        } catch (Throwable thrown) { // every throwable, including errors, maps to a verdict
-            return target.isRefusal(thrown)
-                    ? new Verdict.Refused(thrown.toString())
-                    : new Verdict.Broken(Finding.thrown(thrown));
+        } catch (Throwable e) { // every throwable, including errors, maps to a verdict
+            return target.isExpected(e)
+                    ? new Verdict.Rejected(e.toString())
+                    : new Verdict.Failed(Finding.ofThrowable(e));
         }
     }
 }

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// Mutates one field of a protobuf message, at any depth, and re-encodes the message with correct lengths. It needs no
 /// schema: any bytes that parse as a message are treated as one.
 final class ProtoMutation implements Mutation {
-    static final ProtoMutation ONCE = new ProtoMutation();
+    static final ProtoMutation INSTANCE = new ProtoMutation();
 
     private static final int MAX_DEPTH = 8;
-    private static final int BYTES = 2;
+    private static final int LENGTH_DELIMITED = 2;
 
     /// A field on the wire.
     ///
@@ -25,42 +25,43 @@ final class ProtoMutation implements Mutation {
 
     @Override
     public byte[] apply(byte[] input, Random random) {
-        return message(input, random, 0);
+        return mutateMessage(input, random, 0);
     }
 
-    private static byte[] message(byte[] input, Random random, int depth) {
+    private static byte[] mutateMessage(byte[] input, Random random, int depth) {
         var fields = parse(input);
         if (fields == null || fields.isEmpty()) {
-            return Havoc.ONCE.apply(input, random);
+            return Havoc.INSTANCE.apply(input, random);
         }
-        int at = random.nextInt(fields.size());
-        var field = fields.get(at);
-        if (field.wireType == BYTES && depth < MAX_DEPTH && random.nextInt(4) != 0) {
-            fields.set(at, new Field(field.number, BYTES, message(field.content, random, depth + 1)));
+        int index = random.nextInt(fields.size());
+        var field = fields.get(index);
+        if (field.wireType == LENGTH_DELIMITED && depth < MAX_DEPTH && random.nextInt(4) != 0) {
+            fields.set(
+                    index, new Field(field.number, LENGTH_DELIMITED, mutateMessage(field.content, random, depth + 1)));
         } else {
-            change(fields, at, random);
+            mutateField(fields, index, random);
         }
         return encode(fields);
     }
 
-    private static void change(List<Field> fields, int at, Random random) {
-        var field = fields.get(at);
+    private static void mutateField(List<Field> fields, int index, Random random) {
+        var field = fields.get(index);
         switch (random.nextInt(11)) {
-            case 0 -> fields.remove(at);
+            case 0 -> fields.remove(index);
             case 1 -> fields.add(random.nextInt(fields.size() + 1), field);
-            case 2 -> Collections.swap(fields, at, random.nextInt(fields.size()));
-            case 3 -> fields.set(at, new Field(random.nextInt(16), field.wireType, field.content));
-            case 4 -> fields.set(at, new Field(field.number, 0, Havoc.varint(Havoc.extreme(random))));
-            case 5 -> fields.set(at, new Field(field.number, BYTES, new byte[0]));
-            case 6 -> fields.set(at, new Field(field.number, BYTES, new byte[random.nextInt(40)]));
-            case 7 -> fields.add(at, new Field(1 + random.nextInt(120), 0, Havoc.varint(Havoc.extreme(random))));
-            case 8 -> fields.set(at, nested(field, 1 << random.nextInt(11)));
-            case 9 -> fields.set(at, repeated(field, 1 << random.nextInt(9)));
+            case 2 -> Collections.swap(fields, index, random.nextInt(fields.size()));
+            case 3 -> fields.set(index, new Field(random.nextInt(16), field.wireType, field.content));
+            case 4 -> fields.set(index, new Field(field.number, 0, Havoc.varint(Havoc.extreme(random))));
+            case 5 -> fields.set(index, new Field(field.number, LENGTH_DELIMITED, new byte[0]));
+            case 6 -> fields.set(index, new Field(field.number, LENGTH_DELIMITED, new byte[random.nextInt(40)]));
+            case 7 -> fields.add(index, new Field(1 + random.nextInt(120), 0, Havoc.varint(Havoc.extreme(random))));
+            case 8 -> fields.set(index, nested(field, 1 << random.nextInt(11)));
+            case 9 -> fields.set(index, repeated(field, 1 << random.nextInt(9)));
             default -> {
                 byte[] content = field.wireType == 0
                         ? Havoc.varint(Havoc.extreme(random))
-                        : Havoc.ONCE.apply(field.content, random);
-                fields.set(at, new Field(field.number, field.wireType, content));
+                        : Havoc.INSTANCE.apply(field.content, random);
+                fields.set(index, new Field(field.number, field.wireType, content));
             }
         }
     }
@@ -69,7 +70,7 @@ final class ProtoMutation implements Mutation {
     private static Field nested(Field field, int times) {
         var inner = field;
         for (int i = 0; i < times && inner.content.length < 8192; i++) {
-            inner = new Field(field.number, BYTES, encode(List.of(inner)));
+            inner = new Field(field.number, LENGTH_DELIMITED, encode(List.of(inner)));
         }
         return inner;
     }
@@ -79,27 +80,27 @@ final class ProtoMutation implements Mutation {
         for (int i = 0; i < times && out.size() < 8192; i++) {
             out.writeBytes(field.content);
         }
-        return new Field(field.number, field.wireType == 0 ? BYTES : field.wireType, out.toByteArray());
+        return new Field(field.number, field.wireType == 0 ? LENGTH_DELIMITED : field.wireType, out.toByteArray());
     }
 
     private static @Nullable List<Field> parse(byte[] bytes) {
         var fields = new ArrayList<Field>();
-        int at = 0;
-        while (at < bytes.length) {
-            int tagEnd = varintEnd(bytes, at);
+        int offset = 0;
+        while (offset < bytes.length) {
+            int tagEnd = varintEnd(bytes, offset);
             if (tagEnd < 0) {
                 return null;
             }
-            long tag = number(bytes, at);
+            long tag = readVarint(bytes, offset);
             int wireType = (int) tag & 7;
             int from = tagEnd;
             int end;
             switch (wireType) {
                 case 0 -> end = varintEnd(bytes, from);
                 case 1 -> end = from + 8;
-                case BYTES -> {
+                case LENGTH_DELIMITED -> {
                     from = varintEnd(bytes, tagEnd);
-                    long length = from < 0 ? -1 : number(bytes, tagEnd);
+                    long length = from < 0 ? -1 : readVarint(bytes, tagEnd);
                     end = length < 0 || length > bytes.length - from ? -1 : from + (int) length;
                 }
                 case 5 -> end = from + 4;
@@ -111,25 +112,25 @@ final class ProtoMutation implements Mutation {
                 return null;
             }
             fields.add(new Field(tag >>> 3, wireType, Arrays.copyOfRange(bytes, from, end)));
-            at = end;
+            offset = end;
         }
         return fields;
     }
 
     private static int varintEnd(byte[] bytes, int from) {
-        for (int at = from; at < bytes.length && at < from + 10; at++) {
-            if (bytes[at] >= 0) {
-                return at + 1;
+        for (int offset = from; offset < bytes.length && offset < from + 10; offset++) {
+            if (bytes[offset] >= 0) {
+                return offset + 1;
             }
         }
         return -1;
     }
 
-    private static long number(byte[] bytes, int from) {
+    private static long readVarint(byte[] bytes, int from) {
         long value = 0;
-        for (int at = from, shift = 0; ; at++, shift += 7) {
-            value |= (bytes[at] & 0x7fL) << shift;
-            if (bytes[at] >= 0) {
+        for (int offset = from, shift = 0; ; offset++, shift += 7) {
+            value |= (bytes[offset] & 0x7fL) << shift;
+            if (bytes[offset] >= 0) {
                 return value;
             }
         }
@@ -139,7 +140,7 @@ final class ProtoMutation implements Mutation {
         var out = new ByteArrayOutputStream();
         for (var field : fields) {
             out.writeBytes(Havoc.varint(field.number << 3 | field.wireType));
-            if (field.wireType == BYTES) {
+            if (field.wireType == LENGTH_DELIMITED) {
                 out.writeBytes(Havoc.varint(field.content.length));
             }
             out.writeBytes(field.content);

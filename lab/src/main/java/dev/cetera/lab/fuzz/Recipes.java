@@ -27,7 +27,7 @@ final class Recipes {
 
     /// Returns one of a fixed series of recipes, each of which mutates the seed with the given index one to
     /// three times.
-    static byte[] numbered(int seedIndex, int number) {
+    static byte[] recipe(int seedIndex, int number) {
         // Mostly one mutation, because a parser rejects an input at its first error.
         int steps = Math.max(1, number % 4);
         var recipe = ByteBuffer.allocate(MAGIC.length + 1 + Integer.BYTES * steps);
@@ -62,7 +62,7 @@ final class Recipes {
         for (int i = 0; i < MAX_STEPS && steps.remaining() >= Integer.BYTES; i++) {
             // The first values of Random are correlated for similar seeds.
             var random = new Random(new SplittableRandom(steps.getInt()).nextLong());
-            var mutation = mutations.isEmpty() ? Havoc.ONCE : mutations.get(random.nextInt(mutations.size()));
+            var mutation = mutations.isEmpty() ? Havoc.INSTANCE : mutations.get(random.nextInt(mutations.size()));
             byte[] mutated = mutation.apply(input, random);
             input = mutated.length <= maxLength ? mutated : input;
         }

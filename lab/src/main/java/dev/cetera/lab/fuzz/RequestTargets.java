@@ -59,21 +59,21 @@ final class RequestTargets {
                 .and(LEASE + "LeaseTimeToLive", new byte[] {8, 7, 16, 1})
                 .and(LEASE + "LeaseRevoke", new byte[] {8, 7});
         return FuzzTarget.of("requests", List.of(seed.pack()), Set.of(), RequestTargets::call)
-                .with(Bundle.within(ProtoMutation.ONCE))
-                .within(new Budget(64L << 20, 1_000, 5_000));
+                .withMutations(Bundle.mutatingPart(ProtoMutation.INSTANCE))
+                .withBudget(new Budget(64L << 20, 1_000, 5_000));
     }
 
     private static String call(byte[] input) throws IOException {
         try (var stateMachineFixture = StateMachineFixture.fresh()) {
             var services = new Services(
                     FakeMember.of(stateMachineFixture), LIMITS, new Metrics(Metrics.Detail.BASIC), List.of());
-            var last = "nothing";
+            var lastLabel = "nothing";
             for (var part : Bundle.unpack(input).parts()) {
                 var method = services.lookupMethod(part.name(), null);
-                last = method == null ? "unknown" : call(method, part.bytes());
+                lastLabel = method == null ? "unknown" : call(method, part.bytes());
             }
             stateMachineFixture.requireRestorable();
-            return last;
+            return lastLabel;
         }
     }
 
@@ -115,17 +115,17 @@ final class RequestTargets {
         public void sendMessage(A message) {
             try (var bytes = method.streamResponse(message)) {
                 bytes.readAllBytes();
-            } catch (IOException failed) {
-                throw new AssertionError("cannot serialize a response", failed);
+            } catch (IOException e) {
+                throw new AssertionError("cannot serialize a response", e);
             }
         }
 
         @Override
-        public void close(Status end, Metadata trailers) {
+        public void close(Status finalStatus, Metadata trailers) {
             if (status != null) {
-                throw new AssertionError("the call was closed twice: " + status + ", " + end);
+                throw new AssertionError("the call was closed twice: " + status + ", " + finalStatus);
             }
-            status = end;
+            status = finalStatus;
         }
 
         @Override

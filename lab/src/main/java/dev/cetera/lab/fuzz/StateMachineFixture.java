@@ -29,7 +29,7 @@ final class StateMachineFixture implements Closeable {
     static final Path DIRECTORY = Path.of("/member/snap");
     static final Path DATABASE = DIRECTORY.resolve("db");
     static final Version RELEASE = new Version(3, 3, 27);
-    static final Member FIRST = new Member(1, List.of("http://h1:2380"), "m1", List.of("http://h1:2379"), false);
+    static final Member FIRST_MEMBER = new Member(1, List.of("http://h1:2380"), "m1", List.of("http://h1:2379"), false);
 
     private static final long MIN_TTL_SECONDS = 2;
     private static final long QUOTA = 1 << 20;
@@ -51,17 +51,17 @@ final class StateMachineFixture implements Closeable {
     }
 
     private StateMachine open() throws IOException {
-        boolean done = false;
+        boolean succeeded = false;
         try {
             var members = new Members(v2Store);
             members.load();
             var opened =
                     StateMachine.open(backend, v2Store, members, MIN_TTL_SECONDS, QUOTA, RELEASE, CREDENTIALS, _ -> {});
-            opened.machine().respondTo(_ -> true);
-            done = true;
+            opened.machine().setAwaitedPredicate(_ -> true);
+            succeeded = true;
             return opened.machine();
         } finally {
-            if (!done) {
+            if (!succeeded) {
                 backend.close();
             }
         }
@@ -72,12 +72,12 @@ final class StateMachineFixture implements Closeable {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);
         var stateMachineFixture = new StateMachineFixture(disk, new V2Store());
-        stateMachineFixture.apply(EntryType.CONF_CHANGE, RaftCodec.encode(Members.add(1, FIRST)));
+        stateMachineFixture.apply(EntryType.CONF_CHANGE, RaftCodec.encode(Members.add(1, FIRST_MEMBER)));
         return stateMachineFixture;
     }
 
     /// Returns a fixture that opens the existing backend on `disk`.
-    static StateMachineFixture on(FakeDisk disk) throws IOException {
+    static StateMachineFixture openExisting(FakeDisk disk) throws IOException {
         return new StateMachineFixture(disk, new V2Store());
     }
 
@@ -101,7 +101,7 @@ final class StateMachineFixture implements Closeable {
         index++;
         var applied = machine.apply(new Entry(1, index, type, data), index * 1_000_000, index * 1_000_000);
         if (applied instanceof dev.cetera.apply.ApplyResult.Compacting compacting) {
-            while (compacting.physicalHalf().step()) {
+            while (compacting.compaction().step()) {
                 backend.commit();
             }
         }
@@ -121,21 +121,21 @@ final class StateMachineFixture implements Closeable {
         backend.commit();
         long revision = machine.store().view().revision();
         var hash = hash(machine);
-        byte[] tree = machine.saveLegacy();
+        byte[] v2Json = machine.saveV2Store();
         var restoredV2Store = new V2Store();
-        restoredV2Store.recover(tree);
+        restoredV2Store.recover(v2Json);
         // As in etcd, saving replaces each invalid UTF-8 byte with an escaped U+FFFD.
-        if (new String(tree, UTF_8).contains("\\ufffd")) {
-            tree = restoredV2Store.save();
-            restoredV2Store.recover(tree);
+        if (new String(v2Json, UTF_8).contains("\\ufffd")) {
+            v2Json = restoredV2Store.save();
+            restoredV2Store.recover(v2Json);
         }
-        if (!Arrays.equals(restoredV2Store.save(), tree)) {
+        if (!Arrays.equals(restoredV2Store.save(), v2Json)) {
             throw new AssertionError("the v2 store changes when it is saved and recovered");
         }
         var restoredMembers = new Members(restoredV2Store);
         restoredMembers.load();
         if (!persistentMembership(restoredMembers).equals(persistentMembership(machine.members()))) {
-            throw new AssertionError(machine.members().now() + " is restored as " + restoredMembers.now());
+            throw new AssertionError(machine.members().current() + " is restored as " + restoredMembers.current());
         }
         var restored = StateMachine.open(
                         backend,
@@ -151,24 +151,25 @@ final class StateMachineFixture implements Closeable {
             throw new AssertionError("revision " + revision + " " + hash + " is restored as "
                     + restored.store().view().revision() + " " + hash(restored));
         }
-        if (!restored.leases().list().equals(machine.leases().list())) {
-            throw new AssertionError("leases " + machine.leases().list() + " are restored as "
-                    + restored.leases().list());
+        if (!restored.lessor().list().equals(machine.lessor().list())) {
+            throw new AssertionError("leases " + machine.lessor().list() + " are restored as "
+                    + restored.lessor().list());
         }
     }
 
     /// Describes the persistent part of the membership. Names are excluded: as in etcd, a name in a conf change
     /// lasts only until the next restart.
     private static String persistentMembership(Members members) {
-        var now = members.now();
-        return now.members().stream()
+        var membership = members.current();
+        return membership.members().stream()
                         .map(member -> member.id() + " " + member.peerUrls() + member.learner())
-                        .toList() + " " + new TreeSet<>(now.removed()) + " " + now.version();
+                        .toList()
+                + " " + new TreeSet<>(membership.removed()) + " " + membership.version();
     }
 
     private static String hash(StateMachine machine) throws IOException {
         return switch (machine.store().hashKv(0)) {
-            case Outcome.Done<dev.cetera.mvcc.KvHash>(var hash) -> hash.toString();
+            case Outcome.Success<dev.cetera.mvcc.KvHash>(var hash) -> hash.toString();
             case Outcome.Refused<dev.cetera.mvcc.KvHash>(var reason) -> reason.toString();
         };
     }

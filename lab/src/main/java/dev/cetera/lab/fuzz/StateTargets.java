@@ -63,15 +63,15 @@ final class StateTargets {
                 boltFile(1024, FreelistForm.NOT_STORED, 400),
                 boltFile(4096, FreelistForm.STORED, 3));
         return FuzzTarget.of("bolt", seeds, Set.of(IOException.class), StateTargets::readBolt)
-                .with(BoltPages.MUTATION, BoltPages.MUTATION, Havoc.ONCE)
-                .repairedBy(BoltPages::repair)
-                .within(new Budget(32L << 20, 400, 4_000));
+                .withMutations(BoltPages.MUTATION, BoltPages.MUTATION, Havoc.INSTANCE)
+                .withRepair(BoltPages::repair)
+                .withBudget(new Budget(32L << 20, 400, 4_000));
     }
 
     private static byte[] boltFile(int pageSize, FreelistForm form, int keys) throws IOException {
         var disk = new FakeDisk(1);
         var options = BoltOptions.DEFAULTS.withPageSize(pageSize).withFreelist(form);
-        try (var bolt = Bolt.open(disk, FILE, options)) {
+        try (var bolt = Bolt.openCount(disk, FILE, options)) {
             for (int round = 0; round < 3; round++) {
                 try (var tx = bolt.write()) {
                     for (var name : List.of("few", "many", "long")) {
@@ -99,13 +99,13 @@ final class StateTargets {
             consistent = view.check().isEmpty();
             try {
                 walk(view, consistent ? MAX_STEPS : MAX_STEPS_IF_CORRUPT);
-            } catch (IOException refused) {
+            } catch (IOException e) {
                 if (consistent) {
-                    throw new AssertionError("cannot read a file that passed the consistency check", refused);
+                    throw new AssertionError("cannot read a file that passed the consistency check", e);
                 }
             }
         }
-        try (var bolt = Bolt.open(disk, FILE, BoltOptions.DEFAULTS)) {
+        try (var bolt = Bolt.openCount(disk, FILE, BoltOptions.DEFAULTS)) {
             List<byte[]> names;
             try (var tx = bolt.read()) {
                 names = tx.buckets();
@@ -113,10 +113,10 @@ final class StateTargets {
             }
             try (var tx = bolt.write()) {
                 for (var name : names.subList(0, Math.min(4, names.size()))) {
-                    change(tx.bucket(name), name);
+                    modifyBucket(tx.bucket(name), name);
                 }
-                var made = tx.createBucket("made".getBytes(UTF_8));
-                made.put("key".getBytes(UTF_8), new byte[2000]);
+                var newBucket = tx.createBucket("made".getBytes(UTF_8));
+                newBucket.put("key".getBytes(UTF_8), new byte[2000]);
                 tx.commit();
             }
             try (var tx = bolt.read()) {
@@ -129,14 +129,14 @@ final class StateTargets {
         }
     }
 
-    private static void change(dev.cetera.bolt.@org.jspecify.annotations.Nullable BucketWriter bucket, byte[] name)
-            throws IOException {
+    private static void modifyBucket(
+            dev.cetera.bolt.@org.jspecify.annotations.Nullable BucketWriter bucket, byte[] name) throws IOException {
         if (bucket == null) {
             throw new IOException("no bucket " + Arrays.toString(name) + ", yet it is listed");
         }
         var cursor = bucket.cursor();
         var keys = new ArrayList<byte[]>();
-        for (boolean more = cursor.first(); more && keys.size() < 50; more = cursor.next()) {
+        for (boolean hasEntry = cursor.first(); hasEntry && keys.size() < 50; hasEntry = cursor.next()) {
             keys.add(cursor.key());
         }
         try {
@@ -147,16 +147,16 @@ final class StateTargets {
                     bucket.put(keys.get(i), new byte[i]);
                 }
             }
-        } catch (IllegalArgumentException unusual) {
+        } catch (IllegalArgumentException e) {
             // Nested buckets and empty or oversized keys can be read but not written.
-            if (!String.valueOf(unusual.getMessage()).matches("incompatible value|key (required|too large)")) {
-                throw unusual;
+            if (!String.valueOf(e.getMessage()).matches("incompatible value|key (required|too large)")) {
+                throw e;
             }
         }
         bucket.put("zz".getBytes(UTF_8), name);
     }
 
-    private static void walk(Tx tx, int most) throws IOException {
+    private static void walk(Tx tx, int maxSteps) throws IOException {
         for (var name : tx.buckets()) {
             var bucket = tx.bucket(name);
             if (bucket == null) {
@@ -165,7 +165,7 @@ final class StateTargets {
             }
             var cursor = bucket.cursor();
             int steps = 0;
-            for (boolean more = cursor.first(); more && steps < most; more = cursor.next()) {
+            for (boolean hasEntry = cursor.first(); hasEntry && steps < maxSteps; hasEntry = cursor.next()) {
                 readEntry(cursor);
                 steps++;
                 if (steps % 64 == 0) {
@@ -173,7 +173,7 @@ final class StateTargets {
                     bucket.cursor().seek(cursor.key());
                 }
             }
-            for (boolean more = cursor.last(); more && steps > 0; more = cursor.prev()) {
+            for (boolean hasEntry = cursor.last(); hasEntry && steps > 0; hasEntry = cursor.prev()) {
                 readEntry(cursor);
                 steps--;
             }
@@ -191,38 +191,39 @@ final class StateTargets {
     /// Returns a target that loads a backend as at startup, applies requests, hashes it and defragments it.
     static FuzzTarget database() throws IOException {
         return FuzzTarget.of("database", List.of(database(60)), Set.of(IOException.class), StateTargets::readDatabase)
-                .with(BoltPages.MUTATION, BoltPages.MUTATION, StateTargets::mutateRecords)
-                .repairedBy(BoltPages::repair)
-                .within(new Budget(64L << 20, 800, 5_000));
+                .withMutations(BoltPages.MUTATION, BoltPages.MUTATION, StateTargets::mutateRecords)
+                .withRepair(BoltPages::repair)
+                .withBudget(new Budget(64L << 20, 800, 5_000));
     }
 
     /// Copies the database into a new file and mutates random records, which yields valid pages with invalid contents.
     private static byte[] mutateRecords(byte[] input, java.util.Random random) {
-        var from = new FakeDisk(1);
-        from.put(FILE, input);
-        var to = new FakeDisk(1);
-        try (var old = Bolt.view(from, FILE);
-                var fresh = Bolt.open(to, FILE, BoltOptions.DEFAULTS)) {
-            var names = old.buckets();
-            int odd = random.nextInt(names.size() + 1);
+        var sourceDisk = new FakeDisk(1);
+        sourceDisk.put(FILE, input);
+        var targetDisk = new FakeDisk(1);
+        try (var sourceDb = Bolt.view(sourceDisk, FILE);
+                var targetDb = Bolt.openCount(targetDisk, FILE, BoltOptions.DEFAULTS)) {
+            var names = sourceDb.buckets();
+            int droppableBucket = random.nextInt(names.size() + 1);
             for (int i = 0; i < names.size(); i++) {
-                var bucket = old.bucket(names.get(i));
-                if (bucket == null || (i == odd && random.nextInt(8) == 0)) {
+                var bucket = sourceDb.bucket(names.get(i));
+                if (bucket == null || (i == droppableBucket && random.nextInt(8) == 0)) {
                     continue;
                 }
-                boolean meta = new String(names.get(i), UTF_8).equals("meta");
-                try (var tx = fresh.write()) {
+                boolean isMeta = new String(names.get(i), UTF_8).equals("meta");
+                try (var tx = targetDb.write()) {
                     var target = tx.createBucket(names.get(i));
                     var cursor = bucket.cursor();
-                    for (boolean more = cursor.first(); more; more = cursor.next()) {
-                        boolean change = random.nextInt(meta ? 4 : 30) == 0;
-                        byte[] key =
-                                change && random.nextBoolean() ? Havoc.ONCE.apply(cursor.key(), random) : cursor.key();
-                        byte[] value = !change
+                    for (boolean hasEntry = cursor.first(); hasEntry; hasEntry = cursor.next()) {
+                        boolean mutates = random.nextInt(isMeta ? 4 : 30) == 0;
+                        byte[] key = mutates && random.nextBoolean()
+                                ? Havoc.INSTANCE.apply(cursor.key(), random)
+                                : cursor.key();
+                        byte[] value = !mutates
                                 ? cursor.value()
-                                : meta || random.nextInt(3) == 0
-                                        ? Havoc.ONCE.apply(cursor.value(), random)
-                                        : ProtoMutation.ONCE.apply(cursor.value(), random);
+                                : isMeta || random.nextInt(3) == 0
+                                        ? Havoc.INSTANCE.apply(cursor.value(), random)
+                                        : ProtoMutation.INSTANCE.apply(cursor.value(), random);
                         if (key.length > 0) {
                             target.put(key, value);
                         }
@@ -230,13 +231,13 @@ final class StateTargets {
                     tx.commit();
                 }
             }
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             return BoltPages.MUTATION.apply(input, random);
         }
         try {
-            return to.bytes(FILE);
-        } catch (IOException gone) {
-            throw new IllegalStateException(gone);
+            return targetDisk.bytes(FILE);
+        } catch (IOException e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -261,7 +262,7 @@ final class StateTargets {
     private static String readDatabase(byte[] input) throws IOException {
         var disk = new FakeDisk(1);
         disk.put(StateMachineFixture.DATABASE, input);
-        try (var stateMachineFixture = StateMachineFixture.on(disk)) {
+        try (var stateMachineFixture = StateMachineFixture.openExisting(disk)) {
             var backend = stateMachineFixture.backend();
             for (var request : requests()) {
                 if (stateMachineFixture.index() < Long.MAX_VALUE - 10) {
@@ -276,7 +277,7 @@ final class StateTargets {
             }
             return "alarms "
                     + Math.min(2, stateMachineFixture.machine().alarms().list().size()) + ", leases "
-                    + Math.min(2, stateMachineFixture.machine().leases().size());
+                    + Math.min(2, stateMachineFixture.machine().lessor().size());
         }
     }
 
@@ -284,31 +285,31 @@ final class StateTargets {
 
     /// Returns a target that validates a received database. A member must be able to install and use any database
     /// that passes.
-    static FuzzTarget received() throws IOException {
+    static FuzzTarget receivedDatabase() throws IOException {
         return FuzzTarget.of("received-database", List.of(database(60)), Set.of(IOException.class), input -> {
                     var disk = new FakeDisk(1);
                     var path = Path.of("/received");
                     disk.put(path, input);
                     var snapshot =
-                            new Snapshot(new SnapshotMeta(9, 1, ConfState.of(List.of(1L))), DiskTargets.savedTree());
+                            new Snapshot(new SnapshotMeta(9, 1, ConfState.of(List.of(1L))), DiskTargets.savedV2Store());
                     ReceivedState.check(disk, path, snapshot, _ -> {});
                     return install(disk, path, snapshot);
                 })
-                .with(BoltPages.MUTATION, StateTargets::mutateRecords, StateTargets::mutateRecords)
-                .repairedBy(BoltPages::repair)
-                .within(new Budget(64L << 20, 800, 5_000));
+                .withMutations(BoltPages.MUTATION, StateTargets::mutateRecords, StateTargets::mutateRecords)
+                .withRepair(BoltPages::repair)
+                .withBudget(new Budget(64L << 20, 800, 5_000));
     }
 
-    private static String install(FakeDisk from, Path path, Snapshot snapshot) throws IOException {
+    private static String install(FakeDisk sourceDisk, Path path, Snapshot snapshot) throws IOException {
         try (var stateMachineFixture = StateMachineFixture.fresh()) {
-            stateMachineFixture.disk().put(StateMachineFixture.DIRECTORY.resolve("received"), from.bytes(path));
+            stateMachineFixture.disk().put(StateMachineFixture.DIRECTORY.resolve("received"), sourceDisk.bytes(path));
             try (var replacement = Replacement.open(
                     stateMachineFixture.disk(),
                     StateMachineFixture.DIRECTORY.resolve("received"),
                     ShrinkPolicy.NEVER)) {
                 stateMachineFixture.machine().install(replacement, snapshot);
-            } catch (IOException late) {
-                throw new AssertionError("the database passed validation, but cannot be installed", late);
+            } catch (IOException e) {
+                throw new AssertionError("the database passed validation, but cannot be installed", e);
             }
             for (var request : requests()) {
                 stateMachineFixture.applyAfter(stateMachineFixture.backend().consistentIndex(), request.toByteArray());
@@ -329,7 +330,7 @@ final class StateTargets {
         for (var request : v2Requests()) {
             bundle = bundle.and("n", request.toByteArray());
         }
-        for (var change : changes()) {
+        for (var change : confChanges()) {
             bundle = bundle.and("c", RaftCodec.encode(change));
         }
         var joint = new ConfChangeV2(
@@ -338,8 +339,9 @@ final class StateTargets {
                 "context".getBytes(UTF_8));
         bundle = bundle.and("d", RaftCodec.encode(joint)).and("n", new byte[0]);
         return FuzzTarget.of("entries", List.of(bundle.pack()), Set.of(IOException.class), StateTargets::applyEntries)
-                .with(Bundle.within(ProtoMutation.ONCE), Bundle.within(StateTargets::mutateContext))
-                .within(new Budget(64L << 20, 400, 4_000));
+                .withMutations(
+                        Bundle.mutatingPart(ProtoMutation.INSTANCE), Bundle.mutatingPart(StateTargets::mutateContext))
+                .withBudget(new Budget(64L << 20, 400, 4_000));
     }
 
     /// Mutates the JSON context of a conf change. Any other entry gets a protobuf mutation.
@@ -349,14 +351,17 @@ final class StateTargets {
             begin++;
         }
         if (begin == entry.length || begin == 0) {
-            return ProtoMutation.ONCE.apply(entry, random);
+            return ProtoMutation.INSTANCE.apply(entry, random);
         }
         try {
             var change = RaftCodec.decodeConfChange(entry);
             return RaftCodec.encode(new ConfChange(
-                    change.id(), change.type(), change.nodeId(), JsonMutation.ONCE.apply(change.context(), random)));
-        } catch (dev.cetera.raftpb.MalformedException noChange) {
-            return ProtoMutation.ONCE.apply(entry, random);
+                    change.id(),
+                    change.type(),
+                    change.nodeId(),
+                    JsonMutation.INSTANCE.apply(change.context(), random)));
+        } catch (dev.cetera.raftpb.MalformedException e) {
+            return ProtoMutation.INSTANCE.apply(entry, random);
         }
     }
 
@@ -464,7 +469,7 @@ final class StateTargets {
                 Members.publish(6, 1, new Member.Attributes("m<1>", List.of("http://h1:2379"))));
     }
 
-    private static List<ConfChange> changes() {
+    private static List<ConfChange> confChanges() {
         return List.of(
                 Members.add(1, Member.of(2, List.of("http://h2:2380"), "")),
                 Members.add(2, Member.of(3, List.of("http://h3:2380"), "")),
@@ -474,21 +479,21 @@ final class StateTargets {
 
     private static String applyEntries(byte[] input) throws IOException {
         try (var stateMachineFixture = StateMachineFixture.fresh()) {
-            var last = "nothing";
+            var lastLabel = "nothing";
             for (var part : Bundle.unpack(input).parts()) {
                 var type = switch (part.name()) {
                     case "c" -> EntryType.CONF_CHANGE;
                     case "d" -> EntryType.CONF_CHANGE_V2;
                     default -> EntryType.NORMAL;
                 };
-                last = shape(stateMachineFixture.apply(type, part.bytes()));
+                lastLabel = label(stateMachineFixture.apply(type, part.bytes()));
             }
             stateMachineFixture.requireRestorable();
-            return last;
+            return lastLabel;
         }
     }
 
-    private static String shape(ApplyResult applied) {
+    private static String label(ApplyResult applied) {
         var name = applied.getClass().getSimpleName();
         return applied instanceof ApplyResult.Request request
                         && request.outcome() instanceof Outcome.Refused<?>(var reason)

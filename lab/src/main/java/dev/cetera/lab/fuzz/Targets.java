@@ -10,18 +10,18 @@ final class Targets {
     /// Creates a target with its seed inputs.
     @FunctionalInterface
     interface Factory {
-        FuzzTarget make() throws IOException;
+        FuzzTarget create() throws IOException;
     }
 
     private static final Map<String, Factory> ALL = new LinkedHashMap<>();
 
     static {
-        ALL.put("wal", DiskTargets::log);
+        ALL.put("wal", DiskTargets::wal);
         ALL.put("snap", DiskTargets::snapshots);
-        ALL.put("v2-tree", DiskTargets::tree);
+        ALL.put("v2-tree", DiskTargets::v2Store);
         ALL.put("bolt", StateTargets::bolt);
         ALL.put("database", StateTargets::database);
-        ALL.put("received-database", StateTargets::received);
+        ALL.put("received-database", StateTargets::receivedDatabase);
         ALL.put("backup-log", BackupTargets::segment);
         ALL.put("entries", StateTargets::entries);
         ALL.put("message", MessageTargets::message);
@@ -62,6 +62,6 @@ final class Targets {
         if (factory == null) {
             throw new IllegalArgumentException("no target '" + name + "', expected one of " + names());
         }
-        return factory.make();
+        return factory.create();
     }
 }

@@ -56,28 +56,30 @@ final class TextTargets {
         require(RawText.bytes(text).equals(bytes), "raw text changed");
         require(GoString.bytes(GoString.of(bytes)).equals(bytes), "a Go string changed");
 
-        var nanos = parsed(() -> GoDuration.parseNanos(text));
-        nanos.ifPresent(value -> require(GoDuration.parseNanos(GoDuration.text(value)) == value, "a duration changed"));
+        var nanos = tryParse(() -> GoDuration.parseNanos(text));
+        nanos.ifPresent(
+                value -> require(GoDuration.parseNanos(GoDuration.format(value)) == value, "a duration changed"));
 
         var decimal = Optional.of(text)
                 .filter(digits -> digits.matches("[-+]?0*+[0-9]{1,19}|[-+]?0++"))
                 .map(BigInteger::new)
                 .filter(number -> number.bitLength() < Long.SIZE)
                 .map(BigInteger::longValueExact);
-        require(parsed(() -> GoStrconv.parseInt(text, 10)).equals(decimal), "BigInteger reads another number");
+        require(tryParse(() -> GoStrconv.parseInt(text, 10)).equals(decimal), "BigInteger reads another number");
 
         // Go ignores line ends and, unlike the JDK, requires padding.
-        var joined = text.replaceAll("[\r\n]", "");
-        var expected = parsed(() -> Base64.getDecoder().decode(joined)).filter(_ -> joined.length() % 4 == 0);
-        var decoded = parsed(() -> GoBase64.decode(text));
+        var withoutLineEnds = text.replaceAll("[\r\n]", "");
+        var expected = tryParse(() -> Base64.getDecoder().decode(withoutLineEnds))
+                .filter(_ -> withoutLineEnds.length() % 4 == 0);
+        var decoded = tryParse(() -> GoBase64.decode(text));
         require(Arrays.equals(decoded.orElse(null), expected.orElse(null)), "the JDK reads other Base64");
-        return "duration " + nanos + ", literal " + parsed(() -> GoStrconv.parseIntLiteral(text));
+        return "duration " + nanos + ", literal " + tryParse(() -> GoStrconv.parseIntLiteral(text));
     }
 
-    private static <T> Optional<T> parsed(Supplier<T> parser) {
+    private static <T> Optional<T> tryParse(Supplier<T> parser) {
         try {
             return Optional.of(parser.get());
-        } catch (IllegalArgumentException refused) {
+        } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }

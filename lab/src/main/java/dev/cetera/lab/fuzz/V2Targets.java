@@ -65,8 +65,8 @@ final class V2Targets {
                 .and("GET /d", bytes("wait=true&waitIndex=1&recursive=1&stream=true"))
                 .and("DELETE /a", bytes("prevValue=x&prevIndex=18446744073709551615"));
         return FuzzTarget.of("v2-form", List.of(seed.pack()), Set.of(), V2Targets::send)
-                .with(Bundle.within(Havoc.ONCE), Bundle.within(Havoc.ONCE, Havoc.ONCE))
-                .within(new Budget(64L << 20, 20_000, 5_000));
+                .withMutations(Bundle.mutatingPart(Havoc.INSTANCE), Bundle.mutatingPart(Havoc.INSTANCE, Havoc.INSTANCE))
+                .withBudget(new Budget(64L << 20, 20_000, 5_000));
     }
 
     private static byte[] bytes(String text) {
@@ -78,16 +78,16 @@ final class V2Targets {
         var api = new V2Api(
                 node(backend), Settings.DEFAULTS, false, METRICS.v2, TimeSource.system(), RequestInterceptor.NONE);
         var memory = ClientMemory.ofHeap();
-        var last = "nothing";
+        var lastLabel = "nothing";
         for (var part : Bundle.unpack(input).parts()) {
             if (part.name().matches("(GET|PUT|POST|DELETE) /[!-~]*")) {
-                last = send(new V2Handler(() -> api, memory, 60_000), backend, part);
+                lastLabel = send(new V2Handler(() -> api, memory, 60_000), backend, part);
             }
         }
         require(memory.requests().usedBytes() + memory.streams().usedBytes() == 0, "memory is still reserved");
         require(backend.store.stats().getOrDefault("watchers", 0L) == 0, "a watcher outlived its connection");
         new V2Store().recover(backend.store.save());
-        return last;
+        return lastLabel;
     }
 
     private static String send(V2Handler handler, Backend backend, Bundle.Part part) {
@@ -98,14 +98,15 @@ final class V2Targets {
         var request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.valueOf(words[0]), target);
         request.headers().set("Host", "member").set("Content-Type", "application/x-www-form-urlencoded");
         var channel = new EmbeddedChannel();
-        HttpPipeline.behindTheCodec(() -> NO_ROUTES, List.of(handler), 60_000).forEach(channel.pipeline()::addLast);
-        long before = backend.store.index();
+        HttpPipeline.handlersAfterCodec(() -> NO_ROUTES, List.of(handler), 60_000)
+                .forEach(channel.pipeline()::addLast);
+        long indexBefore = backend.store.index();
         backend.proposed = null;
         channel.writeInbound(
                 request, new DefaultLastHttpContent(Unpooled.wrappedBuffer(hasBody ? part.bytes() : new byte[0])));
         int status = 0;
         var body = new StringBuilder();
-        for (var out = next(channel); out != null; out = next(channel)) {
+        for (var out = nextOutbound(channel); out != null; out = nextOutbound(channel)) {
             if (out instanceof HttpResponse head) {
                 require(status == 0, "two responses");
                 status = head.status().code();
@@ -117,7 +118,7 @@ final class V2Targets {
         }
         channel.finishAndReleaseAll(); // rethrows any exception from a handler
         require(status != 0 && status < 500, "status " + status + ": " + body);
-        require(status < 300 || backend.store.index() == before, "a failed request changed the store: " + body);
+        require(status < 300 || backend.store.index() == indexBefore, "a failed request changed the store: " + body);
         if (body.indexOf("{") == 0) {
             require(
                     body.toString().lines().map(JsonParser::parseString).allMatch(JsonElement::isJsonObject),
@@ -129,7 +130,7 @@ final class V2Targets {
         return words[0] + " " + status + " " + body.substring(0, Math.min(body.length(), 16));
     }
 
-    private static @Nullable Object next(EmbeddedChannel channel) {
+    private static @Nullable Object nextOutbound(EmbeddedChannel channel) {
         channel.runPendingTasks();
         return channel.readOutbound();
     }
@@ -171,7 +172,7 @@ final class V2Targets {
         @Override
         public void propose(Request request, Callback<V2Outcome> callback) {
             proposed = request;
-            callback.done(store.apply(request, 0));
+            callback.onSuccess(store.apply(request, 0));
         }
 
         @Override
@@ -191,12 +192,12 @@ final class V2Targets {
 
         @Override
         public void hashPassword(String password, Callback<ByteString> callback) {
-            callback.refused(Refusal.STOPPED);
+            callback.onError(Refusal.STOPPED);
         }
 
         @Override
         public void checkPassword(ByteString hash, String password, Callback<Boolean> callback) {
-            callback.refused(Refusal.STOPPED);
+            callback.onError(Refusal.STOPPED);
         }
     }
 }

@@ -24,7 +24,7 @@ final class WalFrames {
     /// @param data the payload, empty if the record has none
     private record Frame(long type, int crc, byte[] data) {}
 
-    private record Segment(List<Frame> frames, byte[] rest) {}
+    private record Segment(List<Frame> frames, byte[] trailingBytes) {}
 
     private WalFrames() {}
 
@@ -32,19 +32,20 @@ final class WalFrames {
         var segment = split(input);
         var frames = segment.frames;
         if (frames.isEmpty()) {
-            return Havoc.ONCE.apply(input, random);
+            return Havoc.INSTANCE.apply(input, random);
         }
-        int at = random.nextInt(frames.size());
-        var frame = frames.get(at);
+        int index = random.nextInt(frames.size());
+        var frame = frames.get(index);
         switch (random.nextInt(8)) {
-            case 0 -> frames.remove(at);
+            case 0 -> frames.remove(index);
             case 1 -> frames.add(random.nextInt(frames.size() + 1), frame);
-            case 2 -> Collections.swap(frames, at, random.nextInt(frames.size()));
-            case 3 -> frames.set(at, new Frame(type(random), frame.crc, frame.data));
-            case 4 -> frames.subList(at, frames.size()).clear();
-            default -> frames.set(at, new Frame(frame.type, frame.crc, ProtoMutation.ONCE.apply(frame.data, random)));
+            case 2 -> Collections.swap(frames, index, random.nextInt(frames.size()));
+            case 3 -> frames.set(index, new Frame(type(random), frame.crc, frame.data));
+            case 4 -> frames.subList(index, frames.size()).clear();
+            default ->
+                frames.set(index, new Frame(frame.type, frame.crc, ProtoMutation.INSTANCE.apply(frame.data, random)));
         }
-        return join(segment, Chain.KEPT);
+        return join(segment, CrcMode.KEPT);
     };
 
     private static long type(Random random) {
@@ -53,10 +54,10 @@ final class WalFrames {
 
     /// Recomputes all CRCs. The chain starts from the value in the segment's leading CRC record, which is trusted.
     static byte[] repair(byte[] input) {
-        return join(split(input), Chain.REPAIRED);
+        return join(split(input), CrcMode.REPAIRED);
     }
 
-    private enum Chain {
+    private enum CrcMode {
         KEPT,
         REPAIRED
     }
@@ -66,9 +67,9 @@ final class WalFrames {
         var frames = new ArrayList<Frame>();
         int end = 0;
         while (in.remaining() >= 8) {
-            long word = in.getLong();
-            long length = word & 0xff_ffff_ffff_ffffL;
-            int padding = word < 0 ? (int) (word >>> 56) & 7 : 0;
+            long lengthField = in.getLong();
+            long length = lengthField & 0xff_ffff_ffff_ffffL;
+            int padding = lengthField < 0 ? (int) (lengthField >>> 56) & 7 : 0;
             if (length == 0 || length > MAX_RECORD || length + padding > in.remaining()) {
                 break;
             }
@@ -83,12 +84,12 @@ final class WalFrames {
         return new Segment(frames, Arrays.copyOfRange(input, end, input.length));
     }
 
-    private static @org.jspecify.annotations.Nullable Frame frame(byte[] bytes, int from, int length) {
+    private static @org.jspecify.annotations.Nullable Frame frame(byte[] bytes, int offset, int length) {
         long type = 0;
         long crc = 0;
         byte[] data = {};
         try {
-            var in = new ProtoReader("Record", bytes, from, length);
+            var in = new ProtoReader("Record", bytes, offset, length);
             while (in.next()) {
                 switch (in.field()) {
                     case 1 -> type = in.varint("Type");
@@ -97,20 +98,20 @@ final class WalFrames {
                     default -> in.skip();
                 }
             }
-        } catch (MalformedException none) {
+        } catch (MalformedException e) {
             return null;
         }
         return new Frame(type, (int) crc, data);
     }
 
-    private static byte[] join(Segment segment, Chain chain) {
+    private static byte[] join(Segment segment, CrcMode crcMode) {
         var out = new ByteArrayOutputStream();
         int crc = 0;
         for (var frame : segment.frames) {
-            boolean restart = frame.type == CRC_TYPE;
-            if (chain == Chain.KEPT) {
+            boolean isCrcRecord = frame.type == CRC_TYPE;
+            if (crcMode == CrcMode.KEPT) {
                 crc = frame.crc;
-            } else if (restart) {
+            } else if (isCrcRecord) {
                 crc = crc == 0 ? frame.crc : crc;
             } else {
                 crc = extendCrc(crc, frame.data);
@@ -118,26 +119,26 @@ final class WalFrames {
             var record = new ProtoWriter(16 + frame.data.length)
                     .varint(1, frame.type)
                     .varint(2, Integer.toUnsignedLong(crc));
-            byte[] bytes = (restart && frame.data.length == 0 ? record : record.bytes(3, frame.data)).toBytes();
+            byte[] bytes = (isCrcRecord && frame.data.length == 0 ? record : record.bytes(3, frame.data)).toBytes();
             int padding = -bytes.length & 7;
-            long word = padding == 0 ? bytes.length : bytes.length | (0x80L | padding) << 56;
+            long lengthField = padding == 0 ? bytes.length : bytes.length | (0x80L | padding) << 56;
             out.writeBytes(ByteBuffer.allocate(8)
                     .order(ByteOrder.LITTLE_ENDIAN)
-                    .putLong(word)
+                    .putLong(lengthField)
                     .array());
             out.writeBytes(bytes);
             out.writeBytes(new byte[padding]);
         }
-        out.writeBytes(segment.rest);
+        out.writeBytes(segment.trailingBytes);
         return out.toByteArray();
     }
 
     /// Continues a CRC-32C from `crc`. The bitwise algorithm is slow, but independent of the product's implementation.
     private static int extendCrc(int crc, byte[] data) {
         if (crc == 0) {
-            var fresh = new CRC32C();
-            fresh.update(data);
-            return (int) fresh.getValue();
+            var checksum = new CRC32C();
+            checksum.update(data);
+            return (int) checksum.getValue();
         }
         int register = ~crc;
         for (byte next : data) {

@@ -6,11 +6,11 @@ import io.grpc.Status;
 /// The outcome of a call.
 public sealed interface Outcome {
     /// The member's response.
-    record Answered(Message response) implements Outcome {}
+    record Succeeded(Message response) implements Outcome {}
 
     /// An error that guarantees that the request had no effect and never will.
-    record Refused(Status.Code code, String text) implements Outcome {}
+    record Rejected(Status.Code code, String text) implements Outcome {}
 
     /// No response, or an error that leaves open whether the request takes effect.
-    record Unknown(String why) implements Outcome {}
+    record Unknown(String reason) implements Outcome {}
 }

@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
         description = "Measures the lag and memory of `ceteractl backup run` under puts, then verifies and restores.",
         mixinStandardHelpOptions = true)
 public final class BackupLag implements Callable<Integer> {
-    private static final int IN_FLIGHT = 512;
+    private static final int MAX_IN_FLIGHT = 512;
     private static final int VALUE_BYTES = 256;
     private static final long SAMPLE_MILLIS = 50;
     private static final long COMPACTION_SECONDS = 15;
@@ -83,7 +83,7 @@ public final class BackupLag implements Callable<Integer> {
     private final Map<String, String> environment = new HashMap<>();
 
     /// The response times, by revision, of the puts not yet known to be in the backup.
-    private final ConcurrentSkipListMap<Long, Long> acknowledged = new ConcurrentSkipListMap<>();
+    private final ConcurrentSkipListMap<Long, Long> ackNanosByRevision = new ConcurrentSkipListMap<>();
 
     private final AtomicLong puts = new AtomicLong();
 
@@ -95,26 +95,26 @@ public final class BackupLag implements Callable<Integer> {
         }
         var out = command.getOut();
         var root = Files.createTempDirectory("cetera-lab-");
-        try (var member = Member.in(root, "member");
+        try (var member = Member.create(root, "member");
                 var minio = new Minio(root)) {
-            var encrypt = new ArrayList<String>();
-            var decrypt = new ArrayList<String>();
+            var encryptFlags = new ArrayList<String>();
+            var decryptFlags = new ArrayList<String>();
             if (s3) {
                 var key = AgeKeyFile.create(root.resolve("key.txt"));
                 environment.putAll(minio.start().environment());
                 backup = Minio.BUCKET;
-                encrypt.addAll(List.of("--encrypt-to=" + key.recipient(), "--spool-dir=spool"));
-                decrypt.add("--identity=" + key.file());
+                encryptFlags.addAll(List.of("--encrypt-to=" + key.recipient(), "--spool-dir=spool"));
+                decryptFlags.add("--identity=" + key.file());
             }
-            long revision = record(out, root, member.start(Program.named(server)), encrypt);
+            long revision = record(out, root, member.start(Program.named(server)), encryptFlags);
             member.kill();
             if (s3) {
-                try (var store = ObjectStore.at(backup, environment)) {
+                try (var store = ObjectStore.forLocation(backup, environment)) {
                     out.println("log objects: " + store.list("log-", "").size());
                 }
             }
-            time(out, root, decrypt, "verify", "--from=" + backup);
-            time(out, root, decrypt, "restore", "--from=" + backup, "--to-revision=" + revision);
+            timeCommand(out, root, decryptFlags, "verify", "--from=" + backup);
+            timeCommand(out, root, decryptFlags, "restore", "--from=" + backup, "--to-revision=" + revision);
         }
         Directories.delete(root);
         return 0;
@@ -123,8 +123,8 @@ public final class BackupLag implements Callable<Integer> {
     /// Runs the backup under load, prints the measurements and returns the last recorded revision.
     private long record(PrintWriter out, Path root, Member member, List<String> flags) throws Exception {
         String address;
-        try (var free = Ports.hold()) {
-            address = "127.0.0.1:" + free.getLocalPort();
+        try (var reservedPort = Ports.reserve()) {
+            address = "127.0.0.1:" + reservedPort.getLocalPort();
         }
         var recorder = ceteractl(
                 root,
@@ -137,7 +137,7 @@ public final class BackupLag implements Callable<Integer> {
         try (var connection = new RawConnection(member)) {
             Await.await(
                     "the first snapshot; see " + root,
-                    Cluster.PATIENCE,
+                    Cluster.WAIT_TIMEOUT,
                     () -> metric(address, "last_snapshot_timestamp_seconds") > 0);
             long cpuBefore = ProcessFigures.of(recorder.pid()).cpuNanos();
             var load = new FutureTask<>(() -> put(connection));
@@ -174,20 +174,20 @@ public final class BackupLag implements Callable<Integer> {
         var lags = new ArrayList<Long>();
         long compactedAt = System.nanoTime();
         long nextCompaction = 0;
-        while (!load.isDone() || !acknowledged.isEmpty()) {
-            long durable = (long) metric(address, "revision");
-            acknowledged.headMap(durable, true).clear();
-            var oldest = acknowledged.firstEntry();
+        while (!load.isDone() || !ackNanosByRevision.isEmpty()) {
+            long durableRevision = (long) metric(address, "revision");
+            ackNanosByRevision.headMap(durableRevision, true).clear();
+            var oldest = ackNanosByRevision.firstEntry();
             lags.add(oldest == null ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.getValue()));
             if (System.nanoTime() - compactedAt > TimeUnit.SECONDS.toNanos(COMPACTION_SECONDS)) {
                 if (nextCompaction > 0) {
                     var _ = connection
-                            .kv(Cluster.PATIENCE)
+                            .kv(Cluster.WAIT_TIMEOUT)
                             .compact(CompactionRequest.newBuilder()
                                     .setRevision(nextCompaction)
                                     .build());
                 }
-                nextCompaction = durable;
+                nextCompaction = durableRevision;
                 compactedAt = System.nanoTime();
             }
             Thread.sleep(SAMPLE_MILLIS);
@@ -198,30 +198,30 @@ public final class BackupLag implements Callable<Integer> {
     /// Sends puts with random values at the target rate, or as fast as the member allows. Returns the elapsed seconds.
     private double put(RawConnection connection) throws InterruptedException {
         var stub = KVGrpc.newStub(connection.channel());
-        var free = new Semaphore(IN_FLIGHT);
+        var permits = new Semaphore(MAX_IN_FLIGHT);
         var random = new Random(1);
         var value = new byte[VALUE_BYTES];
         var observer = new StreamObserver<PutResponse>() {
             @Override
             public void onNext(PutResponse response) {
-                acknowledged.put(response.getHeader().getRevision(), System.nanoTime());
+                ackNanosByRevision.put(response.getHeader().getRevision(), System.nanoTime());
                 puts.incrementAndGet();
             }
 
             @Override
             public void onError(Throwable error) {
-                free.release(); // shows as a lower rate
+                permits.release(); // shows as a lower rate
             }
 
             @Override
             public void onCompleted() {
-                free.release();
+                permits.release();
             }
         };
         long start = System.nanoTime();
         for (long i = 0; System.nanoTime() - start < TimeUnit.SECONDS.toNanos(seconds); i++) {
             LockSupport.parkNanos(start + TimeUnit.SECONDS.toNanos(i) / rate - System.nanoTime());
-            free.acquire();
+            permits.acquire();
             random.nextBytes(value);
             var key = ByteString.copyFromUtf8("key/" + i % keys);
             stub.put(
@@ -231,7 +231,7 @@ public final class BackupLag implements Callable<Integer> {
                             .build(),
                     observer);
         }
-        free.acquire(IN_FLIGHT);
+        permits.acquire(MAX_IN_FLIGHT);
         return (System.nanoTime() - start) / 1e9;
     }
 
@@ -246,12 +246,12 @@ public final class BackupLag implements Callable<Integer> {
         }
     }
 
-    private void time(PrintWriter out, Path root, List<String> flags, String... arguments)
+    private void timeCommand(PrintWriter out, Path root, List<String> flags, String... arguments)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
-        int code = ceteractl(root, flags, arguments).waitFor();
+        int exitCode = ceteractl(root, flags, arguments).waitFor();
         var output = Files.readString(root.resolve(arguments[0] + ".log"));
-        if (code != 0) {
+        if (exitCode != 0) {
             throw new IOException(arguments[0] + " failed in " + root + ": " + output);
         }
         var result = output.lines()

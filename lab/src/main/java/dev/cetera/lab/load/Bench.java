@@ -83,20 +83,20 @@ public final class Bench implements Callable<Integer> {
     private int connections = 100;
 
     @Option(names = "--total", description = "Requests per workload, instead of a duration; skips the warm-up.")
-    private long total;
+    private long totalRequests;
 
     @Option(
             names = "--duration",
             paramLabel = "SECONDS",
             description = "Measurement time per workload (default: ${DEFAULT-VALUE}).")
-    private double duration = 4;
+    private double durationSeconds = 4;
 
     @Option(
             names = "--warm-up",
             paramLabel = "SECONDS",
             description = "Warm-up before a server's first workload, for JIT compilation; later workloads get a third"
                     + " of it (default: ${DEFAULT-VALUE}).")
-    private double warmUp = 9;
+    private double warmUpSeconds = 9;
 
     @Option(
             names = "--rate",
@@ -172,12 +172,12 @@ public final class Bench implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         Settings settings;
-        List<Row> chosen;
+        List<Row> rows;
         List<Program> programs;
         try {
             settings = settings();
             Settings base = settings;
-            chosen = workloads.isEmpty()
+            rows = workloads.isEmpty()
                     ? Row.all(base)
                     : workloads.stream().map(title -> Row.of(title, base)).toList();
             endpoints.forEach(Connections::parse);
@@ -188,18 +188,18 @@ public final class Bench implements Callable<Integer> {
         }
         String caption = caption(settings);
         progress.println(caption);
-        progress.println(Report.head().stripTrailing());
+        progress.println(Report.header().stripTrailing());
         var trial = new Trial(settings, progress);
         Results results = new Results();
         if (endpoints.isEmpty()) {
             for (int round = 0; round < rounds; round++) {
                 for (Program program : round % 2 == 0 ? programs : programs.reversed()) {
-                    runStarted(program, trial, chosen, results);
+                    runOnNewCluster(program, trial, rows, results);
                 }
             }
         } else {
             var target = new Target("server", endpoints, pid == null ? List.of() : List.of(pid));
-            runAll(target, trial, chosen, results);
+            runAll(target, trial, rows, results);
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         var figures = Report.figures(results.rounds);
@@ -222,7 +222,7 @@ public final class Bench implements Callable<Integer> {
         if (plot != null && !serverOptions.hasSecondServer()) {
             throw new IllegalArgumentException("--plot: expected --against as well");
         }
-        if (cold && total == 0) {
+        if (cold && totalRequests == 0) {
             throw new IllegalArgumentException("--cold: expected --total as well");
         }
         if (members < 1) {
@@ -240,9 +240,9 @@ public final class Bench implements Callable<Integer> {
         return new Settings(
                 clients,
                 Math.min(connections, clients),
-                total,
-                Duration.ofMillis(Math.round(duration * 1000)),
-                Duration.ofMillis(Math.round(warmUp * 1000)),
+                totalRequests,
+                Duration.ofMillis(Math.round(durationSeconds * 1000)),
+                Duration.ofMillis(Math.round(warmUpSeconds * 1000)),
                 rate,
                 datasetOptions.keySize(),
                 datasetOptions.valueSize(),
@@ -255,7 +255,7 @@ public final class Bench implements Callable<Integer> {
 
     /// Returns a description of the parameters and the machine that the results depend on.
     private String caption(Settings settings) throws IOException {
-        String where = endpoints.isEmpty()
+        String location = endpoints.isEmpty()
                 ? "data on " + Files.getFileStore(serverOptions.dir()).type()
                 : "servers " + String.join(",", endpoints);
         return String.format(
@@ -267,40 +267,40 @@ public final class Bench implements Callable<Integer> {
                 settings.keySize(),
                 settings.valueSize(),
                 settings.keys(),
-                total > 0
-                        ? total + " requests"
-                        : duration + " s after " + warmUp + " s of warm-up, a third of it later",
-                where,
+                totalRequests > 0
+                        ? totalRequests + " requests"
+                        : durationSeconds + " s after " + warmUpSeconds + " s of warm-up, a third of it later",
+                location,
                 Runtime.getRuntime().availableProcessors(),
                 System.getProperty("os.name"),
                 System.getProperty("os.version"));
     }
 
-    private void runStarted(Program program, Trial trial, List<Row> chosen, Results results)
+    private void runOnNewCluster(Program program, Trial trial, List<Row> rows, Results results)
             throws IOException, InterruptedException {
-        ServerOptions.Use use = cluster -> {
+        ServerOptions.ClusterAction benchmark = cluster -> {
             cluster.start(Collections.nCopies(members, program));
             var target = new Target(
                     program.name(),
                     cluster.members().stream().map(Member::endpoint).toList(),
                     cluster.members().stream().map(Member::pid).toList(),
                     cluster.tls());
-            runAll(target, trial, chosen, results);
+            runAll(target, trial, rows, results);
         };
         if (tls) {
-            serverOptions.freshWithTls(members, use);
+            serverOptions.withNewTlsCluster(members, benchmark);
         } else {
-            serverOptions.fresh(members, use);
+            serverOptions.withNewCluster(members, benchmark);
         }
     }
 
-    private void runAll(Target target, Trial trial, List<Row> chosen, Results results)
+    private void runAll(Target target, Trial trial, List<Row> rows, Results results)
             throws IOException, InterruptedException {
         if (!cold) {
             trial.fill(target);
         }
-        Duration warmUp = chosen.getFirst().settings().warmUp();
-        for (Row row : chosen) {
+        Duration warmUp = rows.getFirst().settings().warmUp();
+        for (Row row : rows) {
             Result result = trial.run(target, row, warmUp);
             warmUp = row.settings().warmUp().dividedBy(WARM_UP_DIVISOR);
             results.add(result);
@@ -321,7 +321,7 @@ public final class Bench implements Callable<Integer> {
 
         void add(Result result) {
             rounds.add(result);
-            byKey.merge(new Key(result.server(), result.workload()), result, Result::and);
+            byKey.merge(new Key(result.server(), result.workload()), result, Result::merge);
         }
 
         List<Result> inOrder() {

@@ -55,11 +55,12 @@ public final class Capacity implements Callable<Integer> {
         var out = commandLine.getOut();
         var programs = serverOptions.programs();
         out.printf(FORMAT, "load", "server", "size", "peak MiB", "total s", "delete s", "max read ms", "result");
-        boolean served = true;
+        boolean allServed = true;
         for (var row : options.rows) {
-            served &= options.size == null ? compare(row, programs, out) : runFixed(row, programs, options.size, out);
+            allServed &=
+                    options.size == null ? compare(row, programs, out) : runFixed(row, programs, options.size, out);
         }
-        return served ? 0 : 1;
+        return allServed ? 0 : 1;
     }
 
     /// Returns whether the first program served the load.
@@ -68,8 +69,8 @@ public final class Capacity implements Callable<Integer> {
         var outcome = run(row, programs.getFirst(), size);
         print(out, row, programs.getFirst(), outcome, outcome.result());
         for (var other : programs.subList(1, programs.size())) {
-            var its = run(row, other, size);
-            print(out, row, other, its, its.result());
+            var otherOutcome = run(row, other, size);
+            print(out, row, other, otherOutcome, otherOutcome.result());
         }
         return outcome.isServed();
     }
@@ -78,7 +79,7 @@ public final class Capacity implements Callable<Integer> {
     private boolean compare(CapacityRow row, List<Program> programs, PrintWriter out)
             throws IOException, InterruptedException {
         var reference = programs.size() > 1 ? programs.getLast() : Program.etcd("3.7");
-        int size = row.grows() ? grow(row, reference, out) : search(row, reference, out);
+        int size = row.isIncremental() ? grow(row, reference, out) : search(row, reference, out);
         var outcome = run(row, programs.getFirst(), size);
         print(out, row, programs.getFirst(), outcome, outcome.result());
         return outcome.isServed();
@@ -86,10 +87,10 @@ public final class Capacity implements Callable<Integer> {
 
     /// Adds load to one member until it fails, and returns the size that it reached.
     private int grow(CapacityRow row, Program reference, PrintWriter out) throws IOException, InterruptedException {
-        int most = row == CapacityRow.CONNECTIONS
+        int maxSize = row == CapacityRow.CONNECTIONS
                 ? Sockets.capByFileLimit(Integer.MAX_VALUE, progress)
                 : Integer.MAX_VALUE;
-        var outcome = run(row, reference, most);
+        var outcome = run(row, reference, maxSize);
         print(
                 out,
                 row,
@@ -108,17 +109,22 @@ public final class Capacity implements Callable<Integer> {
         while (!search.isDone()) {
             search.add(run(row, reference, search.nextSize()));
         }
-        var served = search.served();
-        var failed = search.failed();
-        String beyond = String.format(Locale.ROOT, "%,d: %s", failed.size(), failed.failure());
-        print(out, row, reference, served == null ? failed : served, served == null ? beyond : "served; " + beyond);
-        return failed.size();
+        var largestServed = search.largestServed();
+        var smallestFailed = search.smallestFailed();
+        String failureText = String.format(Locale.ROOT, "%,d: %s", smallestFailed.size(), smallestFailed.failure());
+        print(
+                out,
+                row,
+                reference,
+                largestServed == null ? smallestFailed : largestServed,
+                largestServed == null ? failureText : "served; " + failureText);
+        return smallestFailed.size();
     }
 
     private CapacityRun.Outcome run(CapacityRow row, Program program, int size)
             throws IOException, InterruptedException {
         var result = new AtomicReference<CapacityRun.Outcome>();
-        serverOptions.fresh(
+        serverOptions.withNewCluster(
                 options.members, cluster -> result.set(CapacityRun.measure(cluster, program, options, row, size)));
         var outcome = Objects.requireNonNull(result.get());
         progress.println(String.format(

@@ -64,7 +64,7 @@ final class CapacityOptions {
     /// Returns `program` with the selected memory and heap. Go etcd ignores the variable that sets them.
     Program withMemory(Program program) {
         String inherited = Objects.requireNonNullElse(System.getenv(JAVA_OPTIONS), "");
-        return program.with(Map.of(
+        return program.withEnvironment(Map.of(
                 JAVA_OPTIONS,
                 program.environment().getOrDefault(JAVA_OPTIONS, inherited)
                         + (isBounded() ? " -XX:MaxRAM=" + boundBytes() : "")

@@ -19,7 +19,7 @@ enum CapacityRow {
     /// Clients that read the same large range at once.
     READS(64 << 20);
 
-    /// More memory than etcd needs for one unit of the load; 0 if the load [#grows].
+    /// More memory than etcd needs for one unit of the load; 0 if the load [#isIncremental].
     private final long unitBytes;
 
     CapacityRow(long unitBytes) {
@@ -27,7 +27,7 @@ enum CapacityRow {
     }
 
     /// Returns whether a larger load continues a smaller one, so that one member suffices to find the limit.
-    boolean grows() {
+    boolean isIncremental() {
         return unitBytes == 0;
     }
 

@@ -19,7 +19,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// One load of [Capacity] on a new cluster. As in a container, a member is killed when its unreclaimable memory exceeds
-/// the bound. Confined to one thread, except for [#reached] and the sampling of memory.
+/// the bound. Confined to one thread, except for [#countUnit] and the sampling of memory.
 final class CapacityRun {
     private static final long SAMPLE_MILLIS = 10;
     private static final int CONNECTIONS = 10;
@@ -51,7 +51,7 @@ final class CapacityRun {
     private final Connections connections;
     private final CapacityOptions options;
     private final AtomicLong peakBytes = new AtomicLong();
-    private final AtomicInteger reached = new AtomicInteger();
+    private final AtomicInteger reachedSize = new AtomicInteger();
     private @Nullable Deletion deletion;
 
     private CapacityRun(Cluster cluster, Member member, Connections connections, CapacityOptions options) {
@@ -87,15 +87,15 @@ final class CapacityRun {
             failure = "out of memory";
         } else if (cluster.running().size() < pids.size()) {
             failure = "a member ended";
-            cluster.members().stream().filter(each -> !each.alive()).forEach(CapacityRun::printLog);
+            cluster.members().stream().filter(candidate -> !candidate.isAlive()).forEach(CapacityRun::printLog);
         }
         double seconds = (System.nanoTime() - start) / 1e9;
-        return new Outcome(row.grows() ? reached.get() : size, failure, peakBytes.get(), seconds, deletion);
+        return new Outcome(row.isIncremental() ? reachedSize.get() : size, failure, peakBytes.get(), seconds, deletion);
     }
 
     /// The log is about to be deleted with the data.
-    private static void printLog(Member ended) {
-        Progress.onStandardError().println("  the log of " + ended.name() + " ends:\n" + ended.logTail());
+    private static void printLog(Member exitedMember) {
+        Progress.onStandardError().println("  the log of " + exitedMember.name() + " ends:\n" + exitedMember.logTail());
     }
 
     private void sample(long pid) {
@@ -136,11 +136,11 @@ final class CapacityRun {
     }
 
     /// Counts one more unit of a load that grows.
-    void reached() {
-        reached.incrementAndGet();
+    void countUnit() {
+        reachedSize.incrementAndGet();
     }
 
-    void deleted(Deletion measured) {
+    void recordDeletion(Deletion measured) {
         deletion = measured;
     }
 }

@@ -12,8 +12,8 @@ final class CapacitySearch {
 
     private final int firstSize;
     private final long boundBytes;
-    private @Nullable Outcome served;
-    private @Nullable Outcome failed;
+    private @Nullable Outcome largestServed;
+    private @Nullable Outcome smallestFailed;
 
     CapacitySearch(int firstSize, long boundBytes) {
         this.firstSize = firstSize;
@@ -23,37 +23,41 @@ final class CapacitySearch {
     /// Records the outcome of [#nextSize].
     void add(Outcome outcome) {
         if (outcome.isServed()) {
-            served = outcome;
+            largestServed = outcome;
         } else {
-            failed = outcome;
+            smallestFailed = outcome;
         }
     }
 
     boolean isDone() {
-        return failed != null && failed.size() <= step(served == null ? 0 : served.size());
+        return smallestFailed != null
+                && smallestFailed.size() <= nextLarger(largestServed == null ? 0 : largestServed.size());
     }
 
     int nextSize() {
-        if (served == null) {
-            return failed == null ? firstSize : failed.size() / 2;
+        if (largestServed == null) {
+            return smallestFailed == null ? firstSize : smallestFailed.size() / 2;
         }
-        double growth = Math.min(MAX_GROWTH, (double) boundBytes / served.peakBytes());
-        long estimate = Math.max(step(served.size()), (long) (served.size() * growth));
-        return Math.toIntExact(failed == null ? estimate : Math.min(estimate, (served.size() + failed.size()) / 2));
+        double growth = Math.min(MAX_GROWTH, (double) boundBytes / largestServed.peakBytes());
+        long estimate = Math.max(nextLarger(largestServed.size()), (long) (largestServed.size() * growth));
+        return Math.toIntExact(
+                smallestFailed == null
+                        ? estimate
+                        : Math.min(estimate, (largestServed.size() + smallestFailed.size()) / 2));
     }
 
-    private static long step(int size) {
+    private static long nextLarger(int size) {
         return Math.max(size + 1L, (long) (size * PRECISION));
     }
 
     /// Returns the largest load that was served, or null.
     @Nullable
-    Outcome served() {
-        return served;
+    Outcome largestServed() {
+        return largestServed;
     }
 
     /// Returns the smallest load that failed. Requires [#isDone].
-    Outcome failed() {
-        return Objects.requireNonNull(failed);
+    Outcome smallestFailed() {
+        return Objects.requireNonNull(smallestFailed);
     }
 }

@@ -51,8 +51,8 @@ public final class CatchUp implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         var commandLine = Objects.requireNonNull(spec).commandLine();
         if (options.writeSize < 1
-                || options.writeRate < options.writeSize
-                || Math.min(options.killEvery, options.timeout) <= 0) {
+                || options.writeBytesPerSecond < options.writeSize
+                || Math.min(options.killIntervalSeconds, options.timeoutSeconds) <= 0) {
             throw new ParameterException(
                     commandLine,
                     "expected a positive --kill-every and --timeout, and a --write-size from 1 to --write-rate");
@@ -60,19 +60,19 @@ public final class CatchUp implements Callable<Integer> {
         List<Program> programs = serverOptions.programs().stream()
                 .map(program -> program.withHeap(options.heap))
                 .toList();
-        var dataset = new Dataset(Settings.plain(datasetOptions, 1), KeyLayout.KUBERNETES);
+        var dataset = new Dataset(Settings.saturating(datasetOptions, 1), KeyLayout.KUBERNETES);
         var figures =
                 new Figures(serverOptions.programs().stream().map(Program::name).toList());
         Path temporary = Files.createTempDirectory(serverOptions.dir(), "cetera-lab-");
         try {
-            var store = new FilledStore(Objects.requireNonNullElse(options.filled, temporary), dataset);
+            var store = new FilledStore(Objects.requireNonNullElse(options.filledDir, temporary), dataset);
             if (!store.exists()) {
-                serverOptions.fresh(1, cluster -> store.fill(cluster.member(0), programs));
+                serverOptions.withNewCluster(1, cluster -> store.fill(cluster.member(0), programs));
             }
             for (Program program : programs) {
                 Program successor = program.equals(programs.getFirst()) ? null : programs.getFirst();
                 if (successor != null || options.has(Phase.JOIN) || options.has(Phase.RETURN)) {
-                    serverOptions.fresh(
+                    serverOptions.withNewCluster(
                             1, cluster -> new CatchUpRun(options, store, program, cluster, figures).run(successor));
                 }
             }

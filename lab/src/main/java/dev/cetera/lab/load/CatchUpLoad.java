@@ -23,66 +23,66 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Thread-safe: each watcher is confined to its stream's serialized callbacks.
 final class CatchUpLoad implements Load {
     private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(5);
-    private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
+    private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
     private final Connections connections;
     private final Meter meter;
     private final int watchers;
-    private final int history;
-    private final byte[] create;
-    private final AtomicInteger active = new AtomicInteger();
+    private final int historyEvents;
+    private final byte[] createRequest;
+    private final AtomicInteger activeWatchers = new AtomicInteger();
 
     /// Creates the load.
     ///
     /// @param watchers the number of concurrent watchers
-    /// @param first the start revision
-    /// @param history the number of events from `first` to the current revision
-    CatchUpLoad(Connections connections, Meter meter, int watchers, long first, int history) {
+    /// @param startRevision the start revision
+    /// @param historyEvents the number of events from `startRevision` to the current revision
+    CatchUpLoad(Connections connections, Meter meter, int watchers, long startRevision, int historyEvents) {
         this.connections = connections;
         this.meter = meter;
         this.watchers = watchers;
-        this.history = history;
-        this.create = WatchRequest.newBuilder()
+        this.historyEvents = historyEvents;
+        this.createRequest = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(EVERYTHING)
-                        .setRangeEnd(EVERYTHING)
-                        .setStartRevision(first))
+                        .setKey(ALL_KEYS)
+                        .setRangeEnd(ALL_KEYS)
+                        .setStartRevision(startRevision))
                 .build()
                 .toByteArray();
     }
 
     /// Writes the history, one put per revision, and returns its first revision.
-    static long write(Settings settings, Connections connections) {
-        var present = RangeRequest.newBuilder().setKey(EVERYTHING).build();
-        long before = KVGrpc.newBlockingStub(connections.channel(0))
-                .range(present)
+    static long writeHistory(Settings settings, Connections connections) {
+        var revisionProbe = RangeRequest.newBuilder().setKey(ALL_KEYS).build();
+        long revisionBefore = KVGrpc.newBlockingStub(connections.channel(0))
+                .range(revisionProbe)
                 .getHeader()
                 .getRevision();
-        try (var scheduler = Meter.timer()) {
-            var writing = new Meter(settings.history(), scheduler);
-            try (Load puts = Workload.PUT.open(settings, connections, writing)) {
+        try (var scheduler = Meter.newScheduler()) {
+            var writeMeter = new Meter(settings.historyRevisions(), scheduler);
+            try (Load puts = Workload.PUT.open(settings, connections, writeMeter)) {
                 puts.start();
-                Await.await(settings.history() + " puts are made", WRITE_TIMEOUT, puts::idle);
+                Await.await(settings.historyRevisions() + " puts are made", WRITE_TIMEOUT, puts::isIdle);
             }
-            if (!writing.errors().isEmpty()) {
-                throw new IllegalStateException("the history could not be written: " + writing.errors());
+            if (!writeMeter.errors().isEmpty()) {
+                throw new IllegalStateException("the history could not be written: " + writeMeter.errors());
             }
             scheduler.shutdownNow();
         }
-        return before + 1;
+        return revisionBefore + 1;
     }
 
     @Override
     public void start() {
-        active.set(watchers);
+        activeWatchers.set(watchers);
         for (int i = 0; i < watchers; i++) {
             new Watcher(i).begin();
         }
     }
 
     @Override
-    public boolean idle() {
-        return active.get() == 0;
+    public boolean isIdle() {
+        return activeWatchers.get() == 0;
     }
 
     @Override
@@ -94,7 +94,7 @@ final class CatchUpLoad implements Load {
         private final int number;
         private final ClientCall<byte[], byte[]> stream;
         private final long startNanos = System.nanoTime();
-        private int seen;
+        private int receivedEvents;
         private boolean finished;
 
         Watcher(int number) {
@@ -104,12 +104,12 @@ final class CatchUpLoad implements Load {
 
         void begin() {
             if (!meter.admit()) {
-                active.decrementAndGet();
+                activeWatchers.decrementAndGet();
                 return;
             }
             stream.start(this, new Metadata());
             stream.request(1);
-            stream.sendMessage(create);
+            stream.sendMessage(createRequest);
         }
 
         @Override
@@ -118,13 +118,13 @@ final class CatchUpLoad implements Load {
                 return;
             }
             stream.request(1);
-            int events = events(response);
+            int events = countEvents(response);
             long latency = System.nanoTime() - startNanos;
             for (int i = 0; i < events; i++) {
                 meter.recordLatency(latency);
             }
-            seen += events;
-            if (seen >= history || meter.stopped()) {
+            receivedEvents += events;
+            if (receivedEvents >= historyEvents || meter.isStopped()) {
                 finished = true;
                 stream.cancel("the present is reached", null);
                 new Watcher(number).begin();
@@ -134,12 +134,12 @@ final class CatchUpLoad implements Load {
         @Override
         public void onClose(Status status, Metadata trailers) {
             if (!finished) {
-                meter.failed(status);
-                meter.afterError(() -> new Watcher(number).begin());
+                meter.recordFailure(status);
+                meter.retryAfterError(() -> new Watcher(number).begin());
             }
         }
 
-        private static int events(byte[] response) {
+        private static int countEvents(byte[] response) {
             try {
                 var in = CodedInputStream.newInstance(response);
                 int count = 0;

@@ -45,13 +45,13 @@ final class CatchUpOptions {
             paramLabel = "DIR",
             description = "Keeps the filled store in this directory, or reuses the one that is there.")
     @Nullable
-    Path filled;
+    Path filledDir;
 
     @Option(
             names = "--write-rate",
             paramLabel = "BYTES",
             description = "Bytes of values that clients write per second (default: ${DEFAULT-VALUE}).")
-    int writeRate = 3_000_000;
+    int writeBytesPerSecond = 3_000_000;
 
     @Option(
             names = "--write-size",
@@ -63,25 +63,25 @@ final class CatchUpOptions {
             names = "--warm-up",
             paramLabel = "SECONDS",
             description = "Duration of the writes before the new member starts (default: ${DEFAULT-VALUE}).")
-    double warmUp = 15;
+    double warmUpSeconds = 15;
 
     @Option(
             names = "--absence",
             paramLabel = "SECONDS",
             description = "How long the returning member is down (default: ${DEFAULT-VALUE}).")
-    double absence = 120;
+    double absenceSeconds = 120;
 
     @Option(
             names = "--kill-every",
             paramLabel = "SECONDS",
             description = "Interval of the phase killed (default: ${DEFAULT-VALUE}).")
-    double killEvery = 20;
+    double killIntervalSeconds = 20;
 
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
             description = "Time after which a member counts as not catching up (default: ${DEFAULT-VALUE}).")
-    double timeout = 600;
+    double timeoutSeconds = 600;
 
     boolean has(Phase phase) {
         return phases.contains(phase);

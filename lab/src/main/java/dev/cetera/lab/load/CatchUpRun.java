@@ -56,11 +56,11 @@ final class CatchUpRun {
     void run(@Nullable Program successor) throws IOException, InterruptedException {
         boolean joins = options.has(Phase.JOIN) || options.has(Phase.RETURN);
         store.copyTo(leader.dataDir());
-        double ownStart = start(program);
+        double ownStartSeconds = start(program);
         if (successor != null && options.has(Phase.START)) {
             leader.terminate();
             add(successor, "first start on etcd's directory, s", start(successor));
-            add(program, "first start on etcd's directory, s", ownStart);
+            add(program, "first start on etcd's directory, s", ownStartSeconds);
             leader.terminate();
             if (joins || options.has(Phase.KILLED)) {
                 var _ = start(program);
@@ -75,8 +75,8 @@ final class CatchUpRun {
         }
     }
 
-    private double start(Program starting) throws IOException, InterruptedException {
-        return FirstRead.seconds(leader, () -> leader.launch(starting, FilledStore.QUOTA_FLAG), lastKey(), response -> {
+    private double start(Program server) throws IOException, InterruptedException {
+        return FirstRead.seconds(leader, () -> leader.launch(server, FilledStore.QUOTA_FLAG), lastKey(), response -> {
             if (response.getKvsCount() != 1) {
                 throw new IllegalStateException("the last key is missing after a start");
             }
@@ -88,37 +88,38 @@ final class CatchUpRun {
         return dataset.get(dataset.settings().keys() - 1);
     }
 
-    private void startWithKills(Program starting) throws IOException, InterruptedException {
-        long begin = System.nanoTime();
+    private void startWithKills(Program server) throws IOException, InterruptedException {
+        long startNanos = System.nanoTime();
         int kills = 0;
-        while (!servesWithin(options.killEvery, leader, starting, lastKey(), response -> response.getKvsCount() == 1)) {
+        while (!servesWithin(
+                options.killIntervalSeconds, leader, server, lastKey(), response -> response.getKvsCount() == 1)) {
             if (++kills == MAX_KILLS) {
                 throw new IOException("no start finished in " + kills + " attempts:\n" + leader.logTail());
             }
         }
-        add(starting, "first start with kills, s", (System.nanoTime() - begin) / 1e9);
-        add(starting, "  kills", kills);
+        add(server, "first start with kills, s", (System.nanoTime() - startNanos) / 1e9);
+        add(server, "  kills", kills);
     }
 
     /// Starts a member, and kills it unless it gives an `expected` response in time.
     private static boolean servesWithin(
-            double seconds, Member member, Program starting, RangeRequest read, Predicate<RangeResponse> expected)
+            double seconds, Member member, Program server, RangeRequest read, Predicate<RangeResponse> expected)
             throws IOException, InterruptedException {
-        member.launch(starting, FilledStore.QUOTA_FLAG);
+        member.launch(server, FilledStore.QUOTA_FLAG);
         var process = ProcessHandle.of(member.pid()).orElseThrow();
-        var due = new CompletableFuture<Boolean>()
+        var killTimer = new CompletableFuture<Boolean>()
                 .completeOnTimeout(true, Math.round(seconds * 1000), TimeUnit.MILLISECONDS);
-        var _ = due.thenRun(process::destroyForcibly);
+        var _ = killTimer.thenRun(process::destroyForcibly);
         try {
             var _ = FirstRead.seconds(member, () -> {}, read, expected);
             return true;
-        } catch (IOException exited) {
-            if (!due.isDone()) {
-                throw exited;
+        } catch (IOException e) {
+            if (!killTimer.isDone()) {
+                throw e;
             }
             return false;
         } finally {
-            due.cancel(false);
+            killTimer.cancel(false);
         }
     }
 
@@ -127,11 +128,11 @@ final class CatchUpRun {
         var update = MemberUpdateRequest.newBuilder()
                 .setID(cluster.status(leader).getHeader().getMemberId())
                 .addPeerURLs(leader.peerUrl());
-        var _ = cluster.direct(leader).cluster(Duration.ofSeconds(30)).memberUpdate(update.build());
+        var _ = cluster.connection(leader).cluster(Duration.ofSeconds(30)).memberUpdate(update.build());
         Member learner = cluster.addLearner("m2", leader);
         learner.releasePorts();
         var value = ByteString.copyFrom(new byte[options.writeSize]);
-        try (var scheduler = Meter.timer();
+        try (var scheduler = Meter.newScheduler();
                 var connections = new Connections(List.of(leader.endpoint()), CONNECTIONS)) {
             var meter = new Meter(Long.MAX_VALUE, scheduler);
             try {
@@ -142,13 +143,13 @@ final class CatchUpRun {
                                     RawMethods.PUT, put.setValue(value).build().toByteArray(), 1);
                         })
                         .start();
-                Stopwatch.pass(options.warmUp * 2 / 3);
+                Stopwatch.sleep(options.warmUpSeconds * 2 / 3);
                 meter.reset();
-                Stopwatch.pass(options.warmUp / 3);
-                add(program, "put p99 before the join, ms", meter.interval().getValueAtPercentile(99) / 1e6);
+                Stopwatch.sleep(options.warmUpSeconds / 3);
+                add(program, "put p99 before the join, ms", meter.takeInterval().getValueAtPercentile(99) / 1e6);
                 if (catchUp("join", learner, meter) && options.has(Phase.RETURN)) {
                     learner.kill();
-                    Stopwatch.pass(options.absence);
+                    Stopwatch.sleep(options.absenceSeconds);
                     var _ = catchUp("return", learner, meter);
                 }
             } finally {
@@ -166,17 +167,17 @@ final class CatchUpRun {
         long snapshotsBefore = snapshotsSent();
         double cpuBefore = cpuSeconds(leader);
         meter.reset();
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         boolean caughtUp = servesWithin(
-                options.timeout,
+                options.timeoutSeconds,
                 learner,
                 program,
                 lastKey().toBuilder().setSerializable(true).build(),
                 response -> response.getKvsCount() == 1
                         && response.getHeader().getRevision() + putsPerSecond()
                                 > cluster.status(leader).getHeader().getRevision());
-        double seconds = (System.nanoTime() - begin) / 1e9;
-        Histogram puts = meter.interval();
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
+        Histogram puts = meter.takeInterval();
         add(program, title + (caughtUp ? ", s" : ": not caught up after, s"), seconds);
         add(program, title + ": snapshots", (double) (snapshotsSent() - snapshotsBefore));
         add(program, title + ": written, MB/s", puts.getTotalCount() * 1e-6 * options.writeSize / seconds);
@@ -193,7 +194,7 @@ final class CatchUpRun {
     }
 
     private int putsPerSecond() {
-        return options.writeRate / options.writeSize;
+        return options.writeBytesPerSecond / options.writeSize;
     }
 
     private long snapshotsSent() throws IOException, InterruptedException {

@@ -38,16 +38,16 @@ final class ClientLoads {
     }
 
     void leases(int count) {
-        var granted = new Responses<LeaseGrantResponse>(_ -> {
-            run.reached();
+        var grantResponses = new Responses<LeaseGrantResponse>(_ -> {
+            run.countUnit();
             return 1;
         });
         var grant = LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
         for (int i = 0; i < count; i++) {
-            granted.await(i < GRANTS_IN_FLIGHT ? 0 : 1);
-            LeaseGrpc.newStub(run.channel(0)).leaseGrant(grant, granted);
+            grantResponses.await(i < GRANTS_IN_FLIGHT ? 0 : 1);
+            LeaseGrpc.newStub(run.channel(0)).leaseGrant(grant, grantResponses);
         }
-        granted.await(Math.min(count, GRANTS_IN_FLIGHT));
+        grantResponses.await(Math.min(count, GRANTS_IN_FLIGHT));
     }
 
     /// Creates the watchers, and requires an event for the first and the last.
@@ -57,23 +57,23 @@ final class ClientLoads {
                 throw new IllegalStateException(response.getCancelReason());
             }
             if (response.getCreated()) {
-                run.reached();
+                run.countUnit();
             }
             return 1;
         });
-        for (int first = 0; first < count; first += WATCHERS_PER_STREAM) {
-            var stream =
-                    WatchGrpc.newStub(run.channel(first / WATCHERS_PER_STREAM)).watch(responses);
-            int size = Math.min(WATCHERS_PER_STREAM, count - first);
+        for (int firstIndex = 0; firstIndex < count; firstIndex += WATCHERS_PER_STREAM) {
+            var stream = WatchGrpc.newStub(run.channel(firstIndex / WATCHERS_PER_STREAM))
+                    .watch(responses);
+            int size = Math.min(WATCHERS_PER_STREAM, count - firstIndex);
             for (int i = 0; i < size; i++) {
-                var create = WatchCreateRequest.newBuilder().setKey(key(first + i));
+                var create = WatchCreateRequest.newBuilder().setKey(key(firstIndex + i));
                 stream.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
             }
             responses.await(size);
         }
         for (int index : List.of(0, count - 1)) {
             var _ = KVGrpc.newBlockingStub(run.channel(0))
-                    .withDeadlineAfter(Cluster.PATIENCE)
+                    .withDeadlineAfter(Cluster.WAIT_TIMEOUT)
                     .put(PutRequest.newBuilder().setKey(key(index)).build());
             responses.await(1);
         }
@@ -87,7 +87,7 @@ final class ClientLoads {
                 sockets.add(new RangeSocket(run.endpoint(), i));
                 sockets.getLast().send(read.build());
                 sockets.getLast().receive(1);
-                run.reached();
+                run.countUnit();
             }
             sockets.getFirst().send(read.build()); // the oldest is still open
             sockets.getFirst().receive(1);

@@ -11,20 +11,20 @@ import java.util.function.BiFunction;
 /// They share a process with the probes of [Pauses], so the load generator causes part of the measured latency.
 final class ConnectionFloods {
     private final List<String> endpoints;
-    private final Settings writing;
+    private final Settings writeSettings;
     private final double seconds;
     private final Progress progress;
 
-    ConnectionFloods(List<String> endpoints, Settings writing, double seconds, Progress progress) {
+    ConnectionFloods(List<String> endpoints, Settings writeSettings, double seconds, Progress progress) {
         this.endpoints = endpoints;
-        this.writing = writing;
+        this.writeSettings = writeSettings;
         this.seconds = seconds;
         this.progress = progress;
     }
 
     /// Runs `clients` clients, each of which sends its next put as soon as it gets a response.
     void put(int clients) throws InterruptedException {
-        Settings floodSettings = writing.withClients(clients);
+        Settings floodSettings = writeSettings.withClients(clients);
         runLoad(
                 floodSettings.connections(),
                 (connections, meter) -> Workload.PUT.open(floodSettings, connections, meter));
@@ -32,35 +32,39 @@ final class ConnectionFloods {
 
     /// Runs `watchers` watchers on one stream, with one key each, while those keys are written.
     void watch(int watchers) throws InterruptedException {
-        runLoad(1, (connection, meter) -> new WatchLoad(writing, connection, meter, watchers, 1, writing.clients()));
+        runLoad(
+                1,
+                (connection, meter) ->
+                        new WatchLoad(writeSettings, connection, meter, watchers, 1, writeSettings.clients()));
     }
 
     /// Holds idle connections open.
     void holdIdleConnections(int clients) throws IOException, InterruptedException {
         try (var _ = new Sockets(endpoints.getFirst(), clients, progress)) {
-            Stopwatch.pass(seconds);
+            Stopwatch.sleep(seconds);
         }
     }
 
     /// Runs [SlowLoris] clients.
     void sendSlowly(int clients) throws IOException, InterruptedException {
         try (var sockets = new Sockets(endpoints.getFirst(), clients, progress)) {
-            int cutOff = SlowLoris.run(sockets, seconds);
-            progress.println("  the server has cut off " + cutOff + " of " + sockets.count());
+            int closedCount = SlowLoris.run(sockets, seconds);
+            progress.println("  the server has cut off " + closedCount + " of " + sockets.count());
         }
     }
 
     /// Runs a load. Afterwards every request must get a response, if only an error, and every event must arrive.
-    private void runLoad(int count, BiFunction<Connections, Meter, Load> clients) throws InterruptedException {
+    private void runLoad(int connectionCount, BiFunction<Connections, Meter, Load> loadFactory)
+            throws InterruptedException {
         // Do not share the probes' timer: the retries of thousands of rejected clients would delay the probes.
-        try (var scheduler = Meter.timer();
-                var connections = new Connections(endpoints, count)) {
+        try (var scheduler = Meter.newScheduler();
+                var connections = new Connections(endpoints, connectionCount)) {
             var meter = new Meter(Long.MAX_VALUE, scheduler);
-            try (Load load = clients.apply(connections, meter)) {
+            try (Load load = loadFactory.apply(connections, meter)) {
                 load.start();
-                Stopwatch.pass(seconds);
+                Stopwatch.sleep(seconds);
                 meter.stop();
-                Await.await("the crowd has its answers and events", Load.DRAIN, load::idle);
+                Await.await("the crowd has its answers and events", Load.DRAIN_TIMEOUT, load::isIdle);
             }
             if (!meter.errors().isEmpty()) {
                 progress.println("  the crowd was refused: " + meter.errors());

@@ -33,15 +33,15 @@ final class Connections implements AutoCloseable {
     }
 
     /// Connects on the shared event loops, with TLS if the target uses it.
-    static Connections to(Trial.Target target, int count) {
+    static Connections connect(Trial.Target target, int count) {
         return new Connections(target.endpoints(), count, null, target.tls());
     }
 
     /// Connects on a dedicated event loop, so that responses do not queue behind other connections' traffic.
     static Connections withOwnEventLoop(List<String> endpoints, int count) {
-        var thread = new DefaultThreadFactory("apart", true);
+        var threadFactory = new DefaultThreadFactory("apart", true);
         return new Connections(
-                endpoints, count, new MultiThreadIoEventLoopGroup(1, thread, NioIoHandler.newFactory()), null);
+                endpoints, count, new MultiThreadIoEventLoopGroup(1, threadFactory, NioIoHandler.newFactory()), null);
     }
 
     private Connections(
@@ -88,13 +88,13 @@ final class Connections implements AutoCloseable {
 
     /// Waits until all channels are connected, so that connection setup is not measured.
     private void awaitReady() {
-        long end = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
+        long deadlineNanos = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
         for (ManagedChannel channel : channels) {
             channel.getState(true);
         }
         for (ManagedChannel channel : channels) {
             while (channel.getState(true) != ConnectivityState.READY) {
-                if (System.nanoTime() - end > 0) {
+                if (System.nanoTime() - deadlineNanos > 0) {
                     throw new IllegalStateException(
                             "no connection to " + channel.authority() + " within " + CONNECT_TIMEOUT);
                 }

@@ -48,9 +48,9 @@ final class DeletionLoads {
 
     void delete(int keys) throws IOException, InterruptedException {
         fill(keys, _ -> 0);
-        var all = DeleteRangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keys));
+        var deleteAll = DeleteRangeRequest.newBuilder().setKey(key(0)).setRangeEnd(key(keys));
         measure(keys, 1, () -> {
-            var _ = kv.deleteRange(all.build());
+            var _ = kv.deleteRange(deleteAll.build());
         });
     }
 
@@ -87,8 +87,8 @@ final class DeletionLoads {
         }
         renewAll.run();
         // The leader looks for expired leases twice a second, so the time is up to half a second too long.
-        Stopwatch.pass(SHORT_TTL_SECONDS - 1);
-        measure(keys, count, () -> Stopwatch.pass(1), 1);
+        Stopwatch.sleep(SHORT_TTL_SECONDS - 1);
+        measure(keys, count, () -> Stopwatch.sleep(1), 1);
     }
 
     private void grant(long id, long ttlSeconds) {
@@ -106,34 +106,34 @@ final class DeletionLoads {
                         .build());
     }
 
-    private void measure(int keys, int groups, Stopwatch.Step delete) throws IOException, InterruptedException {
-        measure(keys, groups, delete, 0);
+    private void measure(int keys, int revisions, Stopwatch.Step delete) throws IOException, InterruptedException {
+        measure(keys, revisions, delete, 0);
     }
 
     /// Runs `delete` beside a reader, and waits until the keys are gone.
     ///
-    /// @param groups the number of revisions that delete the keys; the first keys are one of each
+    /// @param revisions the number of revisions that delete the keys; the first keys are one of each
     /// @param leadSeconds the part of `delete` that precedes the deletion
-    private void measure(int keys, int groups, Stopwatch.Step delete, double leadSeconds)
+    private void measure(int keys, int revisions, Stopwatch.Step delete, double leadSeconds)
             throws IOException, InterruptedException {
         var events = run.options().watch ? watch(keys) : null;
         long term = run.term();
-        var done = new AtomicBoolean();
+        var finished = new AtomicBoolean();
         var read = RangeRequest.newBuilder().setKey(key(keys - 1)).setSerializable(true);
         var reader = KVGrpc.newBlockingStub(run.channel(3)).withDeadlineAfter(TIMEOUT);
         var _ = reader.range(read.build()); // the first read loads classes on both sides
         var longestRead = CompletableFuture.supplyAsync(
-                () -> longestMillis(reader, read.build(), done), Thread.ofPlatform()::start);
+                () -> longestMillis(reader, read.build(), finished), Thread.ofPlatform()::start);
         double seconds;
         try {
             seconds = Stopwatch.seconds(() -> {
                 boolean _ = completes(delete);
-                awaitDeleted(groups);
+                awaitDeleted(revisions);
             });
         } finally {
-            done.set(true);
+            finished.set(true);
         }
-        run.deleted(new CapacityRun.Deletion(seconds - leadSeconds, longestRead.join(), run.term() != term));
+        run.recordDeletion(new CapacityRun.Deletion(seconds - leadSeconds, longestRead.join(), run.term() != term));
         awaitDeleted(keys);
         if (events != null) {
             events.await(keys);
@@ -146,9 +146,9 @@ final class DeletionLoads {
                 .setRangeEnd(key(firstKeys))
                 .setCountOnly(true)
                 .build();
-        var gone = new AtomicBoolean();
-        while (!completes(() -> gone.set(kv.range(count).getCount() == 0)) || !gone.get()) {
-            Stopwatch.pass(POLL_SECONDS);
+        var isDeleted = new AtomicBoolean();
+        while (!completes(() -> isDeleted.set(kv.range(count).getCount() == 0)) || !isDeleted.get()) {
+            Stopwatch.sleep(POLL_SECONDS);
         }
     }
 
@@ -170,15 +170,15 @@ final class DeletionLoads {
         return text.startsWith(Refusal.TIMED_OUT.text()) || text.equals("context deadline exceeded");
     }
 
-    private static double longestMillis(KVGrpc.KVBlockingStub reader, RangeRequest read, AtomicBoolean done) {
-        long longest = 0;
+    private static double longestMillis(KVGrpc.KVBlockingStub reader, RangeRequest read, AtomicBoolean finished) {
+        long longestNanos = 0;
         do {
             long start = System.nanoTime();
             var _ = reader.range(read);
-            longest = Math.max(longest, System.nanoTime() - start);
+            longestNanos = Math.max(longestNanos, System.nanoTime() - start);
             LockSupport.parkNanos(Math.round(POLL_SECONDS * 1e9));
-        } while (!done.get());
-        return longest / 1e6;
+        } while (!finished.get());
+        return longestNanos / 1e6;
     }
 
     /// Returns the responses of a new watcher, which count its events that have the previous value.

@@ -36,11 +36,11 @@ final class DiskFigures {
         long device = (Long) Files.getAttribute(directory, "unix:dev");
         long major = (device >> 8 & 0xfff) | (device >> 32 & ~0xfff);
         long minor = (device & 0xff) | (device >> 12 & ~0xff);
-        var counts = Path.of("/sys/dev/block", major + ":" + minor, "stat");
-        if (!Files.exists(counts)) {
+        var statFile = Path.of("/sys/dev/block", major + ":" + minor, "stat");
+        if (!Files.exists(statFile)) {
             return 0;
         }
-        var fields = Files.readString(counts).strip().split("\\s+", -1);
+        var fields = Files.readString(statFile).strip().split("\\s+", -1);
         return Long.parseLong(fields[SECTORS_WRITTEN]) * SECTOR_BYTES;
     }
 }

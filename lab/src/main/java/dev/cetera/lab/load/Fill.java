@@ -35,7 +35,7 @@ final class Fill {
     private final IntFunction<PutRequest> put;
     private final int keys;
     private final Channel channel;
-    private final AtomicLong next = new AtomicLong();
+    private final AtomicLong nextIndex = new AtomicLong();
 
     Fill(Dataset dataset, int keys, Channel channel) {
         this(dataset::put, keys, channel);
@@ -54,20 +54,22 @@ final class Fill {
     /// @param progress receives the number of keys after each million, on a writer's thread
     void run(int writers, IntConsumer progress) {
         try (var threads = Executors.newFixedThreadPool(writers)) {
-            var running = new ArrayList<CompletableFuture<Void>>();
+            var futures = new ArrayList<CompletableFuture<Void>>();
             for (int i = 0; i < writers; i++) {
-                running.add(CompletableFuture.runAsync(() -> write(progress), threads));
+                futures.add(CompletableFuture.runAsync(() -> write(progress), threads));
             }
-            running.forEach(CompletableFuture::join);
+            futures.forEach(CompletableFuture::join);
         }
     }
 
     private void write(IntConsumer progress) {
         try {
-            for (long first = next.getAndAdd(PUTS_PER_TXN); first < keys; first = next.getAndAdd(PUTS_PER_TXN)) {
-                int end = (int) Math.min(keys, first + PUTS_PER_TXN);
+            for (long firstIndex = nextIndex.getAndAdd(PUTS_PER_TXN);
+                    firstIndex < keys;
+                    firstIndex = nextIndex.getAndAdd(PUTS_PER_TXN)) {
+                int end = (int) Math.min(keys, firstIndex + PUTS_PER_TXN);
                 var txn = TxnRequest.newBuilder();
-                for (int index = (int) first; index < end; index++) {
+                for (int index = (int) firstIndex; index < end; index++) {
                     txn.addSuccess(RequestOp.newBuilder().setRequestPut(put.apply(index)));
                 }
                 send(txn.build().toByteArray());
@@ -76,7 +78,7 @@ final class Fill {
                 }
             }
         } finally {
-            next.set(keys); // after a failure, this stops the other writers
+            nextIndex.set(keys); // after a failure, this stops the other writers
         }
     }
 

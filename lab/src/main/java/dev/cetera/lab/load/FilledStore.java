@@ -36,12 +36,15 @@ final class FilledStore {
 
     /// Fills a new member with the first program, at a release that the last one can take over.
     void fill(Member member, List<Program> programs) throws IOException, InterruptedException {
-        Program last = programs.getLast();
-        String release =
-                last.name().equals("cetera") ? "latest" : last.version().replaceFirst("\\.\\d+$", "");
-        Program first = programs.getFirst();
+        Program lastProgram = programs.getLast();
+        String release = lastProgram.name().equals("cetera")
+                ? "latest"
+                : lastProgram.version().replaceFirst("\\.\\d+$", "");
+        Program firstProgram = programs.getFirst();
         member.start(
-                first.name().equals("cetera") ? first.withFlags("--initial-cluster-release=" + release) : first,
+                firstProgram.name().equals("cetera")
+                        ? firstProgram.withFlags("--initial-cluster-release=" + release)
+                        : firstProgram,
                 QUOTA_FLAG);
         var progress = Progress.onStandardError();
         long start = System.nanoTime();
@@ -62,11 +65,11 @@ final class FilledStore {
 
     /// Copies the directory. The copy is synced, so that its write-back does not disturb a measurement.
     void copyTo(Path target) throws IOException {
-        try (var all = Files.walk(dataDir)) {
-            for (Path from : all.toList()) {
-                Path to = Files.copy(from, target.resolve(dataDir.relativize(from)));
-                if (Files.isRegularFile(to)) {
-                    try (var file = FileChannel.open(to, StandardOpenOption.WRITE)) {
+        try (var paths = Files.walk(dataDir)) {
+            for (Path source : paths.toList()) {
+                Path copy = Files.copy(source, target.resolve(dataDir.relativize(source)));
+                if (Files.isRegularFile(copy)) {
+                    try (var file = FileChannel.open(copy, StandardOpenOption.WRITE)) {
                         file.force(false);
                     }
                 }

@@ -37,22 +37,25 @@ final class FirstRead {
             var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
             long start = System.nanoTime();
             launch.run();
-            String last = "none";
-            for (long elapsed = 0; member.alive() && elapsed < TIMEOUT.toNanos(); elapsed = System.nanoTime() - start) {
+            String lastResponse = "none";
+            for (long elapsedNanos = 0;
+                    member.isAlive() && elapsedNanos < TIMEOUT.toNanos();
+                    elapsedNanos = System.nanoTime() - start) {
                 try {
                     RangeResponse response = kv.range(read);
                     if (expected.test(response)) {
                         return (System.nanoTime() - start) / 1e9;
                     }
-                    last = "revision " + response.getHeader().getRevision();
+                    lastResponse = "revision " + response.getHeader().getRevision();
                 } catch (StatusRuntimeException e) {
-                    last = e.getStatus().getCode() + ": " + e.getStatus().getDescription();
+                    lastResponse =
+                            e.getStatus().getCode() + ": " + e.getStatus().getDescription();
                 }
-                TimeUnit.NANOSECONDS.sleep(Math.max(MIN_POLL.toNanos(), elapsed / POLL_DIVISOR));
+                TimeUnit.NANOSECONDS.sleep(Math.max(MIN_POLL.toNanos(), elapsedNanos / POLL_DIVISOR));
                 channel.resetConnectBackoff();
             }
-            throw new IOException(
-                    member.name() + " served no read; last response: " + last + "; its log ends:\n" + member.logTail());
+            throw new IOException(member.name() + " served no read; last response: " + lastResponse
+                    + "; its log ends:\n" + member.logTail());
         } finally {
             channel.shutdownNow();
         }

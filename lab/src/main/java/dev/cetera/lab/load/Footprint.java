@@ -48,11 +48,11 @@ public final class Footprint implements Callable<Integer> {
         if (options.rounds < 1 || options.requests < 1) {
             throw new ParameterException(commandLine, "--rounds and --requests: expected at least 1");
         }
-        var dataset = new Dataset(Settings.plain(datasetOptions, 1), options.keyLayout);
+        var dataset = new Dataset(Settings.saturating(datasetOptions, 1), options.keyLayout);
         var figures =
                 new Figures(serverOptions.programs().stream().map(Program::name).toList());
         for (Program program : serverOptions.programs()) {
-            serverOptions.fresh(
+            serverOptions.withNewCluster(
                     1,
                     cluster ->
                             new FootprintRun(options, dataset, program.withHeap(options.heap), cluster, figures).run());

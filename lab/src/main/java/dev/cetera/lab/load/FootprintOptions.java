@@ -83,7 +83,7 @@ final class FootprintOptions {
             names = "--history",
             description = "Keys that the phase pauses overwrites before its compaction, at most --keys (default:"
                     + " ${DEFAULT-VALUE}).")
-    int history = 1_000_000;
+    int historyKeys = 1_000_000;
 
     @Option(
             names = "--log-entries",
@@ -96,5 +96,5 @@ final class FootprintOptions {
             paramLabel = "SECONDS",
             description = "Delay before measuring memory, for garbage collection and page write-back (default:"
                     + " ${DEFAULT-VALUE}).")
-    double settle = 5;
+    double settleSeconds = 5;
 }

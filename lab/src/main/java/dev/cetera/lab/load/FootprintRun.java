@@ -57,7 +57,7 @@ final class FootprintRun {
 
     void run() throws IOException, InterruptedException {
         try {
-            empty();
+            measureEmpty();
             fill();
             for (Phase phase : Phase.values()) {
                 if (options.phases.contains(phase)) {
@@ -87,7 +87,7 @@ final class FootprintRun {
 
     // Phases
 
-    private void empty() throws IOException, InterruptedException {
+    private void measureEmpty() throws IOException, InterruptedException {
         add("start with nothing, s", start(member, dataset.get(0), _ -> true));
         addSettledMemory("with nothing", member);
         if (options.phases.contains(Phase.RESTART) || options.phases.contains(Phase.KILL)) {
@@ -101,8 +101,8 @@ final class FootprintRun {
         println("writes " + settings.keys() + " keys");
         try (var probes = new Probes(endpoints(), dataset, dataset::randomGetIfPresent)) {
             // Otherwise the longest wait would be that of the first requests, which load classes on both sides.
-            Stopwatch.pass(options.settle);
-            double seconds = addWaits("fill", probes, () -> writeFirstKeys(settings.keys()));
+            Stopwatch.sleep(options.settleSeconds);
+            double seconds = addLatencies("fill", probes, () -> writeFirstKeys(settings.keys()));
             add("fill: puts per second", settings.keys() / seconds);
         }
         addSettledMemory("with the keys", member);
@@ -120,9 +120,9 @@ final class FootprintRun {
             Settings clients = settings.withClients(WARM_CLIENTS);
             send(clients, connections, requests, options.requests);
             for (int round = 0; round < micros.length; round++) {
-                double before = cpuSeconds();
+                double cpuBefore = cpuSeconds();
                 send(clients, connections, requests, options.requests);
-                micros[round] = (cpuSeconds() - before) * 1e6 / options.requests;
+                micros[round] = (cpuSeconds() - cpuBefore) * 1e6 / options.requests;
             }
         }
         return median(micros);
@@ -130,23 +130,23 @@ final class FootprintRun {
 
     /// Measures each compaction together with the second that follows it, in which a server may finish its work.
     private void smallCompactions() throws IOException, InterruptedException {
-        double pause = Math.min(1, options.settle);
+        double pause = Math.min(1, options.settleSeconds);
         var seconds = new double[options.rounds];
         var cpu = new double[options.rounds];
         var cpuAboveIdle = new double[options.rounds];
         try (var connections = new Connections(endpoints(), 1)) {
             Pauses.compact(connections.channel(0));
-            Stopwatch.pass(options.settle);
+            Stopwatch.sleep(options.settleSeconds);
             for (int round = 0; round < cpu.length; round++) {
                 send(settings.withClients(WARM_CLIENTS), connections, dataset::randomPut, FEW_OVERWRITES);
-                Stopwatch.pass(pause);
-                double beforeIdle = cpuSeconds();
-                double idleSeconds = Stopwatch.seconds(() -> Stopwatch.pass(pause));
-                double before = cpuSeconds();
+                Stopwatch.sleep(pause);
+                double cpuBeforeIdle = cpuSeconds();
+                double idleSeconds = Stopwatch.seconds(() -> Stopwatch.sleep(pause));
+                double cpuBefore = cpuSeconds();
                 seconds[round] = Stopwatch.seconds(() -> Pauses.compact(connections.channel(0)));
-                Stopwatch.pass(pause);
-                cpu[round] = cpuSeconds() - before;
-                double idleCpu = pause > 0 ? (before - beforeIdle) / idleSeconds * (seconds[round] + pause) : 0;
+                Stopwatch.sleep(pause);
+                cpu[round] = cpuSeconds() - cpuBefore;
+                double idleCpu = pause > 0 ? (cpuBefore - cpuBeforeIdle) / idleSeconds * (seconds[round] + pause) : 0;
                 cpuAboveIdle[round] = Math.max(0, cpu[round] - idleCpu);
             }
         }
@@ -165,25 +165,25 @@ final class FootprintRun {
         if (options.overwrites <= 0) {
             return;
         }
-        int between = Math.max(1, options.overwrites / COMPACTIONS_AMONG_OVERWRITES);
-        long written = DiskFigures.writtenBytes(member.dataDir());
-        double before = cpuSeconds();
+        int putsPerCompaction = Math.max(1, options.overwrites / COMPACTIONS_AMONG_OVERWRITES);
+        long writtenBefore = DiskFigures.writtenBytes(member.dataDir());
+        double cpuBefore = cpuSeconds();
         try (var connections = new Connections(endpoints(), settings.connections())) {
             for (int i = 0; i < COMPACTIONS_AMONG_OVERWRITES; i++) {
-                send(settings, connections, dataset::randomPut, between);
+                send(settings, connections, dataset::randomPut, putsPerCompaction);
                 Pauses.compact(connections.channel(0));
             }
         }
-        double puts = (double) COMPACTIONS_AMONG_OVERWRITES * between;
-        add("written to disk per put, bytes", (DiskFigures.writtenBytes(member.dataDir()) - written) / puts);
-        add("processor per put, us", (cpuSeconds() - before) * 1e6 / puts);
+        double puts = (double) COMPACTIONS_AMONG_OVERWRITES * putsPerCompaction;
+        add("written to disk per put, bytes", (DiskFigures.writtenBytes(member.dataDir()) - writtenBefore) / puts);
+        add("processor per put, us", (cpuSeconds() - cpuBefore) * 1e6 / puts);
         addSettledMemory("after the overwrites", member);
         addFiles("after the overwrites");
     }
 
     private void watchers() throws IOException {
         int watchers = Math.min(options.watchers, settings.keys());
-        try (var scheduler = Meter.timer();
+        try (var scheduler = Meter.newScheduler();
                 var connections = new Connections(endpoints(), settings.connections());
                 var _ = new WatchLoad(settings, connections, new Meter(0, scheduler), watchers, 1, 1)) {
             addMemory("with watchers", member);
@@ -198,14 +198,14 @@ final class FootprintRun {
     }
 
     private void pauses() throws IOException, InterruptedException {
-        writeFirstKeys(Math.min(options.history, settings.keys()));
+        writeFirstKeys(Math.min(options.historyKeys, settings.keys()));
         try (var connections = new Connections(endpoints(), 1);
                 var probes = new Probes(endpoints(), dataset, dataset::randomGet)) {
             var channel = connections.channel(0);
-            Stopwatch.pass(options.settle);
-            addWaits("background", probes, () -> Stopwatch.pass(2 * options.settle));
-            addWaits("large compaction", probes, () -> Pauses.compact(channel));
-            addWaits("defragmentation", probes, () -> {
+            Stopwatch.sleep(options.settleSeconds);
+            addLatencies("background", probes, () -> Stopwatch.sleep(2 * options.settleSeconds));
+            addLatencies("large compaction", probes, () -> Pauses.compact(channel));
+            addLatencies("defragmentation", probes, () -> {
                 var _ = MaintenanceGrpc.newBlockingStub(channel).defragment(DefragmentRequest.getDefaultInstance());
             });
         }
@@ -214,7 +214,7 @@ final class FootprintRun {
     }
 
     private void kill() throws IOException, InterruptedException {
-        try (var scheduler = Meter.timer();
+        try (var scheduler = Meter.newScheduler();
                 var connections = new Connections(endpoints(), settings.connections())) {
             var meter = new Meter(Long.MAX_VALUE, scheduler);
             try {
@@ -240,10 +240,10 @@ final class FootprintRun {
         });
     }
 
-    private double start(Member starting, RangeRequest read, Predicate<RangeResponse> expected)
+    private double start(Member server, RangeRequest read, Predicate<RangeResponse> expected)
             throws IOException, InterruptedException {
         String quota = "--quota-backend-bytes=" + options.quotaBytes;
-        return FirstRead.seconds(starting, () -> starting.launch(program, quota), read, expected);
+        return FirstRead.seconds(server, () -> server.launch(program, quota), read, expected);
     }
 
     private void writeFirstKeys(int keys) {
@@ -260,14 +260,14 @@ final class FootprintRun {
     /// Sends requests until `count` have succeeded. Repeats those that the server refuses because of its load.
     private void send(
             Settings clients, Connections connections, Function<SplittableRandom, Request> requests, int count) {
-        try (var scheduler = Meter.timer()) {
-            for (long left = count; left > 0; ) {
-                var meter = new Meter(left, scheduler);
+        try (var scheduler = Meter.newScheduler()) {
+            for (long remaining = count; remaining > 0; ) {
+                var meter = new Meter(remaining, scheduler);
                 var load = new UnaryLoad(clients.withSeed(seeds.nextLong()), connections, meter, requests);
                 load.start();
-                Await.await(left + " requests are done", LOAD_TIMEOUT, () -> load.idle() || hasFailed(meter));
+                Await.await(remaining + " requests are done", LOAD_TIMEOUT, () -> load.isIdle() || hasFailed(meter));
                 meter.stop();
-                left -= meter.interval().getTotalCount();
+                remaining -= meter.takeInterval().getTotalCount();
                 requireNoFailure(meter);
             }
         }
@@ -278,7 +278,7 @@ final class FootprintRun {
         Await.await(
                 count + " requests are done",
                 LOAD_TIMEOUT,
-                () -> responses.addAndGet(meter.interval().getTotalCount()) >= count || hasFailed(meter));
+                () -> responses.addAndGet(meter.takeInterval().getTotalCount()) >= count || hasFailed(meter));
         requireNoFailure(meter);
     }
 
@@ -299,12 +299,13 @@ final class FootprintRun {
     // Figures
 
     /// Adds the duration of `work`, which it also returns, and the latency of the probes during and just after it.
-    private double addWaits(String title, Probes probes, Stopwatch.Step work) throws IOException, InterruptedException {
-        var _ = probes.take();
+    private double addLatencies(String title, Probes probes, Stopwatch.Step work)
+            throws IOException, InterruptedException {
+        var _ = probes.takeSample();
         double seconds = Stopwatch.seconds(work);
         // Requests that were delayed until the end are still in flight.
-        Stopwatch.pass(Math.max(0.25, options.settle / 2));
-        Probes.Sample sample = probes.take();
+        Stopwatch.sleep(Math.max(0.25, options.settleSeconds / 2));
+        Probes.Sample sample = probes.takeSample();
         add(title + ", s", seconds);
         add(title + ": put p99, ms", sample.puts().getValueAtPercentile(99) / 1e6);
         add(title + ": longest put, ms", sample.puts().getMaxValue() / 1e6);
@@ -321,19 +322,19 @@ final class FootprintRun {
         return seconds;
     }
 
-    private void addSettledMemory(String when, Member measured) throws IOException, InterruptedException {
-        Stopwatch.pass(options.settle);
-        addMemory(when, measured);
+    private void addSettledMemory(String stage, Member server) throws IOException, InterruptedException {
+        Stopwatch.sleep(options.settleSeconds);
+        addMemory(stage, server);
     }
 
-    private void addMemory(String when, Member measured) throws IOException {
-        add("memory " + when + ", MB", ProcessFigures.of(measured.pid()).residentBytes() / 1e6);
-        add("unreclaimable " + when + ", MB", ProcessFigures.unreclaimableBytes(measured.pid()) / 1e6);
+    private void addMemory(String stage, Member server) throws IOException {
+        add("memory " + stage + ", MB", ProcessFigures.of(server.pid()).residentBytes() / 1e6);
+        add("unreclaimable " + stage + ", MB", ProcessFigures.unreclaimableBytes(server.pid()) / 1e6);
     }
 
-    private void addFiles(String when) {
-        add("file " + when + ", MB", DiskFigures.size(member.dataDir().resolve("member/snap/db")) / 1e6);
-        add("index " + when + ", MB", DiskFigures.size(member.dataDir().resolve("member/index")) / 1e6);
+    private void addFiles(String stage) {
+        add("file " + stage + ", MB", DiskFigures.size(member.dataDir().resolve("member/snap/db")) / 1e6);
+        add("index " + stage + ", MB", DiskFigures.size(member.dataDir().resolve("member/index")) / 1e6);
     }
 
     private double cpuSeconds() throws IOException {

@@ -21,7 +21,7 @@ final class KeepAliveLoad implements Load {
 
     private final Connections connections;
     private final List<Client> clients = new ArrayList<>();
-    private final AtomicInteger active = new AtomicInteger();
+    private final AtomicInteger activeClients = new AtomicInteger();
 
     KeepAliveLoad(Settings settings, Connections connections, Meter meter) {
         this.connections = connections;
@@ -31,19 +31,22 @@ final class KeepAliveLoad implements Load {
                             LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build())
                     .getID();
             clients.add(new Client(
-                    lease, connections.channel(i).newCall(RawMethods.KEEP_ALIVE, CallOptions.DEFAULT), meter, active));
+                    lease,
+                    connections.channel(i).newCall(RawMethods.KEEP_ALIVE, CallOptions.DEFAULT),
+                    meter,
+                    activeClients));
         }
     }
 
     @Override
     public void start() {
-        active.set(clients.size());
+        activeClients.set(clients.size());
         clients.forEach(Client::start);
     }
 
     @Override
-    public boolean idle() {
-        return active.get() == 0;
+    public boolean isIdle() {
+        return activeClients.get() == 0;
     }
 
     @Override
@@ -64,16 +67,16 @@ final class KeepAliveLoad implements Load {
         private final byte[] request;
         private final ClientCall<byte[], byte[]> call;
         private final Meter meter;
-        private final AtomicInteger active;
+        private final AtomicInteger activeClients;
         private long sentNanos;
 
-        Client(long lease, ClientCall<byte[], byte[]> call, Meter meter, AtomicInteger active) {
+        Client(long lease, ClientCall<byte[], byte[]> call, Meter meter, AtomicInteger activeClients) {
             this.lease = lease;
             this.request =
                     LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteArray();
             this.call = call;
             this.meter = meter;
-            this.active = active;
+            this.activeClients = activeClients;
         }
 
         void start() {
@@ -83,7 +86,7 @@ final class KeepAliveLoad implements Load {
 
         private void sendKeepAlive() {
             if (!meter.admit()) {
-                active.decrementAndGet();
+                activeClients.decrementAndGet();
                 return;
             }
             sentNanos = System.nanoTime();
@@ -100,8 +103,8 @@ final class KeepAliveLoad implements Load {
         @Override
         public void onClose(Status status, Metadata trailers) {
             if (status.getCode() != Status.Code.CANCELLED) {
-                meter.failed(status);
-                active.decrementAndGet();
+                meter.recordFailure(status);
+                activeClients.decrementAndGet();
             }
         }
     }

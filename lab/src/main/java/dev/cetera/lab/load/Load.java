@@ -8,12 +8,12 @@ interface Load extends AutoCloseable {
     void start();
 
     /// Returns true once all clients have finished and have no request in flight.
-    boolean idle();
+    boolean isIdle();
 
     /// Closes the streams and releases the load's resources on the server.
     @Override
     void close();
 
-    /// The time allowed for [#idle] to become true after the meter has stopped.
-    Duration DRAIN = Duration.ofSeconds(15);
+    /// The time allowed for [#isIdle] to become true after the meter has stopped.
+    Duration DRAIN_TIMEOUT = Duration.ofSeconds(15);
 }

@@ -25,29 +25,29 @@ final class Meter {
 
     private final Recorder recorder = new Recorder(MAX_NANOS, 3);
     private final ConcurrentHashMap<String, LongAdder> errors = new ConcurrentHashMap<>();
-    private final AtomicLong left;
+    private final AtomicLong remainingRequests;
     private final ScheduledExecutorService scheduler;
     private volatile boolean stopped;
 
     /// Creates a meter that admits `total` requests. [Long#MAX_VALUE] means no limit.
     Meter(long total, ScheduledExecutorService scheduler) {
-        this.left = new AtomicLong(total);
+        this.remainingRequests = new AtomicLong(total);
         this.scheduler = scheduler;
     }
 
     /// Returns a scheduler for meters. It discards tasks submitted after shutdown, because responses can still
     /// arrive after a run ends.
-    static ScheduledExecutorService timer() {
+    static ScheduledExecutorService newScheduler() {
         return new ScheduledThreadPoolExecutor(
                 1, Thread.ofPlatform().name("later").daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
     }
 
     /// Returns whether the caller may send one more request.
     boolean admit() {
-        return !stopped && left.getAndDecrement() > 0;
+        return !stopped && remainingRequests.getAndDecrement() > 0;
     }
 
-    boolean stopped() {
+    boolean isStopped() {
         return stopped;
     }
 
@@ -60,38 +60,38 @@ final class Meter {
     }
 
     /// Counts an error, unless the meter has stopped: errors caused by the end of the run do not count.
-    void failed(String what) {
+    void recordFailure(String error) {
         if (!stopped) {
-            recordError(what);
+            recordError(error);
         }
     }
 
     /// Counts an error, even if the meter has stopped.
-    void recordError(String what) {
-        errors.computeIfAbsent(what, _ -> new LongAdder()).increment();
+    void recordError(String error) {
+        errors.computeIfAbsent(error, _ -> new LongAdder()).increment();
     }
 
-    void failed(Status status) {
-        failed(status.getCode() + (status.getDescription() == null ? "" : ": " + status.getDescription()));
+    void recordFailure(Status status) {
+        recordFailure(status.getCode() + (status.getDescription() == null ? "" : ": " + status.getDescription()));
     }
 
-    void afterError(Runnable next) {
-        var _ = scheduler.schedule(next, AFTER_ERROR_MILLIS, TimeUnit.MILLISECONDS);
+    void retryAfterError(Runnable task) {
+        var _ = scheduler.schedule(task, AFTER_ERROR_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /// Runs `next` when [System#nanoTime] has reached `nanos`.
-    void at(long nanos, Runnable next) {
-        var _ = scheduler.schedule(next, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+    /// Runs `task` when [System#nanoTime] has reached `nanos`.
+    void scheduleAt(long nanos, Runnable task) {
+        var _ = scheduler.schedule(task, nanos - System.nanoTime(), TimeUnit.NANOSECONDS);
     }
 
     /// Returns the latencies recorded since the last call.
-    Histogram interval() {
+    Histogram takeInterval() {
         return recorder.getIntervalHistogram();
     }
 
     Map<String, Long> errors() {
         var sum = new TreeMap<String, Long>();
-        errors.forEach((what, count) -> sum.put(what, count.sum()));
+        errors.forEach((error, count) -> sum.put(error, count.sum()));
         return sum;
     }
 

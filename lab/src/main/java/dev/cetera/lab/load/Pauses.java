@@ -52,8 +52,8 @@ import picocli.CommandLine.Spec;
                 + " each request's scheduled time, so no stall is missed.",
         mixinStandardHelpOptions = true)
 public final class Pauses implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofMinutes(5);
-    private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(5);
+    private static final ByteString ALL_KEYS = ByteString.copyFrom(new byte[1]);
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -76,13 +76,13 @@ public final class Pauses implements Callable<Integer> {
             names = "--least",
             paramLabel = "SECONDS",
             description = "Minimum measurement time per scenario (default: ${DEFAULT-VALUE}).")
-    private double least = 5;
+    private double minSeconds = 5;
 
     @Option(
             names = "--warm-up",
             paramLabel = "SECONDS",
             description = "Warm-up under the light load before the first scenario (default: ${DEFAULT-VALUE}).")
-    private double warmUp = 15;
+    private double warmUpSeconds = 15;
 
     @Option(
             names = "--follower",
@@ -93,7 +93,7 @@ public final class Pauses implements Callable<Integer> {
     @Option(
             names = "--crowds",
             description = "Also measure during the floods set by the next four options, in sequence.")
-    private boolean crowded;
+    private boolean withFloods;
 
     @Option(
             names = "--skip-release",
@@ -116,7 +116,7 @@ public final class Pauses implements Callable<Integer> {
     @Option(
             names = "--slow",
             description = "Number of clients that send one byte per second (default: ${DEFAULT-VALUE}).")
-    private int slow = 500;
+    private int slowClients = 500;
 
     private final Progress progress = Progress.onStandardError();
 
@@ -148,7 +148,7 @@ public final class Pauses implements Callable<Integer> {
         var figures =
                 new Figures(serverOptions.programs().stream().map(Program::name).toList());
         for (Program program : serverOptions.programs()) {
-            serverOptions.fresh(
+            serverOptions.withNewCluster(
                     follower ? 3 : 1, cluster -> measure(program, cluster).forEach(line -> add(figures, line)));
         }
         var out = Objects.requireNonNull(spec).commandLine().getOut();
@@ -162,26 +162,32 @@ public final class Pauses implements Callable<Integer> {
         var leader = cluster.leader();
         var target = new Trial.Target(program.name(), List.of(leader.endpoint()), List.of(leader.pid()));
         var laggingFollower = follower ? cluster.others(leader).getFirst() : null;
-        Settings writing = Settings.plain(datasetOptions, history);
-        var trial = new Trial(writing, progress);
+        Settings writeSettings = Settings.saturating(datasetOptions, history);
+        var trial = new Trial(writeSettings, progress);
         progress.println(
                 program.name() + ": writes " + datasetOptions.keys() + " keys and " + history + " revisions of them");
         trial.fill(target);
         if (laggingFollower != null) {
-            laggingFollower.freeze();
+            laggingFollower.suspend();
         }
-        long first;
-        try (var connections = new Connections(target.endpoints(), writing.connections())) {
-            first = CatchUpLoad.write(writing, connections);
+        long firstRevision;
+        try (var connections = new Connections(target.endpoints(), writeSettings.connections())) {
+            firstRevision = CatchUpLoad.writeHistory(writeSettings, connections);
         }
-        var dataset = new Dataset(writing, KeyLayout.HEX);
-        try (var scheduler = Meter.timer();
-                var busy = new Connections(target.endpoints(), 4);
+        var dataset = new Dataset(writeSettings, KeyLayout.HEX);
+        try (var scheduler = Meter.newScheduler();
+                var workConnections = new Connections(target.endpoints(), 4);
                 var probes = new Probes(target.endpoints(), dataset, dataset::randomGet)) {
             try {
                 var scenarios = new Scenarios(
-                        target, leader.dataDir().resolve("member/snap/db").toRealPath(), busy, probes, scheduler);
-                return laggingFollower == null ? scenarios.all(first) : scenarios.followerCatchUp(laggingFollower);
+                        target,
+                        leader.dataDir().resolve("member/snap/db").toRealPath(),
+                        workConnections,
+                        probes,
+                        scheduler);
+                return laggingFollower == null
+                        ? scenarios.all(firstRevision)
+                        : scenarios.followerCatchUp(laggingFollower);
             } finally {
                 scheduler.shutdownNow();
             }
@@ -192,90 +198,97 @@ public final class Pauses implements Callable<Integer> {
     private final class Scenarios {
         private final Trial.Target target;
         private final Path file;
-        private final Connections busy;
+        private final Connections workConnections;
         private final Probes probes;
         private final ScheduledExecutorService scheduler;
         private final ManagedChannel channel;
         private final List<Line> lines = new ArrayList<>();
 
-        Scenarios(Trial.Target target, Path file, Connections busy, Probes probes, ScheduledExecutorService scheduler) {
+        Scenarios(
+                Trial.Target target,
+                Path file,
+                Connections workConnections,
+                Probes probes,
+                ScheduledExecutorService scheduler) {
             this.scheduler = scheduler;
             this.target = target;
             this.file = file;
-            this.busy = busy;
+            this.workConnections = workConnections;
             this.probes = probes;
-            this.channel = busy.channel(0);
+            this.channel = workConnections.channel(0);
         }
 
         private void begin() throws IOException, InterruptedException {
-            during("warm-up", () -> Stopwatch.pass(warmUp));
+            measureDuring("warm-up", () -> Stopwatch.sleep(warmUpSeconds));
             lines.clear();
-            during("nothing", () -> {});
+            measureDuring("nothing", () -> {});
         }
 
         /// Measures while the frozen follower resumes and catches up. It becomes healthy once it can read the committed
         /// entries.
         List<Line> followerCatchUp(Member laggingFollower) throws IOException, InterruptedException {
             begin();
-            during("follower catches up", () -> {
-                laggingFollower.thaw();
-                laggingFollower.awaitHealthy(PATIENCE);
+            measureDuring("follower catches up", () -> {
+                laggingFollower.resume();
+                laggingFollower.awaitHealthy(WAIT_TIMEOUT);
             });
             return lines;
         }
 
-        List<Line> all(long first) throws IOException, InterruptedException {
+        List<Line> all(long firstRevision) throws IOException, InterruptedException {
             begin();
-            during("watcher catches up", () -> catchUp(first));
-            during(
+            measureDuring("watcher catches up", () -> catchUp(firstRevision));
+            measureDuring(
                     "snapshot",
                     () -> MaintenanceGrpc.newBlockingStub(channel)
                             .snapshot(SnapshotRequest.getDefaultInstance())
                             .forEachRemaining(_ -> {}));
-            during("defragment", () -> {
+            measureDuring("defragment", () -> {
                 var _ = MaintenanceGrpc.newBlockingStub(channel).defragment(DefragmentRequest.getDefaultInstance());
             });
             if (!skipRelease) {
-                during("the old file goes", () -> Await.await("the old file is gone", PATIENCE, () -> !holdsOldFile()));
+                measureDuring(
+                        "the old file goes",
+                        () -> Await.await("the old file is gone", WAIT_TIMEOUT, () -> !holdsOldFile()));
             }
-            during("compaction", () -> compact(channel));
+            measureDuring("compaction", () -> compact(channel));
             if (!skipRelease) {
-                during("the file shrinks", this::awaitShrunk);
+                measureDuring("the file shrinks", this::awaitShrunk);
             }
             // Run the lists late: the disk may stall while the OS reclaims the memory that this process used for them.
-            during(lists + " full lists", this::list);
-            if (crowded) {
+            measureDuring(lists + " full lists", this::list);
+            if (withFloods) {
                 floods();
             }
             return lines;
         }
 
         private void floods() throws IOException, InterruptedException {
-            var connectionFloods =
-                    new ConnectionFloods(target.endpoints(), Settings.plain(datasetOptions, history), least, progress);
-            during(clients + " clients put", () -> connectionFloods.put(clients));
-            during(watchers + " watchers", () -> connectionFloods.watch(watchers));
-            int silent = Sockets.capByFileLimit(sockets, progress);
-            during(silent + " silent clients", () -> connectionFloods.holdIdleConnections(silent));
-            during(slow + " slow clients", () -> connectionFloods.sendSlowly(slow));
+            var connectionFloods = new ConnectionFloods(
+                    target.endpoints(), Settings.saturating(datasetOptions, history), minSeconds, progress);
+            measureDuring(clients + " clients put", () -> connectionFloods.put(clients));
+            measureDuring(watchers + " watchers", () -> connectionFloods.watch(watchers));
+            int idleClients = Sockets.capByFileLimit(sockets, progress);
+            measureDuring(idleClients + " silent clients", () -> connectionFloods.holdIdleConnections(idleClients));
+            measureDuring(slowClients + " slow clients", () -> connectionFloods.sendSlowly(slowClients));
         }
 
-        private void during(String title, Work work) throws IOException, InterruptedException {
+        private void measureDuring(String title, Work work) throws IOException, InterruptedException {
             progress.println(target.name() + ": " + title);
             for (long pid : target.pids()) {
                 ProcessFigures.resetPeak(pid);
             }
-            var _ = probes.take();
-            long begin = System.nanoTime();
+            var _ = probes.takeSample();
+            long startNanos = System.nanoTime();
             try {
                 work.run();
             } catch (ExecutionException e) {
                 throw new IOException(target.name() + ", " + title + ": " + e.getCause(), e);
             }
-            long nanos = System.nanoTime() - begin;
+            long nanos = System.nanoTime() - startNanos;
             // Also wait for the responses to requests scheduled near the end.
-            Stopwatch.pass(Math.max(1, least - nanos / 1e9));
-            Probes.Sample sample = probes.take();
+            Stopwatch.sleep(Math.max(1, minSeconds - nanos / 1e9));
+            Probes.Sample sample = probes.takeSample();
             lines.add(new Line(
                     title,
                     target.name(),
@@ -289,14 +302,14 @@ public final class Pauses implements Callable<Integer> {
             }
         }
 
-        private void catchUp(long first) {
-            var once = new Meter(1, scheduler);
-            try (Load watcher = new CatchUpLoad(busy, once, 1, first, history)) {
+        private void catchUp(long firstRevision) {
+            var singleRunMeter = new Meter(1, scheduler);
+            try (Load watcher = new CatchUpLoad(workConnections, singleRunMeter, 1, firstRevision, history)) {
                 watcher.start();
-                Await.await("the watcher has caught up", PATIENCE, watcher::idle);
+                Await.await("the watcher has caught up", WAIT_TIMEOUT, watcher::isIdle);
             }
-            if (!once.errors().isEmpty()) {
-                throw new IllegalStateException("the watcher failed: " + once.errors());
+            if (!singleRunMeter.errors().isEmpty()) {
+                throw new IllegalStateException("the watcher failed: " + singleRunMeter.errors());
             }
         }
 
@@ -307,13 +320,13 @@ public final class Pauses implements Callable<Integer> {
         /// Waits until neither the file size nor the server's reported `dbSize`, which drops first, has
         /// decreased for the minimum measurement time. etcd's file never shrinks.
         private void awaitShrunk() throws IOException, InterruptedException {
-            long before;
-            long now = Files.size(file) + dbSize();
+            long previousBytes;
+            long currentBytes = Files.size(file) + dbSize();
             do {
-                before = now;
-                Stopwatch.pass(least);
-                now = Files.size(file) + dbSize();
-            } while (now < before);
+                previousBytes = currentBytes;
+                Stopwatch.sleep(minSeconds);
+                currentBytes = Files.size(file) + dbSize();
+            } while (currentBytes < previousBytes);
         }
 
         private long dbSize() {
@@ -324,15 +337,15 @@ public final class Pauses implements Callable<Integer> {
 
         private void list() throws InterruptedException, ExecutionException {
             var request = RangeRequest.newBuilder()
-                    .setKey(EVERYTHING)
-                    .setRangeEnd(EVERYTHING)
+                    .setKey(ALL_KEYS)
+                    .setRangeEnd(ALL_KEYS)
                     .build()
                     .toByteArray();
             try (var threads =
                     Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory())) {
                 var responses = new ArrayList<Future<Integer>>();
                 for (int i = 0; i < lists; i++) {
-                    var connection = busy.channel(i);
+                    var connection = workConnections.channel(i);
                     responses.add(threads.submit(() ->
                             ClientCalls.blockingUnaryCall(connection, RawMethods.RANGE, CallOptions.DEFAULT, request)));
                 }
@@ -348,7 +361,7 @@ public final class Pauses implements Callable<Integer> {
     /// Compacts at the current revision and waits for the physical compaction.
     static void compact(Channel channel) {
         var kv = KVGrpc.newBlockingStub(channel);
-        long revision = kv.range(RangeRequest.newBuilder().setKey(EVERYTHING).build())
+        long revision = kv.range(RangeRequest.newBuilder().setKey(ALL_KEYS).build())
                 .getHeader()
                 .getRevision();
         var _ = kv.compact(CompactionRequest.newBuilder()

@@ -23,7 +23,7 @@ final class Probes implements AutoCloseable {
     /// The latencies in nanoseconds and the error counts of one interval.
     record Sample(Histogram puts, Histogram gets, Map<String, Long> errors) {}
 
-    private final ScheduledExecutorService scheduler = Meter.timer();
+    private final ScheduledExecutorService scheduler = Meter.newScheduler();
     private final Meter putMeter = new Meter(Long.MAX_VALUE, scheduler);
     private final Meter getMeter = new Meter(Long.MAX_VALUE, scheduler);
     private final Connections connections;
@@ -38,10 +38,10 @@ final class Probes implements AutoCloseable {
     }
 
     /// Returns the interval since the last call.
-    Sample take() {
+    Sample takeSample() {
         var errors = new TreeMap<>(putMeter.errors());
-        getMeter.errors().forEach((what, count) -> errors.merge(what, count, Long::sum));
-        var sample = new Sample(putMeter.interval(), getMeter.interval(), errors);
+        getMeter.errors().forEach((error, count) -> errors.merge(error, count, Long::sum));
+        var sample = new Sample(putMeter.takeInterval(), getMeter.takeInterval(), errors);
         if (!errors.isEmpty()) {
             putMeter.reset();
             getMeter.reset();

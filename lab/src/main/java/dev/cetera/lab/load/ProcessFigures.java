@@ -51,9 +51,11 @@ public record ProcessFigures(long cpuNanos, long residentBytes, long peakBytes) 
     public static ProcessFigures ofAll(List<Long> pids) throws IOException {
         var sum = new ProcessFigures(0, 0, 0);
         for (long pid : pids) {
-            ProcessFigures one = of(pid);
+            ProcessFigures process = of(pid);
             sum = new ProcessFigures(
-                    sum.cpuNanos + one.cpuNanos, sum.residentBytes + one.residentBytes, sum.peakBytes + one.peakBytes);
+                    sum.cpuNanos + process.cpuNanos,
+                    sum.residentBytes + process.residentBytes,
+                    sum.peakBytes + process.peakBytes);
         }
         return sum;
     }

@@ -44,7 +44,7 @@ final class RangeSocket implements AutoCloseable {
     /// @param index the number of connections that the caller has opened before
     RangeSocket(String endpoint, int index) throws IOException {
         socket = Sockets.connect(endpoint, index);
-        socket.setSoTimeout(Math.toIntExact(Cluster.PATIENCE.toMillis()));
+        socket.setSoTimeout(Math.toIntExact(Cluster.WAIT_TIMEOUT.toMillis()));
         socket.setTcpNoDelay(true);
         unsent.writeBytes(PREFACE.getBytes(StandardCharsets.US_ASCII));
         frame(

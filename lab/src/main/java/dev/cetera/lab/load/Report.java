@@ -36,15 +36,20 @@ final class Report {
         var out = new StringBuilder();
         for (Result result : results) {
             result.errors()
-                    .forEach((what, count) -> out.append(String.format(
-                            Locale.ROOT, "errors: %s %s: %d x %s%n", result.server(), result.workload(), count, what)));
+                    .forEach((error, count) -> out.append(String.format(
+                            Locale.ROOT,
+                            "errors: %s %s: %d x %s%n",
+                            result.server(),
+                            result.workload(),
+                            count,
+                            error)));
         }
         return out.toString();
     }
 
     /// Returns the headers of the progress lines. The load generator's CPU time is included because it limits the
     /// throughput of a server on the same CPUs.
-    static String head() {
+    static String header() {
         return row("", "", "", "p50", "p90", "p99", "p99.9", "max", "CPU us/op", "", "RSS MB", "peak MB", "")
                 + row(
                         "workload",
@@ -63,21 +68,21 @@ final class Report {
     }
 
     /// Returns the progress line for one result.
-    static String row(Result r) {
+    static String row(Result result) {
         return row(
-                r.workload(),
-                r.server(),
-                number("%,.0f", r.perSecond()),
-                number("%.2f", r.millisAt(50)),
-                number("%.2f", r.millisAt(90)),
-                number("%.2f", r.millisAt(99)),
-                number("%.2f", r.millisAt(99.9)),
-                number("%.2f", r.maxMillis()),
-                number("%.1f", r.serverMicrosPerOperation()),
-                number("%.1f", r.clientMicrosPerOperation()),
-                megabytes(r.residentBytes()),
-                megabytes(r.peakBytes()),
-                Long.toString(r.errorCount()));
+                result.workload(),
+                result.server(),
+                number("%,.0f", result.perSecond()),
+                number("%.2f", result.millisAt(50)),
+                number("%.2f", result.millisAt(90)),
+                number("%.2f", result.millisAt(99)),
+                number("%.2f", result.millisAt(99.9)),
+                number("%.2f", result.maxMillis()),
+                number("%.1f", result.serverMicrosPerOperation()),
+                number("%.1f", result.clientMicrosPerOperation()),
+                megabytes(result.residentBytes()),
+                megabytes(result.peakBytes()),
+                Long.toString(result.errorCount()));
     }
 
     private static String row(Object... cells) {
@@ -97,25 +102,27 @@ final class Report {
         var lines = new ArrayList<String>();
         lines.add("workload,server,operations,seconds,ops_per_second,p50_ms,p90_ms,p99_ms,p99.9_ms,max_ms,"
                 + "server_cpu_us_per_op,client_cpu_us_per_op,rss_bytes,peak_rss_bytes,errors");
-        for (Result r : results) {
+        for (Result result : results) {
             lines.add(String.format(
                     Locale.ROOT,
                     "%s,%s,%d,%.3f,%.1f,%.4f,%.4f,%.4f,%.4f,%.4f,%s,%.2f,%d,%d,%d",
-                    r.workload(),
-                    r.server(),
-                    r.operations(),
-                    r.nanos() / 1e9,
-                    r.perSecond(),
-                    r.millisAt(50),
-                    r.millisAt(90),
-                    r.millisAt(99),
-                    r.millisAt(99.9),
-                    r.maxMillis(),
-                    r.serverCpuNanos() < 0 ? "" : String.format(Locale.ROOT, "%.2f", r.serverMicrosPerOperation()),
-                    r.clientMicrosPerOperation(),
-                    r.residentBytes(),
-                    r.peakBytes(),
-                    r.errorCount()));
+                    result.workload(),
+                    result.server(),
+                    result.operations(),
+                    result.nanos() / 1e9,
+                    result.perSecond(),
+                    result.millisAt(50),
+                    result.millisAt(90),
+                    result.millisAt(99),
+                    result.millisAt(99.9),
+                    result.maxMillis(),
+                    result.serverCpuNanos() < 0
+                            ? ""
+                            : String.format(Locale.ROOT, "%.2f", result.serverMicrosPerOperation()),
+                    result.clientMicrosPerOperation(),
+                    result.residentBytes(),
+                    result.peakBytes(),
+                    result.errorCount()));
         }
         Files.write(file, lines);
     }

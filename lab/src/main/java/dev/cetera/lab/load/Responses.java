@@ -13,20 +13,20 @@ final class Responses<T> implements StreamObserver<T> {
     /// The longest time without a response.
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final Semaphore counted = new Semaphore(0);
-    private final ToIntFunction<T> count;
+    private final Semaphore permits = new Semaphore(0);
+    private final ToIntFunction<T> weigher;
     private volatile @Nullable Throwable failure;
 
-    /// @param count returns what a response counts as, or throws if it is wrong
-    Responses(ToIntFunction<T> count) {
-        this.count = count;
+    /// @param weigher returns what a response counts as, or throws if it is wrong
+    Responses(ToIntFunction<T> weigher) {
+        this.weigher = weigher;
     }
 
-    /// Waits for `more` beyond those that earlier calls waited for. Throws if a call has failed.
-    void await(int more) {
+    /// Waits for `amount` beyond those that earlier calls waited for. Throws if a call has failed.
+    void await(int amount) {
         try {
-            for (int i = 0; i < more && failure == null; i++) {
-                if (!counted.tryAcquire(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+            for (int i = 0; i < amount && failure == null; i++) {
+                if (!permits.tryAcquire(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
                     throw new IllegalStateException("no response for " + TIMEOUT.toSeconds() + " s");
                 }
             }
@@ -42,9 +42,9 @@ final class Responses<T> implements StreamObserver<T> {
     @Override
     public void onNext(T response) {
         try {
-            counted.release(count.applyAsInt(response));
-        } catch (IllegalStateException wrong) {
-            onError(wrong);
+            permits.release(weigher.applyAsInt(response));
+        } catch (IllegalStateException e) {
+            onError(e);
         }
     }
 
@@ -52,7 +52,7 @@ final class Responses<T> implements StreamObserver<T> {
     public synchronized void onError(Throwable error) {
         if (failure == null) {
             failure = error;
-            counted.release();
+            permits.release();
         }
     }
 

@@ -54,16 +54,16 @@ record Result(
     }
 
     /// Merges this result with a later round of the same workload.
-    Result and(Result later) {
-        Histogram both = latency.copy();
-        both.add(later.latency);
+    Result merge(Result later) {
+        Histogram merged = latency.copy();
+        merged.add(later.latency);
         var allErrors = new TreeMap<>(errors);
-        later.errors.forEach((what, count) -> allErrors.merge(what, count, Long::sum));
+        later.errors.forEach((error, count) -> allErrors.merge(error, count, Long::sum));
         return new Result(
                 server,
                 workload,
                 nanos + later.nanos,
-                both,
+                merged,
                 allErrors,
                 serverCpuNanos < 0 ? -1 : serverCpuNanos + later.serverCpuNanos,
                 clientCpuNanos + later.clientCpuNanos,

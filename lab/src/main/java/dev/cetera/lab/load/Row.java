@@ -12,13 +12,13 @@ record Row(String title, Workload workload, Settings settings) {
 
     /// Parses `workload` or `workload@clients`. Without a count, the number of clients comes from `settings`.
     static Row of(String title, Settings settings) {
-        int at = title.indexOf('@');
-        if (at < 0) {
-            return new Row(title, Workload.titled(title), settings);
+        int separatorIndex = title.indexOf('@');
+        if (separatorIndex < 0) {
+            return new Row(title, Workload.ofTitle(title), settings);
         }
         try {
-            int clients = Integer.parseInt(title.substring(at + 1));
-            return new Row(title, Workload.titled(title.substring(0, at)), settings.withClients(clients));
+            int clients = Integer.parseInt(title.substring(separatorIndex + 1));
+            return new Row(title, Workload.ofTitle(title.substring(0, separatorIndex)), settings.withClients(clients));
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException(
                     "workload " + title + ": expected a number of clients after the at sign", e);

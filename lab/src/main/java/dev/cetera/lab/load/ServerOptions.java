@@ -41,7 +41,7 @@ public final class ServerOptions {
                     + " the results.")
     private Path dir = Path.of(System.getProperty("java.io.tmpdir"));
 
-    private final Function<String, Program> named;
+    private final Function<String, Program> programResolver;
 
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
@@ -50,14 +50,14 @@ public final class ServerOptions {
         this(Program::named);
     }
 
-    /// Creates the options. `named` resolves a program name from the command line.
-    public ServerOptions(Function<String, Program> named) {
-        this.named = named;
+    /// Creates the options. `programResolver` resolves a program name from the command line.
+    public ServerOptions(Function<String, Program> programResolver) {
+        this.programResolver = programResolver;
     }
 
     /// An action on a cluster that has not been started yet.
-    public interface Use {
-        void of(Cluster cluster) throws IOException, InterruptedException;
+    public interface ClusterAction {
+        void run(Cluster cluster) throws IOException, InterruptedException;
     }
 
     boolean hasSecondServer() {
@@ -73,9 +73,9 @@ public final class ServerOptions {
                     Objects.requireNonNull(command).commandLine(),
                     "--against " + against + ": expected another program than --server");
         }
-        var programs = new ArrayList<>(List.of(named.apply(server)));
+        var programs = new ArrayList<>(List.of(programResolver.apply(server)));
         if (against != null) {
-            programs.add(named.apply(against));
+            programs.add(programResolver.apply(against));
         }
         return programs;
     }
@@ -84,21 +84,21 @@ public final class ServerOptions {
         return dir;
     }
 
-    /// Runs `use` on a new cluster in a temporary directory, which is deleted afterwards.
-    public void fresh(int members, Use use) throws IOException, InterruptedException {
+    /// Runs `action` on a new cluster in a temporary directory, which is deleted afterwards.
+    public void withNewCluster(int members, ClusterAction action) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
         try (Cluster cluster = Cluster.of(root, members, QUOTA_FLAG)) {
-            use.of(cluster);
+            action.run(cluster);
         } finally {
             Directories.delete(root);
         }
     }
 
-    /// Like [#fresh], with mutual TLS for clients and peers.
-    public void freshWithTls(int members, Use use) throws IOException, InterruptedException {
+    /// Like [#withNewCluster], with mutual TLS for clients and peers.
+    public void withNewTlsCluster(int members, ClusterAction action) throws IOException, InterruptedException {
         Path root = Files.createTempDirectory(dir, "cetera-lab-");
-        try (Cluster cluster = Cluster.encrypted(ClusterTls.generateRsa(root), root, members, QUOTA_FLAG)) {
-            use.of(cluster);
+        try (Cluster cluster = Cluster.withTls(ClusterTls.generateRsa(root), root, members, QUOTA_FLAG)) {
+            action.run(cluster);
         } finally {
             Directories.delete(root);
         }

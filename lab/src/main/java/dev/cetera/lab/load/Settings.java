@@ -4,15 +4,15 @@ import java.time.Duration;
 
 /// The parameters of a load, as set by the options of [Bench].
 ///
-/// @param total the number of requests per run, or 0 to run for `duration`
+/// @param totalRequests the number of requests per run, or 0 to run for `duration`
 /// @param rate the total requests per second of all clients, or 0 for no limit
 /// @param keys the size of the key space
 /// @param listKeys the number of keys per list request
-/// @param history the number of revisions by which a catch-up watcher starts behind
+/// @param historyRevisions the number of revisions by which a catch-up watcher starts behind
 record Settings(
         int clients,
         int connections,
-        long total,
+        long totalRequests,
         Duration duration,
         Duration warmUp,
         long rate,
@@ -21,14 +21,14 @@ record Settings(
         int keys,
         int listKeys,
         int watchers,
-        int history,
+        int historyRevisions,
         long seed) {
 
     /// Validates the parameters. An error names the option, its value and the expected range.
     Settings {
         atLeast("--clients", clients, 1);
         atLeast("--conns", connections, 1);
-        atLeast("--total", total, 0);
+        atLeast("--total", totalRequests, 0);
         atLeast("--duration (in ms)", duration.toMillis(), 100);
         atLeast("--warm-up (in ms)", warmUp.toMillis(), 0);
         atLeast("--rate", rate, 0);
@@ -37,7 +37,7 @@ record Settings(
         atLeast("--keys", keys, 1);
         atLeast("--list-keys", listKeys, 1);
         atLeast("--watchers", watchers, 1);
-        atLeast("--history", history, 1);
+        atLeast("--history", historyRevisions, 1);
         if (keySize < 16 && keys > 1L << (4 * keySize)) {
             throw new IllegalArgumentException(
                     "--keys " + keys + ": keys of " + keySize + " hexadecimal digits are fewer");
@@ -49,7 +49,7 @@ record Settings(
 
     /// Returns settings with enough clients to saturate a server, for commands that measure something other than
     /// these requests.
-    static Settings plain(DatasetOptions datasetOptions, int history) {
+    static Settings saturating(DatasetOptions datasetOptions, int historyRevisions) {
         return new Settings(
                 1000,
                 100,
@@ -62,25 +62,25 @@ record Settings(
                 datasetOptions.keys(),
                 1,
                 1,
-                history,
+                historyRevisions,
                 1);
     }
 
     /// Returns a copy with the given request rate.
-    Settings withRate(long requests) {
+    Settings withRate(long newRate) {
         return new Settings(
                 clients,
                 connections,
-                total,
+                totalRequests,
                 duration,
                 warmUp,
-                requests,
+                newRate,
                 keySize,
                 valueSize,
                 keys,
                 listKeys,
                 watchers,
-                history,
+                historyRevisions,
                 seed);
     }
 
@@ -89,7 +89,7 @@ record Settings(
         return new Settings(
                 newClients,
                 Math.min(connections, newClients),
-                total,
+                totalRequests,
                 duration,
                 warmUp,
                 rate,
@@ -98,7 +98,7 @@ record Settings(
                 keys,
                 listKeys,
                 watchers,
-                history,
+                historyRevisions,
                 seed);
     }
 
@@ -107,7 +107,7 @@ record Settings(
         return new Settings(
                 clients,
                 connections,
-                total,
+                totalRequests,
                 duration,
                 warmUp,
                 rate,
@@ -116,7 +116,7 @@ record Settings(
                 keys,
                 listKeys,
                 watchers,
-                history,
+                historyRevisions,
                 newSeed);
     }
 

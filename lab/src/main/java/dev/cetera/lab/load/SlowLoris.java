@@ -25,25 +25,25 @@ final class SlowLoris {
 
     /// Runs one slow client per connection. Returns how many connections the server had closed by the last write.
     static int run(Sockets clients, double seconds) throws InterruptedException {
-        int cutOff = 0;
+        int closedCount = 0;
         for (int second = 0; second < seconds; second++) {
-            cutOff = 0;
+            closedCount = 0;
             for (int client = 0; client < clients.count(); client++) {
                 if (!clients.send(client, nextBytes(client, second))) {
-                    cutOff++;
+                    closedCount++;
                 }
             }
-            Stopwatch.pass(Math.min(1, seconds - second));
+            Stopwatch.sleep(Math.min(1, seconds - second));
         }
-        return cutOff;
+        return closedCount;
     }
 
     /// Returns the bytes to send in the given second: first everything up to the client's offset, then one byte at
     /// a time.
     private static byte[] nextBytes(int client, int second) {
         byte[] text = PAYLOADS.get(client % PAYLOADS.size());
-        int slowFrom = client / PAYLOADS.size() % text.length;
-        int at = Math.min(slowFrom + second, text.length - 1);
-        return Arrays.copyOfRange(text, second == 0 ? 0 : at, at + 1);
+        int slowOffset = client / PAYLOADS.size() % text.length;
+        int offset = Math.min(slowOffset + second, text.length - 1);
+        return Arrays.copyOfRange(text, second == 0 ? 0 : offset, offset + 1);
     }
 }

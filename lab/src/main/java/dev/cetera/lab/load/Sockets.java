@@ -46,10 +46,10 @@ final class Sockets implements AutoCloseable {
     static Socket connect(String endpoint, int index) throws IOException {
         var server = new InetSocketAddress(
                 InetAddress.getLoopbackAddress(), Connections.parse(endpoint).getPort());
-        byte[] from = {127, 0, 0, (byte) (1 + index / PER_ADDRESS)};
+        byte[] sourceAddress = {127, 0, 0, (byte) (1 + index / PER_ADDRESS)};
         var socket = new Socket();
         try {
-            socket.bind(new InetSocketAddress(InetAddress.getByAddress(from), 0));
+            socket.bind(new InetSocketAddress(InetAddress.getByAddress(sourceAddress), 0));
             socket.connect(server, CONNECT_TIMEOUT_MILLIS);
             return socket;
         } catch (IOException e) {
@@ -58,18 +58,18 @@ final class Sockets implements AutoCloseable {
         }
     }
 
-    /// Returns `wanted`, capped by this process's file descriptor limit. Reports a shortfall to `progress`.
-    static int capByFileLimit(int wanted, Progress progress) {
+    /// Returns `requested`, capped by this process's file descriptor limit. Reports a shortfall to `progress`.
+    static int capByFileLimit(int requested, Progress progress) {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
             long files = system.getMaxFileDescriptorCount();
-            int allowed = Math.clamp(files - RESERVED_DESCRIPTORS, 0, wanted);
-            if (allowed < wanted) {
-                progress.println("  " + allowed + " connections, not " + wanted + ": no more than " + files
+            int allowed = Math.clamp(files - RESERVED_DESCRIPTORS, 0, requested);
+            if (allowed < requested) {
+                progress.println("  " + allowed + " connections, not " + requested + ": no more than " + files
                         + " files may be open (ulimit -n)");
             }
             return allowed;
         }
-        return wanted;
+        return requested;
     }
 
     int count() {
@@ -77,9 +77,9 @@ final class Sockets implements AutoCloseable {
     }
 
     /// Writes to one connection. Returns false if the server has closed it.
-    boolean send(int number, byte[] bytes) {
+    boolean send(int index, byte[] bytes) {
         try {
-            open.get(number).getOutputStream().write(bytes);
+            open.get(index).getOutputStream().write(bytes);
             return true;
         } catch (IOException _) {
             return false;

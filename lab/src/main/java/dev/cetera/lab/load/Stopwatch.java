@@ -13,13 +13,13 @@ final class Stopwatch {
     }
 
     /// Sleeps for the given time.
-    static void pass(double seconds) throws InterruptedException {
+    static void sleep(double seconds) throws InterruptedException {
         TimeUnit.NANOSECONDS.sleep(Math.round(seconds * 1e9));
     }
 
     static double seconds(Step step) throws IOException, InterruptedException {
-        long begin = System.nanoTime();
+        long startNanos = System.nanoTime();
         step.run();
-        return (System.nanoTime() - begin) / 1e9;
+        return (System.nanoTime() - startNanos) / 1e9;
     }
 }

@@ -13,40 +13,41 @@ final class Template {
 
     private final byte[] bytes;
     private final int keySize;
-    private final int[] firstAt;
-    private final int[] endAt;
+    private final int[] startKeyOffsets;
+    private final int[] endKeyOffsets;
 
     private Template(byte[] bytes, int keySize) {
         this.bytes = bytes;
         this.keySize = keySize;
-        this.firstAt = offsetsOf(first(keySize), bytes);
-        this.endAt = offsetsOf(end(keySize), bytes);
+        this.startKeyOffsets = offsetsOf(startPlaceholder(keySize), bytes);
+        this.endKeyOffsets = offsetsOf(endPlaceholder(keySize), bytes);
     }
 
     /// Returns the placeholder for the start key.
-    static ByteString first(int keySize) {
+    static ByteString startPlaceholder(int keySize) {
         return ByteString.copyFrom(filled(keySize, (byte) 0xfe));
     }
 
     /// Returns the placeholder for the exclusive end key.
-    static ByteString end(int keySize) {
+    static ByteString endPlaceholder(int keySize) {
         return ByteString.copyFrom(filled(keySize, (byte) 0xfd));
     }
 
-    /// Creates a template. `encoded` must contain the [#first] and [#end] placeholders wherever keys belong, and
+    /// Creates a template. `encoded` must contain the [#startPlaceholder] and [#endPlaceholder] placeholders wherever
+    /// keys belong, and
     /// those bytes nowhere else.
     static Template of(byte[] encoded, int keySize) {
         return new Template(encoded, keySize);
     }
 
     /// Returns the request for `count` keys, starting at key number `key`.
-    byte[] with(long key, int count) {
+    byte[] forKeys(long key, int count) {
         byte[] request = bytes.clone();
-        for (int at : firstAt) {
-            writeKey(key, request, at, keySize);
+        for (int offset : startKeyOffsets) {
+            writeKey(key, request, offset, keySize);
         }
-        for (int at : endAt) {
-            writeKey(key + count, request, at, keySize);
+        for (int offset : endKeyOffsets) {
+            writeKey(key + count, request, offset, keySize);
         }
         return request;
     }
@@ -58,27 +59,27 @@ final class Template {
         return bytes;
     }
 
-    private static void writeKey(long key, byte[] target, int at, int keySize) {
-        long rest = key;
-        for (int i = at + keySize - 1; i >= at; i--) {
-            target[i] = DIGITS[(int) (rest & 15)];
-            rest >>>= 4;
+    private static void writeKey(long key, byte[] target, int offset, int keySize) {
+        long remaining = key;
+        for (int i = offset + keySize - 1; i >= offset; i--) {
+            target[i] = DIGITS[(int) (remaining & 15)];
+            remaining >>>= 4;
         }
     }
 
-    private static byte[] filled(int size, byte with) {
+    private static byte[] filled(int size, byte value) {
         byte[] bytes = new byte[size];
-        java.util.Arrays.fill(bytes, with);
+        java.util.Arrays.fill(bytes, value);
         return bytes;
     }
 
-    private static int[] offsetsOf(ByteString mark, byte[] bytes) {
-        ByteBuffer wanted = mark.asReadOnlyByteBuffer();
+    private static int[] offsetsOf(ByteString placeholder, byte[] bytes) {
+        ByteBuffer pattern = placeholder.asReadOnlyByteBuffer();
         List<Integer> offsets = new ArrayList<>();
-        for (int at = 0; at + mark.size() <= bytes.length; at++) {
-            if (ByteBuffer.wrap(bytes, at, mark.size()).equals(wanted)) {
-                offsets.add(at);
-                at += mark.size() - 1;
+        for (int offset = 0; offset + placeholder.size() <= bytes.length; offset++) {
+            if (ByteBuffer.wrap(bytes, offset, placeholder.size()).equals(pattern)) {
+                offsets.add(offset);
+                offset += placeholder.size() - 1;
             }
         }
         return offsets.stream().mapToInt(Integer::intValue).toArray();

@@ -41,16 +41,16 @@ final class Trial {
 
     /// Writes every key of the key space, so that reads find data.
     void fill(Target target) {
-        try (var connections = Connections.to(target, 1)) {
+        try (var connections = Connections.connect(target, 1)) {
             new Fill(new Dataset(settings, KeyLayout.HEX), settings.keys(), connections.channel(0)).run(1, _ -> {});
         }
     }
 
     /// Runs the row's workload. A run by duration starts measuring after `warmUp`.
     Result run(Target target, Row row, Duration warmUp) throws IOException, InterruptedException {
-        try (var scheduler = Meter.timer();
-                var connections = Connections.to(target, row.settings().connections())) {
-            var meter = new Meter(settings.total() == 0 ? Long.MAX_VALUE : settings.total(), scheduler);
+        try (var scheduler = Meter.newScheduler();
+                var connections = Connections.connect(target, row.settings().connections())) {
+            var meter = new Meter(settings.totalRequests() == 0 ? Long.MAX_VALUE : settings.totalRequests(), scheduler);
             try (Load load = row.workload().open(row.settings(), connections, meter)) {
                 return measure(target, row, warmUp, meter, load);
             } finally {
@@ -62,9 +62,9 @@ final class Trial {
 
     private Result measure(Target target, Row row, Duration warmUp, Meter meter, Load load)
             throws IOException, InterruptedException {
-        boolean byTime = settings.total() == 0;
+        boolean byTime = settings.totalRequests() == 0;
         progress.begin(target.name() + " " + row.title());
-        long length = byTime ? settings.duration().toNanos() : Long.MAX_VALUE;
+        long durationNanos = byTime ? settings.duration().toNanos() : Long.MAX_VALUE;
         if (byTime) {
             load.start();
             collectLatencies(meter, load, warmUp.toNanos(), new Histogram(3));
@@ -79,11 +79,11 @@ final class Trial {
             load.start();
         }
         var latency = new Histogram(3);
-        long nanos = collectLatencies(meter, load, length, latency);
+        long nanos = collectLatencies(meter, load, durationNanos, latency);
         clientCpu = ProcessFigures.of(ProcessHandle.current().pid()).cpuNanos() - clientCpu;
         serverCpu = cpuNanos(target) - serverCpu;
         meter.stop();
-        awaitIdle(load, meter, Load.DRAIN);
+        awaitIdle(load, meter, Load.DRAIN_TIMEOUT);
         progress.end();
         ProcessFigures server =
                 target.pids().isEmpty() ? new ProcessFigures(-1, -1, -1) : ProcessFigures.ofAll(target.pids());
@@ -105,27 +105,29 @@ final class Trial {
         long start = System.nanoTime();
         long elapsed = 0;
         boolean idle = false;
-        while (!idle && (elapsed < nanos || (nothingYet(meter, sum) && elapsed - nanos < Load.DRAIN.toNanos()))) {
+        while (!idle
+                && (elapsed < nanos
+                        || (hasNoResponses(meter, sum) && elapsed - nanos < Load.DRAIN_TIMEOUT.toNanos()))) {
             TimeUnit.NANOSECONDS.sleep(elapsed < nanos ? Math.min(TICK_NANOS, nanos - elapsed) : TICK_NANOS);
-            idle = load.idle();
+            idle = load.isIdle();
             elapsed = System.nanoTime() - start;
-            Histogram interval = meter.interval();
+            Histogram interval = meter.takeInterval();
             sum.add(interval);
             progress.tick(interval, meter.errors().size());
         }
         return elapsed;
     }
 
-    private static boolean nothingYet(Meter meter, Histogram sum) {
+    private static boolean hasNoResponses(Meter meter, Histogram sum) {
         return sum.getTotalCount() == 0 && meter.errors().isEmpty();
     }
 
     /// Waits for the load to drain. Missing responses or events count as a server error.
-    private static void awaitIdle(Load load, Meter meter, Duration deadline) throws InterruptedException {
-        long end = System.nanoTime() + deadline.toNanos();
-        while (!load.idle()) {
-            if (System.nanoTime() - end > 0) {
-                meter.recordError("clients still without an answer " + deadline.toSeconds() + " s after the end");
+    private static void awaitIdle(Load load, Meter meter, Duration timeout) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        while (!load.isIdle()) {
+            if (System.nanoTime() - deadlineNanos > 0) {
+                meter.recordError("clients still without an answer " + timeout.toSeconds() + " s after the end");
                 return;
             }
             TimeUnit.MILLISECONDS.sleep(5);

@@ -15,19 +15,20 @@ import java.util.function.Function;
 /// Thread-safe: the clients run on the transport's threads, and each is confined to its own sequence of calls.
 final class UnaryLoad implements Load {
     /// One call: its method, its encoded request and the minimum size of a correct response.
-    record Request(MethodDescriptor<byte[], Integer> method, byte[] bytes, int leastAnswer) {}
+    record Request(MethodDescriptor<byte[], Integer> method, byte[] bytes, int minResponseBytes) {}
 
     private final Client[] clients;
-    private final AtomicInteger active;
+    private final AtomicInteger activeClients;
 
     /// Creates the load. `requests` generates a client's next request.
     UnaryLoad(Settings settings, Connections connections, Meter meter, Function<SplittableRandom, Request> requests) {
         var seeds = new SplittableRandom(settings.seed());
         this.clients = new Client[settings.clients()];
-        this.active = new AtomicInteger(clients.length);
+        this.activeClients = new AtomicInteger(clients.length);
         long intervalNanos = settings.rate() == 0 ? 0 : Math.max(1, 1_000_000_000L * clients.length / settings.rate());
         for (int i = 0; i < clients.length; i++) {
-            clients[i] = new Client(connections.channel(i), meter, requests, seeds.split(), intervalNanos, active);
+            clients[i] =
+                    new Client(connections.channel(i), meter, requests, seeds.split(), intervalNanos, activeClients);
         }
     }
 
@@ -40,8 +41,8 @@ final class UnaryLoad implements Load {
     }
 
     @Override
-    public boolean idle() {
-        return active.get() == 0;
+    public boolean isIdle() {
+        return activeClients.get() == 0;
     }
 
     @Override
@@ -55,7 +56,7 @@ final class UnaryLoad implements Load {
         private final Function<SplittableRandom, Request> requests;
         private final SplittableRandom random;
         private final long intervalNanos;
-        private final AtomicInteger active;
+        private final AtomicInteger activeClients;
 
         /// The scheduled time of the next request. Latency is measured from this time, which avoids coordinated
         /// omission when the server stalls.
@@ -67,21 +68,21 @@ final class UnaryLoad implements Load {
                 Function<SplittableRandom, Request> requests,
                 SplittableRandom random,
                 long intervalNanos,
-                AtomicInteger active) {
+                AtomicInteger activeClients) {
             this.channel = channel;
             this.meter = meter;
             this.requests = requests;
             this.random = random;
             this.intervalNanos = intervalNanos;
-            this.active = active;
+            this.activeClients = activeClients;
         }
 
-        void startAt(long nowNanos, int number, int of) {
-            dueNanos = nowNanos + intervalNanos * number / of;
+        void startAt(long nowNanos, int number, int clientCount) {
+            dueNanos = nowNanos + intervalNanos * number / clientCount;
             if (intervalNanos == 0) {
                 send();
             } else {
-                meter.at(dueNanos, this::send);
+                meter.scheduleAt(dueNanos, this::send);
             }
         }
 
@@ -95,45 +96,45 @@ final class UnaryLoad implements Load {
             if (dueNanos <= System.nanoTime()) {
                 send();
             } else {
-                meter.at(dueNanos, this::send);
+                meter.scheduleAt(dueNanos, this::send);
             }
         }
 
         private void send() {
             if (!meter.admit()) {
-                active.decrementAndGet();
+                activeClients.decrementAndGet();
                 return;
             }
             Request request = requests.apply(random);
             var call = channel.newCall(request.method(), CallOptions.DEFAULT);
-            call.start(new Answer(request.leastAnswer()), new Metadata());
+            call.start(new ResponseListener(request.minResponseBytes()), new Metadata());
             // Request two messages, so that the call also closes if the server sends an extra one.
             call.request(2);
             call.sendMessage(request.bytes());
             call.halfClose();
         }
 
-        private final class Answer extends ClientCall.Listener<Integer> {
+        private final class ResponseListener extends ClientCall.Listener<Integer> {
             private final int minSize;
             private int size = -1;
 
-            Answer(int minSize) {
+            ResponseListener(int minSize) {
                 this.minSize = minSize;
             }
 
             @Override
-            public void onMessage(Integer answerSize) {
-                size = answerSize;
+            public void onMessage(Integer responseSize) {
+                size = responseSize;
             }
 
             @Override
             public void onClose(Status status, Metadata trailers) {
                 if (!status.isOk()) {
-                    meter.failed(status);
-                    meter.afterError(Client.this::next);
+                    meter.recordFailure(status);
+                    meter.retryAfterError(Client.this::next);
                 } else if (size < minSize) {
-                    meter.failed("answer of " + size + " bytes where at least " + minSize + " were due");
-                    meter.afterError(Client.this::next);
+                    meter.recordFailure("answer of " + size + " bytes where at least " + minSize + " were due");
+                    meter.retryAfterError(Client.this::next);
                 } else {
                     meter.recordLatency(System.nanoTime() - dueNanos);
                     next();

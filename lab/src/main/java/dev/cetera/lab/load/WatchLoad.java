@@ -37,7 +37,7 @@ final class WatchLoad implements Load {
     private static final Duration CREATE_TIMEOUT = Duration.ofSeconds(60);
 
     /// A random ID that distinguishes this run's events from those of earlier runs.
-    private final long run = ThreadLocalRandom.current().nextLong();
+    private final long runId = ThreadLocalRandom.current().nextLong();
 
     private final Connections connections;
     private final Meter meter;
@@ -45,11 +45,11 @@ final class WatchLoad implements Load {
     private final int keySize;
     private final int watchersPerKey;
     private final Template put;
-    private final int stampAt;
+    private final int stampOffset;
     private final Writer[] writers;
     private final List<ClientCall<byte[], byte[]>> streams = new ArrayList<>();
-    private final AtomicInteger created = new AtomicInteger();
-    private final AtomicInteger active = new AtomicInteger();
+    private final AtomicInteger createdWatchers = new AtomicInteger();
+    private final AtomicInteger activeWriters = new AtomicInteger();
 
     WatchLoad(Settings settings, Connections connections, Meter meter, int keys, int watchersPerKey, int writerCount) {
         this.connections = connections;
@@ -57,15 +57,15 @@ final class WatchLoad implements Load {
         this.keys = keys;
         this.keySize = settings.keySize();
         this.watchersPerKey = watchersPerKey;
-        byte[] mark = new byte[STAMP_BYTES];
-        Arrays.fill(mark, (byte) 0xfc);
+        byte[] placeholder = new byte[STAMP_BYTES];
+        Arrays.fill(placeholder, (byte) 0xfc);
         ByteString value = Workload.value(settings);
         var request = Workload.putOf(settings).toBuilder()
-                .setValue(ByteString.copyFrom(mark).concat(value.substring(Math.min(value.size(), STAMP_BYTES))))
+                .setValue(ByteString.copyFrom(placeholder).concat(value.substring(Math.min(value.size(), STAMP_BYTES))))
                 .build()
                 .toByteArray();
         this.put = Template.of(request, settings.keySize());
-        this.stampAt = indexOf(request, mark);
+        this.stampOffset = indexOf(request, placeholder);
         var seeds = new SplittableRandom(settings.seed());
         this.writers = new Writer[writerCount];
         for (int i = 0; i < writerCount; i++) {
@@ -90,20 +90,20 @@ final class WatchLoad implements Load {
                             .build()
                             .toByteArray());
         }
-        Await.await(watchers + " watchers are created", CREATE_TIMEOUT, () -> created.get() == watchers);
+        Await.await(watchers + " watchers are created", CREATE_TIMEOUT, () -> createdWatchers.get() == watchers);
     }
 
     @Override
     public void start() {
-        active.set(writers.length);
+        activeWriters.set(writers.length);
         for (Writer writer : writers) {
             writer.next();
         }
     }
 
     @Override
-    public boolean idle() {
-        return active.get() == 0;
+    public boolean isIdle() {
+        return activeWriters.get() == 0;
     }
 
     @Override
@@ -112,9 +112,9 @@ final class WatchLoad implements Load {
     }
 
     private static int indexOf(byte[] bytes, byte[] part) {
-        for (int at = 0; at + part.length <= bytes.length; at++) {
-            if (Arrays.equals(bytes, at, at + part.length, part, 0, part.length)) {
-                return at;
+        for (int offset = 0; offset + part.length <= bytes.length; offset++) {
+            if (Arrays.equals(bytes, offset, offset + part.length, part, 0, part.length)) {
+                return offset;
             }
         }
         throw new IllegalStateException("the mark is not in the request");
@@ -137,45 +137,45 @@ final class WatchLoad implements Load {
 
         void next() {
             if (!meter.admit()) {
-                active.decrementAndGet();
+                activeWriters.decrementAndGet();
                 return;
             }
             outstanding.set(watchersPerKey + 1);
             int current = sequence.incrementAndGet();
-            byte[] request = put.with(random.nextInt(keys), 1);
-            ByteBuffer.wrap(request, stampAt, STAMP_BYTES)
-                    .putLong(run)
+            byte[] request = put.forKeys(random.nextInt(keys), 1);
+            ByteBuffer.wrap(request, stampOffset, STAMP_BYTES)
+                    .putLong(runId)
                     .putInt(number)
                     .putInt(current)
                     .putLong(System.nanoTime());
             var call = connections.channel(number).newCall(RawMethods.PUT, CallOptions.DEFAULT);
-            call.start(new Answer(), new Metadata());
+            call.start(new ResponseListener(), new Metadata());
             call.request(2);
             call.sendMessage(request);
             call.halfClose();
         }
 
-        void delivered(int ofSequence, long startNanos) {
-            if (ofSequence == sequence.get()) {
+        void onEvent(int eventSequence, long startNanos) {
+            if (eventSequence == sequence.get()) {
                 meter.recordLatency(System.nanoTime() - startNanos);
-                done();
+                completeOne();
             }
         }
 
-        private void done() {
+        private void completeOne() {
             if (outstanding.decrementAndGet() == 0) {
                 next();
             }
         }
 
-        private final class Answer extends ClientCall.Listener<Integer> {
+        private final class ResponseListener extends ClientCall.Listener<Integer> {
             @Override
             public void onClose(Status status, Metadata trailers) {
                 if (status.isOk()) {
-                    done();
+                    completeOne();
                 } else {
-                    meter.failed(status);
-                    meter.afterError(Writer.this::next);
+                    meter.recordFailure(status);
+                    meter.retryAfterError(Writer.this::next);
                 }
             }
         }
@@ -195,7 +195,7 @@ final class WatchLoad implements Load {
         @Override
         public void onClose(Status status, Metadata trailers) {
             if (status.getCode() != Status.Code.CANCELLED) {
-                meter.failed(status);
+                meter.recordFailure(status);
             }
         }
 
@@ -205,18 +205,18 @@ final class WatchLoad implements Load {
                 switch (tag >>> 3) {
                     case WatchResponse.CREATED_FIELD_NUMBER -> {
                         if (in.readBool()) {
-                            created.incrementAndGet();
+                            createdWatchers.incrementAndGet();
                         }
                     }
                     case WatchResponse.CANCELED_FIELD_NUMBER -> {
                         if (in.readBool()) {
-                            meter.failed("a watcher was cancelled by the server");
+                            meter.recordFailure("a watcher was cancelled by the server");
                         }
                     }
                     case WatchResponse.EVENTS_FIELD_NUMBER -> {
-                        int outer = in.pushLimit(in.readRawVarint32());
+                        int oldLimit = in.pushLimit(in.readRawVarint32());
                         readEvent(in, response);
-                        in.popLimit(outer);
+                        in.popLimit(oldLimit);
                     }
                     default -> in.skipField(tag);
                 }
@@ -226,9 +226,9 @@ final class WatchLoad implements Load {
         private void readEvent(CodedInputStream in, byte[] response) throws IOException {
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 if (tag >>> 3 == Event.KV_FIELD_NUMBER) {
-                    int outer = in.pushLimit(in.readRawVarint32());
+                    int oldLimit = in.pushLimit(in.readRawVarint32());
                     readKeyValue(in, response);
-                    in.popLimit(outer);
+                    in.popLimit(oldLimit);
                 } else {
                     in.skipField(tag);
                 }
@@ -239,10 +239,10 @@ final class WatchLoad implements Load {
             for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
                 if (tag >>> 3 == KeyValue.VALUE_FIELD_NUMBER) {
                     int size = in.readRawVarint32();
-                    int at = in.getTotalBytesRead();
+                    int offset = in.getTotalBytesRead();
                     in.skipRawBytes(size);
                     if (size >= STAMP_BYTES) {
-                        delivered(ByteBuffer.wrap(response, at, STAMP_BYTES));
+                        onEvent(ByteBuffer.wrap(response, offset, STAMP_BYTES));
                     }
                 } else {
                     in.skipField(tag);
@@ -250,9 +250,9 @@ final class WatchLoad implements Load {
             }
         }
 
-        private void delivered(ByteBuffer stamp) {
-            if (stamp.getLong() == run) {
-                writers[stamp.getInt()].delivered(stamp.getInt(), stamp.getLong());
+        private void onEvent(ByteBuffer stamp) {
+            if (stamp.getLong() == runId) {
+                writers[stamp.getInt()].onEvent(stamp.getInt(), stamp.getLong());
             }
         }
     }

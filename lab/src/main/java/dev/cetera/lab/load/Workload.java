@@ -52,7 +52,7 @@ enum Workload {
         return description;
     }
 
-    static Workload titled(String title) {
+    static Workload ofTitle(String title) {
         for (Workload workload : values()) {
             if (workload.title.equals(title)) {
                 return workload;
@@ -86,8 +86,8 @@ enum Workload {
                         connections,
                         meter,
                         CATCH_UP_WATCHERS,
-                        CatchUpLoad.write(settings, connections),
-                        settings.history());
+                        CatchUpLoad.writeHistory(settings, connections),
+                        settings.historyRevisions());
             case LEASE_KEEP_ALIVE -> new KeepAliveLoad(settings, connections, meter);
             case EMPTY -> {
                 var check = new Request(RawMethods.HEALTH, new byte[0], 1);
@@ -103,24 +103,25 @@ enum Workload {
 
     private static Function<SplittableRandom, Request> put(Settings settings) {
         var template = template(putOf(settings), settings);
-        return random -> new Request(RawMethods.PUT, template.with(random.nextInt(settings.keys()), 1), 1);
+        return random -> new Request(RawMethods.PUT, template.forKeys(random.nextInt(settings.keys()), 1), 1);
     }
 
     private static Function<SplittableRandom, Request> range(Settings settings, int count, boolean serializable) {
         var request = RangeRequest.newBuilder()
-                .setKey(Template.first(settings.keySize()))
+                .setKey(Template.startPlaceholder(settings.keySize()))
                 .setSerializable(serializable);
         if (count > 1) {
-            request.setRangeEnd(Template.end(settings.keySize()));
+            request.setRangeEnd(Template.endPlaceholder(settings.keySize()));
         }
         var template = template(request.build(), settings);
-        int starts = settings.keys() - count + 1;
+        int startKeyCount = settings.keys() - count + 1;
         int minResponseBytes = count * (settings.keySize() + settings.valueSize());
-        return random -> new Request(RawMethods.RANGE, template.with(random.nextInt(starts), count), minResponseBytes);
+        return random ->
+                new Request(RawMethods.RANGE, template.forKeys(random.nextInt(startKeyCount), count), minResponseBytes);
     }
 
     private static Function<SplittableRandom, Request> txn(Settings settings) {
-        ByteString key = Template.first(settings.keySize());
+        ByteString key = Template.startPlaceholder(settings.keySize());
         var request = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(key)
@@ -131,7 +132,7 @@ enum Workload {
                 .addFailure(RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(key)));
         var template = template(request.build(), settings);
-        return random -> new Request(RawMethods.TXN, template.with(random.nextInt(settings.keys()), 1), 1);
+        return random -> new Request(RawMethods.TXN, template.forKeys(random.nextInt(settings.keys()), 1), 1);
     }
 
     private static Template template(MessageLite request, Settings settings) {
@@ -140,7 +141,7 @@ enum Workload {
 
     static PutRequest putOf(Settings settings) {
         return PutRequest.newBuilder()
-                .setKey(Template.first(settings.keySize()))
+                .setKey(Template.startPlaceholder(settings.keySize()))
                 .setValue(value(settings))
                 .build();
     }

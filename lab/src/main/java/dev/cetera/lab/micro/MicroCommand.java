@@ -56,7 +56,7 @@ public final class MicroCommand implements Callable<Integer> {
     private int forks = 1;
 
     @Option(names = "--warm-up", description = "Warm-up iterations (default: ${DEFAULT-VALUE}).")
-    private int warmUp = 3;
+    private int warmUpIterations = 3;
 
     @Option(names = "--iterations", description = "Measured iterations per JVM (default: ${DEFAULT-VALUE}).")
     private int iterations = 5;
@@ -72,56 +72,57 @@ public final class MicroCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var chosen = chosen();
+        var selected = selectBenchmarks();
         var out = Objects.requireNonNull(spec).commandLine().getOut();
         if (list) {
-            chosen.forEach(out::println);
+            selected.forEach(out::println);
             out.flush();
             return 0;
         }
-        if (seconds <= 0 || iterations < 1 || warmUp < 0 || forks < 0) {
+        if (seconds <= 0 || iterations < 1 || warmUpIterations < 0 || forks < 0) {
             throw usageError("--seconds and --iterations: expected more than 0, --warm-up and --forks at least 0");
         }
-        var length = TimeValue.milliseconds(Math.max(1, Math.round(seconds * 1000)));
+        var iterationTime = TimeValue.milliseconds(Math.max(1, Math.round(seconds * 1000)));
         var options = new OptionsBuilder()
                 .forks(forks)
-                .warmupIterations(warmUp)
-                .warmupTime(length)
+                .warmupIterations(warmUpIterations)
+                .warmupTime(iterationTime)
                 .measurementIterations(iterations)
-                .measurementTime(length)
+                .measurementTime(iterationTime)
                 .addProfiler(GCProfiler.class)
                 .shouldFailOnError(true);
-        chosen.forEach(name -> options.include("^" + Pattern.quote(name) + "$"));
+        selected.forEach(name -> options.include("^" + Pattern.quote(name) + "$"));
         try (var file = log == null ? OutputStream.nullOutputStream() : Files.newOutputStream(log)) {
             var results = new Runner(options.build(), new Table(out, jmhOutput(file))).run();
-            return results.size() == chosen.size() ? 0 : 1;
+            return results.size() == selected.size() ? 0 : 1;
         } catch (RunnerException e) {
             throw new IOException(e.getMessage() + " (use --log FILE for details)", e);
         }
     }
 
-    private static OutputFormat jmhOutput(OutputStream to) {
+    private static OutputFormat jmhOutput(OutputStream sink) {
         return OutputFormatFactory.createFormatInstance(
-                new PrintStream(to, true, StandardCharsets.UTF_8), VerboseMode.NORMAL);
+                new PrintStream(sink, true, StandardCharsets.UTF_8), VerboseMode.NORMAL);
     }
 
     /// Returns the full names of the selected benchmarks, sorted.
-    private List<String> chosen() {
+    private List<String> selectBenchmarks() {
         try {
             var patterns = regexes.stream().map(Pattern::compile).toList();
-            var all = BenchmarkList.defaultList().getAll(jmhOutput(OutputStream.nullOutputStream()), List.of()).stream()
-                    .map(BenchmarkListEntry::getUsername)
-                    .sorted()
-                    .toList();
-            var chosen = all.stream()
+            var benchmarks =
+                    BenchmarkList.defaultList().getAll(jmhOutput(OutputStream.nullOutputStream()), List.of()).stream()
+                            .map(BenchmarkListEntry::getUsername)
+                            .sorted()
+                            .toList();
+            var selected = benchmarks.stream()
                     .filter(name -> patterns.isEmpty()
                             || patterns.stream()
                                     .anyMatch(pattern -> pattern.matcher(name).find()))
                     .toList();
-            if (chosen.isEmpty()) {
+            if (selected.isEmpty()) {
                 throw usageError(String.join(" ", regexes) + ": matches no benchmark; see --list");
             }
-            return chosen;
+            return selected;
         } catch (PatternSyntaxException e) {
             throw usageError(e.getPattern() + ": " + e.getDescription());
         }

@@ -34,13 +34,13 @@ public record AuthModel(
         SortedMap<String, SortedSet<String>> users,
         SortedMap<String, List<Permission>> roles) {
     /// The initial state: auth disabled, with no users or roles.
-    public static final AuthModel NOBODY = new AuthModel(false, 1, new TreeMap<>(), new TreeMap<>());
+    public static final AuthModel INITIAL = new AuthModel(false, 1, new TreeMap<>(), new TreeMap<>());
 
     /// The name of the superuser and of its role.
     public static final String ROOT = "root";
 
     /// The kind of access that a permission grants.
-    public enum Use {
+    public enum Access {
         READ,
         WRITE
     }
@@ -54,25 +54,25 @@ public record AuthModel(
 
     /// Returns whether the union of the granted ranges contains the wanted range. An inverted range counts as its
     /// first key, and no range contains the empty key.
-    public static boolean covers(Collection<KeyRange> granted, KeyRange wanted) {
+    public static boolean covers(Collection<KeyRange> granted, KeyRange requested) {
         var order = ByteString.unsignedLexicographicalComparator();
-        var at = wanted.from();
+        var position = requested.start();
         do {
-            var next = next(granted, at);
-            if (next == null || at.isEmpty()) {
+            var containing = findContaining(granted, position);
+            if (containing == null || position.isEmpty()) {
                 return false;
             }
-            if (next.end() == null) {
+            if (containing.end() == null) {
                 return true;
             }
-            at = next.end();
-        } while (wanted.end() == null || order.compare(at, wanted.end()) < 0);
+            position = containing.end();
+        } while (requested.end() == null || order.compare(position, requested.end()) < 0);
         return true;
     }
 
-    private static @Nullable KeyRange next(Collection<KeyRange> granted, ByteString at) {
+    private static @Nullable KeyRange findContaining(Collection<KeyRange> granted, ByteString position) {
         return granted.stream()
-                .filter(range -> !range.from().isEmpty() && range.contains(at))
+                .filter(range -> !range.start().isEmpty() && range.contains(position))
                 .findAny()
                 .orElse(null);
     }
@@ -83,7 +83,7 @@ public record AuthModel(
     public boolean allows(
             InternalRaftRequest request,
             LongFunction<? extends Collection<ByteString>> keysOfLease,
-            @Nullable Version cluster) {
+            @Nullable Version clusterVersion) {
         if (!enabled) {
             return true;
         }
@@ -96,10 +96,10 @@ public record AuthModel(
         }
         if (request.hasTxn()) {
             return mayTxn(header, request.getTxn())
-                    && mayTxnRecursively(header, request.getTxn(), keysOfLease, Releases.applying(cluster));
+                    && mayTxnRecursively(header, request.getTxn(), keysOfLease, Releases.appliedAt(clusterVersion));
         }
         if (request.hasLeaseRevoke()) {
-            return (Feature.SKIPS_LEASE_KEYS_FOR_ROOT.in(Releases.applying(cluster)) && isRoot(header))
+            return (Feature.SKIPS_LEASE_KEYS_FOR_ROOT.in(Releases.appliedAt(clusterVersion)) && isRoot(header))
                     || mayWriteAll(
                             header, keysOfLease.apply(request.getLeaseRevoke().getID()));
         }
@@ -111,7 +111,7 @@ public record AuthModel(
                     || rolesOf(header.getUsername())
                             .contains(request.getAuthRoleGet().getRole());
         }
-        return !isAboutAccounts(request) || request.hasAuthenticate() || isRoot(header);
+        return !isAuthRequest(request) || request.hasAuthenticate() || isRoot(header);
     }
 
     /// Returns whether a user may watch a range under the current permissions. The range is encoded as in a request.
@@ -120,7 +120,7 @@ public record AuthModel(
                 .setUsername(user)
                 .setAuthRevision(revision)
                 .build();
-        return !enabled || may(header, Use.READ, KeyRange.of(key, rangeEnd));
+        return !enabled || isPermitted(header, Access.READ, KeyRange.of(key, rangeEnd));
     }
 
     /// Checks a transaction's compares, put keys and deletes. Put options, ranges and nested transactions are not
@@ -129,8 +129,8 @@ public record AuthModel(
         var ops = new ArrayList<RequestOp>(txn.getSuccessList());
         ops.addAll(txn.getFailureList());
         return txn.getCompareList().stream()
-                        .allMatch(
-                                compare -> may(header, Use.READ, KeyRange.of(compare.getKey(), compare.getRangeEnd())))
+                        .allMatch(compare ->
+                                isPermitted(header, Access.READ, KeyRange.of(compare.getKey(), compare.getRangeEnd())))
                 && ops.stream().allMatch(op -> switch (op.getRequestCase()) {
                     case REQUEST_PUT -> mayWrite(header, op.getRequestPut().getKey());
                     case REQUEST_DELETE_RANGE -> mayDelete(header, op.getRequestDeleteRange());
@@ -150,9 +150,9 @@ public record AuthModel(
             case REQUEST_PUT ->
                 !Feature.CHECKS_TXN_PUT_OPTIONS.in(release) || mayPut(header, op.getRequestPut(), keysOfLease);
             case REQUEST_RANGE ->
-                may(
+                isPermitted(
                         header,
-                        Use.READ,
+                        Access.READ,
                         KeyRange.of(
                                 op.getRequestRange().getKey(),
                                 op.getRequestRange().getRangeEnd()));
@@ -168,12 +168,13 @@ public record AuthModel(
             RequestHeader header, PutRequest put, LongFunction<? extends Collection<ByteString>> keysOfLease) {
         return mayWrite(header, put.getKey())
                 && (put.getLease() == 0 || mayWriteAll(header, keysOfLease.apply(put.getLease())))
-                && (!put.getPrevKv() || may(header, Use.READ, KeyRange.of(put.getKey(), ByteString.EMPTY)));
+                && (!put.getPrevKv() || isPermitted(header, Access.READ, KeyRange.of(put.getKey(), ByteString.EMPTY)));
     }
 
     private boolean mayDelete(RequestHeader header, DeleteRangeRequest delete) {
         var range = KeyRange.of(delete.getKey(), delete.getRangeEnd());
-        return may(header, Use.WRITE, range) && (!delete.getPrevKv() || may(header, Use.READ, range));
+        return isPermitted(header, Access.WRITE, range)
+                && (!delete.getPrevKv() || isPermitted(header, Access.READ, range));
     }
 
     private boolean mayWriteAll(RequestHeader header, Collection<ByteString> keys) {
@@ -181,28 +182,28 @@ public record AuthModel(
     }
 
     private boolean mayWrite(RequestHeader header, ByteString key) {
-        return may(header, Use.WRITE, KeyRange.of(key, ByteString.EMPTY));
+        return isPermitted(header, Access.WRITE, KeyRange.of(key, ByteString.EMPTY));
     }
 
-    private boolean may(RequestHeader header, Use use, KeyRange range) {
+    private boolean isPermitted(RequestHeader header, Access access, KeyRange range) {
         if (header.getAuthRevision() < revision) {
             return false;
         }
         var roleNames = rolesOf(header.getUsername());
         var granted = roleNames.stream()
                 .flatMap(role -> roles.getOrDefault(role, List.of()).stream())
-                .filter(permission -> isFor(permission, use))
+                .filter(permission -> grantsAccess(permission, access))
                 .map(permission -> KeyRange.of(permission.getKey(), permission.getRangeEnd()))
                 .toList();
         return roleNames.contains(ROOT) || covers(granted, range);
     }
 
     /// Returns whether a permission grants the given kind of access.
-    public static boolean isFor(Permission permission, Use use) {
+    public static boolean grantsAccess(Permission permission, Access access) {
         return switch (permission.getPermType()) {
             case READWRITE -> true;
-            case READ -> use == Use.READ;
-            case WRITE -> use == Use.WRITE;
+            case READ -> access == Access.READ;
+            case WRITE -> access == Access.WRITE;
             case UNRECOGNIZED -> false;
         };
     }
@@ -218,15 +219,15 @@ public record AuthModel(
     // State changes
 
     /// Returns whether a request belongs to the Auth service.
-    public static boolean isAboutAccounts(InternalRaftRequest request) {
+    public static boolean isAuthRequest(InternalRaftRequest request) {
         return request.getAllFields().keySet().stream()
                 .anyMatch(field -> field.getName().startsWith("auth"));
     }
 
     /// Returns the state after an authorized request, or this state if the request fails or changes nothing.
-    public AuthModel after(InternalRaftRequest request, @Nullable Version cluster) {
+    public AuthModel after(InternalRaftRequest request, @Nullable Version clusterVersion) {
         if (request.hasAuthRoleGrantPermission()
-                && Feature.CHECKS_PERMISSION_RANGE.in(Releases.applying(cluster))
+                && Feature.CHECKS_PERMISSION_RANGE.in(Releases.appliedAt(clusterVersion))
                 && isEmpty(request.getAuthRoleGrantPermission().getPerm())) {
             return this;
         }
@@ -239,7 +240,7 @@ public record AuthModel(
         var changedUsers = copyOfUsers();
         var changedRoles = new TreeMap<String, List<Permission>>(roles);
         boolean changed =
-                changeUsers(request, changedUsers) || changeRoles(request, changedUsers, changedRoles, cluster);
+                changeUsers(request, changedUsers) || changeRoles(request, changedUsers, changedRoles, clusterVersion);
         return changed ? new AuthModel(enabled, revision + 1, changedUsers, changedRoles) : this;
     }
 
@@ -254,29 +255,29 @@ public record AuthModel(
         return copy;
     }
 
-    private boolean changeUsers(InternalRaftRequest request, SortedMap<String, SortedSet<String>> changed) {
+    private boolean changeUsers(InternalRaftRequest request, SortedMap<String, SortedSet<String>> changedUsers) {
         if (request.hasAuthUserAdd()) {
             var name = request.getAuthUserAdd().getName();
-            return !name.isEmpty() && changed.putIfAbsent(name, new TreeSet<>()) == null;
+            return !name.isEmpty() && changedUsers.putIfAbsent(name, new TreeSet<>()) == null;
         }
         if (request.hasAuthUserDelete()) {
             var name = request.getAuthUserDelete().getName();
-            return !(enabled && name.equals(ROOT)) && changed.remove(name) != null;
+            return !(enabled && name.equals(ROOT)) && changedUsers.remove(name) != null;
         }
         if (request.hasAuthUserChangePassword()) {
-            return changed.containsKey(request.getAuthUserChangePassword().getName());
+            return changedUsers.containsKey(request.getAuthUserChangePassword().getName());
         }
         if (request.hasAuthUserGrantRole()) {
             var grant = request.getAuthUserGrantRole();
-            var roleNames = changed.get(grant.getUser());
-            boolean isRole = grant.getRole().equals(ROOT) || roles.containsKey(grant.getRole());
-            return roleNames != null && isRole && roleNames.add(grant.getRole());
+            var roleNames = changedUsers.get(grant.getUser());
+            boolean roleExists = grant.getRole().equals(ROOT) || roles.containsKey(grant.getRole());
+            return roleNames != null && roleExists && roleNames.add(grant.getRole());
         }
         if (request.hasAuthUserRevokeRole()) {
             var revoke = request.getAuthUserRevokeRole();
             boolean isRootsOwnRole =
                     revoke.getName().equals(ROOT) && revoke.getRole().equals(ROOT);
-            var roleNames = changed.get(revoke.getName());
+            var roleNames = changedUsers.get(revoke.getName());
             return !(enabled && isRootsOwnRole) && roleNames != null && roleNames.remove(revoke.getRole());
         }
         return false;
@@ -285,15 +286,15 @@ public record AuthModel(
     private boolean changeRoles(
             InternalRaftRequest request,
             SortedMap<String, SortedSet<String>> changedUsers,
-            SortedMap<String, List<Permission>> changed,
-            @Nullable Version cluster) {
+            SortedMap<String, List<Permission>> changedRoles,
+            @Nullable Version clusterVersion) {
         if (request.hasAuthRoleAdd()) {
             var name = request.getAuthRoleAdd().getName();
-            return !name.isEmpty() && changed.putIfAbsent(name, List.of()) == null;
+            return !name.isEmpty() && changedRoles.putIfAbsent(name, List.of()) == null;
         }
         if (request.hasAuthRoleDelete()) {
             var name = request.getAuthRoleDelete().getRole();
-            if ((enabled && name.equals(ROOT)) || changed.remove(name) == null) {
+            if ((enabled && name.equals(ROOT)) || changedRoles.remove(name) == null) {
                 return false;
             }
             changedUsers.values().forEach(roleNames -> roleNames.remove(name));
@@ -301,43 +302,44 @@ public record AuthModel(
         }
         if (request.hasAuthRoleGrantPermission()) {
             var grant = request.getAuthRoleGrantPermission();
-            var before = changed.get(grant.getName());
-            if (before == null) {
+            var permissions = changedRoles.get(grant.getName());
+            if (permissions == null) {
                 return false;
             }
-            changed.put(grant.getName(), granted(before, grant.getPerm(), cluster));
+            changedRoles.put(grant.getName(), withGrant(permissions, grant.getPerm(), clusterVersion));
             return true;
         }
         if (request.hasAuthRoleRevokePermission()) {
             var revoke = request.getAuthRoleRevokePermission();
-            var before = changed.getOrDefault(revoke.getRole(), List.of());
-            var rest = before.stream()
-                    .filter(one -> !one.getKey().equals(revoke.getKey())
-                            || !one.getRangeEnd().equals(revoke.getRangeEnd()))
+            var permissions = changedRoles.getOrDefault(revoke.getRole(), List.of());
+            var remaining = permissions.stream()
+                    .filter(permission -> !permission.getKey().equals(revoke.getKey())
+                            || !permission.getRangeEnd().equals(revoke.getRangeEnd()))
                     .toList();
-            return rest.size() < before.size() && changed.put(revoke.getRole(), rest) != null;
+            return remaining.size() < permissions.size() && changedRoles.put(revoke.getRole(), remaining) != null;
         }
         return false;
     }
 
     /// Returns the permissions after a grant. It replaces the first permission with the same key if the range also
     /// matches, and is added otherwise.
-    private static List<Permission> granted(List<Permission> before, Permission grant, @Nullable Version cluster) {
+    private static List<Permission> withGrant(
+            List<Permission> permissions, Permission grant, @Nullable Version clusterVersion) {
         var order = ByteString.unsignedLexicographicalComparator();
-        var after = new ArrayList<>(before);
-        var first = before.stream()
-                .filter(one -> order.compare(one.getKey(), grant.getKey()) >= 0)
+        var updated = new ArrayList<>(permissions);
+        var first = permissions.stream()
+                .filter(permission -> order.compare(permission.getKey(), grant.getKey()) >= 0)
                 .findFirst()
                 .orElse(null);
         if (first != null
                 && first.getKey().equals(grant.getKey())
                 && first.getRangeEnd().equals(grant.getRangeEnd())) {
-            after.set(before.indexOf(first), grant);
+            updated.set(permissions.indexOf(first), grant);
         } else {
-            after.add(grant);
-            sort(after, Feature.STABLE_PERMISSION_ORDER.in(cluster));
+            updated.add(grant);
+            sort(updated, Feature.STABLE_PERMISSION_ORDER.in(clusterVersion));
         }
-        return List.copyOf(after);
+        return List.copyOf(updated);
     }
 
     /// Sorts like the Go version of etcd 3.3, which for up to 12 elements runs a Shell pass with gap 6 before the
@@ -346,12 +348,12 @@ public record AuthModel(
         var order = ByteString.unsignedLexicographicalComparator();
         for (int gap : !stable && permissions.size() <= 12 ? List.of(6, 1) : List.of(1)) {
             for (int i = gap; i < permissions.size(); i++) {
-                for (int at = i; at >= gap; at -= gap) {
-                    var one = permissions.get(at - gap);
-                    var other = permissions.get(at);
-                    if (order.compare(other.getKey(), one.getKey()) < 0) {
-                        permissions.set(at - gap, other);
-                        permissions.set(at, one);
+                for (int index = i; index >= gap; index -= gap) {
+                    var left = permissions.get(index - gap);
+                    var right = permissions.get(index);
+                    if (order.compare(right.getKey(), left.getKey()) < 0) {
+                        permissions.set(index - gap, right);
+                        permissions.set(index, left);
                     }
                 }
             }

@@ -19,41 +19,41 @@ final class KeysHash {
 
     private KeysHash() {}
 
-    static @Nullable Integer of(RevisionState revisionState, long compacted) {
-        var newest = new HashMap<ByteString, Change>();
-        var changes = changes(revisionState, newest);
-        if (compacted >= 0 && revisionState.keys().size() == 0) {
+    static @Nullable Integer of(RevisionState revisionState, long compactRevision) {
+        var newestByKey = new HashMap<ByteString, Change>();
+        var changes = changes(revisionState, newestByKey);
+        if (compactRevision >= 0 && revisionState.keys().size() == 0) {
             return null;
         }
         var crc = new CRC32C();
         crc.update("key".getBytes(StandardCharsets.US_ASCII));
         for (var change : changes) {
-            if (change.main() > compacted || isKept(change, newest)) {
+            if (change.main() > compactRevision || isKept(change, newestByKey)) {
                 add(crc, change);
             }
         }
         return (int) crc.getValue();
     }
 
-    private static List<Change> changes(RevisionState revisionState, Map<ByteString, Change> newest) {
+    private static List<Change> changes(RevisionState revisionState, Map<ByteString, Change> newestByKey) {
         var states = new ArrayList<RevisionState>();
-        for (var at = revisionState; at != null; at = at.before()) {
-            states.add(at);
+        for (var state = revisionState; state != null; state = state.previous()) {
+            states.add(state);
         }
         var changes = new ArrayList<Change>();
-        for (var at : states.reversed()) {
-            for (int sub = 0; sub < at.events().size(); sub++) {
-                var change = new Change(at.revision(), sub, at.events().get(sub));
+        for (var state : states.reversed()) {
+            for (int sub = 0; sub < state.events().size(); sub++) {
+                var change = new Change(state.revision(), sub, state.events().get(sub));
                 changes.add(change);
-                newest.put(change.event().getKv().getKey(), change);
+                newestByKey.put(change.event().getKv().getKey(), change);
             }
         }
         return changes;
     }
 
-    private static boolean isKept(Change change, Map<ByteString, Change> newest) {
+    private static boolean isKept(Change change, Map<ByteString, Change> newestByKey) {
         return change.event().getType() == Event.EventType.PUT
-                && change.equals(newest.get(change.event().getKv().getKey()));
+                && change.equals(newestByKey.get(change.event().getKv().getKey()));
     }
 
     private static void add(CRC32C crc, Change change) {

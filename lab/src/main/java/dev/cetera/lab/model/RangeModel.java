@@ -15,17 +15,17 @@ final class RangeModel {
 
     static RangeResponse evaluate(SortedTree<ByteString, KeyValue> keys, RangeRequest request, long revision) {
         var range = KeyRange.of(request.getKey(), request.getRangeEnd());
-        var found = keys.between(range.from(), range.end());
+        var matches = keys.between(range.start(), range.end());
         var response =
-                RangeResponse.newBuilder().setHeader(State.header(revision)).setCount(found.size());
+                RangeResponse.newBuilder().setHeader(State.header(revision)).setCount(matches.size());
         if (request.getCountOnly()) {
             return response.build();
         }
         long limit = request.getLimit();
-        var results =
-                new ArrayList<>(found.stream().filter(kv -> passes(request, kv)).toList());
+        var results = new ArrayList<>(
+                matches.stream().filter(kv -> passes(request, kv)).toList());
         boolean sorted = request.getSortOrder() != SortOrder.NONE;
-        if (!sorted && limit > 0 && results.size() == found.size() && !hasFilters(request)) {
+        if (!sorted && limit > 0 && results.size() == matches.size() && !hasFilters(request)) {
             // With a sort target but no sort order, etcd sorts only the first `limit + 1` keys.
             results = new ArrayList<>(results.subList(0, (int) Math.min(results.size(), limit + 1)));
         }
@@ -55,13 +55,13 @@ final class RangeModel {
     }
 
     private static Comparator<KeyValue> order(RangeRequest request) {
-        var bytes = ByteString.unsignedLexicographicalComparator();
+        var byteOrder = ByteString.unsignedLexicographicalComparator();
         Comparator<KeyValue> order = switch (request.getSortTarget()) {
             case VERSION -> Comparator.comparingLong(KeyValue::getVersion);
             case CREATE -> Comparator.comparingLong(KeyValue::getCreateRevision);
             case MOD -> Comparator.comparingLong(KeyValue::getModRevision);
-            case VALUE -> Comparator.comparing(KeyValue::getValue, bytes);
-            case KEY, UNRECOGNIZED -> Comparator.comparing(KeyValue::getKey, bytes);
+            case VALUE -> Comparator.comparing(KeyValue::getValue, byteOrder);
+            case KEY, UNRECOGNIZED -> Comparator.comparing(KeyValue::getKey, byteOrder);
         };
         return request.getSortOrder() == SortOrder.DESCEND ? order.reversed() : order;
     }

@@ -16,12 +16,12 @@ final class SortedTree<K, V> {
             int priority,
             @Nullable Node<K, V> left,
             @Nullable Node<K, V> right) {
-        Node<K, V> withLeft(@Nullable Node<K, V> other) {
-            return new Node<>(key, value, priority, other, right);
+        Node<K, V> withLeft(@Nullable Node<K, V> child) {
+            return new Node<>(key, value, priority, child, right);
         }
 
-        Node<K, V> withRight(@Nullable Node<K, V> other) {
-            return new Node<>(key, value, priority, left, other);
+        Node<K, V> withRight(@Nullable Node<K, V> child) {
+            return new Node<>(key, value, priority, left, child);
         }
     }
 
@@ -47,11 +47,11 @@ final class SortedTree<K, V> {
     V get(K key) {
         var node = root;
         while (node != null) {
-            int side = order.compare(key, node.key());
-            if (side == 0) {
+            int comparison = order.compare(key, node.key());
+            if (comparison == 0) {
                 return node.value();
             }
-            node = side < 0 ? node.left() : node.right();
+            node = comparison < 0 ? node.left() : node.right();
         }
         return null;
     }
@@ -68,11 +68,11 @@ final class SortedTree<K, V> {
         if (node == null) {
             return new Node<>(key, value, priority(key), null, null);
         }
-        int side = order.compare(key, node.key());
-        if (side == 0) {
+        int comparison = order.compare(key, node.key());
+        if (comparison == 0) {
             return new Node<>(key, value, node.priority(), node.left(), node.right());
         }
-        if (side < 0) {
+        if (comparison < 0) {
             var child = put(node.left(), key, value);
             return child.priority() > node.priority()
                     ? child.withRight(node.withLeft(child.right()))
@@ -88,11 +88,11 @@ final class SortedTree<K, V> {
         if (node == null) {
             return null;
         }
-        int side = order.compare(key, node.key());
-        if (side == 0) {
+        int comparison = order.compare(key, node.key());
+        if (comparison == 0) {
             return join(node.left(), node.right());
         }
-        return side < 0 ? node.withLeft(remove(node.left(), key)) : node.withRight(remove(node.right(), key));
+        return comparison < 0 ? node.withLeft(remove(node.left(), key)) : node.withRight(remove(node.right(), key));
     }
 
     private @Nullable Node<K, V> join(@Nullable Node<K, V> left, @Nullable Node<K, V> right) {
@@ -132,25 +132,25 @@ final class SortedTree<K, V> {
     ///
     /// @param end the exclusive end, or null if unbounded
     List<V> between(K from, @Nullable K end) {
-        var found = new ArrayList<V>();
-        between(root, from, end, found);
-        return found;
+        var matches = new ArrayList<V>();
+        between(root, from, end, matches);
+        return matches;
     }
 
-    private void between(@Nullable Node<K, V> node, K from, @Nullable K end, List<V> found) {
+    private void between(@Nullable Node<K, V> node, K from, @Nullable K end, List<V> matches) {
         if (node == null) {
             return;
         }
         boolean afterFrom = order.compare(from, node.key()) <= 0;
         boolean beforeEnd = end == null || order.compare(node.key(), end) < 0;
         if (afterFrom) {
-            between(node.left(), from, end, found);
+            between(node.left(), from, end, matches);
         }
         if (afterFrom && beforeEnd) {
-            found.add(node.value());
+            matches.add(node.value());
         }
         if (beforeEnd) {
-            between(node.right(), from, end, found);
+            between(node.right(), from, end, matches);
         }
     }
 }

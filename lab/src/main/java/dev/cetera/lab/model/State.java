@@ -18,8 +18,8 @@ import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.lease.Lessor;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -45,20 +45,20 @@ public final class State {
 
         /// Returns whether some release rejects the request with an error of this text.
         public boolean mayFailWith(String text) {
-            return outcome instanceof Refused<?>(var why)
-                    && (why.text().equals(text)
+            return outcome instanceof Refused<?>(var error)
+                    && (error.text().equals(text)
                             || otherErrors.stream().map(Refusal::text).anyMatch(text::equals));
         }
     }
 
-    private final RevisionState now;
-    private final long compacted;
+    private final RevisionState current;
+    private final long compactRevision;
     private final SortedTree<Long, Long> ttls;
     private final long leasesFingerprint;
 
-    private State(RevisionState now, long compacted, SortedTree<Long, Long> ttls, long leasesFingerprint) {
-        this.now = now;
-        this.compacted = compacted;
+    private State(RevisionState current, long compactRevision, SortedTree<Long, Long> ttls, long leasesFingerprint) {
+        this.current = current;
+        this.compactRevision = compactRevision;
         this.ttls = ttls;
         this.leasesFingerprint = leasesFingerprint;
     }
@@ -66,12 +66,12 @@ public final class State {
     // Queries
 
     public long revision() {
-        return now.revision();
+        return current.revision();
     }
 
     /// Returns the oldest readable revision, or -1 if nothing was compacted.
-    public long compacted() {
-        return compacted;
+    public long compactRevision() {
+        return compactRevision;
     }
 
     /// Returns the requested TTL of each lease, in seconds.
@@ -87,16 +87,16 @@ public final class State {
 
     /// Returns all key-values at a revision, sorted by key. The model retains compacted revisions.
     public List<KeyValue> keysAt(long revision) {
-        return now.at(revision).keys().values();
+        return current.at(revision).keys().values();
     }
 
     public @Nullable KeyValue get(ByteString key) {
-        return now.keys().get(key);
+        return current.keys().get(key);
     }
 
     /// Returns the keys attached to a lease, in order.
-    public List<ByteString> attached(long lease) {
-        return now.keys().values().stream()
+    public List<ByteString> attachedKeys(long lease) {
+        return current.keys().values().stream()
                 .filter(kv -> kv.getLease() == lease)
                 .map(KeyValue::getKey)
                 .toList();
@@ -104,23 +104,23 @@ public final class State {
 
     /// Returns the events of a revision in order, each with its previous key-value.
     public List<Event> eventsOf(long revision) {
-        return now.at(revision).events();
+        return current.at(revision).events();
     }
 
     /// Returns the state at a revision, without compactions or leases.
     public State asOf(long revision) {
-        return new State(now.at(revision), -1, EMPTY.ttls, 0);
+        return new State(current.at(revision), -1, EMPTY.ttls, 0);
     }
 
     /// Returns a fingerprint of all revisions, the compacted revision and the lease IDs. Collisions are very unlikely.
-    public long print() {
-        return (now.print() ^ leasesFingerprint) * 0x9E3779B97F4A7C15L + compacted;
+    public long fingerprint() {
+        return (current.fingerprint() ^ leasesFingerprint) * 0x9E3779B97F4A7C15L + compactRevision;
     }
 
     /// Returns etcd's HashKV at a revision, given the compacted revision. Returns null if a compacted store has no
     /// live key, because etcd's hash then depends on the compaction's progress.
-    public @Nullable Integer hash(long revision, long compactedThen) {
-        return KeysHash.of(now.at(revision), compactedThen);
+    public @Nullable Integer hash(long revision, long compactRevisionThen) {
+        return KeysHash.of(current.at(revision), compactRevisionThen);
     }
 
     // Transitions
@@ -128,44 +128,45 @@ public final class State {
     /// Applies a client request. A lease grant must specify its ID.
     public Step apply(Message request) {
         return switch (request) {
-            case PutRequest put -> new TxnModel(this, now, ttls).put(put);
-            case DeleteRangeRequest delete -> new TxnModel(this, now, ttls).delete(delete);
-            case TxnRequest txn -> new TxnModel(this, now, ttls).txn(txn);
-            case RangeRequest range -> new TxnModel(this, now, ttls).range(range);
+            case PutRequest put -> new TxnModel(this, current, ttls).put(put);
+            case DeleteRangeRequest delete -> new TxnModel(this, current, ttls).delete(delete);
+            case TxnRequest txn -> new TxnModel(this, current, ttls).txn(txn);
+            case RangeRequest range -> new TxnModel(this, current, ttls).range(range);
             case CompactionRequest compaction -> compact(compaction.getRevision());
             case LeaseGrantRequest grant -> grant(grant);
             case LeaseRevokeRequest revoke ->
                 hasLease(revoke.getID())
-                        ? new Step(endLease(revoke.getID()), new Done<>(LeaseRevokeResponse.getDefaultInstance()))
-                        : refused(Refusal.LEASE_NOT_FOUND);
+                        ? new Step(endLease(revoke.getID()), new Success<>(LeaseRevokeResponse.getDefaultInstance()))
+                        : reject(Refusal.LEASE_NOT_FOUND);
             default -> throw new IllegalArgumentException("the model does not support " + request.getClass());
         };
     }
 
     private Step compact(long revision) {
-        if (revision <= compacted) {
-            return refused(Refusal.COMPACTED);
+        if (revision <= compactRevision) {
+            return reject(Refusal.COMPACTED);
         }
         if (revision > revision()) {
-            return refused(Refusal.FUTURE_REVISION);
+            return reject(Refusal.FUTURE_REVISION);
         }
         var response =
                 CompactionResponse.newBuilder().setHeader(header(revision())).build();
-        return new Step(new State(now, revision, ttls, leasesFingerprint), new Done<>(response));
+        return new Step(new State(current, revision, ttls, leasesFingerprint), new Success<>(response));
     }
 
     private Step grant(LeaseGrantRequest request) {
         long id = request.getID();
         if (request.getTTL() > Lessor.MAX_TTL_SECONDS) {
-            return refused(Refusal.LEASE_TTL_TOO_LARGE);
+            return reject(Refusal.LEASE_TTL_TOO_LARGE);
         }
         if (hasLease(id)) {
-            return refused(Refusal.LEASE_EXISTS);
+            return reject(Refusal.LEASE_EXISTS);
         }
         var response = LeaseGrantResponse.newBuilder().setID(id).setTTL(request.getTTL());
         return new Step(
-                new State(now, compacted, ttls.with(id, request.getTTL()), leasesFingerprint ^ print(id)),
-                new Done<>(response.build()));
+                new State(
+                        current, compactRevision, ttls.with(id, request.getTTL()), leasesFingerprint ^ fingerprint(id)),
+                new Success<>(response.build()));
     }
 
     /// Ends a lease and deletes all its keys in one revision.
@@ -173,22 +174,23 @@ public final class State {
         if (!hasLease(id)) {
             throw new IllegalArgumentException("there is no lease " + id);
         }
-        var txnModel = new TxnModel(this, now, ttls);
-        attached(id).forEach(txnModel::delete);
-        return new State(txnModel.revisionState(), compacted, ttls.without(id), leasesFingerprint ^ print(id));
+        var txnModel = new TxnModel(this, current, ttls);
+        attachedKeys(id).forEach(txnModel::delete);
+        return new State(
+                txnModel.revisionState(), compactRevision, ttls.without(id), leasesFingerprint ^ fingerprint(id));
     }
 
-    private static long print(long lease) {
+    private static long fingerprint(long lease) {
         long mixed = (lease + 0x632BE59BD9B4E019L) * 0xBF58476D1CE4E5B9L;
         return (mixed ^ mixed >>> 31) * 0x94D049BB133111EBL;
     }
 
-    State movedTo(RevisionState revisionState) {
-        return new State(revisionState, compacted, ttls, leasesFingerprint);
+    State withRevisionState(RevisionState revisionState) {
+        return new State(revisionState, compactRevision, ttls, leasesFingerprint);
     }
 
-    Step refused(Refusal why) {
-        return new Step(this, new Refused<>(why));
+    Step reject(Refusal error) {
+        return new Step(this, new Refused<>(error));
     }
 
     static ResponseHeader header(long revision) {

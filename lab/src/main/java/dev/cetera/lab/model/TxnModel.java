@@ -17,8 +17,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
-import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -49,84 +49,86 @@ final class TxnModel {
         return events.isEmpty() ? start : start.next(keys, events);
     }
 
-    private State.Step done(Message response) {
-        return new State.Step(events.isEmpty() ? state : state.movedTo(revisionState()), new Done<>(response));
+    private State.Step succeed(Message response) {
+        return new State.Step(
+                events.isEmpty() ? state : state.withRevisionState(revisionState()), new Success<>(response));
     }
 
     // Single requests
 
     State.Step put(PutRequest put) {
-        var refusal = leaseFirstRefusal(put);
-        return refusal != null ? state.refused(refusal) : done(checkedPut(put));
+        var error = validateLeaseFirst(put);
+        return error != null ? state.reject(error) : succeed(applyPut(put));
     }
 
     State.Step delete(DeleteRangeRequest request) {
-        return done(deleteRange(request));
+        return succeed(deleteRange(request));
     }
 
     State.Step range(RangeRequest request) {
-        var refusal = refusal(request);
-        return refusal != null ? state.refused(refusal) : done(read(request));
+        var error = validate(request);
+        return error != null ? state.reject(error) : succeed(read(request));
     }
 
     State.Step txn(TxnRequest request) {
-        var path = decide(request);
-        var refusal = firstRefusal(path, this::refusal, _ -> null);
-        if (refusal == null) {
-            refusal = firstRefusal(path, _ -> null, this::checkedRange);
+        var path = choosePath(request);
+        var error = firstError(path, this::validate, _ -> null);
+        if (error == null) {
+            error = firstError(path, _ -> null, this::validateTxnRange);
         }
-        if (refusal == null) {
-            return done(run(path).setHeader(State.header(revision())).build());
+        if (error == null) {
+            return succeed(run(path).setHeader(State.header(revision())).build());
         }
         // 3.6 validates the operations in order, and 3.7 also a put's lease before its key.
-        Refusal inOrder = Objects.requireNonNull(firstRefusal(path, this::refusal, this::checkedRange));
-        Refusal leaseFirst = Objects.requireNonNull(firstRefusal(path, this::leaseFirstRefusal, this::checkedRange));
-        return new State.Step(state, new Refused<>(refusal), List.of(inOrder, leaseFirst));
+        Refusal inOrderError = Objects.requireNonNull(firstError(path, this::validate, this::validateTxnRange));
+        Refusal leaseFirstError =
+                Objects.requireNonNull(firstError(path, this::validateLeaseFirst, this::validateTxnRange));
+        return new State.Step(state, new Refused<>(error), List.of(inOrderError, leaseFirstError));
     }
 
     void delete(ByteString key) {
-        var before = keys.get(key);
-        if (before != null) {
+        var previous = keys.get(key);
+        if (previous != null) {
             keys = keys.without(key);
             events.add(Event.newBuilder()
                     .setType(Event.EventType.DELETE)
                     .setKv(KeyValue.newBuilder().setKey(key).setModRevision(start.revision() + 1))
-                    .setPrevKv(before)
+                    .setPrevKv(previous)
                     .build());
         }
     }
 
     // Puts and deletes
 
-    private @Nullable Refusal refusal(PutRequest put) {
+    private @Nullable Refusal validate(PutRequest put) {
         if ((put.getIgnoreValue() || put.getIgnoreLease()) && keys.get(put.getKey()) == null) {
             return Refusal.KEY_NOT_FOUND;
         }
         return put.getLease() != 0 && leases.get(put.getLease()) == null ? Refusal.LEASE_NOT_FOUND : null;
     }
 
-    private @Nullable Refusal leaseFirstRefusal(PutRequest put) {
-        return put.getLease() != 0 && leases.get(put.getLease()) == null ? Refusal.LEASE_NOT_FOUND : refusal(put);
+    private @Nullable Refusal validateLeaseFirst(PutRequest put) {
+        return put.getLease() != 0 && leases.get(put.getLease()) == null ? Refusal.LEASE_NOT_FOUND : validate(put);
     }
 
-    private PutResponse checkedPut(PutRequest put) {
-        long main = start.revision() + 1;
-        var before = keys.get(put.getKey());
+    private PutResponse applyPut(PutRequest put) {
+        long mainRevision = start.revision() + 1;
+        var previous = keys.get(put.getKey());
         var kv = KeyValue.newBuilder()
                 .setKey(put.getKey())
-                .setCreateRevision(before == null ? main : before.getCreateRevision())
-                .setModRevision(main)
-                .setVersion(before == null ? 1 : before.getVersion() + 1)
-                .setValue(put.getIgnoreValue() && before != null ? before.getValue() : put.getValue())
-                .setLease(put.getIgnoreLease() && before != null ? before.getLease() : put.getLease())
+                .setCreateRevision(previous == null ? mainRevision : previous.getCreateRevision())
+                .setModRevision(mainRevision)
+                .setVersion(previous == null ? 1 : previous.getVersion() + 1)
+                .setValue(put.getIgnoreValue() && previous != null ? previous.getValue() : put.getValue())
+                .setLease(put.getIgnoreLease() && previous != null ? previous.getLease() : put.getLease())
                 .build();
         keys = keys.with(put.getKey(), kv);
         var event = Event.newBuilder().setKv(kv);
         var response = PutResponse.newBuilder();
-        if (before != null) {
-            event.setPrevKv(before);
+        if (previous != null) {
+            event.setPrevKv(previous);
             if (put.getPrevKv()) {
-                response.setPrevKv(before);
+                response.setPrevKv(previous);
             }
         }
         events.add(event.build());
@@ -136,7 +138,7 @@ final class TxnModel {
     private DeleteRangeResponse deleteRange(DeleteRangeRequest request) {
         var range = KeyRange.of(request.getKey(), request.getRangeEnd());
         var response = DeleteRangeResponse.newBuilder();
-        for (var kv : keys.between(range.from(), range.end())) {
+        for (var kv : keys.between(range.start(), range.end())) {
             delete(kv.getKey());
             response.setDeleted(response.getDeleted() + 1);
             if (request.getPrevKv()) {
@@ -148,11 +150,11 @@ final class TxnModel {
 
     // Ranges
 
-    private @Nullable Refusal refusal(RangeRequest request) {
+    private @Nullable Refusal validate(RangeRequest request) {
         if (request.getRevision() > start.revision()) {
             return Refusal.FUTURE_REVISION;
         }
-        return request.getRevision() > 0 && request.getRevision() < state.compacted() ? Refusal.COMPACTED : null;
+        return request.getRevision() > 0 && request.getRevision() < state.compactRevision() ? Refusal.COMPACTED : null;
     }
 
     private RangeResponse read(RangeRequest request) {
@@ -168,23 +170,23 @@ final class TxnModel {
     /// @param nested the paths of the nested transactions, in operation order
     private record Path(boolean succeeded, List<RequestOp> ops, List<Path> nested) {}
 
-    private Path decide(TxnRequest request) {
+    private Path choosePath(TxnRequest request) {
         boolean succeeded = request.getCompareList().stream().allMatch(this::holds);
         var ops = succeeded ? request.getSuccessList() : request.getFailureList();
         var nested = ops.stream()
                 .filter(RequestOp::hasRequestTxn)
-                .map(op -> decide(op.getRequestTxn()))
+                .map(op -> choosePath(op.getRequestTxn()))
                 .toList();
         return new Path(succeeded, ops, nested);
     }
 
     private boolean holds(Compare compare) {
         var range = KeyRange.of(compare.getKey(), compare.getRangeEnd());
-        var found = keys.between(range.from(), range.end());
-        if (found.isEmpty()) {
+        var matches = keys.between(range.start(), range.end());
+        if (matches.isEmpty()) {
             return compare.getTarget() != Compare.CompareTarget.VALUE && holds(compare, KeyValue.getDefaultInstance());
         }
-        return found.stream().allMatch(kv -> holds(compare, kv));
+        return matches.stream().allMatch(kv -> holds(compare, kv));
     }
 
     private static boolean holds(Compare compare, KeyValue kv) {
@@ -205,22 +207,22 @@ final class TxnModel {
         };
     }
 
-    private interface Check<T> {
+    private interface Validator<T> {
         @Nullable
-        Refusal of(T request);
+        Refusal check(T request);
     }
 
-    private static @Nullable Refusal firstRefusal(Path path, Check<PutRequest> puts, Check<RangeRequest> ranges) {
+    private static @Nullable Refusal firstError(Path path, Validator<PutRequest> puts, Validator<RangeRequest> ranges) {
         int nested = 0;
         for (var op : path.ops()) {
-            var refusal = switch (op.getRequestCase()) {
-                case REQUEST_PUT -> puts.of(op.getRequestPut());
-                case REQUEST_RANGE -> ranges.of(op.getRequestRange());
-                case REQUEST_TXN -> firstRefusal(path.nested().get(nested++), puts, ranges);
+            var error = switch (op.getRequestCase()) {
+                case REQUEST_PUT -> puts.check(op.getRequestPut());
+                case REQUEST_RANGE -> ranges.check(op.getRequestRange());
+                case REQUEST_TXN -> firstError(path.nested().get(nested++), puts, ranges);
                 case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> null;
             };
-            if (refusal != null) {
-                return refusal;
+            if (error != null) {
+                return error;
             }
         }
         return null;
@@ -228,12 +230,12 @@ final class TxnModel {
 
     /// Validates the revision of a range in a transaction. Unlike in a standalone range, a negative revision counts
     /// as compacted.
-    private @Nullable Refusal checkedRange(RangeRequest range) {
+    private @Nullable Refusal validateTxnRange(RangeRequest range) {
         long requested = range.getRevision();
         if (requested > start.revision()) {
             return Refusal.FUTURE_REVISION;
         }
-        return requested != 0 && requested < state.compacted() ? Refusal.COMPACTED : null;
+        return requested != 0 && requested < state.compactRevision() ? Refusal.COMPACTED : null;
     }
 
     private TxnResponse.Builder run(Path path) {
@@ -242,7 +244,7 @@ final class TxnModel {
         for (var op : path.ops()) {
             var result = ResponseOp.newBuilder();
             switch (op.getRequestCase()) {
-                case REQUEST_PUT -> result.setResponsePut(checkedPut(op.getRequestPut()));
+                case REQUEST_PUT -> result.setResponsePut(applyPut(op.getRequestPut()));
                 case REQUEST_DELETE_RANGE -> result.setResponseDeleteRange(deleteRange(op.getRequestDeleteRange()));
                 case REQUEST_RANGE -> result.setResponseRange(read(op.getRequestRange()));
                 case REQUEST_TXN ->

@@ -50,25 +50,25 @@ final class Mutant {
     /// Reused, because indexing the class path takes longer than compiling a mutation. One thread uses each at a time.
     private static final Queue<StandardJavaFileManager> IDLE_FILE_MANAGERS = new ConcurrentLinkedQueue<>();
 
-    private final Classes classes;
+    private final MutantClassLoader classLoader;
 
-    private Mutant(Map<String, byte[]> changed) {
-        classes = new Classes(changed);
+    private Mutant(Map<String, byte[]> mutatedClasses) {
+        classLoader = new MutantClassLoader(mutatedClasses);
     }
 
     /// Applies and compiles the edits in memory.
     ///
     /// @throws MutationException if the edits do not apply or do not compile
     static Mutant of(List<Mutation.Edit> edits) {
-        var all = new ArrayList<>(edits);
-        all.add(DISABLE_SHRINKING);
-        return new Mutant(compile(edited(all)));
+        var allEdits = new ArrayList<>(edits);
+        allEdits.add(DISABLE_SHRINKING);
+        return new Mutant(compile(applyEdits(allEdits)));
     }
 
     /// Returns the contents of the edited files, by path.
     ///
     /// @throws MutationException if the edits do not apply
-    static Map<String, String> edited(List<Mutation.Edit> edits) {
+    static Map<String, String> applyEdits(List<Mutation.Edit> edits) {
         var sources = new LinkedHashMap<String, String>();
         for (var edit : edits) {
             sources.put(edit.file(), edit.applyTo(sources.computeIfAbsent(edit.file(), Mutant::read)));
@@ -79,8 +79,8 @@ final class Mutant {
     private static String read(String file) {
         try {
             return Files.readString(root().resolve(file));
-        } catch (IOException failed) {
-            throw new MutationException("cannot read " + file + ": " + failed.getMessage(), failed);
+        } catch (IOException e) {
+            throw new MutationException("cannot read " + file + ": " + e.getMessage(), e);
         }
     }
 
@@ -92,12 +92,13 @@ final class Mutant {
                     Objects.requireNonNull(Mutant.class.getProtectionDomain().getCodeSource())
                             .getLocation()
                             .toURI());
-        } catch (java.net.URISyntaxException impossible) {
-            throw new IllegalStateException(impossible);
+        } catch (java.net.URISyntaxException e) {
+            throw new IllegalStateException(e);
         }
-        for (Path at = folder; at != null; at = at.getParent()) {
-            if (Files.isDirectory(at.resolve("raft/src/main/java")) && Files.exists(at.resolve("pom.xml"))) {
-                return at;
+        for (Path directory = folder; directory != null; directory = directory.getParent()) {
+            if (Files.isDirectory(directory.resolve("raft/src/main/java"))
+                    && Files.exists(directory.resolve("pom.xml"))) {
+                return directory;
             }
         }
         throw new MutationException("the product's source is not found above " + folder);
@@ -112,17 +113,18 @@ final class Mutant {
     void simulate(long seed, int members) {
         try {
             if (members == 1) {
-                var _ = entry("dev.cetera.lab.sim.Simulation", long.class).invoke(seed);
-                var _ = entry("dev.cetera.lab.sim.FileSimulation", long.class).invoke(seed);
+                var _ = runMethod("dev.cetera.lab.sim.Simulation", long.class).invoke(seed);
+                var _ = runMethod("dev.cetera.lab.sim.FileSimulation", long.class)
+                        .invoke(seed);
             }
             if (members > 1 || seed % CLUSTER_SEED_INTERVAL == 0) {
-                var _ = entry("dev.cetera.lab.sim.ClusterSimulation", long.class, int.class)
+                var _ = runMethod("dev.cetera.lab.sim.ClusterSimulation", long.class, int.class)
                         .invoke(seed, members);
             }
-        } catch (RuntimeException | Error broken) {
-            throw broken;
-        } catch (Throwable unexpected) {
-            throw new IllegalStateException(unexpected);
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -131,17 +133,17 @@ final class Mutant {
     /// @throws AssertionError if an invariant is violated
     void simulateAutopilot(long seed, int members) {
         try {
-            var _ = entry("dev.cetera.lab.sim.AutopilotSimulation", long.class, int.class)
+            var _ = runMethod("dev.cetera.lab.sim.AutopilotSimulation", long.class, int.class)
                     .invoke(seed, members);
-        } catch (RuntimeException | Error broken) {
-            throw broken;
-        } catch (Throwable unexpected) {
-            throw new IllegalStateException(unexpected);
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
         }
     }
 
-    private MethodHandle entry(String name, Class<?>... parameters) throws ReflectiveOperationException {
-        var type = classes.loadClass(name);
+    private MethodHandle runMethod(String name, Class<?>... parameters) throws ReflectiveOperationException {
+        var type = classLoader.loadClass(name);
         var method = type.getMethod("run", parameters);
         return MethodHandles.publicLookup()
                 .findStatic(type, "run", MethodType.methodType(method.getReturnType(), parameters));
@@ -150,21 +152,22 @@ final class Mutant {
     // Class loading
 
     /// Defines Cetera's classes itself, substituting the mutated ones, and delegates all other classes to its parent.
-    private static final class Classes extends ClassLoader {
+    private static final class MutantClassLoader extends ClassLoader {
         static {
             registerAsParallelCapable();
         }
 
-        private final Map<String, byte[]> changed;
+        private final Map<String, byte[]> mutatedClasses;
 
-        Classes(Map<String, byte[]> changed) {
+        MutantClassLoader(Map<String, byte[]> mutatedClasses) {
             super(Mutant.class.getClassLoader());
-            this.changed = changed;
+            this.mutatedClasses = mutatedClasses;
         }
 
         @Override
         protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-            if (!name.startsWith(PRODUCT_PREFIX) || (name.startsWith(SHARED_PREFIX) && !changed.containsKey(name))) {
+            if (!name.startsWith(PRODUCT_PREFIX)
+                    || (name.startsWith(SHARED_PREFIX) && !mutatedClasses.containsKey(name))) {
                 return super.loadClass(name, resolve);
             }
             synchronized (getClassLoadingLock(name)) {
@@ -174,15 +177,15 @@ final class Mutant {
         }
 
         private Class<?> define(String name) throws ClassNotFoundException {
-            var bytes = changed.get(name);
+            var bytes = mutatedClasses.get(name);
             if (bytes == null) {
                 try (var in = getResourceAsStream(name.replace('.', '/') + ".class")) {
                     if (in == null) {
                         throw new ClassNotFoundException(name);
                     }
                     bytes = in.readAllBytes();
-                } catch (IOException failed) {
-                    throw new ClassNotFoundException(name, failed);
+                } catch (IOException e) {
+                    throw new ClassNotFoundException(name, e);
                 }
             }
             return defineClass(name, bytes, 0, bytes.length);
@@ -200,16 +203,16 @@ final class Mutant {
         var options = List.of("-proc:none", "-nowarn", "-implicit:none", "-cp", System.getProperty("java.class.path"));
         var units = new ArrayList<Source>();
         sources.forEach((file, text) -> units.add(new Source(file, text)));
-        var standard = Objects.requireNonNullElseGet(
+        var fileManager = Objects.requireNonNullElseGet(
                 IDLE_FILE_MANAGERS.poll(), () -> compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8));
         try {
-            var memory = new Memory(standard);
+            var memory = new MemoryFileManager(fileManager);
             if (!compiler.getTask(messages, memory, null, options, null, units).call()) {
                 throw new MutationException("cannot compile the mutated source:\n" + messages);
             }
             return memory.classes();
         } finally {
-            IDLE_FILE_MANAGERS.add(standard);
+            IDLE_FILE_MANAGERS.add(fileManager);
         }
     }
 
@@ -227,10 +230,10 @@ final class Mutant {
         }
     }
 
-    private static final class Compiled extends SimpleJavaFileObject {
+    private static final class CompiledClass extends SimpleJavaFileObject {
         private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
-        Compiled(String name) {
+        CompiledClass(String name) {
             super(URI.create("memory:///" + name + ".class"), Kind.CLASS);
         }
 
@@ -240,10 +243,10 @@ final class Mutant {
         }
     }
 
-    private static final class Memory extends ForwardingJavaFileManager<StandardJavaFileManager> {
-        private final Map<String, Compiled> compiled = new HashMap<>();
+    private static final class MemoryFileManager extends ForwardingJavaFileManager<StandardJavaFileManager> {
+        private final Map<String, CompiledClass> compiled = new HashMap<>();
 
-        Memory(StandardJavaFileManager files) {
+        MemoryFileManager(StandardJavaFileManager files) {
             super(files);
         }
 
@@ -253,7 +256,7 @@ final class Mutant {
                 String name,
                 JavaFileObject.Kind kind,
                 @Nullable FileObject sibling) {
-            return compiled.computeIfAbsent(name, Compiled::new);
+            return compiled.computeIfAbsent(name, CompiledClass::new);
         }
 
         Map<String, byte[]> classes() {

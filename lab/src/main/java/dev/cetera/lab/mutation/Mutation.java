@@ -7,13 +7,19 @@ import java.util.regex.Pattern;
 ///
 /// @param name a unique, hyphenated name
 /// @param area the area of the product, which names the file that defines the mutation
-/// @param story a description of the bug, and of its occurrence in etcd, if any
+/// @param description a description of the bug, and of its occurrence in etcd, if any
 /// @param members the size of the simulated cluster; 1 selects the single-member simulation
-/// @param seeds the maximum number of seeds within which it must be detected
-/// @param noticedBy the pattern that the failure message must contain
+/// @param maxSeeds the maximum number of seeds within which it must be detected
+/// @param expectedFailure the pattern that the failure message must contain
 /// @param edits the edits to the product's source
 public record Mutation(
-        String name, String area, String story, int members, int seeds, Pattern noticedBy, List<Edit> edits) {
+        String name,
+        String area,
+        String description,
+        int members,
+        int maxSeeds,
+        Pattern expectedFailure,
+        List<Edit> edits) {
     public Mutation {
         edits = List.copyOf(edits);
     }
@@ -28,14 +34,14 @@ public record Mutation(
         ///
         /// @throws MutationException if the lines do not occur exactly once
         String applyTo(String source) {
-            int at = source.indexOf(before);
-            if (at < 0) {
+            int index = source.indexOf(before);
+            if (index < 0) {
                 throw new MutationException(file + " does not contain:\n" + before);
             }
-            if (source.indexOf(before, at + 1) >= 0) {
+            if (source.indexOf(before, index + 1) >= 0) {
                 throw new MutationException(file + " contains more than once:\n" + before);
             }
-            return source.substring(0, at) + after + source.substring(at + before.length());
+            return source.substring(0, index) + after + source.substring(index + before.length());
         }
     }
 

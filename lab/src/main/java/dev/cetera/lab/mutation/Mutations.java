@@ -45,22 +45,22 @@ public final class Mutations {
 
     private static final String SUFFIX = ".diffs";
 
-    private static final Pattern TRIAL = Pattern.compile("members (\\d+), seeds (\\d+), noticed by: (.+)");
+    private static final Pattern TRIAL_LINE = Pattern.compile("members (\\d+), seeds (\\d+), noticed by: (.+)");
 
     private Mutations() {}
 
     /// Returns all mutations, starting with the historic ones.
     public static List<Mutation> all() {
-        return AREAS.stream().flatMap(area -> in(area).stream()).toList();
+        return AREAS.stream().flatMap(area -> inArea(area).stream()).toList();
     }
 
     /// Returns the mutations of one area.
-    public static List<Mutation> in(String area) {
+    public static List<Mutation> inArea(String area) {
         var name = area + SUFFIX;
         try (var in = Mutations.class.getResourceAsStream(name)) {
             return parse(area, new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -74,18 +74,18 @@ public final class Mutations {
     private static final class Parser {
         private final String area;
         private final List<Mutation> mutations = new ArrayList<>();
-        private int line;
+        private int lineNumber;
 
         // Current mutation
         private @Nullable String name;
-        private final List<String> story = new ArrayList<>();
+        private final List<String> description = new ArrayList<>();
         private int members;
-        private int seeds;
-        private @Nullable Pattern noticedBy;
+        private int maxSeeds;
+        private @Nullable Pattern expectedFailure;
         private final List<Mutation.Edit> edits = new ArrayList<>();
 
         // Current edit
-        private @Nullable String source;
+        private @Nullable String sourcePath;
         private final StringBuilder before = new StringBuilder();
         private final StringBuilder after = new StringBuilder();
 
@@ -94,42 +94,42 @@ public final class Mutations {
         }
 
         List<Mutation> parse(String text) {
-            for (var each : text.lines().toList()) {
-                line++;
-                if (!each.isEmpty()) {
-                    parseLine(each);
+            for (var line : text.lines().toList()) {
+                lineNumber++;
+                if (!line.isEmpty()) {
+                    parseLine(line);
                 }
             }
             endMutation();
             return mutations;
         }
 
-        private void parseLine(String each) {
-            var trial = TRIAL.matcher(each);
-            if (each.startsWith("# ")) {
+        private void parseLine(String line) {
+            var trialLine = TRIAL_LINE.matcher(line);
+            if (line.startsWith("# ")) {
                 endMutation();
-                name = each.substring(2);
+                name = line.substring(2);
             } else if (name == null) {
                 throw syntaxError("a mutation begins with '# ' and its name");
-            } else if (each.startsWith("--- ")) {
+            } else if (line.startsWith("--- ")) {
                 endEdit();
-                source = each.substring(4);
-            } else if (each.equals("@@")) {
+                sourcePath = line.substring(4);
+            } else if (line.equals("@@")) {
                 endEdit();
-            } else if (source != null) {
-                parseDiffLine(each);
-            } else if (trial.matches()) {
-                members = Integer.parseInt(trial.group(1));
-                seeds = Integer.parseInt(trial.group(2));
-                noticedBy = Pattern.compile(trial.group(3), Pattern.DOTALL);
+            } else if (sourcePath != null) {
+                parseDiffLine(line);
+            } else if (trialLine.matches()) {
+                members = Integer.parseInt(trialLine.group(1));
+                maxSeeds = Integer.parseInt(trialLine.group(2));
+                expectedFailure = Pattern.compile(trialLine.group(3), Pattern.DOTALL);
             } else {
-                story.add(each);
+                description.add(line);
             }
         }
 
-        private void parseDiffLine(String each) {
-            var content = each.substring(1) + "\n";
-            switch (each.charAt(0)) {
+        private void parseDiffLine(String line) {
+            var content = line.substring(1) + "\n";
+            switch (line.charAt(0)) {
                 case '-' -> before.append(content);
                 case '+' -> after.append(content);
                 case ' ' -> {
@@ -144,10 +144,10 @@ public final class Mutations {
             if (before.isEmpty() && after.isEmpty()) {
                 return;
             }
-            if (source == null || before.isEmpty()) {
+            if (sourcePath == null || before.isEmpty()) {
                 throw syntaxError("a diff needs a context or removed line");
             }
-            edits.add(new Mutation.Edit(source, before.toString(), after.toString()));
+            edits.add(new Mutation.Edit(sourcePath, before.toString(), after.toString()));
             before.setLength(0);
             after.setLength(0);
         }
@@ -157,19 +157,20 @@ public final class Mutations {
                 return;
             }
             endEdit();
-            if (noticedBy == null || edits.isEmpty()) {
+            if (expectedFailure == null || edits.isEmpty()) {
                 throw syntaxError(name + " needs a line 'members M, seeds N, noticed by: X' and a diff");
             }
-            mutations.add(new Mutation(name, area, String.join(" ", story), members, seeds, noticedBy, edits));
+            mutations.add(
+                    new Mutation(name, area, String.join(" ", description), members, maxSeeds, expectedFailure, edits));
             name = null;
-            story.clear();
-            noticedBy = null;
+            description.clear();
+            expectedFailure = null;
             edits.clear();
-            source = null;
+            sourcePath = null;
         }
 
-        private MutationException syntaxError(String what) {
-            return new MutationException(area + SUFFIX + ", line " + line + ": " + what);
+        private MutationException syntaxError(String message) {
+            return new MutationException(area + SUFFIX + ", line " + lineNumber + ": " + message);
         }
     }
 }

@@ -19,9 +19,9 @@ import picocli.CommandLine.Option;
 public final class MutationsCommand implements Callable<Integer> {
     private static final int BASELINE_SEEDS = 20;
     private static final int MAX_MESSAGE_LENGTH = 200;
-    private static final String NAME = "%-62s";
-    private static final String REST = " %5s %6s  %s%n";
-    private static final String ROW = NAME + REST;
+    private static final String NAME_FORMAT = "%-62s";
+    private static final String RESULT_FORMAT = " %5s %6s  %s%n";
+    private static final String ROW_FORMAT = NAME_FORMAT + RESULT_FORMAT;
 
     @Option(
             names = "--only",
@@ -38,8 +38,8 @@ public final class MutationsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws InterruptedException {
-        var chosen = Mutations.all().stream().filter(this::isChosen).toList();
-        if (chosen.isEmpty()) {
+        var selected = Mutations.all().stream().filter(this::isSelected).toList();
+        if (selected.isEmpty()) {
             System.err.println(
                     "--only: there is no area and no mutation with '" + only + "' in its name; --list shows all");
             return CommandLine.ExitCode.USAGE;
@@ -49,69 +49,72 @@ public final class MutationsCommand implements Callable<Integer> {
             return CommandLine.ExitCode.USAGE;
         }
         if (list) {
-            chosen.forEach(mutation -> System.out.println(mutation + "\n    " + mutation.story()));
+            selected.forEach(mutation -> System.out.println(mutation + "\n    " + mutation.description()));
             return CommandLine.ExitCode.OK;
         }
         Logger.getLogger("").setLevel(Level.OFF);
-        return runAll(chosen);
+        return runAll(selected);
     }
 
-    private boolean isChosen(Mutation mutation) {
+    private boolean isSelected(Mutation mutation) {
         return only == null || mutation.area().equals(only) || mutation.name().contains(only);
     }
 
-    private int runAll(List<Mutation> chosen) throws InterruptedException {
-        System.out.printf(ROW, "mutation", "seeds", "time", "noticed by");
-        var failed = new ArrayList<String>();
+    private int runAll(List<Mutation> selected) throws InterruptedException {
+        System.out.printf(ROW_FORMAT, "mutation", "seeds", "time", "noticed by");
+        var failedNames = new ArrayList<String>();
         // The unmutated baseline runs only with the full list, because it is slow and irrelevant to a single mutation.
         for (int members : only == null ? new int[] {1, 3} : new int[0]) {
             var name = "none, with " + members + (members == 1 ? " member" : " members");
-            if (runAndPrint(name, () -> Trial.unchanged(members, BASELINE_SEEDS))) {
-                failed.add(name);
+            if (runAndPrint(name, () -> Trial.baseline(members, BASELINE_SEEDS))) {
+                failedNames.add(name);
             }
         }
-        for (var mutation : chosen) {
-            int maxSeeds = seeds != null ? seeds : mutation.seeds();
+        for (var mutation : selected) {
+            int maxSeeds = seeds != null ? seeds : mutation.maxSeeds();
             if (!runAndPrint(mutation.name(), () -> Trial.of(mutation, maxSeeds))) {
-                failed.add(mutation.name());
+                failedNames.add(mutation.name());
             }
         }
-        System.out.println(chosen.size() + " mutations"
-                + (failed.isEmpty() ? ", all detected" : "; unexpected results: " + String.join(", ", failed)));
-        return failed.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+        System.out.println(selected.size() + " mutations"
+                + (failedNames.isEmpty()
+                        ? ", all detected"
+                        : "; unexpected results: " + String.join(", ", failedNames)));
+        return failedNames.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
-    private interface Work {
+    private interface TrialTask {
         Trial.Result run() throws InterruptedException;
     }
 
     /// Prints one row: the name before the trial runs, and the result afterward.
     ///
     /// @return whether the trial detected the expected failure
-    private static boolean runAndPrint(String name, Work work) throws InterruptedException {
-        System.out.printf(NAME, name);
+    private static boolean runAndPrint(String name, TrialTask task) throws InterruptedException {
+        System.out.printf(NAME_FORMAT, name);
         System.out.flush();
         try {
-            var result = work.run();
-            var others = result.others() > 0 ? " (%d other failures)".formatted(result.others()) : "";
+            var result = task.run();
+            var otherFailures =
+                    result.otherFailures() > 0 ? " (%d other failures)".formatted(result.otherFailures()) : "";
             System.out.printf(
-                    REST,
-                    result.isNoticed() ? result.seed() + 1 : "-",
-                    result.nanos() / 1_000_000_000 + " s",
-                    complaint(result) + others);
-            return result.isNoticed();
-        } catch (MutationException invalid) {
-            System.out.printf(REST, "-", "-", invalid.getMessage());
+                    RESULT_FORMAT,
+                    result.isDetected() ? result.seed() + 1 : "-",
+                    result.elapsedNanos() / 1_000_000_000 + " s",
+                    summarizeFailure(result) + otherFailures);
+            return result.isDetected();
+        } catch (MutationException e) {
+            System.out.printf(RESULT_FORMAT, "-", "-", e.getMessage());
             return false;
         }
     }
 
-    private static String complaint(Trial.Result result) {
-        var complaint = result.complaint();
-        if (complaint == null) {
+    private static String summarizeFailure(Trial.Result result) {
+        var message = result.failureMessage();
+        if (message == null) {
             return "not detected";
         }
-        var line = complaint.lines().findFirst().orElse("").replaceFirst("^(\\w+\\.)*(AssertionError|Violation): ", "");
+        var line = message.lines().findFirst().orElse("").replaceFirst("^(\\w+\\.)*(AssertionError|Violation): ", "");
         return line.length() > MAX_MESSAGE_LENGTH ? line.substring(0, MAX_MESSAGE_LENGTH) + "..." : line;
     }
 }

@@ -16,125 +16,126 @@ public final class Trial {
     /// The result of a trial.
     ///
     /// @param seed the first seed that produced the expected failure, or -1 if none did
-    /// @param complaint the failure message of that seed, or else the first other failure message, if any
-    /// @param others the number of other seeds that failed
-    /// @param nanos the elapsed time
-    public record Result(long seed, @Nullable String complaint, int others, long nanos) {
-        public boolean isNoticed() {
+    /// @param failureMessage the failure message of that seed, or else the first other failure message, if any
+    /// @param otherFailures the number of other seeds that failed
+    /// @param elapsedNanos the elapsed time
+    public record Result(long seed, @Nullable String failureMessage, int otherFailures, long elapsedNanos) {
+        public boolean isDetected() {
             return seed >= 0;
         }
     }
 
     /// The CPU time limit per seed. Without a mutation, no seed takes a tenth of it.
-    private static final long SEED_NANOS = 60_000_000_000L;
+    private static final long SEED_CPU_LIMIT_NANOS = 60_000_000_000L;
 
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
     /// A seed in progress.
     ///
     /// @param cpuNanos the thread's CPU time when the seed started
-    /// @param began the wall-clock start time, used to detect a blocked thread
-    private record Running(Thread thread, long cpuNanos, long began) {
-        static Running here() {
-            return new Running(Thread.currentThread(), THREADS.getCurrentThreadCpuTime(), System.nanoTime());
+    /// @param startNanos the wall-clock start time, used to detect a blocked thread
+    private record RunningSeed(Thread thread, long cpuNanos, long startNanos) {
+        static RunningSeed onCurrentThread() {
+            return new RunningSeed(Thread.currentThread(), THREADS.getCurrentThreadCpuTime(), System.nanoTime());
         }
 
         boolean isOverdue() {
-            return THREADS.getThreadCpuTime(thread.threadId()) - cpuNanos > SEED_NANOS
-                    || System.nanoTime() - began > 10 * SEED_NANOS;
+            return THREADS.getThreadCpuTime(thread.threadId()) - cpuNanos > SEED_CPU_LIMIT_NANOS
+                    || System.nanoTime() - startNanos > 10 * SEED_CPU_LIMIT_NANOS;
         }
     }
 
     /// Runs the simulation with a seed.
     private final IntConsumer simulation;
 
-    private final int seeds;
-    private final Pattern noticedBy;
+    private final int maxSeeds;
+    private final Pattern expectedFailure;
 
     @GuardedBy("this")
     private final TreeMap<Integer, String> failures = new TreeMap<>();
 
     @GuardedBy("this")
-    private final TreeMap<Integer, Running> running = new TreeMap<>();
+    private final TreeMap<Integer, RunningSeed> running = new TreeMap<>();
 
     @GuardedBy("this")
-    private int next;
+    private int nextSeed;
 
     @GuardedBy("this")
-    private int first = Integer.MAX_VALUE;
+    private int firstDetectingSeed = Integer.MAX_VALUE;
 
-    private Trial(IntConsumer simulation, int seeds, Pattern noticedBy) {
+    private Trial(IntConsumer simulation, int maxSeeds, Pattern expectedFailure) {
         this.simulation = simulation;
-        this.seeds = seeds;
-        this.noticedBy = noticedBy;
+        this.maxSeeds = maxSeeds;
+        this.expectedFailure = expectedFailure;
     }
 
     /// Runs a trial of a mutation.
     ///
-    /// @param seeds the maximum number of seeds
+    /// @param maxSeeds the maximum number of seeds
     /// @throws MutationException if the mutation does not apply or compile
-    public static Result of(Mutation mutation, int seeds) throws InterruptedException {
+    public static Result of(Mutation mutation, int maxSeeds) throws InterruptedException {
         var mutant = Mutant.of(mutation.edits());
         int members = mutation.members();
         IntConsumer simulation = mutation.area().equals(Mutations.AUTOPILOT)
                 ? seed -> mutant.simulateAutopilot(seed, members)
                 : seed -> mutant.simulate(seed, members);
-        return run(simulation, seeds, mutation.noticedBy());
+        return run(simulation, maxSeeds, mutation.expectedFailure());
     }
 
     /// Runs a trial of the unmutated product, in which no seed should fail.
-    public static Result unchanged(int members, int seeds) throws InterruptedException {
+    public static Result baseline(int members, int maxSeeds) throws InterruptedException {
         var product = Mutant.of(List.of());
-        return run(seed -> product.simulate(seed, members), seeds, Pattern.compile(""));
+        return run(seed -> product.simulate(seed, members), maxSeeds, Pattern.compile(""));
     }
 
-    private static Result run(IntConsumer simulation, int seeds, Pattern noticedBy) throws InterruptedException {
-        long began = System.nanoTime();
-        var trial = new Trial(simulation, seeds, noticedBy);
+    private static Result run(IntConsumer simulation, int maxSeeds, Pattern expectedFailure)
+            throws InterruptedException {
+        long startNanos = System.nanoTime();
+        var trial = new Trial(simulation, maxSeeds, expectedFailure);
         for (int i = Runtime.getRuntime().availableProcessors(); i > 0; i--) {
             trial.startWorker();
         }
         trial.await();
-        return trial.result(System.nanoTime() - began);
+        return trial.result(System.nanoTime() - startNanos);
     }
 
     private void startWorker() {
         Thread.ofPlatform().daemon(true).name("seeds").start(() -> {
-            for (int seed = nextSeed(); seed >= 0 && finishSeed(seed, runSeed(seed)); seed = nextSeed()) {}
+            for (int seed = claimSeed(); seed >= 0 && finishSeed(seed, runSeed(seed)); seed = claimSeed()) {}
         });
     }
 
-    private synchronized int nextSeed() {
-        if (next >= Math.min(seeds, first)) {
+    private synchronized int claimSeed() {
+        if (nextSeed >= Math.min(maxSeeds, firstDetectingSeed)) {
             return -1;
         }
-        running.put(next, Running.here());
-        return next++;
+        running.put(nextSeed, RunningSeed.onCurrentThread());
+        return nextSeed++;
     }
 
     private @Nullable String runSeed(int seed) {
         try {
             simulation.accept(seed);
             return null;
-        } catch (AssertionError noticed) {
+        } catch (AssertionError e) {
             // The cause omits the replay instructions and the trace.
-            var cause = noticed.getCause();
-            return String.valueOf(cause == null ? noticed : cause);
-        } catch (RuntimeException | Error broken) {
+            var cause = e.getCause();
+            return String.valueOf(cause == null ? e : cause);
+        } catch (RuntimeException | Error e) {
             // The members are so broken that the clients or checkers themselves fail.
-            return String.valueOf(broken);
+            return String.valueOf(e);
         }
     }
 
     /// Records the result of a seed. Returns false if the seed was already abandoned.
-    private synchronized boolean finishSeed(int seed, @Nullable String complaint) {
+    private synchronized boolean finishSeed(int seed, @Nullable String failureMessage) {
         if (running.remove(seed) == null) {
             return false;
         }
-        if (complaint != null) {
-            failures.put(seed, complaint);
-            if (noticedBy.matcher(complaint).find()) {
-                first = Math.min(first, seed);
+        if (failureMessage != null) {
+            failures.put(seed, failureMessage);
+            if (expectedFailure.matcher(failureMessage).find()) {
+                firstDetectingSeed = Math.min(firstDetectingSeed, seed);
             }
         }
         notifyAll();
@@ -144,23 +145,24 @@ public final class Trial {
     /// Waits for the trial to finish. Seeds below the detecting one run to completion, so that the result is
     /// deterministic.
     private synchronized void await() throws InterruptedException {
-        while (next < Math.min(seeds, first) || !running.isEmpty()) {
+        while (nextSeed < Math.min(maxSeeds, firstDetectingSeed) || !running.isEmpty()) {
             wait(1_000);
-            for (var each : Map.copyOf(running).entrySet()) {
-                if (each.getValue().isOverdue()) {
+            for (var entry : Map.copyOf(running).entrySet()) {
+                if (entry.getValue().isOverdue()) {
                     // A thread cannot be stopped, so abandon it until the JVM exits and start a replacement.
-                    finishSeed(each.getKey(), "seed " + each.getKey() + " does not end");
+                    finishSeed(entry.getKey(), "seed " + entry.getKey() + " does not end");
                     startWorker();
                 }
             }
         }
     }
 
-    private synchronized Result result(long nanos) {
-        boolean noticed = first < seeds;
-        var shown = noticed
-                ? failures.get(first)
+    private synchronized Result result(long elapsedNanos) {
+        boolean isDetected = firstDetectingSeed < maxSeeds;
+        var message = isDetected
+                ? failures.get(firstDetectingSeed)
                 : failures.isEmpty() ? null : failures.firstEntry().getValue();
-        return new Result(noticed ? first : -1, shown, failures.size() - (noticed ? 1 : 0), nanos);
+        return new Result(
+                isDetected ? firstDetectingSeed : -1, message, failures.size() - (isDetected ? 1 : 0), elapsedNanos);
     }
 }

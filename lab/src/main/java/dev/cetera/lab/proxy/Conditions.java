@@ -6,16 +6,15 @@ package dev.cetera.lab.proxy;
 /// @param jitterNanos the maximum additional delay; a connection's chunks stay in order
 /// @param bytesPerSecond the rate limit per connection
 /// @param snapshotBytes the number of snapshot bytes after which a connection is reset
-public record Conditions(
-        LinkState passage, long delayNanos, long jitterNanos, long bytesPerSecond, long snapshotBytes) {
+public record Conditions(LinkState state, long delayNanos, long jitterNanos, long bytesPerSecond, long snapshotBytes) {
     /// A link without faults.
-    public static final Conditions FAIR = new Conditions(LinkState.OPEN, 0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
+    public static final Conditions HEALTHY = new Conditions(LinkState.OPEN, 0, 0, Long.MAX_VALUE, Long.MAX_VALUE);
 
     /// A link that withholds all bytes, without signaling an error.
-    public static final Conditions SILENT = FAIR.with(LinkState.SILENT);
+    public static final Conditions SILENT = HEALTHY.with(LinkState.SILENT);
 
     /// A link that resets existing and new connections.
-    public static final Conditions REFUSED = FAIR.with(LinkState.REFUSED);
+    public static final Conditions REFUSED = HEALTHY.with(LinkState.REFUSED);
 
     /// Whether a link forwards bytes.
     public enum LinkState {
@@ -32,19 +31,19 @@ public record Conditions(
         }
     }
 
-    public Conditions with(LinkState newPassage) {
-        return new Conditions(newPassage, delayNanos, jitterNanos, bytesPerSecond, snapshotBytes);
+    public Conditions with(LinkState newState) {
+        return new Conditions(newState, delayNanos, jitterNanos, bytesPerSecond, snapshotBytes);
     }
 
     public Conditions withDelay(long newDelayNanos, long newJitterNanos) {
-        return new Conditions(passage, newDelayNanos, newJitterNanos, bytesPerSecond, snapshotBytes);
+        return new Conditions(state, newDelayNanos, newJitterNanos, bytesPerSecond, snapshotBytes);
     }
 
     public Conditions withRate(long newBytesPerSecond) {
-        return new Conditions(passage, delayNanos, jitterNanos, newBytesPerSecond, snapshotBytes);
+        return new Conditions(state, delayNanos, jitterNanos, newBytesPerSecond, snapshotBytes);
     }
 
-    public Conditions withSnapshotsBrokenAfter(long bytes) {
-        return new Conditions(passage, delayNanos, jitterNanos, bytesPerSecond, bytes);
+    public Conditions withSnapshotsAbortedAfter(long bytes) {
+        return new Conditions(state, delayNanos, jitterNanos, bytesPerSecond, bytes);
     }
 }

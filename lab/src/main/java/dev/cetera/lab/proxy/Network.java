@@ -21,9 +21,9 @@ public final class Network implements AutoCloseable {
     /// The name of an unidentified sender.
     public static final String UNKNOWN = "unknown";
 
-    private record Pair(String from, String to) {}
+    private record Link(String from, String to) {}
 
-    private final Map<Pair, Conditions> conditions = new HashMap<>();
+    private final Map<Link, Conditions> conditions = new HashMap<>();
     /// Endpoint names by member ID. Concurrent, unlike the other fields, because it is read for every chunk.
     private final Map<String, String> names = new ConcurrentHashMap<>();
     private final Set<ProxyConnection> connections = new HashSet<>();
@@ -31,46 +31,46 @@ public final class Network implements AutoCloseable {
     private final Map<String, Integer> snapshotsTo = new HashMap<>();
     private int abortedSnapshots;
 
-    /// Registers `name` for the member whose hexadecimal ID is `identity`.
-    public void know(String identity, String name) {
-        names.put(identity.toLowerCase(Locale.ROOT), name);
+    /// Registers `name` for the member whose hexadecimal ID is `memberId`.
+    public void register(String memberId, String name) {
+        names.put(memberId.toLowerCase(Locale.ROOT), name);
     }
 
-    /// Starts a peer proxy from `entrance` to the server `to`, which listens on the loopback `port`.
+    /// Starts a peer proxy from `serverSocket` to the server `to`, which listens on the loopback `port`.
     /// [PeerRequestInspector] identifies the sender of each connection.
-    public synchronized Proxy peers(String to, ServerSocket entrance, int port) {
-        return proxy(UNKNOWN, to, entrance, port);
+    public synchronized Proxy startPeerProxy(String to, ServerSocket serverSocket, int port) {
+        return startProxy(UNKNOWN, to, serverSocket, port);
     }
 
-    /// Starts a client proxy, like [#peers], but attributes every connection to `from`.
-    public synchronized Proxy clients(String from, String to, ServerSocket entrance, int port) {
-        return proxy(from, to, entrance, port);
+    /// Starts a client proxy, like [#startPeerProxy], but attributes every connection to `from`.
+    public synchronized Proxy startClientProxy(String from, String to, ServerSocket serverSocket, int port) {
+        return startProxy(from, to, serverSocket, port);
     }
 
-    private Proxy proxy(String from, String to, ServerSocket entrance, int port) {
-        var proxy = new Proxy(this, from, to, entrance, port);
+    private Proxy startProxy(String from, String to, ServerSocket serverSocket, int port) {
+        var proxy = new Proxy(this, from, to, serverSocket, port);
         proxies.add(proxy);
         proxy.open();
         return proxy;
     }
 
     /// Sets the conditions from `from` to `to`, for both existing and new connections.
-    public void set(String from, String to, Conditions now) {
+    public void set(String from, String to, Conditions linkConditions) {
         List<ProxyConnection> toReset = List.of();
         synchronized (this) {
-            conditions.put(new Pair(from, to), now);
+            conditions.put(new Link(from, to), linkConditions);
             notifyAll();
-            if (now.passage() == Conditions.LinkState.REFUSED) {
-                toReset = between(from, to);
+            if (linkConditions.state() == Conditions.LinkState.REFUSED) {
+                toReset = connectionsBetween(from, to);
             }
         }
         toReset.forEach(ProxyConnection::reset);
     }
 
     /// Sets the conditions in both directions.
-    public void setBetween(String one, String other, Conditions now) {
-        set(one, other, now);
-        set(other, one, now);
+    public void setBetween(String first, String second, Conditions linkConditions) {
+        set(first, second, linkConditions);
+        set(second, first, linkConditions);
     }
 
     /// Removes all faults. Silenced connections resume and deliver their buffered bytes.
@@ -80,17 +80,17 @@ public final class Network implements AutoCloseable {
     }
 
     /// Resets all connections between two endpoints, whichever side opened them. Buffered bytes are lost.
-    public void reset(String one, String other) {
+    public void reset(String first, String second) {
         List<ProxyConnection> toReset;
         synchronized (this) {
-            toReset = between(one, other);
+            toReset = connectionsBetween(first, second);
         }
         toReset.forEach(ProxyConnection::reset);
     }
 
-    private List<ProxyConnection> between(String one, String other) {
+    private List<ProxyConnection> connectionsBetween(String first, String second) {
         return connections.stream()
-                .filter(proxyConnection -> proxyConnection.isBetween(one, other))
+                .filter(proxyConnection -> proxyConnection.isBetween(first, second))
                 .toList();
     }
 
@@ -100,55 +100,56 @@ public final class Network implements AutoCloseable {
     }
 
     /// Returns the number of snapshot transfers that the proxies aborted on purpose.
-    public synchronized int snapshotsBroken() {
+    public synchronized int abortedSnapshotCount() {
         return abortedSnapshots;
     }
 
-    /// Waits until more than `seen` snapshot transfers to `to` have started. Returns false on timeout.
-    public synchronized boolean awaitSnapshot(String to, int seen, long timeoutNanos) throws InterruptedException {
-        long begin = System.nanoTime();
-        while (snapshotsTo(to) <= seen) {
-            long left = timeoutNanos - (System.nanoTime() - begin);
-            if (left <= 0) {
+    /// Waits until more than `previousCount` snapshot transfers to `to` have started. Returns false on timeout.
+    public synchronized boolean awaitSnapshot(String to, int previousCount, long timeoutNanos)
+            throws InterruptedException {
+        long startNanos = System.nanoTime();
+        while (snapshotsTo(to) <= previousCount) {
+            long remainingNanos = timeoutNanos - (System.nanoTime() - startNanos);
+            if (remainingNanos <= 0) {
                 return false;
             }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
         return true;
     }
 
-    synchronized Conditions now(String from, String to) {
-        return conditions.getOrDefault(new Pair(from, to), Conditions.FAIR);
+    synchronized Conditions conditionsOf(String from, String to) {
+        return conditions.getOrDefault(new Link(from, to), Conditions.HEALTHY);
     }
 
     /// Blocks while the pipe's link is silent and the connection is open, then returns the current conditions.
     synchronized Conditions awaitOpen(ProxyConnection proxyConnection, Pipe pipe) throws InterruptedException {
-        Conditions now = now(pipe.from(), pipe.to());
-        while (now.passage() == Conditions.LinkState.SILENT && !proxyConnection.ended()) {
+        Conditions linkConditions = conditionsOf(pipe.from(), pipe.to());
+        while (linkConditions.state() == Conditions.LinkState.SILENT && !proxyConnection.isClosed()) {
             wait();
-            now = now(pipe.from(), pipe.to());
+            linkConditions = conditionsOf(pipe.from(), pipe.to());
         }
-        return now;
+        return linkConditions;
     }
 
-    String nameOf(String identity) {
-        return names.getOrDefault(identity, UNKNOWN);
+    String nameOf(String memberId) {
+        return names.getOrDefault(memberId, UNKNOWN);
     }
 
-    synchronized void snapshotBegins(String to) {
+    synchronized void onSnapshotStarted(String to) {
         snapshotsTo.merge(to, 1, Integer::sum);
         notifyAll();
     }
 
-    synchronized void snapshotBroken() {
+    synchronized void onSnapshotAborted() {
         abortedSnapshots++;
     }
 
-    synchronized void begun(ProxyConnection proxyConnection) {
+    synchronized void onConnectionOpened(ProxyConnection proxyConnection) {
         connections.add(proxyConnection);
     }
 
-    synchronized void ended(ProxyConnection proxyConnection) {
+    synchronized void onConnectionClosed(ProxyConnection proxyConnection) {
         connections.remove(proxyConnection);
         notifyAll();
     }
@@ -157,7 +158,7 @@ public final class Network implements AutoCloseable {
     @Override
     public void close() throws IOException {
         List<Proxy> openProxies;
-        List<ProxyConnection> left;
+        List<ProxyConnection> openConnections;
         synchronized (this) {
             openProxies = List.copyOf(proxies);
         }
@@ -165,8 +166,8 @@ public final class Network implements AutoCloseable {
             openProxy.close();
         }
         synchronized (this) {
-            left = List.copyOf(connections);
+            openConnections = List.copyOf(connections);
         }
-        left.forEach(ProxyConnection::reset);
+        openConnections.forEach(ProxyConnection::reset);
     }
 }

@@ -11,35 +11,36 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the reading thread, except for [#carriesSnapshot].
 final class PeerRequestInspector {
-    private static final String SENDER = "\r\nx-server-from:";
-    private static final String SNAPSHOT = "post /raft/snapshot ";
-    private static final String RESUMABLE_SNAPSHOT = "post /raft/snapshot/parts ";
+    private static final String SENDER_HEADER = "\r\nx-server-from:";
+    private static final String SNAPSHOT_REQUEST = "post /raft/snapshot ";
+    private static final String RESUMABLE_SNAPSHOT_REQUEST = "post /raft/snapshot/parts ";
 
     /// The characters kept from the previous chunk, enough to match a header that spans two chunks.
     private static final int OVERLAP = 64;
 
     private String tail = "";
-    private @Nullable String identity;
-    private @Nullable String unreportedIdentity;
-    private volatile boolean snapshot;
+    private @Nullable String senderId;
+    private @Nullable String unreportedSenderId;
+    private volatile boolean hasSnapshot;
     private boolean unreportedSnapshot;
 
     void inspect(byte[] bytes, int length) {
-        if (identity != null && snapshot) {
+        if (senderId != null && hasSnapshot) {
             return;
         }
         // ISO 8859-1 maps every byte to exactly one character.
         String text = tail + new String(bytes, 0, length, StandardCharsets.ISO_8859_1).toLowerCase(Locale.ROOT);
-        if (identity == null) {
-            int at = text.indexOf(SENDER);
-            int end = at < 0 ? -1 : text.indexOf('\r', at + SENDER.length());
+        if (senderId == null) {
+            int headerStart = text.indexOf(SENDER_HEADER);
+            int end = headerStart < 0 ? -1 : text.indexOf('\r', headerStart + SENDER_HEADER.length());
             if (end >= 0) {
-                identity = text.substring(at + SENDER.length(), end).strip();
-                unreportedIdentity = identity;
+                senderId = text.substring(headerStart + SENDER_HEADER.length(), end)
+                        .strip();
+                unreportedSenderId = senderId;
             }
         }
-        if (!snapshot && (text.contains(SNAPSHOT) || text.contains(RESUMABLE_SNAPSHOT))) {
-            snapshot = true;
+        if (!hasSnapshot && (text.contains(SNAPSHOT_REQUEST) || text.contains(RESUMABLE_SNAPSHOT_REQUEST))) {
+            hasSnapshot = true;
             unreportedSnapshot = true;
         }
         tail = text.substring(Math.max(0, text.length() - OVERLAP));
@@ -47,14 +48,14 @@ final class PeerRequestInspector {
 
     /// Returns the sender's hexadecimal member ID if it was found since the last call, otherwise null.
     @Nullable
-    String newIdentity() {
-        String found = unreportedIdentity;
-        unreportedIdentity = null;
-        return found;
+    String pollSenderId() {
+        String memberId = unreportedSenderId;
+        unreportedSenderId = null;
+        return memberId;
     }
 
     /// Returns whether a snapshot has started since the last call.
-    boolean snapshotStarted() {
+    boolean pollSnapshotStarted() {
         boolean started = unreportedSnapshot;
         unreportedSnapshot = false;
         return started;
@@ -62,6 +63,6 @@ final class PeerRequestInspector {
 
     /// Returns whether a snapshot request has been seen on this connection.
     boolean carriesSnapshot() {
-        return snapshot;
+        return hasSnapshot;
     }
 }

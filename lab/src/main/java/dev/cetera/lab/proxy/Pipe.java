@@ -25,21 +25,21 @@ final class Pipe {
     }
 
     /// A chunk and its earliest delivery time. Null `bytes` marks the end of the stream.
-    private record Piece(byte @Nullable [] bytes, long dueNanos) {}
+    private record Chunk(byte @Nullable [] bytes, long dueNanos) {}
 
     private final Network network;
     private final ProxyConnection proxyConnection;
     private final Socket source;
     private final Socket sink;
     private final Direction direction;
-    private final BlockingQueue<Piece> queue = new ArrayBlockingQueue<>(MAX_CHUNKS);
+    private final BlockingQueue<Chunk> queue = new ArrayBlockingQueue<>(MAX_CHUNKS);
     private final Thread reader;
     private final Thread writer;
     private volatile boolean ended;
 
     // Reader thread only
     private final PeerRequestInspector peerRequestInspector = new PeerRequestInspector();
-    private final boolean sniffs;
+    private final boolean inspectsRequests;
     private long lastDueNanos = System.nanoTime();
 
     // Writer thread only
@@ -51,12 +51,13 @@ final class Pipe {
         this.source = source;
         this.sink = sink;
         this.direction = direction;
-        this.sniffs = direction == Direction.REQUESTS && proxyConnection.from().equals(Network.UNKNOWN);
+        this.inspectsRequests =
+                direction == Direction.REQUESTS && proxyConnection.from().equals(Network.UNKNOWN);
         this.reader = Thread.ofVirtual().name("read " + direction).unstarted(this::read);
         this.writer = Thread.ofVirtual().name("write " + direction).unstarted(this::write);
     }
 
-    void begin() {
+    void start() {
         reader.start();
         writer.start();
     }
@@ -71,7 +72,7 @@ final class Pipe {
         return direction == Direction.REQUESTS ? proxyConnection.to() : proxyConnection.from();
     }
 
-    boolean ended() {
+    boolean isEnded() {
         return ended;
     }
 
@@ -85,83 +86,84 @@ final class Pipe {
             var in = source.getInputStream();
             byte[] buffer = new byte[CHUNK_BYTES];
             for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                if (sniffs) {
-                    sniff(buffer, n);
+                if (inspectsRequests) {
+                    inspect(buffer, n);
                 }
-                queue.put(new Piece(Arrays.copyOf(buffer, n), due()));
+                queue.put(new Chunk(Arrays.copyOf(buffer, n), nextDueNanos()));
             }
-            queue.put(new Piece(null, due()));
-        } catch (IOException disconnected) {
+            queue.put(new Chunk(null, nextDueNanos()));
+        } catch (IOException e) {
             proxyConnection.reset();
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void sniff(byte[] bytes, int length) {
+    private void inspect(byte[] bytes, int length) {
         peerRequestInspector.inspect(bytes, length);
-        String identity = peerRequestInspector.newIdentity();
-        if (identity != null) {
-            proxyConnection.identify(identity);
+        String memberId = peerRequestInspector.pollSenderId();
+        if (memberId != null) {
+            proxyConnection.identify(memberId);
         }
-        if (peerRequestInspector.snapshotStarted()) {
-            network.snapshotBegins(proxyConnection.to());
+        if (peerRequestInspector.pollSnapshotStarted()) {
+            network.onSnapshotStarted(proxyConnection.to());
         }
     }
 
-    private long due() {
-        Conditions now = network.now(from(), to());
-        long jitter = now.jitterNanos() == 0 ? 0 : ThreadLocalRandom.current().nextLong(now.jitterNanos());
-        long due = System.nanoTime() + now.delayNanos() + jitter;
-        lastDueNanos = due - lastDueNanos > 0 ? due : lastDueNanos;
+    private long nextDueNanos() {
+        Conditions conditions = network.conditionsOf(from(), to());
+        long jitter =
+                conditions.jitterNanos() == 0 ? 0 : ThreadLocalRandom.current().nextLong(conditions.jitterNanos());
+        long dueNanos = System.nanoTime() + conditions.delayNanos() + jitter;
+        lastDueNanos = dueNanos - lastDueNanos > 0 ? dueNanos : lastDueNanos;
         return lastDueNanos;
     }
 
     private void write() {
         try {
             var out = sink.getOutputStream();
-            for (Piece piece = queue.take(); ; piece = queue.take()) {
-                sleepUntil(piece.dueNanos());
-                Conditions now = network.awaitOpen(proxyConnection, this);
-                byte[] bytes = piece.bytes();
+            for (Chunk chunk = queue.take(); ; chunk = queue.take()) {
+                sleepUntil(chunk.dueNanos());
+                Conditions conditions = network.awaitOpen(proxyConnection, this);
+                byte[] bytes = chunk.bytes();
                 if (bytes == null) {
                     sink.shutdownOutput();
                     ended = true;
-                    proxyConnection.pipeEnded();
+                    proxyConnection.onPipeEnded();
                     return;
                 }
-                if (now.passage() == Conditions.LinkState.REFUSED || breaksSnapshot(now, bytes.length)) {
+                if (conditions.state() == Conditions.LinkState.REFUSED || abortsSnapshot(conditions, bytes.length)) {
                     proxyConnection.reset();
                     return;
                 }
                 out.write(bytes);
-                if (now.bytesPerSecond() != Long.MAX_VALUE) {
-                    TimeUnit.NANOSECONDS.sleep(bytes.length * 1_000_000_000L / now.bytesPerSecond());
+                if (conditions.bytesPerSecond() != Long.MAX_VALUE) {
+                    TimeUnit.NANOSECONDS.sleep(bytes.length * 1_000_000_000L / conditions.bytesPerSecond());
                 }
             }
-        } catch (IOException disconnected) {
+        } catch (IOException e) {
             proxyConnection.reset();
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private boolean breaksSnapshot(Conditions now, int length) {
+    private boolean abortsSnapshot(Conditions conditions, int length) {
         if (!peerRequestInspector.carriesSnapshot()) {
             return false;
         }
         snapshotBytes += length;
-        boolean breaks = snapshotBytes > now.snapshotBytes();
-        if (breaks) {
-            network.snapshotBroken();
+        boolean aborts = snapshotBytes > conditions.snapshotBytes();
+        if (aborts) {
+            network.onSnapshotAborted();
         }
-        return breaks;
+        return aborts;
     }
 
     private static void sleepUntil(long nanos) throws InterruptedException {
-        long left = nanos - System.nanoTime();
-        if (left > 0) {
-            TimeUnit.NANOSECONDS.sleep(left);
+        long remainingNanos = nanos - System.nanoTime();
+        if (remainingNanos > 0) {
+            TimeUnit.NANOSECONDS.sleep(remainingNanos);
         }
     }
 }

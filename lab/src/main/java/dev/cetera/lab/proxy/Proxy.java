@@ -12,56 +12,56 @@ public final class Proxy implements AutoCloseable {
     private final Network network;
     private final String from;
     private final String to;
-    private final ServerSocket entrance;
-    private final int port;
+    private final ServerSocket serverSocket;
+    private final int targetPort;
 
-    Proxy(Network network, String from, String to, ServerSocket entrance, int port) {
+    Proxy(Network network, String from, String to, ServerSocket serverSocket, int targetPort) {
         this.network = network;
         this.from = from;
         this.to = to;
-        this.entrance = entrance;
-        this.port = port;
+        this.serverSocket = serverSocket;
+        this.targetPort = targetPort;
     }
 
     /// Returns the port on which the proxy listens.
-    public int entrance() {
-        return entrance.getLocalPort();
+    public int listenPort() {
+        return serverSocket.getLocalPort();
     }
 
     void open() {
-        Thread.ofVirtual().name("proxy of " + to).start(this::serve);
+        Thread.ofVirtual().name("proxy of " + to).start(this::acceptLoop);
     }
 
-    private void serve() {
-        while (!entrance.isClosed()) {
-            Socket caller;
+    private void acceptLoop() {
+        while (!serverSocket.isClosed()) {
+            Socket clientSocket;
             try {
-                caller = entrance.accept();
-            } catch (IOException closed) {
+                clientSocket = serverSocket.accept();
+            } catch (IOException e) {
                 return;
             }
-            Thread.ofVirtual().name("connection to " + to).start(() -> connect(caller));
+            Thread.ofVirtual().name("connection to " + to).start(() -> connect(clientSocket));
         }
     }
 
-    private void connect(Socket caller) {
-        if (network.now(from, to).passage() == Conditions.LinkState.REFUSED) {
-            ProxyConnection.reset(caller);
+    private void connect(Socket clientSocket) {
+        if (network.conditionsOf(from, to).state() == Conditions.LinkState.REFUSED) {
+            ProxyConnection.reset(clientSocket);
             return;
         }
         try {
-            caller.setTcpNoDelay(true);
-            var callee = new Socket(InetAddress.getLoopbackAddress(), port);
-            callee.setTcpNoDelay(true);
-            new ProxyConnection(network, from, to, caller, callee).begin();
-        } catch (IOException serverDown) {
-            ProxyConnection.reset(caller);
+            clientSocket.setTcpNoDelay(true);
+            var targetSocket = new Socket(InetAddress.getLoopbackAddress(), targetPort);
+            targetSocket.setTcpNoDelay(true);
+            new ProxyConnection(network, from, to, clientSocket, targetSocket).start();
+        } catch (IOException e) {
+            ProxyConnection.reset(clientSocket);
         }
     }
 
     /// Stops accepting connections. Existing connections stay open.
     @Override
     public void close() throws IOException {
-        entrance.close();
+        serverSocket.close();
     }
 }

@@ -10,36 +10,36 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: the pipes run on their own threads, and any thread may close the connection.
 final class ProxyConnection {
     private final Network network;
-    private final Socket caller;
-    private final Socket callee;
+    private final Socket clientSocket;
+    private final Socket targetSocket;
     private final Pipe requestPipe;
     private final Pipe responsePipe;
-    private volatile boolean ended;
+    private volatile boolean closed;
     private final String from;
     private final String to;
     /// The member ID from the caller's requests, or null until one has been seen.
-    private volatile @Nullable String identity;
+    private volatile @Nullable String senderId;
 
-    ProxyConnection(Network network, String from, String to, Socket caller, Socket callee) {
+    ProxyConnection(Network network, String from, String to, Socket clientSocket, Socket targetSocket) {
         this.network = network;
         this.from = from;
         this.to = to;
-        this.caller = caller;
-        this.callee = callee;
-        this.requestPipe = new Pipe(network, this, caller, callee, Pipe.Direction.REQUESTS);
-        this.responsePipe = new Pipe(network, this, callee, caller, Pipe.Direction.RESPONSES);
+        this.clientSocket = clientSocket;
+        this.targetSocket = targetSocket;
+        this.requestPipe = new Pipe(network, this, clientSocket, targetSocket, Pipe.Direction.REQUESTS);
+        this.responsePipe = new Pipe(network, this, targetSocket, clientSocket, Pipe.Direction.RESPONSES);
     }
 
-    void begin() {
-        network.begun(this);
-        requestPipe.begin();
-        responsePipe.begin();
+    void start() {
+        network.onConnectionOpened(this);
+        requestPipe.start();
+        responsePipe.start();
     }
 
     /// Returns the name of the endpoint that opened the connection, which is [Network#UNKNOWN] for an unidentified
     /// peer.
     String from() {
-        String memberId = identity;
+        String memberId = senderId;
         return memberId == null ? from : network.nameOf(memberId);
     }
 
@@ -47,46 +47,46 @@ final class ProxyConnection {
         return to;
     }
 
-    boolean isBetween(String one, String other) {
-        return (from().equals(one) && to.equals(other)) || (from().equals(other) && to.equals(one));
+    boolean isBetween(String first, String second) {
+        return (from().equals(first) && to.equals(second)) || (from().equals(second) && to.equals(first));
     }
 
     /// Records the caller's member ID, and resets the connection if that member's link is refused.
     void identify(String memberId) {
-        identity = memberId;
-        if (refused()) {
+        senderId = memberId;
+        if (isRefused()) {
             reset();
         }
     }
 
-    private boolean refused() {
-        return network.now(from(), to).passage() == Conditions.LinkState.REFUSED
-                || network.now(to, from()).passage() == Conditions.LinkState.REFUSED;
+    private boolean isRefused() {
+        return network.conditionsOf(from(), to).state() == Conditions.LinkState.REFUSED
+                || network.conditionsOf(to, from()).state() == Conditions.LinkState.REFUSED;
     }
 
-    boolean ended() {
-        return ended;
+    boolean isClosed() {
+        return closed;
     }
 
     /// Called when a pipe has delivered its end of stream. Closes the connection once both pipes have.
-    void pipeEnded() {
-        if (requestPipe.ended() && responsePipe.ended()) {
-            end();
+    void onPipeEnded() {
+        if (requestPipe.isEnded() && responsePipe.isEnded()) {
+            closeSockets();
         }
     }
 
     /// Closes both sockets with a TCP reset.
     void reset() {
-        disableLinger(caller);
-        disableLinger(callee);
-        end();
+        disableLinger(clientSocket);
+        disableLinger(targetSocket);
+        closeSockets();
     }
 
-    private void end() {
-        ended = true;
-        close(caller);
-        close(callee);
-        network.ended(this);
+    private void closeSockets() {
+        closed = true;
+        close(clientSocket);
+        close(targetSocket);
+        network.onConnectionClosed(this);
         requestPipe.interrupt();
         responsePipe.interrupt();
     }
@@ -100,9 +100,9 @@ final class ProxyConnection {
     private static void disableLinger(Socket socket) {
         try {
             socket.setSoLinger(true, 0);
-        } catch (SocketException closed) {
+        } catch (SocketException e) {
             // Another thread has already closed the socket.
-            assert socket.isClosed() : closed;
+            assert socket.isClosed() : e;
         }
     }
 

@@ -27,10 +27,11 @@ final class AuthProbes {
     private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
     /// The auth requests other than Authenticate and AuthStatus.
-    private static final List<FieldDescriptor> ADMINISTRATION = InternalRaftRequest.getDescriptor().getFields().stream()
-            .filter(field ->
-                    field.getName().startsWith("auth_") && !field.getName().equals("auth_status"))
-            .toList();
+    private static final List<FieldDescriptor> ADMIN_REQUEST_FIELDS =
+            InternalRaftRequest.getDescriptor().getFields().stream()
+                    .filter(field -> field.getName().startsWith("auth_")
+                            && !field.getName().equals("auth_status"))
+                    .toList();
 
     private final Host host;
     private final AuthModel authModel;
@@ -50,25 +51,27 @@ final class AuthProbes {
 
     void run() {
         for (var user : authModel.users().keySet()) {
-            watch(user);
-            renew(user);
-            administer(user);
+            probeWatch(user);
+            probeLeaseRenew(user);
+            probeAdminRequests(user);
             requestLeaseKeys(user);
         }
     }
 
     /// Probes watch permission on ranges derived from the granted ones.
-    private void watch(String user) {
-        var node = host.desk().as(new Caller.User(user));
+    private void probeWatch(String user) {
+        var node = host.node().asCaller(new Caller.User(user));
         for (var permissions : authModel.roles().values()) {
             for (var permission : permissions) {
-                for (var end : List.of(permission.getRangeEnd(), ByteString.EMPTY, NO_END)) {
-                    boolean allowed = node.mayWatch(permission.getKey().toByteArray(), end.toByteArray()) == null;
-                    compare(
+                for (var rangeEnd : List.of(permission.getRangeEnd(), ByteString.EMPTY, NO_END)) {
+                    boolean allowed =
+                            node.checkWatchPermission(permission.getKey().toByteArray(), rangeEnd.toByteArray())
+                                    == null;
+                    checkDecision(
                             allowed,
-                            authModel.mayWatch(user, permission.getKey(), end),
+                            authModel.mayWatch(user, permission.getKey(), rangeEnd),
                             user,
-                            () -> "watch from " + permission.getKey().toStringUtf8() + " to '" + end.toStringUtf8()
+                            () -> "watch from " + permission.getKey().toStringUtf8() + " to '" + rangeEnd.toStringUtf8()
                                     + "'");
                 }
             }
@@ -76,31 +79,35 @@ final class AuthProbes {
     }
 
     /// Checks that a user may renew exactly the leases that it may revoke.
-    private void renew(String user) {
+    private void probeLeaseRenew(String user) {
         var authorization = authorization(user);
         for (long lease : leases) {
-            var end = request(user)
+            var revoke = newRequest(user)
                     .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease))
                     .build();
-            compare(
-                    authorization.leaseRenew(lease) == null,
+            checkDecision(
+                    authorization.checkLeaseRenew(lease) == null,
                     authModel.allows(
-                            end, this::attached, host.state().membership().version()),
+                            revoke,
+                            this::attachedKeys,
+                            host.state().membership().version()),
                     user,
                     () -> "keep alive lease " + lease);
         }
     }
 
-    private void administer(String user) {
+    private void probeAdminRequests(String user) {
         var authorization = authorization(user);
-        for (var kind : ADMINISTRATION) {
-            var empty = request(user);
+        for (var kind : ADMIN_REQUEST_FIELDS) {
+            var empty = newRequest(user);
             var request =
                     empty.setField(kind, empty.newBuilderForField(kind).build()).build();
-            compare(
-                    authorization.request(request) == null,
+            checkDecision(
+                    authorization.checkRequest(request) == null,
                     authModel.allows(
-                            request, this::attached, host.state().membership().version()),
+                            request,
+                            this::attachedKeys,
+                            host.state().membership().version()),
                     user,
                     () -> "request " + kind.getName());
         }
@@ -111,22 +118,22 @@ final class AuthProbes {
         var leased = keys.stream().filter(kv -> kv.getLease() != 0).findFirst();
         if (leased.isEmpty()
                 || !authModel.enabled()
-                || !host.engine().machine().leases().isPrimary()) {
+                || !host.engine().machine().lessor().isPrimary()) {
             return;
         }
-        var node = host.desk().as(new Caller.User(user));
+        var node = host.node().asCaller(new Caller.User(user));
         var request = LeaseTimeToLiveRequest.newBuilder()
                 .setID(leased.get().getLease())
                 .setKeys(true)
                 .build();
         node.leaseTimeToLive(request, new Callback<>() {
             @Override
-            public void done(StreamedResponse<LeaseTimeToLiveResponse> response) {
-                var rest = response.rest();
-                if (rest == null) {
+            public void onSuccess(StreamedResponse<LeaseTimeToLiveResponse> response) {
+                var remainingKeys = response.stream();
+                if (remainingKeys == null) {
                     check(response.message());
                 } else {
-                    rest.all(Callback.onTheWayTo(
+                    remainingKeys.readAll(Callback.andThen(
                             this, keys -> check(response.outline().fill(keys))));
                 }
             }
@@ -135,41 +142,41 @@ final class AuthProbes {
                 // Check against the permissions at response time, which may have changed since the request.
                 for (var key : response.getKeysList()) {
                     ReferenceLog.check(
-                            node.mayWatch(key.toByteArray(), new byte[0]) == null,
+                            node.checkWatchPermission(key.toByteArray(), new byte[0]) == null,
                             () -> host + " shows " + user + " the leased key " + key.toStringUtf8());
                 }
             }
 
             @Override
-            public void refused(Refusal why) {}
+            public void onError(Refusal error) {}
         });
     }
 
     private Authorization authorization(String user) {
         var machine = host.engine().machine();
-        var authSnapshot = machine.accounts().now();
-        return Authorization.door(
+        var authSnapshot = machine.authStore().current();
+        return Authorization.atAdmission(
                 authSnapshot,
-                new Caller.User(user).under(authSnapshot),
-                machine.leases()::nextKey,
-                machine.members().now().version());
+                new Caller.User(user).toAuthInfo(authSnapshot),
+                machine.lessor()::nextKey,
+                machine.members().current().version());
     }
 
-    private InternalRaftRequest.Builder request(String user) {
+    private InternalRaftRequest.Builder newRequest(String user) {
         return InternalRaftRequest.newBuilder()
                 .setHeader(RequestHeader.newBuilder().setUsername(user).setAuthRevision(authModel.revision()));
     }
 
-    private List<ByteString> attached(long lease) {
+    private List<ByteString> attachedKeys(long lease) {
         return keys.stream()
                 .filter(kv -> kv.getLease() == lease)
                 .map(KeyValue::getKey)
                 .toList();
     }
 
-    private void compare(boolean allowed, boolean expected, String user, Supplier<String> what) {
+    private void checkDecision(boolean allowed, boolean expected, String user, Supplier<String> operation) {
         ReferenceLog.check(
                 allowed == expected,
-                () -> host + (allowed ? " lets " : " forbids ") + user + " " + what.get() + " under " + authModel);
+                () -> host + (allowed ? " lets " : " forbids ") + user + " " + operation.get() + " under " + authModel);
     }
 }

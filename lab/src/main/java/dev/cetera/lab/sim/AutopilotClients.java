@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 /// the acknowledged revision. Overwrites of larger values fill a small quota with history. Also checks the cluster
 /// status. Confined to the simulation thread.
 final class AutopilotClients {
-    private static final ByteString OVERWRITTEN = ByteString.copyFromUtf8("o");
-    private static final ByteString LARGE = ByteString.copyFrom(new byte[3_000]);
+    private static final ByteString OVERWRITTEN_KEY = ByteString.copyFromUtf8("o");
+    private static final ByteString LARGE_VALUE = ByteString.copyFrom(new byte[3_000]);
 
     private record Write(ByteString key, long revision) {}
 
@@ -34,7 +34,7 @@ final class AutopilotClients {
     private final List<Write> acknowledged = new ArrayList<>();
 
     /// When each host's latest successful write began.
-    private final Map<Host, Long> writtenAt = new HashMap<>();
+    private final Map<Host, Long> lastWriteNanos = new HashMap<>();
 
     private int sequence;
 
@@ -42,10 +42,10 @@ final class AutopilotClients {
         this.world = world;
         this.deployment = deployment;
         this.eventQueue = world.eventQueue;
-        this.random = world.child();
+        this.random = world.childRandom();
     }
 
-    int acknowledged() {
+    int acknowledgedCount() {
         return acknowledged.size();
     }
 
@@ -54,47 +54,48 @@ final class AutopilotClients {
         acknowledged.removeIf(write -> write.revision > revision);
     }
 
-    /// Returns whether a write has succeeded on every process since `moment`.
-    boolean servedSince(long moment) {
-        return deployment.processes().stream().allMatch(process -> writtenAt.getOrDefault(process.host, -1L) >= moment);
+    /// Returns whether a write has succeeded on every process since `nanos`.
+    boolean hasServedSince(long nanos) {
+        return deployment.processes().stream()
+                .allMatch(process -> lastWriteNanos.getOrDefault(process.host, -1L) >= nanos);
     }
 
-    void begin() {
-        eventQueue.in(random.nextInt(world.hasQuota() ? 150 : 400) * EventQueue.MILLISECOND, () -> {
-            var process = world.any(deployment.processes());
+    void start() {
+        eventQueue.schedule(random.nextInt(world.hasQuota() ? 150 : 400) * EventQueue.MILLISECOND, () -> {
+            var process = world.pickRandom(deployment.processes());
             var host = process.host;
             if (process.serves()) {
                 int kind = random.nextInt(world.hasQuota() ? 10 : 6);
-                host.soon(host.life(), 0, () -> send(host, kind));
+                host.schedule(host.incarnation(), 0, () -> send(host, kind));
             }
-            begin();
+            start();
         });
     }
 
     private void send(Host host, int kind) {
         switch (kind) {
             case 0 -> checkStatus(host);
-            case 1, 2 -> readAny(host);
+            case 1, 2 -> readRandomKey(host);
             case 3, 4, 5 -> write(host);
             default ->
-                host.desk()
+                host.node()
                         .put(
                                 PutRequest.newBuilder()
-                                        .setKey(OVERWRITTEN)
-                                        .setValue(LARGE)
+                                        .setKey(OVERWRITTEN_KEY)
+                                        .setValue(LARGE_VALUE)
                                         .build(),
-                                Callback.ignoring());
+                                Callback.noop());
         }
     }
 
     private void checkStatus(Host host) {
-        long began = eventQueue.now();
-        host.desk().clusterStatus(ClusterStatusRequest.getDefaultInstance(), onSuccess(status -> {
-            eventQueue.in(0, () -> checkStatus(host, status, began));
+        long startNanos = eventQueue.now();
+        host.node().clusterStatus(ClusterStatusRequest.getDefaultInstance(), ignoringErrors(status -> {
+            eventQueue.schedule(0, () -> checkStatus(host, status, startNanos));
         }));
     }
 
-    private void checkStatus(Host host, ClusterStatusResponse status, long began) {
+    private void checkStatus(Host host, ClusterStatusResponse status, long startNanos) {
         ReferenceLog.check(
                 status.getHasQuorum() || status.getActivitiesCount() > 0,
                 () -> host + " has no quorum, and does not report what it waits for");
@@ -103,22 +104,22 @@ final class AutopilotClients {
                     member.getHealth() != MemberStatus.Health.HEALTHY
                             || world.processes.stream()
                                     .filter(process -> process.host.memberId() == member.getID())
-                                    .allMatch(process -> process.hasServedSince(began)),
+                                    .allMatch(process -> process.hasServedSince(startNanos)),
                     () -> host + " reports " + member.getName() + " as healthy, which does not serve");
         }
     }
 
     private void write(Host host) {
         var key = ByteString.copyFromUtf8("k" + sequence++);
-        long began = eventQueue.now();
-        host.desk().put(PutRequest.newBuilder().setKey(key).build(), onSuccess(response -> {
+        long startNanos = eventQueue.now();
+        host.node().put(PutRequest.newBuilder().setKey(key).build(), ignoringErrors(response -> {
             acknowledged.add(new Write(key, response.getHeader().getRevision()));
-            writtenAt.merge(host, began, Math::max);
+            lastWriteNanos.merge(host, startNanos, Math::max);
         }));
     }
 
     /// Reads the latest acknowledged key or any earlier one.
-    private void readAny(Host host) {
+    private void readRandomKey(Host host) {
         if (!acknowledged.isEmpty()) {
             read(
                     host,
@@ -138,7 +139,7 @@ final class AutopilotClients {
             for (var write : acknowledged) {
                 var verified = new CompletableFuture<Void>();
                 pending.add(verified);
-                host.soon(host.life(), 0, () -> read(host, write, verified));
+                host.schedule(host.incarnation(), 0, () -> read(host, write, verified));
             }
         }
         return () -> pending.stream().allMatch(CompletableFuture::isDone);
@@ -151,10 +152,10 @@ final class AutopilotClients {
     private void read(Host host, Write write, CompletableFuture<Void> verified) {
         var request = RangeRequest.newBuilder().setKey(write.key).build();
         // Checked in an event of its own, because the member would take the error for its own failure.
-        host.desk()
+        host.node()
                 .range(
                         request,
-                        onSuccess(response -> eventQueue.in(0, () -> {
+                        ignoringErrors(response -> eventQueue.schedule(0, () -> {
                             ReferenceLog.check(
                                     (response.kvs().size() == 1
                                                     && response.kvs().getFirst().modRevision() == write.revision)
@@ -164,15 +165,15 @@ final class AutopilotClients {
                         })));
     }
 
-    private static <T> Callback<T> onSuccess(Consumer<T> action) {
+    private static <T> Callback<T> ignoringErrors(Consumer<T> action) {
         return new Callback<>() {
             @Override
-            public void done(T value) {
+            public void onSuccess(T value) {
                 action.accept(value);
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal error) {
                 // The outcome of a refused write is unknown.
             }
         };

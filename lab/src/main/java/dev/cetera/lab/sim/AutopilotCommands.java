@@ -16,30 +16,30 @@ record AutopilotCommands(AutopilotWorld world, AutopilotDeployment deployment) {
                 .addPeerURLs(peerUrl)
                 .setIsLearner(learner)
                 .build();
-        send(node -> node.memberAdd(request, Callback.ignoring()));
+        send(node -> node.memberAdd(request, Callback.noop()));
     }
 
     void promote(long id) {
         var request = MemberPromoteRequest.newBuilder().setID(id).build();
-        send(node -> node.memberPromote(request, null, Callback.ignoring()));
+        send(node -> node.memberPromote(request, null, Callback.noop()));
     }
 
     void remove(long id) {
         var request = MemberRemoveRequest.newBuilder().setID(id).build();
-        send(node -> node.memberRemove(request, Callback.ignoring()));
+        send(node -> node.memberRemove(request, Callback.noop()));
     }
 
     void update(long id, String peerUrl) {
         var request =
                 MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(peerUrl).build();
-        send(node -> node.memberUpdate(request, Callback.ignoring()));
+        send(node -> node.memberUpdate(request, Callback.noop()));
     }
 
     private void send(Consumer<LocalNode> request) {
-        var serving = deployment.where(AutopilotProcess::serves);
+        var serving = deployment.processesWhere(AutopilotProcess::serves);
         if (!serving.isEmpty()) {
-            var host = world.any(serving).host;
-            host.soon(host.life(), 0, () -> request.accept(host.desk()));
+            var host = world.pickRandom(serving).host;
+            host.schedule(host.incarnation(), 0, () -> request.accept(host.node()));
         }
     }
 }

@@ -24,10 +24,10 @@ final class AutopilotDeployment {
     private final List<AutopilotProcess> processes = new ArrayList<>();
 
     /// Whether data may be destroyed even if that costs the quorum.
-    private final boolean reckless;
+    private final boolean allowsQuorumLoss;
 
     private boolean quorumMayBeLost;
-    private long riskedAt;
+    private long quorumRiskedNanos;
 
     /// Creates the initial members, and starts them within a second.
     ///
@@ -39,21 +39,21 @@ final class AutopilotDeployment {
             String namePrefix,
             String token,
             List<String> peerUrls,
-            boolean reckless) {
+            boolean allowsQuorumLoss) {
         this.world = world;
         this.hostPrefix = hostPrefix;
         this.namePrefix = namePrefix;
         this.token = token;
-        this.reckless = reckless;
+        this.allowsQuorumLoss = allowsQuorumLoss;
         this.invariants = new AutopilotInvariants(world, this);
         this.clients = new AutopilotClients(world, this);
-        var initial = new TreeMap<String, String>();
-        peerUrls.forEach(url -> initial.put(namePrefix + (initial.size() + 1), url));
-        for (var name : initial.keySet()) {
-            world.within(1_000, add(AutopilotFlags.initial(name, token, initial))::enable);
+        var initialCluster = new TreeMap<String, String>();
+        peerUrls.forEach(url -> initialCluster.put(namePrefix + (initialCluster.size() + 1), url));
+        for (var name : initialCluster.keySet()) {
+            world.scheduleWithin(1_000, add(AutopilotFlags.initial(name, token, initialCluster))::enable);
         }
         world.deployments.add(this);
-        clients.begin();
+        clients.start();
     }
 
     @Override
@@ -88,10 +88,10 @@ final class AutopilotDeployment {
 
     /// Returns the processes that are members or are meant to become members.
     List<AutopilotProcess> processes() {
-        return where(_ -> true);
+        return processesWhere(_ -> true);
     }
 
-    List<AutopilotProcess> where(Predicate<AutopilotProcess> condition) {
+    List<AutopilotProcess> processesWhere(Predicate<AutopilotProcess> condition) {
         return processes.stream()
                 .filter(process -> !process.isRetired() && condition.test(process))
                 .toList();
@@ -105,7 +105,7 @@ final class AutopilotDeployment {
     Optional<Host> leader() {
         return processes.stream()
                 .map(process -> process.host)
-                .filter(Host::leads)
+                .filter(Host::isLeader)
                 .max(Comparator.comparingLong(host -> host.state().status().term()));
     }
 
@@ -116,7 +116,7 @@ final class AutopilotDeployment {
 
     /// Returns the leader's member list or, without a leader, that of the member which has applied most.
     List<Member> latestMembers() {
-        return leader().or(() -> where(invariants::isIntact).stream()
+        return leader().or(() -> processesWhere(invariants::isIntact).stream()
                         .map(process -> process.host)
                         .filter(Host::isUp)
                         .max(Comparator.comparingLong(host -> host.state().appliedIndex())))
@@ -126,14 +126,14 @@ final class AutopilotDeployment {
 
     /// Returns whether every process serves, and sees exactly one voter for each process, at that process's URL.
     boolean isComplete() {
-        var all = processes();
-        return all.stream().allMatch(process -> {
+        var activeProcesses = processes();
+        return activeProcesses.stream().allMatch(process -> {
             if (!process.serves()) {
                 return false;
             }
             var membership = process.host.state().membership();
-            return membership.members().size() == all.size()
-                    && all.stream().allMatch(other -> {
+            return membership.members().size() == activeProcesses.size()
+                    && activeProcesses.stream().allMatch(other -> {
                         var member = membership.member(other.host.memberId());
                         return member != null
                                 && !member.learner()
@@ -152,31 +152,32 @@ final class AutopilotDeployment {
 
     /// Decides whether a process may lose its data or its membership now. Another process always keeps the data.
     boolean mayLose(AutopilotProcess victim) {
-        return !where(other -> other != victim && invariants.isIntact(other)).isEmpty()
-                && accepts(invariants.quorumSurvives(victim, processes().size()));
+        return !processesWhere(other -> other != victim && invariants.isIntact(other))
+                        .isEmpty()
+                && acceptsRisk(invariants.quorumSurvives(victim, processes().size()));
     }
 
     /// Decides whether a step is taken, and records it if it may cost the quorum.
-    boolean accepts(boolean safe) {
-        if (reckless && !safe) {
+    boolean acceptsRisk(boolean isSafe) {
+        if (allowsQuorumLoss && !isSafe) {
             riskQuorum();
         }
-        return reckless || safe;
+        return allowsQuorumLoss || isSafe;
     }
 
     void riskQuorum() {
         quorumMayBeLost = true;
-        riskedAt = world.now();
+        quorumRiskedNanos = world.now();
     }
 
     /// Records a recovery or a restore, after which autopilot must repair everything else.
-    void quorumRestored() {
+    void onQuorumRestored() {
         quorumMayBeLost = false;
     }
 
     /// Ends the exemptions of a cluster that has proved to be healthy.
-    void review() {
-        if (isComplete() && clients.servedSince(riskedAt + PROPOSAL_LIFETIME)) {
+    void updateQuorumRisk() {
+        if (isComplete() && clients.hasServedSince(quorumRiskedNanos + PROPOSAL_LIFETIME)) {
             quorumMayBeLost &= !processes().stream().allMatch(invariants::isIntact);
         }
     }

@@ -38,52 +38,52 @@ final class AutopilotFaults {
     /// The longest time between two faults. With few faults, the operator's procedures get further.
     private final int maxPauseMillis;
 
-    private boolean ended;
+    private boolean stopped;
 
     AutopilotFaults(AutopilotWorld world) {
         this.world = world;
         this.network = world.network;
         this.eventQueue = world.eventQueue;
-        this.random = world.child();
+        this.random = world.childRandom();
         this.maxPauseMillis = random.nextBoolean() ? 4_000 : 12_000;
-        world.onStep(this::stepTaken);
+        world.onStep(this::onAutopilotStep);
     }
 
-    void begin() {
-        eventQueue.in(random.nextInt(maxPauseMillis) * EventQueue.MILLISECOND, () -> {
-            if (!ended) {
-                inject(any());
-                begin();
+    void start() {
+        eventQueue.schedule(random.nextInt(maxPauseMillis) * EventQueue.MILLISECOND, () -> {
+            if (!stopped) {
+                inject(randomProcess());
+                start();
             }
         });
     }
 
     /// Sometimes injects a fault during or just after a step, into its host or another.
-    private void stepTaken(AutopilotProcess process) {
-        int rarity = maxPauseMillis / 1_000;
-        if (random.nextInt(rarity) == 0) {
-            var victim = random.nextBoolean() ? process : any();
-            eventQueue.in(random.nextInt(1 << random.nextInt(20)) * EventQueue.MICROSECOND, () -> inject(victim));
-        } else if (!ended && random.nextInt(rarity) == 0) {
+    private void onAutopilotStep(AutopilotProcess process) {
+        int oneIn = maxPauseMillis / 1_000;
+        if (random.nextInt(oneIn) == 0) {
+            var victim = random.nextBoolean() ? process : randomProcess();
+            eventQueue.schedule(random.nextInt(1 << random.nextInt(20)) * EventQueue.MICROSECOND, () -> inject(victim));
+        } else if (!stopped && random.nextInt(oneIn) == 0) {
             process.host.faults.failSoon(Fault.CRASH, random.nextInt(40));
         }
     }
 
-    void end() {
-        ended = true;
+    void stop() {
+        stopped = true;
         network.heal();
         world.processes.forEach(process -> process.host.heal());
     }
 
-    private AutopilotProcess any() {
-        return world.any(
+    private AutopilotProcess randomProcess() {
+        return world.pickRandom(
                 world.processes.stream().filter(process -> !process.isRetired()).toList());
     }
 
     private void inject(AutopilotProcess process) throws IOException {
         var host = process.host;
         var kind = random.nextInt(5) == 0 ? Kind.WIPE : KINDS[random.nextInt(KINDS.length)];
-        if (ended || !process.isEnabled() || !isAllowed(kind, process)) {
+        if (stopped || !process.isEnabled() || !isAllowed(kind, process)) {
             return;
         }
         world.record(process, kind.name());
@@ -95,15 +95,16 @@ final class AutopilotFaults {
             case POWER_LOSS -> host.losePower();
             case DISK_ERROR -> host.faults.failSoon(Fault.IO_ERROR, random.nextInt(30));
             case CRASH_IN_WRITE -> host.faults.failSoon(Fault.CRASH, random.nextInt(30));
-            case DISK_FULL -> host.faults.fill(duration);
+            case DISK_FULL -> host.faults.fillDisk(duration);
             case PAUSE -> host.scheduler.pause(duration);
             case ISOLATE ->
                 world.processes.forEach(other -> {
                     cut(host, other.host, duration);
                     cut(other.host, host, duration);
                 });
-            case CUT -> cut(host, any().host, duration);
-            case LOSSY_NETWORK -> network.disturb(random.nextInt(100), random.nextInt(100), random.nextInt(100), 300);
+            case CUT -> cut(host, randomProcess().host, duration);
+            case LOSSY_NETWORK ->
+                network.setFaultRates(random.nextInt(100), random.nextInt(100), random.nextInt(100), 300);
             case HEAL_NETWORK -> network.heal();
         }
         world.processes.forEach(AutopilotProcess::updateWitnesses);
@@ -111,7 +112,7 @@ final class AutopilotFaults {
 
     private void cut(Host from, Host to, long nanos) {
         network.cut(from, to);
-        eventQueue.in(nanos, () -> network.reconnect(from, to));
+        eventQueue.schedule(nanos, () -> network.reconnect(from, to));
     }
 
     private static boolean isAllowed(Kind kind, AutopilotProcess process) {
@@ -121,14 +122,14 @@ final class AutopilotFaults {
             case BIT_FLIP, BACKEND_HEADER ->
                 process.host.isUp()
                         && !process.hasProtectedDisk()
-                        && (process.deployment.mayLose(process) || process.deployment.accepts(false));
+                        && (process.deployment.mayLose(process) || process.deployment.acceptsRisk(false));
             default -> process.host.isRunning();
         };
     }
 
     private void damage(Kind kind, AutopilotProcess process) throws IOException {
         var host = process.host;
-        process.deployment.invariants.damaged(process);
+        process.deployment.invariants.onDamaged(process);
         if (kind == Kind.BIT_FLIP) {
             host.faults.flipBit();
             return;
@@ -140,12 +141,12 @@ final class AutopilotFaults {
             for (int offset : META_MAGIC) {
                 disk.flipBit(Host.BACKEND, offset, 0);
             }
-        } else if (disk.exists(Host.LOG)) {
-            process.deployment.invariants.emptied(process);
-            for (var name : disk.list(Host.LOG)) {
-                disk.delete(Host.LOG.resolve(name));
+        } else if (disk.exists(Host.WAL_DIR)) {
+            process.deployment.invariants.onEmptied(process);
+            for (var name : disk.list(Host.WAL_DIR)) {
+                disk.delete(Host.WAL_DIR.resolve(name));
             }
-            disk.syncDirectory(Host.LOG);
+            disk.syncDirectory(Host.WAL_DIR);
         }
     }
 }

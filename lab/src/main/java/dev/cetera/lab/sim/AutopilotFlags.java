@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 ///
 /// @param initialCluster the peer URL of each name
 /// @param existing whether `--initial-cluster-state` is `existing`
-/// @param force whether it has `--force-new-cluster`
+/// @param forceNewCluster whether it has `--force-new-cluster`
 record AutopilotFlags(
         String name,
         String peerUrl,
@@ -22,7 +22,7 @@ record AutopilotFlags(
         Map<String, String> initialCluster,
         boolean existing,
         List<String> join,
-        boolean force) {
+        boolean forceNewCluster) {
     static final String DEFAULT_TOKEN = "etcd-cluster";
 
     AutopilotFlags {
@@ -48,16 +48,16 @@ record AutopilotFlags(
 
     /// Returns a copy with the settings that `member add` prints.
     AutopilotFlags asAdded(Map<String, String> members) {
-        return new AutopilotFlags(name, peerUrl, token, members, true, List.of(), force);
+        return new AutopilotFlags(name, peerUrl, token, members, true, List.of(), forceNewCluster);
     }
 
-    AutopilotFlags withForce(boolean on) {
-        return new AutopilotFlags(name, peerUrl, token, initialCluster, existing, join, on);
+    AutopilotFlags withForceNewCluster(boolean enabled) {
+        return new AutopilotFlags(name, peerUrl, token, initialCluster, existing, join, enabled);
     }
 
     /// Returns a copy for a member at `url` that finds its cluster at `contacts`.
     AutopilotFlags movedTo(String url, List<String> contacts) {
-        return joining(name, url, token, contacts).withForce(force);
+        return joining(name, url, token, contacts).withForceNewCluster(forceNewCluster);
     }
 
     /// Returns the peer URLs of the other members that it names.
@@ -68,7 +68,7 @@ record AutopilotFlags(
                 .toList();
     }
 
-    MemberConfig config(String clientUrl, Settings common, SimLimits limits, long quotaBytes) {
+    MemberConfig config(String clientUrl, Settings commonSettings, SimLimits limits, long quotaBytes) {
         return new MemberConfig(
                 name,
                 Host.DATA,
@@ -87,10 +87,10 @@ record AutopilotFlags(
                 1_500_000,
                 Clustering.DEFAULTS
                         .withBeginning(existing ? Clustering.Beginning.JOIN : Clustering.Beginning.FOUND)
-                        .withRestart(force ? Clustering.Restart.ALONE : Clustering.Restart.AS_MEMBER)
+                        .withRestart(forceNewCluster ? Clustering.Restart.ALONE : Clustering.Restart.AS_MEMBER)
                         .withPreVote(limits.preVote()),
                 Retention.ALL,
                 SimLimits.SHRINKING,
-                join.isEmpty() ? common : common.with("join", String.join(",", join)));
+                join.isEmpty() ? commonSettings : commonSettings.with("join", String.join(",", join)));
     }
 }

@@ -20,8 +20,8 @@ final class AutopilotInvariants {
 
     /// What is known about a data directory that has a WAL.
     static final class Directory {
-        private final long cluster;
-        private final long member;
+        private final long clusterId;
+        private final long memberId;
 
         /// The members that it knew at its last step.
         private List<Member> members = List.of();
@@ -44,13 +44,13 @@ final class AutopilotInvariants {
         private long pendingRevision;
         private long pendingIndex;
 
-        private Directory(long cluster, long member) {
-            this.cluster = cluster;
-            this.member = member;
+        private Directory(long clusterId, long memberId) {
+            this.clusterId = clusterId;
+            this.memberId = memberId;
         }
 
         private boolean hasVoter(long id) {
-            return members.stream().anyMatch(each -> each.id() == id && !each.learner());
+            return members.stream().anyMatch(candidate -> candidate.id() == id && !candidate.learner());
         }
     }
 
@@ -60,10 +60,10 @@ final class AutopilotInvariants {
     private final Map<Ballot, Long> votes = new HashMap<>();
 
     /// The IDs that have sent a message, and thus may have voted or acknowledged an entry.
-    private final Set<Long> active = new HashSet<>();
+    private final Set<Long> activeIds = new HashSet<>();
 
     /// The active IDs whose directory is gone.
-    private final Set<Long> lost = new HashSet<>();
+    private final Set<Long> lostIds = new HashSet<>();
 
     /// The processes whose volume has returned, and may hold the WAL of a member that has yet to run.
     private final Set<AutopilotProcess> remounted = new HashSet<>();
@@ -81,7 +81,7 @@ final class AutopilotInvariants {
     private final Set<Long> restoredIds = new HashSet<>();
 
     /// The cluster that holds the acknowledged writes, or 0 before the bootstrap.
-    private long cluster;
+    private long clusterId;
 
     private boolean undecidable;
 
@@ -96,11 +96,11 @@ final class AutopilotInvariants {
     void inspect(AutopilotProcess process) {
         var host = process.host;
         var directory = directories.get(process);
-        if (directory == null || directory.member != host.memberId() || directory.cluster != host.clusterId()) {
-            directory = admit(process);
+        if (directory == null || directory.memberId != host.memberId() || directory.clusterId != host.clusterId()) {
+            directory = registerDirectory(process);
         }
         ReferenceLog.check(
-                !lost.contains(host.memberId()),
+                !lostIds.contains(host.memberId()),
                 () -> host + " could vote twice: it runs under an ID whose directory was lost");
         directory.damaged = false;
         var engine = host.engine();
@@ -109,7 +109,7 @@ final class AutopilotInvariants {
             directory.members = members;
             if (!directory.stray) {
                 members.forEach(member -> listedUrls.addAll(member.peerUrls()));
-                members.stream().filter(Member::started).forEach(member -> namedUrls.addAll(member.peerUrls()));
+                members.stream().filter(Member::isStarted).forEach(member -> namedUrls.addAll(member.peerUrls()));
             }
         }
         if (engine.machine().backend().committedIndex() >= directory.pendingIndex) {
@@ -120,15 +120,15 @@ final class AutopilotInvariants {
         }
     }
 
-    private Directory admit(AutopilotProcess process) {
+    private Directory registerDirectory(AutopilotProcess process) {
         var host = process.host;
         var owner = world.ownerOf(host.clusterId(), deployment);
         ReferenceLog.check(owner == deployment, () -> host + " has entered a foreign cluster, that of " + owner);
         ReferenceLog.check(
-                cluster == 0 || cluster == host.clusterId() || undecidable,
+                clusterId == 0 || clusterId == host.clusterId() || undecidable,
                 () -> host + " runs in a second cluster, while " + directories.keySet() + " have data of the first");
-        cluster = host.clusterId();
-        emptied(process);
+        clusterId = host.clusterId();
+        onEmptied(process);
         var directory = new Directory(host.clusterId(), host.memberId());
         directory.removable = remounted.remove(process);
         directory.mayBeReplaced = joinedAfterRemount.remove(process);
@@ -140,10 +140,10 @@ final class AutopilotInvariants {
     /// prevent it.
     ///
     /// @param witnesses the members that have served and reached the process ever since it started
-    void bootstraps(AutopilotProcess process, List<AutopilotProcess> witnesses) {
+    void onBootstrap(AutopilotProcess process, List<AutopilotProcess> witnesses) {
         var url = process.flags().peerUrl();
         var initialUrls = process.flags().initialCluster().values();
-        undecidable |= cluster != 0
+        undecidable |= clusterId != 0
                 && directories.keySet().stream()
                         .noneMatch(holder -> initialUrls.contains(holder.flags().peerUrl()))
                 && witnesses.stream()
@@ -158,30 +158,31 @@ final class AutopilotInvariants {
     }
 
     /// Checks a member that has learned of its removal.
-    void removed(AutopilotProcess process) {
+    void onRemoved(AutopilotProcess process) {
         var directory = directories.get(process);
         ReferenceLog.check(
                 directory == null || directory.removable || directory.mayBeReplaced,
                 () -> process + " was removed although it has its data");
     }
 
-    void sent(Host from, Message message) {
-        active.add(message.from());
-        if (message instanceof Message.VoteReply reply && reply.granted() && reply.ballot() == Message.VoteKind.VOTE) {
-            vote(from, new Ballot(reply.from(), reply.term()), reply.to());
+    void onSent(Host from, Message message) {
+        activeIds.add(message.from());
+        if (message instanceof Message.VoteReply reply && reply.granted() && reply.kind() == Message.VoteKind.VOTE) {
+            recordVote(from, new Ballot(reply.from(), reply.term()), reply.to());
         } else if (message instanceof Message.Append append) {
-            vote(from, new Ballot(append.from(), append.term()), append.from());
+            recordVote(from, new Ballot(append.from(), append.term()), append.from());
         }
     }
 
-    private void vote(Host host, Ballot ballot, long candidate) {
-        var earlier = votes.putIfAbsent(ballot, candidate);
-        ReferenceLog.check(earlier == null || earlier == candidate, () -> host + " votes twice in term " + ballot.term);
+    private void recordVote(Host host, Ballot ballot, long candidate) {
+        var previousVote = votes.putIfAbsent(ballot, candidate);
+        ReferenceLog.check(
+                previousVote == null || previousVote == candidate, () -> host + " votes twice in term " + ballot.term);
     }
 
     // Changes of directories
 
-    void damaged(AutopilotProcess process) {
+    void onDamaged(AutopilotProcess process) {
         var directory = directories.get(process);
         if (directory != null) {
             directory.damaged = true;
@@ -197,22 +198,22 @@ final class AutopilotInvariants {
     }
 
     /// Records that a directory was lost or set aside.
-    void emptied(AutopilotProcess process) {
+    void onEmptied(AutopilotProcess process) {
         var directory = directories.remove(process);
-        if (directory != null && active.contains(directory.member)) {
-            lost.add(directory.member);
+        if (directory != null && activeIds.contains(directory.memberId)) {
+            lostIds.add(directory.memberId);
         }
     }
 
-    /// Records that a directory is missing until [#mounted].
+    /// Records that a directory is missing until [#onMounted].
     @Nullable
-    Directory unmounted(AutopilotProcess process) {
+    Directory onUnmounted(AutopilotProcess process) {
         expectRemoval(process);
         return directories.remove(process);
     }
 
-    void mounted(AutopilotProcess process, @Nullable Directory directory) {
-        emptied(process);
+    void onMounted(AutopilotProcess process, @Nullable Directory directory) {
+        onEmptied(process);
         if (directory != null) {
             directories.put(process, directory);
         }
@@ -222,25 +223,25 @@ final class AutopilotInvariants {
     }
 
     /// Records that a process creates the directory of a new member.
-    void joins(AutopilotProcess process) {
+    void onJoin(AutopilotProcess process) {
         if (remounted.remove(process)) {
             joinedAfterRemount.add(process);
         }
     }
 
     /// Records a restore into a new cluster, which replaces the current one unless the directory is a stray.
-    void restored(
-            AutopilotProcess process, InitialCluster.Resolved restored, long member, long revision, boolean stray) {
-        emptied(process);
-        var directory = new Directory(restored.clusterId(), member);
+    void onRestored(
+            AutopilotProcess process, InitialCluster.Resolved restored, long memberId, long revision, boolean stray) {
+        onEmptied(process);
+        var directory = new Directory(restored.clusterId(), memberId);
         directory.members = restored.members();
         directory.durableRevision = revision;
         directory.stray = stray;
-        restoredIds.add(member);
+        restoredIds.add(memberId);
         directories.put(process, directory);
         var _ = world.ownerOf(restored.clusterId(), deployment);
         if (!stray) {
-            cluster = restored.clusterId();
+            clusterId = restored.clusterId();
             listedUrls.clear();
             namedUrls.clear();
         }
@@ -248,8 +249,8 @@ final class AutopilotInvariants {
 
     // Queries
 
-    boolean isFromRestore(long member) {
-        return restoredIds.contains(member);
+    boolean isFromRestore(long memberId) {
+        return restoredIds.contains(memberId);
     }
 
     boolean isStray(AutopilotProcess process) {
@@ -262,15 +263,17 @@ final class AutopilotInvariants {
         return directories.values().stream()
                 .filter(directory -> !directory.stray)
                 .flatMap(directory -> directory.members.stream())
-                .filter(member -> !member.started()
-                        && deployment.where(process -> process.matches(member)).isEmpty())
+                .filter(member -> !member.isStarted()
+                        && deployment
+                                .processesWhere(process -> process.matches(member))
+                                .isEmpty())
                 .map(Member::id)
                 .distinct()
                 .count();
     }
 
     boolean hasCluster() {
-        return cluster != 0;
+        return clusterId != 0;
     }
 
     /// Returns whether the cluster has had named members at all these URLs. A restore erases that knowledge.
@@ -308,7 +311,7 @@ final class AutopilotInvariants {
                 .map(directories::get)
                 .toList();
         long voters = intact.stream()
-                .filter(directory -> intact.stream().allMatch(view -> view.hasVoter(directory.member)))
+                .filter(directory -> intact.stream().allMatch(view -> view.hasVoter(directory.memberId)))
                 .count();
         return voters > (size + orphanedMembers()) / 2
                 && intact.stream().allMatch(view -> voters > view.members.size() / 2);

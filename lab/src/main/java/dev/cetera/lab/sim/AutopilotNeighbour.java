@@ -10,19 +10,19 @@ final class AutopilotNeighbour {
     private static final int MAX_PROCESSES = 3;
 
     private final AutopilotWorld world;
-    private final AutopilotDeployment first;
+    private final AutopilotDeployment primary;
     private @Nullable AutopilotDeployment deployment;
 
-    AutopilotNeighbour(AutopilotWorld world, AutopilotDeployment first) {
+    AutopilotNeighbour(AutopilotWorld world, AutopilotDeployment primary) {
         this.world = world;
-        this.first = first;
+        this.primary = primary;
     }
 
     /// Starts an initial member at an address, or a member that joins if the deployment exists.
-    void take(String peerUrl) {
-        boolean withoutTokens = first.token().equals(AutopilotFlags.DEFAULT_TOKEN);
+    void reuseAddress(String peerUrl) {
+        boolean withoutTokens = primary.token().equals(AutopilotFlags.DEFAULT_TOKEN);
         if (withoutTokens
-                && !first.where(process -> process.flags().join().contains(peerUrl))
+                && !primary.processesWhere(process -> process.flags().join().contains(peerUrl))
                         .isEmpty()) {
             return; // such a process cannot know that its --join now leads to another cluster
         }
@@ -31,13 +31,13 @@ final class AutopilotNeighbour {
             if (world.oneIn(3)) {
                 urls.add(world.random.nextInt(2), world.newAddress());
             }
-            var names = withoutTokens || world.oneIn(2) ? "n" : "m";
+            var namePrefix = withoutTokens || world.oneIn(2) ? "n" : "m";
             deployment = new AutopilotDeployment(
-                    world, "n", names, withoutTokens ? first.token() : "neighbour", urls, false);
+                    world, "n", namePrefix, withoutTokens ? primary.token() : "neighbour", urls, false);
         } else if (deployment.processes().size() < MAX_PROCESSES
                 && deployment.invariants.quorumSurvives(
                         null, deployment.processes().size())) {
-            world.within(1_000, deployment.addJoiner(peerUrl)::enable);
+            world.scheduleWithin(1_000, deployment.addJoiner(peerUrl)::enable);
         } else {
             return;
         }
@@ -46,7 +46,7 @@ final class AutopilotNeighbour {
 
     void applyRemedies() {
         if (deployment != null) {
-            new AutopilotRemedies(world, deployment).releaseBootstrap();
+            new AutopilotRemedies(world, deployment).unblockBootstrap();
         }
     }
 }

@@ -43,7 +43,7 @@ final class AutopilotOperator {
     /// The steps of this run. With few of them, each occurs repeatedly and in combination with the others.
     private final List<Step> steps;
 
-    private boolean ended;
+    private boolean stopped;
 
     AutopilotOperator(AutopilotWorld world, AutopilotDeployment deployment) {
         this.world = world;
@@ -57,21 +57,21 @@ final class AutopilotOperator {
         this.steps = Arrays.stream(Step.values()).filter(_ -> world.oneIn(3)).toList();
         world.onStep(_ -> {
             if (world.oneIn(4)) {
-                world.within(1 << world.random.nextInt(9), this::act);
+                world.scheduleWithin(1 << world.random.nextInt(9), this::startRandomProcedure);
             }
         });
     }
 
-    void begin() {
-        world.within(4_000, () -> {
-            act();
-            begin();
+    void start() {
+        world.scheduleWithin(4_000, () -> {
+            startRandomProcedure();
+            start();
         });
     }
 
     /// Begins no further procedure.
-    void end() {
-        ended = true;
+    void stop() {
+        stopped = true;
     }
 
     boolean isBusy() {
@@ -87,46 +87,46 @@ final class AutopilotOperator {
     boolean recover() throws Exception {
         var survivors = recovery.survivors();
         if (!survivors.isEmpty()) {
-            recovery.forceNewCluster(world.any(survivors));
+            recovery.forceNewCluster(world.pickRandom(survivors));
         }
         return !survivors.isEmpty();
     }
 
-    private void act() throws Exception {
-        if (ended || steps.isEmpty() || isBusy() || !invariants.hasCluster()) {
+    private void startRandomProcedure() throws Exception {
+        if (stopped || steps.isEmpty() || isBusy() || !invariants.hasCluster()) {
             return;
         }
-        var step = world.any(steps);
-        var joining = deployment.where(process -> process.isEnabled() && !process.serves());
-        var process = world.any(joining.isEmpty() || world.oneIn(2) ? deployment.processes() : joining);
+        var step = world.pickRandom(steps);
+        var joining = deployment.processesWhere(process -> process.isEnabled() && !process.serves());
+        var process = world.pickRandom(joining.isEmpty() || world.oneIn(2) ? deployment.processes() : joining);
         if (process.isEnabled() && isPossible(step, process)) {
             world.record(process, step.name());
-            take(step, process);
+            runStep(step, process);
         }
     }
 
     private boolean isPossible(Step step, AutopilotProcess process) {
         int size = deployment.processes().size();
-        boolean survives = recovery.survivors().contains(process);
+        boolean isSurvivor = recovery.survivors().contains(process);
         return switch (step) {
             case MEMBER_ADD -> size < MAX_PROCESSES && mayAdd(size + 1);
-            case MEMBER_REMOVE, MEMBER_REPLACE -> survives && process.serves() && mayRemove(process);
-            case MEMBER_UPDATE -> survives && process.serves() && deployment.accepts(size != 2);
+            case MEMBER_REMOVE, MEMBER_REPLACE -> isSurvivor && process.serves() && mayRemove(process);
+            case MEMBER_UPDATE -> isSurvivor && process.serves() && deployment.acceptsRisk(size != 2);
             case MEMBER_PROMOTE -> deployment.members().stream().anyMatch(Member::learner);
             case MOVE_EMPTY, VOLUME_MISSING, FAILING_DISK -> deployment.mayLose(process);
             case NO_CREDENTIAL -> world.processes.size() < 2 * MAX_PROCESSES && world.oneIn(3);
-            case SCALE_TO_ONE -> size > 1 && survives && deployment.isComplete();
+            case SCALE_TO_ONE -> size > 1 && isSurvivor && deployment.isComplete();
             case FORCE_NEW_CLUSTER, RESTORE_ALL, RESTORE_ONE ->
-                survives && deployment.processes().stream().allMatch(AutopilotProcess::isEnabled);
+                isSurvivor && deployment.processes().stream().allMatch(AutopilotProcess::isEnabled);
             case RESTORE_STRAY -> !recovery.survivors().isEmpty() && deployment.mayLose(process);
         };
     }
 
-    private void take(Step step, AutopilotProcess process) throws Exception {
+    private void runStep(Step step, AutopilotProcess process) throws Exception {
         switch (step) {
             case MEMBER_ADD -> add(deployment.addJoiner(world.newAddress()));
             case MEMBER_REMOVE -> remove(process, () -> retire(process));
-            case MEMBER_REPLACE -> remove(process, () -> startAnew(List.of(process)));
+            case MEMBER_REPLACE -> remove(process, () -> restartEmpty(List.of(process)));
             case MEMBER_UPDATE -> update(process);
             case MEMBER_PROMOTE ->
                 deployment.members().stream()
@@ -139,45 +139,46 @@ final class AutopilotOperator {
             case FAILING_DISK -> breakDisk(process);
             case FORCE_NEW_CLUSTER -> recovery.forceNewCluster(process);
             case RESTORE_ALL -> recovery.restore(process, deployment.processes());
-            case RESTORE_ONE -> recovery.restore(process, List.of(world.any(deployment.processes())));
-            case RESTORE_STRAY -> recovery.restoreStray(world.any(recovery.survivors()), process);
+            case RESTORE_ONE -> recovery.restore(process, List.of(world.pickRandom(deployment.processes())));
+            case RESTORE_STRAY -> recovery.restoreStray(world.pickRandom(recovery.survivors()), process);
         }
     }
 
     // Adding
 
     private boolean mayAdd(int size) {
-        return deployment.accepts(invariants.quorumSurvives(null, size == 2 ? 1 : size));
+        return deployment.acceptsRisk(invariants.quorumSurvives(null, size == 2 ? 1 : size));
     }
 
     /// Runs `member add`, and starts the process with the settings that it prints.
     private void add(AutopilotProcess process) throws Exception {
         procedure.repeat(
                 () -> commands.add(process.flags().peerUrl(), Feature.LEARNERS.in(world.release) && world.oneIn(2)),
-                () -> unstarted(process).isPresent(),
+                () -> unstartedMember(process).isPresent(),
                 () -> {
-                    remedies.addedByHand(unstarted(process).orElseThrow().id());
-                    var printed = new TreeMap<String, String>();
+                    remedies.onManuallyAdded(
+                            unstartedMember(process).orElseThrow().id());
+                    var initialCluster = new TreeMap<String, String>();
                     deployment.latestMembers().stream()
-                            .filter(Member::started)
-                            .forEach(member ->
-                                    printed.put(member.name(), member.peerUrls().getFirst()));
-                    printed.put(process.flags().name(), process.flags().peerUrl());
-                    process.configure(process.flags().asAdded(printed));
-                    procedure.after(2_000, process::enable);
+                            .filter(Member::isStarted)
+                            .forEach(member -> initialCluster.put(
+                                    member.name(), member.peerUrls().getFirst()));
+                    initialCluster.put(process.flags().name(), process.flags().peerUrl());
+                    process.configure(process.flags().asAdded(initialCluster));
+                    procedure.continueWithin(2_000, process::enable);
                 });
     }
 
-    private Optional<Member> unstarted(AutopilotProcess process) {
+    private Optional<Member> unstartedMember(AutopilotProcess process) {
         return deployment.latestMembers().stream()
-                .filter(member -> !member.started() && process.matches(member))
+                .filter(member -> !member.isStarted() && process.matches(member))
                 .findFirst();
     }
 
     private void startWithoutCredential(AutopilotProcess process) throws Exception {
         process.removeCertificate();
         process.enable();
-        procedure.after(4_000, process::retire);
+        procedure.continueWithin(4_000, process::retire);
     }
 
     // Removing
@@ -202,52 +203,52 @@ final class AutopilotOperator {
                         .leader()
                         .filter(leader -> leader.state().membership().isRemoved(id))
                         .isPresent(),
-                () -> procedure.after(4_000, () -> {
+                () -> procedure.continueWithin(4_000, () -> {
                     ReferenceLog.check(
                             process.host.memberId() == id,
                             () -> process + " has joined again after the operator removed it");
                     process.disable();
                     process.loseDisk();
-                    next.happen();
+                    next.run();
                 }));
     }
 
     private void retire(AutopilotProcess process) {
         process.retire();
-        release(process.flags().peerUrl());
+        releaseAddress(process.flags().peerUrl());
     }
 
     /// Starts removed processes with empty directories, as they are or after `member add`.
-    private void startAnew(List<AutopilotProcess> removed) throws Exception {
+    private void restartEmpty(List<AutopilotProcess> removed) throws Exception {
         if (removed.size() == 1
                 && world.oneIn(2)
                 && mayAdd(deployment.processes().size())) {
             add(removed.getFirst());
         } else if (!removed.isEmpty()) {
-            procedure.after(1_000, () -> {
+            procedure.continueWithin(1_000, () -> {
                 removed.getFirst().enable();
-                startAnew(removed.subList(1, removed.size()));
+                restartEmpty(removed.subList(1, removed.size()));
             });
         }
     }
 
     /// Removes all members but one, and then starts them anew.
-    private void scaleDown(AutopilotProcess last, List<AutopilotProcess> removed) throws Exception {
-        var others = deployment.where(process -> process != last);
-        var next = others.isEmpty() ? null : world.any(others);
+    private void scaleDown(AutopilotProcess survivor, List<AutopilotProcess> removed) throws Exception {
+        var others = deployment.processesWhere(process -> process != survivor);
+        var next = others.isEmpty() ? null : world.pickRandom(others);
         if (next != null && next.serves() && invariants.isIntact(next) && mayRemove(next)) {
-            var all = new ArrayList<>(removed);
-            all.add(next);
+            var allRemoved = new ArrayList<>(removed);
+            allRemoved.add(next);
             remove(next, () -> {
                 next.retire();
-                scaleDown(last, all);
+                scaleDown(survivor, allRemoved);
             });
         } else {
             if (others.isEmpty()) {
-                world.record(last, "SCALED_TO_ONE");
+                world.record(survivor, "SCALED_TO_ONE");
             }
             removed.forEach(AutopilotProcess::disable);
-            startAnew(removed);
+            restartEmpty(removed);
         }
     }
 
@@ -255,7 +256,7 @@ final class AutopilotOperator {
 
     /// Runs `member update`, and restarts the process at its new address.
     private void update(AutopilotProcess process) throws Exception {
-        var before = process.flags().peerUrl();
+        var oldPeerUrl = process.flags().peerUrl();
         var url = world.newAddress();
         world.network.assign(url, process.host);
         process.protectDisk(true);
@@ -267,24 +268,24 @@ final class AutopilotOperator {
                     process.protectDisk(false);
                     deployment.move(process, url);
                     process.host.kill();
-                    release(before);
+                    releaseAddress(oldPeerUrl);
                 });
     }
 
     /// Ends a process, which comes back empty and at another address, as a pod does.
     private void moveEmpty(AutopilotProcess process) {
-        var before = process.flags().peerUrl();
+        var oldPeerUrl = process.flags().peerUrl();
         process.disable();
         process.loseDisk();
         deployment.move(process, world.newAddress());
-        release(before);
-        procedure.after(world.oneIn(2) ? 1_000 : 10_000, process::enable);
+        releaseAddress(oldPeerUrl);
+        procedure.continueWithin(world.oneIn(2) ? 1_000 : 10_000, process::enable);
     }
 
-    private void release(String url) {
+    private void releaseAddress(String url) {
         world.network.release(url);
         if (world.oneIn(2)) {
-            neighbour.take(url);
+            neighbour.reuseAddress(url);
         }
     }
 
@@ -292,25 +293,25 @@ final class AutopilotOperator {
 
     /// Starts a process without its volume, and later with it.
     private void unmount(AutopilotProcess process) {
-        var directory = invariants.unmounted(process);
+        var directory = invariants.onUnmounted(process);
         process.host.kill();
         var volume = process.host.disk();
         process.replaceDisk(new FakeDisk(world.random.nextLong()));
-        procedure.after(
+        procedure.continueWithin(
                 12_000,
                 () -> procedure.await(() -> deployment.mayLose(process), () -> {
                     world.record(process, "VOLUME_RETURNS");
-                    invariants.mounted(process, directory);
+                    invariants.onMounted(process, directory);
                     process.replaceDisk(volume);
                 }));
     }
 
     private void breakDisk(AutopilotProcess process) {
         process.breakDisk();
-        long until = world.now() + (world.oneIn(4) ? 80 : 15) * EventQueue.SECOND;
-        procedure.after(
+        long deadlineNanos = world.now() + (world.oneIn(4) ? 80 : 15) * EventQueue.SECOND;
+        procedure.continueWithin(
                 1,
-                () -> procedure.await(() -> world.now() > until || !process.hasFailingDisk(), () -> {
+                () -> procedure.await(() -> world.now() > deadlineNanos || !process.hasFailingDisk(), () -> {
                     if (process.hasFailingDisk()) {
                         process.loseDisk();
                     }

@@ -26,28 +26,28 @@ final class AutopilotProcedure {
     }
 
     /// Continues at a random time within `millis`. The procedure ends with a part that schedules no other.
-    void after(int millis, EventQueue.Action next) {
-        int own = generation;
+    void continueWithin(int millis, EventQueue.Action next) {
+        int scheduledGeneration = generation;
         inProgress = true;
-        world.within(millis, () -> {
-            if (own == generation) {
+        world.scheduleWithin(millis, () -> {
+            if (scheduledGeneration == generation) {
                 inProgress = false;
-                next.happen();
+                next.run();
             }
         });
     }
 
-    void await(BooleanSupplier done, EventQueue.Action next) throws Exception {
-        repeat(() -> {}, done, next);
+    void await(BooleanSupplier isDone, EventQueue.Action next) throws Exception {
+        repeat(() -> {}, isDone, next);
     }
 
     /// Repeats an attempt until it has had its effect, and then continues.
-    void repeat(EventQueue.Action attempt, BooleanSupplier done, EventQueue.Action next) throws Exception {
-        if (done.getAsBoolean()) {
-            next.happen();
+    void repeat(EventQueue.Action attempt, BooleanSupplier isDone, EventQueue.Action next) throws Exception {
+        if (isDone.getAsBoolean()) {
+            next.run();
         } else {
-            attempt.happen();
-            after(600, () -> repeat(attempt, done, next));
+            attempt.run();
+            continueWithin(600, () -> repeat(attempt, isDone, next));
         }
     }
 }

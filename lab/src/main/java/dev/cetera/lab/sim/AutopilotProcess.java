@@ -26,10 +26,10 @@ final class AutopilotProcess {
     private static final long DIAL_PAUSE = 200 * EventQueue.MILLISECOND;
 
     /// The time after which a process that has not joined must report why.
-    private static final long LONG_WAIT = 15 * EventQueue.SECOND;
+    private static final long REPORT_TIMEOUT = 15 * EventQueue.SECOND;
 
     /// A failing disk may cause this many replacements, but not within [#REPLACEMENT_PERIOD].
-    private static final int MANY_REPLACEMENTS = 5;
+    private static final int MAX_REPLACEMENTS = 5;
 
     private static final long REPLACEMENT_PERIOD = 20 * EventQueue.SECOND;
 
@@ -43,7 +43,7 @@ final class AutopilotProcess {
     }
 
     /// Why a process has ended.
-    enum Exit {
+    enum ExitReason {
         REMOVED,
         /// Too many replacements on its disk did not last.
         DISK,
@@ -62,16 +62,16 @@ final class AutopilotProcess {
     /// The flags of the next start, and of the last one.
     private AutopilotFlags flags;
 
-    private AutopilotFlags startedWith;
+    private AutopilotFlags runningFlags;
 
     /// The damage at which the previous start has failed, or empty.
-    private String foundDamage = "";
+    private String startupDamage = "";
 
     /// Whether the launcher starts the member again without ending the process.
     private boolean restartsAtOnce;
 
     /// The reason for its last exit on this disk, unless it has served or asked to join since.
-    private Exit exit = Exit.OTHER;
+    private ExitReason exitReason = ExitReason.OTHER;
 
     private boolean serving;
     private long servedUntil = -1;
@@ -80,7 +80,7 @@ final class AutopilotProcess {
     private boolean hasCertificate = true;
 
     /// When it has set a directory aside since its disk began to fail.
-    private final List<Long> replacements = new ArrayList<>();
+    private final List<Long> replacementTimes = new ArrayList<>();
 
     /// The members that have served and reached this process ever since it began to wait for a cluster.
     private List<AutopilotProcess> witnesses = List.of();
@@ -93,12 +93,12 @@ final class AutopilotProcess {
         this.world = world;
         this.deployment = deployment;
         this.flags = flags;
-        this.startedWith = flags;
-        this.random = world.child();
+        this.runningFlags = flags;
+        this.random = world.childRandom();
         this.host = new Host(
                 hostName,
-                clientUrl -> world.config(startedWith, clientUrl),
-                new MemberClock(world.eventQueue, MemberClock.TRUE + random.nextInt(10_000) - 5_000),
+                clientUrl -> world.config(runningFlags, clientUrl),
+                new MemberClock(world.eventQueue, MemberClock.NOMINAL_RATE + random.nextInt(10_000) - 5_000),
                 new Environment(),
                 LogView.Listener.NONE,
                 UnaryOperator.identity(),
@@ -106,7 +106,7 @@ final class AutopilotProcess {
                 new BitFlips(),
                 world.eventQueue,
                 world.trace,
-                world.child());
+                world.childRandom());
     }
 
     @Override
@@ -132,12 +132,12 @@ final class AutopilotProcess {
         return serving;
     }
 
-    boolean hasServedSince(long moment) {
-        return serving || servedUntil >= moment;
+    boolean hasServedSince(long nanos) {
+        return serving || servedUntil >= nanos;
     }
 
-    Exit exit() {
-        return exit;
+    ExitReason exitReason() {
+        return exitReason;
     }
 
     boolean hasFailingDisk() {
@@ -159,10 +159,10 @@ final class AutopilotProcess {
             return host + " waits to join: " + joiner.report().getActivity();
         }
         if (!host.isUp()) {
-            return host + " is down: " + exit;
+            return host + " is down: " + exitReason;
         }
-        if (!host.desk().alarms().isEmpty()) {
-            return host + " has an alarm, and is " + host.desk().report().getActivity();
+        if (!host.node().alarms().isEmpty()) {
+            return host + " has an alarm, and is " + host.node().report().getActivity();
         }
         return host
                 + (serving ? " sees " : " does not serve, and sees ")
@@ -190,23 +190,29 @@ final class AutopilotProcess {
     }
 
     /// Sets the flags of the next start. A new peer URL reaches the host at once.
-    void configure(AutopilotFlags next) {
-        flags = next;
-        exit = exit == Exit.FORCE_FLAG ? Exit.OTHER : exit;
-        world.network.assign(next.peerUrl(), host);
-        world.trace.add(host.name, "gets the flags", next.name(), next.peerUrl(), next.contacts(), next.force());
+    void configure(AutopilotFlags newFlags) {
+        flags = newFlags;
+        exitReason = exitReason == ExitReason.FORCE_FLAG ? ExitReason.OTHER : exitReason;
+        world.network.assign(newFlags.peerUrl(), host);
+        world.trace.add(
+                host.name,
+                "gets the flags",
+                newFlags.name(),
+                newFlags.peerUrl(),
+                newFlags.contacts(),
+                newFlags.forceNewCluster());
     }
 
     void loseDisk() {
-        deployment.invariants.emptied(this);
+        deployment.invariants.onEmptied(this);
         world.trace.add(host.name, "loses its disk");
         replaceDisk(new FakeDisk(random.nextLong()));
     }
 
     /// Stops the process and replaces its disk, and with it the damage that was found on it.
     void replaceDisk(FakeDisk disk) {
-        foundDamage = "";
-        exit = Exit.OTHER;
+        startupDamage = "";
+        exitReason = ExitReason.OTHER;
         failingDisk = false;
         protectedDisk = false;
         host.replaceDisk(disk);
@@ -218,22 +224,22 @@ final class AutopilotProcess {
     }
 
     /// Keeps faults from destroying the directory, while a procedure depends on its member ID.
-    void protectDisk(boolean on) {
-        protectedDisk = on;
+    void protectDisk(boolean enabled) {
+        protectedDisk = enabled;
     }
 
     /// Makes the disk damage every copy of the data, until it is replaced.
     void breakDisk() {
         failingDisk = true;
-        replacements.clear();
+        replacementTimes.clear();
         if (host.isUp()) {
             findDamageSoon();
         }
     }
 
     private void findDamageSoon() {
-        host.soon(
-                host.life(),
+        host.schedule(
+                host.incarnation(),
                 random.nextInt(500) * EventQueue.MILLISECOND,
                 () -> host.engine().shutdown().fail(StartException.damaged("checksum mismatch in " + Host.BACKEND)));
     }
@@ -244,62 +250,64 @@ final class AutopilotProcess {
         if (host.isRunning() || state != State.ENABLED) {
             return;
         }
-        startedWith = flags;
+        runningFlags = flags;
         var environment = new Joiner.Environment(
-                host.disk(), new WalOptions(Host.WAL_SEGMENT_BYTES), host.clock, random, this::acted);
-        var damage = foundDamage;
-        foundDamage = "";
+                host.disk(), new WalOptions(Host.WAL_SEGMENT_BYTES), host.clock, random, this::onAutopilotAction);
+        var damage = startupDamage;
+        startupDamage = "";
         Joiner joiner;
         try {
             joiner = Joiner.open(host.config(), environment, damage);
-        } catch (SimulatedCrash | IOException failed) {
-            host.faults.stopped(failed);
+        } catch (SimulatedCrash | IOException error) {
+            host.faults.handleStop(error);
             return;
         }
         if (joiner == null) {
             startMember();
         } else {
-            exit = Exit.OTHER;
+            exitReason = ExitReason.OTHER;
             host.startJoining(joiner);
             witnesses = deployment.processes();
-            attempt(joiner);
+            attemptJoin(joiner);
             checkReportsWait(joiner);
         }
     }
 
     /// [AutopilotClients] checks the same for running members.
     private void checkReportsWait(Joiner joiner) {
-        world.eventQueue.in(
-                LONG_WAIT,
+        world.eventQueue.schedule(
+                REPORT_TIMEOUT,
                 () -> ReferenceLog.check(
                         host.joiner() != joiner
-                                || host.scheduler.awakeSince() > world.now() - LONG_WAIT
+                                || host.scheduler.awakeSince() > world.now() - REPORT_TIMEOUT
                                 || !joiner.report().getActivity().isEmpty(),
                         () -> host + " does not report what it waits for"));
     }
 
     private void startMember() throws Exception {
         if (host.start() && host.isUp()) {
-            dial(host.life());
+            dial(host.incarnation());
         }
     }
 
-    private void attempt(Joiner joiner) {
-        int life = host.life();
+    private void attemptJoin(Joiner joiner) {
+        int incarnation = host.incarnation();
         updateWitnesses();
         var credentials = new JoinCredentials(false, () -> hasCertificate ? "" : "no certificate");
-        Executor blocking = task -> host.soon(life, random.nextInt(20_000) * EventQueue.MICROSECOND, task::run);
-        var _ = joiner.attempt(new SimPeerClient(host, world.network, credentials), blocking)
-                .whenComplete((ready, failed) -> host.soon(life, failed == null && !ready ? ATTEMPT_PAUSE : 0, () -> {
-                    if (failed != null) {
-                        host.faults.stopped(CompletableFutures.cause(failed));
-                    } else if (ready) {
-                        host.joined();
-                        startMember();
-                    } else {
-                        attempt(joiner);
-                    }
-                }));
+        Executor blockingExecutor =
+                task -> host.schedule(incarnation, random.nextInt(20_000) * EventQueue.MICROSECOND, task::run);
+        var _ = joiner.attempt(new SimPeerClient(host, world.network, credentials), blockingExecutor)
+                .whenComplete((ready, error) ->
+                        host.schedule(incarnation, error == null && !ready ? ATTEMPT_PAUSE : 0, () -> {
+                            if (error != null) {
+                                host.faults.handleStop(CompletableFutures.unwrap(error));
+                            } else if (ready) {
+                                host.finishJoining();
+                                startMember();
+                            } else {
+                                attemptJoin(joiner);
+                            }
+                        }));
     }
 
     /// Drops the witnesses that are cut off from this process or do not serve. Called after each fault, too.
@@ -311,67 +319,67 @@ final class AutopilotProcess {
 
     /// Dials the other members as the transport does: a process that waits to join learns of the caller, and a member
     /// rejects a caller that was removed.
-    private void dial(int life) {
+    private void dial(int incarnation) {
         var engine = host.engine();
         var peers = new ArrayList<>(engine.state().membership().members());
-        peers.addAll(engine.environment().link().knownRemotes());
+        peers.addAll(engine.environment().transport().knownRemotes());
         for (var member : peers) {
-            var peer = world.network.at(member.peerUrls().getFirst());
+            var peer = world.network.hostAt(member.peerUrls().getFirst());
             if (peer == null || peer == host || !world.network.reaches(host, peer)) {
                 continue;
             }
             var joiner = peer.joiner();
             if (joiner != null) {
-                joiner.learn(List.of(startedWith.peerUrl()));
+                joiner.addKnownUrls(List.of(runningFlags.peerUrl()));
             } else if (peer.clusterId() == host.clusterId()
                     && peer.state().membership().isRemoved(host.memberId())) {
                 engine.receiver().removed();
             }
         }
-        host.soon(life, DIAL_PAUSE, () -> dial(life));
+        host.schedule(incarnation, DIAL_PAUSE, () -> dial(incarnation));
     }
 
-    private void acted(AutopilotAction action) {
+    private void onAutopilotAction(AutopilotAction action) {
         world.record(this, action.name());
         if (action == AutopilotAction.BOOTSTRAP) {
             updateWitnesses();
-            deployment.invariants.bootstraps(this, witnesses);
+            deployment.invariants.onBootstrap(this, witnesses);
         } else if (action == AutopilotAction.JOIN) {
-            deployment.invariants.joins(this);
+            deployment.invariants.onJoin(this);
             check(hasCertificate, " has joined without a credential");
         }
         if (action == AutopilotAction.JOIN && failingDisk) {
-            replacements.add(world.now());
-            int count = replacements.size();
-            boolean paced = count < MANY_REPLACEMENTS
-                    || world.now() - replacements.get(count - MANY_REPLACEMENTS) > REPLACEMENT_PERIOD;
-            check(paced, " is replaced again and again without a pause");
+            replacementTimes.add(world.now());
+            int count = replacementTimes.size();
+            boolean isRateLimited = count < MAX_REPLACEMENTS
+                    || world.now() - replacementTimes.get(count - MAX_REPLACEMENTS) > REPLACEMENT_PERIOD;
+            check(isRateLimited, " is replaced again and again without a pause");
         }
-        world.stepTaken(this);
+        world.notifyStep(this);
     }
 
     /// Fails in an event of its own, because the joiner would take the error for its own failure.
-    private void check(boolean holds, String complaint) {
-        world.eventQueue.in(0, () -> ReferenceLog.check(holds, () -> host + complaint));
+    private void check(boolean condition, String message) {
+        world.eventQueue.schedule(0, () -> ReferenceLog.check(condition, () -> host + message));
     }
 
     private final class Environment implements Host.Environment {
         @Override
-        public RaftTransport link(Host host) {
-            return world.network.from(host);
+        public RaftTransport transport(Host host) {
+            return world.network.newTransport(host);
         }
 
         @Override
-        public PeerClient peers(Host host) {
+        public PeerClient peerClient(Host host) {
             return new SimPeerClient(host, world.network);
         }
 
         @Override
-        public void stepped(Host host) {
+        public void onStep(Host host) {
             deployment.invariants.inspect(AutopilotProcess.this);
-            if (host.leads() && !host.state().membership().members().equals(members)) {
+            if (host.isLeader() && !host.state().membership().members().equals(members)) {
                 members = host.state().membership().members();
-                world.stepTaken(AutopilotProcess.this);
+                world.notifyStep(AutopilotProcess.this);
             }
         }
 
@@ -381,88 +389,88 @@ final class AutopilotProcess {
         }
 
         @Override
-        public void serves(Host host) {
+        public void onServing(Host host) {
             serving = true;
-            exit = Exit.OTHER;
+            exitReason = ExitReason.OTHER;
             if (failingDisk) {
                 findDamageSoon();
             }
         }
 
         @Override
-        public void stopped(Host host) {
+        public void onStopped(Host host) {
             servedUntil = serving ? world.now() : servedUntil;
             serving = false;
             world.processes.forEach(AutopilotProcess::updateWitnesses);
-            if (host.isGone()) {
-                deployment.invariants.removed(AutopilotProcess.this);
-                exit = Exit.REMOVED;
+            if (host.isPermanentlyStopped()) {
+                deployment.invariants.onRemoved(AutopilotProcess.this);
+                exitReason = ExitReason.REMOVED;
                 // The service manager starts it again, with the same directory.
-                world.eventQueue.in(0, () -> {
-                    if (host.isGone()) {
+                world.eventQueue.schedule(0, () -> {
+                    if (host.isPermanentlyStopped()) {
                         host.replaceDisk(host.disk().kill());
                     }
                 });
             } else {
-                world.within(restartsAtOnce ? 10 : 3_000, AutopilotProcess.this::start);
+                world.scheduleWithin(restartsAtOnce ? 10 : 3_000, AutopilotProcess.this::start);
                 restartsAtOnce = false;
             }
         }
 
         @Override
-        public void lost(Host host) {
-            throw broken(host + " does not repair its damage");
+        public void onLost(Host host) {
+            throw violation(host + " does not repair its damage");
         }
 
         @Override
-        public boolean repairs(Host host, Throwable failure) {
+        public boolean isRepairable(Host host, Throwable failure) {
             if (Thread.interrupted()) {
                 // It waits for its peers because of a repeated --force-new-cluster. The next start continues that.
-                exit = Exit.FORCE_FLAG;
+                exitReason = ExitReason.FORCE_FLAG;
                 return true;
             }
             if (String.valueOf(failure.getMessage()).contains("times in a row")) {
                 world.record(AutopilotProcess.this, "exit because of the disk");
-                exit = Exit.DISK;
+                exitReason = ExitReason.DISK;
                 return true;
             }
             if (host.joiner() != null) {
                 // A member without peers cannot be replaced, and exits at each start.
                 return failure instanceof StartException;
             }
-            if (!Damage.causes(failure, host.config())) {
+            if (!Damage.isDamage(failure, host.config())) {
                 return false;
             }
-            restartsAtOnce = !startedWith.force();
-            if (startedWith.force()) {
-                exit = Exit.FORCE_FLAG;
+            restartsAtOnce = !runningFlags.forceNewCluster();
+            if (runningFlags.forceNewCluster()) {
+                exitReason = ExitReason.FORCE_FLAG;
             } else if (host.isUp()) {
                 recordDamage(failure);
             } else {
-                foundDamage = String.valueOf(failure.getMessage());
+                startupDamage = String.valueOf(failure.getMessage());
             }
             return true;
         }
 
         private void recordDamage(Throwable failure) {
-            deployment.invariants.damaged(AutopilotProcess.this);
+            deployment.invariants.onDamaged(AutopilotProcess.this);
             try {
                 Damage.record(
                         host.disk(),
                         host.config(),
                         String.valueOf(failure.getMessage()),
                         host.state().membership().members());
-            } catch (IOException | SimulatedCrash failed) {
-                world.trace.add(host.name, "cannot record its damage:", String.valueOf(failed.getMessage()));
+            } catch (IOException | SimulatedCrash error) {
+                world.trace.add(host.name, "cannot record its damage:", String.valueOf(error.getMessage()));
             }
         }
 
         @Override
-        public void indexEvent(String event) {}
+        public void countIndexEvent(String event) {}
 
         @Override
-        public AssertionError broken(String complaint) {
-            return ReferenceLog.broken(complaint);
+        public AssertionError violation(String message) {
+            return ReferenceLog.violation(message);
         }
     }
 }

@@ -16,7 +16,7 @@ final class AutopilotRecovery {
     private final AutopilotDeployment deployment;
     private final AutopilotInvariants invariants;
     private final AutopilotProcedure procedure;
-    private int restores;
+    private int restoreCount;
 
     AutopilotRecovery(AutopilotWorld world, AutopilotDeployment deployment, AutopilotProcedure procedure) {
         this.world = world;
@@ -27,7 +27,7 @@ final class AutopilotRecovery {
 
     /// Returns the processes that have the data of a member which has caught up once.
     List<AutopilotProcess> survivors() {
-        return deployment.where(process -> invariants.isIntact(process)
+        return deployment.processesWhere(process -> invariants.isIntact(process)
                 && invariants.durableRevision(process) > 0
                 && invariants.membersKnownTo(process).stream()
                         .anyMatch(member -> member.id() == process.host.memberId()
@@ -40,7 +40,7 @@ final class AutopilotRecovery {
         var members = invariants.membersKnownTo(survivor);
         var returning = survivors().stream()
                 .filter(other -> other != survivor
-                        && !other.flags().force()
+                        && !other.flags().forceNewCluster()
                         && members.stream().anyMatch(member -> member.id() == other.host.memberId())
                         && invariants.membersKnownTo(other).stream()
                                         .filter(member -> !member.learner())
@@ -49,7 +49,7 @@ final class AutopilotRecovery {
                         && world.oneIn(4))
                 .findFirst();
         stopAll(survivor);
-        for (var process : deployment.where(process -> process != survivor)) {
+        for (var process : deployment.processesWhere(process -> process != survivor)) {
             if (returning.isPresent() && returning.get() == process) {
                 invariants.expectRemoval(process);
             } else {
@@ -61,13 +61,13 @@ final class AutopilotRecovery {
             survivor.host.disk().delete(Host.DATA.resolve("member/forced-new-cluster"));
             survivor.host.disk().syncDirectory(Host.DATA.resolve("member"));
         }
-        survivor.configure(survivor.flags().withForce(true));
+        survivor.configure(survivor.flags().withForceNewCluster(true));
         survivor.enable();
         procedure.await(survivor::serves, () -> {
             if (world.oneIn(2)) {
                 world.record(survivor, "FORCE_LEFT_ON");
             } else {
-                survivor.configure(survivor.flags().withForce(false));
+                survivor.configure(survivor.flags().withForceNewCluster(false));
             }
             enableAll();
         });
@@ -81,7 +81,7 @@ final class AutopilotRecovery {
         deployment.processes().forEach(AutopilotProcess::loseDisk);
         var cluster = newCluster(targets);
         for (var target : targets) {
-            target.configure(target.flags().withForce(false));
+            target.configure(target.flags().withForceNewCluster(false));
             restore(target, backup, cluster, revision, false);
             target.enable();
         }
@@ -91,9 +91,9 @@ final class AutopilotRecovery {
     /// Restores one member while the others keep running, which is a mistake: it has no quorum in its new cluster.
     void restoreStray(AutopilotProcess source, AutopilotProcess target) throws Exception {
         var backup = source.host.disk().bytes(Host.BACKEND);
-        target.configure(target.flags().withForce(false));
+        target.configure(target.flags().withForceNewCluster(false));
         restore(target, backup, newCluster(deployment.processes()), 0, true);
-        procedure.after(15_000, () -> {
+        procedure.continueWithin(15_000, () -> {
             // A fault may have destroyed it, and the process may be a member again.
             if (invariants.isStray(target) || deployment.mayLose(target)) {
                 target.loseDisk();
@@ -105,14 +105,14 @@ final class AutopilotRecovery {
         procedure.abandon();
         deployment.processes().forEach(AutopilotProcess::disable);
         deployment.clients.forgetAfter(invariants.durableRevision(source));
-        deployment.quorumRestored();
+        deployment.onQuorumRestored();
     }
 
     private void enableAll() {
-        var waiting = new ArrayList<>(deployment.where(process -> !process.isEnabled()));
-        if (!waiting.isEmpty()) {
-            var next = world.any(waiting);
-            procedure.after(1_000, () -> {
+        var disabled = new ArrayList<>(deployment.processesWhere(process -> !process.isEnabled()));
+        if (!disabled.isEmpty()) {
+            var next = world.pickRandom(disabled);
+            procedure.continueWithin(1_000, () -> {
                 next.enable();
                 enableAll();
             });
@@ -123,9 +123,9 @@ final class AutopilotRecovery {
         var urls = new TreeMap<String, String>();
         members.forEach(member -> urls.put(member.flags().name(), member.flags().peerUrl()));
         // The token determines the IDs, so only one restore may use that of the flags.
-        boolean usual = restores++ == 0 && world.oneIn(2);
+        boolean usesFlagToken = restoreCount++ == 0 && world.oneIn(2);
         return InitialCluster.parse(AutopilotFlags.format(urls))
-                .found(usual ? members.getFirst().flags().token() : "restore-" + restores);
+                .bootstrap(usesFlagToken ? members.getFirst().flags().token() : "restore-" + restoreCount);
     }
 
     private void restore(
@@ -138,8 +138,8 @@ final class AutopilotRecovery {
                 .id();
         var disk = new FakeDisk(world.random.nextLong());
         disk.put(Host.BACKEND, backup);
-        new Restore(disk, Host.SNAPSHOTS, Host.LOG, cluster, id, 0).run();
+        new Restore(disk, Host.SNAPSHOTS, Host.WAL_DIR, cluster, id, 0).run();
         target.replaceDisk(disk);
-        invariants.restored(target, cluster, id, revision, stray);
+        invariants.onRestored(target, cluster, id, revision, stray);
     }
 }

@@ -14,7 +14,7 @@ final class AutopilotRemedies {
     private final AutopilotCommands commands;
 
     /// The IDs that `member add` has created. They have no name until they start.
-    private final Set<Long> addedByHand = new HashSet<>();
+    private final Set<Long> manuallyAddedIds = new HashSet<>();
 
     AutopilotRemedies(AutopilotWorld world, AutopilotDeployment deployment) {
         this.world = world;
@@ -22,36 +22,38 @@ final class AutopilotRemedies {
         this.commands = new AutopilotCommands(world, deployment);
     }
 
-    void addedByHand(long id) {
-        addedByHand.add(id);
+    void onManuallyAdded(long id) {
+        manuallyAddedIds.add(id);
     }
 
     /// Applies the remedies that are due.
     ///
-    /// @param settled whether no procedure is changing the member list
-    void apply(boolean settled) {
+    /// @param isMembershipStable whether no procedure is changing the member list
+    void apply(boolean isMembershipStable) {
         var members = deployment.members();
         for (var process : deployment.processes()) {
-            switch (process.exit()) {
+            switch (process.exitReason()) {
                 case DISK -> {
                     world.record(process, "remedy: new disk");
                     process.loseDisk();
                 }
                 case FORCE_FLAG -> {
                     world.record(process, "remedy: no flag");
-                    process.configure(process.flags().withForce(false));
+                    process.configure(process.flags().withForceNewCluster(false));
                 }
                 case REMOVED, OTHER -> {}
             }
-            if (settled && !members.isEmpty()) {
+            if (isMembershipStable && !members.isEmpty()) {
                 reconcile(process, members);
             }
         }
         for (var member : members) {
-            if ((settled || !member.started())
-                    && (addedByHand.contains(member.id())
-                            || (!member.started() && deployment.invariants.isFromRestore(member.id())))
-                    && deployment.where(process -> process.matches(member)).isEmpty()) {
+            if ((isMembershipStable || !member.isStarted())
+                    && (manuallyAddedIds.contains(member.id())
+                            || (!member.isStarted() && deployment.invariants.isFromRestore(member.id())))
+                    && deployment
+                            .processesWhere(process -> process.matches(member))
+                            .isEmpty()) {
                 // Its process has moved before it started.
                 world.record(deployment, "remedy: remove");
                 commands.remove(member.id());
@@ -60,21 +62,22 @@ final class AutopilotRemedies {
     }
 
     /// Empties the directories of initial members that wait for a caller which no longer exists.
-    void releaseBootstrap() {
+    void unblockBootstrap() {
         if (!deployment.invariants.hasCluster()
-                && deployment.processes().stream().anyMatch(AutopilotRemedies::waitsForGoneCaller)) {
+                && deployment.processes().stream().anyMatch(AutopilotRemedies::waitsForMissingPeer)) {
             world.record(deployment, "remedy: empty all");
             deployment.processes().forEach(AutopilotProcess::loseDisk);
         }
     }
 
-    private static boolean waitsForGoneCaller(AutopilotProcess process) {
+    private static boolean waitsForMissingPeer(AutopilotProcess process) {
         return process.describe().contains("if it is gone for good");
     }
 
     private void reconcile(AutopilotProcess process, List<Member> members) {
         var url = process.flags().peerUrl();
-        if (process.exit() == AutopilotProcess.Exit.REMOVED && members.stream().noneMatch(process::matches)) {
+        if (process.exitReason() == AutopilotProcess.ExitReason.REMOVED
+                && members.stream().noneMatch(process::matches)) {
             // A removal without a successor looks like `cluster leave`.
             world.record(process, "remedy: wipe");
             process.loseDisk();
@@ -97,7 +100,7 @@ final class AutopilotRemedies {
     /// Returns whether the flags name the URL of a member that serves, or are those of the cluster's initial members.
     private boolean canFindCluster(AutopilotFlags flags) {
         return !deployment
-                        .where(other -> other.serves()
+                        .processesWhere(other -> other.serves()
                                 && flags.contacts().contains(other.flags().peerUrl()))
                         .isEmpty()
                 || (!flags.existing()

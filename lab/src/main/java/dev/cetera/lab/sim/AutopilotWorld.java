@@ -35,20 +35,20 @@ final class AutopilotWorld implements Network.Tap {
     private final List<Consumer<AutopilotProcess>> stepListeners = new ArrayList<>();
     private final Settings settings;
     private final long quotaBytes;
-    private int addresses;
+    private int addressCount;
 
     AutopilotWorld(long seed, Trace.Reader reader) {
         this.random = new Random(new SplittableRandom(seed).nextLong());
         this.release = Releases.ALL.get(Math.floorMod(seed, Releases.ALL.size()));
         this.trace = new Trace(eventQueue, reader);
-        this.limits = SimLimits.any(child());
+        this.limits = SimLimits.random(childRandom());
         this.quotaBytes = random.nextInt(4) == 0 ? 400 << 10 : 0;
-        this.network = new Network(eventQueue, trace, child(), this);
+        this.network = new Network(eventQueue, trace, childRandom(), this);
         this.settings =
                 Settings.DEFAULTS.with("autopilot", "true").with("initial-cluster-release", release.shortText());
     }
 
-    Random child() {
+    Random childRandom() {
         return new Random(random.nextLong());
     }
 
@@ -57,11 +57,11 @@ final class AutopilotWorld implements Network.Tap {
     }
 
     /// Schedules an action at a random time within `millis`.
-    void within(int millis, EventQueue.Action action) {
-        eventQueue.in(random.nextInt(millis) * EventQueue.MILLISECOND, action);
+    void scheduleWithin(int millis, EventQueue.Action action) {
+        eventQueue.schedule(random.nextInt(millis) * EventQueue.MILLISECOND, action);
     }
 
-    <T> T any(List<T> choices) {
+    <T> T pickRandom(List<T> choices) {
         return choices.get(random.nextInt(choices.size()));
     }
 
@@ -85,7 +85,7 @@ final class AutopilotWorld implements Network.Tap {
 
     /// Returns a peer URL that no process has had.
     String newAddress() {
-        return Host.peerUrl("a" + ++addresses);
+        return Host.peerUrl("a" + ++addressCount);
     }
 
     void add(AutopilotProcess process) {
@@ -98,9 +98,9 @@ final class AutopilotWorld implements Network.Tap {
         return Objects.requireNonNull(byHost.get(host));
     }
 
-    /// Returns the deployment whose member has created a cluster, which is `first` if the ID is new.
-    AutopilotDeployment ownerOf(long clusterId, AutopilotDeployment first) {
-        return clusterOwners.computeIfAbsent(clusterId, _ -> first);
+    /// Returns the deployment whose member has created a cluster, which is `defaultOwner` if the ID is new.
+    AutopilotDeployment ownerOf(long clusterId, AutopilotDeployment defaultOwner) {
+        return clusterOwners.computeIfAbsent(clusterId, _ -> defaultOwner);
     }
 
     void onStep(Consumer<AutopilotProcess> listener) {
@@ -108,24 +108,24 @@ final class AutopilotWorld implements Network.Tap {
     }
 
     /// Announces that a process has taken a step of a bootstrap, a join or a repair.
-    void stepTaken(AutopilotProcess process) {
+    void notifyStep(AutopilotProcess process) {
         stepListeners.forEach(listener -> listener.accept(process));
     }
 
     @Override
-    public Message leaving(Host from, Message message) {
-        processOf(from).deployment.invariants.sent(from, message);
+    public Message onSend(Host from, Message message) {
+        processOf(from).deployment.invariants.onSent(from, message);
         return message;
     }
 
     @Override
-    public List<Message> echo(Message message) {
+    public List<Message> forgedReplies(Message message) {
         return List.of();
     }
 
     @Override
-    public void arriving(Message message) {}
+    public void onReceive(Message message) {}
 
     @Override
-    public void completing(Host to) {}
+    public void beforeSnapshotInstall(Host to) {}
 }

@@ -35,16 +35,16 @@ final class BackendFlip {
     /// A read whose results can be compared with `equals`.
     @FunctionalInterface
     private interface Read {
-        Object from(StateMachine machine) throws IOException;
+        Object apply(StateMachine machine) throws IOException;
     }
 
-    private static final RangeQuery EVERYTHING = RangeQuery.between(new byte[] {0}, new byte[] {0});
+    private static final RangeQuery ALL_KEYS = RangeQuery.between(new byte[] {0}, new byte[] {0});
 
     private final String name;
     private final FakeDisk disk;
     private final Opener opener;
     private final BoltRegions regions;
-    private final long index;
+    private final long consistentIndex;
     private final Map<String, Read> reads = new LinkedHashMap<>();
     private final Map<String, Object> expected = new TreeMap<>();
 
@@ -53,25 +53,27 @@ final class BackendFlip {
         this.disk = disk;
         this.opener = opener;
         regions = new BoltRegions(disk.bytes(Host.BACKEND));
-        index = intact.backend().consistentIndex();
-        long oldest = Math.max(1, intact.store().view().compactRevision());
-        long middle = (oldest + intact.store().view().revision()) / 2;
-        reads.put("keys", machine -> machine.store().range(EVERYTHING));
-        reads.put("oldest keys", machine -> machine.store().range(EVERYTHING.at(oldest)));
+        consistentIndex = intact.backend().consistentIndex();
+        long oldestRevision = Math.max(1, intact.store().view().compactRevision());
+        long middleRevision = (oldestRevision + intact.store().view().revision()) / 2;
+        reads.put("keys", machine -> machine.store().range(ALL_KEYS));
+        reads.put("oldest keys", machine -> machine.store().range(ALL_KEYS.atRevision(oldestRevision)));
         reads.put(
                 "history",
                 machine -> machine.store()
-                        .history(oldest, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
+                        .history(
+                                oldestRevision, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
         reads.put(
                 "recent history",
                 machine -> machine.store()
-                        .history(middle, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
+                        .history(
+                                middleRevision, new History.Limits(Integer.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE)));
         reads.put("leases", BackendFlip::leases);
-        reads.put("accounts", machine -> StateChecks.access(machine.accounts()));
+        reads.put("accounts", machine -> StateChecks.authState(machine.authStore()));
         reads.put("alarms", machine -> machine.alarms().list());
         reads.put("snapshot", BackendFlip::image);
         for (var read : reads.entrySet()) {
-            expected.put(read.getKey(), read.getValue().from(intact));
+            expected.put(read.getKey(), read.getValue().apply(intact));
         }
     }
 
@@ -81,7 +83,7 @@ final class BackendFlip {
         disk.limitCapacity(Long.MAX_VALUE); // one fault at a time
         try (var file = Snapshot.of(disk, Host.BACKEND)) {
             if (IndexChecks.checkpoint(file).isEmpty()
-                    || disk.list(Host.SNAPSHOTS).stream().anyMatch(other -> other.endsWith(".snap.db"))) {
+                    || disk.list(Host.SNAPSHOTS).stream().anyMatch(fileName -> fileName.endsWith(".snap.db"))) {
                 return null;
             }
         }
@@ -100,31 +102,32 @@ final class BackendFlip {
 
     /// Tries one flip.
     BitFlips.Outcome run(Random random) throws IOException {
-        var region = regions.any(random);
+        var region = regions.pickRandom(random);
         int offset = region.offset() + random.nextInt(region.length());
         int bit = random.nextInt(8);
-        var who = name + ", with bit " + bit + " flipped at offset " + offset + " of its backend, in " + region + ",";
+        var description =
+                name + ", with bit " + bit + " flipped at offset " + offset + " of its backend, in " + region + ",";
         var corrupted = disk.copy();
         corrupted.flipBit(Host.BACKEND, offset, bit);
         Engine engine;
         try {
             engine = opener.open(corrupted);
-        } catch (IOException refused) {
-            requireNamed(who, refused);
+        } catch (IOException e) {
+            requireNamesFile(description, e);
             return BitFlips.Outcome.REFUSED;
         }
         try {
-            return read(who, region.kind(), engine.machine());
-        } catch (RuntimeException untyped) {
-            throw new IllegalStateException(who + " fails without naming the file", untyped);
+            return read(description, region.kind(), engine.machine());
+        } catch (RuntimeException e) {
+            throw new IllegalStateException(description + " fails without naming the file", e);
         } finally {
             engine.shutdown().fail(new IOException("the trial is over"));
             engine.close();
         }
     }
 
-    private BitFlips.Outcome read(String who, BoltRegions.Kind kind, StateMachine machine) throws IOException {
-        if (kind == BoltRegions.Kind.META && machine.backend().consistentIndex() < index) {
+    private BitFlips.Outcome read(String description, BoltRegions.Kind kind, StateMachine machine) throws IOException {
+        if (kind == BoltRegions.Kind.META && machine.backend().consistentIndex() < consistentIndex) {
             // As after a torn write, the previous commit is used, and the WAL has the rest.
             IndexChecks.verify(machine);
             return BitFlips.Outcome.HARMLESS;
@@ -132,20 +135,20 @@ final class BackendFlip {
         boolean detected = false;
         for (var read : reads.entrySet()) {
             try {
-                var found = read.getValue().from(machine);
+                var actual = read.getValue().apply(machine);
                 check(
-                        Objects.equals(comparable(kind, found), comparable(kind, expected.get(read.getKey()))),
-                        () -> who + " serves wrong data as its " + read.getKey() + ": " + found);
-            } catch (IOException damaged) {
-                requireNamed(who, damaged);
+                        Objects.equals(comparable(kind, actual), comparable(kind, expected.get(read.getKey()))),
+                        () -> description + " serves wrong data as its " + read.getKey() + ": " + actual);
+            } catch (IOException e) {
+                requireNamesFile(description, e);
                 detected = true;
             }
         }
         try {
             IndexChecks.scrub(machine.store());
-            check(kind != BoltRegions.Kind.ROW, () -> who + " passes a scrub");
-        } catch (IOException damaged) {
-            requireNamed(who, damaged);
+            check(kind != BoltRegions.Kind.ROW, () -> description + " passes a scrub");
+        } catch (IOException e) {
+            requireNamesFile(description, e);
             detected = true;
         }
         return detected ? BitFlips.Outcome.DETECTED : BitFlips.Outcome.HARMLESS;
@@ -163,15 +166,15 @@ final class BackendFlip {
         return new ReplicaConsistency.Digest(digest.member(), digest.index(), buckets);
     }
 
-    private static void requireNamed(String who, IOException error) {
-        check(BitFlips.names(error, Host.BACKEND), () -> who + " does not name the file: " + error);
+    private static void requireNamesFile(String description, IOException error) {
+        check(BitFlips.namesFile(error, Host.BACKEND), () -> description + " does not name the file: " + error);
     }
 
     private static Object leases(StateMachine machine) {
         var leases = new TreeMap<Long, Object>();
-        for (long id : machine.leases().list()) {
+        for (long id : machine.lessor().list()) {
             var keys =
-                    machine.leases().timeToLiveWithKeys(id, 0).keys().stream().map(ByteString::copyFrom);
+                    machine.lessor().timeToLiveWithKeys(id, 0).keys().stream().map(ByteString::copyFrom);
             leases.put(id, keys.toList());
         }
         return leases;
@@ -200,8 +203,8 @@ final class BackendFlip {
                 }
             }
             return ReplicaConsistency.of("image", received, Host.BACKEND);
-        } catch (IOException unreadable) {
-            return unreadable.toString();
+        } catch (IOException e) {
+            return e.toString();
         }
     }
 }

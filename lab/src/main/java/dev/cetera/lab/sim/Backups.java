@@ -8,7 +8,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
-import dev.cetera.mvcc.Outcome.Done;
+import dev.cetera.mvcc.Outcome.Success;
 import dev.cetera.mvcc.RangeQuery;
 import dev.cetera.mvcc.RangeResult;
 import dev.cetera.mvcc.Store;
@@ -28,12 +28,12 @@ final class Backups {
 
     /// A saved snapshot.
     ///
-    /// @param at the time the client received its last byte
-    private record Saved(String member, long at, long revision) {}
+    /// @param savedNanos the time the client received its last byte
+    private record SavedSnapshot(String member, long savedNanos, long revision) {}
 
     private final ReferenceLog referenceLog;
     private final EventQueue eventQueue;
-    private final List<Saved> all = new ArrayList<>();
+    private final List<SavedSnapshot> snapshots = new ArrayList<>();
 
     Backups(ReferenceLog referenceLog, EventQueue eventQueue) {
         this.referenceLog = referenceLog;
@@ -41,16 +41,16 @@ final class Backups {
     }
 
     int count() {
-        return all.size();
+        return snapshots.size();
     }
 
     /// Checks a snapshot that a client has just saved.
     ///
-    /// @param saved the database, followed by its SHA-256 checksum
-    void inspect(String member, ByteString saved) {
-        var database = saved.substring(0, saved.size() - CHECKSUM_BYTES).toByteArray();
+    /// @param contents the database, followed by its SHA-256 checksum
+    void inspect(String member, ByteString contents) {
+        var database = contents.substring(0, contents.size() - CHECKSUM_BYTES).toByteArray();
         ReferenceLog.check(
-                ByteString.copyFrom(sha256(database)).equals(saved.substring(database.length)),
+                ByteString.copyFrom(sha256(database)).equals(contents.substring(database.length)),
                 () -> "the snapshot of " + member + " has a wrong checksum");
         var disk = new FakeDisk(1);
         var path = Path.of("/saved/db");
@@ -58,55 +58,56 @@ final class Backups {
         try (var backend = Backend.open(disk, path)) {
             var store = Store.restore(backend).store();
             long revision = store.view().revision();
-            var everything = RangeQuery.between(new byte[] {0}, new byte[] {0});
-            if (!(store.range(everything) instanceof Done<RangeResult>(var found))) {
-                throw ReferenceLog.broken("the snapshot of " + member + " has no keys to read");
+            var allKeys = RangeQuery.between(new byte[] {0}, new byte[] {0});
+            if (!(store.range(allKeys) instanceof Success<RangeResult>(var result))) {
+                throw ReferenceLog.violation("the snapshot of " + member + " has no keys to read");
             }
             StateChecks.checkKeys(
                     "the snapshot of " + member + " at revision " + revision,
-                    List.copyOf(referenceLog.model().at(revision).values()),
-                    found);
-            all.add(new Saved(member, eventQueue.now(), revision));
-        } catch (IOException damaged) {
-            throw new UncheckedIOException("the snapshot of " + member + " can't be read", damaged);
+                    List.copyOf(referenceLog.model().keysAt(revision).values()),
+                    result);
+            snapshots.add(new SavedSnapshot(member, eventQueue.now(), revision));
+        } catch (IOException e) {
+            throw new UncheckedIOException("the snapshot of " + member + " can't be read", e);
         }
     }
 
     private static byte[] sha256(byte[] bytes) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(bytes);
-        } catch (NoSuchAlgorithmException absent) {
-            throw new IllegalStateException("every JDK has SHA-256", absent);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
         }
     }
 
     /// Checks each snapshot against the member's earlier responses. Responses from before a restart count too,
     /// because a member serves only after it has recovered that state.
     void check(History history) {
-        for (var one : all) {
+        for (var snapshot : snapshots) {
             var calls = history.operations().stream()
-                    .filter(call -> call.member().equals(one.member()))
+                    .filter(call -> call.member().equals(snapshot.member()))
                     .toList();
             long requestedAt = calls.stream()
-                    .filter(call -> call.request() instanceof SnapshotRequest && call.ended() == one.at())
-                    .mapToLong(Operation::called)
+                    .filter(call ->
+                            call.request() instanceof SnapshotRequest && call.endNanos() == snapshot.savedNanos())
+                    .mapToLong(Operation::startNanos)
                     .min()
                     .orElseThrow();
             long exposedRevision = calls.stream()
-                    .filter(call -> call.ended() <= requestedAt)
+                    .filter(call -> call.endNanos() <= requestedAt)
                     .mapToLong(Backups::headerRevision)
                     .max()
                     .orElse(0);
             ReferenceLog.check(
-                    one.revision() >= exposedRevision,
-                    () -> "the snapshot of " + one.member() + " ends with revision " + one.revision()
+                    snapshot.revision() >= exposedRevision,
+                    () -> "the snapshot of " + snapshot.member() + " ends with revision " + snapshot.revision()
                             + ", and the member had shown " + exposedRevision + " before");
         }
     }
 
     /// Returns the revision in the response header, or 0 if there is none.
     private static long headerRevision(Operation call) {
-        return call.outcome() instanceof Outcome.Answered(var response) ? revision(response) : 0;
+        return call.outcome() instanceof Outcome.Succeeded(var response) ? revision(response) : 0;
     }
 
     private static long revision(Message response) {

@@ -45,45 +45,45 @@ final class BitFlips {
     /// Damage there can look like a torn write, and such a tail is truncated, as in etcd.
     ///
     /// @return the damaged file, or null if there is no suitable one
-    static @Nullable Path inLogOrSnapshot(FakeDisk disk, Random random) throws IOException {
-        var newest = disk.files().keySet().stream()
+    static @Nullable Path flipInWalOrSnapshot(FakeDisk disk, Random random) throws IOException {
+        var newestWal = disk.files().keySet().stream()
                 .filter(path -> path.toString().endsWith(".wal"))
                 .max(Comparator.naturalOrder());
         var files = disk.files().entrySet().stream()
                 .filter(file -> file.getValue().length > 0)
-                .filter(file -> newest.filter(file.getKey()::equals).isPresent()
+                .filter(file -> newestWal.filter(file.getKey()::equals).isPresent()
                         || file.getKey().toString().endsWith(".snap"))
                 .toList();
         if (files.isEmpty()) {
             return null;
         }
         var file = files.get(random.nextInt(files.size()));
-        boolean isLog = file.getKey().toString().endsWith(".wal");
+        boolean isWal = file.getKey().toString().endsWith(".wal");
         byte[] bytes = file.getValue();
-        var bitPosition = isLog ? inRecord(bytes, random) : anywhere(bytes, random);
+        var bitPosition = isWal ? randomPositionInRecord(bytes, random) : randomPosition(bytes, random);
         if (bitPosition == null) {
             return null;
         }
-        disk.flipBit(file.getKey(), bitPosition.at(), bitPosition.bit());
+        disk.flipBit(file.getKey(), bitPosition.offset(), bitPosition.bit());
         return file.getKey();
     }
 
-    private record BitPosition(int at, int bit) {}
+    private record BitPosition(int offset, int bit) {}
 
-    private static BitPosition anywhere(byte[] file, Random random) {
+    private static BitPosition randomPosition(byte[] file, Random random) {
         return new BitPosition(random.nextInt(file.length), random.nextInt(8));
     }
 
     /// Returns a position in a record other than the last, or null if there is none or the flip would make the
     /// record look torn.
-    private static @Nullable BitPosition inRecord(byte[] log, Random random) {
-        var frames = ByteBuffer.wrap(log).order(ByteOrder.LITTLE_ENDIAN);
+    private static @Nullable BitPosition randomPositionInRecord(byte[] wal, Random random) {
+        var frames = ByteBuffer.wrap(wal).order(ByteOrder.LITTLE_ENDIAN);
         var starts = new ArrayList<Integer>();
         while (frames.remaining() >= Long.BYTES) {
-            long head = frames.getLong();
+            long frameHeader = frames.getLong();
             // The length is in the low 7 bytes, the padding in the low 3 bits of the highest.
-            long length = head & (1L << 56) - 1;
-            long padded = length + (head >>> 56 & 7);
+            long length = frameHeader & (1L << 56) - 1;
+            long padded = length + (frameHeader >>> 56 & 7);
             if (length == 0 || padded > frames.remaining()) {
                 break;
             }
@@ -97,34 +97,34 @@ final class BitFlips {
         int from = starts.get(record);
         int to = starts.get(record + 1) - Long.BYTES;
         var bitPosition = new BitPosition(from + random.nextInt(to - from), random.nextInt(8));
-        byte[] after = log.clone();
-        after[bitPosition.at()] ^= (byte) (1 << bitPosition.bit());
-        return looksTorn(after, from, to) ? null : bitPosition;
+        byte[] flipped = wal.clone();
+        flipped[bitPosition.offset()] ^= (byte) (1 << bitPosition.bit());
+        return looksTorn(flipped, from, to) ? null : bitPosition;
     }
 
-    private static boolean looksTorn(byte[] log, int from, int to) {
+    private static boolean looksTorn(byte[] wal, int from, int to) {
         byte[] zeros = new byte[SECTOR_BYTES];
-        for (int at = from; at < to; ) {
-            int end = Math.min(to, (at / SECTOR_BYTES + 1) * SECTOR_BYTES);
-            if (Arrays.equals(log, at, end, zeros, 0, end - at)) {
+        for (int offset = from; offset < to; ) {
+            int end = Math.min(to, (offset / SECTOR_BYTES + 1) * SECTOR_BYTES);
+            if (Arrays.equals(wal, offset, end, zeros, 0, end - offset)) {
                 return true;
             }
-            at = end;
+            offset = end;
         }
         return false;
     }
 
     /// Checks how a member handles flipped bits in its backend. It uses copies of the disk, so the member
     /// survives.
-    void tryDatabase(String name, FakeDisk disk, Random random, BackendFlip.Opener opener) throws IOException {
+    void checkBackendFlips(String name, FakeDisk disk, Random random, BackendFlip.Opener opener) throws IOException {
         var flip = BackendFlip.of(name, disk, opener);
         for (int i = 0; flip != null && i < FLIPS_PER_BACKEND; i++) {
             count(flip.run(random));
         }
     }
 
-    static boolean names(Throwable refused, Path file) {
-        for (var cause = refused; cause != null; cause = cause.getCause()) {
+    static boolean namesFile(Throwable error, Path file) {
+        for (var cause = error; cause != null; cause = cause.getCause()) {
             if (String.valueOf(cause.getMessage()).contains(file.getFileName().toString())) {
                 return true;
             }

@@ -68,7 +68,7 @@ final class BoltRegions {
     }
 
     /// Returns a region. Rows and structure are about equally likely, however many there are of each.
-    Region any(Random random) {
+    Region pickRandom(Random random) {
         var kind = random.nextBoolean() ? Kind.ROW : Kind.STRUCTURE;
         var ofKind = regions.stream().filter(region -> region.kind == kind).toList();
         return ofKind.isEmpty() || random.nextInt(10) == 0

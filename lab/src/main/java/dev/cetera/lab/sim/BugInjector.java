@@ -22,8 +22,8 @@ final class BugInjector {
 
     FakeDisk injectInto(FakeDisk disk) {
         if (injectedBug == InjectedBug.VOTE_NOT_PERSISTED || injectedBug == InjectedBug.ENTRIES_NOT_PERSISTED) {
-            var unsynced = new Unsynced(disk);
-            disk.skipSyncs(path -> path.startsWith(Host.LOG)
+            var unsynced = new UnsyncedWrites(disk);
+            disk.skipSyncs(path -> path.startsWith(Host.WAL_DIR)
                     && path.toString().endsWith(".wal")
                     && unsynced.holdsEntries() == (injectedBug == InjectedBug.ENTRIES_NOT_PERSISTED));
         }
@@ -31,57 +31,58 @@ final class BugInjector {
     }
 
     /// Tracks what was written to the WAL since its last sync.
-    private static final class Unsynced implements LogView.Listener {
+    private static final class UnsyncedWrites implements LogView.Listener {
         private final LogView log;
-        private boolean entries;
+        private boolean hasEntries;
 
-        Unsynced(FakeDisk disk) {
-            log = new LogView(disk, Host.LOG, this);
+        UnsyncedWrites(FakeDisk disk) {
+            log = new LogView(disk, Host.WAL_DIR, this);
         }
 
         boolean holdsEntries() {
-            entries = false;
+            hasEntries = false;
             try {
-                log.follow();
-            } catch (MalformedException damaged) {
-                throw new IllegalStateException(damaged);
-            } catch (IOException failed) {
-                throw new UncheckedIOException(failed);
+                log.readNewRecords();
+            } catch (MalformedException e) {
+                throw new IllegalStateException(e);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
-            return entries;
+            return hasEntries;
         }
 
         @Override
-        public void appended(Entry entry, long previousTerm) {
-            entries = true;
+        public void onAppended(Entry entry, long previousTerm) {
+            hasEntries = true;
         }
 
         @Override
-        public void promised(HardState before, HardState now) {}
+        public void onHardState(HardState previous, HardState current) {}
     }
 
     // Network
 
     /// Returns the message to send in place of the given one.
-    Message leaving(Message message) {
-        return injectedBug == InjectedBug.CONFIGURATION_EARLY ? committingChanges(message) : message;
+    Message rewriteOutgoing(Message message) {
+        return injectedBug == InjectedBug.CONF_CHANGE_APPLIED_EARLY ? withConfChangesCommitted(message) : message;
     }
 
     /// Returns forged replies that are delivered to the sender immediately.
-    List<Message> echo(Message message) {
+    List<Message> forgedReplies(Message message) {
         if (injectedBug == InjectedBug.READ_WITHOUT_QUORUM
-                && message instanceof Message.Heartbeat beat
-                && beat.context().length > 0) {
-            return List.of(new Message.HeartbeatReply(beat.from(), beat.to(), beat.term(), beat.context()));
+                && message instanceof Message.Heartbeat heartbeat
+                && heartbeat.context().length > 0) {
+            return List.of(new Message.HeartbeatReply(
+                    heartbeat.from(), heartbeat.to(), heartbeat.term(), heartbeat.context()));
         }
         return List.of();
     }
 
-    private static Message committingChanges(Message message) {
+    private static Message withConfChangesCommitted(Message message) {
         if (!(message instanceof Message.Append append)) {
             return message;
         }
-        long last = append.entries().stream()
+        long lastConfChangeIndex = append.entries().stream()
                 .filter(entry -> entry.type() != EntryType.NORMAL)
                 .mapToLong(Entry::index)
                 .max()
@@ -93,6 +94,6 @@ final class BugInjector {
                 append.prevTerm(),
                 append.prevIndex(),
                 append.entries(),
-                Math.max(append.commit(), last));
+                Math.max(append.commit(), lastConfChangeIndex));
     }
 }

@@ -19,33 +19,33 @@ final class CheckedTokenProvider implements TokenProvider {
     private final String member;
     private final TokenProvider tokenProvider;
     private final long ttlNanos;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final Map<String, Session> model = new TreeMap<>();
 
     /// Tokens that were looked up and not found. None may be registered later: the member should have waited for
     /// its entry instead of rejecting the user.
-    private final Set<String> missed = new TreeSet<>();
+    private final Set<String> missedTokens = new TreeSet<>();
 
     private boolean enabled;
 
     /// Wraps a token provider.
     ///
     /// @param ttlNanos the idle time after which a token expires
-    /// @param nanos the member's clock
-    CheckedTokenProvider(String member, TokenProvider tokenProvider, long ttlNanos, LongSupplier nanos) {
+    /// @param nanoClock the member's clock
+    CheckedTokenProvider(String member, TokenProvider tokenProvider, long ttlNanos, LongSupplier nanoClock) {
         this.member = member;
         this.tokenProvider = tokenProvider;
         this.ttlNanos = ttlNanos;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
     }
 
     private Session refreshedSession(String user) {
-        return new Session(user, nanos.getAsLong() + ttlNanos);
+        return new Session(user, nanoClock.getAsLong() + ttlNanos);
     }
 
     @Override
-    public long knownFrom(String token) {
-        return tokenProvider.knownFrom(token);
+    public long requiredIndex(String token) {
+        return tokenProvider.requiredIndex(token);
     }
 
     @Override
@@ -54,13 +54,13 @@ final class CheckedTokenProvider implements TokenProvider {
     }
 
     @Override
-    public @Nullable Claim read(String token) {
-        var claim = tokenProvider.read(token);
-        var session = model.computeIfPresent(token, (_, before) -> refreshedSession(before.user()));
+    public @Nullable Claim verify(String token) {
+        var claim = tokenProvider.verify(token);
+        var session = model.computeIfPresent(token, (_, previous) -> refreshedSession(previous.user()));
         var user = claim == null ? "nobody" : claim.user();
         var expected = session == null ? "nobody" : session.user();
         if (session == null) {
-            missed.add(token);
+            missedTokens.add(token);
         }
         ReferenceLog.check(
                 user.equals(expected),
@@ -76,52 +76,52 @@ final class CheckedTokenProvider implements TokenProvider {
     @Override
     public void sweep() {
         tokenProvider.sweep();
-        long now = nanos.getAsLong();
-        var unused = model.entrySet().stream()
-                .filter(one -> now - one.getValue().deadlineNanos() > 0)
+        long now = nanoClock.getAsLong();
+        var expiredTokens = model.entrySet().stream()
+                .filter(entry -> now - entry.getValue().deadlineNanos() > 0)
                 .map(Map.Entry::getKey)
                 .toList();
-        for (var token : unused) {
+        for (var token : expiredTokens) {
             model.remove(token);
-            ReferenceLog.check(
-                    tokenProvider.read(token) == null, () -> member + " accepts a token that has expired");
+            ReferenceLog.check(tokenProvider.verify(token) == null, () -> member + " accepts a token that has expired");
         }
     }
 
     // Updates from applied entries
 
     @Override
-    public void enabled() {
-        tokenProvider.enabled();
+    public void onAuthEnabled() {
+        tokenProvider.onAuthEnabled();
         enabled = true;
     }
 
     @Override
-    public void disabled() {
-        tokenProvider.disabled();
+    public void onAuthDisabled() {
+        tokenProvider.onAuthDisabled();
         enabled = false;
         model.clear();
     }
 
     @Override
-    public void opened(String token, String user) {
+    public void onTokenIssued(String token, String user) {
         ReferenceLog.check(
-                !missed.contains(token), () -> member + " looked up the token " + token + " before registering it");
-        tokenProvider.opened(token, user);
+                !missedTokens.contains(token),
+                () -> member + " looked up the token " + token + " before registering it");
+        tokenProvider.onTokenIssued(token, user);
         if (enabled) {
             model.put(token, refreshedSession(user));
         }
     }
 
     @Override
-    public void ended(String user) {
-        tokenProvider.ended(user);
+    public void invalidateUser(String user) {
+        tokenProvider.invalidateUser(user);
         model.values().removeIf(session -> session.user().equals(user));
     }
 
     @Override
-    public void restart(boolean nowEnabled) {
-        tokenProvider.restart(nowEnabled);
+    public void reset(boolean nowEnabled) {
+        tokenProvider.reset(nowEnabled);
         enabled = nowEnabled;
         model.clear();
     }

@@ -35,13 +35,14 @@ import java.util.stream.Collectors;
 /// Throughout the run, [Invariants] checks Raft's safety properties, and [ReferenceLog] derives the expected state and
 /// responses from the log alone.
 public final class ClusterSimulation {
-    private static final int SHOWN_LINES = 150;
+    private static final int TRACE_TAIL_LINES = 150;
 
-    /// How long clients continue after the faults, in one of [#CALM_ONE_IN] runs. It is nearly as long as the fault
+    /// How long clients continue after the faults, in one of [#FAULT_FREE_PHASE_ONE_IN] runs. It is nearly as long as
+    /// the fault
     /// phase, and far more requests complete in it.
-    private static final long CALM = 20 * EventQueue.SECOND;
+    private static final long FAULT_FREE_PHASE = 20 * EventQueue.SECOND;
 
-    private static final int CALM_ONE_IN = 3;
+    private static final int FAULT_FREE_PHASE_ONE_IN = 3;
 
     private static final int NO_DRIFT_ONE_IN = 4;
 
@@ -65,7 +66,7 @@ public final class ClusterSimulation {
 
     private final long seed;
     private final int initialMembers;
-    private final boolean lastIsLate;
+    private final boolean lastStartsLate;
     private final Random random;
 
     /// Whether all clocks run without drift, so that only the randomized timeout prevents simultaneous campaigns.
@@ -73,7 +74,7 @@ public final class ClusterSimulation {
 
     /// Whether members reject appends like etcd 3.4 and earlier, with their last index as the hint instead of the
     /// last index that may match the leader's log.
-    private final boolean legacyRejections;
+    private final boolean rejectsWithLastIndex;
 
     private final EventQueue eventQueue = new EventQueue();
     private final Trace trace;
@@ -85,7 +86,7 @@ public final class ClusterSimulation {
     private final Network network;
     private final SimEndpoints simEndpoints;
     private final Workload workload;
-    private final ReadProbes probes;
+    private final ReadProbes readProbes;
     private final WatchAuthProbes watchAuthProbes;
     private final FaultSchedule faultSchedule;
     private final FinalChecks finalChecks;
@@ -94,34 +95,39 @@ public final class ClusterSimulation {
     private final Report.Counts counts = new Report.Counts();
 
     /// The hosts that are members according to the log.
-    private final Set<Host> toRun = new HashSet<>();
+    private final Set<Host> memberHosts = new HashSet<>();
 
     private int crashes;
-    private int configurations;
+    private int confChanges;
     private boolean shuttingDown;
 
     private ClusterSimulation(long seed, int members, InjectedBug injectedBug, Trace.Reader reader) {
         this.seed = seed;
         this.initialMembers =
                 members == 3 && Math.floorMod(seed, EVEN_SIZE_ONE_IN) == EVEN_SIZE_ONE_IN - 1 ? 4 : members;
-        this.lastIsLate = initialMembers > 2 && Math.floorMod(seed, LATE_MEMBER_ONE_IN) == 1;
+        this.lastStartsLate = initialMembers > 2 && Math.floorMod(seed, LATE_MEMBER_ONE_IN) == 1;
         this.random = new Random(seed);
         this.trace = new Trace(eventQueue, reader);
         this.releasePlan = new ReleasePlan(seed, hosts, referenceLog, eventQueue, trace);
-        this.simLimits = SimLimits.any(child());
+        this.simLimits = SimLimits.random(childRandom());
         // Do not use the first random number, which is similar for all small seeds.
         this.noClockDrift = random.nextInt(NO_DRIFT_ONE_IN) == 0;
-        this.legacyRejections = random.nextBoolean();
+        this.rejectsWithLastIndex = random.nextBoolean();
         this.bugInjector = new BugInjector(injectedBug);
         this.invariants = new Invariants(
-                referenceLog, eventQueue, trace, child(), Collections.unmodifiableList(hosts), new CriticalPoints());
-        this.network = new Network(eventQueue, trace, child(), new Wire());
-        this.simEndpoints = new SimEndpoints(eventQueue, trace, child());
-        this.workload = new Workload(new Clock(), simEndpoints, profile(child()), child());
-        this.probes = new ReadProbes(eventQueue, trace, child(), hosts);
+                referenceLog,
+                eventQueue,
+                trace,
+                childRandom(),
+                Collections.unmodifiableList(hosts),
+                new CriticalPoints());
+        this.network = new Network(eventQueue, trace, childRandom(), new NetworkTap());
+        this.simEndpoints = new SimEndpoints(eventQueue, trace, childRandom());
+        this.workload = new Workload(new Clock(), simEndpoints, profile(childRandom()), childRandom());
+        this.readProbes = new ReadProbes(eventQueue, trace, childRandom(), hosts);
         this.watchAuthProbes = new WatchAuthProbes(
                 eventQueue,
-                child(),
+                childRandom(),
                 simEndpoints,
                 hosts,
                 referenceLog,
@@ -136,19 +142,26 @@ public final class ClusterSimulation {
                 simLimits,
                 releasePlan.initialRelease());
         this.faultSchedule = new FaultSchedule(
-                new FaultTarget(), network, simEndpoints, referenceLog, initialMembers, eventQueue, trace, child());
-        workload.onSnapshot(finalChecks::snapshot);
-        workload.onSilence(finalChecks::silent);
+                new FaultTarget(),
+                network,
+                simEndpoints,
+                referenceLog,
+                initialMembers,
+                eventQueue,
+                trace,
+                childRandom());
+        workload.onSnapshot(finalChecks::checkSnapshot);
+        workload.onProgressTimeout(finalChecks::onProgressTimeout);
         simEndpoints.setRootWrapper(workload::asRoot);
     }
 
     private static Profile profile(Random random) {
-        var profile = Profile.usual(random);
-        var operated = random.nextInt(3) == 0 ? profile : profile.withOperators();
-        return random.nextInt(4) == 0 ? operated.withUsers(1 + random.nextInt(3)) : operated;
+        var profile = Profile.randomMix(random);
+        var baseProfile = random.nextInt(3) == 0 ? profile : profile.withAdminOperations();
+        return random.nextInt(4) == 0 ? baseProfile.withUsers(1 + random.nextInt(3)) : baseProfile;
     }
 
-    private Random child() {
+    private Random childRandom() {
         return new Random(random.nextLong());
     }
 
@@ -157,7 +170,7 @@ public final class ClusterSimulation {
     /// @param members the number of initial members, at least 1; some seeds turn 3 into 4
     /// @throws SimulationFailure if a guarantee is violated
     public static Report run(long seed, int members) {
-        return run(seed, members, InjectedBug.NONE, Trace.Reader.NOBODY);
+        return run(seed, members, InjectedBug.NONE, Trace.Reader.NONE);
     }
 
     /// Runs one seed with an injected bug, to test that the checks detect it.
@@ -167,11 +180,15 @@ public final class ClusterSimulation {
         var simulation = new ClusterSimulation(seed, members, injectedBug, reader);
         try {
             return simulation.run();
-        } catch (Exception | Error failed) {
+        } catch (Exception | Error e) {
             throw new SimulationFailure(
-                    seed, members, all -> run(seed, members, injectedBug, all), failed, simulation.artifacts());
+                    seed,
+                    members,
+                    replayReader -> run(seed, members, injectedBug, replayReader),
+                    e,
+                    simulation.artifacts());
         } finally {
-            simulation.hosts.forEach(host -> host.scheduler.finishLongWork());
+            simulation.hosts.forEach(host -> host.scheduler.finishBackgroundWork());
         }
     }
 
@@ -182,18 +199,18 @@ public final class ClusterSimulation {
         for (var host : hosts) {
             var names = hosts.stream().map(Host::toString).toList();
             host.configure(config(host.name, initialCluster(names), Clustering.Beginning.FOUND));
-            toRun.add(host);
-            long begins = random.nextInt(300) * EventQueue.MILLISECOND;
-            if (!lastIsLate || host != hosts.getLast()) {
-                eventQueue.in(begins, host::start);
+            memberHosts.add(host);
+            long startDelay = random.nextInt(300) * EventQueue.MILLISECOND;
+            if (!lastStartsLate || host != hosts.getLast()) {
+                eventQueue.schedule(startDelay, host::start);
             }
         }
-        if (lastIsLate) {
+        if (lastStartsLate) {
             serveWithoutLast();
         }
-        workload.begin();
-        probes.begin();
-        watchAuthProbes.begin();
+        workload.start();
+        readProbes.start();
+        watchAuthProbes.start();
         if (random.nextBoolean()) {
             eventQueue.runUntil(eventQueue.now() + 5 * EventQueue.SECOND);
         }
@@ -202,48 +219,48 @@ public final class ClusterSimulation {
             eventQueue.runUntil(Math.max(eventQueue.now(), 6 * EventQueue.SECOND));
             faultSchedule.membershipChanges().addLearner();
         }
-        faultSchedule.begin();
+        faultSchedule.start();
         faultSchedule.disarmCorruptAlarms();
         if (releasePlan.mayHaveLearners()) {
             faultSchedule.membershipChanges().promoteLearners();
         }
         long end = eventQueue.now() + (10 + random.nextInt(30)) * EventQueue.SECOND;
         if (random.nextInt(LATE_COMPACTION_ONE_IN) == 0) {
-            compactAtOnce(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
+            compactInBurst(end - (2 + random.nextInt(7)) * EventQueue.SECOND);
         }
         V2Clients v2Clients = null;
         if (random.nextInt(V2_CLIENTS_ONE_IN) == 0 && Feature.V2_API.in(releasePlan.initialRelease())) {
-            v2Clients = new V2Clients(eventQueue, trace, child(), hosts);
+            v2Clients = new V2Clients(eventQueue, trace, childRandom(), hosts);
             v2Clients.sendUntil(end);
         }
         releasePlan.schedule(end, v2Clients != null, random);
         eventQueue.runUntil(end);
         trace.add("the faults end");
-        faultSchedule.end();
+        faultSchedule.stop();
         releasePlan.finish(finalChecks);
         // The quiescent scenarios take time too, so a run has either them or the calm phase.
-        int ending = random.nextInt(CALM_ONE_IN);
-        finalChecks.pass(ending == 0 ? CALM : 0);
+        int finalPhase = random.nextInt(FAULT_FREE_PHASE_ONE_IN);
+        finalChecks.runUntilQuiescent(finalPhase == 0 ? FAULT_FREE_PHASE : 0);
         finalChecks.members().forEach(network::checkAddresses);
         if (v2Clients != null) {
             v2Clients.finish();
         }
-        if (ending == 1) {
+        if (finalPhase == 1) {
             watchAuthProbes.openIdleWatches();
             new QuiescentScenarios(finalChecks, network, new Operators(simEndpoints, eventQueue, trace), eventQueue)
                     .run();
         }
         finalChecks.checkAll();
-        if (ending == 2) {
+        if (finalPhase == 2) {
             new LockScenario(finalChecks, simEndpoints, referenceLog, eventQueue).run();
         }
         finalChecks.checkCorruptionIsDetected();
-        probes.end();
-        watchAuthProbes.end();
+        readProbes.stop();
+        watchAuthProbes.stop();
         shuttingDown = true;
         for (var host : finalChecks.members()) {
             host.engine().close();
-            host.indexChecks().closed();
+            host.indexChecks().checkClosed();
         }
         return report();
     }
@@ -256,15 +273,15 @@ public final class ClusterSimulation {
         finalChecks.await(() -> hosts.stream().anyMatch(host -> host.services() != null)
                 ? null
                 : "no member serves before " + last + " starts");
-        eventQueue.in(0, last::start);
+        eventQueue.schedule(0, last::start);
     }
 
     /// Runs all compactions within one second and slows them on some members, so that no later compaction hides an
     /// unfinished one.
-    private void compactAtOnce(long moment) {
-        workload.compact(0);
-        eventQueue.at(moment, () -> workload.compact(20));
-        eventQueue.at(moment + EventQueue.SECOND, () -> workload.compact(0));
+    private void compactInBurst(long startNanos) {
+        workload.setCompactionWeight(0);
+        eventQueue.scheduleAt(startNanos, () -> workload.setCompactionWeight(20));
+        eventQueue.scheduleAt(startNanos + EventQueue.SECOND, () -> workload.setCompactionWeight(0));
         for (var host : hosts) {
             if (random.nextBoolean()) {
                 host.scheduler.slowDownCompactions();
@@ -273,29 +290,29 @@ public final class ClusterSimulation {
     }
 
     private Report report() {
-        workload.tally().rows().forEach((kind, row) -> counts.add("requests", kind.name(), row.answered()));
-        var total = workload.tally().total();
-        counts.add("outcomes", "answered", total.answered())
-                .add("outcomes", "refused", total.refused())
+        workload.outcomeCounts().rows().forEach((kind, row) -> counts.add("requests", kind.name(), row.succeeded()));
+        var total = workload.outcomeCounts().total();
+        counts.add("outcomes", "answered", total.succeeded())
+                .add("outcomes", "refused", total.rejected())
                 .add("outcomes", "unknown", total.unknown())
-                .add("outcomes", "broken calls", simEndpoints.broken());
+                .add("outcomes", "broken calls", simEndpoints.brokenCalls());
         faultSchedule.faultCounts().forEach((kind, count) -> counts.add("faults", kind.name(), count));
         bitFlips.outcomes().forEach((outcome, count) -> counts.add("rot", outcome.name(), count));
         network.transferEvents().forEach((event, count) -> counts.add("transfers", event, count));
         counts.add("events", "crashes", crashes)
                 .add("events", "elections", invariants.elections())
-                .add("events", "snapshots", network.snapshots())
-                .add("events", "members changed", configurations - initialMembers)
+                .add("events", "snapshots", network.snapshotCount())
+                .add("events", "members changed", confChanges - initialMembers)
                 .add("events", "promotions", referenceLog.promotions())
                 .add("events", "lease checkpoints", referenceLog.checkpoints())
-                .add("events", "reads probed", probes.answered())
+                .add("events", "reads probed", readProbes.successCount())
                 .add("events", "leases ended", referenceLog.leasesRevoked());
         counts.add(
                 "events",
                 "lock waits",
-                hosts.stream().mapToInt(host -> host.scheduler.waits()).sum());
+                hosts.stream().mapToInt(host -> host.scheduler.lockWaits()).sum());
         releasePlan.count(counts);
-        finalChecks.count(counts);
+        finalChecks.addCountsTo(counts);
         return counts.report(trace.hash());
     }
 
@@ -303,7 +320,7 @@ public final class ClusterSimulation {
     private SimulationFailure.Artifacts artifacts() {
         var disks = new TreeMap<String, FakeDisk>();
         hosts.forEach(host -> disks.put(host.name, host.disk()));
-        return new SimulationFailure.Artifacts(trace.last(SHOWN_LINES), history(), disks, trace.hash());
+        return new SimulationFailure.Artifacts(trace.tail(TRACE_TAIL_LINES), history(), disks, trace.hash());
     }
 
     private History history() {
@@ -315,7 +332,7 @@ public final class ClusterSimulation {
     private Host addHost() {
         var name = "m" + (hosts.size() + 1);
         int drift = noClockDrift ? 0 : random.nextInt(10_000) - 5_000;
-        var clock = new MemberClock(eventQueue, MemberClock.TRUE + drift);
+        var clock = new MemberClock(eventQueue, MemberClock.NOMINAL_RATE + drift);
         var host = new Host(
                 name,
                 config(name, initialCluster(List.of(name)), Clustering.Beginning.FOUND),
@@ -327,7 +344,7 @@ public final class ClusterSimulation {
                 bitFlips,
                 eventQueue,
                 trace,
-                child());
+                childRandom());
         hosts.add(host);
         network.add(host);
         simEndpoints.add(host);
@@ -335,11 +352,12 @@ public final class ClusterSimulation {
     }
 
     private static String initialCluster(List<String> names) {
-        return names.stream().map(one -> one + "=" + Host.peerUrl(one)).collect(Collectors.joining(","));
+        return names.stream().map(name -> name + "=" + Host.peerUrl(name)).collect(Collectors.joining(","));
     }
 
     /// Returns a function from the client URL to the member's configuration.
-    private Function<String, MemberConfig> config(String name, String initialCluster, Clustering.Beginning beginning) {
+    private Function<String, MemberConfig> config(
+            String name, String initialCluster, Clustering.Beginning clusterState) {
         return clientUrl -> new MemberConfig(
                 name,
                 Host.DATA,
@@ -357,9 +375,9 @@ public final class ClusterSimulation {
                 simLimits.quotaBytes(),
                 1_500_000,
                 Clustering.DEFAULTS
-                        .withBeginning(beginning)
+                        .withBeginning(clusterState)
                         .withPreVote(simLimits.preVote())
-                        .withChecks(false, simLimits.checkNanos()),
+                        .withChecks(false, simLimits.corruptionCheckNanos()),
                 Retention.ALL,
                 SimLimits.SHRINKING,
                 Settings.DEFAULTS
@@ -367,18 +385,18 @@ public final class ClusterSimulation {
                                 "initial-cluster-release",
                                 releasePlan.initialRelease().shortText())
                         .with("auto-upgrade-release", releasePlan.autoUpgrade())
-                        .with("feature-gates", gates(name)));
+                        .with("feature-gates", featureGates(name)));
     }
 
     /// Members differ in their gates, so that leaders meet checkpoints that they would not have proposed or stored.
-    private String gates(String name) {
+    private String featureGates(String name) {
         return LEASE_GATES.get(Math.floorMod(seed / Releases.ALL.size() + name.hashCode(), LEASE_GATES.size()));
     }
 
     /// Starts a host after a delay. One that is not an initial member is configured to join the current membership.
     private void startLater(Host host) {
-        eventQueue.in((200 + random.nextInt(3_000)) * EventQueue.MILLISECOND, () -> {
-            if (shuttingDown || host.isGone()) {
+        eventQueue.schedule((200 + random.nextInt(3_000)) * EventQueue.MILLISECOND, () -> {
+            if (shuttingDown || host.isPermanentlyStopped()) {
                 return;
             }
             if (hosts.indexOf(host) >= initialMembers) {
@@ -390,35 +408,35 @@ public final class ClusterSimulation {
 
     /// Returns the membership in the log as an `initial-cluster` value, with all peer URLs.
     private String currentInitialCluster() {
-        var all = new ArrayList<String>();
+        var entries = new ArrayList<String>();
         for (var urls : referenceLog.peerUrls()) {
-            var host = network.at(urls.getFirst());
-            urls.forEach(url -> all.add(host + "=" + url));
+            var host = network.hostAt(urls.getFirst());
+            urls.forEach(url -> entries.add(host + "=" + url));
         }
-        return String.join(",", all);
+        return String.join(",", entries);
     }
 
     private final class ClusterEnvironment implements Host.Environment {
         @Override
-        public RaftTransport link(Host host) {
-            return network.from(host);
+        public RaftTransport transport(Host host) {
+            return network.newTransport(host);
         }
 
         @Override
-        public PeerClient peers(Host host) {
+        public PeerClient peerClient(Host host) {
             return new SimPeerClient(host, network);
         }
 
         @Override
-        public void stepped(Host host) throws IOException {
+        public void onStep(Host host) throws IOException {
             try {
                 invariants.inspect(host);
-                probes.inspect(host);
+                readProbes.inspect(host);
                 watchAuthProbes.inspect(host);
                 finalChecks.inspect(host);
-                referenceLog.applied(host.state().appliedIndex());
-            } catch (MalformedException damaged) {
-                throw ReferenceLog.broken(host + " has a damaged log: " + damaged);
+                referenceLog.onApplied(host.state().appliedIndex());
+            } catch (MalformedException e) {
+                throw ReferenceLog.violation(host + " has a damaged log: " + e);
             }
         }
 
@@ -426,7 +444,7 @@ public final class ClusterSimulation {
         public boolean isKnownToPeers(Host initialMember) {
             boolean known = false;
             for (var other : hosts.subList(0, initialMembers)) {
-                var peer = network.at(Host.peerUrl(other.name));
+                var peer = network.hostAt(Host.peerUrl(other.name));
                 if (peer != null && network.connects(initialMember, peer)) {
                     var member = peer.state().membership().member(initialMember.memberId());
                     if (member == null || member.clientUrls().isEmpty()) {
@@ -439,50 +457,50 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public void serves(Host host) {
-            finalChecks.interrupted();
+        public void onServing(Host host) {
+            finalChecks.onDisruption();
         }
 
         @Override
-        public void stopped(Host host) {
-            simEndpoints.to(host).stopped();
-            if (!host.isGone()) {
+        public void onStopped(Host host) {
+            simEndpoints.channelTo(host).onMemberStopped();
+            if (!host.isPermanentlyStopped()) {
                 crashes++;
                 startLater(host);
             }
         }
 
         @Override
-        public void lost(Host host) {
+        public void onLost(Host host) {
             faultSchedule.membershipChanges().replace(host);
         }
 
         @Override
-        public void indexEvent(String event) {
+        public void countIndexEvent(String event) {
             counts.add("index", event, 1);
         }
 
         @Override
-        public AssertionError broken(String complaint) {
-            return ReferenceLog.broken(complaint);
+        public AssertionError violation(String message) {
+            return ReferenceLog.violation(message);
         }
     }
 
     private final class CriticalPoints implements Invariants.CriticalPoints {
         @Override
-        public void elected(Host leader) {
-            finalChecks.interrupted();
-            faultSchedule.elected(leader);
+        public void onElected(Host leader) {
+            finalChecks.onDisruption();
+            faultSchedule.onElected(leader);
         }
 
         @Override
-        public void changesMembers(Host leader) {
-            faultSchedule.changesMembers(leader);
+        public void onConfChangeSent(Host leader) {
+            faultSchedule.onConfChangeSent(leader);
         }
 
         @Override
-        public void campaigns(Host candidate) {
-            faultSchedule.campaigns(candidate);
+        public void onCampaign(Host candidate) {
+            faultSchedule.onCampaign(candidate);
         }
     }
 
@@ -493,8 +511,8 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public void in(long delayNanos, Runnable what) {
-            eventQueue.in(delayNanos, what::run);
+        public void schedule(long delayNanos, Runnable action) {
+            eventQueue.schedule(delayNanos, action::run);
         }
     }
 
@@ -515,81 +533,82 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public boolean isToRun(Host host) {
-            return toRun.contains(host);
+        public boolean isMember(Host host) {
+            return memberHosts.contains(host);
         }
     }
 
-    private final class Wire implements Network.Tap {
+    private final class NetworkTap implements Network.Tap {
         @Override
-        public Message leaving(Host from, Message message) {
+        public Message onSend(Host from, Message message) {
             try {
-                invariants.sent(from, message);
-            } catch (MalformedException | IOException damaged) {
-                throw ReferenceLog.broken(from + " has a damaged log: " + damaged);
+                invariants.onSent(from, message);
+            } catch (MalformedException | IOException e) {
+                throw ReferenceLog.violation(from + " has a damaged log: " + e);
             }
-            return bugInjector.leaving(legacyRejections && from.isUp() ? asLegacyRejection(from, message) : message);
+            return bugInjector.rewriteOutgoing(
+                    rejectsWithLastIndex && from.isUp() ? withLastIndexHint(from, message) : message);
         }
 
-        private static Message asLegacyRejection(Host from, Message message) {
-            return message instanceof Message.AppendRejected no
+        private static Message withLastIndexHint(Host from, Message message) {
+            return message instanceof Message.AppendRejected rejection
                     ? new Message.AppendRejected(
-                            no.to(),
-                            no.from(),
-                            no.term(),
-                            no.index(),
+                            rejection.to(),
+                            rejection.from(),
+                            rejection.term(),
+                            rejection.index(),
                             from.state().status().lastIndex(),
                             0)
                     : message;
         }
 
         @Override
-        public List<Message> echo(Message message) {
-            var echo = bugInjector.echo(message);
-            echo.forEach(invariants::arrived);
-            return echo;
+        public List<Message> forgedReplies(Message message) {
+            var replies = bugInjector.forgedReplies(message);
+            replies.forEach(invariants::onReceived);
+            return replies;
         }
 
         @Override
-        public void arriving(Message message) {
-            invariants.arrived(message);
+        public void onReceive(Message message) {
+            invariants.onReceived(message);
         }
 
         @Override
-        public void completing(Host to) {
-            finalChecks.interrupted();
-            faultSchedule.completing(to);
+        public void beforeSnapshotInstall(Host to) {
+            finalChecks.onDisruption();
+            faultSchedule.beforeSnapshotInstall(to);
         }
     }
 
     private final class LogListener implements ReferenceLog.Listener {
         @Override
-        public void memberAdded(String peerUrl) {
-            configurations++;
-            var host = network.at(peerUrl);
-            if (host != null && toRun.add(host)) {
+        public void onMemberAdded(String peerUrl) {
+            confChanges++;
+            var host = network.hostAt(peerUrl);
+            if (host != null && memberHosts.add(host)) {
                 startLater(host);
             }
         }
 
         @Override
-        public void memberMoved(String from, List<String> to) {
-            var host = network.at(from);
+        public void onMemberUpdated(String from, List<String> to) {
+            var host = network.hostAt(from);
             if (host != null) {
                 network.move(host, to);
             }
         }
 
         @Override
-        public void memberRemoved(long id) {
-            configurations++;
-            hosts.stream().filter(Host::leads).findFirst().ifPresent(leader -> publishLate(leader, id));
+        public void onMemberRemoved(long id) {
+            confChanges++;
+            hosts.stream().filter(Host::isLeader).findFirst().ifPresent(leader -> publishLate(leader, id));
         }
 
         /// Publishes attributes for a removed member. A real publish request can also be committed after a
         /// concurrent removal.
         private void publishLate(Host leader, long removed) {
-            leader.soon(leader.life(), 0, () -> {
+            leader.schedule(leader.incarnation(), 0, () -> {
                 trace.add(leader.name, "receives a publish request for a removed member");
                 var attributes = new Member.Attributes("late", List.of("http://late:1"));
                 V2Clients.forwardTo(leader, Members.publish(1 + random.nextLong(1L << 60), removed, attributes));
@@ -597,8 +616,8 @@ public final class ClusterSimulation {
         }
 
         @Override
-        public void leaseEnded(long id) {
-            workload.leaseEnded(id);
+        public void onLeaseEnded(long id) {
+            workload.recordLeaseEnd(id);
         }
     }
 }

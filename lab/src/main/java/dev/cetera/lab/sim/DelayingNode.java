@@ -34,33 +34,33 @@ final class DelayingNode implements InvocationHandler {
     @SuppressWarnings("unchecked") // the method signature fixes the callback's type
     public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
         if (arguments != null && arguments[0] instanceof Caller caller) {
-            return of(node.as(caller), executors);
+            return of(node.asCaller(caller), executors);
         }
         if (arguments != null && arguments[0] instanceof RangeRequest range) {
-            node.range(range, late((Callback<RawRangeResponse>) arguments[1]));
+            node.range(range, delayed((Callback<RawRangeResponse>) arguments[1]));
             return null;
         }
         try {
             return method.invoke(node, arguments);
-        } catch (InvocationTargetException thrown) {
-            throw Objects.requireNonNull(thrown.getCause());
+        } catch (InvocationTargetException e) {
+            throw Objects.requireNonNull(e.getCause());
         }
     }
 
-    private Callback<RawRangeResponse> late(Callback<RawRangeResponse> callback) {
+    private Callback<RawRangeResponse> delayed(Callback<RawRangeResponse> callback) {
         return new Callback<>() {
             @Override
-            public void done(RawRangeResponse found) {
-                if (executors.isHeldUp()) {
-                    executors.run(() -> callback.done(found));
+            public void onSuccess(RawRangeResponse response) {
+                if (executors.shouldDelayRead()) {
+                    executors.run(() -> callback.onSuccess(response));
                 } else {
-                    callback.done(found);
+                    callback.onSuccess(response);
                 }
             }
 
             @Override
-            public void refused(Refusal why) {
-                callback.refused(why);
+            public void onError(Refusal error) {
+                callback.onError(error);
             }
         };
     }

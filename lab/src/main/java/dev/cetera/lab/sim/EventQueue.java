@@ -13,28 +13,28 @@ final class EventQueue {
     /// A scheduled action, which may fail the simulation.
     @FunctionalInterface
     interface Action {
-        void happen() throws Exception;
+        void run() throws Exception;
     }
 
-    private record Event(long nanos, long order, Action what) {}
+    private record Event(long nanos, long sequence, Action action) {}
 
     private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::order));
+            new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::sequence));
     private long now;
-    private long count;
+    private long nextSequence;
 
     /// Returns the nanoseconds since the simulation began.
     long now() {
         return now;
     }
 
-    void in(long delayNanos, Action what) {
-        at(now + delayNanos, what);
+    void schedule(long delayNanos, Action action) {
+        scheduleAt(now + delayNanos, action);
     }
 
     /// Schedules an action. A time in the past means now.
-    void at(long nanos, Action what) {
-        events.add(new Event(Math.max(now, nanos), count++, what));
+    void scheduleAt(long nanos, Action action) {
+        events.add(new Event(Math.max(now, nanos), nextSequence++, action));
     }
 
     /// Runs all events up to `nanos` and advances the clock to it.
@@ -49,6 +49,6 @@ final class EventQueue {
     void step() throws Exception {
         var next = events.remove();
         now = next.nanos();
-        next.what().happen();
+        next.action().run();
     }
 }

@@ -15,7 +15,7 @@ import java.util.Random;
 /// two faults is not always masked by the others. Confined to the simulation thread.
 final class FaultSchedule {
     enum Kind {
-        POWER,
+        POWER_LOSS,
         KILL,
         CRASH_IN_WRITE,
         DISK_ERROR,
@@ -24,49 +24,49 @@ final class FaultSchedule {
         FULL_DISK,
         READ_ERROR,
         /// A bit flip in a checksummed file.
-        ROT,
-        DATABASE_ROT,
+        BIT_FLIP,
+        BACKEND_BIT_FLIP,
         /// The key index of a stopped member is damaged or stale.
         INDEX_DAMAGE,
         /// A bit flip in the key index of a running member.
-        INDEX_ROT,
+        INDEX_BIT_FLIP,
         /// A crash, a disk error or a full disk during a flush or merge of the key index.
         FAULT_IN_INDEX,
         PAUSE,
-        STUCK_DISK,
+        STALLED_DISK,
         SLOW_DISK,
         /// The memory budget for large responses is exhausted.
-        NO_ROOM,
+        RESPONSE_MEMORY_EXHAUSTED,
         ISOLATE,
         ISOLATE_LEADER,
         /// The leader's messages are dropped and replies to it are delayed. The stale replies keep it in office
         /// while another leader is elected.
-        OUTDATE_LEADER,
-        SPLIT,
-        ONE_WAY,
-        DISTURB,
+        STALE_LEADER,
+        PARTITION,
+        ONE_WAY_PARTITION,
+        LOSSY_NETWORK,
         SLOW_LINK,
         RECONNECT,
         CLOCK_JUMP,
         /// Clients cannot reach a member, but its peers can.
         CUT_CLIENTS,
         SLOW_CLIENTS,
-        TRANSFER,
+        LEADER_TRANSFER,
         DEFRAGMENT,
         /// Power fails at a write during defragmentation.
         CRASH_IN_DEFRAGMENT,
         /// Power fails at a disk operation during snapshot installation.
         CRASH_IN_INSTALLATION,
-        ADD,
-        REMOVE,
+        MEMBER_ADD,
+        MEMBER_REMOVE,
         /// A member's peer URLs change.
-        MOVE,
+        MEMBER_UPDATE,
         /// A CORRUPT alarm is raised for a healthy member and blocks writes until it is disarmed.
         FALSE_ALARM,
         /// A new leader's messages are disrupted right after its election.
-        STUMBLE,
+        DISRUPT_NEW_LEADER,
         /// A leader is isolated just after it sends a configuration change.
-        INTERRUPTED_CHANGE
+        INTERRUPTED_CONF_CHANGE
     }
 
     /// The cluster operations that fault injection needs.
@@ -80,10 +80,10 @@ final class FaultSchedule {
         boolean mayHave(Feature feature);
 
         /// Returns whether the host is a member according to the log.
-        boolean isToRun(Host host);
+        boolean isMember(Host host);
     }
 
-    /// The increment of the reply delay in `OUTDATE_LEADER`: half an election timeout.
+    /// The increment of the reply delay in `STALE_LEADER`: half an election timeout.
     private static final long DELAY_STEP = Host.ELECTION_TICKS * Host.TICK_MILLIS * EventQueue.MILLISECOND / 2;
 
     /// The interval between increments, long enough for one or two replies.
@@ -99,7 +99,7 @@ final class FaultSchedule {
     private final Trace trace;
     private final Random random;
     private final List<Kind> kinds = new ArrayList<>();
-    private final long meanPause;
+    private final long meanPauseNanos;
     private final Map<Kind, Integer> faultCounts = new EnumMap<>(Kind.class);
     private boolean stopped;
 
@@ -131,28 +131,28 @@ final class FaultSchedule {
             }
         }
         kinds.add(Kind.RECONNECT);
-        meanPause = (200 + random.nextInt(2_000)) * EventQueue.MILLISECOND;
+        meanPauseNanos = (200 + random.nextInt(2_000)) * EventQueue.MILLISECOND;
     }
 
     MembershipChanges membershipChanges() {
         return membershipChanges;
     }
 
-    /// Suppresses all faults until [#begin], including those triggered by an election.
+    /// Suppresses all faults until [#start], including those triggered by an election.
     void suspend() {
         stopped = true;
     }
 
-    void begin() {
+    void start() {
         stopped = false;
         scheduleNext();
     }
 
     private void scheduleNext() {
         if (!stopped) {
-            eventQueue.in(random.nextLong(2 * meanPause), () -> {
+            eventQueue.schedule(random.nextLong(2 * meanPauseNanos), () -> {
                 if (!stopped) {
-                    next();
+                    injectRandomFault();
                     scheduleNext();
                 }
             });
@@ -160,7 +160,7 @@ final class FaultSchedule {
     }
 
     /// Stops injecting faults and heals the active ones.
-    void end() {
+    void stop() {
         stopped = true;
         network.heal();
         simEndpoints.heal();
@@ -169,11 +169,14 @@ final class FaultSchedule {
 
     /// May briefly disrupt a new leader from its first message on: no peer or only one receives its messages, or
     /// none receives new entries. It may then lose power too. This leaves log tails that few members have.
-    void elected(Host leader) {
-        if (stopped || faultTarget.hosts().size() == 1 || !kinds.contains(Kind.STUMBLE) || random.nextInt(3) == 0) {
+    void onElected(Host leader) {
+        if (stopped
+                || faultTarget.hosts().size() == 1
+                || !kinds.contains(Kind.DISRUPT_NEW_LEADER)
+                || random.nextInt(3) == 0) {
             return;
         }
-        faultCounts.merge(Kind.STUMBLE, 1, Integer::sum);
+        faultCounts.merge(Kind.DISRUPT_NEW_LEADER, 1, Integer::sum);
         var cutOffPeers = new ArrayList<>(faultTarget.hosts());
         cutOffPeers.remove(leader);
         switch (random.nextInt(4)) {
@@ -182,33 +185,33 @@ final class FaultSchedule {
             default -> {
                 cutOffPeers.clear();
                 trace.add(leader.name, "loses the appends of its own term");
-                network.stutter(leader, randomDuration(500));
+                network.dropNewEntries(leader, randomDuration(500));
             }
         }
         trace.add(leader.name, "is elected and cut off from", cutOffPeers.toString());
         cutOffPeers.forEach(host -> network.cut(leader, host));
-        int life = leader.life();
+        int incarnation = leader.incarnation();
         if (random.nextBoolean()) {
-            eventQueue.in(randomDuration(400), () -> {
-                if (leader.isUp() && leader.life() == life && !stopped) {
+            eventQueue.schedule(randomDuration(400), () -> {
+                if (leader.isUp() && leader.incarnation() == incarnation && !stopped) {
                     leader.losePower();
                 }
             });
         }
-        eventQueue.in(randomDuration(2_000), () -> cutOffPeers.forEach(host -> network.reconnect(leader, host)));
+        eventQueue.schedule(randomDuration(2_000), () -> cutOffPeers.forEach(host -> network.reconnect(leader, host)));
     }
 
     /// May isolate a leader shortly after it first sends a configuration change. Either it receives no
     /// acknowledgements, and the next leader finds the change at the end of its log; or the followers know that the
     /// change is committed, but are too busy to apply it until long after their election timeout.
-    void changesMembers(Host leader) {
+    void onConfChangeSent(Host leader) {
         if (stopped
                 || faultTarget.hosts().size() == 1
-                || !kinds.contains(Kind.INTERRUPTED_CHANGE)
+                || !kinds.contains(Kind.INTERRUPTED_CONF_CHANGE)
                 || random.nextBoolean()) {
             return;
         }
-        faultCounts.merge(Kind.INTERRUPTED_CHANGE, 1, Integer::sum);
+        faultCounts.merge(Kind.INTERRUPTED_CONF_CHANGE, 1, Integer::sum);
         var others = new ArrayList<>(faultTarget.hosts());
         others.remove(leader);
         confChangeInDoubt = random.nextBoolean();
@@ -216,12 +219,12 @@ final class FaultSchedule {
         if (confChangeInDoubt) {
             others.forEach(other -> network.cut(other, leader));
         } else {
-            others.forEach(other -> other.scheduler.keepBusy(2 * EventQueue.SECOND + randomDuration(1_000)));
+            others.forEach(other -> other.scheduler.stallApply(2 * EventQueue.SECOND + randomDuration(1_000)));
         }
-        long fall = 5 * EventQueue.MILLISECOND + randomDuration(confChangeInDoubt ? 20 : 200);
-        unlessStopped(fall, () -> isolate(leader));
-        eventQueue.in(
-                fall + 3 * EventQueue.SECOND,
+        long isolationDelay = 5 * EventQueue.MILLISECOND + randomDuration(confChangeInDoubt ? 20 : 200);
+        unlessStopped(isolationDelay, () -> isolate(leader));
+        eventQueue.schedule(
+                isolationDelay + 3 * EventQueue.SECOND,
                 () -> others.forEach(other -> {
                     network.reconnect(leader, other);
                     network.reconnect(other, leader);
@@ -230,7 +233,7 @@ final class FaultSchedule {
 
     /// Submits another configuration change to a candidate while one is undetermined, so that it is pending when
     /// the candidate becomes leader.
-    void campaigns(Host candidate) {
+    void onCampaign(Host candidate) {
         if (confChangeInDoubt && !stopped) {
             confChangeInDoubt = false;
             var urls = List.of(Host.peerUrl(candidate.name));
@@ -239,7 +242,7 @@ final class FaultSchedule {
     }
 
     /// Called just before a member installs a snapshot; may schedule a crash.
-    void completing(Host host) {
+    void beforeSnapshotInstall(Host host) {
         if (!stopped && kinds.contains(Kind.CRASH_IN_INSTALLATION) && random.nextBoolean()) {
             faultCounts.merge(Kind.CRASH_IN_INSTALLATION, 1, Integer::sum);
             host.faults.failSoon(Fault.CRASH, 1 + random.nextInt(30));
@@ -251,48 +254,49 @@ final class FaultSchedule {
         return Collections.unmodifiableMap(faultCounts);
     }
 
-    private void next() throws Exception {
+    private void injectRandomFault() throws Exception {
         var kind = kinds.get(random.nextInt(kinds.size()));
-        var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
-        if (up.isEmpty() || !inject(kind, up.get(random.nextInt(up.size())), up)) {
+        var runningHosts = faultTarget.hosts().stream().filter(Host::isUp).toList();
+        if (runningHosts.isEmpty()
+                || !inject(kind, runningHosts.get(random.nextInt(runningHosts.size())), runningHosts)) {
             return;
         }
         faultCounts.merge(kind, 1, Integer::sum);
     }
 
-    private boolean inject(Kind kind, Host host, List<Host> up) throws Exception {
+    private boolean inject(Kind kind, Host host, List<Host> runningHosts) throws Exception {
         switch (kind) {
-            case POWER -> host.losePower();
+            case POWER_LOSS -> host.losePower();
             case KILL -> host.kill();
             case CRASH_IN_WRITE -> host.faults.failSoon(Fault.CRASH, 1 + random.nextInt(60));
             case DISK_ERROR -> host.faults.failSoon(Fault.IO_ERROR, 1 + random.nextInt(60));
             case SHORT_WRITE -> host.faults.failSoon(Fault.SHORT_WRITE, 1 + random.nextInt(60));
             case FAILED_SYNC -> host.faults.failNextSync();
-            case FULL_DISK -> host.faults.fill(randomDuration(8_000));
+            case FULL_DISK -> host.faults.fillDisk(randomDuration(8_000));
             case READ_ERROR -> host.faults.becomeUnreadable();
-            case ROT -> {
-                return membershipChanges.flipBit(host, up);
+            case BIT_FLIP -> {
+                return membershipChanges.flipBit(host, runningHosts);
             }
-            case DATABASE_ROT -> host.tryCorruptBackend();
+            case BACKEND_BIT_FLIP -> host.tryCorruptBackend();
             case INDEX_DAMAGE -> host.faults.damageIndex();
-            case INDEX_ROT -> host.faults.flipIndexBit();
+            case INDEX_BIT_FLIP -> host.faults.flipIndexBit();
             case FAULT_IN_INDEX -> {
                 var faults = List.of(Fault.values());
                 host.faults.failInIndex(faults.get(random.nextInt(faults.size())));
             }
             case PAUSE -> host.scheduler.pause(randomDuration(4_000));
-            case STUCK_DISK -> host.scheduler.stallDisk(randomDuration(5_000));
-            case SLOW_DISK -> host.scheduler.slowDown(randomDuration(10_000));
-            case NO_ROOM -> host.faults.exhaustResponseMemory(randomDuration(4_000));
+            case STALLED_DISK -> host.scheduler.stallDisk(randomDuration(5_000));
+            case SLOW_DISK -> host.scheduler.slowDownDisk(randomDuration(10_000));
+            case RESPONSE_MEMORY_EXHAUSTED -> host.faults.exhaustResponseMemory(randomDuration(4_000));
             case ISOLATE -> isolate(host);
             case ISOLATE_LEADER ->
-                isolate(up.stream().filter(Host::leads).findFirst().orElse(host));
-            case OUTDATE_LEADER -> {
-                return outdate(up);
+                isolate(runningHosts.stream().filter(Host::isLeader).findFirst().orElse(host));
+            case STALE_LEADER -> {
+                return makeLeaderStale(runningHosts);
             }
-            case SPLIT -> split();
-            case ONE_WAY -> oneWay(host);
-            case DISTURB -> disturb();
+            case PARTITION -> partition();
+            case ONE_WAY_PARTITION -> partitionOneWay(host);
+            case LOSSY_NETWORK -> makeNetworkLossy();
             case SLOW_LINK -> slowLink(host);
             case RECONNECT -> {
                 trace.add("the network heals");
@@ -300,36 +304,36 @@ final class FaultSchedule {
                 simEndpoints.heal();
             }
             case CLOCK_JUMP -> host.clock.jump(randomDuration(40_000) - 20 * EventQueue.SECOND);
-            case TRANSFER -> {
-                return transfer(up);
+            case LEADER_TRANSFER -> {
+                return transferLeadership(runningHosts);
             }
             case CUT_CLIENTS -> cutClients(host);
             case SLOW_CLIENTS -> {
                 trace.add(host.name, "has slow client links");
-                simEndpoints.to(host).slowDown(randomDuration(1_000));
+                simEndpoints.channelTo(host).slowDown(randomDuration(1_000));
             }
             case DEFRAGMENT -> operators.defragment(host);
             case CRASH_IN_DEFRAGMENT -> {
                 operators.defragment(host);
                 host.scheduler.failInDefragmentation(1 + random.nextInt(40));
             }
-            case ADD -> {
-                return membershipChanges.add(host, up);
+            case MEMBER_ADD -> {
+                return membershipChanges.addMember(host, runningHosts);
             }
-            case REMOVE -> {
-                return membershipChanges.remove(host, up);
+            case MEMBER_REMOVE -> {
+                return membershipChanges.removeMember(host, runningHosts);
             }
-            case MOVE -> {
-                return membershipChanges.move(host, up);
+            case MEMBER_UPDATE -> {
+                return membershipChanges.updateMember(host, runningHosts);
             }
             case FALSE_ALARM -> {
                 if (random.nextInt(3) != 0) {
                     return false; // keep it rare: the alarm blocks nearly everything else
                 }
                 referenceLog.expectCorruptAlarm(host.memberId());
-                operators.corruptAlarm(host, host.memberId(), AlarmAction.ACTIVATE);
+                operators.sendCorruptAlarm(host, host.memberId(), AlarmAction.ACTIVATE);
             }
-            case STUMBLE, CRASH_IN_INSTALLATION, INTERRUPTED_CHANGE -> {
+            case DISRUPT_NEW_LEADER, CRASH_IN_INSTALLATION, INTERRUPTED_CONF_CHANGE -> {
                 return false; // triggered at critical points instead
             }
         }
@@ -340,10 +344,10 @@ final class FaultSchedule {
         return (1 + random.nextInt(maxMillis)) * EventQueue.MILLISECOND;
     }
 
-    private void unlessStopped(long delayNanos, Runnable what) {
-        eventQueue.in(delayNanos, () -> {
+    private void unlessStopped(long delayNanos, Runnable action) {
+        eventQueue.schedule(delayNanos, () -> {
             if (!stopped) {
-                what.run();
+                action.run();
             }
         });
     }
@@ -362,24 +366,25 @@ final class FaultSchedule {
 
     /// Delays replies to the leader more and more, then drops its messages. The replies in flight keep it in office
     /// for some seconds, during which another leader is elected.
-    private boolean outdate(List<Host> up) {
-        var leader = up.stream().filter(Host::leads).findFirst().orElse(null);
+    private boolean makeLeaderStale(List<Host> runningHosts) {
+        var leader = runningHosts.stream().filter(Host::isLeader).findFirst().orElse(null);
         if (leader == null || faultTarget.hosts().size() == 1) {
             return false;
         }
         trace.add(leader.name, "gets increasingly delayed replies, and will be cut off");
         var others = new ArrayList<>(faultTarget.hosts());
         others.remove(leader);
-        int times = 6 + random.nextInt(4);
-        for (int i = 0; i < times; i++) {
-            long late = (i + 1) * DELAY_STEP;
+        int steps = 6 + random.nextInt(4);
+        for (int i = 0; i < steps; i++) {
+            long delayNanos = (i + 1) * DELAY_STEP;
             unlessStopped(
-                    i * DELAY_STEP_INTERVAL, () -> others.forEach(other -> network.slowDown(other, leader, late)));
+                    i * DELAY_STEP_INTERVAL,
+                    () -> others.forEach(other -> network.slowDown(other, leader, delayNanos)));
         }
-        long cut = times * DELAY_STEP_INTERVAL;
-        unlessStopped(cut, () -> others.forEach(other -> network.cut(leader, other)));
-        eventQueue.in(
-                cut + times * DELAY_STEP + EventQueue.SECOND,
+        long cutDelay = steps * DELAY_STEP_INTERVAL;
+        unlessStopped(cutDelay, () -> others.forEach(other -> network.cut(leader, other)));
+        eventQueue.schedule(
+                cutDelay + steps * DELAY_STEP + EventQueue.SECOND,
                 () -> others.forEach(other -> {
                     network.reconnect(leader, other);
                     network.slowDown(other, leader, 0);
@@ -387,22 +392,22 @@ final class FaultSchedule {
         return true;
     }
 
-    private void split() {
-        var one = new ArrayList<Host>();
-        var two = new ArrayList<Host>();
+    private void partition() {
+        var firstSide = new ArrayList<Host>();
+        var secondSide = new ArrayList<Host>();
         for (var host : faultTarget.hosts()) {
-            (random.nextBoolean() ? one : two).add(host);
+            (random.nextBoolean() ? firstSide : secondSide).add(host);
         }
-        trace.add("the network splits:", one.toString(), two.toString());
-        for (var host : one) {
-            for (var other : two) {
+        trace.add("the network splits:", firstSide.toString(), secondSide.toString());
+        for (var host : firstSide) {
+            for (var other : secondSide) {
                 network.cut(host, other);
                 network.cut(other, host);
             }
         }
     }
 
-    private void oneWay(Host from) {
+    private void partitionOneWay(Host from) {
         for (var to : faultTarget.hosts()) {
             if (to != from && random.nextBoolean()) {
                 trace.add(from.name, "does not reach", to.name);
@@ -420,34 +425,34 @@ final class FaultSchedule {
         }
     }
 
-    private void disturb() {
+    private void makeNetworkLossy() {
         trace.add("the network becomes lossy");
-        network.disturb(random.nextInt(200), random.nextInt(100), random.nextInt(300), random.nextInt(1000));
+        network.setFaultRates(random.nextInt(200), random.nextInt(100), random.nextInt(300), random.nextInt(1000));
     }
 
     // Operator actions
 
-    private boolean transfer(List<Host> up) {
-        var leader = up.stream().filter(Host::leads).findFirst().orElse(null);
+    private boolean transferLeadership(List<Host> runningHosts) {
+        var leader = runningHosts.stream().filter(Host::isLeader).findFirst().orElse(null);
         if (leader == null) {
             return false;
         }
-        operators.moveLeader(leader, up.get(random.nextInt(up.size())), _ -> {});
+        operators.moveLeader(leader, runningHosts.get(random.nextInt(runningHosts.size())), _ -> {});
         return true;
     }
 
     /// Disarms CORRUPT alarms periodically, because an alarm proposed during the faults may be committed long after
     /// them.
     void disarmCorruptAlarms() {
-        eventQueue.in(EventQueue.SECOND / 2 + randomDuration(500), () -> {
+        eventQueue.schedule(EventQueue.SECOND / 2 + randomDuration(500), () -> {
             var serving = faultTarget.hosts().stream()
                     .filter(host -> host.services() != null)
                     .toList();
             if (!serving.isEmpty()) {
-                var through = serving.get(random.nextInt(serving.size()));
+                var endpoint = serving.get(random.nextInt(serving.size()));
                 referenceLog
                         .corruptMembers()
-                        .forEach(member -> operators.corruptAlarm(through, member, AlarmAction.DEACTIVATE));
+                        .forEach(member -> operators.sendCorruptAlarm(endpoint, member, AlarmAction.DEACTIVATE));
             }
             disarmCorruptAlarms();
         });
@@ -457,7 +462,8 @@ final class FaultSchedule {
 
     private void cutClients(Host host) {
         trace.add(host.name, "is cut off from clients");
-        simEndpoints.to(host).cut();
-        eventQueue.in(randomDuration(5_000), () -> simEndpoints.to(host).heal());
+        simEndpoints.channelTo(host).cut();
+        eventQueue.schedule(
+                randomDuration(5_000), () -> simEndpoints.channelTo(host).heal());
     }
 }

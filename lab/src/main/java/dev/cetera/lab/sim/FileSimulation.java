@@ -29,9 +29,9 @@ import java.util.TreeMap;
 public final class FileSimulation {
     private static final Path FILE = Path.of("/file");
     private static final byte[] BUCKET = {'b'};
-    private static final int PAGE = 1024;
+    private static final int PAGE_BYTES = 1024;
     private static final BoltOptions OPTIONS =
-            BoltOptions.DEFAULTS.withPageSize(PAGE).withShrinking(SimLimits.SHRINKING);
+            BoltOptions.DEFAULTS.withPageSize(PAGE_BYTES).withShrinkPolicy(SimLimits.SHRINKING);
 
     private static final int RESTARTS = 4;
     private static final int COMMITS = 8;
@@ -87,14 +87,14 @@ public final class FileSimulation {
         var simulation = new FileSimulation(seed);
         try {
             simulation.run();
-        } catch (Exception | Error failed) {
-            throw SimulationFailure.alone(seed, () -> run(seed), failed, simulation.disk);
+        } catch (Exception | Error e) {
+            throw SimulationFailure.ofStorageSimulation(seed, () -> run(seed), e, simulation.disk);
         }
     }
 
     private void run() throws IOException {
         boolean unsynced = false;
-        for (int life = 0; life < RESTARTS; life++) {
+        for (int restart = 0; restart < RESTARTS; restart++) {
             runUntilCrash(
                     unsynced ? OPEN_OPERATIONS + random.nextInt(8) : random.nextInt(random.nextBoolean() ? 300 : 30));
             unsynced = !disk.failedSyncs().isEmpty();
@@ -123,53 +123,55 @@ public final class FileSimulation {
     private void runUntilCrash(int operations) throws IOException {
         disk.failAt(disk.operations() + 1 + operations, Fault.CRASH);
         if (random.nextInt(FAILED_SYNC_ONE_IN) == 0) {
-            int[] good = {random.nextInt(random.nextBoolean() ? 3 : 2 * COMMITS)};
-            disk.failNextSync(_ -> good[0]-- == 0);
+            int[] syncsBeforeFailure = {random.nextInt(random.nextBoolean() ? 3 : 2 * COMMITS)};
+            disk.failNextSync(_ -> syncsBeforeFailure[0]-- == 0);
         }
         try (var bolt = open()) {
             for (int i = 0; i < COMMITS; i++) {
-                change(bolt);
+                commitRandomChanges(bolt);
             }
         } catch (SimulatedCrash _) {
             // Expected; the next lifetime recovers from what is on disk.
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (disk.failedSyncs().isEmpty()) {
-                throw failed;
+                throw e;
             }
         }
     }
 
     /// Opens the file and checks that committed data is present and that an interrupted commit is atomic.
     private Bolt open() throws IOException {
-        var bolt = Bolt.open(disk, FILE, random.nextInt(PAGE_MAP_ONE_IN) == 0 ? OPTIONS.withPageMapFrom(0) : OPTIONS);
-        var found = contents(bolt);
+        var bolt =
+                Bolt.openCount(disk, FILE, random.nextInt(PAGE_MAP_ONE_IN) == 0 ? OPTIONS.withPageMapFrom(0) : OPTIONS);
+        var actual = contents(bolt);
         ReferenceLog.check(
-                found.equals(committed) || found.equals(attempted),
+                actual.equals(committed) || actual.equals(attempted),
                 () -> "a backend file does not hold what was committed to it");
-        committed = found;
-        attempted = found;
+        committed = actual;
+        attempted = actual;
         return bolt;
     }
 
     /// Puts random keys or deletes most of a range, so that pages are split, merged and freed at every level.
-    private void change(Bolt bolt) throws IOException {
-        var changed = new TreeMap<>(committed);
+    private void commitRandomChanges(Bolt bolt) throws IOException {
+        var newContents = new TreeMap<>(committed);
         try (var tx = bolt.write()) {
             var bucket = tx.createBucket(BUCKET);
             boolean deletes = random.nextBoolean();
             if (deletes) {
                 int from = random.nextInt(KEYS);
-                for (int key : List.copyOf(changed.subMap(from, from + KEYS / 3).keySet())) {
+                for (int key :
+                        List.copyOf(newContents.subMap(from, from + KEYS / 3).keySet())) {
                     if (random.nextInt(60) != 0) {
                         bucket.delete(key(key));
-                        changed.remove(key);
+                        newContents.remove(key);
                     }
                 }
             }
             for (int i = random.nextInt(deletes ? 30 : 900); i > 0; i--) {
-                put(bucket, changed, random.nextInt(KEYS), random.nextInt());
+                put(bucket, newContents, random.nextInt(KEYS), random.nextInt());
             }
-            commit(bolt, tx, changed);
+            commit(bolt, tx, newContents);
         }
     }
 
@@ -180,7 +182,7 @@ public final class FileSimulation {
         try (var _ = bolt.read()) {
             for (int i = 0; i < COMMITS; i++) {
                 try {
-                    change(bolt);
+                    commitRandomChanges(bolt);
                 } catch (DiskFullException _) {
                     // The commit was rolled back.
                 }
@@ -190,16 +192,16 @@ public final class FileSimulation {
     }
 
     private void deleteMost(Bolt bolt) throws IOException {
-        var few = new TreeMap<Integer, Integer>();
+        var remaining = new TreeMap<Integer, Integer>();
         try (var tx = bolt.write()) {
             var bucket = tx.createBucket(BUCKET);
             for (int key : committed.keySet()) {
                 bucket.delete(key(key));
             }
             for (int key = 0; key < REMAINING_KEYS; key++) {
-                put(bucket, few, key, 1);
+                put(bucket, remaining, key, 1);
             }
-            commit(bolt, tx, few);
+            commit(bolt, tx, remaining);
         }
     }
 
@@ -217,11 +219,11 @@ public final class FileSimulation {
         }
     }
 
-    private void commit(Bolt bolt, WriteTx tx, SortedMap<Integer, Integer> changed) throws IOException {
-        attempted = changed;
+    private void commit(Bolt bolt, WriteTx tx, SortedMap<Integer, Integer> newContents) throws IOException {
+        attempted = newContents;
         tx.commit();
-        committed = changed;
-        ReferenceLog.check(contents(bolt).equals(changed), () -> "a commit to a backend file has wrong contents");
+        committed = newContents;
+        ReferenceLog.check(contents(bolt).equals(newContents), () -> "a commit to a backend file has wrong contents");
     }
 
     private static void put(BucketWriter bucket, SortedMap<Integer, Integer> model, int key, int value)
@@ -236,7 +238,7 @@ public final class FileSimulation {
 
     /// Returns a value of varying length; some span several pages.
     private static byte[] value(int value) {
-        int length = (value & 0xff) == 0 ? 3 * PAGE : Integer.BYTES + (value >>> 8 & 63);
+        int length = (value & 0xff) == 0 ? 3 * PAGE_BYTES : Integer.BYTES + (value >>> 8 & 63);
         return ByteBuffer.allocate(length).putInt(value).array();
     }
 
@@ -261,14 +263,14 @@ public final class FileSimulation {
     private void defragmentLarge() throws IOException {
         try (var backend = Backend.open(new StepDisk(new FakeDisk(1)), FILE);
                 var reference = Backend.open(new FakeDisk(1), FILE)) {
-            var both = List.of(backend, reference);
-            append(both, MANY_ROWS);
+            var backends = List.of(backend, reference);
+            append(backends, MANY_ROWS);
             var defragmentation = new SimThread(() -> defragment(backend));
             try {
                 while (step(defragmentation)) {
                     // A commit lets the defragmentation run until it releases its lock, so some steps have none.
                     if (random.nextBoolean()) {
-                        append(both, 1 + random.nextInt(20));
+                        append(backends, 1 + random.nextInt(20));
                         var purged = List.of(Revision.putKey(1 + random.nextInt(MANY_ROWS), 0));
                         if (backend.purge(backend.generation(), purged, RecordSums.EMPTY, null)) {
                             var _ = reference.purge(reference.generation(), purged, RecordSums.EMPTY, null);
@@ -279,8 +281,7 @@ public final class FileSimulation {
                 defragmentation.finish();
             }
             ReferenceLog.check(
-                    backend.hash() == reference.hash(),
-                    () -> "a backend file is changed by defragmentation");
+                    backend.hash() == reference.hash(), () -> "a backend file is changed by defragmentation");
         }
     }
 
@@ -299,16 +300,16 @@ public final class FileSimulation {
     private static void defragment(Backend backend) {
         try {
             backend.defragment();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static boolean step(SimThread thread) {
         try {
             return thread.step();
-        } catch (Throwable failed) {
-            throw new IllegalStateException("a defragmentation failed", failed);
+        } catch (Throwable e) {
+            throw new IllegalStateException("a defragmentation failed", e);
         }
     }
 
@@ -319,16 +320,18 @@ public final class FileSimulation {
             var findings = tx.check();
             ReferenceLog.check(findings.isEmpty(), () -> "a backend file is inconsistent: " + findings.getFirst());
         }
-        long taken = bolt.size() / PAGE;
-        long used = bolt.sizeInUse() / PAGE;
+        long totalPages = bolt.size() / PAGE_BYTES;
+        long usedPages = bolt.sizeInUse() / PAGE_BYTES;
         ReferenceLog.check(
-                taken <= 2 * used + 64, () -> "a backend file has " + taken + " pages for " + used + " in use");
+                totalPages <= 2 * usedPages + 64,
+                () -> "a backend file has " + totalPages + " pages for " + usedPages + " in use");
         long bytes = disk.size(FILE);
         ReferenceLog.check(
                 bytes <= 2 * bolt.size() + (64 << 10),
-                () -> "a backend file of " + taken + " pages takes " + bytes + " bytes on the disk");
+                () -> "a backend file of " + totalPages + " pages takes " + bytes + " bytes on the disk");
         var pages = ByteBuffer.wrap(disk.bytes(FILE)).order(ByteOrder.LITTLE_ENDIAN);
-        long apart = Math.abs(pages.getLong(TXID_OFFSET) - pages.getLong(PAGE + TXID_OFFSET));
-        ReferenceLog.check(apart == 1, () -> "the meta pages of a backend file are " + apart + " commits apart");
+        long txidDistance = Math.abs(pages.getLong(TXID_OFFSET) - pages.getLong(PAGE_BYTES + TXID_OFFSET));
+        ReferenceLog.check(
+                txidDistance == 1, () -> "the meta pages of a backend file are " + txidDistance + " commits apart");
     }
 }

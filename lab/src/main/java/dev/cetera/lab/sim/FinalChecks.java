@@ -37,28 +37,28 @@ import org.jspecify.annotations.Nullable;
 /// gets a response, all members have the same state and have released what finished work held, and the history
 /// satisfies all guarantees. Confined to the simulation thread.
 final class FinalChecks {
-    private static final long HEALS_WITHIN = 60 * EventQueue.SECOND;
+    private static final long RECOVERY_TIMEOUT = 60 * EventQueue.SECOND;
 
     /// How long a follower keeps its WAL after its own start or a peer's.
     private static final long WAL_RETAINED = 60 * EventQueue.SECOND;
 
-    private static final long STEP = 200 * EventQueue.MILLISECOND;
+    private static final long POLL_INTERVAL = 200 * EventQueue.MILLISECOND;
 
     /// The tolerated clock drift, twice the simulated maximum.
-    private static final double CLOCK_RATE = 0.01;
+    private static final double MAX_CLOCK_DRIFT = 0.01;
 
     /// How long a lease may outlive its deadline, unless many expire at once.
-    private static final long OVERDUE = 5 * EventQueue.SECOND;
+    private static final long MAX_EXPIRY_DELAY = 5 * EventQueue.SECOND;
 
     /// The time after an interruption by which all members have noticed it.
-    private static final long UNTIL_CALM = 2 * EventQueue.SECOND;
+    private static final long SETTLE_TIME = 2 * EventQueue.SECOND;
 
     /// A condition to wait for.
     @FunctionalInterface
-    interface Wait {
+    interface Condition {
         /// Returns why the condition does not hold yet, or null if it does.
         @Nullable
-        String why() throws IOException;
+        String unmetReason() throws IOException;
     }
 
     private final Version release;
@@ -74,18 +74,18 @@ final class FinalChecks {
     private final LeakChecks leakChecks;
 
     /// The time since which the leader has been stable and able to expire leases, and all members have served.
-    private long calmSince;
+    private long stableSince;
 
     /// The time at which the clients stopped.
-    private long calmUntil;
+    private long stableUntil;
 
     /// Whether clients have received all responses and no lease is left.
-    private boolean atRest;
+    private boolean quiescent;
 
-    private int undecided;
+    private int undecidedHistories;
     private long watchEvents;
     private int watchStreams;
-    private int calmCalls;
+    private int faultFreeCalls;
 
     FinalChecks(
             ReferenceLog referenceLog,
@@ -116,20 +116,20 @@ final class FinalChecks {
                 .toList();
     }
 
-    void count(Report.Counts counts) {
+    void addCountsTo(Report.Counts counts) {
         counts.add("watches", "events", watchEvents)
                 .add("watches", "streams", watchStreams)
                 .add("checks", "histories", 1)
-                .add("checks", "undecided", undecided)
-                .add("checks", "calm calls", calmCalls)
+                .add("checks", "undecided", undecidedHistories)
+                .add("checks", "calm calls", faultFreeCalls)
                 .add("checks", "saved snapshots", backups.count());
     }
 
     /// Records that a member became leader, began serving or installed a snapshot. Earlier requests may never get a
     /// response, and leases may have been reset to their full TTL.
-    void interrupted() {
-        if (!atRest) {
-            calmSince = eventQueue.now();
+    void onDisruption() {
+        if (!quiescent) {
+            stableSince = eventQueue.now();
         }
     }
 
@@ -140,59 +140,59 @@ final class FinalChecks {
 
     /// Runs until the cluster has recovered, the clients have stopped, and their calls and leases have ended.
     ///
-    /// @param calmNanos how long the clients continue after recovery
-    void pass(long calmNanos) throws Exception {
+    /// @param faultFreeNanos how long the clients continue after recovery
+    void runUntilQuiescent(long faultFreeNanos) throws Exception {
         eventQueue.runUntil(eventQueue.now() + 2 * EventQueue.SECOND);
-        await(this::unsettled);
-        probe();
-        workload.goOnInPeace();
-        calmSince = eventQueue.now();
-        eventQueue.runUntil(calmSince + calmNanos);
-        calmUntil = eventQueue.now();
+        await(this::describeInstability);
+        checkLiveness();
+        workload.disableDisruptions();
+        stableSince = eventQueue.now();
+        eventQueue.runUntil(stableSince + faultFreeNanos);
+        stableUntil = eventQueue.now();
         workload.stop();
         // Leases that are no longer renewed must expire, regardless of the permissions on their keys.
-        await(this::livingLeases);
-        workload.end();
+        await(this::remainingLeases);
+        workload.stopAndDisableAuth();
         await(() -> workload.isIdle() ? null : "there are calls without an outcome");
-        await(this::livingLeases); // leases granted by late calls
-        await(this::unsettled);
+        await(this::remainingLeases); // leases granted by late calls
+        await(this::describeInstability);
         for (var host : members()) {
             await(() -> leakChecks.retainedGarbage(host));
         }
         awaitWatches();
-        atRest = true;
+        quiescent = true;
     }
 
     @Nullable
-    String livingLeases() {
+    String remainingLeases() {
         var leases = referenceLog.model().leases();
         return leases.isEmpty() ? null : "leases never expire: " + leases.keySet();
     }
 
     private void awaitWatches() throws Exception {
         long revision = referenceLog.model().revision();
-        workload.reached(revision);
+        workload.observeRevision(revision);
         await(() -> workload.isSettled() ? null : "there are watches that have not seen revision " + revision);
     }
 
-    void await(Wait wait) throws Exception {
-        await(wait, HEALS_WITHIN);
+    void await(Condition condition) throws Exception {
+        await(condition, RECOVERY_TIMEOUT);
     }
 
-    private void await(Wait wait, long timeout) throws Exception {
-        long end = eventQueue.now() + timeout;
-        String why = wait.why();
-        while (why != null && eventQueue.now() < end) {
-            eventQueue.runUntil(eventQueue.now() + STEP);
-            why = wait.why();
+    private void await(Condition condition, long timeout) throws Exception {
+        long deadline = eventQueue.now() + timeout;
+        String reason = condition.unmetReason();
+        while (reason != null && eventQueue.now() < deadline) {
+            eventQueue.runUntil(eventQueue.now() + POLL_INTERVAL);
+            reason = condition.unmetReason();
         }
-        if (why != null) {
-            throw ReferenceLog.broken("timeout after the faults ended: " + why);
+        if (reason != null) {
+            throw ReferenceLog.violation("timeout after the faults ended: " + reason);
         }
     }
 
     @Nullable
-    String unsettled() {
+    String describeInstability() {
         if (!referenceLog.corruptMembers().isEmpty()) {
             return referenceLog.corruptMembers() + " still have a CORRUPT alarm";
         }
@@ -203,7 +203,7 @@ final class FinalChecks {
         if (running.size() != referenceLog.members().size()) {
             return running + " are the only running members";
         }
-        var leaders = running.stream().filter(Host::leads).toList();
+        var leaders = running.stream().filter(Host::isLeader).toList();
         if (leaders.size() != 1) {
             return "expected one leader, found " + leaders;
         }
@@ -220,24 +220,24 @@ final class FinalChecks {
                 return host + " does not serve";
             }
             var version = expectedVersion();
-            if (!host.desk().clusterVersion().equals(version.text())) {
-                return host + " reports " + host.desk().clusterVersion() + " as the cluster version";
+            if (!host.node().clusterVersion().equals(version.text())) {
+                return host + " reports " + host.node().clusterVersion() + " as the cluster version";
             }
-            if (!host.desk().release().withoutPatch().equals(version)
-                    || host.desk().isDowngrading()) {
-                return host + " presents " + host.desk().release() + "; downgrading: "
-                        + host.desk().isDowngrading();
+            if (!host.node().release().withoutPatch().equals(version)
+                    || host.node().isDowngrading()) {
+                return host + " presents " + host.node().release() + "; downgrading: "
+                        + host.node().isDowngrading();
             }
-            var automatic = host.desk().autoUpgradeRelease();
-            if (!host.desk()
+            var autoUpgradeRelease = host.node().autoUpgradeRelease();
+            if (!host.node()
                     .reportedRelease()
-                    .equals(VersionPolicy.later(automatic, host.desk().release()))) {
-                return host + " still reports " + host.desk().reportedRelease();
+                    .equals(VersionPolicy.max(autoUpgradeRelease, host.node().release()))) {
+                return host + " still reports " + host.node().reportedRelease();
             }
         }
-        var common = VersionPolicy.commonVersion(
-                running.stream().map(host -> host.desk().reportedRelease()).toList());
-        return common.equals(expectedVersion()) ? null : "the cluster version does not rise to " + common;
+        var commonVersion = VersionPolicy.commonVersion(
+                running.stream().map(host -> host.node().reportedRelease()).toList());
+        return commonVersion.equals(expectedVersion()) ? null : "the cluster version does not rise to " + commonVersion;
     }
 
     private Version expectedVersion() {
@@ -255,43 +255,44 @@ final class FinalChecks {
                         + engine.state().status();
             }
         }
-        return unsettled();
+        return describeInstability();
     }
 
     // Liveness
 
     /// Checks that a proposal and a read succeed through every member. A member whose removal was in flight may
     /// leave meanwhile.
-    private void probe() throws Exception {
-        var wanted = members();
-        var agreed = new HashSet<Host>();
-        var read = new HashSet<Host>();
-        for (var host : wanted) {
-            callUntilOk(host, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
-            readUntilOk(host, read);
+    private void checkLiveness() throws Exception {
+        var targets = members();
+        var proposedVia = new HashSet<Host>();
+        var readVia = new HashSet<Host>();
+        for (var host : targets) {
+            callUntilOk(host, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), proposedVia);
+            readUntilOk(host, readVia);
         }
         await(() -> {
-            var still = members();
-            return wanted.stream()
-                            .allMatch(host -> !still.contains(host) || (agreed.contains(host) && read.contains(host)))
+            var currentMembers = members();
+            return targets.stream()
+                            .allMatch(host -> !currentMembers.contains(host)
+                                    || (proposedVia.contains(host) && readVia.contains(host)))
                     ? null
-                    : "requests succeed through " + agreed + " and " + read + " only";
+                    : "requests succeed through " + proposedVia + " and " + readVia + " only";
         });
     }
 
     /// Waits until a proposal through this member is committed.
-    void agree(Host through) throws Exception {
-        var agreed = new HashSet<Host>();
-        callUntilOk(through, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), agreed);
-        await(() -> agreed.isEmpty() ? "no proposal commits through " + through : null);
+    void awaitProposal(Host host) throws Exception {
+        var proposedVia = new HashSet<Host>();
+        callUntilOk(host, MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance(), proposedVia);
+        await(() -> proposedVia.isEmpty() ? "no proposal commits through " + host : null);
     }
 
     /// Waits until a linearizable read succeeds on every member.
-    void readEverywhere() throws Exception {
-        var wanted = members();
-        var read = new LinkedHashSet<Host>();
-        wanted.forEach(host -> readUntilOk(host, read));
-        await(() -> read.containsAll(wanted) ? null : "idle cluster serves reads only at " + read);
+    void awaitReadOnAllMembers() throws Exception {
+        var targets = members();
+        var readVia = new LinkedHashSet<Host>();
+        targets.forEach(host -> readUntilOk(host, readVia));
+        await(() -> readVia.containsAll(targets) ? null : "idle cluster serves reads only at " + readVia);
     }
 
     private void readUntilOk(Host host, Set<Host> succeeded) {
@@ -311,7 +312,7 @@ final class FinalChecks {
                         if (status.isOk()) {
                             succeeded.add(host);
                         } else {
-                            eventQueue.in(STEP, () -> callUntilOk(host, method, request, succeeded));
+                            eventQueue.schedule(POLL_INTERVAL, () -> callUntilOk(host, method, request, succeeded));
                         }
                     }
                 },
@@ -332,7 +333,7 @@ final class FinalChecks {
             stateChecks.checkAll(host, referenceLog.lastIndex());
             var backend = host.engine().machine().backend();
             backend.commit();
-            var fault = BackendInvariants.fault(backend, host.state().membership());
+            var fault = BackendInvariants.findViolation(backend, host.state().membership());
             ReferenceLog.check(fault.isEmpty(), () -> host + " has an invalid backend: " + fault.orElse(""));
             digests.add(ReplicaConsistency.of(host.name, backend));
             checkMemberList(host);
@@ -341,29 +342,31 @@ final class FinalChecks {
         ReferenceLog.check(difference.isEmpty(), () -> "members differ: " + difference);
         for (var host : members()) {
             await(() -> leakChecks.leakedResources(host));
-            await(() -> LeakChecks.oldSegments(host), WAL_RETAINED + HEALS_WITHIN);
-            await(() -> host.indexChecks().leak(host.disk(), host.engine().machine()));
+            await(() -> LeakChecks.oldSegments(host), WAL_RETAINED + RECOVERY_TIMEOUT);
+            await(() ->
+                    host.indexChecks().describeLeak(host.disk(), host.engine().machine()));
             IndexChecks.verify(host.engine().machine());
         }
         awaitWatches(); // a client may only now notice a broken stream and reconnect
         var history = workload.history(true, hosts.size());
         for (var watch : history.watches()) {
-            watchStreams += watch.legs().size();
-            for (var watchStream : watch.legs()) {
-                watchEvents += events(watchStream);
+            watchStreams += watch.streams().size();
+            for (var watchStream : watch.streams()) {
+                watchEvents += countEvents(watchStream);
                 checkSizes(watchStream);
             }
         }
         new ResponseChecks(referenceLog).checkResponses(history);
         backups.check(history);
         ListResponseChecker.check(history, referenceLog);
-        quotaTracker.check(history, calmSince + UNTIL_CALM, referenceLog.ranOutOfSpace());
-        var linearization = Checks.check(history, TimeTolerance.calmSince(calmSince, CLOCK_RATE, overdue()));
+        quotaTracker.check(history, stableSince + SETTLE_TIME, referenceLog.ranOutOfSpace());
+        var linearization =
+                Checks.check(history, TimeTolerance.stableSince(stableSince, MAX_CLOCK_DRIFT, maxExpiryDelay()));
         if (!linearization.isDecided()) {
-            undecided++;
+            undecidedHistories++;
         }
         var names = members().stream().map(Host::toString).collect(Collectors.toSet());
-        calmCalls = Availability.check(history, calmSince + UNTIL_CALM, calmUntil, names);
+        faultFreeCalls = Availability.check(history, stableSince + SETTLE_TIME, stableUntil, names);
     }
 
     /// Checks that the leader detects differing hashes, if the periodic corruption check is enabled. Must run last,
@@ -371,20 +374,21 @@ final class FinalChecks {
     void checkCorruptionIsDetected() throws Exception {
         var suspects = members();
         // There is no hash if the store is compacted up to its current revision.
-        boolean isComparable = referenceLog.model().compacted()
+        boolean isComparable = referenceLog.model().compactRevision()
                         < referenceLog.model().revision()
-                && !referenceLog.access().enabled()
+                && !referenceLog.authState().enabled()
                 && (referenceLog.model().hash() != null || !Feature.EMPTY_STORE_HASH_SKIPPED.in(expectedVersion()));
-        if (simLimits.checkNanos() == 0 || suspects.size() < 2 || !isComparable) {
+        if (simLimits.corruptionCheckNanos() == 0 || suspects.size() < 2 || !isComparable) {
             return;
         }
-        int before = referenceLog.corruptAlarmCount();
+        int alarmsBefore = referenceLog.corruptAlarmCount();
         referenceLog.expectCorruptAlarm(0); // the compaction check raises the alarm for ID 0 if no hash has a majority
         for (var host : suspects) {
             referenceLog.expectCorruptAlarm(host.memberId());
             host.reportWrongHashes();
         }
-        await(() -> referenceLog.corruptAlarmCount() > before ? null : "the leader does not detect different keys");
+        await(() ->
+                referenceLog.corruptAlarmCount() > alarmsBefore ? null : "the leader does not detect different keys");
     }
 
     /// Checks the member list, through which clients and new members find the cluster. Attributes published before
@@ -393,9 +397,9 @@ final class FinalChecks {
         ReferenceLog.check(
                 referenceLog.wasPublished(host.name, List.of(host.clientUrl())),
                 () -> host + " serves clients at " + host.clientUrl() + ", and has not published it");
-        host.desk().memberList(new Callback<>() {
+        host.node().memberList(new Callback<>() {
             @Override
-            public void done(MemberListResponse response) {
+            public void onSuccess(MemberListResponse response) {
                 for (var member : response.getMembersList()) {
                     ReferenceLog.check(
                             referenceLog.wasPublished(member.getName(), member.getClientURLsList())
@@ -406,17 +410,19 @@ final class FinalChecks {
             }
 
             @Override
-            public void refused(Refusal why) {
-                throw ReferenceLog.broken(host + " fails MemberList: " + why.text());
+            public void onError(Refusal error) {
+                throw ReferenceLog.violation(host + " fails MemberList: " + error.text());
             }
         });
     }
 
     /// Returns the allowed expiry delay, given that a new leader limits the rate of lease expiries.
-    private long overdue() {
-        var limits = simLimits.sizes().state().leases();
-        int max = referenceLog.mostLeases();
-        return max < limits.spreadFrom() ? OVERDUE : OVERDUE + max * EventQueue.SECOND / limits.endingPerSecond();
+    private long maxExpiryDelay() {
+        var limits = simLimits.nodeLimits().state().leases();
+        int maxLeases = referenceLog.maxLeases();
+        return maxLeases < limits.spreadThreshold()
+                ? MAX_EXPIRY_DELAY
+                : MAX_EXPIRY_DELAY + maxLeases * EventQueue.SECOND / limits.maxExpiriesPerSecond();
     }
 
     /// Checks that responses to a watch with `fragment` set stay within the size limit, unless they hold a single
@@ -425,7 +431,7 @@ final class FinalChecks {
         if (!watchStream.request().getFragment()) {
             return;
         }
-        for (var timedResponse : watchStream.told()) {
+        for (var timedResponse : watchStream.responses()) {
             var response = timedResponse.response();
             ReferenceLog.check(
                     response.getEventsCount() < 2
@@ -437,22 +443,22 @@ final class FinalChecks {
         }
     }
 
-    private static long events(Watch.WatchStream watchStream) {
-        return watchStream.told().stream()
+    private static long countEvents(Watch.WatchStream watchStream) {
+        return watchStream.responses().stream()
                 .mapToLong(timedResponse -> timedResponse.response().getEventsCount())
                 .sum();
     }
 
     /// Called when a watch progress request got no response. This is allowed only for a removed member, which
     /// receives no updates until it learns of its removal.
-    void silent(String member) {
+    void onProgressTimeout(String member) {
         ReferenceLog.check(
                 members().stream().noneMatch(host -> host.name.equals(member)),
                 () -> member + " ignores watch progress requests");
     }
 
     /// Checks a snapshot that a client has saved.
-    void snapshot(String member, ByteString saved) {
-        backups.inspect(member, saved);
+    void checkSnapshot(String member, ByteString contents) {
+        backups.inspect(member, contents);
     }
 }

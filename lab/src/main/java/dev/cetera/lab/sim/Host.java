@@ -48,56 +48,56 @@ final class Host implements SimChannel.Target {
     }
 
     static final Path DATA = Path.of("/data");
-    static final Path LOG = DATA.resolve("member/wal");
+    static final Path WAL_DIR = DATA.resolve("member/wal");
     static final Path SNAPSHOTS = DATA.resolve("member/snap");
     static final Path BACKEND = SNAPSHOTS.resolve("db");
     static final Path INDEX = DATA.resolve("member/index");
     static final int TICK_MILLIS = 100;
     static final int ELECTION_TICKS = 10;
 
-    private static final long TICK = TICK_MILLIS * EventQueue.MILLISECOND;
-    private static final long COMMIT = 100 * EventQueue.MILLISECOND;
+    private static final long TICK_INTERVAL = TICK_MILLIS * EventQueue.MILLISECOND;
+    private static final long COMMIT_INTERVAL = 100 * EventQueue.MILLISECOND;
 
     /// A short token TTL, because auth is rarely enabled for longer.
     private static final long TOKEN_TTL = 8 * EventQueue.SECOND;
 
-    private static final long SWEEP = 500 * EventQueue.MILLISECOND;
-    private static final long PURGE = 3 * EventQueue.SECOND;
+    private static final long SWEEP_INTERVAL = 500 * EventQueue.MILLISECOND;
+    private static final long PURGE_INTERVAL = 3 * EventQueue.SECOND;
 
     static final int WAL_SEGMENT_BYTES = 6_000;
 
     /// What a host needs from the surrounding simulation.
     interface Environment {
-        RaftTransport link(Host host);
+        RaftTransport transport(Host host);
 
-        PeerClient peers(Host host);
+        PeerClient peerClient(Host host);
 
         /// Called after the member starts and after each step of one of its engine stages.
-        void stepped(Host host) throws IOException;
+        void onStep(Host host) throws IOException;
 
         /// Returns whether the host is an initial member, and all peers that it can reach (at least one) know
         /// that it has published its client URLs.
         boolean isKnownToPeers(Host host);
 
         /// Called when the member starts serving clients.
-        void serves(Host host);
+        void onServing(Host host);
 
         /// Called when the member has stopped.
-        void stopped(Host host);
+        void onStopped(Host host);
 
         /// Called when the member has detected disk corruption and will never start again.
-        void lost(Host host);
+        void onLost(Host host);
 
         /// Returns whether the failure is damage that the member's next start repairs.
-        default boolean repairs(Host host, Throwable failure) {
+        default boolean isRepairable(Host host, Throwable failure) {
             return false;
         }
 
         /// Counts an event of the key index.
-        void indexEvent(String event);
+        void countIndexEvent(String event);
 
         /// Returns the error for a violated guarantee.
-        AssertionError broken(String complaint);
+        AssertionError violation(String message);
     }
 
     final String name;
@@ -129,16 +129,16 @@ final class Host implements SimChannel.Target {
 
     /// The incarnation number, incremented at each start and stop. Events scheduled for an earlier incarnation are
     /// dropped.
-    private int life;
+    private int incarnationCount;
 
-    private boolean gone;
+    private boolean permanentlyStopped;
     private boolean published;
 
     private long memberId;
     private long clusterId;
 
     /// Whether the member has been leader since it started.
-    private boolean led;
+    private boolean hasLed;
 
     /// Whether the member has reported a fatal error.
     private boolean failing;
@@ -163,7 +163,7 @@ final class Host implements SimChannel.Target {
         this.diskDecorator = diskDecorator;
         this.simLimits = simLimits;
         this.bitFlips = bitFlips;
-        this.indexChecks = new IndexChecks(name, environment::indexEvent);
+        this.indexChecks = new IndexChecks(name, environment::countIndexEvent);
         this.clock = clock;
         this.environment = environment;
         this.logListener = logListener;
@@ -179,7 +179,7 @@ final class Host implements SimChannel.Target {
     }
 
     /// Returns a member's alternate peer URL.
-    static String otherPeerUrl(String name) {
+    static String alternatePeerUrl(String name) {
         return "http://" + name + ":2480";
     }
 
@@ -196,7 +196,7 @@ final class Host implements SimChannel.Target {
 
     /// Returns the client URL, which changes at every restart.
     String clientUrl() {
-        return "http://" + name + ":" + (10_000 + life);
+        return "http://" + name + ":" + (10_000 + incarnationCount);
     }
 
     boolean isUp() {
@@ -204,8 +204,8 @@ final class Host implements SimChannel.Target {
     }
 
     /// Returns whether the member has stopped for good, after its removal or disk corruption.
-    boolean isGone() {
-        return gone;
+    boolean isPermanentlyStopped() {
+        return permanentlyStopped;
     }
 
     /// Returns the member ID as of the last successful start, or 0 before that.
@@ -232,12 +232,12 @@ final class Host implements SimChannel.Target {
         return published;
     }
 
-    boolean leads() {
+    boolean isLeader() {
         return engine != null && engine.state().status().role() == Role.LEADER;
     }
 
     boolean hasLed() {
-        return led;
+        return hasLed;
     }
 
     MemberState state() {
@@ -255,17 +255,17 @@ final class Host implements SimChannel.Target {
     }
 
     /// Returns the node that handles client requests.
-    LocalNode desk() {
-        return Objects.requireNonNull(simServices).desk();
+    LocalNode node() {
+        return Objects.requireNonNull(simServices).localNode();
     }
 
-    SimServices serving() {
+    SimServices simServices() {
         return Objects.requireNonNull(simServices);
     }
 
     /// Returns whether the member accepts a token.
     boolean acceptsToken(String token) {
-        return tokenProvider.read(token) != null;
+        return tokenProvider.verify(token) != null;
     }
 
     /// Returns the hash that the member reports to its peers in place of the real one.
@@ -286,16 +286,16 @@ final class Host implements SimChannel.Target {
     }
 
     @Override
-    public int life() {
-        return life;
+    public int incarnation() {
+        return incarnationCount;
     }
 
     /// Runs the invariant checks on this member now.
     void inspect() {
         try {
-            environment.stepped(this);
-        } catch (IOException damaged) {
-            throw environment.broken(name + " has files that can't be read: " + damaged);
+            environment.onStep(this);
+        } catch (IOException e) {
+            throw environment.violation(name + " has files that can't be read: " + e);
         }
     }
 
@@ -303,9 +303,9 @@ final class Host implements SimChannel.Target {
 
     /// Replaces the configuration.
     ///
-    /// @param other maps the client URL to the member's configuration
-    void configure(Function<String, MemberConfig> other) {
-        config = other;
+    /// @param newConfig maps the client URL to the member's configuration
+    void configure(Function<String, MemberConfig> newConfig) {
+        config = newConfig;
     }
 
     MemberConfig config() {
@@ -313,17 +313,17 @@ final class Host implements SimChannel.Target {
     }
 
     /// Starts a process that waits to join a cluster. It can be paused and stopped like a member.
-    void startJoining(Joiner waiting) {
-        life++;
+    void startJoining(Joiner newJoiner) {
+        incarnationCount++;
         scheduler.endPause();
-        joiner = waiting;
+        joiner = newJoiner;
         // From now on it may replace the directory.
         faults.forgetFiles();
-        indexChecks = new IndexChecks(name, environment::indexEvent);
+        indexChecks = new IndexChecks(name, environment::countIndexEvent);
     }
 
     /// Ends the wait; the member can then start.
-    void joined() {
+    void finishJoining() {
         joiner = null;
     }
 
@@ -331,32 +331,33 @@ final class Host implements SimChannel.Target {
     ///
     /// @return false if the start failed, because of another disk fault or because the member could not join
     boolean start() throws Exception {
-        if (engine != null || gone) {
+        if (engine != null || permanentlyStopped) {
             return true;
         }
-        life++;
+        incarnationCount++;
         published = false;
         scheduler.reset();
-        led = false;
-        int incarnation = life;
+        hasLed = false;
+        int incarnation = incarnationCount;
         trace.add(name, "starts");
         // Stops also increment the number, so this holds at every second start.
-        if (life % 4 == 3 && environment.isKnownToPeers(this)) {
-            tryEmptyDisk();
+        if (incarnationCount % 4 == 3 && environment.isKnownToPeers(this)) {
+            checkEmptyDiskIsRefused();
         }
         tokenProvider = newTokenProvider();
         var nodeEnvironment = nodeEnvironment(
-                        environment.link(this), environment.peers(this), tokenProvider, this::failed)
-                .withReading(task -> soon(incarnation, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
-                .withContinueSoon(_ -> soon(
+                        environment.transport(this), environment.peerClient(this), tokenProvider, this::onFatalError)
+                .withReadExecutor(
+                        task -> schedule(incarnation, random.nextInt(300) * EventQueue.MICROSECOND, task::run))
+                .withCompactionScheduler(_ -> schedule(
                         incarnation,
                         scheduler.compactionPause(),
                         () -> engine().timers().continueCompaction()))
-                .withPublished(() -> {
+                .withOnPublished(() -> {
                     published = true;
-                    environment.serves(this);
+                    environment.onServing(this);
                 })
-                .withRemoved(() -> soon(incarnation, 0, this::leave));
+                .withOnRemoved(() -> schedule(incarnation, 0, this::leave));
         failing = false;
         var observedDisk = indexChecks.beforeStart(disk);
         faults.beforeStart();
@@ -366,71 +367,72 @@ final class Host implements SimChannel.Target {
         Engine opened;
         try {
             opened = Engine.open(visibility, config(), visibility, nodeEnvironment);
-        } catch (SimulatedCrash | IOException refused) {
-            if (!HostFaults.isInjected(refused) && environment.repairs(this, refused)) {
+        } catch (SimulatedCrash | IOException error) {
+            if (!HostFaults.isInjected(error) && environment.isRepairable(this, error)) {
                 kill();
-            } else if (faults.isCorruptionReport(refused)) {
-                gone = true;
-                environment.lost(this);
+            } else if (faults.isCorruptionReport(error)) {
+                permanentlyStopped = true;
+                environment.onLost(this);
             } else {
-                faults.stopped(refused);
+                faults.handleStop(error);
             }
             return false;
         }
         checkReceived(files, opened.machine().backend().committedIndex());
-        indexChecks.started(opened.machine());
+        indexChecks.afterStart(opened.machine());
         visibility.observe(opened.machine().store());
         faults.started();
         engine = opened;
         memberId = opened.state().memberId();
         clusterId = opened.state().clusterId();
         simServices = SimServices.of(opened, feed, simLimits, clock, scheduler.executors());
-        log = new LogView(disk, LOG, logListener);
-        scheduler.every(TICK, Timers::tick);
-        scheduler.every(COMMIT, Timers::commit);
-        scheduler.every(SWEEP, Timers::sweep);
-        scheduler.every(PURGE, Timers::purge);
-        var autopilot = desk().autopilot();
+        log = new LogView(disk, WAL_DIR, logListener);
+        scheduler.schedulePeriodic(TICK_INTERVAL, Timers::tick);
+        scheduler.schedulePeriodic(COMMIT_INTERVAL, Timers::commit);
+        scheduler.schedulePeriodic(SWEEP_INTERVAL, Timers::sweep);
+        scheduler.schedulePeriodic(PURGE_INTERVAL, Timers::purge);
+        var autopilot = node().autopilot();
         if (autopilot != null) {
-            scheduler.every(TICK, _ -> autopilot.tick());
+            scheduler.schedulePeriodic(TICK_INTERVAL, _ -> autopilot.tick());
         }
         long checkNanos = config().clustering().checkIntervalNanos();
         if (checkNanos > 0) {
-            var check = CorruptionCheck.of(opened, serving().longWork());
-            scheduler.every(checkNanos, _ -> check.round());
-            scheduler.every(checkNanos, _ -> check.compactionRound());
+            var check = CorruptionCheck.of(opened, simServices().blockingExecutor());
+            scheduler.schedulePeriodic(checkNanos, _ -> check.periodicCheck());
+            scheduler.schedulePeriodic(checkNanos, _ -> check.compactHashCheck());
         }
-        if (life > 1) {
+        if (incarnationCount > 1) {
             proposeDisputedEntry(opened);
         }
         scheduler.wake();
-        environment.stepped(this);
+        environment.onStep(this);
         return true;
     }
 
     /// Proposes, as an etcd member might, a permission without keys for a role that does not exist. It changes nothing,
     /// but releases reject it for different reasons, so members wait for the release of the one that has just
     /// restarted.
-    private static void proposeDisputedEntry(Engine through) {
+    private static void proposeDisputedEntry(Engine proposingEngine) {
         var grant =
                 AuthRoleGrantPermissionRequest.newBuilder().setName("missing").setPerm(Permission.getDefaultInstance());
-        through.proposer()
-                .propose(InternalRaftRequest.newBuilder().setAuthRoleGrantPermission(grant), Callback.ignoring());
+        proposingEngine
+                .proposer()
+                .propose(InternalRaftRequest.newBuilder().setAuthRoleGrantPermission(grant), Callback.noop());
     }
 
     /// Checks that the member refuses to bootstrap again after losing its disk. The attempt uses a scratch disk and
     /// has no lasting effect.
-    private void tryEmptyDisk() throws IOException {
+    private void checkEmptyDiskIsRefused() throws IOException {
         var nodeEnvironment = NodeEnvironment.of(
-                clock, RaftTransport.NONE, environment.peers(this), SimServices.METRICS, 0, this::failed);
-        Engine begun;
+                clock, RaftTransport.NONE, environment.peerClient(this), SimServices.METRICS, 0, this::onFatalError);
+        Engine bootstrapped;
         try {
-            begun = Engine.open(new FakeDisk(0), config(), _ -> {}, nodeEnvironment);
+            bootstrapped = Engine.open(new FakeDisk(0), config(), _ -> {}, nodeEnvironment);
         } catch (IOException _) {
             return; // expected
         }
-        begun.close();
-        throw environment.broken(name + " has lost its disk, and begins again as if it had never run");
+        bootstrapped.close();
+        throw environment.violation(name + " has lost its disk, and begins again as if it had never run");
     }
 
     private List<String> snapshotFiles() throws IOException {
@@ -440,24 +442,25 @@ final class Host implements SimChannel.Target {
     /// Checks that a start keeps each received database (named after its snapshot's index) unless the member's own
     /// backend has reached that index. The WAL may adopt that snapshot only after further restarts.
     ///
-    /// @param before the files that existed before the start
-    /// @param contained the consistent index of the member's own backend
-    private void checkReceived(List<String> before, long contained) throws IOException {
-        var now = snapshotFiles();
-        for (var file : before) {
-            if (!file.endsWith(".snap.db") || now.contains(file)) {
+    /// @param filesBefore the files that existed before the start
+    /// @param consistentIndex the consistent index of the member's own backend
+    private void checkReceived(List<String> filesBefore, long consistentIndex) throws IOException {
+        var filesAfter = snapshotFiles();
+        for (var file : filesBefore) {
+            if (!file.endsWith(".snap.db") || filesAfter.contains(file)) {
                 continue;
             }
             var index = file.substring(0, 16);
-            if (Long.parseLong(index, 16) > contained
-                    && now.stream().anyMatch(other -> other.endsWith("-" + index + ".snap"))) {
-                throw environment.broken(name + " has deleted " + file + " and kept its snapshot: " + now);
+            if (Long.parseLong(index, 16) > consistentIndex
+                    && filesAfter.stream().anyMatch(other -> other.endsWith("-" + index + ".snap"))) {
+                throw environment.violation(name + " has deleted " + file + " and kept its snapshot: " + filesAfter);
             }
         }
     }
 
     private TokenProvider newTokenProvider() {
-        var simple = new SimpleTokenProvider(TOKEN_TTL, clock::nanos, new Random(31L * life + name.hashCode()));
+        var simple =
+                new SimpleTokenProvider(TOKEN_TTL, clock::nanos, new Random(31L * incarnationCount + name.hashCode()));
         return new CheckedTokenProvider(name, simple, TOKEN_TTL, clock::nanos);
     }
 
@@ -466,8 +469,8 @@ final class Host implements SimChannel.Target {
         return NodeEnvironment.of(clock, transport, peerClient, SimServices.METRICS, random.nextLong(), fatal)
                 .withWalOptions(new WalOptions(WAL_SEGMENT_BYTES))
                 .withLogLimits(simLimits.logLimits())
-                .withSizes(simLimits.sizes())
-                .withHashing(PlainPasswordHasher.INSTANCE)
+                .withLimits(simLimits.nodeLimits())
+                .withPasswordHasher(PlainPasswordHasher.INSTANCE)
                 .withTokens(tokens);
     }
 
@@ -476,13 +479,13 @@ final class Host implements SimChannel.Target {
         trace.add(name, "loses power");
         disk = diskDecorator.apply(disk.crash());
         faults.applyCapacityLimit();
-        end();
+        clearProcessState();
     }
 
     void kill() {
         trace.add(name, "is killed");
         disk = diskDecorator.apply(disk.kill());
-        end();
+        clearProcessState();
     }
 
     /// Stops the process and replaces its disk with an empty one.
@@ -492,24 +495,24 @@ final class Host implements SimChannel.Target {
     }
 
     /// Stops the process and replaces its disk. The host can start again even if its member was removed.
-    void replaceDisk(FakeDisk other) {
-        disk = diskDecorator.apply(other);
+    void replaceDisk(FakeDisk newDisk) {
+        disk = diskDecorator.apply(newDisk);
         faults.diskReplaced();
-        gone = false;
+        permanentlyStopped = false;
         faults.forgetFiles();
-        indexChecks = new IndexChecks(name, environment::indexEvent);
-        end();
+        indexChecks = new IndexChecks(name, environment::countIndexEvent);
+        clearProcessState();
     }
 
-    private void end() {
+    private void clearProcessState() {
         engine = null;
         joiner = null;
         simServices = null;
         log = null;
-        life++;
+        incarnationCount++;
         faults.disarm();
-        environment.stopped(this);
-        scheduler.finishLongWork();
+        environment.onStopped(this);
+        scheduler.finishBackgroundWork();
     }
 
     /// Shuts a removed member down gracefully.
@@ -517,36 +520,36 @@ final class Host implements SimChannel.Target {
         trace.add(name, "leaves");
         var leaving = engine();
         leaving.shutdown().rejectRequests();
-        serving().watching().end();
-        gone = true;
-        var working = scheduler.detachLongWork();
-        end();
+        simServices().watchDispatcher().endAllCalls();
+        permanentlyStopped = true;
+        var backgroundThread = scheduler.detachLongWork();
+        clearProcessState();
         try {
             leaving.close();
-        } catch (IOException | SimulatedCrash failed) {
-            trace.add(name, "fails as it leaves:", String.valueOf(failed.getMessage()));
+        } catch (IOException | SimulatedCrash e) {
+            trace.add(name, "fails as it leaves:", String.valueOf(e.getMessage()));
         }
-        scheduler.finish(working);
+        scheduler.finish(backgroundThread);
     }
 
-    private void failed(Throwable why) {
+    private void onFatalError(Throwable error) {
         SimThread.yieldPoint();
-        switch (why) {
+        switch (error) {
             case SimulatedCrash crash -> throw crash;
-            case UncheckedIOException unchecked -> failed(Objects.requireNonNull(unchecked.getCause()));
-            case IOException broken -> {
+            case UncheckedIOException unchecked -> onFatalError(Objects.requireNonNull(unchecked.getCause()));
+            case IOException failure -> {
                 failing = true;
-                int incarnation = life;
-                eventQueue.in(0, () -> {
-                    if (incarnation == life && engine != null) {
-                        faults.stopped(broken);
+                int incarnation = incarnationCount;
+                eventQueue.schedule(0, () -> {
+                    if (incarnation == incarnationCount && engine != null) {
+                        faults.handleStop(failure);
                     }
                 });
             }
             default -> {
-                var broken = environment.broken(name + " can't go on: " + why);
-                broken.initCause(why);
-                throw broken;
+                var failure = environment.violation(name + " can't go on: " + error);
+                failure.initCause(error);
+                throw failure;
             }
         }
     }
@@ -556,8 +559,8 @@ final class Host implements SimChannel.Target {
     void checkSyncs() {
         if (!failing && engine != null && !scheduler.hasLongWork()) {
             for (var path : disk.failedSyncs()) {
-                if (path.startsWith(LOG) || path.endsWith("db")) {
-                    throw environment.broken(name + " goes on after a failed sync of " + path);
+                if (path.startsWith(WAL_DIR) || path.endsWith("db")) {
+                    throw environment.violation(name + " goes on after a failed sync of " + path);
                 }
             }
         }
@@ -567,7 +570,7 @@ final class Host implements SimChannel.Target {
 
     /// Tests flipped backend bits on copies of the disk.
     void tryCorruptBackend() throws IOException {
-        bitFlips.tryDatabase(
+        bitFlips.checkBackendFlips(
                 name,
                 disk,
                 random,
@@ -598,27 +601,27 @@ final class Host implements SimChannel.Target {
     }
 
     @Override
-    public void soon(int incarnation, long delayNanos, EventQueue.Action what) {
-        scheduler.soon(incarnation, delayNanos, what);
+    public void schedule(int incarnation, long delayNanos, EventQueue.Action action) {
+        scheduler.soon(incarnation, delayNanos, action);
     }
 
     /// Runs the checks after a step of one of the engine's stages.
-    void stepped() throws IOException {
-        led |= leads();
+    void onStep() throws IOException {
+        hasLed |= isLeader();
         if (!failing) {
-            indexChecks.stepped(engine().machine());
+            indexChecks.afterStep(engine().machine());
         }
-        environment.stepped(this);
+        environment.onStep(this);
     }
 
-    boolean work(Stage stage) throws Exception {
+    boolean runBatch(Stage stage) throws Exception {
         return switch (stage) {
-            case RAFT -> engine().turn(Engine.Stage.RAFT);
-            case WAL -> engine().turn(Engine.Stage.WAL);
-            case APPLY -> engine().turn(Engine.Stage.APPLY);
-            case BOLT -> engine().turn(Engine.Stage.BOLT);
-            case WAL_READ -> engine().turn(Engine.Stage.WAL_READ);
-            case WATCH -> serving().watching().turn();
+            case RAFT -> engine().runBatch(Engine.Stage.RAFT);
+            case WAL -> engine().runBatch(Engine.Stage.WAL);
+            case APPLY -> engine().runBatch(Engine.Stage.APPLY);
+            case BOLT -> engine().runBatch(Engine.Stage.BOLT);
+            case WAL_READ -> engine().runBatch(Engine.Stage.WAL_READ);
+            case WATCH -> simServices().watchDispatcher().runBatch();
         };
     }
 }

@@ -16,7 +16,7 @@ final class HostFaults {
     /// The time by which a killed member is running again.
     private static final long RESTART_WITHIN = 5 * EventQueue.SECOND;
 
-    private static final List<String> UNREADABLE = List.of(".wal", ".snap", "db");
+    private static final List<String> UNREADABLE_SUFFIXES = List.of(".wal", ".snap", "db");
 
     private final Host host;
     private final Host.Environment environment;
@@ -35,7 +35,7 @@ final class HostFaults {
     private long capacity = Long.MAX_VALUE;
 
     /// The suffix of the files that the next start cannot read.
-    private @Nullable String unreadable;
+    private @Nullable String unreadableSuffix;
 
     /// The file with a flipped bit, if any.
     private @Nullable Path corruptFile;
@@ -74,9 +74,9 @@ final class HostFaults {
 
     void failSoon(Fault fault, int operations) {
         trace.add(host.name, "has a disk that will fail:", fault.name());
-        long at = host.disk().operations() + operations;
-        faultAt = Math.min(faultAt, at);
-        host.disk().failAt(at, fault);
+        long faultOperation = host.disk().operations() + operations;
+        faultAt = Math.min(faultAt, faultOperation);
+        host.disk().failAt(faultOperation, fault);
     }
 
     /// Fails the next sync of the WAL or the backend. The kernel marks the unwritten pages as clean, so a restart
@@ -84,29 +84,29 @@ final class HostFaults {
     void failNextSync() {
         trace.add(host.name, "has a disk whose next sync will fail");
         losesPowerLater = random.nextBoolean();
-        boolean ofLog = random.nextInt(3) != 0;
-        host.disk().failNextSync(path -> ofLog ? path.toString().endsWith(".wal") : path.endsWith("db"));
+        boolean targetsWal = random.nextInt(3) != 0;
+        host.disk().failNextSync(path -> targetsWal ? path.toString().endsWith(".wal") : path.endsWith("db"));
     }
 
     /// Leaves almost no free disk space for a while.
-    void fill(long nanos) {
+    void fillDisk(long nanos) {
         trace.add(host.name, "has a disk that is nearly full");
         capacity = host.disk().usedBytes() + (random.nextInt(3) << 12);
         host.disk().limitCapacity(capacity);
         wasFull = true;
-        eventQueue.in(nanos, this::liftCapacityLimit);
+        eventQueue.schedule(nanos, this::liftCapacityLimit);
     }
 
     /// Exhausts the memory budget for large responses for a while.
     void exhaustResponseMemory(long nanos) {
         trace.add(host.name, "has no room for long answers");
-        var budget = host.engine().machine().room();
-        long all = 0;
-        for (long some = 1L << 40; some > 0; some >>= 1) {
-            all += budget.tryTake(some) ? some : 0;
+        var budget = host.engine().machine().responseBudget();
+        long totalBytes = 0;
+        for (long bytes = 1L << 40; bytes > 0; bytes >>= 1) {
+            totalBytes += budget.tryReserve(bytes) ? bytes : 0;
         }
-        long taken = all;
-        eventQueue.in(nanos, () -> budget.giveBack(taken));
+        long reservedBytes = totalBytes;
+        eventQueue.schedule(nanos, () -> budget.release(reservedBytes));
     }
 
     private void liftCapacityLimit() {
@@ -116,15 +116,15 @@ final class HostFaults {
 
     /// Cuts the power and makes some files unreadable at the next start.
     void becomeUnreadable() {
-        unreadable = UNREADABLE.get(random.nextInt(UNREADABLE.size()));
-        trace.add(host.name, "will not be able to read", unreadable);
+        unreadableSuffix = UNREADABLE_SUFFIXES.get(random.nextInt(UNREADABLE_SUFFIXES.size()));
+        trace.add(host.name, "will not be able to read", unreadableSuffix);
         host.losePower();
     }
 
     /// Cuts the power and flips a bit in the WAL or a snapshot.
     void flipBit() throws IOException {
         host.losePower();
-        corruptFile = BitFlips.inLogOrSnapshot(host.disk(), random);
+        corruptFile = BitFlips.flipInWalOrSnapshot(host.disk(), random);
         if (corruptFile != null) {
             trace.add(host.name, "has a bit turned over in", corruptFile.toString());
         }
@@ -138,7 +138,7 @@ final class HostFaults {
         host.disk().limitCapacity(capacity);
         if (kind != null) {
             trace.add(host.name, "has a fault in its index:", kind.name());
-            environment.indexEvent(kind.name());
+            environment.countIndexEvent(kind.name());
             host.indexChecks().expectDamage();
         }
     }
@@ -170,7 +170,7 @@ final class HostFaults {
     void heal() {
         losesPowerAt = 0;
         losesPowerLater = false;
-        unreadable = null;
+        unreadableSuffix = null;
         liftCapacityLimit();
         host.indexChecks().disk().onNewFile(0, () -> {});
         if (host.isRunning() && (faultAt != Long.MAX_VALUE || corruptIndexFile != null)) {
@@ -182,21 +182,21 @@ final class HostFaults {
 
     void beforeStart() {
         wasFull = capacity != Long.MAX_VALUE;
-        var bad = unreadable;
-        if (bad != null) {
-            host.disk().failReads(path -> path.toString().endsWith(bad));
-            unreadable = null;
+        var suffix = unreadableSuffix;
+        if (suffix != null) {
+            host.disk().failReads(path -> path.toString().endsWith(suffix));
+            unreadableSuffix = null;
         }
     }
 
     /// Returns whether a flipped bit made the start fail, and checks that the error then names the file.
-    boolean isCorruptionReport(Throwable refused) {
-        if (corruptFile == null || isInjected(refused)) {
+    boolean isCorruptionReport(Throwable error) {
+        if (corruptFile == null || isInjected(error)) {
             return false;
         }
-        trace.add(host.name, "does not start:", String.valueOf(refused.getMessage()));
-        if (!BitFlips.names(refused, corruptFile)) {
-            throw environment.broken(host.name + " does not name " + corruptFile + ", which is damaged: " + refused);
+        trace.add(host.name, "does not start:", String.valueOf(error.getMessage()));
+        if (!BitFlips.namesFile(error, corruptFile)) {
+            throw environment.violation(host.name + " does not name " + corruptFile + ", which is damaged: " + error);
         }
         bitFlips.count(BitFlips.Outcome.REFUSED);
         return true;
@@ -207,7 +207,7 @@ final class HostFaults {
             bitFlips.count(BitFlips.Outcome.HARMLESS);
             corruptFile = null;
         }
-        indexFaults.remember(host.disk());
+        indexFaults.saveCopy(host.disk());
     }
 
     /// Drops the faults that were pending for an incarnation that has ended.
@@ -233,28 +233,28 @@ final class HostFaults {
     }
 
     /// Handles a stop, which is legitimate only after a disk fault, a power loss or a rejected join.
-    void stopped(Throwable why) {
-        trace.add(host.name, "stops:", String.valueOf(why.getMessage()));
+    void handleStop(Throwable error) {
+        trace.add(host.name, "stops:", String.valueOf(error.getMessage()));
         boolean joins = host.config().clustering().beginning() == Clustering.Beginning.JOIN;
-        boolean expected = isInjected(why)
-                || (why instanceof StartException && joins)
+        boolean expected = isInjected(error)
+                || (error instanceof StartException && joins)
                 || host.disk().operations() >= faultAt;
-        if (corruptIndexFile != null && IndexFaults.reports(why, corruptIndexFile)) {
-            environment.indexEvent("stop at a flipped bit");
-        } else if (!environment.repairs(host, why) && !expected) {
-            var broken = environment.broken(host.name + " stops, and its disk is well: " + why);
-            broken.initCause(why);
-            throw broken;
+        if (corruptIndexFile != null && IndexFaults.reportsCorruption(error, corruptIndexFile)) {
+            environment.countIndexEvent("stop at a flipped bit");
+        } else if (!environment.isRepairable(host, error) && !expected) {
+            var failure = environment.violation(host.name + " stops, and its disk is well: " + error);
+            failure.initCause(error);
+            throw failure;
         }
-        boolean later = losesPowerLater;
+        boolean delaysPowerLoss = losesPowerLater;
         losesPowerLater = false;
-        if (why instanceof SimulatedCrash || (!later && random.nextBoolean())) {
+        if (error instanceof SimulatedCrash || (!delaysPowerLoss && random.nextBoolean())) {
             host.losePower();
         } else {
             host.kill();
-            if (later) {
+            if (delaysPowerLoss) {
                 losesPowerAt = eventQueue.now() + RESTART_WITHIN;
-                eventQueue.at(losesPowerAt, this::losePowerAsPlanned);
+                eventQueue.scheduleAt(losesPowerAt, this::losePowerAsPlanned);
             }
         }
     }
@@ -266,8 +266,8 @@ final class HostFaults {
     }
 
     /// Returns whether the error is an injected fault. The fake disk produces these errors in no other way.
-    static boolean isInjected(Throwable why) {
-        for (var cause = why; cause != null; cause = cause.getCause()) {
+    static boolean isInjected(Throwable error) {
+        for (var cause = error; cause != null; cause = cause.getCause()) {
             var text = String.valueOf(cause.getMessage());
             if (cause instanceof SimulatedCrash
                     || text.contains("Input/output error")

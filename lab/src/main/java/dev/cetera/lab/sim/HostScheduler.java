@@ -27,9 +27,9 @@ final class HostScheduler {
     private long pausedUntil;
 
     /// The time until which deferred events wait, even if the pause was cut short.
-    private long heldUntil;
+    private long deferredUntil;
 
-    private long stuckUntil;
+    private long diskStalledUntil;
     private long slowUntil;
     private long busyUntil;
 
@@ -39,7 +39,7 @@ final class HostScheduler {
     private int crashInDefragmentation;
     private @Nullable String currentMethod;
     private @Nullable SimThread simThread;
-    private int waits;
+    private int lockWaits;
 
     HostScheduler(Host host, EventQueue eventQueue, Trace trace, Random random) {
         this.host = host;
@@ -51,7 +51,7 @@ final class HostScheduler {
     /// Forgets the pauses and the scheduled stages of the previous incarnation.
     void reset() {
         endPause();
-        heldUntil = 0;
+        deferredUntil = 0;
         busyUntil = 0;
         scheduledStages.clear();
     }
@@ -66,29 +66,29 @@ final class HostScheduler {
 
     /// Returns the time until which a pause held back events, or 0 if there was no pause.
     long awakeSince() {
-        return heldUntil;
+        return deferredUntil;
     }
 
     /// Suspends the member for a while. The deferred events run when it resumes.
     void pause(long nanos) {
         trace.add(host.name, "is paused");
         pausedUntil = eventQueue.now() + nanos;
-        heldUntil = Math.max(heldUntil, pausedUntil);
+        deferredUntil = Math.max(deferredUntil, pausedUntil);
     }
 
     /// Stalls WAL and backend writes for a while.
     void stallDisk(long nanos) {
         trace.add(host.name, "has a stuck disk");
-        stuckUntil = eventQueue.now() + nanos;
+        diskStalledUntil = eventQueue.now() + nanos;
     }
 
-    void slowDown(long nanos) {
+    void slowDownDisk(long nanos) {
         trace.add(host.name, "has a slow disk");
         slowUntil = eventQueue.now() + nanos;
     }
 
     /// Stalls the apply loop for a while, as a slow entry would.
-    void keepBusy(long nanos) {
+    void stallApply(long nanos) {
         trace.add(host.name, "is busy");
         busyUntil = eventQueue.now() + nanos;
     }
@@ -106,7 +106,7 @@ final class HostScheduler {
     void heal() {
         crashInDefragmentation = 0;
         pausedUntil = Math.min(pausedUntil, eventQueue.now());
-        stuckUntil = Math.min(stuckUntil, eventQueue.now());
+        diskStalledUntil = Math.min(diskStalledUntil, eventQueue.now());
         slowUntil = Math.min(slowUntil, eventQueue.now());
         busyUntil = Math.min(busyUntil, eventQueue.now());
         slowCompactions = false;
@@ -121,7 +121,7 @@ final class HostScheduler {
 
     /// Returns the executors of the current incarnation.
     SimServices.Executors executors() {
-        return new Executors(host.life());
+        return new Executors(host.incarnation());
     }
 
     void setCurrentMethod(@Nullable String method) {
@@ -142,33 +142,33 @@ final class HostScheduler {
 
     void finish(@Nullable SimThread detached) {
         simThread = detached;
-        finishLongWork();
+        finishBackgroundWork();
     }
 
     /// Ends the member's background thread, if it has one.
-    void finishLongWork() {
+    void finishBackgroundWork() {
         if (simThread != null) {
-            waits += simThread.waits();
+            lockWaits += simThread.lockWaits();
             simThread.finish();
             simThread = null;
         }
     }
 
     /// Returns how often one of the member's loops waited for a lock held by long-running work.
-    int waits() {
-        return waits;
+    int lockWaits() {
+        return lockWaits;
     }
 
     // Loops
 
     /// Schedules an action for the given incarnation. It is dropped if that incarnation has ended, and deferred
     /// while the member is paused.
-    void soon(int incarnation, long delayNanos, EventQueue.Action what) {
-        eventQueue.in(
+    void soon(int incarnation, long delayNanos, EventQueue.Action action) {
+        eventQueue.schedule(
                 delayNanos,
-                () -> happen(incarnation, () -> {
-                    what.happen();
-                    if (incarnation == host.life() && host.isUp()) {
+                () -> runIfAlive(incarnation, () -> {
+                    action.run();
+                    if (incarnation == host.incarnation() && host.isUp()) {
                         wake();
                     }
                 }));
@@ -177,26 +177,26 @@ final class HostScheduler {
     /// Like [#soon], but runs the action immediately.
     ///
     /// @return false if the incarnation had ended or ends during the action, which then may not have run
-    boolean now(int incarnation, EventQueue.Action what) throws Exception {
-        happen(incarnation, () -> {
-            what.happen();
+    boolean runNow(int incarnation, EventQueue.Action action) throws Exception {
+        runIfAlive(incarnation, () -> {
+            action.run();
             wake();
         });
-        return incarnation == host.life() && host.isUp();
+        return incarnation == host.incarnation() && host.isUp();
     }
 
-    private void happen(int incarnation, EventQueue.Action what) throws Exception {
-        if (incarnation != host.life() || !host.isRunning()) {
+    private void runIfAlive(int incarnation, EventQueue.Action action) throws Exception {
+        if (incarnation != host.incarnation() || !host.isRunning()) {
             return;
         }
         if (isPaused()) {
-            eventQueue.at(pausedUntil, () -> happen(incarnation, what));
+            eventQueue.scheduleAt(pausedUntil, () -> runIfAlive(incarnation, action));
             return;
         }
         try {
-            what.happen();
-        } catch (SimulatedCrash | IOException | UncheckedIOException failed) {
-            host.faults.stopped(failed);
+            action.run();
+        } catch (SimulatedCrash | IOException | UncheckedIOException e) {
+            host.faults.handleStop(e);
             return;
         }
         host.checkSyncs();
@@ -209,17 +209,17 @@ final class HostScheduler {
 
     /// Schedules a periodic task. Runs missed during a pause all happen when it ends. Members without clock drift
     /// run their tasks at the same instants.
-    void every(long ownNanos, PeriodicTask periodicTask) {
-        long period = host.clock.trueNanos(ownNanos);
-        long first = host.clock.isTrue() ? period - eventQueue.now() % period : random.nextLong(period);
-        next(host.life(), eventQueue.now() + first, period, periodicTask);
+    void schedulePeriodic(long localNanos, PeriodicTask periodicTask) {
+        long period = host.clock.toSimNanos(localNanos);
+        long first = host.clock.hasNoDrift() ? period - eventQueue.now() % period : random.nextLong(period);
+        scheduleNextRun(host.incarnation(), eventQueue.now() + first, period, periodicTask);
     }
 
-    private void next(int incarnation, long moment, long period, PeriodicTask periodicTask) {
-        eventQueue.at(
-                moment,
-                () -> happen(incarnation, () -> {
-                    next(incarnation, moment + period, period, periodicTask);
+    private void scheduleNextRun(int incarnation, long dueNanos, long period, PeriodicTask periodicTask) {
+        eventQueue.scheduleAt(
+                dueNanos,
+                () -> runIfAlive(incarnation, () -> {
+                    scheduleNextRun(incarnation, dueNanos + period, period, periodicTask);
                     periodicTask.call(host.engine().timers());
                     wake();
                 }));
@@ -234,15 +234,15 @@ final class HostScheduler {
 
     private void wake(Stage stage) {
         if (scheduledStages.add(stage)) {
-            int incarnation = host.life();
+            int incarnation = host.incarnation();
             long stall = Math.max(0, stalledUntil(stage) - eventQueue.now());
-            eventQueue.in(stall + delay(stage), () -> happen(incarnation, () -> turn(stage)));
+            eventQueue.schedule(stall + delay(stage), () -> runIfAlive(incarnation, () -> runStage(stage)));
         }
     }
 
     private long stalledUntil(Stage stage) {
         return switch (stage) {
-            case WAL, BOLT, WAL_READ -> stuckUntil;
+            case WAL, BOLT, WAL_READ -> diskStalledUntil;
             case APPLY -> busyUntil;
             case RAFT, WATCH -> 0;
         };
@@ -253,21 +253,21 @@ final class HostScheduler {
             case RAFT -> random.nextInt(300) * EventQueue.MICROSECOND;
             case APPLY, WATCH -> random.nextInt(random.nextInt(20) == 0 ? 50_000 : 500) * EventQueue.MICROSECOND;
             case WAL, BOLT, WAL_READ -> {
-                long usual = (100 + random.nextInt(stage == Stage.BOLT ? 20_000 : 4_000)) * EventQueue.MICROSECOND;
-                yield eventQueue.now() < slowUntil ? usual * 50 : usual;
+                long baseDelay = (100 + random.nextInt(stage == Stage.BOLT ? 20_000 : 4_000)) * EventQueue.MICROSECOND;
+                yield eventQueue.now() < slowUntil ? baseDelay * 50 : baseDelay;
             }
         };
     }
 
-    private void turn(Stage stage) throws Exception {
+    private void runStage(Stage stage) throws Exception {
         scheduledStages.remove(stage);
         if (eventQueue.now() < stalledUntil(stage)) {
             wake();
-        } else if (host.work(stage)) {
+        } else if (host.runBatch(stage)) {
             if (stage == Stage.WATCH) {
                 wake(stage);
             } else {
-                host.stepped();
+                host.onStep();
                 wake();
             }
         }
@@ -287,32 +287,32 @@ final class HostScheduler {
                 host.faults.failSoon(Fault.CRASH, crashInDefragmentation);
                 crashInDefragmentation = 0;
             }
-            var begun = new SimThread(task);
-            simThread = begun;
-            stepLater(begun);
+            var thread = new SimThread(task);
+            simThread = thread;
+            stepLater(thread);
         }
 
-        private void stepLater(SimThread begun) {
+        private void stepLater(SimThread thread) {
             soon(
                     incarnation,
                     (20 + random.nextInt(random.nextInt(10) == 0 ? 50_000 : 1_000)) * EventQueue.MICROSECOND,
                     () -> {
-                        if (step(begun)) {
-                            stepLater(begun);
+                        if (step(thread)) {
+                            stepLater(thread);
                         } else {
-                            waits += begun.waits();
+                            lockWaits += thread.lockWaits();
                             simThread = null;
                         }
                     });
         }
 
-        private static boolean step(SimThread begun) throws Exception {
+        private static boolean step(SimThread thread) throws Exception {
             try {
-                return begun.step();
-            } catch (Exception | Error thrown) {
-                throw thrown;
-            } catch (Throwable other) {
-                throw new IllegalStateException(other);
+                return thread.step();
+            } catch (Exception | Error e) {
+                throw e;
+            } catch (Throwable e) {
+                throw new IllegalStateException(e);
             }
         }
 
@@ -337,18 +337,18 @@ final class HostScheduler {
         }
 
         @Override
-        public boolean isCrowded() {
+        public boolean isQueueFull() {
             return random.nextInt(300) == 0;
         }
 
         @Override
-        public boolean isHeldUp() {
+        public boolean shouldDelayRead() {
             return random.nextInt(4) == 0;
         }
 
         @Override
-        public void watchesWait() {
-            if (incarnation == host.life()) {
+        public void wakeWatchDispatcher() {
+            if (incarnation == host.incarnation()) {
                 wake(Stage.WATCH);
             }
         }

@@ -30,12 +30,12 @@ final class IndexChecks {
 
     /// The intact files that a checkpoint names.
     ///
-    /// @param lacksEntries whether they have fewer entries than revisions, which proves that some were dropped
-    private record Runs(List<Path> files, long purgedRevision, boolean lacksEntries) {}
+    /// @param hasDroppedEntries whether they have fewer entries than revisions, which proves that some were dropped
+    private record Runs(List<Path> files, long purgedRevision, boolean hasDroppedEntries) {}
 
     private final String name;
-    private final Consumer<String> events;
-    private IndexDisk observed = new IndexDisk(new FakeDisk(0), _ -> {});
+    private final Consumer<String> eventSink;
+    private IndexDisk indexDisk = new IndexDisk(new FakeDisk(0), _ -> {});
 
     /// Whether the backend must have a checkpoint.
     private boolean checkpointed;
@@ -55,14 +55,14 @@ final class IndexChecks {
     private long compactedAtStart;
     private boolean rebuilt;
 
-    IndexChecks(String name, Consumer<String> events) {
+    IndexChecks(String name, Consumer<String> eventSink) {
         this.name = name;
-        this.events = events;
+        this.eventSink = eventSink;
     }
 
     /// Returns the disk of the current incarnation.
     IndexDisk disk() {
-        return observed;
+        return indexDisk;
     }
 
     /// Allows a rebuild because of an injected fault.
@@ -83,55 +83,55 @@ final class IndexChecks {
         check(!checkpointed || !checkpoint.isEmpty(), () -> name + " must rebuild its index: the checkpoint is lost");
         var runs = runs(disk, checkpoint);
         // A rebuild counts only once its checkpoint is committed.
-        boolean excused = damaged || (startRuns == null && checkpoint.equals(startCheckpoint));
+        boolean isRebuildAllowed = damaged || (startRuns == null && checkpoint.equals(startCheckpoint));
         check(
-                runs != null || checkpoint.isEmpty() || excused,
+                runs != null || checkpoint.isEmpty() || isRebuildAllowed,
                 () -> name + " must rebuild its index: the checkpoint names a missing or damaged file");
         startCheckpoint = checkpoint;
         startRuns = runs;
         interruptedRebuild = disk.exists(IndexDisk.REBUILD_STATE);
-        observed = new IndexDisk(disk, events);
-        return observed;
+        indexDisk = new IndexDisk(disk, eventSink);
+        return indexDisk;
     }
 
     /// Checks that a start has reused the files if they were intact, and has deleted all others.
-    void started(StateMachine machine) throws IOException {
-        var runs = observed.takeBackendReplaced() ? null : startRuns;
-        boolean resumed = interruptedRebuild && runs == null && !observed.hasDeletedRebuildState();
-        var open = observed.openFiles();
-        var stored = files(observed);
-        var needed = new TreeSet<>(open);
+    void afterStart(StateMachine machine) throws IOException {
+        var runs = indexDisk.takeBackendReplaced() ? null : startRuns;
+        boolean resumed = interruptedRebuild && runs == null && !indexDisk.hasDeletedRebuildState();
+        var openFiles = indexDisk.openFiles();
+        var storedFiles = files(indexDisk);
+        var neededFiles = new TreeSet<>(openFiles);
         if (runs == null) {
             checkpointed = false;
             if (machine.store().view().revision() > 1) {
                 rebuilt = true;
-                events.accept(resumed ? "resumed rebuild" : "rebuild");
+                eventSink.accept(resumed ? "resumed rebuild" : "rebuild");
             }
-            if (stored.contains(IndexDisk.REBUILD_STATE)) {
-                needed.add(IndexDisk.REBUILD_STATE); // until a commit names the result
+            if (storedFiles.contains(IndexDisk.REBUILD_STATE)) {
+                neededFiles.add(IndexDisk.REBUILD_STATE); // until a commit names the result
             }
         } else {
             // A start that has much to add writes further runs, and may merge these.
-            needed.addAll(runs.files);
+            neededFiles.addAll(runs.files);
             check(
-                    stored.containsAll(runs.files),
+                    storedFiles.containsAll(runs.files),
                     () -> name + " rebuilds its index, although " + runs.files + " are intact");
-            events.accept(open.isEmpty() ? "start without runs" : "start with runs");
-            if (runs.lacksEntries && !rebuilt) {
-                events.accept("entries dropped");
+            eventSink.accept(openFiles.isEmpty() ? "start without runs" : "start with runs");
+            if (runs.hasDroppedEntries && !rebuilt) {
+                eventSink.accept("entries dropped");
             }
         }
         check(
-                stored.equals(List.copyOf(needed)),
-                () -> name + " keeps the index files " + stored + ", and uses " + open);
+                storedFiles.equals(List.copyOf(neededFiles)),
+                () -> name + " keeps the index files " + storedFiles + ", and uses " + openFiles);
         damaged = false;
         try (var file = machine.backend().snapshot()) {
-            compactedAtStart = file.compaction(MetaKey.FINISHED_COMPACTION);
+            compactedAtStart = file.compactRevision(MetaKey.FINISHED_COMPACTION);
         }
     }
 
     /// Notes whether a member that has not failed has committed a checkpoint.
-    void stepped(StateMachine machine) {
+    void afterStep(StateMachine machine) {
         noteInstallation();
         if (!checkpointed) {
             try (var file = machine.backend().snapshot()) {
@@ -141,7 +141,7 @@ final class IndexChecks {
     }
 
     private void noteInstallation() {
-        if (observed.takeBackendReplaced()) {
+        if (indexDisk.takeBackendReplaced()) {
             checkpointed = false;
             rebuilt = true;
             compactedAtStart = Long.MAX_VALUE;
@@ -151,20 +151,20 @@ final class IndexChecks {
     /// Describes the files, handles or entries that an idle member's index should have released, or returns
     /// null.
     @Nullable
-    String leak(FakeDisk disk, StateMachine machine) throws IOException {
+    String describeLeak(FakeDisk disk, StateMachine machine) throws IOException {
         try (var file = machine.backend().snapshot()) {
             var runs = runs(disk, checkpoint(file));
             if (runs == null) {
                 return name + " has no intact index checkpoint";
             }
-            var stored = files(disk);
-            if (!stored.equals(runs.files)) {
-                return name + " keeps the index files " + stored + ", and its checkpoint names " + runs.files;
+            var storedFiles = files(disk);
+            if (!storedFiles.equals(runs.files)) {
+                return name + " keeps the index files " + storedFiles + ", and its checkpoint names " + runs.files;
             }
-            if (!observed.openFiles().equals(stored)) {
-                return name + " has the index files " + observed.openFiles() + " open, and needs " + stored;
+            if (!indexDisk.openFiles().equals(storedFiles)) {
+                return name + " has the index files " + indexDisk.openFiles() + " open, and needs " + storedFiles;
             }
-            long compacted = file.compaction(MetaKey.FINISHED_COMPACTION);
+            long compacted = file.compactRevision(MetaKey.FINISHED_COMPACTION);
             return compacted > compactedAtStart && runs.purgedRevision != compacted
                     ? name + " keeps the obsolete entries of the compaction at " + compacted
                     : null;
@@ -191,8 +191,10 @@ final class IndexChecks {
     }
 
     /// Checks that a member that was closed has closed its index files.
-    void closed() {
-        check(observed.openFiles().isEmpty(), () -> name + " leaves the index files " + observed.openFiles() + " open");
+    void checkClosed() {
+        check(
+                indexDisk.openFiles().isEmpty(),
+                () -> name + " leaves the index files " + indexDisk.openFiles() + " open");
     }
 
     /// Verifies all checksums of a member, in both ways.
@@ -232,8 +234,8 @@ final class IndexChecks {
         }
         try {
             var maintenance = index.maintenance();
-            boolean lacksEntries = index.peek().storedEntries() < maintenance.flushedRevision() - 1;
-            return new Runs(probe.openFiles(), maintenance.purgedRevision(), lacksEntries);
+            boolean hasDroppedEntries = index.peek().storedEntries() < maintenance.flushedRevision() - 1;
+            return new Runs(probe.openFiles(), maintenance.purgedRevision(), hasDroppedEntries);
         } finally {
             index.close();
         }

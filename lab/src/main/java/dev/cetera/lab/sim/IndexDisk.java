@@ -25,21 +25,21 @@ final class IndexDisk extends ForwardingDisk {
     /// The saved progress of a rebuild.
     static final Path REBUILD_STATE = Host.INDEX.resolve("rebuild");
 
-    private final Consumer<String> events;
-    private final List<IndexFile> open = new ArrayList<>();
+    private final Consumer<String> eventSink;
+    private final List<IndexFile> openHandles = new ArrayList<>();
     private boolean backendReplaced;
     private boolean deletedRebuildState;
     private Runnable onNewFile = () -> {};
     private int filesToSkip = -1;
 
-    IndexDisk(Disk disk, Consumer<String> events) {
+    IndexDisk(Disk disk, Consumer<String> eventSink) {
         super(disk);
-        this.events = events;
+        this.eventSink = eventSink;
     }
 
     /// Returns the path of each open handle, in order.
     List<Path> openFiles() {
-        return open.stream().map(IndexFile::path).sorted().toList();
+        return openHandles.stream().map(IndexFile::path).sorted().toList();
     }
 
     /// Runs an action once, just after an index file is created. Replaces the previous action.
@@ -69,14 +69,14 @@ final class IndexDisk extends ForwardingDisk {
         }
         var writer = mode == OpenMode.CREATE_NEW ? writer() : "";
         if (!writer.isEmpty()) {
-            boolean nested = open.stream().anyMatch(other -> other.writer.equals("merge") && !other.synced);
-            events.accept(writer.equals("rebuild") ? "run of a rebuild" : nested ? writer + " in merge" : writer);
+            boolean nested = openHandles.stream().anyMatch(other -> other.writer.equals("merge") && !other.synced);
+            eventSink.accept(writer.equals("rebuild") ? "run of a rebuild" : nested ? writer + " in merge" : writer);
             if (filesToSkip-- == 0) {
                 onNewFile.run();
             }
         }
         var observed = new IndexFile(file, writer);
-        open.add(observed);
+        openHandles.add(observed);
         return observed;
     }
 
@@ -129,11 +129,11 @@ final class IndexDisk extends ForwardingDisk {
             try {
                 write.run();
             } catch (SimulatedCrash crash) {
-                events.accept("crash in " + writer);
+                eventSink.accept("crash in " + writer);
                 throw crash;
-            } catch (IOException failed) {
-                events.accept((failed instanceof DiskFullException ? "full disk in " : "error in ") + writer);
-                throw failed;
+            } catch (IOException e) {
+                eventSink.accept((e instanceof DiskFullException ? "full disk in " : "error in ") + writer);
+                throw e;
             }
         }
 
@@ -150,7 +150,7 @@ final class IndexDisk extends ForwardingDisk {
 
         @Override
         public void close() throws IOException {
-            open.remove(this);
+            openHandles.remove(this);
             super.close();
         }
     }

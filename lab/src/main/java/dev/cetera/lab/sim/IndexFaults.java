@@ -33,7 +33,7 @@ final class IndexFaults {
     private long olderIndex = -1;
 
     /// Copies the files for a later fault. The member must have committed to its backend.
-    void remember(FakeDisk disk) throws IOException {
+    void saveCopy(FakeDisk disk) throws IOException {
         olderFiles.clear();
         for (var file : IndexChecks.files(disk)) {
             olderFiles.put(file, disk.bytes(file));
@@ -58,8 +58,8 @@ final class IndexFaults {
         switch (kind) {
             case DELETED_FILE -> disk.delete(file);
             case DELETED_FILES, OLDER_FILES -> {
-                for (var each : files) {
-                    disk.delete(each);
+                for (var indexFile : files) {
+                    disk.delete(indexFile);
                 }
             }
             case TRUNCATED_FILE -> {
@@ -76,7 +76,7 @@ final class IndexFaults {
                 disk.put(Host.BACKEND, olderBackend);
             }
             case FOREIGN_COMMIT -> {
-                try (var bolt = Bolt.open(disk, Host.BACKEND, BoltOptions.DEFAULTS);
+                try (var bolt = Bolt.openCount(disk, Host.BACKEND, BoltOptions.DEFAULTS);
                         var tx = bolt.write()) {
                     tx.commit();
                 }
@@ -111,7 +111,7 @@ final class IndexFaults {
     }
 
     /// Returns whether an error reports the corruption of a file.
-    static boolean reports(Throwable error, Path file) {
+    static boolean reportsCorruption(Throwable error, Path file) {
         for (var cause = error; cause != null; cause = cause.getCause()) {
             if (cause instanceof CorruptionException
                     && String.valueOf(cause.getMessage()).contains(file.toString())) {

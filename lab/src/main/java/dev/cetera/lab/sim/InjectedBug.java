@@ -15,5 +15,5 @@ enum InjectedBug {
     READ_WITHOUT_QUORUM,
 
     /// A follower applies a configuration change on receipt, because the append marks it as committed.
-    CONFIGURATION_EARLY
+    CONF_CHANGE_APPLIED_EARLY
 }

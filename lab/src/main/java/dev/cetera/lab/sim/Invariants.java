@@ -24,18 +24,18 @@ final class Invariants implements LogView.Listener {
     /// Notified at points where a fault is especially likely to do damage.
     interface CriticalPoints {
         /// Called when a member becomes leader.
-        void elected(Host leader);
+        void onElected(Host leader);
 
         /// Called when a leader first sends a configuration change.
-        void changesMembers(Host leader);
+        void onConfChangeSent(Host leader);
 
         /// Called when a member requests votes.
-        void campaigns(Host candidate);
+        void onCampaign(Host candidate);
     }
 
     private record LogPosition(long index, long term) {}
 
-    private record Content(Entry entry, long previousTerm, long firstSeen) {}
+    private record RecordedEntry(Entry entry, long previousTerm, long firstSeen) {}
 
     private record Vote(long voter, long term) {}
 
@@ -44,30 +44,31 @@ final class Invariants implements LogView.Listener {
 
     /// How far one run of a member, from start to crash or stop, has been checked.
     private static final class CheckedPrefix {
-        final int life;
-        long checked;
-        long applied;
-        long leads;
+        final int incarnation;
+        long checkedIndex;
+        long appliedIndex;
+        long leaderTerm;
 
         /// The time since which the member has been leader with this term and these voters.
-        long leadsSince;
+        long leaderSince;
 
         long term;
         List<Long> voters = List.of();
 
-        /// The last index in the WAL. The leader has had later entries without writing any since `waitsSince`.
-        long onDisk;
+        /// The last index in the WAL. The leader has had later entries without writing any since `walStalledSince`.
+        long lastWalIndex;
 
-        long waitsSince;
+        long walStalledSince;
 
-        CheckedPrefix(int life) {
-            this.life = life;
+        CheckedPrefix(int incarnation) {
+            this.incarnation = incarnation;
         }
     }
 
     /// The time within which a leader without a quorum must step down. CheckQuorum runs once per election timeout,
     /// so this is two timeouts plus slack for queued messages.
-    private static final long HEARD_WITHIN = (2 * Host.ELECTION_TICKS + 3) * Host.TICK_MILLIS * EventQueue.MILLISECOND;
+    private static final long STEP_DOWN_TIMEOUT =
+            (2 * Host.ELECTION_TICKS + 3) * Host.TICK_MILLIS * EventQueue.MILLISECOND;
 
     private final ReferenceLog referenceLog;
     private final StateChecks stateChecks;
@@ -78,18 +79,18 @@ final class Invariants implements LogView.Listener {
     private final CriticalPoints criticalPoints;
     private final Map<Long, Long> leaders = new HashMap<>();
     private final Map<Vote, Long> votes = new HashMap<>();
-    private final Map<Long, Long> lastVoted = new HashMap<>();
+    private final Map<Long, Long> lastVoteTerms = new HashMap<>();
     private final Map<Long, Acknowledgement> acknowledgements = new HashMap<>();
-    private final Map<LogPosition, Content> entriesByPosition = new HashMap<>();
-    private final Map<Host, CheckedPrefix> seen = new HashMap<>();
+    private final Map<LogPosition, RecordedEntry> entriesByPosition = new HashMap<>();
+    private final Map<Host, CheckedPrefix> checkedPrefixes = new HashMap<>();
 
     /// For each member, the time of the last message from each peer.
-    private final Map<Long, Map<Long, Long>> lastHeard = new HashMap<>();
+    private final Map<Long, Map<Long, Long>> lastReceived = new HashMap<>();
 
     private long newestTerm;
 
     /// The index of the newest configuration change that a leader has sent.
-    private long lastChange;
+    private long lastConfChangeIndex;
 
     /// Creates the checker.
     ///
@@ -133,14 +134,14 @@ final class Invariants implements LogView.Listener {
     // Messages
 
     /// Checks a message that a member sends.
-    void sent(Host host, Message message) throws IOException, MalformedException {
+    void onSent(Host host, Message message) throws IOException, MalformedException {
         switch (message) {
             case Message.VoteReply reply
-            when reply.granted() && reply.ballot() == Message.VoteKind.VOTE ->
-                vote(host, reply.from(), reply.term(), reply.to());
+            when reply.granted() && reply.kind() == Message.VoteKind.VOTE ->
+                checkVote(host, reply.from(), reply.term(), reply.to());
             case Message.VoteRequest request -> {
                 if (request.campaign() != Message.Campaign.PRE_VOTE) {
-                    vote(host, request.from(), request.term(), request.from());
+                    checkVote(host, request.from(), request.term(), request.from());
                 }
                 if (host.isUp()) {
                     checkCandidate(host, request);
@@ -148,28 +149,28 @@ final class Invariants implements LogView.Listener {
             }
             case Message.AppendAccepted reply
             when reply.index() > 0 && host.isUp() -> {
-                host.log().follow();
-                acknowledged(host, reply);
+                host.log().readNewRecords();
+                checkAcknowledged(host, reply);
             }
-            case Message.Append append when host.isUp() -> checkChanges(host, append);
+            case Message.Append append when host.isUp() -> checkConfChanges(host, append);
             default -> {}
         }
     }
 
     /// Checks that a leader accepts a configuration change only after applying all earlier ones. Majorities of
     /// configurations more than one change apart may not overlap.
-    private void checkChanges(Host host, Message.Append append) throws IOException, MalformedException {
+    private void checkConfChanges(Host host, Message.Append append) throws IOException, MalformedException {
         for (var change : append.entries()) {
             if (change.type() == EntryType.NORMAL || change.term() != append.term()) {
                 continue;
             }
-            host.log().follow();
+            host.log().readNewRecords();
             for (long index = host.state().appliedIndex() + 1; index < change.index(); index++) {
                 checkApplied(host, host.log().entry(index), "takes " + change);
             }
-            if (change.index() > lastChange) {
-                lastChange = change.index();
-                criticalPoints.changesMembers(host);
+            if (change.index() > lastConfChangeIndex) {
+                lastConfChangeIndex = change.index();
+                criticalPoints.onConfChangeSent(host);
             }
         }
     }
@@ -189,27 +190,27 @@ final class Invariants implements LogView.Listener {
                 !host.state().membership().isLearner(status.id())
                         || !referenceLog.learners().contains(status.id()),
                 () -> host + " is a learner that was not promoted, and campaigns in term " + request.term());
-        long known = Math.min(status.commit(), referenceLog.lastIndex());
-        for (long index = host.state().appliedIndex() + 1; index <= known; index++) {
+        long commitIndex = Math.min(status.commit(), referenceLog.lastIndex());
+        for (long index = host.state().appliedIndex() + 1; index <= commitIndex; index++) {
             checkApplied(host, referenceLog.entry(index), "campaigns in term " + request.term());
         }
-        criticalPoints.campaigns(host);
+        criticalPoints.onCampaign(host);
     }
 
-    private static void checkApplied(Host host, @Nullable Entry waiting, String what) {
+    private static void checkApplied(Host host, @Nullable Entry unapplied, String action) {
         ReferenceLog.check(
-                waiting == null || waiting.type() == EntryType.NORMAL,
-                () -> host + " " + what + ", and has not applied " + waiting);
+                unapplied == null || unapplied.type() == EntryType.NORMAL,
+                () -> host + " " + action + ", and has not applied " + unapplied);
     }
 
     /// Records that a member received a message.
-    void arrived(Message message) {
-        lastHeard.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
+    void onReceived(Message message) {
+        lastReceived.computeIfAbsent(message.to(), _ -> new HashMap<>()).put(message.from(), eventQueue.now());
     }
 
     /// Checks that an acknowledged entry is in the WAL, unless a snapshot covers it or a later leader overwrote it
     /// before the reply was sent.
-    private void acknowledged(Host host, Message.AppendAccepted reply) {
+    private void checkAcknowledged(Host host, Message.AppendAccepted reply) {
         var log = host.log();
         var entry = log.entry(reply.index());
         if (entry != null) {
@@ -223,20 +224,20 @@ final class Invariants implements LogView.Listener {
     }
 
     /// Checks that a member votes once per term, and sends its vote only after the vote or a later term is in the WAL.
-    private void vote(Host host, long voter, long term, long candidate) throws IOException, MalformedException {
-        var before = votes.putIfAbsent(new Vote(voter, term), candidate);
+    private void checkVote(Host host, long voter, long term, long candidate) throws IOException, MalformedException {
+        var previous = votes.putIfAbsent(new Vote(voter, term), candidate);
         ReferenceLog.check(
-                before == null || before == candidate,
+                previous == null || previous == candidate,
                 () -> Long.toHexString(voter) + " votes for " + Long.toHexString(candidate) + " in term " + term
-                        + ", having voted for " + Long.toHexString(before));
-        lastVoted.merge(voter, term, Math::max);
+                        + ", having voted for " + Long.toHexString(previous));
+        lastVoteTerms.merge(voter, term, Math::max);
         if (host.isUp()) {
-            host.log().follow();
-            var now = host.log().hardState();
+            host.log().readNewRecords();
+            var hardState = host.log().hardState();
             ReferenceLog.check(
-                    now.term() > term || (now.term() == term && now.vote() == candidate),
+                    hardState.term() > term || (hardState.term() == term && hardState.vote() == candidate),
                     () -> host + " voted for " + Long.toHexString(candidate) + " in term " + term
-                            + ", but its WAL has the hard state " + now);
+                            + ", but its WAL has the hard state " + hardState);
         }
     }
 
@@ -244,33 +245,35 @@ final class Invariants implements LogView.Listener {
 
     /// Checks Log Matching: two logs that have an entry with the same index and term are identical up to it.
     @Override
-    public void appended(Entry entry, long previousTerm) {
-        var content = new Content(entry, previousTerm, eventQueue.now());
-        var before = entriesByPosition.putIfAbsent(new LogPosition(entry.index(), entry.term()), content);
-        if (before == null) {
+    public void onAppended(Entry entry, long previousTerm) {
+        var content = new RecordedEntry(entry, previousTerm, eventQueue.now());
+        var previous = entriesByPosition.putIfAbsent(new LogPosition(entry.index(), entry.term()), content);
+        if (previous == null) {
             return;
         }
         ReferenceLog.check(
-                before.entry().equals(entry),
+                previous.entry().equals(entry),
                 () -> "two logs differ at index " + entry.index() + " and term " + entry.term() + ": " + entry + ", "
-                        + before.entry());
-        if (before.previousTerm() < 0) {
+                        + previous.entry());
+        if (previous.previousTerm() < 0) {
             entriesByPosition.put(
-                    new LogPosition(entry.index(), entry.term()), new Content(entry, previousTerm, before.firstSeen()));
+                    new LogPosition(entry.index(), entry.term()),
+                    new RecordedEntry(entry, previousTerm, previous.firstSeen()));
         } else {
             ReferenceLog.check(
-                    previousTerm < 0 || previousTerm == before.previousTerm(),
+                    previousTerm < 0 || previousTerm == previous.previousTerm(),
                     () -> "two logs with " + entry + " differ before it: term " + previousTerm + ", "
-                            + before.previousTerm());
+                            + previous.previousTerm());
         }
     }
 
     @Override
-    public void promised(HardState before, HardState now) {
-        boolean valid = now.term() > before.term()
-                || (now.term() == before.term() && (before.vote() == 0 || before.vote() == now.vote()));
+    public void onHardState(HardState previous, HardState current) {
+        boolean valid = current.term() > previous.term()
+                || (current.term() == previous.term() && (previous.vote() == 0 || previous.vote() == current.vote()));
         ReferenceLog.check(
-                valid && now.commit() >= before.commit(), () -> "hard state regresses from " + before + " to " + now);
+                valid && current.commit() >= previous.commit(),
+                () -> "hard state regresses from " + previous + " to " + current);
     }
 
     /// Checks that a restarted member uses the membership as of its snapshot's index or, from cluster version 3.6
@@ -290,8 +293,9 @@ final class Invariants implements LogView.Listener {
         long member = host.state().memberId();
         var log = host.log();
         long term = log.hardState().term();
-        long voted = lastVoted.getOrDefault(member, 0L);
-        ReferenceLog.check(term >= voted, () -> host + " voted in term " + voted + " and is in " + term + " now");
+        long lastVoteTerm = lastVoteTerms.getOrDefault(member, 0L);
+        ReferenceLog.check(
+                term >= lastVoteTerm, () -> host + " voted in term " + lastVoteTerm + " and is in " + term + " now");
         var candidate = votes.get(new Vote(member, term));
         if (candidate != null) {
             ReferenceLog.check(
@@ -315,42 +319,42 @@ final class Invariants implements LogView.Listener {
     /// Checks a member after one of its steps.
     void inspect(Host host) throws IOException, MalformedException {
         var log = host.log();
-        log.follow();
-        var now = seen.get(host);
-        if (now == null || now.life != host.life()) {
-            now = new CheckedPrefix(host.life());
-            seen.put(host, now);
+        log.readNewRecords();
+        var prefix = checkedPrefixes.get(host);
+        if (prefix == null || prefix.incarnation != host.incarnation()) {
+            prefix = new CheckedPrefix(host.incarnation());
+            checkedPrefixes.put(host, prefix);
             checkDurability(host);
             checkVoters(host);
         }
-        checkCommitted(host, now);
+        checkCommitted(host, prefix);
         ReferenceLog.check(!host.state().sawDifference(), () -> host + " finds a difference between healthy members");
         ReferenceLog.check(
                 Collections.disjoint(host.state().confState().voters(), referenceLog.learners()),
                 () -> host + " counts the vote of a learner: " + host.state().confState());
-        checkLeader(host, now);
-        checkLeaderHearsQuorum(host, now);
-        checkLeaderWrites(host, now);
+        checkLeader(host, prefix);
+        checkLeaderHasActiveQuorum(host, prefix);
+        checkLeaderWrites(host, prefix);
         long applied = host.state().appliedIndex();
-        if (applied != now.applied) {
-            long before = now.applied;
-            ReferenceLog.check(applied > before, () -> host + " had applied " + before + ", and now " + applied);
-            now.applied = applied;
+        if (applied != prefix.appliedIndex) {
+            long previous = prefix.appliedIndex;
+            ReferenceLog.check(applied > previous, () -> host + " had applied " + previous + ", and now " + applied);
+            prefix.appliedIndex = applied;
             if (host.engine().machine().backend().consistentIndex() != applied) {
                 return; // the backend is ahead of the entries replayed so far
             }
             if (random.nextInt(16) == 0) {
                 stateChecks.checkAll(host, applied);
             } else {
-                stateChecks.checkQuickly(host, applied);
+                stateChecks.checkSummary(host, applied);
             }
         }
     }
 
-    private void checkCommitted(Host host, CheckedPrefix now) throws IOException, MalformedException {
+    private void checkCommitted(Host host, CheckedPrefix prefix) throws IOException, MalformedException {
         var log = host.log();
-        long known = Math.max(log.hardState().commit(), host.state().appliedIndex());
-        for (long index = Math.max(now.checked, log.baseIndex()) + 1; index <= known; index++) {
+        long commitIndex = Math.max(log.hardState().commit(), host.state().appliedIndex());
+        for (long index = Math.max(prefix.checkedIndex, log.baseIndex()) + 1; index <= commitIndex; index++) {
             var entry = log.entry(index);
             if (entry == null) {
                 break;
@@ -358,7 +362,7 @@ final class Invariants implements LogView.Listener {
             if (referenceLog.commit(host.name, entry)) {
                 checkQuorum(host, entry);
             }
-            now.checked = index;
+            prefix.checkedIndex = index;
         }
     }
 
@@ -368,89 +372,91 @@ final class Invariants implements LogView.Listener {
         if (entry.term() == 1) {
             return; // bootstrap entries
         }
-        Set<Long> lacking = new HashSet<>();
+        Set<Long> missingVoters = new HashSet<>();
         for (var other : hosts) {
             if (other.isUp()) {
-                other.log().follow();
-                var theirs = other.log().entry(entry.index());
-                if (other.log().baseIndex() < entry.index() && !entry.equals(theirs)) {
-                    lacking.add(other.state().memberId());
+                other.log().readNewRecords();
+                var otherEntry = other.log().entry(entry.index());
+                if (other.log().baseIndex() < entry.index() && !entry.equals(otherEntry)) {
+                    missingVoters.add(other.state().memberId());
                 }
             }
         }
         ReferenceLog.check(
-                referenceLog.configurations().stream().anyMatch(voters -> mayHaveQuorum(voters, lacking)),
-                () -> host + " has committed " + entry + ", and " + lacking.size() + " of "
+                referenceLog.recentVoterSets().stream().anyMatch(voters -> mayHaveQuorum(voters, missingVoters)),
+                () -> host + " has committed " + entry + ", and " + missingVoters.size() + " of "
                         + referenceLog.members().size() + " members don't have it");
     }
 
-    private static boolean mayHaveQuorum(Set<Long> voters, Set<Long> lacking) {
-        long having = voters.stream().filter(voter -> !lacking.contains(voter)).count();
-        return having > voters.size() / 2;
+    private static boolean mayHaveQuorum(Set<Long> voters, Set<Long> missingVoters) {
+        long holders =
+                voters.stream().filter(voter -> !missingVoters.contains(voter)).count();
+        return holders > voters.size() / 2;
     }
 
     /// Checks that a leader steps down if it does not hear from a quorum.
-    private void checkLeaderHearsQuorum(Host host, CheckedPrefix now) {
+    private void checkLeaderHasActiveQuorum(Host host, CheckedPrefix prefix) {
         var status = host.state().status();
         var voters = host.state().confState().voters();
-        if (status.role() != Role.LEADER || status.term() != now.term || !voters.equals(now.voters)) {
-            now.leadsSince = eventQueue.now();
-            now.term = status.term();
-            now.voters = voters;
+        if (status.role() != Role.LEADER || status.term() != prefix.term || !voters.equals(prefix.voters)) {
+            prefix.leaderSince = eventQueue.now();
+            prefix.term = status.term();
+            prefix.voters = voters;
             return;
         }
-        long from = eventQueue.now() - HEARD_WITHIN;
-        if (from <= Math.max(now.leadsSince, host.scheduler.awakeSince())) {
+        long windowStart = eventQueue.now() - STEP_DOWN_TIMEOUT;
+        if (windowStart <= Math.max(prefix.leaderSince, host.scheduler.awakeSince())) {
             return;
         }
-        var others = lastHeard.getOrDefault(status.id(), Map.of());
-        long present = voters.stream()
-                .filter(voter -> voter == status.id() || others.getOrDefault(voter, 0L) >= from)
+        var lastReceivedByPeer = lastReceived.getOrDefault(status.id(), Map.of());
+        long activeVoters = voters.stream()
+                .filter(voter -> voter == status.id() || lastReceivedByPeer.getOrDefault(voter, 0L) >= windowStart)
                 .count();
         ReferenceLog.check(
-                present > voters.size() / 2,
+                activeVoters > voters.size() / 2,
                 () -> host + " still leads term " + status.term() + ", and of " + voters.size() + " voters only "
-                        + present + " are recently active");
+                        + activeVoters + " are recently active");
     }
 
     /// Checks that a leader with peers steps down if it cannot write to its WAL.
-    private void checkLeaderWrites(Host host, CheckedPrefix now) {
+    private void checkLeaderWrites(Host host, CheckedPrefix prefix) {
         var status = host.state().status();
-        long onDisk = host.log().lastIndex();
-        boolean waits = status.role() == Role.LEADER && status.lastIndex() > onDisk && now.voters.size() > 1;
-        if (!waits || onDisk != now.onDisk) {
-            now.onDisk = onDisk;
-            now.waitsSince = eventQueue.now();
+        long lastWalIndex = host.log().lastIndex();
+        boolean isWaitingForWal =
+                status.role() == Role.LEADER && status.lastIndex() > lastWalIndex && prefix.voters.size() > 1;
+        if (!isWaitingForWal || lastWalIndex != prefix.lastWalIndex) {
+            prefix.lastWalIndex = lastWalIndex;
+            prefix.walStalledSince = eventQueue.now();
             return;
         }
-        long since = Math.max(Math.max(now.waitsSince, now.leadsSince), host.scheduler.awakeSince());
+        long since = Math.max(Math.max(prefix.walStalledSince, prefix.leaderSince), host.scheduler.awakeSince());
         ReferenceLog.check(
-                eventQueue.now() - since <= HEARD_WITHIN,
-                () -> host + " leads term " + status.term() + " with a WAL stalled after entry " + onDisk);
+                eventQueue.now() - since <= STEP_DOWN_TIMEOUT,
+                () -> host + " leads term " + status.term() + " with a WAL stalled after entry " + lastWalIndex);
     }
 
     /// Checks Election Safety and Leader Completeness: each term has one leader, which has all entries committed in
     /// earlier terms.
-    private void checkLeader(Host host, CheckedPrefix now) {
+    private void checkLeader(Host host, CheckedPrefix prefix) {
         var status = host.state().status();
-        if (status.role() != Role.LEADER || status.term() == now.leads) {
+        if (status.role() != Role.LEADER || status.term() == prefix.leaderTerm) {
             return;
         }
-        now.leads = status.term();
+        prefix.leaderTerm = status.term();
         newestTerm = Math.max(newestTerm, status.term());
         trace.add(host.name, "leads term", status.term());
-        var other = leaders.putIfAbsent(status.term(), host.state().memberId());
+        var otherLeader = leaders.putIfAbsent(status.term(), host.state().memberId());
         ReferenceLog.check(
-                other == null || other == host.state().memberId(),
-                () -> host + " and " + Long.toHexString(other) + " both lead term " + status.term());
-        criticalPoints.elected(host);
+                otherLeader == null || otherLeader == host.state().memberId(),
+                () -> host + " and " + Long.toHexString(otherLeader) + " both lead term " + status.term());
+        criticalPoints.onElected(host);
         var log = host.log();
         for (long index = log.baseIndex() + 1; index <= referenceLog.lastIndex(); index++) {
-            var own = log.entry(index);
-            var wanted = referenceLog.entry(index);
+            var actual = log.entry(index);
+            var expected = referenceLog.entry(index);
             ReferenceLog.check(
-                    wanted.equals(own) || wanted.term() >= status.term(),
-                    () -> host + " leads term " + status.term() + " without " + wanted + ", it has " + own);
+                    expected.equals(actual) || expected.term() >= status.term(),
+                    () -> host + " leads term " + status.term() + " without " + expected + ", it has " + actual);
         }
     }
 }

@@ -30,18 +30,18 @@ final class LeakChecks {
     String retainedGarbage(Host host) throws IOException {
         var log = host.log();
         // If a snapshot failed on a full disk, only further entries trigger the next one.
-        long max = host.faults.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
-        long behind = log.lastIndex() - log.baseIndex();
-        if (behind > max) {
-            return host + " has " + behind + " entries after its newest snapshot";
+        long maxEntries = host.faults.wasFull() ? Long.MAX_VALUE : 2 * simLimits.snapshotCount();
+        long entriesAfterSnapshot = log.lastIndex() - log.baseIndex();
+        if (entriesAfterSnapshot > maxEntries) {
+            return host + " has " + entriesAfterSnapshot + " entries after its newest snapshot";
         }
-        long bytes = log.bytesBehindBase();
+        long bytes = log.bytesAfterSnapshot();
         if (!host.faults.wasFull() && bytes > 2 * simLimits.logLimits().snapshotBytes()) {
             return host + " has " + bytes + " bytes after its newest snapshot";
         }
         // A leader retains entries for a follower that has just installed a snapshot.
         long inMemory = host.state().status().lastIndex() - host.state().firstIndexInMemory() + 1;
-        if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > max) {
+        if (!host.hasLed() && inMemory - simLimits.logLimits().catchUpEntries() > maxEntries) {
             return host + " has " + inMemory + " entries in memory, although a snapshot covers most of them";
         }
         if (host.state().status().leader() == host.state().memberId()
@@ -69,19 +69,19 @@ final class LeakChecks {
         }
         var machine = host.engine().machine();
         try (var file = machine.backend().snapshot()) {
-            long compacted = file.compaction(MetaKey.FINISHED_COMPACTION);
-            if (compacted != referenceLog.model().compacted()) {
+            long compacted = file.compactRevision(MetaKey.FINISHED_COMPACTION);
+            if (compacted != referenceLog.model().compactRevision()) {
                 return host + " has not finished the compaction at "
-                        + referenceLog.model().compacted() + ", its backend has " + compacted;
+                        + referenceLog.model().compactRevision() + ", its backend has " + compacted;
             }
-            long stored = revisions(file);
-            long indexed = machine.store().indexed();
+            long stored = countRevisions(file);
+            long indexed = machine.store().countIndexedRevisions();
             if (indexed != stored) {
                 return host + " has " + indexed + " revisions in its index, and " + stored + " in its file";
             }
         }
-        machine.store().tidy(); // as after one of the member's own commits
-        int buffered = machine.store().remembered();
+        machine.store().releaseObsolete(); // as after one of the member's own commits
+        int buffered = machine.store().tailSize();
         if (buffered > 0) {
             return host + " keeps " + buffered + " changes in memory that its file has";
         }
@@ -89,23 +89,25 @@ final class LeakChecks {
         if (attached > 0) {
             return host + " keeps " + attached + " keys of leases that have ended";
         }
-        var watching = host.serving().watching();
-        long watchers = watching.counters().watchers();
-        if (watching.ranges() > watchers) {
-            return host + " compares changes with " + watching.ranges() + " ranges for " + watchers + " watchers";
+        var watchDispatcher = host.simServices().watchDispatcher();
+        long watchers = watchDispatcher.counters().watchers();
+        if (watchDispatcher.ranges() > watchers) {
+            return host + " compares changes with " + watchDispatcher.ranges() + " ranges for " + watchers
+                    + " watchers";
         }
-        long streams = watching.counters().streams();
-        if (watching.asking() > streams) {
-            return host + " has " + watching.asking() + " pending progress requests for " + streams + " streams";
+        long streams = watchDispatcher.counters().streams();
+        if (watchDispatcher.pendingProgressRequests() > streams) {
+            return host + " has " + watchDispatcher.pendingProgressRequests() + " pending progress requests for "
+                    + streams + " streams";
         }
-        long events = watching.bytesOnTheWay();
-        long responseBytes = simEndpoints.to(host).unsent();
-        if (events != 0 || responseBytes != 0) {
-            return host + " still counts " + events + " bytes of events in flight, and " + responseBytes
+        long eventBytes = watchDispatcher.inFlightBytes();
+        long responseBytes = simEndpoints.channelTo(host).unsent();
+        if (eventBytes != 0 || responseBytes != 0) {
+            return host + " still counts " + eventBytes + " bytes of events in flight, and " + responseBytes
                     + " of responses";
         }
-        var inFlightCounts = host.engine().outstanding();
-        return inFlightCounts.equals(InFlightCounts.NOTHING) ? null : host + " still counts " + inFlightCounts;
+        var inFlightCounts = host.engine().inFlightCounts();
+        return inFlightCounts.equals(InFlightCounts.ZERO) ? null : host + " still counts " + inFlightCounts;
     }
 
     static @Nullable String oldSegments(Host host) throws IOException {
@@ -113,10 +115,10 @@ final class LeakChecks {
         return segments > 1 ? host + " keeps " + segments + " WAL segments from before a snapshot" : null;
     }
 
-    private static long revisions(Snapshot file) throws IOException {
+    private static long countRevisions(Snapshot file) throws IOException {
         long count = 0;
         var cursor = file.cursor(Bucket.KEY);
-        for (boolean more = cursor.first(); more; more = cursor.next()) {
+        for (boolean hasRow = cursor.first(); hasRow; hasRow = cursor.next()) {
             count++;
         }
         return count;

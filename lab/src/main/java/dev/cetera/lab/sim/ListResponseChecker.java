@@ -21,7 +21,7 @@ final class ListResponseChecker {
     static void check(History history, ReferenceLog referenceLog) {
         for (var operation : history.operations()) {
             ReferenceLog.check(
-                    !(operation.outcome() instanceof Outcome.Answered(var response))
+                    !(operation.outcome() instanceof Outcome.Succeeded(var response))
                             || matchesPastState(operation.request(), response, referenceLog),
                     () -> operation + " matches no past state");
         }

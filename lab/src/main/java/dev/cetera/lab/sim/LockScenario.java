@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// to the simulation thread.
 final class LockScenario {
     private static final ByteString LOCK = ByteString.copyFromUtf8("lock");
-    private static final long STEP = 10 * EventQueue.MILLISECOND;
+    private static final long POLL_INTERVAL = 10 * EventQueue.MILLISECOND;
     private static final long ENQUEUE_TIMEOUT = 500 * EventQueue.MILLISECOND;
 
     /// The time within which a waiter sees a change and receives the resulting response.
@@ -39,20 +39,20 @@ final class LockScenario {
     /// Runs the scenario, which takes about a second and leaves the lock held.
     void run() throws Exception {
         var members = finalChecks.members();
-        var first = new Contender(simEndpoints.to(members.getFirst()));
+        var first = new Contender(simEndpoints.channelTo(members.getFirst()));
         if (!awaitCondition(() -> first.key != null)) {
             return;
         }
-        var second = new Contender(simEndpoints.to(members.getLast()));
+        var second = new Contender(simEndpoints.channelTo(members.getLast()));
         if (!awaitCondition(() -> contenderKeys().size() == 2)) {
             return;
         }
-        var third = new Contender(simEndpoints.to(members.getFirst()));
+        var third = new Contender(simEndpoints.channelTo(members.getFirst()));
         if (!awaitCondition(() -> contenderKeys().size() == 3)) {
             return;
         }
         eventQueue.runUntil(eventQueue.now() + NOTIFY_WITHIN);
-        second.giveUp();
+        second.cancel();
         eventQueue.runUntil(eventQueue.now() + NOTIFY_WITHIN);
         ReferenceLog.check(
                 third.key == null || !contenderKeys().contains(first.key),
@@ -60,9 +60,9 @@ final class LockScenario {
     }
 
     private boolean awaitCondition(BooleanSupplier condition) throws Exception {
-        long end = eventQueue.now() + ENQUEUE_TIMEOUT;
-        while (!condition.getAsBoolean() && eventQueue.now() < end) {
-            eventQueue.runUntil(eventQueue.now() + STEP);
+        long deadline = eventQueue.now() + ENQUEUE_TIMEOUT;
+        while (!condition.getAsBoolean() && eventQueue.now() < deadline) {
+            eventQueue.runUntil(eventQueue.now() + POLL_INTERVAL);
         }
         return condition.getAsBoolean();
     }
@@ -70,7 +70,7 @@ final class LockScenario {
     /// Returns the keys of all contenders. Each key includes its own lease ID, so a deleted key never reappears.
     private Set<ByteString> contenderKeys() {
         var model = referenceLog.model();
-        var keys = model.at(model.revision()).keySet();
+        var keys = model.keysAt(model.revision()).keySet();
         return keys.stream().filter(key -> key.startsWith(LOCK)).collect(Collectors.toSet());
     }
 
@@ -88,7 +88,7 @@ final class LockScenario {
             call.halfClose();
         }
 
-        void giveUp() {
+        void cancel() {
             call.cancel("the contender cancels", null);
         }
 

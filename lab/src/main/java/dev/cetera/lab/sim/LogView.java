@@ -22,26 +22,26 @@ final class LogView {
     interface Listener {
         Listener NONE = new Listener() {
             @Override
-            public void appended(Entry entry, long previousTerm) {}
+            public void onAppended(Entry entry, long previousTerm) {}
 
             @Override
-            public void promised(HardState before, HardState now) {}
+            public void onHardState(HardState previous, HardState current) {}
         };
 
         /// Called when an entry becomes the last one in the log.
         ///
         /// @param previousTerm the term of the preceding entry, or -1 if it is no longer known
-        void appended(Entry entry, long previousTerm);
+        void onAppended(Entry entry, long previousTerm);
 
-        void promised(HardState before, HardState now);
+        void onHardState(HardState previous, HardState current);
     }
 
     /// A consumer of a segment's records.
-    private interface Records {
-        void take(int type, byte[] data) throws MalformedException;
+    private interface RecordConsumer {
+        void accept(int type, byte[] data) throws MalformedException;
     }
 
-    private record Mark(long index, long term) {}
+    private record SnapshotMarker(long index, long term) {}
 
     private static final int ENTRY = 2;
     private static final int STATE = 3;
@@ -53,14 +53,14 @@ final class LogView {
     private final Listener listener;
     private final TreeMap<Long, Entry> entries = new TreeMap<>();
     private HardState hardState = HardState.NONE;
-    private long start;
+    private long startIndex;
     private long baseIndex;
     private long baseTerm;
 
     /// The index of the newest snapshot recorded since the member started, or 0 if there is none.
-    private long newSnapshot;
+    private long newSnapshotIndex;
 
-    private long seen = -1;
+    private long seenOperations = -1;
     private boolean initialized;
     private @Nullable String segment;
     private int offset;
@@ -90,7 +90,7 @@ final class LogView {
     }
 
     /// Returns the payload size of the entries after the snapshot.
-    long bytesBehindBase() {
+    long bytesAfterSnapshot() {
         return entries.tailMap(baseIndex, false).values().stream()
                 .mapToLong(entry -> entry.data().length)
                 .sum();
@@ -100,7 +100,7 @@ final class LogView {
     /// can still be needed.
     long oldSegments() throws IOException {
         return disk.list(dir).stream()
-                .filter(name -> name.endsWith(".wal") && firstIndex(name) < newSnapshot)
+                .filter(name -> name.endsWith(".wal") && firstIndex(name) < newSnapshotIndex)
                 .count();
     }
 
@@ -110,16 +110,16 @@ final class LogView {
     }
 
     /// Reads any records written since the last call.
-    void follow() throws IOException, MalformedException {
-        if (seen == disk.operations()) {
+    void readNewRecords() throws IOException, MalformedException {
+        if (seenOperations == disk.operations()) {
             return;
         }
-        boolean first = seen < 0;
-        if (first) {
+        boolean isFirstRead = seenOperations < 0;
+        if (isFirstRead) {
             findSnapshot();
         }
-        seen = disk.operations();
-        var next = segment == null ? after("") : segment;
+        seenOperations = disk.operations();
+        var next = segment == null ? segmentAfter("") : segment;
         while (next != null) {
             if (!next.equals(segment)) {
                 segment = next;
@@ -127,11 +127,11 @@ final class LogView {
             }
             var path = dir.resolve(next);
             if (disk.exists(path)) {
-                offset = read(disk.bytes(path), offset, this::record);
+                offset = read(disk.bytes(path), offset, this::onRecord);
             }
-            next = after(next);
+            next = segmentAfter(next);
         }
-        if (first) {
+        if (isFirstRead) {
             initialized = true;
             dropEntriesOlderThanSnapshot();
             entries.values().forEach(this::notifyAppended);
@@ -150,18 +150,18 @@ final class LogView {
     }
 
     private void findSnapshot() throws IOException, MalformedException {
-        for (var next = after(""); next != null; next = after(next)) {
+        for (var next = segmentAfter(""); next != null; next = segmentAfter(next)) {
             read(disk.bytes(dir.resolve(next)), 0, (type, data) -> {
-                if (type == SNAPSHOT && mark(data).index() > start) {
-                    start = mark(data).index();
-                    baseIndex = start;
-                    baseTerm = mark(data).term();
+                if (type == SNAPSHOT && parseMarker(data).index() > startIndex) {
+                    startIndex = parseMarker(data).index();
+                    baseIndex = startIndex;
+                    baseTerm = parseMarker(data).term();
                 }
             });
         }
     }
 
-    private @Nullable String after(String name) throws IOException {
+    private @Nullable String segmentAfter(String name) throws IOException {
         return disk.list(dir).stream()
                 .filter(other -> other.endsWith(".wal") && other.compareTo(name) > 0)
                 .sorted()
@@ -173,24 +173,24 @@ final class LogView {
     /// the padding size.
     ///
     /// @return the offset of the first incomplete frame
-    private static int read(byte[] bytes, int from, Records records) throws MalformedException {
+    private static int read(byte[] bytes, int from, RecordConsumer consumer) throws MalformedException {
         var buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         int offset = from;
         while (offset + 8 <= bytes.length) {
-            long field = buffer.getLong(offset);
-            long length = field & 0xffffffffffffffL;
-            int padding = field < 0 ? (int) (field >>> 56) & 7 : 0;
+            long lengthField = buffer.getLong(offset);
+            long length = lengthField & 0xffffffffffffffL;
+            int padding = lengthField < 0 ? (int) (lengthField >>> 56) & 7 : 0;
             if (length == 0 || offset + 8 + length + padding > bytes.length) {
                 break;
             }
-            read(new ProtoReader("Record", bytes, offset + 8, (int) length), records);
+            read(new ProtoReader("Record", bytes, offset + 8, (int) length), consumer);
             offset += 8 + (int) length + padding;
         }
         return offset;
     }
 
     /// Reads a record, a protobuf message with type, checksum and data.
-    private static void read(ProtoReader in, Records records) throws MalformedException {
+    private static void read(ProtoReader in, RecordConsumer consumer) throws MalformedException {
         int type = 0;
         byte[] data = Entry.NO_DATA;
         while (in.next()) {
@@ -200,24 +200,24 @@ final class LogView {
                 default -> in.skip();
             }
         }
-        records.take(type, data);
+        consumer.accept(type, data);
     }
 
-    private void record(int type, byte[] data) throws MalformedException {
+    private void onRecord(int type, byte[] data) throws MalformedException {
         switch (type) {
             case ENTRY -> append(RaftCodec.decodeEntry(data));
             case STATE -> {
-                var before = hardState;
+                var previous = hardState;
                 hardState = RaftCodec.decodeHardState(data);
-                listener.promised(before, hardState);
+                listener.onHardState(previous, hardState);
             }
-            case SNAPSHOT -> snapshot(mark(data));
+            case SNAPSHOT -> onSnapshot(parseMarker(data));
             default -> {}
         }
     }
 
     private void append(Entry entry) {
-        if (entry.index() <= start) {
+        if (entry.index() <= startIndex) {
             return;
         }
         entries.tailMap(entry.index(), true).clear();
@@ -227,7 +227,7 @@ final class LogView {
             baseTerm = UNKNOWN_TERM;
         }
         if (entry.index() > lastIndex() + 1) {
-            throw ReferenceLog.broken("a WAL has a gap: " + entry + " follows " + lastIndex());
+            throw ReferenceLog.violation("a WAL has a gap: " + entry + " follows " + lastIndex());
         }
         entries.put(entry.index(), entry);
         if (initialized) {
@@ -239,10 +239,10 @@ final class LogView {
         var previous = entries.get(entry.index() - 1);
         long previousTerm =
                 previous != null ? previous.term() : entry.index() - 1 == baseIndex ? baseTerm : UNKNOWN_TERM;
-        listener.appended(entry, previousTerm);
+        listener.onAppended(entry, previousTerm);
     }
 
-    private static Mark mark(byte[] data) throws MalformedException {
+    private static SnapshotMarker parseMarker(byte[] data) throws MalformedException {
         var in = new ProtoReader("Snapshot", data, 0, data.length);
         long index = 0;
         long term = 0;
@@ -253,19 +253,19 @@ final class LogView {
                 default -> in.skip();
             }
         }
-        return new Mark(index, term);
+        return new SnapshotMarker(index, term);
     }
 
-    private void snapshot(Mark mark) {
-        if (mark.index() <= baseIndex) {
+    private void onSnapshot(SnapshotMarker marker) {
+        if (marker.index() <= baseIndex) {
             return;
         }
-        var known = entries.get(mark.index());
-        if (known == null || known.term() != mark.term()) {
+        var existing = entries.get(marker.index());
+        if (existing == null || existing.term() != marker.term()) {
             entries.clear(); // a snapshot from the leader replaces the whole log
         }
-        baseIndex = mark.index();
-        baseTerm = mark.term();
-        newSnapshot = initialized ? baseIndex : 0;
+        baseIndex = marker.index();
+        baseTerm = marker.term();
+        newSnapshotIndex = initialized ? baseIndex : 0;
     }
 }

@@ -6,7 +6,7 @@ import dev.cetera.loop.TimeSource;
 /// simulation thread.
 final class MemberClock implements TimeSource {
     /// The rate of a clock without drift.
-    static final long TRUE = 1_000_000;
+    static final long NOMINAL_RATE = 1_000_000;
 
     private static final long ORIGIN = 1_000 * EventQueue.SECOND;
     private static final long UNIX_ORIGIN = 1_700_000_000 * EventQueue.SECOND;
@@ -16,7 +16,7 @@ final class MemberClock implements TimeSource {
     /// The clock's rate, in millionths of simulation time.
     private final long rate;
 
-    private long jump;
+    private long wallOffsetNanos;
 
     MemberClock(EventQueue eventQueue, long rate) {
         this.eventQueue = eventQueue;
@@ -25,17 +25,17 @@ final class MemberClock implements TimeSource {
 
     @Override
     public long nanos() {
-        return at(eventQueue.now());
+        return nanosAt(eventQueue.now());
     }
 
     /// Returns this clock's reading at a simulation time.
-    long at(long trueNanos) {
-        return ORIGIN + trueNanos / 1_000_000 * rate + trueNanos % 1_000_000 * rate / 1_000_000;
+    long nanosAt(long simNanos) {
+        return ORIGIN + simNanos / 1_000_000 * rate + simNanos % 1_000_000 * rate / 1_000_000;
     }
 
     @Override
     public long unixNanos() {
-        return UNIX_ORIGIN + nanos() + jump;
+        return UNIX_ORIGIN + nanos() + wallOffsetNanos;
     }
 
     /// Interrupts the caller, because no simulation time can pass while it blocks.
@@ -45,16 +45,16 @@ final class MemberClock implements TimeSource {
     }
 
     /// Returns whether this clock has no drift.
-    boolean isTrue() {
-        return rate == TRUE;
+    boolean hasNoDrift() {
+        return rate == NOMINAL_RATE;
     }
 
     void jump(long nanos) {
-        jump += nanos;
+        wallOffsetNanos += nanos;
     }
 
     /// Converts a duration on this clock to simulation time.
-    long trueNanos(long own) {
-        return own * 1_000_000 / rate;
+    long toSimNanos(long localNanos) {
+        return localNanos * 1_000_000 / rate;
     }
 }

@@ -39,46 +39,52 @@ final class MembershipChanges {
     }
 
     /// Returns whether the cluster is healthy enough to reconfigure. etcd also rejects membership changes otherwise.
-    private boolean isHealthy(List<Host> up) {
+    private boolean isHealthy(List<Host> runningHosts) {
         return !membershipChanging
-                && up.stream().filter(Host::isPublished).count()
+                && runningHosts.stream().filter(Host::isPublished).count()
                         == referenceLog.members().size()
-                && faultTarget.hosts().stream().noneMatch(host -> !host.isUp() && !host.isGone());
+                && faultTarget.hosts().stream().noneMatch(host -> !host.isUp() && !host.isPermanentlyStopped());
     }
 
-    boolean add(Host through, List<Host> up) {
-        if (!isHealthy(up) || referenceLog.members().size() > initialMembers + 1) {
+    boolean addMember(Host endpoint, List<Host> runningHosts) {
+        if (!isHealthy(runningHosts) || referenceLog.members().size() > initialMembers + 1) {
             return false;
         }
         beginMembershipChange();
         var added = faultTarget.newHost();
         boolean asLearner = Feature.LEARNERS.in(referenceLog.clusterVersion()) && random.nextInt(3) != 0;
-        operators.add(through, added, asLearner, () -> {
+        operators.addMember(endpoint, added, asLearner, () -> {
             membershipChanging = false;
-            addAgain(added);
+            addDuplicate(added);
         });
         return true;
     }
 
     /// Adds a learner before the faults begin, so that it is exposed to many of them.
     void addLearner() {
-        var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
-        if (isHealthy(up)) {
+        var runningHosts = faultTarget.hosts().stream().filter(Host::isUp).toList();
+        if (isHealthy(runningHosts)) {
             beginMembershipChange();
-            operators.add(
-                    up.get(random.nextInt(up.size())), faultTarget.newHost(), true, () -> membershipChanging = false);
+            operators.addMember(
+                    runningHosts.get(random.nextInt(runningHosts.size())),
+                    faultTarget.newHost(),
+                    true,
+                    () -> membershipChanging = false);
         }
     }
 
     /// Adds the same peer URL under another member ID, bypassing the admission checks. This happens only before the
     /// host has started: if it were removed before this change applies, the cluster would wait for a member that
     /// never starts.
-    private void addAgain(Host added) {
+    private void addDuplicate(Host added) {
         var leader = faultTarget.hosts().stream()
-                .filter(host -> host.leads() && !host.scheduler.isPaused())
+                .filter(host -> host.isLeader() && !host.scheduler.isPaused())
                 .findFirst()
                 .orElse(null);
-        if (!faultsStopped.getAsBoolean() && leader != null && faultTarget.isToRun(added) && added.life() == 0) {
+        if (!faultsStopped.getAsBoolean()
+                && leader != null
+                && faultTarget.isMember(added)
+                && added.incarnation() == 0) {
             var duplicate = Member.of(1 + random.nextLong(1L << 40), List.of(Host.peerUrl(added.name)), "");
             operators.reconfigure(leader, id -> Members.add(id, duplicate));
         }
@@ -86,44 +92,49 @@ final class MembershipChanges {
 
     /// Removes a member, but no voter from three or fewer: the remaining member of a pair could wait forever for
     /// the other's vote.
-    boolean remove(Host through, List<Host> up) {
-        var victim = up.get(random.nextInt(up.size()));
+    boolean removeMember(Host endpoint, List<Host> runningHosts) {
+        var victim = runningHosts.get(random.nextInt(runningHosts.size()));
         boolean isLearner = referenceLog.learners().contains(victim.memberId());
-        if (!isHealthy(up) || (!isLearner && referenceLog.voters().size() <= 3)) {
+        if (!isHealthy(runningHosts) || (!isLearner && referenceLog.voters().size() <= 3)) {
             return false;
         }
         beginMembershipChange();
-        operators.remove(through, victim, () -> membershipChanging = false);
+        operators.removeMember(endpoint, victim, () -> membershipChanging = false);
         return true;
     }
 
     /// Changes a member's peer URLs to its primary address, its alternate one, or both.
-    boolean move(Host through, List<Host> up) {
-        var member = up.get(random.nextInt(up.size()));
+    boolean updateMember(Host endpoint, List<Host> runningHosts) {
+        var member = runningHosts.get(random.nextInt(runningHosts.size()));
         // At 3.4 an update that races with the promotion marks the new voter as a learner again, as in etcd.
         boolean mayRace = faultTarget.mayHave(Feature.UPDATE_REPLACES_LEARNER_MARK)
                 && referenceLog.learners().contains(member.memberId());
-        if (!isHealthy(up) || mayRace) {
+        if (!isHealthy(runningHosts) || mayRace) {
             return false;
         }
         beginMembershipChange();
-        var one = Host.peerUrl(member.name);
-        var other = Host.otherPeerUrl(member.name);
-        var urls = List.of(List.of(one), List.of(other), List.of(one, other), List.of(other, one));
-        operators.move(through, member, urls.get(random.nextInt(urls.size())), () -> membershipChanging = false);
+        var primaryUrl = Host.peerUrl(member.name);
+        var alternateUrl = Host.alternatePeerUrl(member.name);
+        var urls = List.of(
+                List.of(primaryUrl),
+                List.of(alternateUrl),
+                List.of(primaryUrl, alternateUrl),
+                List.of(alternateUrl, primaryUrl));
+        operators.updateMember(
+                endpoint, member, urls.get(random.nextInt(urls.size())), () -> membershipChanging = false);
         return true;
     }
 
     /// Requests the promotion of each learner through any member: occasionally during the faults, and persistently
     /// afterwards.
     void promoteLearners() {
-        eventQueue.in(EventQueue.SECOND / 2 + (1 + random.nextInt(500)) * EventQueue.MILLISECOND, () -> {
+        eventQueue.schedule(EventQueue.SECOND / 2 + (1 + random.nextInt(500)) * EventQueue.MILLISECOND, () -> {
             var serving = faultTarget.hosts().stream()
                     .filter(host -> host.services() != null)
                     .toList();
             if (!serving.isEmpty() && (faultsStopped.getAsBoolean() || random.nextInt(6) == 0)) {
-                var through = serving.get(random.nextInt(serving.size()));
-                referenceLog.learners().forEach(learner -> operators.promote(through, learner));
+                var endpoint = serving.get(random.nextInt(serving.size()));
+                referenceLog.learners().forEach(learner -> operators.promote(endpoint, learner));
             }
             promoteLearners();
         });
@@ -131,13 +142,13 @@ final class MembershipChanges {
 
     private void beginMembershipChange() {
         membershipChanging = true;
-        eventQueue.in(10 * EventQueue.SECOND, () -> membershipChanging = false);
+        eventQueue.schedule(10 * EventQueue.SECOND, () -> membershipChanging = false);
     }
 
     /// Injects a bit flip, but only with three or more healthy voters, so that a quorum survives the loss of the
     /// member.
-    boolean flipBit(Host host, List<Host> up) throws IOException {
-        if (!isHealthy(up) || referenceLog.voters().size() < 3) {
+    boolean flipBit(Host host, List<Host> runningHosts) throws IOException {
+        if (!isHealthy(runningHosts) || referenceLog.voters().size() < 3) {
             return false;
         }
         beginMembershipChange();
@@ -152,20 +163,20 @@ final class MembershipChanges {
     }
 
     private void replace(Host lost, Host successor) {
-        var up = faultTarget.hosts().stream().filter(Host::isUp).toList();
+        var runningHosts = faultTarget.hosts().stream().filter(Host::isUp).toList();
         boolean removed = !referenceLog.members().contains(lost.memberId());
-        if (removed && faultTarget.isToRun(successor)) {
+        if (removed && faultTarget.isMember(successor)) {
             membershipChanging = false;
             return;
         }
-        if (!up.isEmpty()) {
-            var through = up.get(random.nextInt(up.size()));
+        if (!runningHosts.isEmpty()) {
+            var endpoint = runningHosts.get(random.nextInt(runningHosts.size()));
             if (removed) {
-                operators.add(through, successor, false, () -> {});
+                operators.addMember(endpoint, successor, false, () -> {});
             } else {
-                operators.remove(through, lost, () -> {});
+                operators.removeMember(endpoint, lost, () -> {});
             }
         }
-        eventQueue.in(3 * EventQueue.SECOND, () -> replace(lost, successor));
+        eventQueue.schedule(3 * EventQueue.SECOND, () -> replace(lost, successor));
     }
 }

@@ -23,9 +23,9 @@ record MessageFormatter(Message message) {
                 "Append[term=" + append.term() + " after " + append.prevIndex() + "/" + append.prevTerm() + " entries="
                         + append.entries().stream().map(MessageFormatter::of).toList() + " commit=" + append.commit()
                         + "]";
-            case Message.Heartbeat beat ->
-                "Heartbeat[term=" + beat.term() + " commit=" + beat.commit() + " context=" + beat.context().length
-                        + "]";
+            case Message.Heartbeat heartbeat ->
+                "Heartbeat[term=" + heartbeat.term() + " commit=" + heartbeat.commit() + " context="
+                        + heartbeat.context().length + "]";
             case Message.HeartbeatReply reply ->
                 "HeartbeatReply[term=" + reply.term() + " context=" + reply.context().length + "]";
             case Message.AppendAccepted reply -> "Accepted[term=" + reply.term() + " index=" + reply.index() + "]";
@@ -35,7 +35,7 @@ record MessageFormatter(Message message) {
                 "VoteRequest[term=" + request.term() + " " + request.campaign() + " last=" + request.lastIndex() + "/"
                         + request.lastTerm() + "]";
             case Message.VoteReply reply ->
-                "VoteReply[term=" + reply.term() + " " + reply.ballot() + " " + reply.granted() + "]";
+                "VoteReply[term=" + reply.term() + " " + reply.kind() + " " + reply.granted() + "]";
             case Message.InstallSnapshot install ->
                 "InstallSnapshot[term=" + install.term() + " "
                         + install.snapshot().meta() + "]";
@@ -43,7 +43,7 @@ record MessageFormatter(Message message) {
             case Message.ReadIndex _ -> "ReadIndex[]";
             case Message.ReadIndexReply reply -> "ReadIndexReply[index=" + reply.index() + "]";
             case Message.TransferLeader transfer -> "TransferLeader[term=" + transfer.term() + "]";
-            case Message.TimeoutNow now -> "TimeoutNow[term=" + now.term() + "]";
+            case Message.TimeoutNow timeoutNow -> "TimeoutNow[term=" + timeoutNow.term() + "]";
         };
     }
 

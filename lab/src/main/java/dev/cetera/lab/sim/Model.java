@@ -33,8 +33,8 @@ final class Model {
         return state.revision();
     }
 
-    long compacted() {
-        return state.compacted();
+    long compactRevision() {
+        return state.compactRevision();
     }
 
     Map<Long, Long> leases() {
@@ -42,32 +42,32 @@ final class Model {
     }
 
     /// Returns the sorted key-values at a revision. A future revision yields the current ones.
-    Map<ByteString, KeyValue> at(long revision) {
+    Map<ByteString, KeyValue> keysAt(long revision) {
         var keys = new TreeMap<ByteString, KeyValue>(ByteString.unsignedLexicographicalComparator());
         state.keysAt(Math.min(revision, state.revision())).forEach(kv -> keys.put(kv.getKey(), kv));
         return Collections.unmodifiableMap(keys);
     }
 
     /// Returns the keys attached to a lease.
-    Set<ByteString> attached(long lease) {
+    Set<ByteString> attachedKeys(long lease) {
         var keys = new TreeSet<ByteString>(ByteString.unsignedLexicographicalComparator());
-        keys.addAll(state.attached(lease));
+        keys.addAll(state.attachedKeys(lease));
         return keys;
     }
 
     /// Returns etcd's HashKV at the current revision, or null if a compacted store has no live key.
     @Nullable
     Integer hash() {
-        return state.hash(state.revision(), state.compacted());
+        return state.hash(state.revision(), state.compactRevision());
     }
 
     Outcome<? extends Message> apply(InternalRaftRequest request) {
-        var step = state.apply(requestIn(request));
+        var step = state.apply(unwrap(request));
         state = step.after();
         return step.outcome();
     }
 
-    private static Message requestIn(InternalRaftRequest request) {
+    private static Message unwrap(InternalRaftRequest request) {
         if (request.hasPut()) {
             return request.getPut();
         }

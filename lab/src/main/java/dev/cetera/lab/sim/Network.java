@@ -23,15 +23,15 @@ import org.jspecify.annotations.Nullable;
 final class Network {
     /// Observes each outgoing message, and may replace it to simulate an injected bug.
     interface Tap {
-        Message leaving(Host from, Message message);
+        Message onSend(Host from, Message message);
 
         /// Returns forged replies that are delivered to the sender immediately.
-        List<Message> echo(Message message);
+        List<Message> forgedReplies(Message message);
 
-        void arriving(Message message);
+        void onReceive(Message message);
 
         /// Called after the last chunk of a snapshot has arrived, just before the member installs it.
-        void completing(Host to);
+        void beforeSnapshotInstall(Host to);
     }
 
     /// How long a host's old URLs keep working after a move. By then, reachable members have persisted the new
@@ -50,12 +50,12 @@ final class Network {
     }
 
     /// The transport of each host's latest incarnation.
-    private final Map<Host, Outgoing> outgoings = new HashMap<>();
+    private final Map<Host, SimTransport> transports = new HashMap<>();
 
     /// For each leader, the time until which its new entries are dropped.
-    private final Map<Host, Long> stutters = new HashMap<>();
+    private final Map<Host, Long> dropNewEntriesUntil = new HashMap<>();
 
-    private record Pair(Host from, Host to) {}
+    private record HostPair(Host from, Host to) {}
 
     private final EventQueue eventQueue;
     private final Trace trace;
@@ -63,13 +63,13 @@ final class Network {
     private final Tap tap;
     private final Map<String, Host> byUrl = new TreeMap<>();
     private final Map<Host, Long> movedAt = new HashMap<>();
-    private final Map<Pair, Route> routes = new HashMap<>();
+    private final Map<HostPair, Route> routes = new HashMap<>();
 
     /// The drop rate, per thousand messages. The rates below use the same unit.
-    private int lost;
+    private int dropRate;
 
-    private int duplicated;
-    private int reordered;
+    private int duplicateRate;
+    private int reorderRate;
     private int splitRate;
 
     /// The baseline rate, per thousand, at which multi-entry appends are split. It models entry sizes, so it holds
@@ -95,10 +95,10 @@ final class Network {
     void move(Host host, List<String> urls) {
         urls.forEach(url -> byUrl.put(url, host));
         movedAt.put(host, eventQueue.now());
-        eventQueue.in(MOVE_GRACE_PERIOD, () -> {
-            boolean again = eventQueue.now() - movedAt.getOrDefault(host, 0L) < MOVE_GRACE_PERIOD;
-            if (!again) {
-                byUrl.entrySet().removeIf(one -> one.getValue() == host && !urls.contains(one.getKey()));
+        eventQueue.schedule(MOVE_GRACE_PERIOD, () -> {
+            boolean movedAgain = eventQueue.now() - movedAt.getOrDefault(host, 0L) < MOVE_GRACE_PERIOD;
+            if (!movedAgain) {
+                byUrl.entrySet().removeIf(entry -> entry.getValue() == host && !urls.contains(entry.getKey()));
             }
         });
     }
@@ -114,12 +114,12 @@ final class Network {
     }
 
     @Nullable
-    Host at(String url) {
+    Host hostAt(String url) {
         return byUrl.get(url);
     }
 
     /// Returns the number of snapshots that arrived complete.
-    int snapshots() {
+    int snapshotCount() {
         return transferEvents.getOrDefault(SnapshotTransfer.COMPLETE, 0);
     }
 
@@ -135,8 +135,8 @@ final class Network {
     }
 
     /// Drops the entries of a leader's own term for a while. Older entries still arrive.
-    void stutter(Host leader, long nanos) {
-        stutters.put(leader, eventQueue.now() + nanos);
+    void dropNewEntries(Host leader, long nanos) {
+        dropNewEntriesUntil.put(leader, eventQueue.now() + nanos);
     }
 
     void reconnect(Host from, Host to) {
@@ -154,30 +154,30 @@ final class Network {
         route(from, to).extraNanos = nanos;
     }
 
-    void disturb(int lostPerThousand, int duplicatedPerThousand, int reorderedPerThousand, int splitPerThousand) {
-        lost = lostPerThousand;
-        duplicated = duplicatedPerThousand;
-        reordered = reorderedPerThousand;
+    void setFaultRates(int lostPerThousand, int duplicatedPerThousand, int reorderedPerThousand, int splitPerThousand) {
+        dropRate = lostPerThousand;
+        duplicateRate = duplicatedPerThousand;
+        reorderRate = reorderedPerThousand;
         splitRate = splitPerThousand;
     }
 
     void heal() {
-        disturb(0, 0, 0, baseSplitRate);
+        setFaultRates(0, 0, 0, baseSplitRate);
         for (var route : routes.values()) {
             reconnect(route);
             route.extraNanos = 0;
         }
-        stutters.clear();
+        dropNewEntriesUntil.clear();
     }
 
     /// Checks that a member's transport uses the peer URLs of its membership, whether it learned them from its log
     /// or from a snapshot.
     void checkAddresses(Host host) {
-        var known = Objects.requireNonNull(outgoings.get(host)).known;
-        var wanted = addresses(host.state().membership());
+        var peerUrls = Objects.requireNonNull(transports.get(host)).peerUrls;
+        var expected = addresses(host.state().membership());
         ReferenceLog.check(
-                known.equals(wanted),
-                () -> host + " dials its peers at " + known + ", but its membership has " + wanted);
+                peerUrls.equals(expected),
+                () -> host + " dials its peers at " + peerUrls + ", but its membership has " + expected);
     }
 
     private static Map<Long, String> addresses(Membership members) {
@@ -188,17 +188,20 @@ final class Network {
     }
 
     /// Returns whether a request and its response would get through now.
-    boolean connects(Host one, Host other) {
-        return other.isUp() && reaches(one, other);
+    boolean connects(Host source, Host other) {
+        return other.isUp() && reaches(source, other);
     }
 
     /// Like [#connects], but `other` may also be waiting to join a cluster.
-    boolean reaches(Host one, Host other) {
-        return other.isRunning() && !other.scheduler.isPaused() && !route(one, other).cut && !route(other, one).cut;
+    boolean reaches(Host source, Host other) {
+        return other.isRunning()
+                && !other.scheduler.isPaused()
+                && !route(source, other).cut
+                && !route(other, source).cut;
     }
 
     private Route route(Host from, Host to) {
-        return routes.computeIfAbsent(new Pair(from, to), _ -> new Route());
+        return routes.computeIfAbsent(new HostPair(from, to), _ -> new Route());
     }
 
     long delay(Host from, Host to) {
@@ -209,75 +212,88 @@ final class Network {
     // Messages
 
     /// Returns a new transport for a member. It knows only the peers that the member registers with it.
-    RaftTransport from(Host sender) {
-        var outgoing = new Outgoing(sender, sender.life());
-        outgoings.put(sender, outgoing);
-        return outgoing;
+    RaftTransport newTransport(Host sender) {
+        var transport = new SimTransport(sender, sender.incarnation());
+        transports.put(sender, transport);
+        return transport;
     }
 
-    private final class Outgoing implements RaftTransport {
+    private final class SimTransport implements RaftTransport {
         private final Host sender;
-        private final int life;
+        private final int incarnation;
         private final Map<Long, Host> remotes = new TreeMap<>();
 
         /// The peer URLs that the sender has registered. They are resolved for each message.
-        private Map<Long, String> known = new TreeMap<>();
+        private Map<Long, String> peerUrls = new TreeMap<>();
 
-        Outgoing(Host sender, int life) {
+        SimTransport(Host sender, int incarnation) {
             this.sender = sender;
-            this.life = life;
+            this.incarnation = incarnation;
         }
 
         @Override
         public void send(List<Message> messages) {
             for (var message : messages) {
-                for (var echo : tap.echo(message)) {
-                    sender.soon(life, 0, () -> sender.engine().receiver().receive(echo));
+                for (var forgedReply : tap.forgedReplies(message)) {
+                    sender.schedule(
+                            incarnation, 0, () -> sender.engine().receiver().receive(forgedReply));
                 }
-                var leaving = tap.leaving(sender, message);
-                if (leaving instanceof Message.Append append
+                var outgoingMessage = tap.onSend(sender, message);
+                if (outgoingMessage instanceof Message.Append append
                         && !append.entries().isEmpty()) {
-                    append(append);
+                    sendAppend(append);
                 } else {
-                    send(leaving);
+                    send(outgoingMessage);
                 }
             }
         }
 
-        private void append(Message.Append whole) {
-            var old = whole.entries().stream()
-                    .takeWhile(entry -> entry.term() < whole.term())
+        private void sendAppend(Message.Append original) {
+            var olderEntries = original.entries().stream()
+                    .takeWhile(entry -> entry.term() < original.term())
                     .toList();
-            if (eventQueue.now() < stutters.getOrDefault(sender, 0L)
-                    && old.size() < whole.entries().size()) {
-                if (!old.isEmpty()) {
+            if (eventQueue.now() < dropNewEntriesUntil.getOrDefault(sender, 0L)
+                    && olderEntries.size() < original.entries().size()) {
+                if (!olderEntries.isEmpty()) {
                     send(new Message.Append(
-                            whole.to(),
-                            whole.from(),
-                            whole.term(),
-                            whole.prevTerm(),
-                            whole.prevIndex(),
-                            old,
-                            whole.commit()));
+                            original.to(),
+                            original.from(),
+                            original.term(),
+                            original.prevTerm(),
+                            original.prevIndex(),
+                            olderEntries,
+                            original.commit()));
                 }
-            } else if (whole.entries().size() > 1 && random.nextInt(1000) < splitRate) {
-                split(whole);
+            } else if (original.entries().size() > 1 && random.nextInt(1000) < splitRate) {
+                split(original);
             } else {
-                send(whole);
+                send(original);
             }
         }
 
         /// Splits an append in two, as a leader with larger entries would. The second part may be dropped.
-        private void split(Message.Append whole) {
-            int first = 1 + random.nextInt(whole.entries().size() - 1);
-            var last = whole.entries().get(first - 1);
-            var head = whole.entries().subList(0, first);
-            var tail = whole.entries().subList(first, whole.entries().size());
+        private void split(Message.Append original) {
+            int headSize = 1 + random.nextInt(original.entries().size() - 1);
+            var last = original.entries().get(headSize - 1);
+            var head = original.entries().subList(0, headSize);
+            var tail = original.entries().subList(headSize, original.entries().size());
             send(new Message.Append(
-                    whole.to(), whole.from(), whole.term(), whole.prevTerm(), whole.prevIndex(), head, whole.commit()));
+                    original.to(),
+                    original.from(),
+                    original.term(),
+                    original.prevTerm(),
+                    original.prevIndex(),
+                    head,
+                    original.commit()));
             if (random.nextInt(3) != 0) {
                 send(new Message.Append(
-                        whole.to(), whole.from(), whole.term(), last.term(), last.index(), tail, whole.commit()));
+                        original.to(),
+                        original.from(),
+                        original.term(),
+                        last.term(),
+                        last.index(),
+                        tail,
+                        original.commit()));
             }
         }
 
@@ -293,26 +309,26 @@ final class Network {
                 return;
             }
             var route = route(sender, to);
-            if (route.cut || random.nextInt(1000) < lost) {
+            if (route.cut || random.nextInt(1000) < dropRate) {
                 if (random.nextInt(3) == 0) {
                     unreachable(message.to(), random.nextInt(300));
                 }
                 return;
             }
             long arrival = eventQueue.now() + delay(sender, to);
-            if (random.nextInt(1000) < reordered) {
+            if (random.nextInt(1000) < reorderRate) {
                 arrival += random.nextInt(400) * EventQueue.MILLISECOND;
             } else {
                 arrival = Math.max(arrival, route.lastArrival);
                 route.lastArrival = arrival;
             }
-            int target = to.life();
+            int targetIncarnation = to.incarnation();
             var bytes = MessageCodec.encode(message);
-            eventQueue.at(arrival, () -> arrive(to, target, decoded(bytes)));
+            eventQueue.scheduleAt(arrival, () -> deliver(to, targetIncarnation, decoded(bytes)));
             // Proposals are never duplicated: raft relies on the transport for that, and would append both.
-            if (random.nextInt(1000) < duplicated && !(message instanceof Message.Propose)) {
-                long again = arrival + random.nextInt(400) * EventQueue.MILLISECOND;
-                eventQueue.at(again, () -> arrive(to, to.life(), decoded(bytes)));
+            if (random.nextInt(1000) < duplicateRate && !(message instanceof Message.Propose)) {
+                long duplicateArrival = arrival + random.nextInt(400) * EventQueue.MILLISECOND;
+                eventQueue.scheduleAt(duplicateArrival, () -> deliver(to, to.incarnation(), decoded(bytes)));
             }
         }
 
@@ -322,28 +338,28 @@ final class Network {
         }
 
         private static boolean isPlainHeartbeat(Message message) {
-            return (message instanceof Message.Heartbeat beat && beat.context().length == 0)
+            return (message instanceof Message.Heartbeat heartbeat && heartbeat.context().length == 0)
                     || (message instanceof Message.HeartbeatReply reply && reply.context().length == 0);
         }
 
-        private void arrive(Host to, int target, Message message) {
+        private void deliver(Host to, int targetIncarnation, Message message) {
             if (route(sender, to).cut) {
                 return; // the route was cut while the message was in flight
             }
-            if (!to.isUp() || to.life() != target || isInOtherCluster(to)) {
+            if (!to.isUp() || to.incarnation() != targetIncarnation || isInOtherCluster(to)) {
                 unreachable(message.to(), 0);
                 return;
             }
-            to.soon(target, 0, () -> {
-                var inbound = to.engine();
-                if (inbound.state().membership().isRemoved(message.from())) {
+            to.schedule(targetIncarnation, 0, () -> {
+                var receiver = to.engine();
+                if (receiver.state().membership().isRemoved(message.from())) {
                     reportRemoved();
                     return;
                 }
                 // A connecting peer announces its URLs, so that a member without a log can reply.
-                Objects.requireNonNull(outgoings.get(to)).remotes.put(message.from(), sender);
-                if (inbound.receiver().receive(message)) {
-                    tap.arriving(message);
+                Objects.requireNonNull(transports.get(to)).remotes.put(message.from(), sender);
+                if (receiver.receiver().receive(message)) {
+                    tap.onReceive(message);
                 } else {
                     trace.add(to.name, "drops", MessageFormatter.of(message));
                 }
@@ -359,22 +375,23 @@ final class Network {
         }
 
         private void report(long delayNanos, java.util.function.Consumer<RaftReceiver> report) {
-            sender.soon(life, delayNanos, () -> report.accept(sender.engine().receiver()));
+            sender.schedule(
+                    incarnation, delayNanos, () -> report.accept(sender.engine().receiver()));
         }
 
         private @Nullable Host find(long member) {
-            var url = known.get(member);
+            var url = peerUrls.get(member);
             var host = url == null ? null : byUrl.get(url);
             return host == null || host == sender || isInOtherCluster(host) ? remotes.get(member) : host;
         }
 
         @Override
-        public void members(Membership now) {
-            known = addresses(now);
+        public void updateMembers(Membership membership) {
+            peerUrls = addresses(membership);
         }
 
         @Override
-        public void remotes(List<Member> others) {
+        public void addRemotes(List<Member> others) {
             for (var other : others) {
                 var host = byUrl.get(other.peerUrls().getFirst());
                 if (host != null && host != sender) {
@@ -396,8 +413,8 @@ final class Network {
             return new TreeMap<>(byUrl)
                     .entrySet().stream()
                             .flatMap(url -> remotes.entrySet().stream()
-                                    .filter(remote ->
-                                            remote.getValue() == url.getValue() && !known.containsKey(remote.getKey()))
+                                    .filter(remote -> remote.getValue() == url.getValue()
+                                            && !peerUrls.containsKey(remote.getKey()))
                                     .map(remote -> Member.of(remote.getKey(), List.of(url.getKey()), "")))
                             .toList();
         }
@@ -407,7 +424,7 @@ final class Network {
             var to = find(member);
             return to == null || !connects(sender, to) || to.memberId() != member
                     ? OptionalLong.empty()
-                    : OptionalLong.of(sender.clock.at(route(sender, to).openSince));
+                    : OptionalLong.of(sender.clock.nanosAt(route(sender, to).openSince));
         }
 
         // Snapshots
@@ -427,37 +444,37 @@ final class Network {
         if (MessageCodec.decode(bytes) instanceof MessageCodec.Decoded.RaftMessage(var message)) {
             return message;
         }
-        throw ReferenceLog.broken("not a raft message: " + HexFormat.of().formatHex(bytes));
+        throw ReferenceLog.violation("not a raft message: " + HexFormat.of().formatHex(bytes));
     }
 
     /// The view that one [SnapshotTransfer] has of the network.
     private final class SnapshotRoute implements SnapshotTransfer.Link {
-        private final Outgoing way;
+        private final SimTransport transport;
         private final Host to;
 
-        SnapshotRoute(Outgoing way, Host to) {
-            this.way = way;
+        SnapshotRoute(SimTransport transport, Host to) {
+            this.transport = transport;
             this.to = to;
         }
 
         @Override
         public long delay() {
-            return Network.this.delay(way.sender, to);
+            return Network.this.delay(transport.sender, to);
         }
 
         @Override
         public boolean isCut() {
-            return route(way.sender, to).cut;
+            return route(transport.sender, to).cut;
         }
 
         @Override
-        public Message.InstallSnapshot onTheWire(Message.InstallSnapshot message) throws MalformedException {
+        public Message.InstallSnapshot encodeAndDecode(Message.InstallSnapshot message) throws MalformedException {
             return (Message.InstallSnapshot) decoded(MessageCodec.encode(message));
         }
 
         @Override
-        public void completing() {
-            tap.completing(to);
+        public void beforeInstall() {
+            tap.beforeSnapshotInstall(to);
         }
 
         @Override

@@ -45,89 +45,89 @@ final class Operators {
 
     /// Requests a leadership transfer.
     ///
-    /// @param then receives the call's status, which is OK if the transfer succeeded
-    void moveLeader(Host leader, Host target, Consumer<Status> then) {
+    /// @param callback receives the call's status, which is OK if the transfer succeeded
+    void moveLeader(Host leader, Host target, Consumer<Status> callback) {
         trace.add(leader.name, "receives MoveLeader to", target.name);
         var request =
                 MoveLeaderRequest.newBuilder().setTargetID(target.memberId()).build();
-        call(leader, MaintenanceGrpc.getMoveLeaderMethod(), request, then);
+        call(leader, MaintenanceGrpc.getMoveLeaderMethod(), request, callback);
     }
 
     /// Raises or disarms a CORRUPT alarm for a member.
-    void corruptAlarm(Host through, long member, AlarmAction action) {
-        trace.add(through.name, "receives a CORRUPT alarm request:", Long.toHexString(member), action.name());
+    void sendCorruptAlarm(Host endpoint, long member, AlarmAction action) {
+        trace.add(endpoint.name, "receives a CORRUPT alarm request:", Long.toHexString(member), action.name());
         var request = AlarmRequest.newBuilder()
                 .setAction(action)
                 .setMemberID(member)
                 .setAlarm(AlarmType.CORRUPT)
                 .build();
-        call(through, MaintenanceGrpc.getAlarmMethod(), request, _ -> {});
+        call(endpoint, MaintenanceGrpc.getAlarmMethod(), request, _ -> {});
     }
 
-    void add(Host through, Host added, boolean asLearner, Runnable whenDone) {
-        trace.add(through.name, asLearner ? "receives MemberAdd of learner" : "receives MemberAdd", added.name);
+    void addMember(Host endpoint, Host added, boolean asLearner, Runnable onComplete) {
+        trace.add(endpoint.name, asLearner ? "receives MemberAdd of learner" : "receives MemberAdd", added.name);
         var request = MemberAddRequest.newBuilder()
                 .addPeerURLs(Host.peerUrl(added.name))
                 .setIsLearner(asLearner)
                 .build();
-        call(through, ClusterGrpc.getMemberAddMethod(), request, _ -> whenDone.run());
+        call(endpoint, ClusterGrpc.getMemberAddMethod(), request, _ -> onComplete.run());
     }
 
-    void promote(Host through, long learner) {
-        trace.add(through.name, "receives MemberPromote", Long.toHexString(learner));
+    void promote(Host endpoint, long learner) {
+        trace.add(endpoint.name, "receives MemberPromote", Long.toHexString(learner));
         var request = MemberPromoteRequest.newBuilder().setID(learner).build();
-        call(through, ClusterGrpc.getMemberPromoteMethod(), request, _ -> {});
+        call(endpoint, ClusterGrpc.getMemberPromoteMethod(), request, _ -> {});
     }
 
-    void remove(Host through, Host removed, Runnable whenDone) {
-        trace.add(through.name, "receives MemberRemove", removed.name);
+    void removeMember(Host endpoint, Host removed, Runnable onComplete) {
+        trace.add(endpoint.name, "receives MemberRemove", removed.name);
         var request = MemberRemoveRequest.newBuilder().setID(removed.memberId()).build();
-        call(through, ClusterGrpc.getMemberRemoveMethod(), request, _ -> whenDone.run());
+        call(endpoint, ClusterGrpc.getMemberRemoveMethod(), request, _ -> onComplete.run());
     }
 
     /// Updates a member's peer URLs.
-    void move(Host through, Host member, List<String> peerUrls, Runnable whenDone) {
-        trace.add(through.name, "receives MemberUpdate", member.name, peerUrls.toString());
+    void updateMember(Host endpoint, Host member, List<String> peerUrls, Runnable onComplete) {
+        trace.add(endpoint.name, "receives MemberUpdate", member.name, peerUrls.toString());
         var request = MemberUpdateRequest.newBuilder()
                 .setID(member.memberId())
                 .addAllPeerURLs(peerUrls)
                 .build();
-        call(through, ClusterGrpc.getMemberUpdateMethod(), request, _ -> whenDone.run());
+        call(endpoint, ClusterGrpc.getMemberUpdateMethod(), request, _ -> onComplete.run());
     }
 
     /// Proposes a configuration change directly, bypassing the services' admission checks.
     ///
     /// @param change creates the change from its request ID
-    void reconfigure(Host through, LongFunction<ConfChange> change) {
-        trace.add(through.name, "proposes an unchecked configuration change");
-        through.soon(
-                through.life(),
+    void reconfigure(Host endpoint, LongFunction<ConfChange> change) {
+        trace.add(endpoint.name, "proposes an unchecked configuration change");
+        endpoint.schedule(
+                endpoint.incarnation(),
                 0,
-                () -> through.engine().proposer().reconfigure(change, new Callback<>() {
+                () -> endpoint.engine().proposer().reconfigure(change, new Callback<>() {
                     @Override
-                    public void done(ConfChangeResult outcome) {
+                    public void onSuccess(ConfChangeResult outcome) {
                         trace.add(
-                                through.name,
+                                endpoint.name,
                                 "has applied a configuration change:",
                                 outcome.getClass().getSimpleName());
                     }
 
                     @Override
-                    public void refused(Refusal why) {
-                        trace.add(through.name, "rejects a configuration change:", why.text());
+                    public void onError(Refusal error) {
+                        trace.add(endpoint.name, "rejects a configuration change:", error.text());
                     }
                 }));
     }
 
     private <Q extends Message, A> void call(
-            Host host, MethodDescriptor<Q, A> method, Q request, Consumer<Status> then) {
+            Host host, MethodDescriptor<Q, A> method, Q request, Consumer<Status> callback) {
         var call = simEndpoints.asRoot(host).newCall(method, CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
                         trace.add(host.name, "responds to the operator:", String.valueOf(status.getCode()));
-                        eventQueue.in(0, () -> then.accept(status));
+                        eventQueue.schedule(0, () -> callback.accept(status));
                     }
                 },
                 new Metadata());

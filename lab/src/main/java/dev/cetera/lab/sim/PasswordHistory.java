@@ -19,16 +19,17 @@ final class PasswordHistory {
     private record Password(String user, long index, ByteString hash) {}
 
     /// All passwords, in log order.
-    private final List<Password> all = new ArrayList<>();
+    private final List<Password> passwords = new ArrayList<>();
 
     /// Records an entry that changed users or roles.
-    void changed(InternalRaftRequest request, long index) {
+    void record(InternalRaftRequest request, long index) {
         if (request.hasAuthUserAdd()) {
             var added = request.getAuthUserAdd();
-            all.add(new Password(added.getName(), index, hash(added.getPassword(), added.getHashedPassword())));
+            passwords.add(new Password(added.getName(), index, hash(added.getPassword(), added.getHashedPassword())));
         } else if (request.hasAuthUserChangePassword()) {
             var changed = request.getAuthUserChangePassword();
-            all.add(new Password(changed.getName(), index, hash(changed.getPassword(), changed.getHashedPassword())));
+            passwords.add(
+                    new Password(changed.getName(), index, hash(changed.getPassword(), changed.getHashedPassword())));
         }
     }
 
@@ -45,7 +46,7 @@ final class PasswordHistory {
     void check(History history) {
         for (var operation : history.operations()) {
             if (operation.request() instanceof AuthenticateRequest login
-                    && operation.outcome() instanceof Outcome.Answered(AuthenticateResponse response)) {
+                    && operation.outcome() instanceof Outcome.Succeeded(AuthenticateResponse response)) {
                 check(operation, login, response.getToken());
             }
         }
@@ -53,12 +54,11 @@ final class PasswordHistory {
 
     private void check(Operation operation, AuthenticateRequest login, String token) {
         long index = Long.parseLong(token.substring(token.indexOf('.') + 1));
-        boolean fits = all.stream()
-                .filter(one -> one.user().equals(login.getName()) && one.index() <= index)
+        boolean matches = passwords.stream()
+                .filter(password -> password.user().equals(login.getName()) && password.index() <= index)
                 .reduce((_, last) -> last)
-                .filter(one -> PlainPasswordHasher.INSTANCE.matches(one.hash(), login.getPassword()))
+                .filter(password -> PlainPasswordHasher.INSTANCE.matches(password.hash(), login.getPassword()))
                 .isPresent();
-        ReferenceLog.check(
-                fits, () -> operation + " got a token with entry " + index + " for an outdated password");
+        ReferenceLog.check(matches, () -> operation + " got a token with entry " + index + " for an outdated password");
     }
 }

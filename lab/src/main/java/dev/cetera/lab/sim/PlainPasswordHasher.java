@@ -19,7 +19,7 @@ enum PlainPasswordHasher implements PasswordHasher {
     }
 
     @Override
-    public String unknowable() {
+    public String randomPassword() {
         return "unknowable";
     }
 }

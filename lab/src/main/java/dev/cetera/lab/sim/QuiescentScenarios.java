@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class QuiescentScenarios {
     /// A period longer than any election timeout, two CheckQuorum intervals, and the purge interval for superseded
     /// files.
-    private static final long QUIET = 3_100 * EventQueue.MILLISECOND;
+    private static final long IDLE_PERIOD = 3_100 * EventQueue.MILLISECOND;
 
     /// The time within which a request reaches its member.
     private static final long REQUEST_LATENCY = 100 * EventQueue.MILLISECOND;
@@ -35,13 +35,13 @@ final class QuiescentScenarios {
     private static final int READERS = 8;
 
     /// A lease ID above those that clients choose.
-    private static final long LEASE = 1L << 40;
+    private static final long LEASE_ID = 1L << 40;
 
     /// A TTL in seconds, much longer than a leadership transfer.
     private static final long CHECKPOINTED_TTL = 10;
 
     /// Long enough for a new leader to renew a lease, but too short for the lease to expire again.
-    private static final long UNTIL_RENEWED = 2 * EventQueue.SECOND;
+    private static final long RENEWAL_TIMEOUT = 2 * EventQueue.SECOND;
 
     private final FinalChecks finalChecks;
     private final Network network;
@@ -63,7 +63,7 @@ final class QuiescentScenarios {
     void run() throws Exception {
         if (finalChecks.members().size() > 2) {
             renewCheckpointed();
-            renewLate();
+            renewExpiredLease();
             transferLeadership();
             requestImpossibleChanges();
             retryLostRequests();
@@ -71,18 +71,18 @@ final class QuiescentScenarios {
         }
         keepLeaderWithoutMinority();
         finalChecks.members().forEach(Host::losePower);
-        finalChecks.await(finalChecks::unsettled);
+        finalChecks.await(finalChecks::describeInstability);
     }
 
     private Host leader() {
         return finalChecks.members().stream()
-                .filter(Host::leads)
+                .filter(Host::isLeader)
                 .findFirst()
-                .orElseThrow(() -> ReferenceLog.broken("an idle cluster has no leader"));
+                .orElseThrow(() -> ReferenceLog.violation("an idle cluster has no leader"));
     }
 
-    private List<Host> allBut(Host one) {
-        return finalChecks.members().stream().filter(host -> host != one).toList();
+    private List<Host> membersExcept(Host excluded) {
+        return finalChecks.members().stream().filter(host -> host != excluded).toList();
     }
 
     /// Renews a lease that has a short checkpoint, then transfers leadership.
@@ -91,70 +91,81 @@ final class QuiescentScenarios {
         if (!Feature.LEASE_CHECKPOINTS.in(leader.state().membership().version())) {
             return;
         }
-        var next = allBut(leader).getFirst();
-        var grant = LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(CHECKPOINTED_TTL);
-        var checkpoint = LeaseCheckpoint.newBuilder().setID(LEASE).setRemainingTTL(1);
+        var transferee = membersExcept(leader).getFirst();
+        var grant = LeaseGrantRequest.newBuilder().setID(LEASE_ID).setTTL(CHECKPOINTED_TTL);
+        var checkpoint = LeaseCheckpoint.newBuilder().setID(LEASE_ID).setRemainingTTL(1);
         var checkpoints = LeaseCheckpointRequest.newBuilder().addCheckpoints(checkpoint);
         var steps = new AtomicInteger();
-        leader.soon(leader.life(), 0, () -> {
+        leader.schedule(leader.incarnation(), 0, () -> {
             var proposer = leader.engine().proposer();
-            proposer.propose(InternalRaftRequest.newBuilder().setLeaseGrant(grant), Callback.ignoring());
-            proposer.propose(InternalRaftRequest.newBuilder().setLeaseCheckpoint(checkpoints), countedBy(steps));
+            proposer.propose(InternalRaftRequest.newBuilder().setLeaseGrant(grant), Callback.noop());
+            proposer.propose(InternalRaftRequest.newBuilder().setLeaseCheckpoint(checkpoints), countingCallback(steps));
         });
         finalChecks.await(() -> steps.get() == 1 ? null : leader + " does not apply a lease checkpoint");
-        long renewed = eventQueue.now();
-        leader.soon(
-                leader.life(), 0, () -> leader.engine().tasks().leaseKeeper().renew(LEASE, countedBy(steps)));
+        long renewedAt = eventQueue.now();
+        leader.schedule(
+                leader.incarnation(),
+                0,
+                () -> leader.engine().tasks().leaseRouter().renew(LEASE_ID, countingCallback(steps)));
         finalChecks.await(() -> steps.get() == 2 ? null : leader + " does not renew a checkpointed lease");
         // A cluster without space grants no lease.
-        boolean granted = leader.engine().machine().leases().exists(LEASE);
-        operators.moveLeader(leader, next, _ -> {});
-        var lessor = next.engine().machine().leases();
-        finalChecks.await(() -> lessor.isPrimary() ? null : leader + " fails to transfer leadership to " + next);
-        long minTtl = CHECKPOINTED_TTL - (eventQueue.now() - renewed) / EventQueue.SECOND - 2;
-        long left = lessor.timeToLive(LEASE, next.clock.nanos()).remainingSeconds();
+        boolean granted = leader.engine().machine().lessor().exists(LEASE_ID);
+        operators.moveLeader(leader, transferee, _ -> {});
+        var lessor = transferee.engine().machine().lessor();
+        finalChecks.await(() -> lessor.isPrimary() ? null : leader + " fails to transfer leadership to " + transferee);
+        long minTtl = CHECKPOINTED_TTL - (eventQueue.now() - renewedAt) / EventQueue.SECOND - 2;
+        long remainingTtl =
+                lessor.timeToLive(LEASE_ID, transferee.clock.nanos()).remainingSeconds();
         ReferenceLog.check(
-                !granted || left >= minTtl, () -> next + " shortens a renewed lease to its checkpoint: " + left + " s");
-        finalChecks.await(finalChecks::livingLeases);
-        finalChecks.await(finalChecks::unsettled);
+                !granted || remainingTtl >= minTtl,
+                () -> transferee + " shortens a renewed lease to its checkpoint: " + remainingTtl + " s");
+        finalChecks.await(finalChecks::remainingLeases);
+        finalChecks.await(finalChecks::describeInstability);
     }
 
     /// Renews a lease that has just expired, so that the renewal waits for the revocation. Leadership then moves,
     /// the new leader resets the TTL, and the renewal must be forwarded to it.
-    private void renewLate() throws Exception {
+    private void renewExpiredLease() throws Exception {
         var leader = leader();
-        var next = allBut(leader).getFirst();
-        var lessor = leader.engine().machine().leases();
+        var transferee = membersExcept(leader).getFirst();
+        var lessor = leader.engine().machine().lessor();
         var grant = InternalRaftRequest.newBuilder()
-                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(1));
-        leader.soon(leader.life(), 0, () -> leader.engine().proposer().propose(grant, countedBy(new AtomicInteger())));
+                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE_ID).setTTL(1));
+        leader.schedule(
+                leader.incarnation(),
+                0,
+                () -> leader.engine().proposer().propose(grant, countingCallback(new AtomicInteger())));
         // A cluster without space grants no lease.
         long deadline = eventQueue.now() + 3 * EventQueue.SECOND;
         while (lessor.expiredAt(leader.clock.nanos(), 1).isEmpty() && eventQueue.now() < deadline) {
             eventQueue.runUntil(eventQueue.now() + 10 * EventQueue.MILLISECOND);
         }
-        var renewed = new AtomicInteger();
-        leader.soon(
-                leader.life(), 0, () -> leader.engine().tasks().leaseKeeper().renew(LEASE, countedBy(renewed)));
+        var renewals = new AtomicInteger();
+        leader.schedule(
+                leader.incarnation(),
+                0,
+                () -> leader.engine().tasks().leaseRouter().renew(LEASE_ID, countingCallback(renewals)));
         eventQueue.runUntil(eventQueue.now() + 20 * EventQueue.MILLISECOND);
-        operators.moveLeader(leader, next, _ -> {});
-        finalChecks.await(() -> next.leads() ? null : leader + " fails to transfer leadership to " + next);
-        eventQueue.runUntil(eventQueue.now() + UNTIL_RENEWED);
-        ReferenceLog.check(renewed.get() > 0, () -> leader + " keeps a late renewal after losing leadership");
-        finalChecks.await(finalChecks::livingLeases);
-        finalChecks.await(finalChecks::unsettled);
+        operators.moveLeader(leader, transferee, _ -> {});
+        finalChecks.await(
+                () -> transferee.isLeader() ? null : leader + " fails to transfer leadership to " + transferee);
+        eventQueue.runUntil(eventQueue.now() + RENEWAL_TIMEOUT);
+        ReferenceLog.check(renewals.get() > 0, () -> leader + " keeps a late renewal after losing leadership");
+        finalChecks.await(finalChecks::remainingLeases);
+        finalChecks.await(finalChecks::describeInstability);
     }
 
     /// Transfers leadership, and checks that reads succeed without a client write in the new term.
     private void transferLeadership() throws Exception {
         var leader = leader();
-        var next = allBut(leader).getFirst();
+        var transferee = membersExcept(leader).getFirst();
         boolean[] acknowledged = {false};
-        operators.moveLeader(leader, next, status -> acknowledged[0] = status.isOk());
-        finalChecks.await(() -> next.leads() ? null : leader + " fails to transfer leadership to " + next);
-        finalChecks.await(() -> acknowledged[0] ? null : leader + " does not confirm the transfer to " + next);
-        finalChecks.await(finalChecks::unsettled);
-        finalChecks.readEverywhere();
+        operators.moveLeader(leader, transferee, status -> acknowledged[0] = status.isOk());
+        finalChecks.await(
+                () -> transferee.isLeader() ? null : leader + " fails to transfer leadership to " + transferee);
+        finalChecks.await(() -> acknowledged[0] ? null : leader + " does not confirm the transfer to " + transferee);
+        finalChecks.await(finalChecks::describeInstability);
+        finalChecks.awaitReadOnAllMembers();
     }
 
     /// Asks the leader to transfer leadership to an unreachable member, and to remove a member that the quorum needs.
@@ -162,79 +173,79 @@ final class QuiescentScenarios {
     /// member than it needs.
     private void requestImpossibleChanges() throws Exception {
         var leader = leader();
-        var others = allBut(leader);
-        var needed = others.getLast();
+        var others = membersExcept(leader);
+        var quorumMember = others.getLast();
         isolateMinority(others);
         transferPending = true;
         operators.moveLeader(leader, others.getFirst(), _ -> transferPending = false);
         if (others.size() % 2 == 0) {
-            operators.remove(leader, needed, () -> {});
+            operators.removeMember(leader, quorumMember, () -> {});
         }
         eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
-        finalChecks.agree(leader);
+        finalChecks.awaitProposal(leader);
         network.heal();
         // By then, a member close to its election timeout has heard from the leader or has campaigned.
         eventQueue.runUntil(eventQueue.now() + 2 * REQUEST_LATENCY);
-        finalChecks.await(finalChecks::unsettled);
+        finalChecks.await(finalChecks::describeInstability);
         ReferenceLog.check(
-                finalChecks.members().contains(needed),
-                () -> leader + " has removed " + needed + ", which the quorum needs");
+                finalChecks.members().contains(quorumMember),
+                () -> leader + " has removed " + quorumMember + ", which the quorum needs");
     }
 
     /// Issues a renewal and several reads at a follower that briefly cannot reach the leader. The follower must
     /// retry them itself. A response that the lease does not exist also counts.
     private void retryLostRequests() throws Exception {
         var leader = leader();
-        var follower = allBut(leader).getFirst();
-        var renewed = new AtomicInteger();
-        var read = new AtomicInteger();
+        var follower = membersExcept(leader).getFirst();
+        var renewals = new AtomicInteger();
+        var reads = new AtomicInteger();
         network.cut(follower, leader);
-        follower.soon(
-                follower.life(),
+        follower.schedule(
+                follower.incarnation(),
                 0,
-                () -> follower.engine().tasks().leaseKeeper().renew(1, countedBy(renewed)));
+                () -> follower.engine().tasks().leaseRouter().renew(1, countingCallback(renewals)));
         for (int i = 0; i < READERS; i++) {
-            follower.soon(
-                    follower.life(),
+            follower.schedule(
+                    follower.incarnation(),
                     i * REQUEST_LATENCY / (READERS + 1),
-                    () -> follower.engine().consensus().linearize(countedBy(read)));
+                    () -> follower.engine().consensus().linearize(countingCallback(reads)));
         }
         eventQueue.runUntil(eventQueue.now() + REQUEST_LATENCY);
         network.heal();
-        finalChecks.await(() -> renewed.get() > 0 ? null : follower + " does not retry a lost renewal");
-        finalChecks.await(() -> read.get() >= READERS ? null : follower + " does not retry a lost ReadIndex");
-        finalChecks.await(finalChecks::unsettled);
+        finalChecks.await(() -> renewals.get() > 0 ? null : follower + " does not retry a lost renewal");
+        finalChecks.await(() -> reads.get() >= READERS ? null : follower + " does not retry a lost ReadIndex");
+        finalChecks.await(finalChecks::describeInstability);
     }
 
-    private static <T> Callback<T> countedBy(AtomicInteger responses) {
+    private static <T> Callback<T> countingCallback(AtomicInteger responses) {
         return new Callback<>() {
             @Override
-            public void done(T value) {
+            public void onSuccess(T value) {
                 responses.incrementAndGet();
             }
 
             @Override
-            public void refused(Refusal why) {}
+            public void onError(Refusal error) {}
         };
     }
 
     /// Drops all messages to the largest minority of members.
     private void isolateMinority(List<Host> others) {
-        for (var absent : others.subList(0, others.size() / 2)) {
-            allBut(absent).forEach(other -> network.cut(other, absent));
+        for (var isolated : others.subList(0, others.size() / 2)) {
+            membersExcept(isolated).forEach(other -> network.cut(other, isolated));
         }
     }
 
     private void replaceIsolatedLeader() throws Exception {
         var leader = leader();
-        var others = allBut(leader);
+        var others = membersExcept(leader);
         for (var other : others) {
             network.cut(leader, other);
             network.cut(other, leader);
         }
-        finalChecks.await(() -> others.stream().anyMatch(Host::leads) ? null : "no leader replaces " + leader);
+        finalChecks.await(() -> others.stream().anyMatch(Host::isLeader) ? null : "no leader replaces " + leader);
         network.heal();
-        finalChecks.await(finalChecks::unsettled);
+        finalChecks.await(finalChecks::describeInstability);
     }
 
     /// Drops all messages to a minority, whose campaigns must not depose the leader. The cluster stays idle until
@@ -242,11 +253,11 @@ final class QuiescentScenarios {
     private void keepLeaderWithoutMinority() throws Exception {
         var leader = leader();
         long term = leader.state().status().term();
-        isolateMinority(allBut(leader));
-        eventQueue.runUntil(eventQueue.now() + QUIET);
+        isolateMinority(membersExcept(leader));
+        eventQueue.runUntil(eventQueue.now() + IDLE_PERIOD);
         finalChecks.await(() -> transferPending ? "a failed MoveLeader gets no response" : null);
         ReferenceLog.check(
-                leader.leads() && leader.state().status().term() == term,
+                leader.isLeader() && leader.state().status().term() == term,
                 () -> leader + " lost leadership of term " + term + " despite a connected quorum");
         network.heal();
     }

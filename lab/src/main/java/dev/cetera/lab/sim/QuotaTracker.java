@@ -13,14 +13,14 @@ import java.util.Map;
 /// writes. Confined to the simulation thread.
 final class QuotaTracker {
     /// A member's last observed state.
-    private record Seen(int life, long revision, boolean isFull) {}
+    private record Observation(int incarnation, long revision, boolean isFull) {}
 
     private final long quotaBytes;
-    private final Map<Host, Seen> seen = new HashMap<>();
+    private final Map<Host, Observation> observations = new HashMap<>();
 
     /// For each member, whether each revision was applied while over quota. A replay after a restart is ignored,
     /// because only the first apply can have had a waiting client.
-    private final Map<String, Map<Long, Boolean>> revisions = new HashMap<>();
+    private final Map<String, Map<Long, Boolean>> overQuotaByMember = new HashMap<>();
 
     /// Creates a tracker.
     ///
@@ -35,34 +35,35 @@ final class QuotaTracker {
             return;
         }
         var machine = host.engine().machine();
-        var now = new Seen(
-                host.life(),
+        var current = new Observation(
+                host.incarnation(),
                 machine.store().view().revision(),
                 machine.backend().size() >= quotaBytes);
-        var before = seen.put(host, now);
-        if (before != null && before.life() == now.life()) {
-            var made = revisions.computeIfAbsent(host.name, _ -> new HashMap<>());
-            for (long revision = before.revision() + 1; revision <= now.revision(); revision++) {
-                made.putIfAbsent(revision, before.isFull() && now.isFull());
+        var previous = observations.put(host, current);
+        if (previous != null && previous.incarnation() == current.incarnation()) {
+            var overQuota = overQuotaByMember.computeIfAbsent(host.name, _ -> new HashMap<>());
+            for (long revision = previous.revision() + 1; revision <= current.revision(); revision++) {
+                overQuota.putIfAbsent(revision, previous.isFull() && current.isFull());
             }
         }
     }
 
     /// Checks the responses to clients.
     ///
-    /// @param calm the time from which no fault can prevent an alarm
+    /// @param stableSince the time from which no fault can prevent an alarm
     /// @param alarmed whether a NOSPACE alarm was ever raised
-    void check(History history, long calm, boolean alarmed) {
+    void check(History history, long stableSince, boolean alarmed) {
         for (var operation : history.operations()) {
             switch (operation.outcome()) {
-                case Outcome.Answered(PutResponse response) ->
+                case Outcome.Succeeded(PutResponse response) ->
                     ReferenceLog.check(
                             !wasFull(operation, response.getHeader().getRevision()),
-                            () -> operation + " succeeded on a backend beyond its quota of " + quotaBytes
-                                    + " bytes");
-                case Outcome.Unknown(var why) ->
+                            () -> operation + " succeeded on a backend beyond its quota of " + quotaBytes + " bytes");
+                case Outcome.Unknown(var reason) ->
                     ReferenceLog.check(
-                            alarmed || operation.called() < calm || !why.endsWith(Refusal.NO_SPACE.text()),
+                            alarmed
+                                    || operation.startNanos() < stableSince
+                                    || !reason.endsWith(Refusal.NO_SPACE.text()),
                             () -> operation + " failed with NOSPACE, and no alarm was raised");
                 default -> {}
             }
@@ -70,6 +71,6 @@ final class QuotaTracker {
     }
 
     private boolean wasFull(Operation put, long revision) {
-        return revisions.getOrDefault(put.member(), Map.of()).getOrDefault(revision, false);
+        return overQuotaByMember.getOrDefault(put.member(), Map.of()).getOrDefault(revision, false);
     }
 }

@@ -14,7 +14,7 @@ final class ReadProbes {
 
     /// The deadline of a probe. A member times out a read at its next sweep after five seconds plus two election
     /// timeouts, and its clock may be slow.
-    private static final long COMPLETES_WITHIN = 8 * EventQueue.SECOND;
+    private static final long PROBE_TIMEOUT = 8 * EventQueue.SECOND;
 
     private final EventQueue eventQueue;
     private final Trace trace;
@@ -22,9 +22,9 @@ final class ReadProbes {
     private final List<Host> hosts;
 
     /// The highest index that any member has applied.
-    private long applied;
+    private long maxAppliedIndex;
 
-    private int answered;
+    private int successCount;
     private boolean stopped;
 
     /// Creates the probes.
@@ -37,55 +37,55 @@ final class ReadProbes {
         this.hosts = hosts;
     }
 
-    void begin() {
-        eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
+    void start() {
+        eventQueue.schedule((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
             if (!stopped) {
                 var up = hosts.stream().filter(Host::isUp).toList();
                 if (!up.isEmpty()) {
                     var host = up.get(random.nextInt(up.size()));
-                    host.soon(host.life(), 0, () -> sendProbe(host));
+                    host.schedule(host.incarnation(), 0, () -> sendProbe(host));
                 }
-                begin();
+                start();
             }
         });
     }
 
     /// Records a member's applied index after one of its steps.
     void inspect(Host host) {
-        applied = Math.max(applied, host.state().appliedIndex());
+        maxAppliedIndex = Math.max(maxAppliedIndex, host.state().appliedIndex());
     }
 
-    void end() {
+    void stop() {
         stopped = true;
     }
 
     /// Returns the number of successful probes.
-    int answered() {
-        return answered;
+    int successCount() {
+        return successCount;
     }
 
     private void sendProbe(Host host) {
         var probe = new Probe(host);
         host.engine().consensus().linearize(probe);
-        eventQueue.in(COMPLETES_WITHIN, probe::requireEnd);
+        eventQueue.schedule(PROBE_TIMEOUT, probe::checkCompleted);
     }
 
     private final class Probe implements Callback<Long> {
         private final Host host;
-        private final int life;
-        private final long begun = eventQueue.now();
-        private final long minIndex = applied;
+        private final int incarnation;
+        private final long startNanos = eventQueue.now();
+        private final long minIndex = maxAppliedIndex;
         private boolean completed;
 
         Probe(Host host) {
             this.host = host;
-            this.life = host.life();
+            this.incarnation = host.incarnation();
         }
 
         @Override
-        public void done(Long index) {
+        public void onSuccess(Long index) {
             completed = true;
-            answered++;
+            successCount++;
             ReferenceLog.check(
                     index >= minIndex,
                     () -> host + " would read at " + index + ", and " + minIndex
@@ -97,14 +97,14 @@ final class ReadProbes {
         }
 
         @Override
-        public void refused(Refusal why) {
+        public void onError(Refusal error) {
             completed = true;
-            trace.add(host.name, "fails a ReadIndex request:", why.text());
+            trace.add(host.name, "fails a ReadIndex request:", error.text());
         }
 
         /// Checks that the probe has completed, unless the member stopped or was paused.
-        void requireEnd() {
-            boolean wasInterrupted = host.life() != life || host.scheduler.awakeSince() > begun;
+        void checkCompleted() {
+            boolean wasInterrupted = host.incarnation() != incarnation || host.scheduler.awakeSince() > startNanos;
             ReferenceLog.check(completed || wasInterrupted, () -> host + " never completes a linearizable read");
         }
     }

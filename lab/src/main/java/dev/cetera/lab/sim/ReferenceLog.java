@@ -55,7 +55,7 @@ final class ReferenceLog {
     record Alarm(long member, AlarmType type) {}
 
     /// A token that is invalid from the entry at `index` onward.
-    record EndedToken(String token, String user, long index) {}
+    record InvalidatedToken(String token, String user, long index) {}
 
     private record EndedLease(long lease, long index) {}
 
@@ -64,32 +64,32 @@ final class ReferenceLog {
     /// @param storedCheckpoints the leases whose checkpoint every member must have in its backend
     record AppliedState(
             long revision,
-            long compacted,
+            long compactRevision,
             Set<Long> leases,
             Set<Long> storedCheckpoints,
             Set<Long> members,
             Set<Long> learners,
-            AuthModel access) {}
+            AuthModel authState) {}
 
     /// Notified of committed changes.
     interface Listener {
-        void memberAdded(String peerUrl);
+        void onMemberAdded(String peerUrl);
 
         /// Called when a member's peer URLs change.
-        void memberMoved(String from, List<String> to);
+        void onMemberUpdated(String from, List<String> to);
 
-        void memberRemoved(long id);
+        void onMemberRemoved(long id);
 
         /// Called when a member has applied a lease's revocation or expiry.
-        void leaseEnded(long id);
+        void onLeaseEnded(long id);
     }
 
-    private static final int CONFIGURATIONS = 3;
+    private static final int MAX_VOTER_SETS = 3;
 
     private final List<Entry> committed = new ArrayList<>();
     private final List<AppliedState> appliedStates = new ArrayList<>();
     private final Map<Long, Change> changes = new HashMap<>();
-    private final Set<Alarm> raised = new HashSet<>();
+    private final Set<Alarm> activeAlarms = new HashSet<>();
     private final Set<AlarmType> alarms = EnumSet.noneOf(AlarmType.class);
 
     /// The members for which a CORRUPT alarm is expected.
@@ -100,7 +100,7 @@ final class ReferenceLog {
 
     private final Model model = new Model();
     private final Listener listener;
-    private AuthModel authModel = AuthModel.NOBODY;
+    private AuthModel authModel = AuthModel.INITIAL;
     private @Nullable Version clusterVersion;
     private Set<Long> members = Set.of();
     private Set<Long> learners = Set.of();
@@ -125,11 +125,11 @@ final class ReferenceLog {
     /// The tokens that clients may hold, with their users. Members also expire idle tokens on their own.
     private final Map<String, String> tokens = new TreeMap<>();
 
-    private final List<EndedToken> endedTokens = new ArrayList<>();
+    private final List<InvalidatedToken> invalidatedTokens = new ArrayList<>();
     private final PasswordHistory passwordHistory = new PasswordHistory();
 
     /// The most recent voter sets, newest last.
-    private final ArrayDeque<Set<Long>> configurations = new ArrayDeque<>(List.of(Set.of()));
+    private final ArrayDeque<Set<Long>> recentVoterSets = new ArrayDeque<>(List.of(Set.of()));
 
     /// The payloads of all requests in the log.
     private final Set<ByteString> requests = new HashSet<>();
@@ -140,7 +140,7 @@ final class ReferenceLog {
     ReferenceLog(Listener listener) {
         this.listener = listener;
         appliedStates.add(new AppliedState(
-                model.revision(), model.compacted(), Set.of(), Set.of(), members, learners, authModel));
+                model.revision(), model.compactRevision(), Set.of(), Set.of(), members, learners, authModel));
     }
 
     Model model() {
@@ -173,10 +173,10 @@ final class ReferenceLog {
         return without(state.members(), state.learners());
     }
 
-    private static Set<Long> without(Set<Long> all, Set<Long> some) {
-        var rest = new TreeSet<>(all);
-        rest.removeAll(some);
-        return rest;
+    private static Set<Long> without(Set<Long> ids, Set<Long> excluded) {
+        var remaining = new TreeSet<>(ids);
+        remaining.removeAll(excluded);
+        return remaining;
     }
 
     int promotions() {
@@ -194,8 +194,8 @@ final class ReferenceLog {
     }
 
     /// Returns the voter sets that a member may still use for its quorum, newest last.
-    Collection<Set<Long>> configurations() {
-        return configurations;
+    Collection<Set<Long>> recentVoterSets() {
+        return recentVoterSets;
     }
 
     /// Returns whether a member has ever published these client URLs.
@@ -205,7 +205,7 @@ final class ReferenceLog {
     }
 
     /// Returns the maximum number of leases that existed at once.
-    int mostLeases() {
+    int maxLeases() {
         return appliedStates.stream()
                 .mapToInt(appliedState -> appliedState.leases().size())
                 .max()
@@ -239,21 +239,21 @@ final class ReferenceLog {
 
     /// Returns the members with an active CORRUPT alarm.
     List<Long> corruptMembers() {
-        return raised.stream()
+        return activeAlarms.stream()
                 .filter(alarm -> alarm.type() == AlarmType.CORRUPT)
                 .map(Alarm::member)
                 .sorted()
                 .toList();
     }
 
-    AuthModel access() {
+    AuthModel authState() {
         return authModel;
     }
 
     /// Returns whether the predicate held for the members and auth state after any entry.
     boolean wasEver(BiPredicate<Set<Long>, AuthModel> predicate) {
         return appliedStates.stream()
-                .anyMatch(appliedState -> predicate.test(appliedState.members(), appliedState.access()));
+                .anyMatch(appliedState -> predicate.test(appliedState.members(), appliedState.authState()));
     }
 
     /// Returns the user of each token that no entry has invalidated.
@@ -265,7 +265,7 @@ final class ReferenceLog {
     /// regains permission may receive the event then.
     boolean mayHaveWatched(long revision, String user, ByteString key, ByteString end) {
         for (int i = appliedStates.size() - 1; i >= 0 && appliedStates.get(i).revision() >= revision; i--) {
-            if (appliedStates.get(i).access().mayWatch(user, key, end)) {
+            if (appliedStates.get(i).authState().mayWatch(user, key, end)) {
                 return true;
             }
         }
@@ -284,11 +284,11 @@ final class ReferenceLog {
     }
 
     Set<Alarm> raisedAlarms() {
-        return Collections.unmodifiableSet(raised);
+        return Collections.unmodifiableSet(activeAlarms);
     }
 
-    List<EndedToken> endedTokens() {
-        return Collections.unmodifiableList(endedTokens);
+    List<InvalidatedToken> invalidatedTokens() {
+        return Collections.unmodifiableList(invalidatedTokens);
     }
 
     long v2StoreRebuiltFrom() {
@@ -302,31 +302,33 @@ final class ReferenceLog {
     // Log
 
     /// Records that some member has applied the log up to this index.
-    void applied(long index) {
+    void onApplied(long index) {
         for (var next = endedLeases.peek(); next != null && next.index() <= index; next = endedLeases.peek()) {
             endedLeases.remove();
-            listener.leaseEnded(next.lease());
+            listener.onLeaseEnded(next.lease());
         }
     }
 
     /// Records that a member has committed an entry.
     ///
     /// @return whether the entry was not known to be committed before
-    boolean commit(String who, Entry entry) throws IOException, MalformedException {
+    boolean commit(String memberName, Entry entry) throws IOException, MalformedException {
         if (entry.index() <= committed.size()) {
-            var first = entry(entry.index());
-            check(first.equals(entry), () -> who + " has " + entry + " as committed, and committed was " + first);
+            var existing = entry(entry.index());
+            check(
+                    existing.equals(entry),
+                    () -> memberName + " has " + entry + " as committed, and committed was " + existing);
             return false;
         }
         check(
                 entry.index() == committed.size() + 1,
-                () -> who + " has committed " + entry + ", but no member committed " + (committed.size() + 1));
+                () -> memberName + " has committed " + entry + ", but no member committed " + (committed.size() + 1));
         committed.add(entry);
         apply(entry);
         storedCheckpoints.retainAll(model.leases().keySet());
         appliedStates.add(new AppliedState(
                 model.revision(),
-                model.compacted(),
+                model.compactRevision(),
                 leases(),
                 Set.copyOf(storedCheckpoints),
                 members,
@@ -336,9 +338,9 @@ final class ReferenceLog {
     }
 
     private Set<Long> leases() {
-        var before = appliedStates.getLast().leases();
-        var now = model.leases().keySet();
-        return before.equals(now) ? before : new TreeSet<>(now);
+        var previous = appliedStates.getLast().leases();
+        var current = model.leases().keySet();
+        return previous.equals(current) ? previous : new TreeSet<>(current);
     }
 
     private void apply(Entry entry) throws IOException, MalformedException {
@@ -366,7 +368,7 @@ final class ReferenceLog {
             case EntryPayload.V3 payload -> {
                 checkUnique(payload.id(), entry);
                 var request = payload.request();
-                if (Members.concerns(request)) {
+                if (Members.isMembershipRequest(request)) {
                     applyToCluster(request);
                 } else {
                     apply(request);
@@ -444,30 +446,30 @@ final class ReferenceLog {
             return;
         }
         if (request.hasAlarm()) {
-            change(request.getAlarm());
+            applyAlarm(request.getAlarm());
             return;
         }
-        if (grows(request) && alarms.contains(AlarmType.NOSPACE)) {
+        if (consumesSpace(request) && alarms.contains(AlarmType.NOSPACE)) {
             return; // rejected
         }
         if (changesData(request) && alarms.contains(AlarmType.CORRUPT)) {
             return; // rejected
         }
-        if (!authModel.allows(request, model::attached, clusterVersion)) {
+        if (!authModel.allows(request, model::attachedKeys, clusterVersion)) {
             return; // rejected
         }
-        if (AuthModel.isAboutAccounts(request)) {
-            var before = authModel;
-            authModel = before.after(request, clusterVersion);
-            trackTokens(request, before);
+        if (AuthModel.isAuthRequest(request)) {
+            var previous = authModel;
+            authModel = previous.after(request, clusterVersion);
+            trackTokens(request, previous);
             return;
         }
-        long before = model.revision();
+        long previous = model.revision();
         var outcome = model.apply(request);
-        if (model.revision() > before) {
+        if (model.revision() > previous) {
             changes.put(model.revision(), new Change(request, outcome));
         }
-        if (request.hasLeaseRevoke() && outcome instanceof Outcome.Done) {
+        if (request.hasLeaseRevoke() && outcome instanceof Outcome.Success) {
             leasesRevoked++;
             endedLeases.add(new EndedLease(request.getLeaseRevoke().getID(), committed.size()));
         }
@@ -488,15 +490,15 @@ final class ReferenceLog {
     }
 
     /// Tracks tokens. A password change, the deletion of the user and disabling auth invalidate them.
-    private void trackTokens(InternalRaftRequest request, AuthModel before) {
+    private void trackTokens(InternalRaftRequest request, AuthModel previous) {
         if (request.hasAuthenticate()) {
-            var given = request.getAuthenticate();
-            if (before.enabled() && before.users().containsKey(given.getName())) {
-                tokens.put(given.getSimpleToken() + "." + committed.size(), given.getName());
+            var authenticate = request.getAuthenticate();
+            if (previous.enabled() && previous.users().containsKey(authenticate.getName())) {
+                tokens.put(authenticate.getSimpleToken() + "." + committed.size(), authenticate.getName());
             }
-        } else if (authModel.revision() != before.revision()) {
-            passwordHistory.changed(request, committed.size());
-            endTokens(user -> request.hasAuthDisable()
+        } else if (authModel.revision() != previous.revision()) {
+            passwordHistory.record(request, committed.size());
+            invalidateTokens(user -> request.hasAuthDisable()
                     || (request.hasAuthUserChangePassword()
                             && request.getAuthUserChangePassword().getName().equals(user))
                     || (request.hasAuthUserDelete()
@@ -504,16 +506,16 @@ final class ReferenceLog {
         }
     }
 
-    private void endTokens(Predicate<String> ofUser) {
+    private void invalidateTokens(Predicate<String> userFilter) {
         tokens.forEach((token, user) -> {
-            if (ofUser.test(user)) {
-                endedTokens.add(new EndedToken(token, user, committed.size()));
+            if (userFilter.test(user)) {
+                invalidatedTokens.add(new InvalidatedToken(token, user, committed.size()));
             }
         });
-        tokens.values().removeIf(ofUser);
+        tokens.values().removeIf(userFilter);
     }
 
-    private void change(AlarmRequest request) {
+    private void applyAlarm(AlarmRequest request) {
         var alarm = request.getAlarm();
         switch (request.getAction()) {
             case ACTIVATE -> {
@@ -522,14 +524,14 @@ final class ReferenceLog {
                         () -> Long.toHexString(request.getMemberID())
                                 + " gets a CORRUPT alarm although its keys are intact");
                 corruptAlarmCount += alarm == AlarmType.CORRUPT ? 1 : 0;
-                raised.add(new Alarm(request.getMemberID(), alarm));
+                activeAlarms.add(new Alarm(request.getMemberID(), alarm));
                 ranOutOfSpace |= alarm == AlarmType.NOSPACE;
             }
-            case DEACTIVATE -> raised.remove(new Alarm(request.getMemberID(), alarm));
+            case DEACTIVATE -> activeAlarms.remove(new Alarm(request.getMemberID(), alarm));
             case GET, UNRECOGNIZED -> {}
         }
         alarms.clear();
-        raised.forEach(one -> alarms.add(one.type()));
+        activeAlarms.forEach(active -> alarms.add(active.type()));
     }
 
     /// Returns whether the request is rejected under a CORRUPT alarm.
@@ -543,15 +545,16 @@ final class ReferenceLog {
     }
 
     /// Returns whether the request is rejected under a NOSPACE alarm.
-    private boolean grows(InternalRaftRequest request) {
-        return request.hasPut() || request.hasLeaseGrant() || puts(request.getTxn());
+    private boolean consumesSpace(InternalRaftRequest request) {
+        return request.hasPut() || request.hasLeaseGrant() || containsPut(request.getTxn());
     }
 
     /// Returns whether a transaction contains a put. Before 3.5, nested transactions are not counted.
-    private boolean puts(TxnRequest txn) {
-        boolean nested = Feature.COUNTS_NESTED_PUTS.in(Releases.applying(clusterVersion));
+    private boolean containsPut(TxnRequest txn) {
+        boolean nested = Feature.COUNTS_NESTED_PUTS.in(Releases.appliedAt(clusterVersion));
         return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
-                .anyMatch(op -> op.hasRequestPut() || (nested && op.hasRequestTxn() && puts(op.getRequestTxn())));
+                .anyMatch(
+                        op -> op.hasRequestPut() || (nested && op.hasRequestTxn() && containsPut(op.getRequestTxn())));
     }
 
     /// Checks that no request is committed twice. The ID alone may repeat, because it derives from the wall clock
@@ -564,13 +567,13 @@ final class ReferenceLog {
 
     private void reconfigure(Entry entry) throws MalformedException {
         var change = RaftCodec.decodeConfChange(entry.data());
-        var now = new TreeSet<>(members);
+        var newMembers = new TreeSet<>(members);
         var votersBefore = voters();
-        var learnersNow = new TreeSet<>(learners);
+        var newLearners = new TreeSet<>(learners);
         switch (change.type()) {
             case ADD_NODE, ADD_LEARNER -> {
                 if (context(change).has("isPromote")) {
-                    promotions += learnersNow.remove(change.nodeId()) ? 1 : 0;
+                    promotions += newLearners.remove(change.nodeId()) ? 1 : 0;
                     break;
                 }
                 boolean isLearner = change.type() == ConfChange.Type.ADD_LEARNER;
@@ -579,36 +582,37 @@ final class ReferenceLog {
                 }
                 // If two operators add the same peer URL concurrently, only the first succeeds.
                 var urls = peerUrls(change);
-                boolean isNew = peerUrls.values().stream().noneMatch(taken -> !Collections.disjoint(taken, urls));
-                if (isNew && now.add(change.nodeId())) {
+                boolean isNew =
+                        peerUrls.values().stream().noneMatch(existingUrls -> !Collections.disjoint(existingUrls, urls));
+                if (isNew && newMembers.add(change.nodeId())) {
                     peerUrls.put(change.nodeId(), urls);
                     if (isLearner) {
-                        learnersNow.add(change.nodeId());
+                        newLearners.add(change.nodeId());
                     }
-                    listener.memberAdded(urls.getFirst());
+                    listener.onMemberAdded(urls.getFirst());
                 }
             }
             case REMOVE_NODE -> {
                 peerUrls.remove(change.nodeId());
-                learnersNow.remove(change.nodeId());
-                if (now.remove(change.nodeId())) {
-                    listener.memberRemoved(change.nodeId());
+                newLearners.remove(change.nodeId());
+                if (newMembers.remove(change.nodeId())) {
+                    listener.onMemberRemoved(change.nodeId());
                 }
             }
             case UPDATE_NODE -> {
                 if (members.contains(change.nodeId())) {
                     var urls = peerUrls(change);
-                    var before = Objects.requireNonNull(peerUrls.put(change.nodeId(), urls));
-                    listener.memberMoved(before.getFirst(), urls);
+                    var previous = Objects.requireNonNull(peerUrls.put(change.nodeId(), urls));
+                    listener.onMemberUpdated(previous.getFirst(), urls);
                 }
             }
         }
-        members = now;
-        learners = learnersNow;
+        members = newMembers;
+        learners = newLearners;
         if (!voters().equals(votersBefore)) {
-            configurations.add(voters());
-            if (configurations.size() > CONFIGURATIONS) {
-                configurations.remove();
+            recentVoterSets.add(voters());
+            if (recentVoterSets.size() > MAX_VOTER_SETS) {
+                recentVoterSets.remove();
             }
         }
     }
@@ -624,13 +628,13 @@ final class ReferenceLog {
                 .toList();
     }
 
-    static void check(boolean holds, java.util.function.Supplier<String> complaint) {
-        if (!holds) {
-            throw broken(complaint.get());
+    static void check(boolean condition, java.util.function.Supplier<String> message) {
+        if (!condition) {
+            throw violation(message.get());
         }
     }
 
-    static AssertionError broken(String complaint) {
-        return new AssertionError(complaint);
+    static AssertionError violation(String message) {
+        return new AssertionError(message);
     }
 }

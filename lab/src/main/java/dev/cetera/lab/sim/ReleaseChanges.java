@@ -47,70 +47,70 @@ final class ReleaseChanges {
         this.releases = releases;
     }
 
-    /// Starts changes until `end`, and continues the last one until it is complete.
-    void runUntil(long end) {
-        eventQueue.in((1 + random.nextInt(MAX_PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
-            boolean mayStart = eventQueue.now() < end;
+    /// Starts changes until `endNanos`, and continues the last one until it is complete.
+    void runUntil(long endNanos) {
+        eventQueue.schedule((1 + random.nextInt(MAX_PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
+            boolean mayStart = eventQueue.now() < endNanos;
             if (mayStart && random.nextInt(NEW_TARGET_ONE_IN) == 0) {
                 target = releases.get(random.nextInt(releases.size())).withoutPatch();
             }
-            var wanted = target;
-            if (wanted != null) {
-                request(hosts.get(random.nextInt(hosts.size())), wanted);
+            var requested = target;
+            if (requested != null) {
+                request(hosts.get(random.nextInt(hosts.size())), requested);
             }
-            if (mayStart || wanted != null) {
-                runUntil(end);
+            if (mayStart || requested != null) {
+                runUntil(endNanos);
             }
         });
     }
 
     /// Describes the unfinished change, or returns null if there is none.
     @Nullable
-    String unfinished() {
+    String describeUnfinished() {
         return target == null ? null : "the change of release to " + target + " never completes";
     }
 
-    private void request(Host host, Version wanted) {
+    private void request(Host host, Version requested) {
         var current = referenceLog.clusterVersion();
         if (!host.isUp() || host.services() == null || current == null) {
             return;
         }
         var request = ChangeReleaseRequest.newBuilder()
-                .setTarget(wanted.shortText())
-                .setDowngrade(VersionPolicy.isUpgrade(wanted, current))
+                .setTarget(requested.shortText())
+                .setDowngrade(VersionPolicy.isUpgrade(requested, current))
                 .build();
         long lastChange = referenceLog.lastReleaseChange();
-        host.soon(host.life(), 0, () -> {
-            trace.add(host.name, "receives a change of release to", wanted);
-            host.desk().changeRelease(request, new Callback<>() {
+        host.schedule(host.incarnation(), 0, () -> {
+            trace.add(host.name, "receives a change of release to", requested);
+            host.node().changeRelease(request, new Callback<>() {
                 @Override
-                public void done(ChangeReleaseResponse response) {
+                public void onSuccess(ChangeReleaseResponse response) {
                     if (response.getComplete()) {
-                        checkHandover(response, lastChange);
+                        checkLogIsCompacted(response, lastChange);
                     }
-                    if (response.getComplete() && wanted.equals(target)) {
+                    if (response.getComplete() && requested.equals(target)) {
                         target = null;
                     }
                 }
 
                 @Override
-                public void refused(Refusal why) {}
+                public void onError(Refusal error) {}
             });
         });
     }
 
     /// Checks that no member can replay the last change or an earlier entry, or send one to a new member.
-    private void checkHandover(ChangeReleaseResponse response, long lastChange) {
+    private void checkLogIsCompacted(ChangeReleaseResponse response, long lastChange) {
         for (var host : hosts) {
             boolean listed = host.isUp()
                     && response.getMembersList().stream().anyMatch(member -> member.getID() == host.memberId());
             if (listed && host.state().appliedIndex() > 0) {
-                long base = host.log().baseIndex();
-                long first = host.state().firstIndex();
+                long snapshotIndex = host.log().baseIndex();
+                long firstIndex = host.state().firstIndex();
                 ReferenceLog.check(
-                        base >= lastChange && first > lastChange,
+                        snapshotIndex >= lastChange && firstIndex > lastChange,
                         () -> "the change of release at entry " + lastChange + " is complete, but " + host
-                                + " has a snapshot at " + base + " and entries from " + first);
+                                + " has a snapshot at " + snapshotIndex + " and entries from " + firstIndex);
             }
         }
     }

@@ -75,7 +75,7 @@ final class ReleasePlan {
     /// @param needsV2 whether every release must have the v2 API
     void schedule(long end, boolean needsV2, Random random) {
         if (downgrades) {
-            eventQueue.at(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
+            eventQueue.scheduleAt(end - (1 + random.nextInt(9)) * EventQueue.SECOND, this::downgrade);
         }
         if (changesRelease) {
             var targets = Releases.ALL.stream()
@@ -99,7 +99,7 @@ final class ReleasePlan {
             cancelDowngrade();
         }
         if (releaseChanges != null) {
-            finalChecks.await(releaseChanges::unfinished);
+            finalChecks.await(releaseChanges::describeUnfinished);
         }
     }
 
@@ -115,11 +115,11 @@ final class ReleasePlan {
     private void downgrade() {
         var request = DowngradeRequest.newBuilder()
                 .setAction(DowngradeRequest.DowngradeAction.ENABLE)
-                .setVersion(VersionPolicy.previous(release).text())
+                .setVersion(VersionPolicy.previousMinor(release).text())
                 .build();
         for (var host : hosts) {
             if (host.isUp() && host.services() != null) {
-                host.soon(host.life(), 0, () -> host.desk().downgrade(request, Callback.ignoring()));
+                host.schedule(host.incarnation(), 0, () -> host.node().downgrade(request, Callback.noop()));
             }
         }
     }
@@ -132,11 +132,11 @@ final class ReleasePlan {
                 .build();
         boolean lowered = Objects.equals(referenceLog.clusterVersion(), referenceLog.downgradeTarget());
         for (var host : hosts) {
-            if (lowered && host.isUp() && host.services() != null && host.desk().isDowngrading()) {
-                host.soon(host.life(), 0, () -> host.desk().downgrade(request, Callback.ignoring()));
+            if (lowered && host.isUp() && host.services() != null && host.node().isDowngrading()) {
+                host.schedule(host.incarnation(), 0, () -> host.node().downgrade(request, Callback.noop()));
             }
         }
-        eventQueue.in(CANCEL_INTERVAL, this::cancelDowngrade);
+        eventQueue.schedule(CANCEL_INTERVAL, this::cancelDowngrade);
     }
 
     /// Returns whether the cluster may change to a version although no operator has requested it.

@@ -8,14 +8,14 @@ import java.util.TreeMap;
 /// @param counts the counts by group and name
 /// @param traceHash the hash of the trace, equal for identical runs
 public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
-    static final Report NOTHING = new Report(Map.of(), 0);
+    static final Report EMPTY = new Report(Map.of(), 0);
 
     /// Collects the counts of one run. Confined to one thread.
     static final class Counts {
         private final Map<String, Map<String, Long>> counts = new TreeMap<>();
 
-        Counts add(String group, String name, long number) {
-            counts.computeIfAbsent(group, _ -> new TreeMap<>()).merge(name, number, Long::sum);
+        Counts add(String group, String name, long amount) {
+            counts.computeIfAbsent(group, _ -> new TreeMap<>()).merge(name, amount, Long::sum);
             return this;
         }
 
@@ -25,12 +25,12 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
     }
 
     /// Returns one count.
-    public long of(String group, String name) {
+    public long count(String group, String name) {
         return counts.getOrDefault(group, Map.of()).getOrDefault(name, 0L);
     }
 
     /// Returns the sum of a group's counts.
-    public long all(String group) {
+    public long total(String group) {
         return counts.getOrDefault(group, Map.of()).values().stream()
                 .mapToLong(Long::longValue)
                 .sum();
@@ -38,8 +38,8 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
 
     Report plus(Report other) {
         var sum = new Counts();
-        for (var one : new Report[] {this, other}) {
-            one.counts.forEach((group, names) -> names.forEach((name, number) -> sum.add(group, name, number)));
+        for (var report : new Report[] {this, other}) {
+            report.counts.forEach((group, names) -> names.forEach((name, amount) -> sum.add(group, name, amount)));
         }
         return sum.report(31 * traceHash + other.traceHash);
     }
@@ -50,12 +50,12 @@ public record Report(Map<String, Map<String, Long>> counts, long traceHash) {
         counts.forEach((group, names) -> {
             int column = 0;
             text.append("  %-10s".formatted(group));
-            for (var one : names.entrySet()) {
+            for (var entry : names.entrySet()) {
                 if (column > 0 && column % 5 == 0) {
                     text.append("\n  %-10s".formatted(""));
                 }
                 column++;
-                text.append(" %18s %8d".formatted(one.getKey(), one.getValue()));
+                text.append(" %18s %8d".formatted(entry.getKey(), entry.getValue()));
             }
             text.append('\n');
         });

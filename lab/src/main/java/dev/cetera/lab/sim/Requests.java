@@ -21,7 +21,7 @@ final class Requests {
     private static final long TTL_SECONDS = 1_000_000;
 
     private final Random random;
-    private int count;
+    private int valueCount;
 
     Requests(Random random) {
         this.random = random;
@@ -102,14 +102,14 @@ final class Requests {
         return key(random.nextInt(KEYS));
     }
 
-    private static ByteString key(int number) {
-        return ByteString.copyFromUtf8("key/" + (char) ('a' + number));
+    private static ByteString key(int index) {
+        return ByteString.copyFromUtf8("key/" + (char) ('a' + index));
     }
 
     /// Returns a value that is usually small but sometimes spans several sectors and pages.
     private ByteString value() {
         int size = random.nextInt(20) == 0 ? random.nextInt(6_000) : random.nextInt(40);
-        return ByteString.copyFromUtf8((count++ + "/").repeat(size / 4 + 1));
+        return ByteString.copyFromUtf8((valueCount++ + "/").repeat(size / 4 + 1));
     }
 
     private long lease() {

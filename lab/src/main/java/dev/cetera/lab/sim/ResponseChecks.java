@@ -32,7 +32,7 @@ final class ResponseChecks {
     void checkResponses(History history) {
         referenceLog.passwordHistory().check(history);
         for (var operation : history.operations()) {
-            if (operation.outcome() instanceof dev.cetera.lab.history.Outcome.Answered(var response)) {
+            if (operation.outcome() instanceof dev.cetera.lab.history.Outcome.Succeeded(var response)) {
                 switch (operation.request()) {
                     case PutRequest put -> checkResponse(operation, response, InternalRaftRequest::getPut, put);
                     case DeleteRangeRequest delete
@@ -51,22 +51,25 @@ final class ResponseChecks {
     }
 
     private void checkResponse(
-            Operation operation, Message response, Function<InternalRaftRequest, Message> kind, Message request) {
+            Operation operation,
+            Message response,
+            Function<InternalRaftRequest, Message> requestGetter,
+            Message request) {
         var header = (ResponseHeader)
                 response.getField(response.getDescriptorForType().findFieldByName("header"));
         var change = referenceLog.changeAt(header.getRevision());
         check(
-                change != null && kind.apply(change.request()).equals(request),
+                change != null && requestGetter.apply(change.request()).equals(request),
                 () -> operation + " did not make revision " + header.getRevision() + ", that was " + change);
-        var expected = ((Outcome.Done<?>) Objects.requireNonNull(change).outcome()).value();
+        var expected = ((Outcome.Success<?>) Objects.requireNonNull(change).outcome()).value();
         check(expected.equals(withRevisionOnly(response, header)), () -> operation + " did not return " + expected);
     }
 
     private static Message withRevisionOnly(Message response, ResponseHeader header) {
-        var alone =
+        var revisionOnly =
                 ResponseHeader.newBuilder().setRevision(header.getRevision()).build();
         return response.toBuilder()
-                .setField(response.getDescriptorForType().findFieldByName("header"), alone)
+                .setField(response.getDescriptorForType().findFieldByName("header"), revisionOnly)
                 .build();
     }
 }

@@ -12,31 +12,31 @@ import org.jspecify.annotations.Nullable;
 final class Seeds {
     /// The result of all seeds.
     ///
-    /// @param done the number of completed seeds, including the failed one
-    /// @param stuck a description of the seed that did not terminate, if any
+    /// @param completed the number of completed seeds, including the failed one
+    /// @param stuckSeed a description of the seed that did not terminate, if any
     record Result(
-            long done,
+            long completed,
             Report sum,
             @Nullable SimulationFailure failure,
-            @Nullable String stuck) {}
+            @Nullable String stuckSeed) {}
 
-    private final LongToIntFunction members;
+    private final LongToIntFunction clusterSizeOfSeed;
     private final boolean onlyAutopilot;
     private final SimProgress progress;
-    private final AtomicLong next = new AtomicLong();
+    private final AtomicLong nextSeed = new AtomicLong();
     private final SeedWatchdog seedWatchdog = new SeedWatchdog();
     private final TreeMap<Long, Report> reports = new TreeMap<>();
     private @Nullable SimulationFailure failure;
-    private @Nullable IllegalStateException bug;
-    private long added;
-    private Report sum = Report.NOTHING;
+    private @Nullable IllegalStateException simulatorError;
+    private long nextSeedToSum;
+    private Report sum = Report.EMPTY;
 
     /// Creates a runner.
     ///
-    /// @param members maps a seed to its cluster size
+    /// @param clusterSizeOfSeed maps a seed to its cluster size
     /// @param onlyAutopilot whether to skip all simulations but [AutopilotSimulation]
-    Seeds(LongToIntFunction members, boolean onlyAutopilot, SimProgress progress) {
-        this.members = members;
+    Seeds(LongToIntFunction clusterSizeOfSeed, boolean onlyAutopilot, SimProgress progress) {
+        this.clusterSizeOfSeed = clusterSizeOfSeed;
         this.onlyAutopilot = onlyAutopilot;
         this.progress = progress;
     }
@@ -45,46 +45,46 @@ final class Seeds {
     ///
     /// @param seconds the time after which no new seed starts
     /// @throws IllegalStateException if the simulator itself failed on a seed
-    Result run(long first, long count, double seconds) throws InterruptedException {
-        next.set(first);
-        added = first;
+    Result run(long firstSeed, long count, double seconds) throws InterruptedException {
+        nextSeed.set(firstSeed);
+        nextSeedToSum = firstSeed;
         var workers = new ArrayList<Thread>();
         for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-            workers.add(Thread.ofPlatform().name("sim-", i).daemon(true).start(() -> work(first + count, seconds)));
+            workers.add(Thread.ofPlatform().name("sim-", i).daemon(true).start(() -> work(firstSeed + count, seconds)));
         }
-        String stuck = null;
+        String stuckSeed = null;
         for (var worker : workers) {
-            while (stuck == null && !worker.join(Duration.ofSeconds(1))) {
-                stuck = seedWatchdog.stuck();
+            while (stuckSeed == null && !worker.join(Duration.ofSeconds(1))) {
+                stuckSeed = seedWatchdog.pollForStuckSeed();
             }
         }
         synchronized (this) {
-            if (failure == null && bug != null) {
-                throw bug;
+            if (failure == null && simulatorError != null) {
+                throw simulatorError;
             }
-            return new Result(added - first + (failure == null ? 0 : 1), sum, failure, stuck);
+            return new Result(nextSeedToSum - firstSeed + (failure == null ? 0 : 1), sum, failure, stuckSeed);
         }
     }
 
-    private void work(long end, double seconds) {
+    private void work(long endSeed, double seconds) {
         while (shouldContinue() && progress.seconds() < seconds) {
-            long seed = next.getAndIncrement();
-            if (seed >= end) {
+            long seed = nextSeed.getAndIncrement();
+            if (seed >= endSeed) {
                 return;
             }
-            run(seed, members.applyAsInt(seed));
+            run(seed, clusterSizeOfSeed.applyAsInt(seed));
         }
     }
 
     private synchronized boolean shouldContinue() {
-        return failure == null && bug == null;
+        return failure == null && simulatorError == null;
     }
 
     private void run(long seed, int size) {
-        seedWatchdog.begin(seed, size);
+        seedWatchdog.register(seed, size);
         try {
             if (onlyAutopilot) {
-                done(seed, AutopilotSimulation.run(seed, size));
+                onSeedCompleted(seed, AutopilotSimulation.run(seed, size));
                 return;
             }
             if (size == 1) {
@@ -92,36 +92,36 @@ final class Seeds {
                 var _ = Simulation.run(seed);
                 FileSimulation.run(seed);
             }
-            done(seed, ClusterSimulation.run(seed, size).plus(AutopilotSimulation.run(seed, size)));
-        } catch (SimulationFailure failed) {
-            failed(failed);
-        } catch (RuntimeException | Error unexpected) {
+            onSeedCompleted(seed, ClusterSimulation.run(seed, size).plus(AutopilotSimulation.run(seed, size)));
+        } catch (SimulationFailure seedFailure) {
+            onSeedFailed(seedFailure);
+        } catch (RuntimeException | Error e) {
             simulatorFailed(new IllegalStateException(
-                    "seed " + seed + " crashed the simulator; replay it with '" + SimulationFailure.replay(seed, size)
-                            + "'",
-                    unexpected));
+                    "seed " + seed + " crashed the simulator; replay it with '"
+                            + SimulationFailure.replayCommand(seed, size) + "'",
+                    e));
         } finally {
-            seedWatchdog.end();
+            seedWatchdog.unregister();
         }
     }
 
     /// Adds reports in seed order, so that identical runs have identical sums.
-    private synchronized void done(long seed, Report report) {
+    private synchronized void onSeedCompleted(long seed, Report report) {
         reports.put(seed, report);
-        while (!reports.isEmpty() && reports.firstKey() == added) {
+        while (!reports.isEmpty() && reports.firstKey() == nextSeedToSum) {
             sum = sum.plus(reports.pollFirstEntry().getValue());
-            added++;
+            nextSeedToSum++;
         }
-        progress.done(sum);
+        progress.onSeedCompleted(sum);
     }
 
-    private synchronized void failed(SimulationFailure failed) {
-        if (failure == null || failed.seed() < failure.seed()) {
-            failure = failed;
+    private synchronized void onSeedFailed(SimulationFailure seedFailure) {
+        if (failure == null || seedFailure.seed() < failure.seed()) {
+            failure = seedFailure;
         }
     }
 
-    private synchronized void simulatorFailed(IllegalStateException why) {
-        bug = why;
+    private synchronized void simulatorFailed(IllegalStateException error) {
+        simulatorError = error;
     }
 }

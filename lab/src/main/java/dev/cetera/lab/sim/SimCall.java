@@ -23,7 +23,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
 
     private final SimChannel channel;
     private final MethodDescriptor<Q, A> method;
-    private final long slowness;
+    private final long maxExtraDelayNanos;
 
     /// The flow-control window: the bytes that the server may send before the client reads any.
     private int window;
@@ -33,37 +33,37 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     private final ArrayDeque<EventQueue.Action> toServer = new ArrayDeque<>();
 
     private final ArrayDeque<Part> toClient = new ArrayDeque<>();
-    private long lastToServer;
-    private long lastToClient;
+    private long lastArrivalAtServer;
+    private long lastArrivalAtClient;
 
     private @Nullable Listener<A> listener;
     private @Nullable SimServerCall<?, ?> server;
 
     /// The incarnation of the member that the call reached; 0 before it connects.
-    private int life;
+    private int incarnation;
 
     /// Whether the connection is lost.
-    private boolean broken;
+    private boolean disconnected;
 
     /// Whether the call has ended for the client, by a status or by its own cancellation.
     private boolean ended;
 
     // Received by the client
-    private final ArrayDeque<Part> arrived = new ArrayDeque<>();
-    private int wanted;
+    private final ArrayDeque<Part> received = new ArrayDeque<>();
+    private int demand;
     private boolean delivering;
 
     /// The bytes that the server has sent and the client has not read.
     private long unreadBytes;
 
-    SimCall(SimChannel channel, MethodDescriptor<Q, A> method, int window, long slowness) {
+    SimCall(SimChannel channel, MethodDescriptor<Q, A> method, int window, long maxExtraDelayNanos) {
         this.channel = channel;
         this.method = method;
         this.window = window;
-        this.slowness = slowness;
+        this.maxExtraDelayNanos = maxExtraDelayNanos;
     }
 
-    String what() {
+    String methodName() {
         return Objects.requireNonNullElse(method.getBareMethodName(), method.getFullMethodName());
     }
 
@@ -74,49 +74,49 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     // Client side
 
     @Override
-    public void start(Listener<A> responses, Metadata headers) {
-        listener = responses;
-        channel.begun(this);
-        channel.eventQueue().in(wireDelay(), () -> connect(headers));
-        lastToServer = channel.eventQueue().now();
+    public void start(Listener<A> responseListener, Metadata headers) {
+        listener = responseListener;
+        channel.onCallStarted(this);
+        channel.eventQueue().schedule(wireDelay(), () -> connect(headers));
+        lastArrivalAtServer = channel.eventQueue().now();
     }
 
     @Override
     public void sendMessage(Q message) {
         var bytes = SimMarshalling.bytes(method.streamRequest(message));
-        channel.trace(channel.name(), "receives:", what(), new SimMarshalling.TracedMessage(message, bytes));
-        sendToServer(() -> requireServer().arrived(bytes));
+        channel.trace(channel.name(), "receives:", methodName(), new SimMarshalling.TracedMessage(message, bytes));
+        sendToServer(() -> requireServer().onMessageReceived(bytes));
     }
 
     @Override
     public void halfClose() {
-        sendToServer(() -> requireServer().halfClosed());
+        sendToServer(() -> requireServer().onHalfClosed());
     }
 
     @Override
     public void request(int messages) {
-        wanted = (int) Math.min(Integer.MAX_VALUE, (long) wanted + messages);
-        if (!arrived.isEmpty()) {
-            channel.eventQueue().in(0, this::deliver);
+        demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + messages);
+        if (!received.isEmpty()) {
+            channel.eventQueue().schedule(0, this::deliver);
         }
     }
 
     @Override
-    public void cancel(@Nullable String why, @Nullable Throwable cause) {
+    public void cancel(@Nullable String reason, @Nullable Throwable cause) {
         if (ended) {
             return;
         }
         ended = true;
         toClient.clear();
-        arrived.clear();
-        sendToServer(() -> requireServer().cancelled());
-        var status = Status.CANCELLED.withDescription(why).withCause(cause);
-        channel.eventQueue().in(0, () -> notifyClosed(status, new Metadata()));
+        received.clear();
+        sendToServer(() -> requireServer().onCancelled());
+        var status = Status.CANCELLED.withDescription(reason).withCause(cause);
+        channel.eventQueue().schedule(0, () -> notifyClosed(status, new Metadata()));
     }
 
     @Override
     public boolean isReady() {
-        return listener != null && !ended && !broken;
+        return listener != null && !ended && !disconnected;
     }
 
     private SimServerCall<?, ?> requireServer() {
@@ -130,65 +130,65 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     // Transport
 
     private long wireDelay() {
-        return channel.delay() + (slowness == 0 ? 0 : channel.random().nextLong(slowness));
+        return channel.delay() + (maxExtraDelayNanos == 0 ? 0 : channel.random().nextLong(maxExtraDelayNanos));
     }
 
     private void connect(Metadata headers) {
         var services = channel.target().services();
-        if (broken || services == null || !channel.isOpen()) {
-            breakOff((1 + channel.random().nextInt(1_000)) * EventQueue.MILLISECOND);
+        if (disconnected || services == null || !channel.isOpen()) {
+            disconnect((1 + channel.random().nextInt(1_000)) * EventQueue.MILLISECOND);
             return;
         }
-        life = channel.target().life();
-        channel.target().soon(life, 0, () -> {
-            if (broken) {
+        incarnation = channel.target().incarnation();
+        channel.target().schedule(incarnation, 0, () -> {
+            if (disconnected) {
                 return;
             }
-            var begun = SimServerCall.begin(this, services, method.getFullMethodName(), headers);
-            server = begun;
+            var serverCall = SimServerCall.start(this, services, method.getFullMethodName(), headers);
+            server = serverCall;
             // Deliver what the client sent while connecting.
             for (int i = toServer.size(); i > 0; i--) {
-                next();
+                runNextOnServer();
             }
         });
-        channel.eventQueue().in(wireDelay(), () -> {
-            if (!ended && !broken) {
+        channel.eventQueue().schedule(wireDelay(), () -> {
+            if (!ended && !disconnected) {
                 requireListener().onReady();
             }
         });
     }
 
-    private void sendToServer(EventQueue.Action step) {
-        if (broken) {
+    private void sendToServer(EventQueue.Action action) {
+        if (disconnected) {
             return;
         }
-        toServer.add(step);
-        lastToServer = Math.max(lastToServer, channel.eventQueue().now() + wireDelay());
-        channel.eventQueue().at(lastToServer, () -> {
+        toServer.add(action);
+        lastArrivalAtServer = Math.max(lastArrivalAtServer, channel.eventQueue().now() + wireDelay());
+        channel.eventQueue().scheduleAt(lastArrivalAtServer, () -> {
             if (server != null) {
-                channel.target().soon(life, 0, this::next);
+                channel.target().schedule(incarnation, 0, this::runNextOnServer);
             }
         });
     }
 
     /// Runs the next queued action on the server's host.
-    private void next() throws Exception {
-        var step = toServer.poll();
-        if (step != null && !broken) {
-            step.happen();
+    private void runNextOnServer() throws Exception {
+        var action = toServer.poll();
+        if (action != null && !disconnected) {
+            action.run();
         }
     }
 
     private void sendToClient(Part part) {
-        if (broken || ended) {
+        if (disconnected || ended) {
             return;
         }
         toClient.add(part);
-        lastToClient = Math.max(lastToClient, channel.eventQueue().now() + wireDelay());
-        channel.eventQueue().at(lastToClient, () -> {
+        lastArrivalAtClient = Math.max(lastArrivalAtClient, channel.eventQueue().now() + wireDelay());
+        channel.eventQueue().scheduleAt(lastArrivalAtClient, () -> {
             var first = toClient.poll();
             if (first != null) {
-                arrived.add(first);
+                received.add(first);
                 deliver();
             }
         });
@@ -199,13 +199,14 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
             return;
         }
         delivering = true;
-        while (!ended && !arrived.isEmpty() && (wanted > 0 || !(arrived.peek() instanceof Part.Message))) {
-            switch (arrived.remove()) {
+        while (!ended && !received.isEmpty() && (demand > 0 || !(received.peek() instanceof Part.Message))) {
+            switch (received.remove()) {
                 case Part.Headers(var headers) -> requireListener().onHeaders(headers);
                 case Part.Message(var bytes) -> deliverMessage(bytes);
                 case Part.Close(var status, var trailers) -> {
                     ended = true;
-                    channel.trace(channel.name(), "ends:", what(), String.valueOf(status.getCode()), text(status));
+                    channel.trace(
+                            channel.name(), "ends:", methodName(), String.valueOf(status.getCode()), text(status));
                     notifyClosed(status, trailers);
                 }
             }
@@ -218,48 +219,49 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     }
 
     private void deliverMessage(byte[] bytes) {
-        wanted--;
+        demand--;
         var message = method.parseResponse(new ByteArrayInputStream(bytes));
-        channel.trace(channel.name(), "responds:", what(), new SimMarshalling.TracedMessage(message, bytes));
-        boolean full = unreadBytes >= window;
+        channel.trace(channel.name(), "responds:", methodName(), new SimMarshalling.TracedMessage(message, bytes));
+        boolean wasWindowFull = unreadBytes >= window;
         unreadBytes -= bytes.length;
-        if (full && unreadBytes < window && !broken && server != null) {
-            channel.target().soon(life, wireDelay(), () -> requireServer().ready());
+        if (wasWindowFull && unreadBytes < window && !disconnected && server != null) {
+            channel.target()
+                    .schedule(incarnation, wireDelay(), () -> requireServer().onWindowOpen());
         }
         requireListener().onMessage(message);
     }
 
     private void notifyClosed(Status status, Metadata trailers) {
-        channel.ended(this);
-        if (server != null && !broken) {
-            later(wireDelay(), () -> requireServer().ended());
+        channel.onCallEnded(this);
+        if (server != null && !disconnected) {
+            scheduleOnServer(wireDelay(), () -> requireServer().onStatusDelivered());
         }
         requireListener().onClose(status, trailers);
     }
 
     /// Breaks the connection. Only items already in flight to the client may still arrive, and each side notices
     /// the loss at a different time.
-    void breakOff(long clientNotices) {
-        if (broken) {
+    void disconnect(long clientDelayNanos) {
+        if (disconnected) {
             return;
         }
-        broken = true;
-        channel.ended(this);
+        disconnected = true;
+        channel.onCallEnded(this);
         toServer.clear();
         if (channel.random().nextBoolean()) {
             toClient.clear();
         }
         if (server != null) {
             channel.target()
-                    .soon(
-                            life,
+                    .schedule(
+                            incarnation,
                             channel.random().nextInt(5_000) * EventQueue.MILLISECOND,
-                            () -> requireServer().cancelled());
+                            () -> requireServer().onCancelled());
         }
-        channel.eventQueue().in(clientNotices, () -> {
+        channel.eventQueue().schedule(clientDelayNanos, () -> {
             if (!ended) {
                 ended = true;
-                channel.trace(channel.name(), "loses the connection of", what());
+                channel.trace(channel.name(), "loses the connection of", methodName());
                 notifyClosed(Status.UNAVAILABLE.withDescription("the connection is lost"), new Metadata());
             }
         });
@@ -268,7 +270,7 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     // Server side
 
     boolean isWindowOpen() {
-        return unreadBytes < window && !broken;
+        return unreadBytes < window && !disconnected;
     }
 
     /// Makes the call ready only when the client has read everything.
@@ -277,31 +279,31 @@ final class SimCall<Q, A> extends ClientCall<Q, A> {
     }
 
     /// Updates the member's count of unsent response bytes for this connection.
-    void unsent(int change) {
-        if (channel.target().life() == life) {
-            channel.unsent(change);
+    void addUnsentBytes(int delta) {
+        if (channel.target().incarnation() == incarnation) {
+            channel.unsent(delta);
         }
     }
 
-    void sent(Metadata headers) {
+    void sendResponse(Metadata headers) {
         sendToClient(new Part.Headers(headers));
     }
 
-    void sent(byte[] message) {
+    void sendResponse(byte[] message) {
         unreadBytes += message.length;
         sendToClient(new Part.Message(message));
     }
 
-    void closed(Status status, Metadata trailers) {
+    void sendClose(Status status, Metadata trailers) {
         sendToClient(new Part.Close(status, trailers));
     }
 
-    void setCurrentMethod(@Nullable String what) {
-        channel.target().setCurrentMethod(what);
+    void setCurrentMethod(@Nullable String methodName) {
+        channel.target().setCurrentMethod(methodName);
     }
 
     /// Schedules an action on the server's host.
-    void later(long delayNanos, EventQueue.Action what) {
-        channel.target().soon(life, delayNanos, what);
+    void scheduleOnServer(long delayNanos, EventQueue.Action action) {
+        channel.target().schedule(incarnation, delayNanos, action);
     }
 }

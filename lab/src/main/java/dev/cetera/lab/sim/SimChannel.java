@@ -24,13 +24,13 @@ final class SimChannel extends Channel {
         HandlerRegistry services();
 
         /// Returns the member's incarnation number. A call ends with the incarnation that it reached.
-        int life();
+        int incarnation();
 
         /// Sets the name of the method being invoked; null after the invocation.
         void setCurrentMethod(@Nullable String method);
 
         /// Schedules an action, which is dropped if the given incarnation has ended.
-        void soon(int life, long delayNanos, EventQueue.Action what);
+        void schedule(int incarnation, long delayNanos, EventQueue.Action action);
     }
 
     private static final int DEFAULT_WINDOW_BYTES = 64 << 10;
@@ -43,10 +43,10 @@ final class SimChannel extends Channel {
     private final Set<SimCall<?, ?>> calls = new LinkedHashSet<>();
     private boolean cut;
     private long extraNanos;
-    private int broken;
+    private int brokenCalls;
 
     /// The bytes of responses that clients have not read, as counted by the member.
-    private long unsent;
+    private long unsentBytes;
 
     SimChannel(String name, Target target, EventQueue eventQueue, Trace trace, Random random) {
         this.name = name;
@@ -60,8 +60,8 @@ final class SimChannel extends Channel {
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
         // Some clients read slowly, so that members encounter streams that are not ready.
         int window = random.nextInt(4) == 0 ? 200 + random.nextInt(3_000) : DEFAULT_WINDOW_BYTES;
-        long slowness = random.nextInt(20) == 0 ? random.nextInt(300) * EventQueue.MILLISECOND : 0;
-        return new SimCall<>(this, method, window, slowness);
+        long maxExtraDelayNanos = random.nextInt(20) == 0 ? random.nextInt(300) * EventQueue.MILLISECOND : 0;
+        return new SimCall<>(this, method, window, maxExtraDelayNanos);
     }
 
     @Override
@@ -88,26 +88,26 @@ final class SimChannel extends Channel {
     }
 
     /// Breaks all calls because the member has stopped.
-    void stopped() {
-        unsent = 0;
+    void onMemberStopped() {
+        unsentBytes = 0;
         breakAll(random.nextInt(4) == 0 ? 5_000 : 50);
     }
 
     private void breakAll(int maxMillis) {
         for (var call : List.copyOf(calls)) {
-            broken++;
-            call.breakOff((1 + random.nextInt(maxMillis)) * EventQueue.MILLISECOND);
+            brokenCalls++;
+            call.disconnect((1 + random.nextInt(maxMillis)) * EventQueue.MILLISECOND);
         }
     }
 
     /// Returns the number of broken calls.
-    int broken() {
-        return broken;
+    int brokenCalls() {
+        return brokenCalls;
     }
 
     /// Returns the member's count of unsent response bytes.
     long unsent() {
-        return unsent;
+        return unsentBytes;
     }
 
     // Used by calls
@@ -132,16 +132,16 @@ final class SimChannel extends Channel {
         return (50 + random.nextInt(800)) * EventQueue.MICROSECOND + extraNanos;
     }
 
-    void begun(SimCall<?, ?> call) {
+    void onCallStarted(SimCall<?, ?> call) {
         calls.add(call);
     }
 
-    void ended(SimCall<?, ?> call) {
+    void onCallEnded(SimCall<?, ?> call) {
         calls.remove(call);
     }
 
-    void unsent(int change) {
-        unsent += change;
+    void unsent(int delta) {
+        unsentBytes += delta;
     }
 
     void trace(Object... parts) {

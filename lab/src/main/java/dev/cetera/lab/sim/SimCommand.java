@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
                 "Simulates clusters with disk, clock and network faults, seed by seed, and checks all" + " guarantees.",
         mixinStandardHelpOptions = true)
 public final class SimCommand implements Callable<Integer> {
-    private static final List<Integer> MIX = List.of(1, 3, 5);
+    private static final List<Integer> CLUSTER_SIZES = List.of(1, 3, 5);
     private static final long DEFAULT_SEEDS = 1000;
 
     /// More seeds than any run can complete.
@@ -42,16 +42,16 @@ public final class SimCommand implements Callable<Integer> {
     private boolean onlyAutopilot;
 
     @Option(names = "--evidence", description = "Directory for failure artifacts (default: ${DEFAULT-VALUE}).")
-    private Path evidence = Path.of("sim-evidence");
+    private Path artifactsDir = Path.of("sim-evidence");
 
     /// Disables logging, because thousands of members would each log their startup.
-    static void silence() {
+    static void disableLogging() {
         Logger.getLogger("").setLevel(Level.OFF);
     }
 
     @Override
     public Integer call() throws InterruptedException {
-        silence();
+        disableLogging();
         if (members != null && members < 1) {
             System.err.println("--members " + members + ": expected at least 1");
             return 2;
@@ -64,57 +64,61 @@ public final class SimCommand implements Callable<Integer> {
             System.err.println("--minutes " + minutes + ": expected more than 0");
             return 2;
         }
-        long first = seed != null ? seed : ThreadLocalRandom.current().nextLong(ALL_SEEDS);
+        long firstSeed = seed != null ? seed : ThreadLocalRandom.current().nextLong(ALL_SEEDS);
         long count = seeds != null ? seeds : minutes != null ? ALL_SEEDS : DEFAULT_SEEDS;
-        boolean counted = count < ALL_SEEDS;
-        System.out.println("seeds " + first + (counted ? " to " + (first + count - 1) : " and on"));
-        var progress = SimProgress.start(counted ? "of " + count + " seeds" : "seeds", isTerminal());
+        boolean isBounded = count < ALL_SEEDS;
+        System.out.println("seeds " + firstSeed + (isBounded ? " to " + (firstSeed + count - 1) : " and on"));
+        var progress = SimProgress.start(isBounded ? "of " + count + " seeds" : "seeds", isTerminal());
         var result = new Seeds(this::membersOf, onlyAutopilot, progress)
-                .run(first, count, minutes == null ? Double.POSITIVE_INFINITY : minutes * 60);
+                .run(firstSeed, count, minutes == null ? Double.POSITIVE_INFINITY : minutes * 60);
         progress.stop();
         System.out.print(result.sum().table());
         System.out.printf(
                 "%d seeds in %.0f s, trace %016x%n",
-                result.done(), progress.seconds(), result.sum().traceHash());
-        var stuck = result.stuck();
-        if (stuck != null) {
-            System.err.println(stuck);
+                result.completed(), progress.seconds(), result.sum().traceHash());
+        var stuckSeed = result.stuckSeed();
+        if (stuckSeed != null) {
+            System.err.println(stuckSeed);
         }
         var failure = result.failure();
         if (failure != null) {
-            saveEvidence(failure);
+            saveArtifacts(failure);
         }
-        if (stuck != null || failure != null) {
+        if (stuckSeed != null || failure != null) {
             return 1;
         }
-        long undecided = result.sum().of("checks", "undecided");
+        long undecided = result.sum().count("checks", "undecided");
         System.out.println(
                 "no violation found" + (undecided == 0 ? "" : "; " + undecided + " histories are undecided"));
         return 0;
     }
 
     /// Reports a failure and saves as much evidence as the disk allows.
-    private void saveEvidence(SimulationFailure failure) {
+    private void saveArtifacts(SimulationFailure failure) {
         System.err.println(failure.getMessage());
         var cause = failure.getCause();
         if (cause != null && !(cause instanceof AssertionError)) {
             cause.printStackTrace();
         }
         try {
-            var where = SimEvidence.write(failure, evidence);
-            System.err.println("the artifacts are in " + where + "; the replay for the full trace may take minutes");
-            SimEvidence.replay(failure, where);
-        } catch (IOException full) {
-            System.err.println("cannot save all artifacts: " + full);
+            var directory = SimEvidence.write(failure, artifactsDir);
+            System.err.println(
+                    "the artifacts are in " + directory + "; the replay for the full trace may take minutes");
+            SimEvidence.replay(failure, directory);
+        } catch (IOException e) {
+            System.err.println("cannot save all artifacts: " + e);
         }
-        System.err.println("replay it with '" + SimulationFailure.replay(failure.seed(), failure.members()) + "'");
+        System.err.println(
+                "replay it with '" + SimulationFailure.replayCommand(failure.seed(), failure.members()) + "'");
     }
 
     private static boolean isTerminal() {
         return Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
     }
 
-    private int membersOf(long one) {
-        return members != null ? members : MIX.get((int) Math.floorMod(one, (long) MIX.size()));
+    private int membersOf(long currentSeed) {
+        return members != null
+                ? members
+                : CLUSTER_SIZES.get((int) Math.floorMod(currentSeed, (long) CLUSTER_SIZES.size()));
     }
 }

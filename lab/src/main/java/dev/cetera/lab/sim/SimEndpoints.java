@@ -31,33 +31,33 @@ final class SimEndpoints implements Endpoints {
     }
 
     /// Sets the wrapper that authenticates operators' channels as root.
-    void setRootWrapper(UnaryOperator<Channel> how) {
-        rootWrapper = how;
+    void setRootWrapper(UnaryOperator<Channel> wrapper) {
+        rootWrapper = wrapper;
     }
 
     Channel asRoot(Host host) {
-        return rootWrapper.apply(to(host));
+        return rootWrapper.apply(channelTo(host));
     }
 
-    SimChannel to(Host host) {
+    SimChannel channelTo(Host host) {
         return Objects.requireNonNull(channels.get(host));
     }
 
     /// Returns a random endpoint, usually of a serving member but occasionally of any host.
     @Override
-    public @Nullable Endpoint any(Random chance) {
+    public @Nullable Endpoint pick(Random endpointRandom) {
         var candidates = new ArrayList<Host>();
-        boolean includeNonServing = chance.nextInt(20) == 0;
+        boolean includeNonServing = endpointRandom.nextInt(20) == 0;
         for (var host : channels.keySet()) {
-            if (!host.isGone() && (includeNonServing || host.services() != null)) {
+            if (!host.isPermanentlyStopped() && (includeNonServing || host.services() != null)) {
                 candidates.add(host);
             }
         }
         if (candidates.isEmpty()) {
             return null;
         }
-        var host = candidates.get(chance.nextInt(candidates.size()));
-        return new Endpoint(host.name, to(host));
+        var host = candidates.get(endpointRandom.nextInt(candidates.size()));
+        return new Endpoint(host.name, channelTo(host));
     }
 
     void heal() {
@@ -65,11 +65,11 @@ final class SimEndpoints implements Endpoints {
     }
 
     /// Returns the number of broken calls.
-    int broken() {
-        return channels.values().stream().mapToInt(SimChannel::broken).sum();
+    int brokenCalls() {
+        return channels.values().stream().mapToInt(SimChannel::brokenCalls).sum();
     }
 
-    List<SimChannel> all() {
+    List<SimChannel> allChannels() {
         return List.copyOf(channels.values());
     }
 }

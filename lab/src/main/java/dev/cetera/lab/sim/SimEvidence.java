@@ -14,11 +14,11 @@ import java.nio.file.StandardOpenOption;
 /// Saves the evidence of a failure: the violation, the replay command, the trace, the history, the smallest failing
 /// history and all disks.
 final class SimEvidence {
-    static final String COMPLAINT = "complaint.txt";
-    static final String TRACE = "trace.txt";
-    static final String HISTORY = "history.txt";
-    static final String SMALLEST = "smallest-history.txt";
-    static final String DISKS = "disks";
+    static final String FAILURE_FILE = "complaint.txt";
+    static final String TRACE_FILE = "trace.txt";
+    static final String HISTORY_FILE = "history.txt";
+    static final String SMALLEST_HISTORY_FILE = "smallest-history.txt";
+    static final String DISKS_DIR = "disks";
 
     private SimEvidence() {}
 
@@ -30,18 +30,19 @@ final class SimEvidence {
         var directory = parent.resolve("seed-" + failure.seed() + "-members-" + failure.members());
         Directories.delete(directory);
         Files.createDirectories(directory);
-        var artifacts = failure.remains();
-        var complaint = new StringWriter();
-        failure.printStackTrace(new PrintWriter(complaint));
-        Files.writeString(directory.resolve(COMPLAINT), complaint + "trace %016x%n".formatted(artifacts.traceHash()));
-        Files.writeString(directory.resolve(HISTORY), Transcript.of(artifacts.history()));
+        var artifacts = failure.artifacts();
+        var stackTrace = new StringWriter();
+        failure.printStackTrace(new PrintWriter(stackTrace));
+        Files.writeString(
+                directory.resolve(FAILURE_FILE), stackTrace + "trace %016x%n".formatted(artifacts.traceHash()));
+        Files.writeString(directory.resolve(HISTORY_FILE), Transcript.of(artifacts.history()));
         if (failure.getCause() instanceof Violation violation) {
-            Files.writeString(directory.resolve(SMALLEST), Transcript.of(violation.history()));
+            Files.writeString(directory.resolve(SMALLEST_HISTORY_FILE), Transcript.of(violation.history()));
         }
         for (var disk : artifacts.disks().entrySet()) {
             for (var file : disk.getValue().files().entrySet()) {
                 var target = directory
-                        .resolve(DISKS)
+                        .resolve(DISKS_DIR)
                         .resolve(disk.getKey())
                         .resolve(Path.of("/").relativize(file.getKey()).toString());
                 Files.createDirectories(target.getParent());
@@ -56,19 +57,20 @@ final class SimEvidence {
     ///
     /// @param directory the evidence directory
     static void replay(SimulationFailure failure, Path directory) throws IOException {
-        boolean same;
-        boolean whole;
+        boolean isReproduced;
+        boolean isTraceComplete;
         // PrintWriter does not throw, so a full disk is not mistaken for a failure of the run.
-        try (var trace = new PrintWriter(Files.newBufferedWriter(directory.resolve(TRACE), StandardCharsets.UTF_8))) {
-            same = failure.recurs(trace::println);
-            whole = !trace.checkError();
+        try (var trace =
+                new PrintWriter(Files.newBufferedWriter(directory.resolve(TRACE_FILE), StandardCharsets.UTF_8))) {
+            isReproduced = failure.isReproducible(trace::println);
+            isTraceComplete = !trace.checkError();
         }
         Files.writeString(
-                directory.resolve(COMPLAINT),
-                same ? "a replay reproduced the failure\n" : "a REPLAY DID NOT REPRODUCE THE FAILURE\n",
+                directory.resolve(FAILURE_FILE),
+                isReproduced ? "a replay reproduced the failure\n" : "a REPLAY DID NOT REPRODUCE THE FAILURE\n",
                 StandardOpenOption.APPEND);
-        if (!whole) {
-            throw new IOException(TRACE + " is incomplete");
+        if (!isTraceComplete) {
+            throw new IOException(TRACE_FILE + " is incomplete");
         }
     }
 }

@@ -28,7 +28,7 @@ import java.util.Random;
 /// @param smallPages whether the backend uses small pages until it is rewritten, so that a few hundred changes make a
 ///     three-level tree
 /// @param unreadBytes the unread event bytes at which a watch stream applies backpressure
-/// @param checkNanos the interval between the leader's corruption checks; 0 disables them
+/// @param corruptionCheckNanos the interval between the leader's corruption checks; 0 disables them
 record SimLimits(
         long snapshotCount,
         LogLimits logLimits,
@@ -36,34 +36,34 @@ record SimLimits(
         int ringRevisions,
         WatchLimits watchLimits,
         long quotaBytes,
-        NodeLimits sizes,
+        NodeLimits nodeLimits,
         boolean smallPages,
         int unreadBytes,
-        long checkNanos) {
+        long corruptionCheckNanos) {
     /// A shrink policy for files of a few pages, so that they shrink repeatedly: one free page triggers it, a
     /// commit moves one page, and truncation takes several steps.
     static final ShrinkPolicy SHRINKING = new ShrinkPolicy(4096, 0, 4096, 8 * 4096);
 
     private static final int SMALL_PAGE = 1024;
 
-    static SimLimits any(Random random) {
-        return any(random, 1);
+    static SimLimits random(Random random) {
+        return random(random, 1);
     }
 
     /// Returns random limits.
     ///
     /// @param indexDivisor divides the sizes of memtables and merge steps, for a simulation with few changes
-    static SimLimits any(Random random, int indexDivisor) {
-        var page = 1 + random.nextInt(40);
+    static SimLimits random(Random random, int indexDivisor) {
+        var pageRevisions = 1 + random.nextInt(40);
         var pageBytes = random.nextBoolean() ? 1 << 20 : 500;
         // Clients receive nothing while a member scans history that matches none of their watches. With small pages
         // they would time out.
-        var pageKeys = page > 20 && pageBytes > 500 ? random.nextInt(30) : WatchLimits.DEFAULTS.pageKeys();
+        var pageKeys = pageRevisions > 20 && pageBytes > 500 ? random.nextInt(30) : WatchLimits.DEFAULTS.pageKeys();
         // With the smaller limit, a burst of writes has to wait for a backend commit.
         var pendingBytes = random.nextInt(4) == 0 ? 2_000 + random.nextInt(40_000) : LogLimits.DEFAULTS.pendingBytes();
         return new SimLimits(
                 random.nextBoolean() ? 10 + random.nextInt(60) : 100_000,
-                anyEviction(random)
+                randomLogLimits(random)
                         .withCatchUpEntries(random.nextInt(30))
                         .withSnapshotBytes(random.nextInt(3) == 0 ? 2_000 + random.nextInt(10_000) : 64 << 20)
                         .withAppendBytes(random.nextBoolean() ? 1 << 20 : 1 + random.nextInt(1_000))
@@ -72,22 +72,22 @@ record SimLimits(
                 random.nextBoolean(),
                 1 << random.nextInt(8),
                 new WatchLimits(
-                        page,
+                        pageRevisions,
                         pageBytes,
                         pageKeys,
                         1 + random.nextInt(8),
                         random.nextBoolean() ? 2 << 20 : 300 + random.nextInt(2_000),
-                        random.nextBoolean() ? WatchLimits.DEFAULTS.mostBytes() : 300 + random.nextInt(3_000),
+                        random.nextBoolean() ? WatchLimits.DEFAULTS.maxBufferedBytes() : 300 + random.nextInt(3_000),
                         (2 + random.nextInt(10)) * EventQueue.SECOND),
                 random.nextInt(5) == 0 ? (100 + random.nextInt(300)) << 10 : 0,
-                anySizes(random, indexDivisor),
+                randomNodeLimits(random, indexDivisor),
                 random.nextInt(3) == 0,
-                random.nextBoolean() ? RpcLimits.UNREAD_BYTES : 200 + random.nextInt(3_000),
+                random.nextBoolean() ? RpcLimits.DEFAULT_MAX_UNREAD_BYTES : 200 + random.nextInt(3_000),
                 random.nextInt(4) == 0 ? (500 + random.nextInt(3_000)) * EventQueue.MILLISECOND : 0);
     }
 
     /// Returns limits under which half of the clusters serve peers from the WAL, and half apply entries from it.
-    private static LogLimits anyEviction(Random random) {
+    private static LogLimits randomLogLimits(Random random) {
         var limits = LogLimits.DEFAULTS;
         if (random.nextBoolean()) {
             limits = limits.withWalBytes(1 + random.nextInt(20 * Host.WAL_SEGMENT_BYTES));
@@ -97,7 +97,7 @@ record SimLimits(
                 : limits.withMemoryBytes(random.nextInt(3_000)).withUnappliedBytes(random.nextInt(2_000));
     }
 
-    private static NodeLimits anySizes(Random random, int indexDivisor) {
+    private static NodeLimits randomNodeLimits(Random random, int indexDivisor) {
         var index = new IndexLimits(
                 3 + random.nextInt(6),
                 random.nextInt(4) == 0 ? 1 << 20 : (3_000 + random.nextInt(10_000)) / indexDivisor,
@@ -120,28 +120,28 @@ record SimLimits(
                 random.nextBoolean() ? 512 : 1 + random.nextInt(8),
                 random.nextBoolean() ? 64 << 20 : 3_000 + random.nextInt(20_000),
                 // An etcd leader does not delay snapshots for a compaction, so members must handle half-compacted ones.
-                random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.compactingNanos() : 0,
+                random.nextInt(4) == 0 ? NodeLimits.DEFAULTS.maxCompactionWaitNanos() : 0,
                 new StateLimits(
                                 store,
-                                leases.withCheckpointSeconds(1),
-                                random.nextBoolean() ? ResponseMemoryBudget.FREE_BYTES : random.nextInt(300))
+                                leases.withCheckpointIntervalSeconds(1),
+                                random.nextBoolean() ? ResponseMemoryBudget.UNRESERVED_BYTES : random.nextInt(300))
                         .withSortBytes(random.nextBoolean() ? Long.MAX_VALUE : 100 + random.nextInt(500)));
     }
 
     /// Creates an empty backend with small pages, as an interrupted first start on a system with that page size
     /// would leave it. It has a page map, which is otherwise only for large files.
     static void putSmallPages(FakeDisk disk) {
-        var made = new FakeDisk(1);
+        var scratchDisk = new FakeDisk(1);
         var file = Path.of("/db");
         try {
             var options = BoltOptions.DEFAULTS.withPageSize(SMALL_PAGE).withPageMapFrom(0);
-            try (var bolt = Bolt.open(made, file, options);
+            try (var bolt = Bolt.openCount(scratchDisk, file, options);
                     var tx = bolt.write()) {
                 tx.commit();
             }
-            disk.put(Host.BACKEND, made.bytes(file));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            disk.put(Host.BACKEND, scratchDisk.bytes(file));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

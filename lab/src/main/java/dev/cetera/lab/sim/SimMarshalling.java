@@ -14,8 +14,8 @@ final class SimMarshalling {
     static byte[] bytes(InputStream message) {
         try (message) {
             return message.readAllBytes();
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible); // the stream is in memory
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // the stream is in memory
         }
     }
 
@@ -36,8 +36,8 @@ final class SimMarshalling {
 
         @Override
         public String toString() {
-            var text = message instanceof Message known
-                    ? TextFormat.printer().emittingSingleLine(true).printToString(known)
+            var text = message instanceof Message protoMessage
+                    ? TextFormat.printer().emittingSingleLine(true).printToString(protoMessage)
                     : bytes.length + " bytes";
             return text.length() <= MAX_CHARACTERS ? text : text.substring(0, MAX_CHARACTERS) + "...";
         }

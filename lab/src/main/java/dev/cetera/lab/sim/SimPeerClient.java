@@ -25,7 +25,7 @@ final class SimPeerClient implements PeerClient {
     private static final long TIMEOUT = EventQueue.SECOND;
 
     private final Host sender;
-    private final int life;
+    private final int incarnation;
     private final Network network;
     private final JoinCredentials credentials;
 
@@ -36,7 +36,7 @@ final class SimPeerClient implements PeerClient {
     SimPeerClient(Host sender, Network network, JoinCredentials credentials) {
         this.credentials = credentials;
         this.sender = sender;
-        this.life = sender.life();
+        this.incarnation = sender.incarnation();
         this.network = network;
     }
 
@@ -62,15 +62,16 @@ final class SimPeerClient implements PeerClient {
             return sendSynchronously(url, peerRequest);
         }
         var result = new CompletableFuture<T>();
-        sender.soon(life, TIMEOUT, () -> result.completeExceptionally(new PeerException("no answer from " + url)));
-        var peer = network.at(url);
+        sender.schedule(
+                incarnation, TIMEOUT, () -> result.completeExceptionally(new PeerException("no answer from " + url)));
+        var peer = network.hostAt(url);
         if (peer == null || !network.reaches(sender, peer)) {
             return result;
         }
-        int target = peer.life();
-        peer.soon(target, network.delay(sender, peer), () -> {
+        int targetIncarnation = peer.incarnation();
+        peer.schedule(targetIncarnation, network.delay(sender, peer), () -> {
             var response = new CompletableFuture<T>();
-            var _ = response.whenComplete((value, failed) -> sendResponse(peer, result, value, failed));
+            var _ = response.whenComplete((value, error) -> sendResponse(peer, result, value, error));
             peerRequest.send(peer, response);
         });
         return result;
@@ -78,7 +79,7 @@ final class SimPeerClient implements PeerClient {
 
     /// Sends a request synchronously. A starting member blocks on the response, so no simulation time can pass.
     private <T> CompletableFuture<T> sendSynchronously(String url, PeerRequest<T> peerRequest) {
-        var peer = network.at(url);
+        var peer = network.hostAt(url);
         if (peer == null || peer == sender || !network.connects(sender, peer)) {
             return CompletableFuture.failedFuture(new PeerException("no answer from " + url));
         }
@@ -88,13 +89,13 @@ final class SimPeerClient implements PeerClient {
     }
 
     private <T> void sendResponse(
-            Host peer, CompletableFuture<T> result, @Nullable T value, @Nullable Throwable failed) {
+            Host peer, CompletableFuture<T> result, @Nullable T value, @Nullable Throwable error) {
         if (!network.reaches(peer, sender)) {
             return;
         }
-        sender.soon(life, network.delay(peer, sender), () -> {
-            if (failed != null) {
-                result.completeExceptionally(failed);
+        sender.schedule(incarnation, network.delay(peer, sender), () -> {
+            if (error != null) {
+                result.completeExceptionally(error);
             } else {
                 result.complete(value);
             }
@@ -129,19 +130,20 @@ final class SimPeerClient implements PeerClient {
     public CompletableFuture<Long> renew(Member leader, long lease) {
         return send(
                 leader.peerUrls().getFirst(),
-                (peer, response) -> peer.engine().tasks().renewAsPrimary(lease, to(response, response::complete)));
+                (peer, response) ->
+                        peer.engine().tasks().renewAsPrimary(lease, callbackFor(response, response::complete)));
     }
 
-    private static <T, R> Callback<T> to(CompletableFuture<R> response, Consumer<T> whenDone) {
+    private static <T, R> Callback<T> callbackFor(CompletableFuture<R> response, Consumer<T> action) {
         return new Callback<>() {
             @Override
-            public void done(T value) {
-                whenDone.accept(value);
+            public void onSuccess(T value) {
+                action.accept(value);
             }
 
             @Override
-            public void refused(Refusal why) {
-                response.completeExceptionally(new PeerException(why.text()));
+            public void onError(Refusal error) {
+                response.completeExceptionally(new PeerException(error.text()));
             }
         };
     }
@@ -152,25 +154,25 @@ final class SimPeerClient implements PeerClient {
                 leader.peerUrls().getFirst(),
                 (peer, response) -> peer.engine()
                         .tasks()
-                        .caughtUp(to(
+                        .caughtUp(callbackFor(
                                 response,
                                 _ -> response.complete(
-                                        peer.engine().tasks().leaseKeeper().timeToLiveHere(request)))));
+                                        peer.engine().tasks().leaseRouter().localTimeToLive(request)))));
     }
 
     @Override
     public CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token) {
         return send(
                 leader.peerUrls().getFirst(),
-                (peer, response) -> peer.desk().promoteAsLeader(learner, token, new Callback<>() {
+                (peer, response) -> peer.node().promoteAsLeader(learner, token, new Callback<>() {
                     @Override
-                    public void done(List<Member> members) {
+                    public void onSuccess(List<Member> members) {
                         response.complete(members);
                     }
 
                     @Override
-                    public void refused(Refusal why) {
-                        response.completeExceptionally(new PeerException(why.text(), why));
+                    public void onError(Refusal error) {
+                        response.completeExceptionally(new PeerException(error.text(), error));
                     }
                 }));
     }
@@ -178,11 +180,11 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
         return send(member.peerUrls().getFirst(), (peer, response) -> {
-            var localNode = peer.desk();
-            localNode.hashKv(revision, to(response, hash -> {
-                var now = ResponseHeader.newBuilder().setRevision(localNode.revision());
+            var localNode = peer.node();
+            localNode.hashKv(revision, callbackFor(response, hash -> {
+                var header = ResponseHeader.newBuilder().setRevision(localNode.revision());
                 response.complete(hash.toBuilder()
-                        .setHeader(now)
+                        .setHeader(header)
                         .setHash(peer.reportedHash(hash.getHash()))
                         .build());
             }));
@@ -197,7 +199,7 @@ final class SimPeerClient implements PeerClient {
             }
             // As in etcd's metrics, the index and the revisions are sampled at different times, in either order.
             var first = peer.state().progress();
-            peer.soon(peer.life(), network.delay(peer, sender), () -> {
+            peer.schedule(peer.incarnation(), network.delay(peer, sender), () -> {
                 var second = peer.state().progress();
                 response.complete(
                         first.index() % 2 == 0
@@ -211,7 +213,7 @@ final class SimPeerClient implements PeerClient {
     public CompletableFuture<MemberReport> report(String peerUrl) {
         return sendToProcess(peerUrl, (peer, response) -> {
             var joiner = peer.joiner();
-            response.complete(joiner == null ? peer.desk().report() : joiner.report());
+            response.complete(joiner == null ? peer.node().report() : joiner.report());
         });
     }
 
@@ -220,7 +222,7 @@ final class SimPeerClient implements PeerClient {
         return sendToProcess(peerUrl, (peer, response) -> {
             var joiner = peer.joiner();
             if (joiner != null) {
-                joiner.learn(ownUrls);
+                joiner.addKnownUrls(ownUrls);
             }
             response.complete(null);
         });
@@ -229,6 +231,7 @@ final class SimPeerClient implements PeerClient {
     @Override
     public CompletableFuture<JoinResponse> join(String peerUrl, JoinRequest request) {
         return send(
-                peerUrl, (peer, response) -> peer.desk().join(request, credentials, to(response, response::complete)));
+                peerUrl,
+                (peer, response) -> peer.node().join(request, credentials, callbackFor(response, response::complete)));
     }
 }

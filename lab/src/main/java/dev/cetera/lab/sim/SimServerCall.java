@@ -19,9 +19,9 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
     private final SimStreamWriter streamWriter;
     private final Attributes attributes;
-    private final ArrayDeque<byte[]> arrived = new ArrayDeque<>();
+    private final ArrayDeque<byte[]> received = new ArrayDeque<>();
     private @Nullable Listener<Q> listener;
-    private int wanted;
+    private int demand;
     private boolean delivering;
     private boolean halfClosed;
     private boolean headersSent;
@@ -41,49 +41,49 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     }
 
     /// Starts the call on the service that implements the method.
-    static SimServerCall<?, ?> begin(SimCall<?, ?> client, HandlerRegistry services, String method, Metadata headers) {
-        return begin(client, Objects.requireNonNull(services.lookupMethod(method, null), method), headers);
+    static SimServerCall<?, ?> start(SimCall<?, ?> client, HandlerRegistry services, String method, Metadata headers) {
+        return start(client, Objects.requireNonNull(services.lookupMethod(method, null), method), headers);
     }
 
-    private static <Q, A> SimServerCall<Q, A> begin(
+    private static <Q, A> SimServerCall<Q, A> start(
             SimCall<?, ?> client, ServerMethodDefinition<Q, A> method, Metadata headers) {
         var call = new SimServerCall<>(client, method.getMethodDescriptor());
         call.listener = method.getServerCallHandler().startCall(call, headers);
-        client.later(0, call::ready);
+        client.scheduleOnServer(0, call::onWindowOpen);
         return call;
     }
 
     // Transport events
 
-    void arrived(byte[] message) {
-        arrived.add(message);
+    void onMessageReceived(byte[] message) {
+        received.add(message);
         deliver();
     }
 
-    void halfClosed() {
+    void onHalfClosed() {
         halfClosed = true;
         deliver();
     }
 
-    void cancelled() {
+    void onCancelled() {
         if (!cancelled) {
             cancelled = true;
             requireListener().onCancel();
-            streamWriter.cancelled();
+            streamWriter.onCancelled();
         }
     }
 
     /// Called after the client has received the final status.
-    void ended() {
+    void onStatusDelivered() {
         if (!cancelled && closed) {
             requireListener().onComplete();
         } else {
-            cancelled();
+            onCancelled();
         }
     }
 
     /// Called when the flow-control window reopens.
-    void ready() {
+    void onWindowOpen() {
         if (streamWriter.isInUse()) {
             streamWriter.resume();
         } else if (!cancelled && !closed && isReady()) {
@@ -100,12 +100,12 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
             return;
         }
         delivering = true;
-        while (wanted > 0 && !arrived.isEmpty() && !cancelled) {
-            wanted--;
-            var stream = new ByteArrayInputStream(arrived.remove());
+        while (demand > 0 && !received.isEmpty() && !cancelled) {
+            demand--;
+            var stream = new ByteArrayInputStream(received.remove());
             requireListener().onMessage(method.parseRequest(stream));
         }
-        if (halfClosed && arrived.isEmpty() && !cancelled) {
+        if (halfClosed && received.isEmpty() && !cancelled) {
             halfClosed = false;
             client.setCurrentMethod(method.getBareMethodName());
             requireListener().onHalfClose();
@@ -118,9 +118,9 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
 
     @Override
     public void request(int messages) {
-        wanted = (int) Math.min(Integer.MAX_VALUE, (long) wanted + messages);
-        if (!arrived.isEmpty()) {
-            client.later(0, this::deliver);
+        demand = (int) Math.min(Integer.MAX_VALUE, (long) demand + messages);
+        if (!received.isEmpty()) {
+            client.scheduleOnServer(0, this::deliver);
         }
     }
 
@@ -130,14 +130,14 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         require(!headersSent, "headers are sent twice");
         require(!closed, "headers are sent after close");
         headersSent = true;
-        client.sent(headers);
+        client.sendResponse(headers);
     }
 
     @Override
     public void sendMessage(A message) {
         SimThread.yieldPoint();
         requireOpen();
-        client.sent(SimMarshalling.bytes(method.streamResponse(message)));
+        client.sendResponse(SimMarshalling.bytes(method.streamResponse(message)));
     }
 
     @Override
@@ -146,8 +146,8 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
         require(!closed, "the call is closed twice");
         closed = true;
         if (!cancelled) {
-            streamWriter.clear();
-            client.closed(status, trailers);
+            streamWriter.flush();
+            client.sendClose(status, trailers);
         }
     }
 
@@ -158,14 +158,14 @@ final class SimServerCall<Q, A> extends ServerCall<Q, A> {
     }
 
     /// Enforces a precondition that gRPC also enforces.
-    private void require(boolean holds, String complaint) {
-        if (!holds) {
-            throw new IllegalStateException(method.getFullMethodName() + ": " + complaint);
+    private void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalStateException(method.getFullMethodName() + ": " + message);
         }
     }
 
     /// Returns whether the service's `startCall` is still running.
-    boolean isBeginning() {
+    boolean isStarting() {
         return listener == null;
     }
 

@@ -22,20 +22,24 @@ import java.util.concurrent.RejectedExecutionException;
 /// The client-facing gRPC services of a simulated member. They are the production services with only their threads
 /// replaced.
 ///
-/// @param watching the watch dispatcher, which the simulation must drive
-record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher watching, HandlerRegistry services) {
+/// @param watchDispatcher the watch dispatcher, which the simulation must drive
+record SimServices(
+        LocalNode localNode,
+        BlockingExecutor blockingExecutor,
+        WatchDispatcher watchDispatcher,
+        HandlerRegistry services) {
     /// The work that a real process runs on other threads.
     interface Executors {
         void run(Runnable task);
 
         /// Returns whether the executor's queue is full.
-        boolean isCrowded();
+        boolean isQueueFull();
 
         /// Returns whether a completed read is delayed before its response is sent.
-        boolean isHeldUp();
+        boolean shouldDelayRead();
 
-        /// Signals that [SimServices#watching] has work.
-        void watchesWait();
+        /// Signals that [SimServices#watchDispatcher] has work.
+        void wakeWatchDispatcher();
     }
 
     /// Shared by all members, because the simulation never reads the metrics.
@@ -46,36 +50,36 @@ record SimServices(LocalNode desk, BlockingExecutor longWork, WatchDispatcher wa
     static SimServices of(Engine engine, WatchFeed feed, SimLimits simLimits, TimeSource time, Executors executors) {
         var executor = new BlockingExecutor(
                 task -> {
-                    if (executors.isCrowded()) {
+                    if (executors.isQueueFull()) {
                         throw new RejectedExecutionException();
                     }
                     executors.run(task);
                 },
-                why -> {
+                error -> {
                     SimThread.yieldPoint(); // pending requests fail now
-                    engine.shutdown().fail(why);
+                    engine.shutdown().fail(error);
                 });
         var localNode = new LocalNode(engine, executor);
-        var member = WatchContext.of(localNode);
-        var watching = feed.join(
+        var watchContext = WatchContext.of(localNode);
+        var watchDispatcher = feed.attach(
                 engine.machine().store(),
                 revision -> new EventRing(simLimits.ringRevisions(), 1 << 20, revision),
-                member,
+                watchContext,
                 simLimits.watchLimits(),
                 ELECTION_NANOS,
-                new WatchDispatcher.Environment(time, executors::run, executors::watchesWait));
+                new WatchDispatcher.Environment(time, executors::run, executors::wakeWatchDispatcher));
         // Disable the read timeout, which uses real time and would make runs nondeterministic.
-        var limits = new RpcLimits(128, 1_500_000, RpcLimits.FOR_EVER, simLimits.unreadBytes());
+        var limits = new RpcLimits(128, 1_500_000, RpcLimits.NO_TIMEOUT, simLimits.unreadBytes());
         var node = DelayingNode.of(localNode, executors);
         var services = new Services(
                 node,
                 limits,
                 METRICS,
-                List.of(new WatchService(watching, limits, RequestInterceptor.NONE).definition()),
+                List.of(new WatchService(watchDispatcher, limits, RequestInterceptor.NONE).definition()),
                 executors::run);
-        var calls = new InProcessChannel();
-        var all = services.and(ConcurrencyServices.definitions(calls), node, METRICS);
-        calls.serve(all);
-        return new SimServices(localNode, executor, watching, all);
+        var inProcessChannel = new InProcessChannel();
+        var registry = services.withServices(ConcurrencyServices.definitions(inProcessChannel), node, METRICS);
+        inProcessChannel.serve(registry);
+        return new SimServices(localNode, executor, watchDispatcher, registry);
     }
 }

@@ -30,7 +30,7 @@ final class SimStreamWriter implements DirectConnection {
     private static final long MAX_PAUSE = 2 * EventQueue.SECOND;
 
     /// The gRPC status of a stream that is reset for using too many resources.
-    private static final Status CUT_OFF = Status.RESOURCE_EXHAUSTED.withDescription("Bandwidth exhausted");
+    private static final Status RESET_STATUS = Status.RESOURCE_EXHAUSTED.withDescription("Bandwidth exhausted");
 
     private final SimCall<?, ?> client;
     private final SimServerCall<?, ?> call;
@@ -42,9 +42,9 @@ final class SimStreamWriter implements DirectConnection {
     /// The writes that wait for the flow-control window, in order.
     private final ArrayDeque<Runnable> pendingWrites = new ArrayDeque<>();
 
-    private @Nullable Pieces response;
+    private @Nullable ChunkCollector response;
     /// The bytes so far of a message that is passed in parts.
-    private byte[] incomplete = {};
+    private byte[] partialMessage = {};
 
     private boolean inUse;
 
@@ -55,13 +55,13 @@ final class SimStreamWriter implements DirectConnection {
     }
 
     /// Runs a task on the event loop. A real one is another thread, which often finishes before the caller continues.
-    private void onLoop(Runnable task) {
+    private void runOnEventLoop(Runnable task) {
         SimThread.yieldPoint();
         if (tasks.isEmpty() && random.nextInt(4) != 0) {
             task.run();
         } else {
             tasks.add(task);
-            client.later(
+            client.scheduleOnServer(
                     random.nextInt(500) * EventQueue.MICROSECOND,
                     () -> tasks.remove().run());
         }
@@ -84,20 +84,20 @@ final class SimStreamWriter implements DirectConnection {
     /// Flushes all waiting writes if the window is open. gRPC does not hold back queued messages either.
     void resume() {
         if (client.isWindowOpen()) {
-            clear();
+            flush();
         }
     }
 
     /// Flushes all waiting writes, regardless of the window.
-    void clear() {
+    void flush() {
         while (!pendingWrites.isEmpty()) {
             pendingWrites.remove().run();
         }
     }
 
     /// Releases pending output after the client has disconnected and the service has been notified.
-    void cancelled() {
-        clear();
+    void onCancelled() {
+        flush();
         if (response != null) {
             response.drop();
         }
@@ -106,8 +106,8 @@ final class SimStreamWriter implements DirectConnection {
     // Called by the service
 
     @Override
-    public int beginning() {
-        return call.isBeginning() ? STREAM : 0;
+    public int startingStreamId() {
+        return call.isStarting() ? STREAM : 0;
     }
 
     private void requireOpen(int stream) {
@@ -116,16 +116,16 @@ final class SimStreamWriter implements DirectConnection {
     }
 
     @Override
-    public void pass(int stream, Frames messages, Runnable gone) {
-        onLoop(() -> {
+    public void sendFrames(int stream, Frames messages, Runnable onSent) {
+        runOnEventLoop(() -> {
             requireOpen(stream);
             inUse = true;
             for (byte[] message : split(messages)) {
-                pendingWrites.add(() -> client.sent(message));
+                pendingWrites.add(() -> client.sendResponse(message));
             }
-            pendingWrites.add(gone);
+            pendingWrites.add(onSent);
             if (call.isCancelled()) {
-                clear();
+                flush();
             } else {
                 resume();
             }
@@ -133,75 +133,75 @@ final class SimStreamWriter implements DirectConnection {
     }
 
     private List<byte[]> split(Frames messages) {
-        var all = new ByteArrayOutputStream();
-        int begun = incomplete.length == 0 ? 0 : -1;
-        all.writeBytes(incomplete);
-        incomplete = new byte[0];
-        messages.before().forEach(all::writeBytes);
-        all.write(messages.bytes(), 0, messages.length());
-        var in = ByteBuffer.wrap(all.toByteArray());
+        var buffer = new ByteArrayOutputStream();
+        int messageCount = partialMessage.length == 0 ? 0 : -1;
+        buffer.writeBytes(partialMessage);
+        partialMessage = new byte[0];
+        messages.leadingArrays().forEach(buffer::writeBytes);
+        buffer.write(messages.bytes(), 0, messages.length());
+        var in = ByteBuffer.wrap(buffer.toByteArray());
         var parts = new ArrayList<byte[]>();
         while (in.hasRemaining()) {
             require(in.get() == 0, "a message is compressed");
             int length = in.getInt();
-            begun++;
+            messageCount++;
             require(length >= 0, "a message length is not as declared");
             if (length > in.remaining()) {
-                incomplete = Arrays.copyOfRange(in.array(), in.position() - Frames.PREFIX_BYTES, in.limit());
+                partialMessage = Arrays.copyOfRange(in.array(), in.position() - Frames.PREFIX_BYTES, in.limit());
                 break;
             }
             var part = new byte[length];
             in.get(part);
             parts.add(part);
         }
-        require(begun == messages.number(), "the message count is not as declared");
+        require(messageCount == messages.messageCount(), "the message count is not as declared");
         return parts;
     }
 
-    private static void require(boolean holds, String complaint) {
-        if (!holds) {
-            throw new IllegalStateException(complaint);
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalStateException(message);
         }
     }
 
     @Override
-    public void after(Runnable what) {
-        onLoop(what);
+    public void runAfterWrites(Runnable action) {
+        runOnEventLoop(action);
     }
 
     @Override
-    public void together(Runnable sending) {
-        onLoop(sending);
+    public void runBatched(Runnable task) {
+        runOnEventLoop(task);
     }
 
     @Override
     public void send(int stream, int size, Source source) {
-        onLoop(() -> {
+        runOnEventLoop(() -> {
             requireOpen(stream);
-            var pieces = new Pieces(size, source);
-            response = pieces;
+            var collector = new ChunkCollector(size, source);
+            response = collector;
             if (call.isCancelled()) {
-                pieces.drop();
+                collector.drop();
             } else {
-                client.later(0, pieces::resume);
+                client.scheduleOnServer(0, collector::resume);
             }
         });
     }
 
     @Override
-    public void unsent(int change) {
+    public void adjustUnsentBytes(int delta) {
         SimThread.yieldPoint();
-        client.unsent(change);
+        client.addUnsentBytes(delta);
     }
 
     /// Starts the call immediately; a simulated connection has no limit on concurrent responses.
     @Override
-    public void whenRoom(ScheduledCall scheduledCall) {
+    public void startWhenWritable(ScheduledCall scheduledCall) {
         scheduledCall.begin();
     }
 
     /// Collects the chunks of one response and delivers them to the client as a single message.
-    private final class Pieces implements ChunkConsumer {
+    private final class ChunkCollector implements ChunkConsumer {
         private final int size;
         private final Source source;
         private final ByteArrayOutputStream received = new ByteArrayOutputStream();
@@ -209,61 +209,61 @@ final class SimStreamWriter implements DirectConnection {
         /// The number of chunks that the client reads before it pauses; negative if it does not pause.
         private int chunksUntilPause = random.nextInt(SLOW_CLIENT_ONE_IN) == 0 ? random.nextInt(3) : -1;
 
-        private boolean over;
+        private boolean finished;
 
-        Pieces(int size, Source source) {
+        ChunkCollector(int size, Source source) {
             this.size = size;
             this.source = source;
         }
 
         void resume() {
-            if (over) {
+            if (finished) {
                 return;
             }
             if (chunksUntilPause-- == 0) {
-                client.later(random.nextLong(MAX_PAUSE), this::resume);
+                client.scheduleOnServer(random.nextLong(MAX_PAUSE), this::resume);
             } else {
-                source.next(1 + random.nextInt(chunksUntilPause < 0 ? MAX_CHUNK_BYTES : SMALL_CHUNK_BYTES), this);
+                source.dependent(1 + random.nextInt(chunksUntilPause < 0 ? MAX_CHUNK_BYTES : SMALL_CHUNK_BYTES), this);
             }
         }
 
         @Override
-        public void piece(byte[] piece, int length, boolean last) {
-            onLoop(() -> {
-                if (!over) {
-                    add(piece, length, last);
+        public void onChunk(byte[] chunk, int length, boolean last) {
+            runOnEventLoop(() -> {
+                if (!finished) {
+                    add(chunk, length, last);
                 }
             });
         }
 
-        private void add(byte[] piece, int length, boolean last) {
-            received.write(piece, 0, length);
+        private void add(byte[] chunk, int length, boolean last) {
+            received.write(chunk, 0, length);
             require(
                     length > 0 && received.size() <= size && last == (received.size() == size),
                     "a message length is not as declared");
             if (last) {
-                over = true;
-                client.sent(received.toByteArray());
-                source.sent();
+                finished = true;
+                client.sendResponse(received.toByteArray());
+                source.onSent();
             } else {
                 resume();
             }
         }
 
         @Override
-        public void none() {
-            onLoop(() -> {
-                if (!over) {
-                    client.closed(CUT_OFF, new Metadata());
-                    call.cancelled();
+        public void onFailure() {
+            runOnEventLoop(() -> {
+                if (!finished) {
+                    client.sendClose(RESET_STATUS, new Metadata());
+                    call.onCancelled();
                 }
             });
         }
 
         void drop() {
-            if (!over) {
-                over = true;
-                source.dropped();
+            if (!finished) {
+                finished = true;
+                source.onDropped();
             }
         }
     }

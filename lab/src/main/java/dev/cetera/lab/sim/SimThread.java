@@ -35,17 +35,17 @@ final class SimThread {
     private final Worker worker;
 
     /// Whether it is the worker's turn. The simulation thread sets it, and the worker clears it.
-    private volatile boolean working;
+    private volatile boolean workerRunning;
 
-    private volatile boolean over;
+    private volatile boolean finished;
     private volatile @Nullable Throwable failure;
-    private boolean begun;
+    private boolean started;
 
     /// Whether the worker is running out of turn to release a lock. Confined to the worker.
-    private boolean outOfTurn;
+    private boolean runningUnscheduled;
 
     /// How often the simulation thread waited for a lock that the worker held.
-    private int waits;
+    private int lockWaits;
 
     SimThread(Runnable work) {
         worker = new Worker(this, () -> run(work));
@@ -54,12 +54,12 @@ final class SimThread {
     private void run(Runnable work) {
         try {
             work.run();
-        } catch (Throwable thrown) {
-            failure = thrown;
+        } catch (Throwable error) {
+            failure = error;
         } finally {
-            awaitTurn();
-            over = true;
-            working = false;
+            awaitResume();
+            finished = true;
+            workerRunning = false;
             LockSupport.unpark(simulation);
         }
     }
@@ -73,23 +73,23 @@ final class SimThread {
 
     private void pause() {
         // A worker that runs out of turn has no turn to give back, and its next turn may already have begun.
-        if (working && !outOfTurn) {
-            working = false;
+        if (workerRunning && !runningUnscheduled) {
+            workerRunning = false;
             LockSupport.unpark(simulation);
         }
-        outOfTurn = awaitTurn();
-        if (outOfTurn) {
-            waits++;
+        runningUnscheduled = awaitResume();
+        if (runningUnscheduled) {
+            lockWaits++;
         }
     }
 
     /// Waits for the worker's turn.
     ///
     /// @return true if the worker must run out of turn because the simulation thread is blocked on its lock
-    private boolean awaitTurn() {
-        while (!working) {
+    private boolean awaitResume() {
+        while (!workerRunning) {
             LockSupport.parkNanos(this, POLL_NANOS);
-            if (!working && mayWait() && waitsForUs()) {
+            if (!workerRunning && isSimulationBlocked() && isSimulationBlockedOnWorker()) {
                 return true;
             }
         }
@@ -97,12 +97,12 @@ final class SimThread {
     }
 
     /// Checks cheaply whether the simulation thread is blocked. May still return true just after the lock was released.
-    private boolean mayWait() {
+    private boolean isSimulationBlocked() {
         return LockSupport.getBlocker(simulation) instanceof AbstractOwnableSynchronizer
                 || simulation.getState() == Thread.State.BLOCKED;
     }
 
-    private boolean waitsForUs() {
+    private boolean isSimulationBlockedOnWorker() {
         var info = THREADS.getThreadInfo(simulation.threadId());
         return info != null && info.getLockOwnerId() == worker.threadId();
     }
@@ -114,38 +114,38 @@ final class SimThread {
     /// @return false if the work has finished
     /// @throws Throwable if the work threw it
     boolean step() throws Throwable {
-        handOver();
-        var thrown = failure;
-        if (over && thrown != null) {
-            throw thrown;
+        resumeWorker();
+        var error = failure;
+        if (finished && error != null) {
+            throw error;
         }
-        return !over;
+        return !finished;
     }
 
-    private void handOver() {
-        if (over) {
+    private void resumeWorker() {
+        if (finished) {
             return;
         }
-        working = true;
-        if (begun) {
+        workerRunning = true;
+        if (started) {
             LockSupport.unpark(worker);
         } else {
-            begun = true;
+            started = true;
             worker.start();
         }
-        while (working) {
+        while (workerRunning) {
             LockSupport.park(this);
         }
     }
 
     /// Runs the work to completion, which is quick once its disk is powered off.
     void finish() {
-        while (begun && !over) {
-            handOver();
+        while (started && !finished) {
+            resumeWorker();
         }
     }
 
-    int waits() {
-        return waits;
+    int lockWaits() {
+        return lockWaits;
     }
 }

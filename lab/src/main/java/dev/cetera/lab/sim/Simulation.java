@@ -55,11 +55,11 @@ public final class Simulation {
     private static final int INDEX_DIVISOR = 10;
     private static final int BIT_FLIPS_ONE_IN = 8;
     private static final int INDEX_FAULT_ONE_IN = 4;
-    private static final int MAX_TURNS_TO_START = 10_000;
+    private static final int MAX_ITERATIONS = 10_000;
 
     private final Random random;
     private final Requests requests;
-    private final UnaryOperator<FakeDisk> sabotage;
+    private final UnaryOperator<FakeDisk> diskDecorator;
     private final SimLimits simLimits;
     private final Map<String, Integer> indexEvents = new TreeMap<>();
     private final IndexChecks indexChecks =
@@ -78,7 +78,7 @@ public final class Simulation {
     private int crashes;
     private boolean compactionDue;
     private boolean published;
-    private long lastChange;
+    private long lastWatchedRevision;
 
     /// A request that has no response yet.
     private static final class Pending {
@@ -106,12 +106,12 @@ public final class Simulation {
         }
     }
 
-    private Simulation(long seed, UnaryOperator<FakeDisk> sabotage) {
+    private Simulation(long seed, UnaryOperator<FakeDisk> diskDecorator) {
         this.random = new Random(seed);
         this.requests = new Requests(random);
-        this.sabotage = sabotage;
-        this.disk = sabotage.apply(new FakeDisk(random.nextLong()));
-        this.simLimits = SimLimits.any(new Random(~seed), INDEX_DIVISOR);
+        this.diskDecorator = diskDecorator;
+        this.disk = diskDecorator.apply(new FakeDisk(random.nextLong()));
+        this.simLimits = SimLimits.random(new Random(~seed), INDEX_DIVISOR);
     }
 
     /// Runs one seed.
@@ -122,12 +122,12 @@ public final class Simulation {
     }
 
     /// Runs one seed on disks that inject a bug, to test that the checks detect it.
-    static Report run(long seed, UnaryOperator<FakeDisk> sabotage) {
-        var simulation = new Simulation(seed, sabotage);
+    static Report run(long seed, UnaryOperator<FakeDisk> diskDecorator) {
+        var simulation = new Simulation(seed, diskDecorator);
         try {
             return simulation.run();
-        } catch (Exception | Error failed) {
-            throw SimulationFailure.alone(seed, () -> run(seed, sabotage), failed, simulation.disk);
+        } catch (Exception | Error e) {
+            throw SimulationFailure.ofStorageSimulation(seed, () -> run(seed, diskDecorator), e, simulation.disk);
         }
     }
 
@@ -135,16 +135,16 @@ public final class Simulation {
         if (simLimits.smallPages()) {
             SimLimits.putSmallPages(disk);
         }
-        int lives = 2 + random.nextInt(4);
-        for (int life = 0; life < lives; life++) {
+        int restarts = 2 + random.nextInt(4);
+        for (int cycle = 0; cycle < restarts; cycle++) {
             runUntilStopped();
         }
         var member = restart();
         finish(member);
         member.close();
-        indexChecks.closed();
+        indexChecks.checkClosed();
         if (random.nextInt(BIT_FLIPS_ONE_IN) == 0) {
-            new BitFlips().tryDatabase("the member", disk, random, this::openCopy);
+            new BitFlips().checkBackendFlips("the member", disk, random, this::openCopy);
         }
         return new Report(acknowledged, crashes, indexEvents);
     }
@@ -160,7 +160,7 @@ public final class Simulation {
             int steps = random.nextInt(400);
             for (int i = 0; i < steps; i++) {
                 step(member);
-                indexChecks.stepped(member.machine());
+                indexChecks.afterStep(member.machine());
             }
             if (random.nextInt(4) == 0) {
                 finish(member);
@@ -168,15 +168,15 @@ public final class Simulation {
             }
         } catch (SimulatedCrash _) {
             crashes++;
-        } catch (IOException stopped) {
+        } catch (IOException e) {
             // The member must stop on a disk error, and for no other reason.
             if (fault == null || fault == Fault.CRASH) {
-                throw stopped;
+                throw e;
             }
             crashes++;
         }
         boolean killed = random.nextInt(3) == 0;
-        disk = sabotage.apply(killed ? disk.kill() : disk.crash());
+        disk = diskDecorator.apply(killed ? disk.kill() : disk.crash());
         var damage = killed || random.nextInt(INDEX_FAULT_ONE_IN) != 0 ? null : indexFaults.inject(disk, random);
         if (damage != null) {
             indexEvents.merge(damage.name(), 1, Integer::sum);
@@ -187,7 +187,7 @@ public final class Simulation {
     private Engine openCopy(FakeDisk copy) throws IOException {
         var environment = NodeEnvironment.of(time, RaftTransport.NONE, PeerClient.NONE, SimServices.METRICS, 0, _ -> {})
                 .withWalOptions(new WalOptions(6_000))
-                .withSizes(simLimits.sizes());
+                .withLimits(simLimits.nodeLimits());
         return Engine.open(copy, config(), _ -> {}, environment);
     }
 
@@ -203,10 +203,10 @@ public final class Simulation {
     private Engine restart() throws Exception {
         published = false;
         compactionDue = false;
-        lastChange = 0;
-        long logged = logEnd();
+        lastWatchedRevision = 0;
+        long lastWalIndex = recoverableWalIndex();
         var visibility = new VisibilityCheck(
-                indexChecks.beforeStart(disk), this::changed, () -> indexEvents.merge("spill", 1, Integer::sum));
+                indexChecks.beforeStart(disk), this::onChanges, () -> indexEvents.merge("spill", 1, Integer::sum));
         var member = Engine.open(
                 visibility,
                 config(),
@@ -217,31 +217,33 @@ public final class Simulation {
                                 PeerClient.NONE,
                                 SimServices.METRICS,
                                 random.nextLong(),
-                                broken -> {
-                                    throw new IllegalStateException(broken);
+                                error -> {
+                                    throw new IllegalStateException(error);
                                 })
                         .withWalOptions(new WalOptions(6_000))
-                        .withSizes(simLimits.sizes())
-                        .withContinueSoon(_ -> compactionDue = true)
-                        .withPublished(() -> published = true));
-        indexChecks.started(member.machine());
+                        .withLimits(simLimits.nodeLimits())
+                        .withCompactionScheduler(_ -> compactionDue = true)
+                        .withOnPublished(() -> published = true));
+        indexChecks.afterStart(member.machine());
         visibility.observe(member.machine().store());
-        indexFaults.remember(disk);
-        long contained = member.machine().backend().consistentIndex();
+        indexFaults.saveCopy(disk);
+        long consistentIndex = member.machine().backend().consistentIndex();
         member.timers().tick();
-        for (int turns = 0; !published; turns++) {
-            check(turns < MAX_TURNS_TO_START, "the member doesn't come up");
-            if (turns % 100 == 99) {
+        for (int iterations = 0; !published; iterations++) {
+            check(iterations < MAX_ITERATIONS, "the member doesn't come up");
+            if (iterations % 100 == 99) {
                 member.timers().tick();
                 retryAfterFullDisk(member);
             }
             for (var stage : Engine.Stage.values()) {
-                member.turn(stage);
+                member.runBatch(stage);
             }
         }
         reconcile(member);
         // A single member continues from its backend regardless, so a lost WAL entry would otherwise go unnoticed.
-        check(contained <= logged, "the WAL ends at entry " + logged + ", but the backend is at " + contained);
+        check(
+                consistentIndex <= lastWalIndex,
+                "the WAL ends at entry " + lastWalIndex + ", but the backend is at " + consistentIndex);
         return member;
     }
 
@@ -255,14 +257,15 @@ public final class Simulation {
     }
 
     /// Returns the index of the last entry that the member will recover from its WAL.
-    private long logEnd() throws IOException {
-        if (!Wal.exists(disk, Host.LOG)) {
+    private long recoverableWalIndex() throws IOException {
+        if (!Wal.exists(disk, Host.WAL_DIR)) {
             return 0;
         }
-        var snapshot = Wal.validSnapshots(disk, Host.LOG).stream()
+        var snapshot = Wal.validSnapshots(disk, Host.WAL_DIR).stream()
                 .max(Comparator.comparingLong(Wal.SnapshotMark::index))
                 .orElse(Wal.SnapshotMark.NONE);
-        return snapshot.index() + Wal.read(disk, Host.LOG, snapshot).entries().size();
+        return snapshot.index()
+                + Wal.read(disk, Host.WAL_DIR, snapshot).entries().size();
     }
 
     /// Returns the configuration. After some crashes it has `--force-new-cluster`, which must lose nothing on a
@@ -294,10 +297,12 @@ public final class Simulation {
     /// Finds the prefix of the unacknowledged requests that survived the restart, and fails if none matches.
     private void reconcile(Engine member) throws IOException {
         // Requests with an expected result are already in the model.
-        var unanswered = pending.stream().filter(one -> one.expected == null).toList();
+        var unacknowledged = pending.stream()
+                .filter(pendingRequest -> pendingRequest.expected == null)
+                .toList();
         pending.clear();
         var candidate = model.copy();
-        for (int taken = 0; ; taken++) {
+        for (int appliedCount = 0; ; appliedCount++) {
             var difference = difference(candidate, member);
             if (difference == null) {
                 model = candidate;
@@ -305,10 +310,10 @@ public final class Simulation {
                 return;
             }
             check(
-                    taken < unanswered.size(),
+                    appliedCount < unacknowledged.size(),
                     "after a restart the state matches no prefix of the requests; with all of them applied: "
                             + difference);
-            candidate.apply(unanswered.get(taken).request);
+            candidate.apply(unacknowledged.get(appliedCount).request);
         }
     }
 
@@ -318,10 +323,10 @@ public final class Simulation {
         if (view.revision() != expected.revision()) {
             return "revision " + view.revision() + " instead of " + expected.revision();
         }
-        if (view.compactRevision() != expected.compacted()) {
-            return "compacted at " + view.compactRevision() + " instead of " + expected.compacted();
+        if (view.compactRevision() != expected.compactRevision()) {
+            return "compacted at " + view.compactRevision() + " instead of " + expected.compactRevision();
         }
-        var lessor = member.machine().leases();
+        var lessor = member.machine().lessor();
         if (!lessor.list().stream()
                 .sorted()
                 .toList()
@@ -333,41 +338,41 @@ public final class Simulation {
             var keys = lessor.timeToLiveWithKeys(lease, 0).keys().stream()
                     .map(ByteString::copyFrom)
                     .toList();
-            if (!keys.equals(List.copyOf(expected.attached(lease)))) {
-                return "keys " + keys + " on lease " + lease + " instead of " + expected.attached(lease);
+            if (!keys.equals(List.copyOf(expected.attachedKeys(lease)))) {
+                return "keys " + keys + " on lease " + lease + " instead of " + expected.attachedKeys(lease);
             }
         }
         return differenceAt(expected, member, expected.revision());
     }
 
     private static @Nullable String differenceAt(Model expected, Engine member, long revision) throws IOException {
-        var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).at(revision);
-        if (!(member.machine().store().range(query) instanceof Outcome.Done<RangeResult>(var found))) {
+        var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).atRevision(revision);
+        if (!(member.machine().store().range(query) instanceof Outcome.Success<RangeResult>(var result))) {
             return "revision " + revision + " can't be read";
         }
-        var wanted = List.copyOf(expected.at(revision).values());
-        if (found.kvs().size() != wanted.size()) {
-            return found.kvs().size() + " keys at revision " + revision + " instead of " + wanted.size();
+        var expectedKvs = List.copyOf(expected.keysAt(revision).values());
+        if (result.kvs().size() != expectedKvs.size()) {
+            return result.kvs().size() + " keys at revision " + revision + " instead of " + expectedKvs.size();
         }
-        for (int i = 0; i < wanted.size(); i++) {
-            var kv = ByteString.copyFrom(found.kvs().get(i).encoded());
-            if (!kv.equals(wanted.get(i).toByteString())) {
-                return "at revision " + revision + " " + found.kvs().get(i) + " instead of " + wanted.get(i);
+        for (int i = 0; i < expectedKvs.size(); i++) {
+            var kv = ByteString.copyFrom(result.kvs().get(i).encoded());
+            if (!kv.equals(expectedKvs.get(i).toByteString())) {
+                return "at revision " + revision + " " + result.kvs().get(i) + " instead of " + expectedKvs.get(i);
             }
         }
         return null;
     }
 
     private void checkHistory(Engine member) throws IOException {
-        long from = Math.max(1, model.compacted());
+        long from = Math.max(1, model.compactRevision());
         for (int i = 0; i < 3; i++) {
             long revision = from + random.nextLong(model.revision() - from + 1);
             var difference = differenceAt(model, member, revision);
             check(difference == null, String.valueOf(difference));
         }
         var hash = model.hash();
-        if (hash != null && member.machine().store().hashKv(0) instanceof Outcome.Done<KvHash>(var found)) {
-            check(found.hash() == hash, "HashKV " + found.hash() + " instead of " + hash);
+        if (hash != null && member.machine().store().hashKv(0) instanceof Outcome.Success<KvHash>(var result)) {
+            check(result.hash() == hash, "HashKV " + result.hash() + " instead of " + hash);
         }
     }
 
@@ -400,28 +405,28 @@ public final class Simulation {
             }
             default -> {
                 var stages = Engine.Stage.values();
-                member.turn(stages[random.nextInt(stages.length)]);
+                member.runBatch(stages[random.nextInt(stages.length)]);
             }
         }
     }
 
     private void propose(Engine member) {
         var request = requests.next(model.revision());
-        var one = new Pending(request.clone().build());
-        pending.add(one);
+        var pendingRequest = new Pending(request.clone().build());
+        pending.add(pendingRequest);
         member.proposer().propose(request, new Callback<>() {
             @Override
-            public void done(Outcome<?> outcome) {
+            public void onSuccess(Outcome<?> outcome) {
                 acknowledge(
-                        one,
-                        outcome instanceof Outcome.Done<?>(DeferredResponse deferred) ? readAll(deferred) : outcome);
+                        pendingRequest,
+                        outcome instanceof Outcome.Success<?>(DeferredResponse deferred) ? readAll(deferred) : outcome);
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal error) {
                 // The request was rejected before it was proposed. One with an unknown outcome stays pending.
-                if (why != Refusal.STOPPED && why != Refusal.TIMED_OUT) {
-                    pending.remove(one);
+                if (error != Refusal.STOPPED && error != Refusal.TIMED_OUT) {
+                    pending.remove(pendingRequest);
                 }
             }
         });
@@ -429,48 +434,50 @@ public final class Simulation {
 
     private static Outcome<?> readAll(DeferredResponse deferred) {
         try {
-            return new Outcome.Done<>(deferred.readAll());
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return new Outcome.Success<>(deferred.readAll());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /// Checks a response, which implies that this request and all earlier ones were applied.
-    private void acknowledge(Pending one, Outcome<?> outcome) {
-        if (one.expected == null) {
+    private void acknowledge(Pending pendingRequest, Outcome<?> outcome) {
+        if (pendingRequest.expected == null) {
             for (var earlier : pending) {
                 if (earlier.expected == null) {
                     earlier.expected = model.apply(earlier.request);
                 }
-                if (earlier == one) {
+                if (earlier == pendingRequest) {
                     break;
                 }
             }
         }
         acknowledged++;
         check(
-                outcome.equals(one.expected),
-                "the response to " + one.request + " is " + outcome + ", not " + one.expected);
-        pending.remove(one);
+                outcome.equals(pendingRequest.expected),
+                "the response to " + pendingRequest.request + " is " + outcome + ", not " + pendingRequest.expected);
+        pending.remove(pendingRequest);
     }
 
-    private void changed(Changes changes) {
-        check(changes.revision() > lastChange, "watchers see revision " + changes.revision() + " after " + lastChange);
-        lastChange = changes.revision();
+    private void onChanges(Changes changes) {
+        check(
+                changes.revision() > lastWatchedRevision,
+                "watchers see revision " + changes.revision() + " after " + lastWatchedRevision);
+        lastWatchedRevision = changes.revision();
     }
 
     /// Runs until no request is outstanding, then compares the member with the model.
     private void finish(Engine member) throws Exception {
         boolean busy = true;
-        for (int turns = 0; busy; turns++) {
-            check(turns < MAX_TURNS_TO_START, pending.size() + " requests or a compaction never end");
+        for (int iterations = 0; busy; iterations++) {
+            check(iterations < MAX_ITERATIONS, pending.size() + " requests or a compaction never end");
             time.nanos += 1_000_000L; // work deferred by a full disk is retried only after some time
-            if (turns % 100 == 99) {
+            if (iterations % 100 == 99) {
                 member.timers().commit(); // writes may be waiting for the periodic commit
                 retryAfterFullDisk(member);
             }
             for (var stage : Engine.Stage.values()) {
-                member.turn(stage);
+                member.runBatch(stage);
             }
             busy = compactionDue || !pending.isEmpty();
             if (compactionDue) {
@@ -482,15 +489,15 @@ public final class Simulation {
         check(difference == null, String.valueOf(difference));
         checkHistory(member);
         member.machine().backend().commit();
-        var fault = BackendInvariants.fault(
+        var fault = BackendInvariants.findViolation(
                 member.machine().backend(), member.state().membership());
         check(fault.isEmpty(), fault.orElse(""));
         IndexChecks.verify(member.machine());
     }
 
-    private static void check(boolean holds, String complaint) {
-        if (!holds) {
-            throw new AssertionError(complaint);
+    private static void check(boolean condition, String message) {
+        if (!condition) {
+            throw new AssertionError(message);
         }
     }
 }

@@ -29,7 +29,7 @@ public final class SimulationFailure extends AssertionError {
         super(
                 "seed " + seed + ", " + members + " members: "
                         + (cause instanceof AssertionError ? cause.getMessage() : cause.toString())
-                        + "; replay it with '" + replay(seed, members) + "'. Trace:\n" + artifacts.lastLines(),
+                        + "; replay it with '" + replayCommand(seed, members) + "'. Trace:\n" + artifacts.lastLines(),
                 cause);
         this.seed = seed;
         this.members = members;
@@ -39,20 +39,20 @@ public final class SimulationFailure extends AssertionError {
 
     /// Creates the failure of a storage simulation. It has no trace, so the number of disk operations shows whether
     /// a replay matches.
-    static SimulationFailure alone(long seed, Runnable rerun, Throwable cause, FakeDisk disk) {
-        var nothing = new History(List.of(), List.of(), false, 1);
-        var artifacts = new Artifacts("(there is no trace)\n", nothing, Map.of("alone", disk), disk.operations());
+    static SimulationFailure ofStorageSimulation(long seed, Runnable rerun, Throwable cause, FakeDisk disk) {
+        var emptyHistory = new History(List.of(), List.of(), false, 1);
+        var artifacts = new Artifacts("(there is no trace)\n", emptyHistory, Map.of("alone", disk), disk.operations());
         return new SimulationFailure(seed, 1, _ -> rerun.run(), cause, artifacts);
     }
 
-    static String replay(long seed, int members) {
+    static String replayCommand(long seed, int members) {
         return "bin/lab sim --members " + members + " --seed " + seed + " --seeds 1";
     }
 
     /// Reruns the seed and returns whether it fails with the same trace hash.
     ///
     /// @param reader receives the full trace
-    boolean recurs(Trace.Reader reader) {
+    boolean isReproducible(Trace.Reader reader) {
         try {
             rerun.accept(reader);
             return false;
@@ -69,7 +69,7 @@ public final class SimulationFailure extends AssertionError {
         return members;
     }
 
-    Artifacts remains() {
+    Artifacts artifacts() {
         return artifacts;
     }
 }

@@ -35,10 +35,10 @@ final class SnapshotTransfer {
 
         boolean isCut();
 
-        Message.InstallSnapshot onTheWire(Message.InstallSnapshot message) throws MalformedException;
+        Message.InstallSnapshot encodeAndDecode(Message.InstallSnapshot message) throws MalformedException;
 
-        /// See [Network.Tap#completing].
-        void completing();
+        /// See [Network.Tap#beforeSnapshotInstall].
+        void beforeInstall();
 
         void count(String event);
     }
@@ -54,7 +54,7 @@ final class SnapshotTransfer {
     private final Random random;
     private final Link link;
     private final Host sender;
-    private final int senderLife;
+    private final int senderIncarnation;
     private final OutgoingSnapshot snapshot;
 
     /// Both null in etcd's protocol.
@@ -63,7 +63,7 @@ final class SnapshotTransfer {
     private @Nullable TransferManifest manifest;
 
     /// The incarnation of the receiver that got the first bytes, or -1.
-    private int receiverLife = -1;
+    private int receiverIncarnation = -1;
 
     /// The bytes of a resumable transfer as the receiver last got them.
     private byte[] delivered = {};
@@ -83,13 +83,13 @@ final class SnapshotTransfer {
         this.random = random;
         this.link = link;
         this.sender = sender;
-        this.senderLife = sender.life();
+        this.senderIncarnation = sender.incarnation();
         this.snapshot = snapshot;
     }
 
     /// Begins the transfer, which fails if there is no receiver.
-    void start(@Nullable Host to) {
-        if (to == null) {
+    void start(@Nullable Host receiver) {
+        if (receiver == null) {
             end(false);
             return;
         }
@@ -98,92 +98,93 @@ final class SnapshotTransfer {
             source = resumable;
             manifest = new TransferManifest(
                     message.term(), message.snapshot().meta().index(), random.nextLong(), resumable.partSizes());
-            delivered = new byte[Math.toIntExact(manifest.bytes())];
+            delivered = new byte[Math.toIntExact(manifest.totalBytes())];
         }
-        sender.soon(senderLife, link.delay(), () -> new Connection(to).begin());
+        sender.schedule(senderIncarnation, link.delay(), () -> new Connection(receiver).connect());
     }
 
-    private void end(boolean arrived) {
+    private void end(boolean succeeded) {
         if (!ended) {
             ended = true;
             close(snapshot.database());
             long member = snapshot.message().to();
-            sender.soon(
-                    senderLife,
+            sender.schedule(
+                    senderIncarnation,
                     EventQueue.MILLISECOND,
-                    () -> sender.engine().receiver().snapshotDelivered(member, arrived));
+                    () -> sender.engine().receiver().snapshotDelivered(member, succeeded));
         }
     }
 
     private void close(@Nullable Closeable closeable) {
         try (var _ = closeable) {
             // Closing twice is harmless.
-        } catch (IOException | UncheckedIOException | SimulatedCrash alreadyOver) {
-            trace.add(sender.name, "can't close a transfer:", String.valueOf(alreadyOver.getMessage()));
+        } catch (IOException | UncheckedIOException | SimulatedCrash e) {
+            trace.add(sender.name, "can't close a transfer:", String.valueOf(e.getMessage()));
         }
     }
 
     /// One attempt, to one incarnation of the receiver.
     private final class Connection {
-        private final Host to;
-        private final int life;
-        private final boolean breaks = random.nextInt(manifest == null ? 6 : 3) == 0;
-        private final boolean lacksEnd = !breaks && random.nextInt(12) == 0;
+        private final Host receiver;
+        private final int incarnation;
+        private final boolean disconnects = random.nextInt(manifest == null ? 6 : 3) == 0;
+        private final boolean dropsLastChunk = !disconnects && random.nextInt(12) == 0;
         private final List<byte[]> chunks = new ArrayList<>();
         private @Nullable SnapshotSink sink;
-        private boolean over;
+        private boolean finished;
 
-        Connection(Host to) {
-            this.to = to;
-            this.life = to.life();
+        Connection(Host receiver) {
+            this.receiver = receiver;
+            this.incarnation = receiver.incarnation();
         }
 
         /// Runs on the sender. It reads all bytes now, so the chunks can arrive after its crash.
-        void begin() {
+        void connect() {
             byte[] bytes;
             try {
                 bytes = read();
-            } catch (IOException failed) {
-                trace.add(sender.name, "can't read the snapshot:", String.valueOf(failed.getMessage()));
+            } catch (IOException e) {
+                trace.add(sender.name, "can't read the snapshot:", String.valueOf(e.getMessage()));
                 finish(false);
                 return;
             }
             senderDamaged |= sender.indexChecks().isDamaged();
-            next(() -> open(bytes));
+            scheduleOnReceiver(() -> open(bytes));
         }
 
         private byte[] read() throws IOException {
-            var all = ByteBuffer.allocate(
-                    Math.toIntExact(manifest == null ? snapshot.database().size() : manifest.bytes()));
-            while (all.hasRemaining()) {
-                var chunk = all.slice(all.position(), Math.min(CHUNK_BYTES, all.remaining()));
-                int read = source == null ? snapshot.database().read(chunk) : source.readParts(all.position(), chunk);
-                all.position(all.position() + read);
+            var buffer = ByteBuffer.allocate(
+                    Math.toIntExact(manifest == null ? snapshot.database().size() : manifest.totalBytes()));
+            while (buffer.hasRemaining()) {
+                var chunk = buffer.slice(buffer.position(), Math.min(CHUNK_BYTES, buffer.remaining()));
+                int bytesRead =
+                        source == null ? snapshot.database().read(chunk) : source.readParts(buffer.position(), chunk);
+                buffer.position(buffer.position() + bytesRead);
             }
-            return all.array();
+            return buffer.array();
         }
 
         /// Runs a step on the receiver after the network's delay.
-        private void next(EventQueue.Action step) {
-            eventQueue.in(link.delay(), () -> {
-                if (to.isUp() && to.scheduler.isPaused()) {
-                    next(step);
-                } else if (!to.isUp()
-                        || to.life() != life
+        private void scheduleOnReceiver(EventQueue.Action step) {
+            eventQueue.schedule(link.delay(), () -> {
+                if (receiver.isUp() && receiver.scheduler.isPaused()) {
+                    scheduleOnReceiver(step);
+                } else if (!receiver.isUp()
+                        || receiver.incarnation() != incarnation
                         || link.isCut()
-                        || !to.scheduler.now(life, () -> refusing(step))) {
+                        || !receiver.scheduler.runNow(incarnation, () -> runCatchingRejection(step))) {
                     interrupt();
                 }
             });
         }
 
-        private void refusing(EventQueue.Action step) throws Exception {
+        private void runCatchingRejection(EventQueue.Action step) throws Exception {
             try {
-                step.happen();
-            } catch (IOException refused) {
-                trace.add(to.name, "refuses the snapshot:", String.valueOf(refused.getMessage()));
-                if (source != null && refused instanceof CorruptionException) {
-                    check(flipped, () -> to + " refuses an intact transfer: " + refused);
+                step.run();
+            } catch (IOException e) {
+                trace.add(receiver.name, "refuses the snapshot:", String.valueOf(e.getMessage()));
+                if (source != null && e instanceof CorruptionException) {
+                    check(flipped, () -> receiver + " refuses an intact transfer: " + e);
                     link.count("damage refused");
                 }
                 finish(false);
@@ -191,31 +192,34 @@ final class SnapshotTransfer {
         }
 
         private void open(byte[] bytes) throws IOException, MalformedException {
-            var message = link.onTheWire(snapshot.message());
+            var message = link.encodeAndDecode(snapshot.message());
             int offset = 0;
             if (manifest == null) {
-                sink = to.engine().receiver().receiveSnapshot(message);
+                sink = receiver.engine().receiver().receiveSnapshot(message);
             } else {
                 var resumption = repeating
                         ? new Resumption.From(0)
-                        : to.engine().receiver().resumption(manifest);
+                        : receiver.engine().receiver().resumption(manifest);
                 if (!(resumption instanceof Resumption.From(long from))) {
                     link.count("not needed");
                     finish(resumption instanceof Resumption.Delivered);
                     return;
                 }
                 offset = Math.toIntExact(from);
-                receiverLife = receiverLife < 0 ? life : receiverLife;
-                link.count(offset == 0 ? "begun" : life == receiverLife ? "resumed" : "resumed after a restart");
-                sink = to.engine().receiver().resumeSnapshot(message, manifest, offset);
+                receiverIncarnation = receiverIncarnation < 0 ? incarnation : receiverIncarnation;
+                link.count(
+                        offset == 0
+                                ? "begun"
+                                : incarnation == receiverIncarnation ? "resumed" : "resumed after a restart");
+                sink = receiver.engine().receiver().resumeSnapshot(message, manifest, offset);
                 injectFault(bytes, offset);
                 System.arraycopy(bytes, offset, delivered, offset, bytes.length - offset);
             }
-            for (int at = offset; at < bytes.length; at += CHUNK_BYTES) {
-                chunks.add(Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + CHUNK_BYTES)));
+            for (int position = offset; position < bytes.length; position += CHUNK_BYTES) {
+                chunks.add(Arrays.copyOfRange(bytes, position, Math.min(bytes.length, position + CHUNK_BYTES)));
             }
-            if (breaks || lacksEnd) {
-                chunks.subList(breaks ? random.nextInt(chunks.size()) : chunks.size() - 1, chunks.size())
+            if (disconnects || dropsLastChunk) {
+                chunks.subList(disconnects ? random.nextInt(chunks.size()) : chunks.size() - 1, chunks.size())
                         .clear();
             }
             write(0);
@@ -224,65 +228,69 @@ final class SnapshotTransfer {
         private void injectFault(byte[] bytes, int offset) {
             if (random.nextInt(4) == 0) {
                 // Most flips hit the index, which is much smaller than the database.
-                int index = (int) snapshot.database().size();
-                int from = random.nextInt(4) > 0 && index < bytes.length ? Math.max(offset, index) : offset;
-                int at = random.nextInt(from, bytes.length);
-                bytes[at] = (byte) (bytes[at] ^ (1 << random.nextInt(8)));
+                int indexOffset = (int) snapshot.database().size();
+                int from = random.nextInt(4) > 0 && indexOffset < bytes.length ? Math.max(offset, indexOffset) : offset;
+                int position = random.nextInt(from, bytes.length);
+                bytes[position] = (byte) (bytes[position] ^ (1 << random.nextInt(8)));
                 flipped = true;
             }
         }
 
         private void write(int chunk) throws IOException {
-            var open = Objects.requireNonNull(sink);
+            var openSink = Objects.requireNonNull(sink);
             if (chunk < chunks.size()) {
                 if (manifest != null && retries == 0 && chunk == chunks.size() / 3) {
-                    link.completing();
+                    link.beforeInstall();
                 }
-                open.write(ByteBuffer.wrap(chunks.get(chunk)));
-                next(() -> write(chunk + 1));
-            } else if (breaks) {
+                openSink.write(ByteBuffer.wrap(chunks.get(chunk)));
+                scheduleOnReceiver(() -> write(chunk + 1));
+            } else if (disconnects) {
                 if (manifest != null) {
                     checkDurable(manifest);
                 }
                 interrupt();
             } else {
-                complete(open);
+                complete(openSink);
             }
         }
 
         /// Checks that after a power loss the receiver would continue behind bytes that it still has.
-        private void checkDurable(TransferManifest sent) throws IOException {
-            var crashed = to.disk().copy().crash();
+        private void checkDurable(TransferManifest sentManifest) throws IOException {
+            var crashed = receiver.disk().copy().crash();
             int offset = (int) new Snapshots(crashed, Host.SNAPSHOTS, (_, _) -> {})
                     .partialTransfers()
-                    .offset(sent);
+                    .resumeOffset(sentManifest);
             var stored = new ByteArrayOutputStream();
             for (var name : crashed.list(Host.SNAPSHOTS)) {
-                if (name.startsWith(PartialTransfers.name(sent))) {
+                if (name.startsWith(PartialTransfers.name(sentManifest))) {
                     stored.writeBytes(crashed.bytes(Host.SNAPSHOTS.resolve(name)));
                 }
             }
             check(
                     stored.size() >= offset && Arrays.equals(stored.toByteArray(), 0, offset, delivered, 0, offset),
-                    () -> to + " would resume a transfer after bytes that a power loss has damaged");
+                    () -> receiver + " would resume a transfer after bytes that a power loss has damaged");
         }
 
-        private void complete(SnapshotSink open) throws IOException {
-            link.completing();
+        private void complete(SnapshotSink openSink) throws IOException {
+            link.beforeInstall();
             var received = Host.SNAPSHOTS.resolve("%016x.snap.db"
                     .formatted(snapshot.message().snapshot().meta().index()));
-            boolean isNew = !to.disk().exists(received);
-            open.finish();
-            check(!lacksEnd, () -> to + " accepts a truncated database");
+            boolean isNew = !receiver.disk().exists(received);
+            openSink.finish();
+            check(!dropsLastChunk, () -> receiver + " accepts a truncated database");
             if (manifest != null && isNew) {
-                boolean indexed = to.indexChecks().checkReceived(to.disk(), received);
+                boolean indexed = receiver.indexChecks().checkReceived(receiver.disk(), received);
                 check(
-                        indexed || flipped || senderDamaged || sender.faults.hasDiskFault() || to.faults.hasDiskFault(),
-                        () -> to + " discards the intact index of a snapshot");
+                        indexed
+                                || flipped
+                                || senderDamaged
+                                || sender.faults.hasDiskFault()
+                                || receiver.faults.hasDiskFault(),
+                        () -> receiver + " discards the intact index of a snapshot");
                 link.count(indexed ? "with index" : "index discarded");
             }
             link.count(COMPLETE);
-            trace.add(to.name, "has the snapshot");
+            trace.add(receiver.name, "has the snapshot");
             if (manifest != null && !repeating && random.nextInt(4) == 0) {
                 repeating = true;
                 link.count("repeated");
@@ -293,20 +301,20 @@ final class SnapshotTransfer {
         }
 
         private void interrupt() {
-            if (!over && manifest != null && retries++ < MAX_RETRIES) {
-                over = true;
+            if (!finished && manifest != null && retries++ < MAX_RETRIES) {
+                finished = true;
                 close(sink);
-                sender.soon(senderLife, RETRY_NANOS, () -> new Connection(to).begin());
+                sender.schedule(senderIncarnation, RETRY_NANOS, () -> new Connection(receiver).connect());
             } else {
                 finish(false);
             }
         }
 
-        private void finish(boolean arrived) {
-            if (!over) {
-                over = true;
+        private void finish(boolean succeeded) {
+            if (!finished) {
+                finished = true;
                 close(sink);
-                end(arrived);
+                end(succeeded);
             }
         }
     }

@@ -1,7 +1,7 @@
 package dev.cetera.lab.sim;
 
-import static dev.cetera.lab.sim.ReferenceLog.broken;
 import static dev.cetera.lab.sim.ReferenceLog.check;
+import static dev.cetera.lab.sim.ReferenceLog.violation;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.authpb.Permission;
@@ -35,17 +35,17 @@ import org.jspecify.annotations.Nullable;
 /// index. Confined to the simulation thread.
 final class StateChecks {
     /// The view that a reader holds during one run of a member.
-    private record HeldView(int life, View view) {}
+    private record HeldView(int incarnation, View view) {}
 
     /// The state that all members must have in common at one index.
     private record State(
             long revision,
-            long compacted,
+            long compactRevision,
             List<Long> leases,
             List<Member> members,
             Set<Long> removed,
             List<AlarmMember> alarms,
-            int legacyHash,
+            int v2StoreHash,
             @Nullable Integer keysHash) {}
 
     private final ReferenceLog referenceLog;
@@ -62,7 +62,7 @@ final class StateChecks {
     }
 
     /// Compares the inexpensive parts of a member's state with the expected state at an index.
-    void checkQuickly(Host host, long index) {
+    void checkSummary(Host host, long index) {
         var appliedState = referenceLog.stateAt(index);
         var machine = host.engine().machine();
         var view = machine.store().view();
@@ -71,71 +71,73 @@ final class StateChecks {
                 () -> host + " is at revision " + view.revision() + " after entry " + index + ", not "
                         + appliedState.revision());
         check(
-                view.compactRevision() == appliedState.compacted(),
+                view.compactRevision() == appliedState.compactRevision(),
                 () -> host + " is compacted at " + view.compactRevision() + " after entry " + index + ", not "
-                        + appliedState.compacted());
+                        + appliedState.compactRevision());
         check(
-                machine.leases().size() == appliedState.leases().size(),
-                () -> host + " has leases " + machine.leases().list() + " after entry " + index + ", not "
+                machine.lessor().size() == appliedState.leases().size(),
+                () -> host + " has leases " + machine.lessor().list() + " after entry " + index + ", not "
                         + appliedState.leases());
         var ids = new TreeSet<Long>();
-        machine.members().now().members().forEach(member -> ids.add(member.id()));
+        machine.members().current().members().forEach(member -> ids.add(member.id()));
         check(
                 ids.equals(appliedState.members()),
                 () -> host + " has members " + ids + " after entry " + index + ", not " + appliedState.members());
-        ids.removeIf(id -> !machine.members().now().isLearner(id));
+        ids.removeIf(id -> !machine.members().current().isLearner(id));
         check(
                 ids.equals(appliedState.learners()),
                 () -> host + " has learners " + ids + " after entry " + index + ", not " + appliedState.learners());
         check(
-                appliedState.storedCheckpoints().stream().allMatch(machine.leases()::isCheckpointed),
+                appliedState.storedCheckpoints().stream().allMatch(machine.lessor()::isCheckpointed),
                 () -> host + " has lost the checkpoint of a lease after entry " + index);
-        var authSnapshot = machine.accounts().now();
+        var authSnapshot = machine.authStore().current();
         check(
-                authSnapshot.enabled() == appliedState.access().enabled()
-                        && authSnapshot.revision() == appliedState.access().revision(),
-                () -> host + " has auth enabled: " + authSnapshot.enabled() + ", at auth revision "
-                        + authSnapshot.revision() + ", after entry " + index + ", not " + appliedState.access());
+                authSnapshot.isEnabled() == appliedState.authState().enabled()
+                        && authSnapshot.revision() == appliedState.authState().revision(),
+                () -> host + " has auth enabled: " + authSnapshot.isEnabled() + ", at auth revision "
+                        + authSnapshot.revision() + ", after entry " + index + ", not " + appliedState.authState());
     }
 
     /// Compares a member's entire state: the keys with the model, and the rest with the other members checked at
     /// this index.
     void checkAll(Host host, long index) throws IOException {
-        checkQuickly(host, index);
+        checkSummary(host, index);
         var appliedState = referenceLog.stateAt(index);
         var machine = host.engine().machine();
         var store = machine.store();
-        var wanted = model.at(appliedState.revision());
+        var expectedKvs = model.keysAt(appliedState.revision());
         checkKeys(host, appliedState.revision());
         checkHeldView(host);
         checkExpiryOrder(host);
-        var leases = new ArrayList<>(machine.leases().list());
+        var leases = new ArrayList<>(machine.lessor().list());
         leases.sort(null);
         check(
                 leases.equals(List.copyOf(appliedState.leases())),
                 () -> host + " has leases " + leases + " after entry " + index + ", not " + appliedState.leases());
         for (long lease : leases) {
             var attached = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
-            wanted.values().stream().filter(kv -> kv.getLease() == lease).forEach(kv -> attached.add(kv.getKey()));
-            var keys = machine.leases().timeToLiveWithKeys(lease, 0).keys().stream()
+            expectedKvs.values().stream().filter(kv -> kv.getLease() == lease).forEach(kv -> attached.add(kv.getKey()));
+            var keys = machine.lessor().timeToLiveWithKeys(lease, 0).keys().stream()
                     .map(ByteString::copyFrom)
                     .toList();
             check(
                     keys.equals(List.copyOf(attached)),
                     () -> host + " has keys " + keys + " on lease " + lease + ", not " + attached);
         }
-        var accounts = access(machine.accounts());
+        var actualAuth = authState(machine.authStore());
         check(
-                accounts.equals(appliedState.access()),
-                () -> host + " has auth " + accounts + " after entry " + index + ", not " + appliedState.access());
+                actualAuth.equals(appliedState.authState()),
+                () -> host + " has auth " + actualAuth + " after entry " + index + ", not " + appliedState.authState());
         checkTokens(host, index);
         if (index == referenceLog.lastIndex()) {
             checkAlarms(host);
         }
-        new AuthProbes(host, appliedState.access(), appliedState.leases(), wanted.values()).run();
+        new AuthProbes(host, appliedState.authState(), appliedState.leases(), expectedKvs.values()).run();
         // For a compacted store without keys, etcd's hash depends on the compaction's progress.
-        boolean hashed = appliedState.compacted() < 0 || !wanted.isEmpty();
-        var hash = hashed && store.hashKv(0) instanceof Outcome.Done<KvHash>(var found) ? found.hash() : null;
+        boolean isHashComparable = appliedState.compactRevision() < 0 || !expectedKvs.isEmpty();
+        var hash = isHashComparable && store.hashKv(0) instanceof Outcome.Success<KvHash>(var kvHash)
+                ? kvHash.hash()
+                : null;
         if (hash != null && index == referenceLog.lastIndex()) {
             var expected = model.hash();
             check(
@@ -144,68 +146,74 @@ final class StateChecks {
         }
         var state = new State(
                 appliedState.revision(),
-                appliedState.compacted(),
+                appliedState.compactRevision(),
                 leases,
-                machine.members().now().members().stream()
+                machine.members().current().members().stream()
                         .map(StateChecks::normalized)
                         .toList(),
-                machine.members().now().removed(),
+                machine.members().current().removed(),
                 machine.alarms().list(),
-                index < referenceLog.v2StoreRebuiltFrom() ? legacyHash(machine.saveLegacy()) : 0,
+                index < referenceLog.v2StoreRebuiltFrom() ? v2StoreHash(machine.saveV2Store()) : 0,
                 hash);
-        var first = states.putIfAbsent(index, state);
+        var earlierState = states.putIfAbsent(index, state);
         check(
-                first == null || first.equals(state),
-                () -> host + " is in state " + state + " after entry " + index + ", another member was in " + first);
+                earlierState == null || earlierState.equals(state),
+                () -> host + " is in state " + state + " after entry " + index + ", another member was in "
+                        + earlierState);
     }
 
     /// Checks that a view's contents never change, unless a compaction or a snapshot invalidates it.
     private void checkHeldView(Host host) throws IOException {
-        var now = new HeldView(host.life(), host.engine().machine().store().view());
-        var before = heldViews.put(host, now);
-        if (before == null || before.life() != now.life() || before.view().revision() < model.compacted()) {
+        var current =
+                new HeldView(host.incarnation(), host.engine().machine().store().view());
+        var previous = heldViews.put(host, current);
+        if (previous == null
+                || previous.incarnation() != current.incarnation()
+                || previous.view().revision() < model.compactRevision()) {
             return;
         }
-        long revision = before.view().revision();
-        var everything = RangeQuery.between(new byte[] {0}, new byte[] {0});
-        if (before.view().range(everything) instanceof Outcome.Done<RangeResult>(var found)) {
+        long revision = previous.view().revision();
+        var allKeys = RangeQuery.between(new byte[] {0}, new byte[] {0});
+        if (previous.view().range(allKeys) instanceof Outcome.Success<RangeResult>(var rangeResult)) {
             checkKeys(
                     host + " in a view of revision " + revision,
-                    List.copyOf(model.at(revision).values()),
-                    found);
+                    List.copyOf(model.keysAt(revision).values()),
+                    rangeResult);
         }
     }
 
     /// Checks that the lessor expires leases in deadline order.
     private static void checkExpiryOrder(Host host) {
-        var lessor = host.engine().machine().leases();
-        var ends = lessor.expiredAt(Long.MAX_VALUE, Integer.MAX_VALUE).stream()
+        var lessor = host.engine().machine().lessor();
+        var remainingTtls = lessor.expiredAt(Long.MAX_VALUE, Integer.MAX_VALUE).stream()
                 .map(lease -> lessor.timeToLive(lease, 0).remainingSeconds())
                 .toList();
         check(
-                ends.equals(ends.stream().sorted().toList()),
-                () -> host + " would end leases in the wrong order: after " + ends + " s");
+                remainingTtls.equals(remainingTtls.stream().sorted().toList()),
+                () -> host + " would end leases in the wrong order: after " + remainingTtls + " s");
     }
 
     private void checkAlarms(Host host) {
-        var there = host.engine().machine().alarms().list();
-        var raised = referenceLog.raisedAlarms();
-        var known = there.stream()
+        var alarmMembers = host.engine().machine().alarms().list();
+        var activeAlarms = referenceLog.raisedAlarms();
+        var actual = alarmMembers.stream()
                 .map(alarm -> new Alarm(alarm.getMemberID(), alarm.getAlarm()))
                 .collect(Collectors.toSet());
-        check(known.equals(raised), () -> host + " has the alarms " + there + ", expected " + raised);
+        check(
+                actual.equals(activeAlarms),
+                () -> host + " has the alarms " + alarmMembers + ", expected " + activeAlarms);
     }
 
     private void checkTokens(Host host, long index) {
-        for (var ended : referenceLog.endedTokens()) {
+        for (var invalidated : referenceLog.invalidatedTokens()) {
             check(
-                    ended.index() > index || !host.acceptsToken(ended.token()),
-                    () -> host + " still accepts a token of " + ended.user() + " after entry " + index
-                            + ", invalidated by entry " + ended.index());
+                    invalidated.index() > index || !host.acceptsToken(invalidated.token()),
+                    () -> host + " still accepts a token of " + invalidated.user() + " after entry " + index
+                            + ", invalidated by entry " + invalidated.index());
         }
     }
 
-    static AuthModel access(AuthStore authStore) {
+    static AuthModel authState(AuthStore authStore) {
         var users = new TreeMap<String, SortedSet<String>>();
         for (var user : authStore.userNames()) {
             users.put(user, new TreeSet<>(Objects.requireNonNull(authStore.rolesOf(user))));
@@ -214,7 +222,8 @@ final class StateChecks {
         for (var role : authStore.roleNames()) {
             roles.put(role, Objects.requireNonNull(authStore.permissionsOf(role)));
         }
-        return new AuthModel(authStore.now().enabled(), authStore.now().revision(), users, roles);
+        return new AuthModel(
+                authStore.current().isEnabled(), authStore.current().revision(), users, roles);
     }
 
     /// Drops the name of a member that has not published its attributes, since members restored from a snapshot do
@@ -224,8 +233,8 @@ final class StateChecks {
     }
 
     /// Hashes the v2 store without read counters and TTLs, which are local to each member.
-    private static int legacyHash(byte[] saved) {
-        var text = new String(saved, StandardCharsets.UTF_8);
+    private static int v2StoreHash(byte[] v2Snapshot) {
+        var text = new String(v2Snapshot, StandardCharsets.UTF_8);
         return text.replaceFirst("\"getsSuccess\":\\d+,\"getsFail\":\\d+", "")
                 .replaceAll(",\"ttl\":-?\\d+", "")
                 .hashCode();
@@ -235,39 +244,41 @@ final class StateChecks {
     ///
     /// @param revision the member's current revision
     private void checkKeys(Host host, long revision) throws IOException {
-        var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).at(revision);
+        var query = RangeQuery.between(new byte[] {0}, new byte[] {0}).atRevision(revision);
         var result = host.engine().machine().store().range(query);
-        if (!(result instanceof Outcome.Done<RangeResult>(var found))) {
-            throw broken(host + " can't read revision " + revision + ": " + result);
+        if (!(result instanceof Outcome.Success<RangeResult>(var rangeResult))) {
+            throw violation(host + " can't read revision " + revision + ": " + result);
         }
         checkKeys(
                 host + " at revision " + revision,
-                List.copyOf(model.at(revision).values()),
-                found);
-        long bytes = found.kvs().stream().mapToLong(kv -> kv.listedBytes()).sum();
+                List.copyOf(model.keysAt(revision).values()),
+                rangeResult);
+        long bytes = rangeResult.kvs().stream()
+                .mapToLong(kv -> kv.repeatedFieldBytes())
+                .sum();
         var opened = RangeCursor.open(host.engine().machine().store(), RangeSpec.of(query));
-        if (!(opened instanceof Outcome.Done<RangeCursor>(var list))) {
-            throw broken(host + " can't list revision " + revision + ": " + opened);
+        if (!(opened instanceof Outcome.Success<RangeCursor>(var rangeCursor))) {
+            throw violation(host + " can't list revision " + revision + ": " + opened);
         }
-        try (list) {
-            list.measure(0, 0, () -> {});
+        try (rangeCursor) {
+            rangeCursor.measure(0, 0, () -> {});
         }
         check(
-                list.bytes() == bytes,
+                rangeCursor.bytes() == bytes,
                 () -> host + " at revision " + revision + ": its index has a wrong size for keys of " + bytes
                         + " bytes");
     }
 
-    static void checkKeys(String where, List<dev.cetera.api.mvccpb.KeyValue> wanted, RangeResult found) {
+    static void checkKeys(String location, List<dev.cetera.api.mvccpb.KeyValue> expectedKvs, RangeResult rangeResult) {
         check(
-                found.kvs().size() == wanted.size(),
-                () -> where + ": " + found.kvs().size() + " keys, not " + wanted.size());
-        for (int i = 0; i < wanted.size(); i++) {
-            var kv = found.kvs().get(i);
-            var expected = wanted.get(i);
+                rangeResult.kvs().size() == expectedKvs.size(),
+                () -> location + ": " + rangeResult.kvs().size() + " keys, not " + expectedKvs.size());
+        for (int i = 0; i < expectedKvs.size(); i++) {
+            var kv = rangeResult.kvs().get(i);
+            var expected = expectedKvs.get(i);
             check(
                     ByteString.copyFrom(kv.encoded()).equals(expected.toByteString()),
-                    () -> where + ": " + kv + ", not " + expected);
+                    () -> location + ": " + kv + ", not " + expected);
         }
     }
 }

@@ -9,7 +9,7 @@ final class Trace {
     /// Receives each line as it is added.
     @FunctionalInterface
     interface Reader {
-        Reader NOBODY = _ -> {};
+        Reader NONE = _ -> {};
 
         /// Receives one line.
         ///
@@ -55,13 +55,13 @@ final class Trace {
 
     /// Adds an event to the hash only, because its lines would drown out the rest.
     void addToHash(Object... parts) {
-        fold(eventQueue.now());
+        mixIntoHash(eventQueue.now());
         for (var part : parts) {
-            fold(part.hashCode());
+            mixIntoHash(part.hashCode());
         }
     }
 
-    private void fold(long number) {
+    private void mixIntoHash(long number) {
         hash = (hash ^ number) * 0x100000001b3L;
         hash ^= hash >>> 29;
     }
@@ -71,7 +71,7 @@ final class Trace {
     }
 
     /// Returns the most recent lines, oldest first.
-    String last(int count) {
+    String tail(int count) {
         return lines.stream()
                 .skip(Math.max(0, lines.size() - count))
                 .map(line -> line + "\n")

@@ -24,9 +24,9 @@ final class V2Checker {
 
     private final NavigableMap<Long, Map<String, String>> filesAt = new TreeMap<>(Map.of(0L, Map.of()));
     private final Map<Long, V2Event> events = new TreeMap<>();
-    private final Set<String> written = new TreeSet<>();
+    private final Set<String> writtenValues = new TreeSet<>();
     private final List<Pending> pending = new ArrayList<>();
-    private long acknowledged;
+    private long acknowledgedIndex;
 
     /// Returns the index of the last watched event.
     long watched() {
@@ -34,12 +34,12 @@ final class V2Checker {
     }
 
     /// Returns the highest index of any response.
-    long acknowledged() {
-        return acknowledged;
+    long acknowledgedIndex() {
+        return acknowledgedIndex;
     }
 
-    String valueOr(String key, String absent) {
-        return files(watched()).getOrDefault(key, absent);
+    String valueOr(String key, String defaultValue) {
+        return files(watched()).getOrDefault(key, defaultValue);
     }
 
     private Map<String, String> files(long index) {
@@ -56,7 +56,7 @@ final class V2Checker {
         if (node.value() == null) {
             files.keySet().removeIf(key -> key.equals(node.key()) || key.startsWith(node.key() + "/"));
         } else {
-            require(written.add(node.value()), "a write was applied twice: " + event);
+            require(writtenValues.add(node.value()), "a write was applied twice: " + event);
             files.put(node.key(), node.value());
         }
         filesAt.put(index, files);
@@ -66,12 +66,15 @@ final class V2Checker {
 
     /// Checks the response to a read.
     ///
-    /// @param before the value of [#acknowledged] when the request was sent
-    void read(V2Outcome.Listed outcome, long before) {
+    /// @param acknowledgedBefore the value of [#acknowledgedIndex] when the request was sent
+    void checkRead(V2Outcome.Listed outcome, long acknowledgedBefore) {
         var files = new TreeMap<String, String>();
         collect(outcome.listing(), files);
         long index = outcome.index();
-        expect(index, before, () -> require(files.equals(files(index)), "a read at " + index + " returned " + files));
+        expect(
+                index,
+                acknowledgedBefore,
+                () -> require(files.equals(files(index)), "a read at " + index + " returned " + files));
     }
 
     private static void collect(V2Listing listing, Map<String, String> files) {
@@ -84,26 +87,27 @@ final class V2Checker {
 
     /// Checks the response to a write.
     ///
-    /// @param before the value of [#acknowledged] when the request was sent
-    void wrote(Request request, V2Outcome outcome, long before) {
+    /// @param acknowledgedBefore the value of [#acknowledgedIndex] when the request was sent
+    void checkWrite(Request request, V2Outcome outcome, long acknowledgedBefore) {
         var description = request.getMethod() + " " + request.getPath() + " " + request.getVal() + " -> " + outcome;
         switch (outcome) {
-            case V2Outcome.Done(var event) ->
-                expect(event.index(), before + 1, () -> {
-                    var seen = events.get(event.index());
+            case V2Outcome.Success(var event) ->
+                expect(event.index(), acknowledgedBefore + 1, () -> {
+                    var watchedEvent = events.get(event.index());
                     require(
-                            seen != null
-                                    && seen.node().key().equals(request.getPath())
+                            watchedEvent != null
+                                    && watchedEvent.node().key().equals(request.getPath())
                                     && request.getVal()
-                                            .equals(Objects.toString(seen.node().value(), "")),
+                                            .equals(Objects.toString(
+                                                    watchedEvent.node().value(), "")),
                             "the watch did not see " + description);
                     require(!mustFail(request, event.index() - 1), "a condition was ignored: " + description);
                 });
-            case V2Outcome.Refused(var why) ->
+            case V2Outcome.Refused(var error) ->
                 expect(
-                        why.index(),
-                        before,
-                        () -> require(mayFail(request, why.index()), "no reason for " + description));
+                        error.index(),
+                        acknowledgedBefore,
+                        () -> require(mayFail(request, error.index()), "no reason for " + description));
             default -> require(false, "no response for " + description);
         }
     }
@@ -124,20 +128,24 @@ final class V2Checker {
 
     private void expect(long index, long minIndex, Runnable check) {
         require(index >= minIndex, "a response has index " + index + " after " + minIndex + " was due");
-        acknowledged = Math.max(acknowledged, index);
+        acknowledgedIndex = Math.max(acknowledgedIndex, index);
         pending.add(new Pending(index, check));
     }
 
     private void runChecks(long upTo) {
-        pending.stream().filter(next -> next.index <= upTo).forEach(next -> next.check.run());
-        pending.removeIf(next -> next.index <= upTo);
+        pending.stream()
+                .filter(pendingCheck -> pendingCheck.index <= upTo)
+                .forEach(pendingCheck -> pendingCheck.check.run());
+        pending.removeIf(pendingCheck -> pendingCheck.index <= upTo);
     }
 
     /// Runs the remaining checks.
     ///
     /// @param index the index of the recovered store, up to which all events were watched
     void finish(long index) {
-        require(index >= acknowledged, "index " + acknowledged + " was acknowledged, but the store is at " + index);
+        require(
+                index >= acknowledgedIndex,
+                "index " + acknowledgedIndex + " was acknowledged, but the store is at " + index);
         runChecks(index);
     }
 

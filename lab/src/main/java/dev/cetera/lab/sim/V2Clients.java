@@ -30,9 +30,9 @@ final class V2Clients {
     private final List<Host> hosts;
     private final V2Checker checker = new V2Checker();
     private @Nullable Watch watch;
-    private int values;
+    private int valueCount;
 
-    private record Watch(Host host, int life, V2Watcher watcher) {}
+    private record Watch(Host host, int incarnation, V2Watcher watcher) {}
 
     /// Creates the clients.
     ///
@@ -46,25 +46,25 @@ final class V2Clients {
 
     /// Sends requests at random intervals.
     ///
-    /// @param end the simulation time at which to stop
-    void sendUntil(long end) {
-        eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
-            if (eventQueue.now() >= end) {
+    /// @param endNanos the simulation time at which to stop
+    void sendUntil(long endNanos) {
+        eventQueue.schedule((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
+            if (eventQueue.now() >= endNanos) {
                 return;
             }
-            var serving = hosts.stream().filter(V2Clients::serves).toList();
+            var serving = hosts.stream().filter(V2Clients::isServing).toList();
             if (!serving.isEmpty()) {
-                follow(serving.get(random.nextInt(serving.size())));
+                pollWatch(serving.get(random.nextInt(serving.size())));
                 for (int i = random.nextInt(MAX_CONCURRENT); i >= 0; i--) {
                     var host = serving.get(random.nextInt(serving.size()));
-                    host.soon(host.life(), 0, () -> sendRequest(host));
+                    host.schedule(host.incarnation(), 0, () -> sendRequest(host));
                 }
             }
-            sendUntil(end);
+            sendUntil(endNanos);
         });
     }
 
-    private static boolean serves(Host host) {
+    private static boolean isServing(Host host) {
         return host.isUp() && host.isPublished();
     }
 
@@ -72,7 +72,7 @@ final class V2Clients {
     void finish() {
         closeWatch();
         hosts.stream()
-                .filter(V2Clients::serves)
+                .filter(V2Clients::isServing)
                 .max(Comparator.comparingLong(host -> host.state().appliedIndex()))
                 .ifPresent(host -> {
                     checker.finish(openWatch(host).watcher.startIndex());
@@ -81,12 +81,12 @@ final class V2Clients {
     }
 
     /// Drains the watch, and reopens it on `next` if it has ended.
-    private void follow(Host next) {
+    private void pollWatch(Host next) {
         var current = watch;
         if (current != null) {
             drain(current);
         }
-        if (current == null || current.host.life() != current.life || current.watcher.isFinished()) {
+        if (current == null || current.host.incarnation() != current.incarnation || current.watcher.isFinished()) {
             closeWatch();
             var _ = openWatch(next);
         }
@@ -94,18 +94,18 @@ final class V2Clients {
 
     private Watch openWatch(Host host) {
         try {
-            var watcher = host.desk().v2().store().watch(V2Store.KEYS, true, true, checker.watched() + 1);
-            var opened = new Watch(host, host.life(), watcher);
+            var watcher = host.node().v2().store().watch(V2Store.KEYS_PREFIX, true, true, checker.watched() + 1);
+            var opened = new Watch(host, host.incarnation(), watcher);
             watch = opened;
             drain(opened);
             return opened;
-        } catch (V2Watcher.HistoryClearedException cleared) {
-            throw new AssertionError("v2: " + host + " has lost the history of a short run", cleared);
+        } catch (V2Watcher.HistoryClearedException e) {
+            throw new AssertionError("v2: " + host + " has lost the history of a short run", e);
         }
     }
 
-    private void drain(Watch from) {
-        for (var event = from.watcher.poll(); event != null; event = from.watcher.poll()) {
+    private void drain(Watch source) {
+        for (var event = source.watcher.poll(); event != null; event = source.watcher.poll()) {
             checker.watched(event);
         }
     }
@@ -118,23 +118,25 @@ final class V2Clients {
     }
 
     private void sendRequest(Host host) {
-        long acknowledged = checker.acknowledged();
+        long acknowledged = checker.acknowledgedIndex();
         if (random.nextInt(5) == 0) {
-            host.desk().linearize(ifDone(_ -> {
-                var outcome = host.desk().v2().store().read(V2Store.KEYS, V2Store.Depth.TREE, 0);
-                checker.read((V2Outcome.Listed) outcome, acknowledged);
+            host.node().linearize(ignoringErrors(_ -> {
+                var outcome = host.node().v2().store().read(V2Store.KEYS_PREFIX, V2Store.Depth.TREE, 0);
+                checker.checkRead((V2Outcome.Listed) outcome, acknowledged);
             }));
             return;
         }
-        var request = write(host).build();
+        var request = randomWrite(host).build();
         trace.add(host.name, "is asked by v2 to", request.getMethod(), request.getPath(), request.getVal());
-        host.desk().v2().propose(request, ifDone(outcome -> checker.wrote(request, outcome, acknowledged)));
+        host.node()
+                .v2()
+                .propose(request, ignoringErrors(outcome -> checker.checkWrite(request, outcome, acknowledged)));
     }
 
-    private Request.Builder write(Host host) {
-        var directory = V2Store.KEYS + "/" + (char) ('a' + random.nextInt(DIRECTORIES));
+    private Request.Builder randomWrite(Host host) {
+        var directory = V2Store.KEYS_PREFIX + "/" + (char) ('a' + random.nextInt(DIRECTORIES));
         var file = directory + "/" + random.nextInt(FILES);
-        var put = V2Store.request(0, "PUT").setPath(file).setVal("v" + ++values);
+        var put = V2Store.request(0, "PUT").setPath(file).setVal("v" + ++valueCount);
         if (random.nextInt(4) != 0) {
             put.setExpiration(host.clock.unixNanos() + random.nextInt(MAX_TTL_MILLIS) * EventQueue.MILLISECOND);
         }
@@ -147,15 +149,15 @@ final class V2Clients {
     }
 
     /// Returns a callback that ignores failures, since a failed request may or may not have been applied.
-    private static <T> Callback<T> ifDone(Consumer<T> then) {
+    private static <T> Callback<T> ignoringErrors(Consumer<T> action) {
         return new Callback<>() {
             @Override
-            public void done(T value) {
-                then.accept(value);
+            public void onSuccess(T value) {
+                action.accept(value);
             }
 
             @Override
-            public void refused(Refusal why) {}
+            public void onError(Refusal error) {}
         };
     }
 

@@ -20,7 +20,7 @@ final class VisibilityCheck extends ForwardingDisk implements ChangeListener {
     private @Nullable Store store;
 
     /// The last revision that the applier has reported as complete.
-    private long complete;
+    private long completeRevision;
 
     /// @param watchers receives all changes
     /// @param onRestart called when revisions complete whose changes are not in memory
@@ -33,20 +33,20 @@ final class VisibilityCheck extends ForwardingDisk implements ChangeListener {
     /// Begins to check a store that has applied no entry yet.
     void observe(Store opened) {
         store = opened;
-        complete = opened.view().revision();
+        completeRevision = opened.view().revision();
     }
 
     @Override
     public void accept(Changes changes) {
-        complete = changes.revision();
+        completeRevision = changes.revision();
         watchers.accept(changes);
     }
 
     @Override
-    public void restart(long revision) {
-        complete = revision;
+    public void onResync(long revision) {
+        completeRevision = revision;
         onRestart.run();
-        watchers.restart(revision);
+        watchers.onResync(revision);
     }
 
     @Override
@@ -54,7 +54,7 @@ final class VisibilityCheck extends ForwardingDisk implements ChangeListener {
         return new ForwardingFile(super.open(path, mode)) {
             @Override
             public void sync() throws IOException {
-                if (store != null && store.view().revision() > complete) {
+                if (store != null && store.view().revision() > completeRevision) {
                     throw new AssertionError("revision " + store.view().revision() + " is visible in part");
                 }
                 super.sync();

@@ -53,12 +53,12 @@ final class WatchAuthProbes {
     private final long progressNanos;
 
     /// The time since which each host has had no leader.
-    private final Map<Host, Long> leaderless = new HashMap<>();
+    private final Map<Host, Long> leaderlessSince = new HashMap<>();
 
     /// The time at which each host last regained a leader.
-    private final Map<Host, Long> ledSince = new HashMap<>();
+    private final Map<Host, Long> hasLeaderSince = new HashMap<>();
 
-    private boolean over;
+    private boolean stopped;
 
     /// Creates the probes.
     ///
@@ -79,14 +79,14 @@ final class WatchAuthProbes {
         this.progressNanos = progressNanos;
     }
 
-    void begin() {
-        eventQueue.in((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
-            if (over) {
+    void start() {
+        eventQueue.schedule((1 + random.nextInt(PAUSE_MILLIS)) * EventQueue.MILLISECOND, () -> {
+            if (stopped) {
                 return;
             }
             var serving = hosts.stream().filter(host -> host.services() != null).toList();
             if (serving.isEmpty()) {
-                begin();
+                start();
             } else {
                 new ProbeWatcher(serving.get(random.nextInt(serving.size()))).watch();
             }
@@ -96,29 +96,29 @@ final class WatchAuthProbes {
     /// Tracks whether a member has a leader, after one of its steps.
     void inspect(Host host) {
         if (host.state().status().leader() != 0) {
-            if (leaderless.remove(host) != null) {
-                ledSince.put(host, eventQueue.now());
+            if (leaderlessSince.remove(host) != null) {
+                hasLeaderSince.put(host, eventQueue.now());
             }
-        } else if (leaderless.putIfAbsent(host, eventQueue.now()) == null) {
+        } else if (leaderlessSince.putIfAbsent(host, eventQueue.now()) == null) {
             awaitNoLeaderNotification(host);
         }
     }
 
     /// Registers for the no-leader notification, as a keep-alive stream does, and checks that it arrives in time.
     private void awaitNoLeaderNotification(Host host) {
-        int life = host.life();
+        int incarnation = host.incarnation();
         long since = eventQueue.now();
-        var told = new AtomicBoolean();
-        Runnable listener = () -> told.set(true);
-        host.desk().whenLeaderless(listener);
-        eventQueue.in(NOTIFIED_WITHIN, () -> {
-            if (host.life() == life) {
-                host.desk().notWhenLeaderless(listener);
+        var notified = new AtomicBoolean();
+        Runnable listener = () -> notified.set(true);
+        host.node().addNoLeaderListener(listener);
+        eventQueue.schedule(NOTIFIED_WITHIN, () -> {
+            if (host.incarnation() == incarnation) {
+                host.node().removeNoLeaderListener(listener);
             }
-            boolean hadLeader = leaderless.getOrDefault(host, eventQueue.now()) != since;
-            boolean wasInterrupted = host.life() != life || host.scheduler.awakeSince() > since;
+            boolean hadLeader = leaderlessSince.getOrDefault(host, eventQueue.now()) != since;
+            boolean wasInterrupted = host.incarnation() != incarnation || host.scheduler.awakeSince() > since;
             ReferenceLog.check(
-                    told.get() || hadLeader || wasInterrupted,
+                    notified.get() || hadLeader || wasInterrupted,
                     () -> host + " does not notify lease keep-alive streams that it has no leader");
         });
     }
@@ -133,61 +133,61 @@ final class WatchAuthProbes {
         }
     }
 
-    void end() {
-        over = true;
+    void stop() {
+        stopped = true;
     }
 
-    private static WatchRequest creation(WatchCreateRequest.Builder watch) {
+    private static WatchRequest createRequest(WatchCreateRequest.Builder watch) {
         return WatchRequest.newBuilder().setCreateRequest(watch).build();
     }
 
     private final class IdleWatcher extends ClientCall.Listener<WatchResponse> {
         private final Host host;
-        private boolean told;
+        private boolean notified;
 
         IdleWatcher(Host host) {
             this.host = host;
         }
 
         void watch() {
-            var channel = simEndpoints.to(host);
-            int broken = channel.broken();
+            var channel = simEndpoints.channelTo(host);
+            int brokenCallsAtStart = channel.brokenCalls();
             var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
             call.start(this, new Metadata());
             call.request(Integer.MAX_VALUE);
-            call.sendMessage(creation(
+            call.sendMessage(createRequest(
                     WatchCreateRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setProgressNotify(true)));
-            eventQueue.in(
+            eventQueue.schedule(
                     progressNanos + PROGRESS_SLACK,
                     () -> ReferenceLog.check(
-                            told || channel.broken() != broken,
+                            notified || channel.brokenCalls() != brokenCallsAtStart,
                             () -> host + " sends no progress notification to an idle watcher"));
         }
 
         @Override
         public void onMessage(WatchResponse response) {
-            told |= !response.getCreated() || response.getCanceled();
+            notified |= !response.getCreated() || response.getCanceled();
         }
     }
 
     private final class ProbeWatcher extends ClientCall.Listener<WatchResponse> {
         private final Host host;
-        private final int life;
+        private final int incarnation;
         private final SimChannel channel;
 
         /// The channel's count of broken calls when this call began.
-        private final int broken;
+        private final int brokenCallsAtStart;
 
         private final ClientCall<WatchRequest, WatchResponse> call;
-        private final long begun = eventQueue.now();
+        private final long startNanos = eventQueue.now();
 
         /// The time of the last response.
-        private long told = begun;
+        private long lastResponseNanos = startNanos;
 
         private String user = "";
         private ByteString key = ALL;
-        private ByteString end = ALL;
-        private boolean watches;
+        private ByteString rangeEnd = ALL;
+        private boolean created;
 
         /// The time since which the member has known that this watch lacks permission.
         private long deniedSince = Long.MAX_VALUE;
@@ -196,9 +196,9 @@ final class WatchAuthProbes {
 
         ProbeWatcher(Host host) {
             this.host = host;
-            this.life = host.life();
-            this.channel = simEndpoints.to(host);
-            this.broken = channel.broken();
+            this.incarnation = host.incarnation();
+            this.channel = simEndpoints.channelTo(host);
+            this.brokenCallsAtStart = channel.brokenCalls();
             this.call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         }
 
@@ -207,39 +207,39 @@ final class WatchAuthProbes {
             headers.put(HAS_LEADER, "true");
             var tokens = List.copyOf(referenceLog.tokens().entrySet());
             if (!tokens.isEmpty()) {
-                var one = tokens.get(random.nextInt(tokens.size()));
-                headers.put(TOKEN, one.getKey());
-                user = one.getValue();
+                var token = tokens.get(random.nextInt(tokens.size()));
+                headers.put(TOKEN, token.getKey());
+                user = token.getValue();
                 chooseRange();
             }
             call.start(this, headers);
             call.request(Integer.MAX_VALUE);
             call.sendMessage(
-                    creation(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(end)));
+                    createRequest(WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd)));
             scheduleCheck();
         }
 
         /// Picks a range that is granted to some role, often one of this user's.
         private void chooseRange() {
-            var granted = referenceLog.access().roles().values().stream()
+            var granted = referenceLog.authState().roles().values().stream()
                     .flatMap(List::stream)
                     .toList();
             if (!granted.isEmpty()) {
                 var permission = granted.get(random.nextInt(granted.size()));
                 key = permission.getKey();
-                end = permission.getRangeEnd();
+                rangeEnd = permission.getRangeEnd();
             }
         }
 
         private void scheduleCheck() {
-            eventQueue.in(EventQueue.SECOND, () -> {
+            eventQueue.schedule(EventQueue.SECOND, () -> {
                 if (closed) {
                     return;
                 }
-                requireLeader();
-                requireEnd();
-                boolean waits = leaderless.containsKey(host) && host.life() == life;
-                if (over || (!waits && random.nextInt(CANCEL_ONE_IN) == 0)) {
+                checkClosedWithoutLeader();
+                checkCanceledWithoutPermission();
+                boolean isLeaderless = leaderlessSince.containsKey(host) && host.incarnation() == incarnation;
+                if (stopped || (!isLeaderless && random.nextInt(CANCEL_ONE_IN) == 0)) {
                     call.cancel("the probe is finished", null);
                 } else {
                     scheduleCheck();
@@ -247,29 +247,32 @@ final class WatchAuthProbes {
             });
         }
 
-        private void requireLeader() {
+        private void checkClosedWithoutLeader() {
             // The error is queued behind any events that wait for a slow client.
             long since = Math.max(
-                    leaderless.getOrDefault(host, eventQueue.now()), Math.max(told, host.scheduler.awakeSince()));
+                    leaderlessSince.getOrDefault(host, eventQueue.now()),
+                    Math.max(lastResponseNanos, host.scheduler.awakeSince()));
             ReferenceLog.check(
                     !isConnected() || eventQueue.now() - since < CLOSED_WITHIN,
                     () -> host + " keeps require-leader streams open without a leader");
         }
 
         private boolean isConnected() {
-            return host.life() == life && channel.broken() == broken;
+            return host.incarnation() == incarnation && channel.brokenCalls() == brokenCallsAtStart;
         }
 
         /// Checks that a watch without permission is canceled. A member rechecks all watches when permissions
         /// change, within the same deadline as for a lost leader.
-        private void requireEnd() {
-            if (!watches || !isConnected()) {
+        private void checkCanceledWithoutPermission() {
+            if (!created || !isConnected()) {
                 return;
             }
             var caller = user.isEmpty() ? new Caller.Anonymous() : new Caller.User(user);
-            boolean may = host.desk().as(caller).mayWatch(key.toByteArray(), end.toByteArray()) == null;
-            deniedSince = may ? Long.MAX_VALUE : Math.min(deniedSince, eventQueue.now());
-            long since = Math.max(deniedSince, Math.max(told, host.scheduler.awakeSince()));
+            boolean isPermitted =
+                    host.node().asCaller(caller).checkWatchPermission(key.toByteArray(), rangeEnd.toByteArray())
+                            == null;
+            deniedSince = isPermitted ? Long.MAX_VALUE : Math.min(deniedSince, eventQueue.now());
+            long since = Math.max(deniedSince, Math.max(lastResponseNanos, host.scheduler.awakeSince()));
             ReferenceLog.check(
                     eventQueue.now() - since < CLOSED_WITHIN,
                     () -> host + " does not cancel the watch of '" + user + "' after a permission loss");
@@ -277,12 +280,12 @@ final class WatchAuthProbes {
 
         @Override
         public void onMessage(WatchResponse response) {
-            told = eventQueue.now();
-            watches |= response.getCreated();
+            lastResponseNanos = eventQueue.now();
+            created |= response.getCreated();
             for (var event : response.getEventsList()) {
                 long revision = event.getKv().getModRevision();
                 ReferenceLog.check(
-                        referenceLog.mayHaveWatched(revision, user, key, end),
+                        referenceLog.mayHaveWatched(revision, user, key, rangeEnd),
                         () -> "'" + user + "' received an event of revision " + revision + " from " + host
                                 + " after losing permission");
             }
@@ -295,16 +298,16 @@ final class WatchAuthProbes {
         public void onClose(Status status, Metadata trailers) {
             closed = true;
             if (Refusal.NO_LEADER.text().equals(status.getDescription())) {
-                requireLoss();
+                checkLeaderWasLost();
             }
-            begin();
+            start();
         }
 
         /// Checks that the member had no leader at some time since this watch began, however late the error arrives.
-        private void requireLoss() {
-            boolean wasLost = leaderless.containsKey(host) || ledSince.getOrDefault(host, 0L) >= begun;
+        private void checkLeaderWasLost() {
+            boolean wasLost = leaderlessSince.containsKey(host) || hasLeaderSince.getOrDefault(host, 0L) >= startNanos;
             ReferenceLog.check(
-                    wasLost || host.life() != life,
+                    wasLost || host.incarnation() != incarnation,
                     () -> host + " closes a require-leader stream although it has a leader");
         }
     }

@@ -59,17 +59,18 @@ final class GapWriter implements AutoCloseable {
 
     private void write(int first) {
         int current = first;
-        long last = System.nanoTime();
+        long lastAckNanos = System.nanoTime();
         var slowestPut = Gap.NONE;
         while (!closed) {
-            long sent = System.nanoTime();
+            long sentNanos = System.nanoTime();
             boolean succeeded = put(current);
             long now = System.nanoTime();
-            slowestPut = slowestPut.max(new Gap(Duration.ofNanos(now - sent), current));
+            slowestPut = slowestPut.max(new Gap(Duration.ofNanos(now - sentNanos), current));
             if (succeeded) {
-                longestGap.accumulateAndGet(new Gap(Duration.ofNanos(now - last), slowestPut.member()), Gap::max);
+                longestGap.accumulateAndGet(
+                        new Gap(Duration.ofNanos(now - lastAckNanos), slowestPut.member()), Gap::max);
                 slowestPut = Gap.NONE;
-                last = now;
+                lastAckNanos = now;
                 acknowledged.incrementAndGet();
             }
             if (!succeeded || routing == Routing.ROUND_ROBIN) {

@@ -23,7 +23,7 @@ final class RollingUpgrade {
     private static final int PUTS_BETWEEN_RESTARTS = 100;
 
     /// The program that leads while the cluster is mixed.
-    enum Leading {
+    enum MixedLeader {
         /// The followers are replaced first.
         OLD,
         /// The leader is replaced second, and hands over to the member that was replaced first.
@@ -49,7 +49,7 @@ final class RollingUpgrade {
         this.to = to;
     }
 
-    List<Step> run(Leading leading) throws IOException, InterruptedException {
+    List<Step> run(MixedLeader mixedLeader) throws IOException, InterruptedException {
         var members = cluster.start(Collections.nCopies(3, from)).members();
         try {
             for (int first = 0; first < members.size(); first++) {
@@ -60,7 +60,7 @@ final class RollingUpgrade {
             var leader = cluster.leader();
             var followers = cluster.others(leader);
             restart(followers.getFirst(), to);
-            if (leading == Leading.NEW) {
+            if (mixedLeader == MixedLeader.NEW) {
                 // etcd 3.2 has no MoveLeader, but a stopping leader transfers to the member that has been connected
                 // longest.
                 restart(followers.getLast(), from);
@@ -81,16 +81,19 @@ final class RollingUpgrade {
                 + member.program().name() + " -> " + next.name();
         member.terminate();
         member.launch(next);
-        member.awaitHealthy(Cluster.PATIENCE);
+        member.awaitHealthy(Cluster.WAIT_TIMEOUT);
         var gaps = awaitPutsAndTakeGaps();
         var text = new StringBuilder(
                 description + ", then " + cluster.leader().program().name() + " leads");
         gaps.forEach((routing, gap) -> {
-            var holder = cluster.member(gap.member());
+            var stalledMember = cluster.member(gap.member());
             text.append(routing == Routing.STICKY ? ": " : "; round-robin client: ")
                     .append(gap.length().toMillis())
                     .append(" ms at ")
-                    .append(holder == member ? "that member" : holder.program().name());
+                    .append(
+                            stalledMember == member
+                                    ? "that member"
+                                    : stalledMember.program().name());
         });
         steps.add(new Step(
                 text.toString(),

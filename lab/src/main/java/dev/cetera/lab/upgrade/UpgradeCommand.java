@@ -3,7 +3,7 @@ package dev.cetera.lab.upgrade;
 import dev.cetera.lab.cluster.Cluster;
 import dev.cetera.lab.cluster.Directories;
 import dev.cetera.lab.cluster.Program;
-import dev.cetera.lab.upgrade.RollingUpgrade.Leading;
+import dev.cetera.lab.upgrade.RollingUpgrade.MixedLeader;
 import dev.cetera.lab.upgrade.RollingUpgrade.Step;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -45,7 +45,7 @@ public final class UpgradeCommand implements Callable<Integer> {
             names = "--leading",
             split = ",",
             description = "Which program leads the mixed cluster: OLD, NEW or both (default: both).")
-    private Leading[] leading = Leading.values();
+    private MixedLeader[] leading = MixedLeader.values();
 
     @Option(names = "--runs", description = "Runs for each value of --leading (default: ${DEFAULT-VALUE}).")
     private int runs = 10;
@@ -69,7 +69,8 @@ public final class UpgradeCommand implements Callable<Integer> {
         int stalls = 0;
         for (var leader : leading) {
             for (int run = 1; run <= runs; run++) {
-                var title = "run " + run + ", " + (leader == Leading.OLD ? oldProgram : newProgram).name() + " leading";
+                var title =
+                        "run " + run + ", " + (leader == MixedLeader.OLD ? oldProgram : newProgram).name() + " leading";
                 var root = Files.createTempDirectory(dir, "cetera-lab-");
                 List<Step> steps;
                 try (var cluster = Cluster.of(root, 3)) {

@@ -46,18 +46,18 @@ final class Administrator {
     private final Workload.Plan plan;
     private final Endpoints endpoints;
     private final RootToken rootToken;
-    private final int number;
-    private final Deque<Step<?, ?>> script = new ArrayDeque<>();
+    private final int clientId;
+    private final Deque<Step<?, ?>> setupSteps = new ArrayDeque<>();
     private final List<AuthRoleGrantPermissionRequest> granted = new ArrayList<>();
 
     /// The last password requested for each user. If that request failed, an earlier one still applies.
     private final Map<String, String> passwords = new HashMap<>();
 
-    private int changes;
+    private int passwordCount;
     private boolean authEnabled;
 
     /// Whether auth has been disabled after the end of the run.
-    private boolean done;
+    private boolean finished;
 
     /// Creates the administrator.
     ///
@@ -67,18 +67,18 @@ final class Administrator {
         this.plan = plan;
         this.endpoints = endpoints;
         this.rootToken = rootToken;
-        this.number = context.recorder().newClient();
+        this.clientId = context.recorder().newClient();
     }
 
-    static String user(int number) {
-        return "u" + number;
+    static String user(int index) {
+        return "u" + index;
     }
 
-    private String anyUser() {
+    private String randomUser() {
         return user(context.random().nextInt(context.profile().users()));
     }
 
-    private String anyRole() {
+    private String randomRole() {
         return "r" + context.random().nextInt(ROLES);
     }
 
@@ -88,44 +88,44 @@ final class Administrator {
     }
 
     boolean isDone() {
-        return done;
+        return finished;
     }
 
     // Request loop
 
-    void begin() {
-        script.add(addition(Operation.ROOT));
-        script.add(roleAddition(Operation.ROOT));
-        script.add(roleGrant(Operation.ROOT, Operation.ROOT));
+    void start() {
+        setupSteps.add(userAdd(Operation.ROOT));
+        setupSteps.add(roleAdd(Operation.ROOT));
+        setupSteps.add(userGrantRole(Operation.ROOT, Operation.ROOT));
         for (int i = 0; i < context.profile().users(); i++) {
-            script.add(addition(user(i)));
+            setupSteps.add(userAdd(user(i)));
         }
         for (int i = 0; i < ROLES; i++) {
-            script.add(roleAddition("r" + i));
-            script.add(grant("r" + i));
-            script.add(roleGrant(user(i % context.profile().users()), "r" + i));
+            setupSteps.add(roleAdd("r" + i));
+            setupSteps.add(grantPermission("r" + i));
+            setupSteps.add(userGrantRole(user(i % context.profile().users()), "r" + i));
         }
-        script.add(enabling());
+        setupSteps.add(authEnable());
         pause(PAUSE);
     }
 
-    private void pause(DurationRange length) {
-        context.stage().in(length.any(context.random()), this::next);
+    private void pause(DurationRange duration) {
+        context.scheduler().schedule(duration.sample(context.random()), this::sendNext);
     }
 
-    private void next() {
-        var endpoint = endpoints.any(context.random());
+    private void sendNext() {
+        var endpoint = endpoints.pick(context.random());
         if (endpoint == null) {
-            pause(WorkloadContext.AFTER_FAILURE);
-        } else if (rootToken.isWanted()) {
-            done = false;
+            pause(WorkloadContext.FAILURE_BACKOFF);
+        } else if (rootToken.needsRenewal()) {
+            finished = false;
             authenticate(endpoint);
-        } else if (!plan.isOver()) {
+        } else if (!plan.isStopped()) {
             // Retry the setup steps until they complete, because later changes depend on them.
-            var first = script.peek();
+            var first = setupSteps.peek();
             execute(endpoint, first == null ? randomStep() : first);
-        } else if (!done && plan.mustDisableAuth()) {
-            execute(endpoint, disabling());
+        } else if (!finished && plan.mustDisableAuth()) {
+            execute(endpoint, authDisable());
         } else {
             pause(IDLE);
         }
@@ -138,30 +138,30 @@ final class Administrator {
                 .build();
         call(endpoint, "", "", new Step<>(AuthGrpc.getAuthenticateMethod(), request), outcome -> {
             switch (outcome) {
-                case Outcome.Answered(var response) -> rootToken.renew(((AuthenticateResponse) response).getToken());
-                case Outcome.Refused _ -> rootToken.renew("");
+                case Outcome.Succeeded(var response) -> rootToken.renew(((AuthenticateResponse) response).getToken());
+                case Outcome.Rejected _ -> rootToken.renew("");
                 case Outcome.Unknown _ -> {}
             }
-            pause(outcome instanceof Outcome.Answered ? PAUSE : WorkloadContext.AFTER_FAILURE);
+            pause(outcome instanceof Outcome.Succeeded ? PAUSE : WorkloadContext.FAILURE_BACKOFF);
         });
     }
 
     private void execute(Endpoint endpoint, Step<?, ?> step) {
         call(endpoint, Operation.ROOT, rootToken.token(), step, outcome -> {
             switch (outcome) {
-                case Outcome.Answered _ -> {
-                    script.remove(step);
+                case Outcome.Succeeded _ -> {
+                    setupSteps.remove(step);
                     onAcknowledged(step.request());
                 }
-                case Outcome.Refused(var code, var text) -> {
+                case Outcome.Rejected(var code, var text) -> {
                     rootToken.onError(text);
                     if (!RootToken.isTokenError(text) && code != io.grpc.Status.Code.UNAVAILABLE) {
-                        script.remove(step);
+                        setupSteps.remove(step);
                     }
                 }
                 case Outcome.Unknown _ -> {}
             }
-            pause(outcome instanceof Outcome.Answered ? PAUSE : WorkloadContext.AFTER_FAILURE);
+            pause(outcome instanceof Outcome.Succeeded ? PAUSE : WorkloadContext.FAILURE_BACKOFF);
         });
     }
 
@@ -170,7 +170,7 @@ final class Administrator {
             case AuthEnableRequest _ -> authEnabled = true;
             case AuthDisableRequest _ -> {
                 authEnabled = false;
-                done = plan.isOver();
+                finished = plan.isStopped();
             }
             case AuthRoleGrantPermissionRequest grant -> granted.add(grant);
             default -> {}
@@ -178,83 +178,83 @@ final class Administrator {
     }
 
     private <Q extends Message, A extends Message> void call(
-            Endpoint to, String user, String token, Step<Q, A> step, Consumer<Outcome> then) {
-        var entry = context.recorder().called(number, user, to.member(), step.request());
-        var headers = UnaryCall.headers(context.leader(), token);
+            Endpoint endpoint, String user, String token, Step<Q, A> step, Consumer<Outcome> callback) {
+        var entry = context.recorder().recordCall(clientId, user, endpoint.member(), step.request());
+        var headers = UnaryCall.headers(context.randomLeaderPolicy(), token);
         var unaryCall =
-                UnaryCall.<Q, A>begin(to.channel(), step.method(), headers, step.request(), _ -> {}, outcome -> {
-                    context.recorder().ended(entry, outcome);
-                    then.accept(outcome);
+                UnaryCall.<Q, A>start(endpoint.channel(), step.method(), headers, step.request(), _ -> {}, outcome -> {
+                    context.recorder().recordEnd(entry, outcome);
+                    callback.accept(outcome);
                 });
-        context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
+        context.scheduler().schedule(context.profile().timeout().sample(context.random()), unaryCall::abandon);
     }
 
     // Request generation
 
     private Step<?, ?> randomStep() {
         if (!authEnabled) {
-            return context.once(2) ? enabling() : change();
+            return context.oneIn(2) ? authEnable() : randomChange();
         }
-        return context.once(15) ? disabling() : change();
+        return context.oneIn(15) ? authDisable() : randomChange();
     }
 
-    private Step<?, ?> change() {
+    private Step<?, ?> randomChange() {
         return switch (context.random().nextInt(20)) {
-            case 0, 1, 2, 3, 4, 5 -> grant(anyRole());
-            case 6, 7, 8 -> revocation();
-            case 9, 10, 11 -> roleGrant(anyUser(), anyRole());
+            case 0, 1, 2, 3, 4, 5 -> grantPermission(randomRole());
+            case 6, 7, 8 -> revokePermission();
+            case 9, 10, 11 -> userGrantRole(randomUser(), randomRole());
             case 12, 13 ->
                 new Step<>(
                         AuthGrpc.getUserRevokeRoleMethod(),
                         AuthUserRevokeRoleRequest.newBuilder()
-                                .setName(anyUser())
-                                .setRole(anyRole())
+                                .setName(randomUser())
+                                .setRole(randomRole())
                                 .build());
-            case 14 -> context.once(3) ? additionWithoutPassword(anyUser()) : addition(anyUser());
+            case 14 -> context.oneIn(3) ? userAddWithoutPassword(randomUser()) : userAdd(randomUser());
             case 15 ->
                 new Step<>(
                         AuthGrpc.getUserDeleteMethod(),
-                        AuthUserDeleteRequest.newBuilder().setName(anyUser()).build());
-            case 16 -> passwordChange(anyUser());
-            case 17 -> roleAddition(anyRole());
+                        AuthUserDeleteRequest.newBuilder().setName(randomUser()).build());
+            case 16 -> passwordChange(randomUser());
+            case 17 -> roleAdd(randomRole());
             case 18 ->
-                context.once(2)
+                context.oneIn(2)
                         ? new Step<>(
                                 AuthGrpc.getRoleDeleteMethod(),
                                 AuthRoleDeleteRequest.newBuilder()
-                                        .setRole(anyRole())
+                                        .setRole(randomRole())
                                         .build())
                         : new Step<>(
                                 AuthGrpc.getRoleGetMethod(),
                                 AuthRoleGetRequest.newBuilder()
-                                        .setRole(anyRole())
+                                        .setRole(randomRole())
                                         .build());
             default ->
-                context.once(2)
+                context.oneIn(2)
                         ? new Step<>(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())
                         : new Step<>(
                                 AuthGrpc.getUserGetMethod(),
                                 AuthUserGetRequest.newBuilder()
-                                        .setName(anyUser())
+                                        .setName(randomUser())
                                         .build());
         };
     }
 
-    private static Step<?, ?> enabling() {
+    private static Step<?, ?> authEnable() {
         return new Step<>(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
     }
 
-    private static Step<?, ?> disabling() {
+    private static Step<?, ?> authDisable() {
         return new Step<>(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
     }
 
     private String newPassword(String user) {
-        var password = user + "-" + ++changes;
+        var password = user + "-" + ++passwordCount;
         passwords.put(user, password);
         return password;
     }
 
-    private Step<?, ?> addition(String user) {
+    private Step<?, ?> userAdd(String user) {
         return new Step<>(
                 AuthGrpc.getUserAddMethod(),
                 AuthUserAddRequest.newBuilder()
@@ -264,7 +264,7 @@ final class Administrator {
     }
 
     /// Returns a step that adds a certificate-only user, who cannot get a token without a password.
-    private Step<?, ?> additionWithoutPassword(String user) {
+    private Step<?, ?> userAddWithoutPassword(String user) {
         passwords.remove(user);
         return new Step<>(
                 AuthGrpc.getUserAddMethod(),
@@ -283,13 +283,13 @@ final class Administrator {
                         .build());
     }
 
-    private static Step<?, ?> roleAddition(String role) {
+    private static Step<?, ?> roleAdd(String role) {
         return new Step<>(
                 AuthGrpc.getRoleAddMethod(),
                 AuthRoleAddRequest.newBuilder().setName(role).build());
     }
 
-    private static Step<?, ?> roleGrant(String user, String role) {
+    private static Step<?, ?> userGrantRole(String user, String role) {
         return new Step<>(
                 AuthGrpc.getUserGrantRoleMethod(),
                 AuthUserGrantRoleRequest.newBuilder()
@@ -298,8 +298,8 @@ final class Administrator {
                         .build());
     }
 
-    private Step<?, ?> grant(String role) {
-        var range = plan.keys().any();
+    private Step<?, ?> grantPermission(String role) {
+        var range = plan.keys().randomRange();
         var types = Permission.Type.values();
         return new Step<>(
                 AuthGrpc.getRoleGrantPermissionMethod(),
@@ -313,9 +313,9 @@ final class Administrator {
     }
 
     /// Returns a step that revokes a granted permission, or grants one if there is none.
-    private Step<?, ?> revocation() {
+    private Step<?, ?> revokePermission() {
         if (granted.isEmpty()) {
-            return grant(anyRole());
+            return grantPermission(randomRole());
         }
         var grant = granted.remove(context.random().nextInt(granted.size()));
         return new Step<>(

@@ -29,173 +29,186 @@ import org.jspecify.annotations.Nullable;
 final class Client {
     private final WorkloadContext context;
     private final Workload.Plan plan;
-    private final int number;
+    private final int clientId;
     private @Nullable Endpoint endpoint;
 
     Client(WorkloadContext context, Workload.Plan plan) {
         this.context = context;
         this.plan = plan;
-        this.number = context.recorder().newClient();
+        this.clientId = context.recorder().newClient();
     }
 
-    void begin() {
+    void start() {
         pause(context.profile().pause());
     }
 
-    private void pause(DurationRange length) {
-        context.stage().in(length.any(context.random()), this::next);
+    private void pause(DurationRange duration) {
+        context.scheduler().schedule(duration.sample(context.random()), this::sendNext);
     }
 
-    private void next() {
-        if (plan.isOver()) {
+    private void sendNext() {
+        if (plan.isStopped()) {
             return;
         }
-        if (endpoint == null || context.once(20)) {
-            endpoint = context.doors().any(context.random());
+        if (endpoint == null || context.oneIn(20)) {
+            endpoint = context.endpoints().pick(context.random());
         }
         if (endpoint == null) {
-            pause(WorkloadContext.AFTER_FAILURE);
+            pause(WorkloadContext.FAILURE_BACKOFF);
         } else {
-            act(endpoint, context.profile().any(context.random()));
+            send(endpoint, context.profile().randomKind(context.random()));
         }
     }
 
     /// Reads all keys, retrying until it succeeds.
     void readAll() {
-        plan.reads(1);
+        plan.addFinalReads(1);
         tryToReadAll();
     }
 
     private void tryToReadAll() {
-        var to = context.doors().any(context.random());
-        Runnable again =
-                () -> context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::tryToReadAll);
-        if (to == null) {
-            again.run();
+        var target = context.endpoints().pick(context.random());
+        Runnable retry = () -> context.scheduler()
+                .schedule(WorkloadContext.FAILURE_BACKOFF.sample(context.random()), this::tryToReadAll);
+        if (target == null) {
+            retry.run();
             return;
         }
-        var everything = RangeRequest.newBuilder()
-                .setKey(Keyspace.OPEN)
-                .setRangeEnd(Keyspace.OPEN)
+        var allKeys = RangeRequest.newBuilder()
+                .setKey(Keyspace.UNBOUNDED)
+                .setRangeEnd(Keyspace.UNBOUNDED)
                 .build();
-        call(to, KVGrpc.getRangeMethod(), everything, _ -> {}, outcome -> {
-            if (outcome instanceof Outcome.Answered) {
-                plan.reads(-1);
+        call(target, KVGrpc.getRangeMethod(), allKeys, _ -> {}, outcome -> {
+            if (outcome instanceof Outcome.Succeeded) {
+                plan.addFinalReads(-1);
             } else {
-                again.run();
+                retry.run();
             }
         });
     }
 
-    private void act(Endpoint to, OperationKind kind) {
+    private void send(Endpoint target, OperationKind kind) {
         var requests = plan.requests();
         switch (kind) {
-            case PUT -> call(to, KVGrpc.getPutMethod(), requests.put());
-            case DELETE -> call(to, KVGrpc.getDeleteRangeMethod(), requests.delete());
-            case TXN -> call(to, KVGrpc.getTxnMethod(), plan.txns().next());
-            case RANGE -> call(to, KVGrpc.getRangeMethod(), requests.range());
-            case COUNT -> count(to, plan.keys().counter());
-            case COMPACT -> call(to, KVGrpc.getCompactMethod(), requests.compaction());
-            case GRANT -> call(to, LeaseGrpc.getLeaseGrantMethod(), requests.grant());
-            case TIME_TO_LIVE -> call(to, LeaseGrpc.getLeaseTimeToLiveMethod(), requests.timeToLive());
-            case LEASES -> call(to, LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
+            case PUT -> call(target, KVGrpc.getPutMethod(), requests.put());
+            case DELETE -> call(target, KVGrpc.getDeleteRangeMethod(), requests.delete());
+            case TXN -> call(target, KVGrpc.getTxnMethod(), plan.txns().next());
+            case RANGE -> call(target, KVGrpc.getRangeMethod(), requests.range());
+            case COUNT -> incrementCounter(target, plan.keys().counter());
+            case COMPACT -> call(target, KVGrpc.getCompactMethod(), requests.compaction());
+            case GRANT -> call(target, LeaseGrpc.getLeaseGrantMethod(), requests.grant());
+            case TIME_TO_LIVE -> call(target, LeaseGrpc.getLeaseTimeToLiveMethod(), requests.timeToLive());
+            case LEASES -> call(target, LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
             case REVOKE ->
                 call(
-                        to,
+                        target,
                         LeaseGrpc.getLeaseRevokeMethod(),
                         LeaseRevokeRequest.newBuilder()
-                                .setID(context.lore().someLease())
+                                .setID(context.observedState().randomLease())
                                 .build());
             case KEEP_ALIVE -> {
-                plan.keepAlive(context.lore().someLease());
+                plan.keepAlive(context.observedState().randomLease());
                 pause(context.profile().pause());
             }
-            case STATUS -> call(to, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-            case HASH_KV -> call(to, MaintenanceGrpc.getHashKVMethod(), requests.hash());
-            case ALARM -> call(to, MaintenanceGrpc.getAlarmMethod(), requests.alarm());
+            case STATUS -> call(target, MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
+            case HASH_KV -> call(target, MaintenanceGrpc.getHashKVMethod(), requests.hash());
+            case ALARM -> call(target, MaintenanceGrpc.getAlarmMethod(), requests.alarm());
             case ACCOUNT -> throw new IllegalStateException("only the administrator sends auth requests");
-            case DEFRAGMENT -> call(to, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
-            case SNAPSHOT -> saveSnapshot(to);
-            case MEMBERS -> call(to, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
+            case DEFRAGMENT ->
+                call(target, MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
+            case SNAPSHOT -> saveSnapshot(target);
+            case MEMBERS -> call(target, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance());
             case MOVE_LEADER ->
                 call(
-                        to,
+                        target,
                         MaintenanceGrpc.getMoveLeaderMethod(),
                         MoveLeaderRequest.newBuilder()
-                                .setTargetID(context.lore().someMember())
+                                .setTargetID(context.observedState().randomMember())
                                 .build());
         }
     }
 
     /// Reads a counter and increments it with a compare-and-swap.
-    private void count(Endpoint to, ByteString counter) {
+    private void incrementCounter(Endpoint target, ByteString counter) {
         var read = RangeRequest.newBuilder().setKey(counter).build();
-        call(to, KVGrpc.getRangeMethod(), read, _ -> {}, outcome -> {
-            if (outcome instanceof Outcome.Answered(RangeResponse found) && !plan.isOver()) {
-                long value = found.getKvsCount() == 0
+        call(target, KVGrpc.getRangeMethod(), read, _ -> {}, outcome -> {
+            if (outcome instanceof Outcome.Succeeded(RangeResponse rangeResponse) && !plan.isStopped()) {
+                long value = rangeResponse.getKvsCount() == 0
                         ? 0
-                        : Long.parseLong(found.getKvs(0).getValue().toStringUtf8());
-                long modified = found.getKvsCount() == 0 ? 0 : found.getKvs(0).getModRevision();
-                raise(to, counter, TxnGenerator.raise(counter, modified, value));
+                        : Long.parseLong(rangeResponse.getKvs(0).getValue().toStringUtf8());
+                long modRevision = rangeResponse.getKvsCount() == 0
+                        ? 0
+                        : rangeResponse.getKvs(0).getModRevision();
+                compareAndSwap(target, counter, TxnGenerator.increment(counter, modRevision, value));
             } else {
                 scheduleNext(outcome);
             }
         });
     }
 
-    private void raise(Endpoint to, ByteString counter, TxnRequest request) {
-        call(to, KVGrpc.getTxnMethod(), request, _ -> {}, outcome -> {
-            if (outcome instanceof Outcome.Answered(TxnResponse response) && response.getSucceeded()) {
-                plan.counts().raised(counter);
+    private void compareAndSwap(Endpoint target, ByteString counter, TxnRequest request) {
+        call(target, KVGrpc.getTxnMethod(), request, _ -> {}, outcome -> {
+            if (outcome instanceof Outcome.Succeeded(TxnResponse response) && response.getSucceeded()) {
+                plan.counts().recordIncrement(counter);
             } else if (outcome instanceof Outcome.Unknown) {
-                plan.counts().perhapsRaised(counter);
+                plan.counts().recordUnknownIncrement(counter);
             }
             scheduleNext(outcome);
         });
     }
 
-    private void saveSnapshot(Endpoint from) {
+    private void saveSnapshot(Endpoint source) {
         var chunks = new ArrayList<ByteString>();
-        Consumer<SnapshotResponse> each = chunk -> {
+        Consumer<SnapshotResponse> onMessage = chunk -> {
             if (plan.wantsSnapshots()) {
                 chunks.add(chunk.getBlob());
             }
         };
-        call(from, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), each, outcome -> {
-            if (outcome instanceof Outcome.Answered && plan.wantsSnapshots()) {
-                plan.saved(from.member(), ByteString.copyFrom(chunks));
+        call(source, MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance(), onMessage, outcome -> {
+            if (outcome instanceof Outcome.Succeeded && plan.wantsSnapshots()) {
+                plan.onSnapshotSaved(source.member(), ByteString.copyFrom(chunks));
             }
             scheduleNext(outcome);
         });
     }
 
-    private <Q extends Message, A extends Message> void call(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
-        call(to, method, request, _ -> {}, this::scheduleNext);
+    private <Q extends Message, A extends Message> void call(
+            Endpoint target, MethodDescriptor<Q, A> method, Q request) {
+        call(target, method, request, _ -> {}, this::scheduleNext);
     }
 
     private <Q extends Message, A extends Message> void call(
-            Endpoint to, MethodDescriptor<Q, A> method, Q request, Consumer<A> each, Consumer<Outcome> then) {
-        var entry = context.recorder().called(number, to.member(), request);
-        var unaryCall =
-                UnaryCall.begin(to.channel(), method, UnaryCall.headers(context.leader()), request, each, outcome -> {
-                    context.recorder().ended(entry, outcome);
-                    if (outcome instanceof Outcome.Answered(var response)) {
-                        context.lore().observe(request, response);
+            Endpoint target,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Consumer<A> onMessage,
+            Consumer<Outcome> callback) {
+        var entry = context.recorder().recordCall(clientId, target.member(), request);
+        var unaryCall = UnaryCall.start(
+                target.channel(),
+                method,
+                UnaryCall.headers(context.randomLeaderPolicy()),
+                request,
+                onMessage,
+                outcome -> {
+                    context.recorder().recordEnd(entry, outcome);
+                    if (outcome instanceof Outcome.Succeeded(var response)) {
+                        context.observedState().observe(request, response);
                     }
-                    then.accept(outcome);
+                    callback.accept(outcome);
                 });
-        context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
+        context.scheduler().schedule(context.profile().timeout().sample(context.random()), unaryCall::abandon);
     }
 
     private void scheduleNext(Outcome outcome) {
         boolean unavailable = switch (outcome) {
-            case Outcome.Answered _ -> false;
-            case Outcome.Refused refused -> refused.code() == Status.Code.UNAVAILABLE;
+            case Outcome.Succeeded _ -> false;
+            case Outcome.Rejected refused -> refused.code() == Status.Code.UNAVAILABLE;
             case Outcome.Unknown _ -> true;
         };
         if (unavailable) {
             endpoint = null;
         }
-        pause(unavailable ? WorkloadContext.AFTER_FAILURE : context.profile().pause());
+        pause(unavailable ? WorkloadContext.FAILURE_BACKOFF : context.profile().pause());
     }
 }

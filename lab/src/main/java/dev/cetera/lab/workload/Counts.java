@@ -10,22 +10,22 @@ final class Counts {
     private final SortedMap<ByteString, Workload.Count> counts =
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());
 
-    void raised(ByteString counter) {
+    void recordIncrement(ByteString counter) {
         add(counter, 1, 0);
     }
 
-    void perhapsRaised(ByteString counter) {
+    void recordUnknownIncrement(ByteString counter) {
         add(counter, 0, 1);
     }
 
-    private void add(ByteString counter, long acknowledged, long open) {
+    private void add(ByteString counter, long acknowledged, long unknown) {
         counts.merge(
                 counter,
-                new Workload.Count(acknowledged, open),
-                (a, b) -> new Workload.Count(a.acknowledged() + b.acknowledged(), a.open() + b.open()));
+                new Workload.Count(acknowledged, unknown),
+                (a, b) -> new Workload.Count(a.acknowledged() + b.acknowledged(), a.unknown() + b.unknown()));
     }
 
-    Map<ByteString, Workload.Count> all() {
+    Map<ByteString, Workload.Count> toMap() {
         return new TreeMap<>(counts);
     }
 }

@@ -5,26 +5,26 @@ import java.util.Random;
 
 /// A range of durations. Immutable.
 ///
-/// @param least the minimum in nanoseconds, at least 0
-/// @param most the maximum in nanoseconds, inclusive
-public record DurationRange(long least, long most) {
+/// @param minNanos the minimum in nanoseconds, at least 0
+/// @param maxNanos the maximum in nanoseconds, inclusive
+public record DurationRange(long minNanos, long maxNanos) {
     public DurationRange {
-        if (least < 0 || most < least) {
-            throw new IllegalArgumentException("invalid duration range: " + least + " to " + most);
+        if (minNanos < 0 || maxNanos < minNanos) {
+            throw new IllegalArgumentException("invalid duration range: " + minNanos + " to " + maxNanos);
         }
     }
 
-    public static DurationRange of(Duration least, Duration most) {
-        return new DurationRange(least.toNanos(), most.toNanos());
+    public static DurationRange of(Duration min, Duration max) {
+        return new DurationRange(min.toNanos(), max.toNanos());
     }
 
-    public static DurationRange ofMillis(long least, long most) {
-        return of(Duration.ofMillis(least), Duration.ofMillis(most));
+    public static DurationRange ofMillis(long minMillis, long maxMillis) {
+        return of(Duration.ofMillis(minMillis), Duration.ofMillis(maxMillis));
     }
 
     /// Returns a random duration in the range, skewed toward short ones.
-    long any(Random random) {
+    long sample(Random random) {
         double skewed = random.nextDouble();
-        return least + (long) ((most - least) * skewed * skewed);
+        return minNanos + (long) ((maxNanos - minNanos) * skewed * skewed);
     }
 }

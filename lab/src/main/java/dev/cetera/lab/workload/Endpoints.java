@@ -8,5 +8,5 @@ import org.jspecify.annotations.Nullable;
 public interface Endpoints {
     /// Returns a random endpoint, which may be unresponsive, or null if none is available.
     @Nullable
-    Endpoint any(Random random);
+    Endpoint pick(Random random);
 }

@@ -14,79 +14,79 @@ import org.jspecify.annotations.Nullable;
 /// Renews a lease over a stream, sending each keep-alive after the previous response, and stops after a while. The
 /// lease then expires unless other clients renew it. If the stream fails or stalls, the client continues on a new one.
 final class KeepAliveClient {
-    private static final DurationRange BETWEEN_RENEWALS = DurationRange.ofMillis(50, 3_000);
-    private static final int RENEWALS = 8;
+    private static final DurationRange RENEWAL_INTERVAL = DurationRange.ofMillis(50, 3_000);
+    private static final int MAX_RENEWALS = 8;
 
     /// One in this many clients renews rapidly, and sends more requests than a member accepts before it checks that
     /// responses are being read.
     private static final int EAGER_ONE_IN = 6;
 
-    private static final DurationRange BETWEEN_EAGER_RENEWALS = DurationRange.ofMillis(50, 500);
-    private static final int EAGER_RENEWALS = 40;
+    private static final DurationRange EAGER_RENEWAL_INTERVAL = DurationRange.ofMillis(50, 500);
+    private static final int MAX_EAGER_RENEWALS = 40;
 
     private final WorkloadContext context;
     private final Workload.Plan plan;
     private final LeaseKeepAliveRequest request;
-    private final int number;
-    private final Runnable whenDone;
-    private final DurationRange between;
-    private int left;
+    private final int clientId;
+    private final Runnable onFinished;
+    private final DurationRange interval;
+    private int remainingRenewals;
     private @Nullable Stream stream;
 
-    KeepAliveClient(WorkloadContext context, Workload.Plan plan, long lease, Runnable whenDone) {
+    KeepAliveClient(WorkloadContext context, Workload.Plan plan, long lease, Runnable onFinished) {
         this.context = context;
         this.plan = plan;
         this.request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
-        this.number = context.recorder().newClient();
-        boolean eager = context.once(EAGER_ONE_IN);
-        this.between = eager ? BETWEEN_EAGER_RENEWALS : BETWEEN_RENEWALS;
-        this.left = 1 + context.random().nextInt(eager ? EAGER_RENEWALS : RENEWALS);
-        this.whenDone = whenDone;
+        this.clientId = context.recorder().newClient();
+        boolean eager = context.oneIn(EAGER_ONE_IN);
+        this.interval = eager ? EAGER_RENEWAL_INTERVAL : RENEWAL_INTERVAL;
+        this.remainingRenewals = 1 + context.random().nextInt(eager ? MAX_EAGER_RENEWALS : MAX_RENEWALS);
+        this.onFinished = onFinished;
     }
 
-    void begin() {
+    void start() {
         scheduleNext(new DurationRange(0, 0));
     }
 
     private void scheduleNext(DurationRange pause) {
-        context.stage().in(pause.any(context.random()), this::next);
+        context.scheduler().schedule(pause.sample(context.random()), this::sendNext);
     }
 
-    private void next() {
-        if (plan.isOver() || left == 0) {
+    private void sendNext() {
+        if (plan.isStopped() || remainingRenewals == 0) {
             if (stream != null) {
-                stream.leave();
+                stream.shutdown();
             }
-            whenDone.run();
+            onFinished.run();
             return;
         }
         var current = stream;
         if (current == null) {
-            var endpoint = context.doors().any(context.random());
+            var endpoint = context.endpoints().pick(context.random());
             if (endpoint == null) {
-                scheduleNext(WorkloadContext.AFTER_FAILURE);
+                scheduleNext(WorkloadContext.FAILURE_BACKOFF);
                 return;
             }
             current = new Stream(endpoint);
             stream = current;
             current.open();
         }
-        left--;
+        remainingRenewals--;
         current.renew();
     }
 
     /// Records the outcome of a renewal and schedules the next one.
-    private void done(Recorder.Entry renewal, Outcome outcome) {
-        context.recorder().ended(renewal, outcome);
-        if (outcome instanceof Outcome.Answered(Message response)) {
-            context.lore().observe(request, response);
+    private void onRenewalCompleted(Recorder.Entry renewal, Outcome outcome) {
+        context.recorder().recordEnd(renewal, outcome);
+        if (outcome instanceof Outcome.Succeeded(Message response)) {
+            context.observedState().observe(request, response);
             if (response instanceof LeaseKeepAliveResponse renewed && renewed.getTTL() <= 0) {
                 // The lease is gone. One more renewal checks that it does not come back.
-                left = Math.min(left, 1);
+                remainingRenewals = Math.min(remainingRenewals, 1);
             }
-            scheduleNext(between);
+            scheduleNext(interval);
         } else {
-            scheduleNext(WorkloadContext.AFTER_FAILURE);
+            scheduleNext(WorkloadContext.FAILURE_BACKOFF);
         }
     }
 
@@ -103,38 +103,38 @@ final class KeepAliveClient {
         }
 
         void open() {
-            call.start(this, UnaryCall.headers(context.leader()));
+            call.start(this, UnaryCall.headers(context.randomLeaderPolicy()));
             if (!closed) {
                 call.request(Integer.MAX_VALUE);
             }
         }
 
         void renew() {
-            var entry = context.recorder().called(number, endpoint.member(), request);
+            var entry = context.recorder().recordCall(clientId, endpoint.member(), request);
             if (closed) {
-                done(entry, new Outcome.Unknown("the stream broke at once"));
+                onRenewalCompleted(entry, new Outcome.Unknown("the stream broke at once"));
                 return;
             }
             renewal = entry;
             call.sendMessage(request);
-            if (left == 0 && context.once(2)) {
+            if (remainingRenewals == 0 && context.oneIn(2)) {
                 halfClosed = true; // the last renewal must still get a response
                 call.halfClose();
             }
-            context.stage().in(context.profile().patience().any(context.random()), () -> {
+            context.scheduler().schedule(context.profile().timeout().sample(context.random()), () -> {
                 if (renewal == entry) {
                     close();
                     call.cancel("client timeout", null);
-                    end(new Outcome.Unknown("given up"));
+                    completeRenewal(new Outcome.Unknown("given up"));
                 }
             });
         }
 
         /// Ends the stream after the last renewal.
-        void leave() {
+        void shutdown() {
             if (!closed) {
                 close();
-                if (!halfClosed && context.once(2)) {
+                if (!halfClosed && context.oneIn(2)) {
                     call.halfClose();
                 } else {
                     call.cancel("the client does not need the lease any more", null);
@@ -147,18 +147,18 @@ final class KeepAliveClient {
             stream = null;
         }
 
-        private void end(Outcome outcome) {
-            var ended = renewal;
+        private void completeRenewal(Outcome outcome) {
+            var pending = renewal;
             renewal = null;
-            if (ended != null) {
-                done(ended, outcome);
+            if (pending != null) {
+                onRenewalCompleted(pending, outcome);
             }
         }
 
         @Override
         public void onMessage(LeaseKeepAliveResponse response) {
             if (!closed) {
-                end(new Outcome.Answered(response));
+                completeRenewal(new Outcome.Succeeded(response));
             }
         }
 
@@ -166,7 +166,7 @@ final class KeepAliveClient {
         public void onClose(Status status, Metadata trailers) {
             if (!closed) {
                 close();
-                end(ErrorClassifier.of(request, status));
+                completeRenewal(ErrorClassifier.of(request, status));
             }
         }
     }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 /// ```
 final class Keyspace {
     /// The zero byte: unbounded as a range end, and the smallest key as a key.
-    static final ByteString OPEN = ByteString.copyFrom(new byte[] {0});
+    static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[] {0});
 
     private static final ByteString PREFIX = ByteString.copyFromUtf8("key/");
     private static final ByteString PREFIX_END = ByteString.copyFromUtf8("key0");
-    private static final ByteString LONGEST = PREFIX.concat(ByteString.copyFromUtf8("c".repeat(300)));
-    private static final ByteString HIGHEST = PREFIX.concat(ByteString.copyFrom(new byte[] {(byte) 0xff}));
+    private static final ByteString LONG_KEY = PREFIX.concat(ByteString.copyFromUtf8("c".repeat(300)));
+    private static final ByteString HIGHEST_KEY = PREFIX.concat(ByteString.copyFrom(new byte[] {(byte) 0xff}));
 
     /// A key range as encoded in requests. An empty `end` selects only `key`.
     record Range(ByteString key, ByteString end) {
@@ -27,13 +27,13 @@ final class Keyspace {
             if (end.isEmpty()) {
                 return key.equals(other);
             }
-            return compare(key, other) <= 0 && (end.equals(OPEN) || compare(other, end) < 0);
+            return compare(key, other) <= 0 && (end.equals(UNBOUNDED) || compare(other, end) < 0);
         }
     }
 
     private final Profile profile;
     private final Random random;
-    private long values;
+    private long valueCount;
 
     Keyspace(Profile profile, Random random) {
         this.profile = profile;
@@ -48,15 +48,13 @@ final class Keyspace {
         return key(random.nextInt(profile.keys()));
     }
 
-    static ByteString key(int number) {
-        return switch (number) {
-            case 2 -> LONGEST;
-            case 3 -> HIGHEST;
+    static ByteString key(int index) {
+        return switch (index) {
+            case 2 -> LONG_KEY;
+            case 3 -> HIGHEST_KEY;
             default ->
                 PREFIX.concat(ByteString.copyFromUtf8(
-                        number < 26
-                                ? String.valueOf((char) ('a' + number))
-                                : "z" + (char) ('a' + number % 26) + number));
+                        index < 26 ? String.valueOf((char) ('a' + index)) : "z" + (char) ('a' + index % 26) + index));
         };
     }
 
@@ -65,27 +63,27 @@ final class Keyspace {
     }
 
     /// Returns a random range for writes, which never includes a counter.
-    Range writable() {
+    Range writableRange() {
         return switch (random.nextInt(10)) {
             case 0 -> new Range(PREFIX, PREFIX_END);
-            case 1 -> new Range(key(), OPEN);
+            case 1 -> new Range(key(), UNBOUNDED);
             case 2, 3 -> between(key(), key());
             default -> new Range(key(), ByteString.EMPTY);
         };
     }
 
     /// Returns a random range for reads.
-    Range any() {
+    Range randomRange() {
         return switch (random.nextInt(10)) {
-            case 0, 1 -> new Range(OPEN, OPEN);
+            case 0, 1 -> new Range(UNBOUNDED, UNBOUNDED);
             case 2 -> new Range(counter(), ByteString.EMPTY);
             case 3 -> new Range(PREFIX, PREFIX_END);
-            default -> writable();
+            default -> writableRange();
         };
     }
 
     /// Returns an empty range, whose end equals its start.
-    Range nothing() {
+    Range emptyRange() {
         var key = key();
         return new Range(key, key);
     }
@@ -95,7 +93,7 @@ final class Keyspace {
         var first = compare(a, b) < 0 ? a : b;
         var last = compare(a, b) < 0 ? b : a;
         boolean excludesLast = !a.equals(b) && random.nextInt(3) == 0;
-        return new Range(first, excludesLast ? last : last.concat(OPEN));
+        return new Range(first, excludesLast ? last : last.concat(UNBOUNDED));
     }
 
     /// Returns a unique and usually small value, or occasionally the empty one.
@@ -103,8 +101,8 @@ final class Keyspace {
         if (random.nextInt(40) == 0) {
             return ByteString.EMPTY;
         }
-        var value = new StringBuilder(valuePrefix(++values));
-        int size = random.nextInt(15) == 0 ? random.nextInt(profile.largestValue() + 1) : random.nextInt(24);
+        var value = new StringBuilder(valuePrefix(++valueCount));
+        int size = random.nextInt(15) == 0 ? random.nextInt(profile.maxValueBytes() + 1) : random.nextInt(24);
         while (value.length() < size) {
             value.append('.');
         }
@@ -117,9 +115,9 @@ final class Keyspace {
     }
 
     /// Returns a value for a compare, usually the observed one.
-    ByteString like(@Nullable ByteString seen) {
-        return seen != null && random.nextInt(4) != 0
-                ? seen
-                : ByteString.copyFromUtf8(valuePrefix(1 + random.nextLong(values + 1)));
+    ByteString compareValue(@Nullable ByteString observed) {
+        return observed != null && random.nextInt(4) != 0
+                ? observed
+                : ByteString.copyFromUtf8(valuePrefix(1 + random.nextLong(valueCount + 1)));
     }
 }

@@ -21,7 +21,7 @@ public final class LiveScheduler implements Scheduler, AutoCloseable {
 
     /// Returns an executor that runs tasks on the scheduler's thread.
     public Executor executor() {
-        return what -> thread.execute(() -> run(what));
+        return task -> thread.execute(() -> run(task));
     }
 
     @Override
@@ -30,13 +30,13 @@ public final class LiveScheduler implements Scheduler, AutoCloseable {
     }
 
     @Override
-    public void in(long delayNanos, Runnable what) {
-        var _ = thread.schedule(() -> run(what), delayNanos, TimeUnit.NANOSECONDS);
+    public void schedule(long delayNanos, Runnable task) {
+        var _ = thread.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
-    private void run(Runnable what) {
+    private void run(Runnable task) {
         try {
-            what.run();
+            task.run();
         } catch (RuntimeException | Error e) {
             failure.compareAndSet(null, e);
         }
@@ -45,12 +45,12 @@ public final class LiveScheduler implements Scheduler, AutoCloseable {
     /// Runs a task on the scheduler's thread and returns its result.
     ///
     /// @throws IllegalStateException if this task or an earlier one failed
-    public <T> T call(Callable<T> what) throws InterruptedException {
+    public <T> T call(Callable<T> task) throws InterruptedException {
         try {
-            T result = thread.submit(what).get();
-            var failed = failure.get();
-            if (failed != null) {
-                throw new IllegalStateException("the workload has failed: " + failed, failed);
+            T result = thread.submit(task).get();
+            var error = failure.get();
+            if (error != null) {
+                throw new IllegalStateException("the workload has failed: " + error, error);
             }
             return result;
         } catch (ExecutionException e) {

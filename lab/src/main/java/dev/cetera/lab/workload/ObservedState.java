@@ -21,20 +21,21 @@ import java.util.TreeSet;
 /// leases that may be live, and the last seen key-values. It only guides random choices; no check depends on it.
 final class ObservedState {
     /// The maximum distance of a requested revision from the newest one.
-    private static final int NEAR = 30;
+    private static final int MAX_REVISION_DISTANCE = 30;
 
-    private static final int MEMBERS = 16;
+    private static final int MAX_MEMBERS = 16;
 
-    private final int leasesKept;
+    private final int maxLeases;
     private final Random random;
     private final List<Long> leases = new ArrayList<>();
     private final TreeSet<Long> members = new TreeSet<>();
-    private final Map<ByteString, KeyValue> seen = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
-    private long newest = 1;
-    private long compacted;
+    private final Map<ByteString, KeyValue> lastObserved =
+            new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+    private long newestRevision = 1;
+    private long compactRevision;
 
-    ObservedState(int leasesKept, Random random) {
-        this.leasesKept = leasesKept;
+    ObservedState(int maxLeases, Random random) {
+        this.maxLeases = maxLeases;
         this.random = random;
     }
 
@@ -45,7 +46,7 @@ final class ObservedState {
         if (header != null && response.getField(header) instanceof ResponseHeader responseHeader) {
             observe(responseHeader);
             if (request instanceof PutRequest put && !put.getIgnoreValue()) {
-                see(KeyValue.newBuilder()
+                observeKeyValue(KeyValue.newBuilder()
                         .setKey(put.getKey())
                         .setValue(put.getValue())
                         .setModRevision(responseHeader.getRevision())
@@ -54,36 +55,39 @@ final class ObservedState {
             }
         }
         switch (response) {
-            case RangeResponse range -> range.getKvsList().forEach(this::see);
-            case LeaseGrantResponse grant -> granted(grant.getID());
+            case RangeResponse range -> range.getKvsList().forEach(this::observeKeyValue);
+            case LeaseGrantResponse grant -> observeGrant(grant.getID());
             case WatchResponse watch -> {
-                compacted = Math.max(compacted, watch.getCompactRevision());
-                watch.getEventsList().stream().map(Event::getKv).forEach(this::see);
+                compactRevision = Math.max(compactRevision, watch.getCompactRevision());
+                watch.getEventsList().stream().map(Event::getKv).forEach(this::observeKeyValue);
             }
             default -> {}
         }
         if (request instanceof CompactionRequest compaction) {
-            compacted = Math.max(compacted, compaction.getRevision());
+            compactRevision = Math.max(compactRevision, compaction.getRevision());
         }
     }
 
     private void observe(ResponseHeader header) {
-        newest = Math.max(newest, header.getRevision());
-        if (header.getMemberId() != 0 && members.size() < MEMBERS) {
+        newestRevision = Math.max(newestRevision, header.getRevision());
+        if (header.getMemberId() != 0 && members.size() < MAX_MEMBERS) {
             members.add(header.getMemberId());
         }
     }
 
     /// Records a key-value. A deleted key has version 0, like an absent one.
-    private void see(KeyValue kv) {
-        newest = Math.max(newest, kv.getModRevision());
-        seen.merge(kv.getKey(), kv, (before, now) -> now.getModRevision() >= before.getModRevision() ? now : before);
+    private void observeKeyValue(KeyValue kv) {
+        newestRevision = Math.max(newestRevision, kv.getModRevision());
+        lastObserved.merge(
+                kv.getKey(),
+                kv,
+                (previous, current) -> current.getModRevision() >= previous.getModRevision() ? current : previous);
     }
 
-    private void granted(long lease) {
+    private void observeGrant(long lease) {
         leases.remove(lease);
         leases.add(lease);
-        if (leases.size() > leasesKept) {
+        if (leases.size() > maxLeases) {
             leases.removeFirst();
         }
     }
@@ -91,60 +95,60 @@ final class ObservedState {
     // Choosing request parameters
 
     /// Records a revision that no response may have reported.
-    void reached(long revision) {
-        newest = Math.max(newest, revision);
+    void observeRevision(long revision) {
+        newestRevision = Math.max(newestRevision, revision);
     }
 
     /// Returns the newest observed revision.
-    long newest() {
-        return newest;
+    long newestRevision() {
+        return newestRevision;
     }
 
     /// Returns the newest revision that may have been compacted.
-    long compacted() {
-        return compacted;
+    long compactRevision() {
+        return compactRevision;
     }
 
     /// Returns the last observed key-value of a key.
-    KeyValue seen(ByteString key) {
-        return seen.getOrDefault(key, KeyValue.newBuilder().setKey(key).build());
+    KeyValue lastKeyValue(ByteString key) {
+        return lastObserved.getOrDefault(key, KeyValue.newBuilder().setKey(key).build());
     }
 
     /// Returns a recent revision, sometimes the compacted revision, and rarely an unreadable or future one.
-    long someRevision() {
+    long randomRevision() {
         return switch (random.nextInt(12)) {
-            case 0 -> Math.max(1, compacted);
-            case 1 -> Math.max(1, compacted - 1 + random.nextInt(3));
-            case 2 -> newest + 1 + random.nextInt(3);
-            default -> past();
+            case 0 -> Math.max(1, compactRevision);
+            case 1 -> Math.max(1, compactRevision - 1 + random.nextInt(3));
+            case 2 -> newestRevision + 1 + random.nextInt(3);
+            default -> pastRevision();
         };
     }
 
     /// Returns a recent revision, which may have been compacted.
-    long past() {
-        return Math.max(1, newest - random.nextInt(NEAR));
+    long pastRevision() {
+        return Math.max(1, newestRevision - random.nextInt(MAX_REVISION_DISTANCE));
     }
 
     /// Returns a revision in the near future.
-    long future() {
-        return newest + 2 + random.nextInt(NEAR);
+    long futureRevision() {
+        return newestRevision + 2 + random.nextInt(MAX_REVISION_DISTANCE);
     }
 
     /// Returns a granted lease. Rarely, or if there is none, returns an ID that may never have been granted.
-    long someLease() {
+    long randomLease() {
         if (leases.isEmpty() || random.nextInt(25) == 0) {
-            return chosenLease();
+            return clientChosenLeaseId();
         }
         return leases.get(random.nextInt(leases.size()));
     }
 
     /// Returns a client-chosen lease ID, from a small range so that clients collide.
-    long chosenLease() {
-        return 1 + random.nextLong(2L * leasesKept);
+    long clientChosenLeaseId() {
+        return 1 + random.nextLong(2L * maxLeases);
     }
 
     /// Returns the ID of a member that has responded, or 0 if none has.
-    long someMember() {
+    long randomMember() {
         return members.isEmpty() ? 0 : List.copyOf(members).get(random.nextInt(members.size()));
     }
 }

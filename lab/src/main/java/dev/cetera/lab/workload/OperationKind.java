@@ -68,7 +68,8 @@ public enum OperationKind {
             case SnapshotRequest _ -> SNAPSHOT;
             case MemberListRequest _ -> MEMBERS;
             case MoveLeaderRequest _ -> MOVE_LEADER;
-            case Message account when account.getDescriptorForType().getName().startsWith("Auth") -> ACCOUNT;
+            case Message authRequest
+            when authRequest.getDescriptorForType().getName().startsWith("Auth") -> ACCOUNT;
             default -> throw new IllegalArgumentException("not a client's request: " + request);
         };
     }

@@ -9,24 +9,24 @@ import java.util.TreeSet;
 /// Counts call outcomes by operation kind, and watch deliveries. Its string form is a table. Immutable.
 ///
 /// @param watches the number of client watches
-/// @param legs the number of streams that those watches used
+/// @param streams the number of streams that those watches used
 /// @param events the number of events on all streams
-public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs, long events) {
+public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int streams, long events) {
     /// The empty counts.
     public static final OutcomeCounts NONE = new OutcomeCounts(new EnumMap<>(OperationKind.class), 0, 0, 0);
 
     /// The outcomes of one kind of call. Calls in flight are not counted.
-    public record Row(int answered, int refused, int unknown) {
+    public record Row(int succeeded, int rejected, int unknown) {
         static Row of(Outcome outcome) {
             return switch (outcome) {
-                case Outcome.Answered _ -> new Row(1, 0, 0);
-                case Outcome.Refused _ -> new Row(0, 1, 0);
+                case Outcome.Succeeded _ -> new Row(1, 0, 0);
+                case Outcome.Rejected _ -> new Row(0, 1, 0);
                 case Outcome.Unknown _ -> new Row(0, 0, 1);
             };
         }
 
         Row plus(Row other) {
-            return new Row(answered + other.answered, refused + other.refused, unknown + other.unknown);
+            return new Row(succeeded + other.succeeded, rejected + other.rejected, unknown + other.unknown);
         }
     }
 
@@ -44,7 +44,7 @@ public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs,
         for (var kind : kinds) {
             sum.put(kind, row(kind).plus(other.row(kind)));
         }
-        return new OutcomeCounts(sum, watches + other.watches, legs + other.legs, events + other.events);
+        return new OutcomeCounts(sum, watches + other.watches, streams + other.streams, events + other.events);
     }
 
     /// Returns the counts of one kind, all 0 if it never occurred.
@@ -60,13 +60,13 @@ public record OutcomeCounts(Map<OperationKind, Row> rows, int watches, int legs,
     @Override
     public String toString() {
         var text = new StringBuilder(String.format("%-13s%10s%10s%10s%n", "", "answered", "refused", "unknown"));
-        rows.forEach((kind, row) -> line(text, kind.toString(), row));
-        line(text, "all", total());
-        return text.append(String.format("%d watches on %d streams: %d events%n", watches, legs, events))
+        rows.forEach((kind, row) -> appendRow(text, kind.toString(), row));
+        appendRow(text, "all", total());
+        return text.append(String.format("%d watches on %d streams: %d events%n", watches, streams, events))
                 .toString();
     }
 
-    private static void line(StringBuilder text, String name, Row row) {
-        text.append(String.format("%-13s%10d%10d%10d%n", name, row.answered(), row.refused(), row.unknown()));
+    private static void appendRow(StringBuilder text, String name, Row row) {
+        text.append(String.format("%-13s%10d%10d%10d%n", name, row.succeeded(), row.rejected(), row.unknown()));
     }
 }

@@ -14,13 +14,13 @@ import java.util.Random;
 /// @param counters the number of keys that are only incremented, by compare-and-swap
 /// @param leases the number of known leases that a client chooses from
 /// @param pause the delay between a response and the next call
-/// @param patience the timeout of a call
-/// @param largestValue the maximum value size in bytes; most values are far smaller
-/// @param leastTtl the minimum TTL of a granted lease, in seconds
-/// @param mostTtl the maximum TTL, in seconds
-/// @param shares the relative weight of each operation kind; an absent kind has weight 0
+/// @param timeout the timeout of a call
+/// @param maxValueBytes the maximum value size in bytes; most values are far smaller
+/// @param minTtl the minimum TTL of a granted lease, in seconds
+/// @param maxTtl the maximum TTL, in seconds
+/// @param weights the relative weight of each operation kind; an absent kind has weight 0
 /// @param progress the guarantee that the response to a watch progress request gives
-/// @param pastInTxns whether transactions that may write also read past revisions
+/// @param historicalReads whether transactions that may write also read past revisions
 /// @param users the number of users whose permissions keep changing while authentication is toggled; 0 to run without
 ///     authentication
 public record Profile(
@@ -31,13 +31,13 @@ public record Profile(
         int counters,
         int leases,
         DurationRange pause,
-        DurationRange patience,
-        int largestValue,
-        int leastTtl,
-        int mostTtl,
-        Map<OperationKind, Integer> shares,
+        DurationRange timeout,
+        int maxValueBytes,
+        int minTtl,
+        int maxTtl,
+        Map<OperationKind, Integer> weights,
         Progress progress,
-        PastInTxns pastInTxns,
+        HistoricalReads historicalReads,
         int users) {
     /// The guarantee given by the response to a watch progress request.
     public enum Progress {
@@ -46,37 +46,37 @@ public record Profile(
         BOOKMARK,
         /// The response reports only the member's revision. It is not recorded in the history, and watches do
         /// not resume from it.
-        RUMOUR
+        INFORMATIONAL
     }
 
     /// Whether transactions that may write also read past revisions.
-    public enum PastInTxns {
-        READ,
+    public enum HistoricalReads {
+        ALLOWED,
         /// Avoids two known etcd bugs. If such a transaction reads a compacted or future revision, only the
         /// member that received it rejects it; the others skip the reads, apply the writes and diverge. Also, a
         /// transaction with only compares is served from possibly stale local state.
-        LEFT_ALONE
+        AVOIDED
     }
 
     /// A timeout longer than any wait for calls to complete.
-    private static final DurationRange NO_END = DurationRange.ofMillis(3_600_000, 3_600_000);
+    private static final DurationRange NO_TIMEOUT = DurationRange.ofMillis(3_600_000, 3_600_000);
 
     public Profile {
         // Use an EnumMap, because the iteration order of other maps varies between processes.
         var ordered = new EnumMap<OperationKind, Integer>(OperationKind.class);
-        ordered.putAll(shares);
-        shares = Collections.unmodifiableMap(ordered);
-        if (clients < 1 || watchers < 0 || keys < 1 || counters < 1 || leases < 1 || leastTtl < 1 || users < 0) {
+        ordered.putAll(weights);
+        weights = Collections.unmodifiableMap(ordered);
+        if (clients < 1 || watchers < 0 || keys < 1 || counters < 1 || leases < 1 || minTtl < 1 || users < 0) {
             throw new IllegalArgumentException("a count or the minimum TTL is out of range");
         }
         if (watchers > 0 && watchStreams < 1) {
             throw new IllegalArgumentException(watchers + " watches and no stream");
         }
-        if (shares.values().stream().allMatch(share -> share == 0)) {
+        if (weights.values().stream().allMatch(weight -> weight == 0)) {
             throw new IllegalArgumentException("all operation weights are 0");
         }
-        if (mostTtl < leastTtl) {
-            throw new IllegalArgumentException("invalid TTL range: " + leastTtl + " to " + mostTtl);
+        if (maxTtl < minTtl) {
+            throw new IllegalArgumentException("invalid TTL range: " + minTtl + " to " + maxTtl);
         }
     }
 
@@ -89,11 +89,11 @@ public record Profile(
             int counters,
             int leases,
             DurationRange pause,
-            DurationRange patience,
-            int largestValue,
-            int leastTtl,
-            int mostTtl,
-            Map<OperationKind, Integer> shares,
+            DurationRange timeout,
+            int maxValueBytes,
+            int minTtl,
+            int maxTtl,
+            Map<OperationKind, Integer> weights,
             Progress progress) {
         this(
                 clients,
@@ -103,30 +103,30 @@ public record Profile(
                 counters,
                 leases,
                 pause,
-                patience,
-                largestValue,
-                leastTtl,
-                mostTtl,
-                shares,
+                timeout,
+                maxValueBytes,
+                minTtl,
+                maxTtl,
+                weights,
                 progress,
-                PastInTxns.READ,
+                HistoricalReads.ALLOWED,
                 0);
     }
 
     /// Returns a randomized mix of all key and lease operations, without administrative ones.
-    public static Profile usual(Random random) {
-        var shares = new EnumMap<OperationKind, Integer>(OperationKind.class);
-        shares.put(OperationKind.PUT, 24);
-        shares.put(OperationKind.DELETE, 6);
-        shares.put(OperationKind.TXN, 20);
-        shares.put(OperationKind.COUNT, 6);
-        shares.put(OperationKind.RANGE, 24);
-        shares.put(OperationKind.COMPACT, random.nextInt(4));
-        shares.put(OperationKind.GRANT, 6);
-        shares.put(OperationKind.KEEP_ALIVE, 3);
-        shares.put(OperationKind.TIME_TO_LIVE, 2);
-        shares.put(OperationKind.LEASES, 1);
-        shares.put(OperationKind.REVOKE, 2);
+    public static Profile randomMix(Random random) {
+        var weights = new EnumMap<OperationKind, Integer>(OperationKind.class);
+        weights.put(OperationKind.PUT, 24);
+        weights.put(OperationKind.DELETE, 6);
+        weights.put(OperationKind.TXN, 20);
+        weights.put(OperationKind.COUNT, 6);
+        weights.put(OperationKind.RANGE, 24);
+        weights.put(OperationKind.COMPACT, random.nextInt(4));
+        weights.put(OperationKind.GRANT, 6);
+        weights.put(OperationKind.KEEP_ALIVE, 3);
+        weights.put(OperationKind.TIME_TO_LIVE, 2);
+        weights.put(OperationKind.LEASES, 1);
+        weights.put(OperationKind.REVOKE, 2);
         return new Profile(
                 2 + random.nextInt(5),
                 2 + random.nextInt(6),
@@ -140,25 +140,25 @@ public record Profile(
                 random.nextInt(5) == 0 ? 20_000 : 500,
                 1,
                 8,
-                shares,
+                weights,
                 Progress.BOOKMARK);
     }
 
     /// Returns a random operation kind, weighted by its share.
-    OperationKind any(Random random) {
-        int place = random.nextInt(
-                shares.values().stream().mapToInt(Integer::intValue).sum());
-        for (var share : shares.entrySet()) {
-            place -= share.getValue();
-            if (place < 0) {
-                return share.getKey();
+    OperationKind randomKind(Random random) {
+        int remaining = random.nextInt(
+                weights.values().stream().mapToInt(Integer::intValue).sum());
+        for (var weight : weights.entrySet()) {
+            remaining -= weight.getValue();
+            if (remaining < 0) {
+                return weight.getKey();
             }
         }
-        throw new IllegalStateException("the shares have changed: " + shares);
+        throw new IllegalStateException("the shares have changed: " + weights);
     }
 
     /// Returns a copy that adds a small share of administrative operations.
-    public Profile withOperators() {
+    public Profile withAdminOperations() {
         return with(OperationKind.STATUS, 1)
                 .with(OperationKind.HASH_KV, 1)
                 .with(OperationKind.ALARM, 1)
@@ -169,40 +169,40 @@ public record Profile(
     }
 
     /// Returns a copy with a different share for one kind; 0 disables it.
-    public Profile with(OperationKind kind, int share) {
-        var changed = new EnumMap<OperationKind, Integer>(OperationKind.class);
-        changed.putAll(shares);
-        changed.put(kind, share);
-        return with(patience, changed, progress, pastInTxns, users);
+    public Profile with(OperationKind kind, int weight) {
+        var newWeights = new EnumMap<OperationKind, Integer>(OperationKind.class);
+        newWeights.putAll(weights);
+        newWeights.put(kind, weight);
+        return with(timeout, newWeights, progress, historicalReads, users);
     }
 
     /// Returns a copy with a different progress guarantee.
-    public Profile with(Progress worth) {
-        return with(patience, shares, worth, pastInTxns, users);
+    public Profile with(Progress guarantee) {
+        return with(timeout, weights, guarantee, historicalReads, users);
     }
 
     /// Returns a copy without leadership transfers, defragmentation or call timeouts.
     Profile withoutDisruptions() {
-        var still = with(OperationKind.MOVE_LEADER, 0).with(OperationKind.DEFRAGMENT, 0);
-        return with(NO_END, still.shares, progress, pastInTxns, users);
+        var undisrupted = with(OperationKind.MOVE_LEADER, 0).with(OperationKind.DEFRAGMENT, 0);
+        return with(NO_TIMEOUT, undisrupted.weights, progress, historicalReads, users);
     }
 
     /// Returns a copy that avoids the known bugs of etcd 3.3 and Debian's etcd 3.4.
     public Profile forEtcd() {
-        return with(patience, shares, Progress.RUMOUR, PastInTxns.LEFT_ALONE, users);
+        return with(timeout, weights, Progress.INFORMATIONAL, HistoricalReads.AVOIDED, users);
     }
 
     /// Returns a copy with the given number of users whose permissions change.
-    public Profile withUsers(int some) {
-        return with(patience, shares, progress, pastInTxns, some);
+    public Profile withUsers(int userCount) {
+        return with(timeout, weights, progress, historicalReads, userCount);
     }
 
     private Profile with(
-            DurationRange otherPatience,
-            Map<OperationKind, Integer> otherShares,
-            Progress otherProgress,
-            PastInTxns otherPast,
-            int otherUsers) {
+            DurationRange newTimeout,
+            Map<OperationKind, Integer> newWeights,
+            Progress newProgress,
+            HistoricalReads newPastReads,
+            int newUsers) {
         return new Profile(
                 clients,
                 watchers,
@@ -211,13 +211,13 @@ public record Profile(
                 counters,
                 leases,
                 pause,
-                otherPatience,
-                largestValue,
-                leastTtl,
-                mostTtl,
-                otherShares,
-                otherProgress,
-                otherPast,
-                otherUsers);
+                newTimeout,
+                maxValueBytes,
+                minTtl,
+                maxTtl,
+                newWeights,
+                newProgress,
+                newPastReads,
+                newUsers);
     }
 }

@@ -23,17 +23,17 @@ final class Recorder {
         private final String user;
         private final String member;
         private final Message request;
-        private final long called;
-        private long ended = Operation.NEVER;
+        private final long calledAt;
+        private long endedAt = Operation.NEVER;
         private @Nullable Outcome outcome;
 
-        private Entry(int number, int client, String user, String member, Message request, long called) {
+        private Entry(int number, int client, String user, String member, Message request, long calledAt) {
             this.number = number;
             this.client = client;
             this.user = user;
             this.member = member;
             this.request = request;
-            this.called = called;
+            this.calledAt = calledAt;
         }
 
         private Operation operation() {
@@ -43,8 +43,8 @@ final class Recorder {
                     user,
                     member,
                     request,
-                    called,
-                    ended,
+                    calledAt,
+                    endedAt,
                     outcome == null ? new Outcome.Unknown("still in flight") : outcome);
         }
     }
@@ -52,7 +52,7 @@ final class Recorder {
     /// One recorded watch, with all its streams.
     static final class WatchEntry {
         private final int number;
-        private final List<StreamEntry> legs = new ArrayList<>();
+        private final List<StreamEntry> streams = new ArrayList<>();
 
         private WatchEntry(int number) {
             this.number = number;
@@ -63,18 +63,18 @@ final class Recorder {
     static final class StreamEntry {
         private final String member;
         private final WatchCreateRequest request;
-        private final long asked;
-        private final List<Watch.TimedResponse> told = new ArrayList<>();
-        private Watch.End end = Watch.End.HISTORY;
+        private final long requestedAt;
+        private final List<Watch.TimedResponse> responses = new ArrayList<>();
+        private Watch.End end = Watch.End.STILL_OPEN;
 
-        private StreamEntry(String member, WatchCreateRequest request, long asked) {
+        private StreamEntry(String member, WatchCreateRequest request, long requestedAt) {
             this.member = member;
             this.request = request;
-            this.asked = asked;
+            this.requestedAt = requestedAt;
         }
 
-        private Watch.WatchStream leg() {
-            return new Watch.WatchStream(member, request, asked, told, end);
+        private Watch.WatchStream toWatchStream() {
+            return new Watch.WatchStream(member, request, requestedAt, responses, end);
         }
     }
 
@@ -84,8 +84,8 @@ final class Recorder {
     private final Scheduler scheduler;
     private final List<Entry> entries = new ArrayList<>();
     private final List<WatchEntry> watches = new ArrayList<>();
-    private final List<String> strays = new ArrayList<>();
-    private int clients;
+    private final List<String> strayResponses = new ArrayList<>();
+    private int clientCount;
     private int inFlight;
 
     Recorder(Scheduler scheduler) {
@@ -96,39 +96,39 @@ final class Recorder {
 
     /// Allocates a number for a sequential client.
     int newClient() {
-        return clients++;
+        return clientCount++;
     }
 
     /// Records a call made as root.
-    Entry called(int client, String member, Message request) {
-        return called(client, Operation.ROOT, member, request);
+    Entry recordCall(int client, String member, Message request) {
+        return recordCall(client, Operation.ROOT, member, request);
     }
 
     /// Records a call.
     ///
     /// @param user the user whose token is sent; empty for none
-    Entry called(int client, String user, String member, Message request) {
+    Entry recordCall(int client, String user, String member, Message request) {
         var entry = new Entry(entries.size(), client, user, member, request, scheduler.now());
         entries.add(entry);
         inFlight++;
         return entry;
     }
 
-    void ended(Entry entry, Outcome outcome) {
+    void recordEnd(Entry entry, Outcome outcome) {
         if (entry.outcome != null) {
             throw new IllegalStateException("ended twice: " + entry.operation());
         }
         entry.outcome = outcome;
-        entry.ended = outcome instanceof Outcome.Unknown ? Operation.NEVER : scheduler.now();
+        entry.endedAt = outcome instanceof Outcome.Unknown ? Operation.NEVER : scheduler.now();
         inFlight--;
     }
 
     /// Records the end of a lease as a synthetic keep-alive that finds it missing.
-    void leaseEnded(long lease) {
+    void recordLeaseEnd(long lease) {
         var request = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
         var entry = new Entry(entries.size(), NO_CLIENT, Operation.ROOT, "the log", request, scheduler.now());
-        entry.ended = scheduler.now();
-        entry.outcome = new Outcome.Answered(
+        entry.endedAt = scheduler.now();
+        entry.outcome = new Outcome.Succeeded(
                 LeaseKeepAliveResponse.newBuilder().setID(lease).build());
         entries.add(entry);
     }
@@ -140,32 +140,32 @@ final class Recorder {
 
     // Watches
 
-    WatchEntry watch() {
+    WatchEntry newWatch() {
         var watch = new WatchEntry(watches.size());
         watches.add(watch);
         return watch;
     }
 
-    StreamEntry asked(WatchEntry watch, String member, WatchCreateRequest request) {
-        var leg = new StreamEntry(member, request, scheduler.now());
-        watch.legs.add(leg);
-        return leg;
+    StreamEntry recordWatchRequest(WatchEntry watch, String member, WatchCreateRequest request) {
+        var stream = new StreamEntry(member, request, scheduler.now());
+        watch.streams.add(stream);
+        return stream;
     }
 
     /// Records a watch response.
     ///
-    /// @param at its arrival time, which may be in the past
-    void received(StreamEntry leg, long at, WatchResponse response) {
-        leg.told.add(new Watch.TimedResponse(at, response));
+    /// @param receivedAt its arrival time, which may be in the past
+    void recordResponse(StreamEntry stream, long receivedAt, WatchResponse response) {
+        stream.responses.add(new Watch.TimedResponse(receivedAt, response));
     }
 
     /// Records a response that belongs to no requested watch.
-    void stray(String member, WatchResponse response) {
-        strays.add(member + ": " + response);
+    void recordStray(String member, WatchResponse response) {
+        strayResponses.add(member + ": " + response);
     }
 
-    void ended(StreamEntry leg, Watch.End end) {
-        leg.end = end;
+    void recordEnd(StreamEntry stream, Watch.End end) {
+        stream.end = end;
     }
 
     // Results
@@ -174,9 +174,9 @@ final class Recorder {
     ///
     /// @throws IllegalStateException if one did not, which a history cannot represent
     void requireNoStrays() {
-        if (!strays.isEmpty()) {
-            throw new IllegalStateException(
-                    strays.size() + " responses that belong to no watch, the first: " + strays.getFirst());
+        if (!strayResponses.isEmpty()) {
+            throw new IllegalStateException(strayResponses.size() + " responses that belong to no watch, the first: "
+                    + strayResponses.getFirst());
         }
     }
 
@@ -186,13 +186,15 @@ final class Recorder {
                 watches.stream()
                         .map(watch -> new Watch(
                                 watch.number,
-                                watch.legs.stream().map(StreamEntry::leg).toList()))
+                                watch.streams.stream()
+                                        .map(StreamEntry::toWatchStream)
+                                        .toList()))
                         .toList(),
                 settled,
                 members);
     }
 
-    OutcomeCounts tally() {
+    OutcomeCounts outcomeCounts() {
         var rows = new EnumMap<OperationKind, OutcomeCounts.Row>(OperationKind.class);
         for (var entry : entries) {
             var outcome = entry.outcome;
@@ -200,11 +202,11 @@ final class Recorder {
                 rows.merge(OperationKind.of(entry.request), OutcomeCounts.Row.of(outcome), OutcomeCounts.Row::plus);
             }
         }
-        var legs = watches.stream().flatMap(watch -> watch.legs.stream()).toList();
-        long events = legs.stream()
-                .flatMap(leg -> leg.told.stream())
+        var streams = watches.stream().flatMap(watch -> watch.streams.stream()).toList();
+        long events = streams.stream()
+                .flatMap(stream -> stream.responses.stream())
                 .mapToLong(timedResponse -> timedResponse.response().getEventsCount())
                 .sum();
-        return new OutcomeCounts(rows, watches.size(), legs.size(), events);
+        return new OutcomeCounts(rows, watches.size(), streams.size(), events);
     }
 }

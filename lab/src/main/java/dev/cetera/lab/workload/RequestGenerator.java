@@ -35,8 +35,8 @@ final class RequestGenerator {
     }
 
     /// Returns true with probability `1 / of`.
-    private boolean once(int of) {
-        return random.nextInt(of) == 0;
+    private boolean oneIn(int n) {
+        return random.nextInt(n) == 0;
     }
 
     PutRequest put() {
@@ -44,102 +44,104 @@ final class RequestGenerator {
     }
 
     PutRequest put(ByteString key) {
-        var put = PutRequest.newBuilder().setKey(key).setPrevKv(once(3));
-        if (once(12)) {
+        var put = PutRequest.newBuilder().setKey(key).setPrevKv(oneIn(3));
+        if (oneIn(12)) {
             put.setIgnoreValue(true);
         } else {
             put.setValue(keys.value());
         }
-        if (once(12)) {
+        if (oneIn(12)) {
             put.setIgnoreLease(true);
-        } else if (once(4)) {
-            put.setLease(observedState.someLease());
+        } else if (oneIn(4)) {
+            put.setLease(observedState.randomLease());
         }
         return put.build();
     }
 
     DeleteRangeRequest delete() {
-        return delete(keys.writable());
+        return delete(keys.writableRange());
     }
 
     DeleteRangeRequest delete(Keyspace.Range range) {
         return DeleteRangeRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
-                .setPrevKv(once(2))
+                .setPrevKv(oneIn(2))
                 .build();
     }
 
     RangeRequest range() {
-        var keysToRead = keys.any();
+        var keysToRead = keys.randomRange();
         var range = RangeRequest.newBuilder().setKey(keysToRead.key()).setRangeEnd(keysToRead.end());
-        range.setSerializable(once(4));
-        if (once(3)) {
-            range.setRevision(observedState.someRevision());
+        range.setSerializable(oneIn(4));
+        if (oneIn(3)) {
+            range.setRevision(observedState.randomRevision());
         }
-        if (once(4)) {
+        if (oneIn(4)) {
             range.setLimit(1 + random.nextInt(4));
         }
-        if (once(3)) {
+        if (oneIn(3)) {
             range.setSortOrder(ORDERS[random.nextInt(ORDERS.length)])
                     .setSortTarget(TARGETS[random.nextInt(TARGETS.length)]);
         }
-        if (once(8)) {
-            filter(range);
+        if (oneIn(8)) {
+            addRevisionFilter(range);
         }
-        if (once(10)) {
+        if (oneIn(10)) {
             range.setKeysOnly(true);
         }
-        if (once(10)) {
+        if (oneIn(10)) {
             range.setCountOnly(true);
         }
         return range.build();
     }
 
-    private void filter(RangeRequest.Builder range) {
+    private void addRevisionFilter(RangeRequest.Builder range) {
         switch (random.nextInt(5)) {
-            case 0 -> range.setMinModRevision(observedState.past());
-            case 1 -> range.setMaxModRevision(observedState.past());
-            case 2 -> range.setMinCreateRevision(observedState.past());
-            case 3 -> range.setMaxCreateRevision(observedState.past());
-            default -> range.setMinCreateRevision(observedState.past()).setMaxModRevision(observedState.newest());
+            case 0 -> range.setMinModRevision(observedState.pastRevision());
+            case 1 -> range.setMaxModRevision(observedState.pastRevision());
+            case 2 -> range.setMinCreateRevision(observedState.pastRevision());
+            case 3 -> range.setMaxCreateRevision(observedState.pastRevision());
+            default ->
+                range.setMinCreateRevision(observedState.pastRevision())
+                        .setMaxModRevision(observedState.newestRevision());
         }
     }
 
     /// Returns a compaction of a recent revision, so that it affects watches and historical reads.
     CompactionRequest compaction() {
         return CompactionRequest.newBuilder()
-                .setRevision(once(6) ? observedState.someRevision() : observedState.past())
+                .setRevision(oneIn(6) ? observedState.randomRevision() : observedState.pastRevision())
                 .setPhysical(random.nextBoolean())
                 .build();
     }
 
     LeaseGrantRequest grant() {
         return LeaseGrantRequest.newBuilder()
-                .setTTL(profile.leastTtl() + random.nextInt(profile.mostTtl() - profile.leastTtl() + 1))
-                .setID(random.nextBoolean() ? observedState.chosenLease() : 0)
+                .setTTL(profile.minTtl() + random.nextInt(profile.maxTtl() - profile.minTtl() + 1))
+                .setID(random.nextBoolean() ? observedState.clientChosenLeaseId() : 0)
                 .build();
     }
 
     LeaseTimeToLiveRequest timeToLive() {
         return LeaseTimeToLiveRequest.newBuilder()
-                .setID(observedState.someLease())
+                .setID(observedState.randomLease())
                 .setKeys(random.nextBoolean())
                 .build();
     }
 
     HashKVRequest hash() {
         return HashKVRequest.newBuilder()
-                .setRevision(random.nextBoolean() ? 0 : observedState.past())
+                .setRevision(random.nextBoolean() ? 0 : observedState.pastRevision())
                 .build();
     }
 
     /// Returns a request that lists alarms or disarms NOSPACE.
     AlarmRequest alarm() {
-        return once(3)
+        return oneIn(3)
                 ? AlarmRequest.newBuilder()
                         .setAction(AlarmAction.DEACTIVATE)
-                        .setMemberID(observedState.someMember())
+                        .setMemberID(observedState.randomMember())
                         .setAlarm(AlarmType.NOSPACE)
                         .build()
                 : AlarmRequest.getDefaultInstance();

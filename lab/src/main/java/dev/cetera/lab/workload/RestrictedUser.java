@@ -21,7 +21,7 @@ final class RestrictedUser {
     private final Endpoints endpoints;
     private final Administrator administrator;
     private final String user;
-    private final int number;
+    private final int clientId;
     private String token = "";
 
     /// Creates the user's client.
@@ -38,45 +38,45 @@ final class RestrictedUser {
         this.endpoints = endpoints;
         this.administrator = administrator;
         this.user = user;
-        this.number = context.recorder().newClient();
+        this.clientId = context.recorder().newClient();
     }
 
-    void begin() {
+    void start() {
         pause(context.profile().pause());
     }
 
-    private void pause(DurationRange length) {
-        context.stage().in(length.any(context.random()), this::next);
+    private void pause(DurationRange duration) {
+        context.scheduler().schedule(duration.sample(context.random()), this::sendNext);
     }
 
-    private void next() {
-        if (plan.isOver()) {
+    private void sendNext() {
+        if (plan.isStopped()) {
             return;
         }
-        var endpoint = endpoints.any(context.random());
+        var endpoint = endpoints.pick(context.random());
         if (endpoint == null) {
-            pause(WorkloadContext.AFTER_FAILURE);
-        } else if (context.once(token.isEmpty() ? 2 : 20)) {
+            pause(WorkloadContext.FAILURE_BACKOFF);
+        } else if (context.oneIn(token.isEmpty() ? 2 : 20)) {
             authenticate(endpoint);
         } else {
-            act(endpoint);
+            sendRandomRequest(endpoint);
         }
     }
 
     private void authenticate(Endpoint endpoint) {
         var request = AuthenticateRequest.newBuilder()
                 .setName(user)
-                .setPassword(context.once(4) ? "a guess" : administrator.password(user))
+                .setPassword(context.oneIn(4) ? "a guess" : administrator.password(user))
                 .build();
         call(endpoint, "", "", AuthGrpc.getAuthenticateMethod(), request, outcome -> {
-            if (outcome instanceof Outcome.Answered(AuthenticateResponse response)) {
+            if (outcome instanceof Outcome.Succeeded(AuthenticateResponse response)) {
                 token = response.getToken();
             }
             scheduleNext(outcome);
         });
     }
 
-    private void act(Endpoint endpoint) {
+    private void sendRandomRequest(Endpoint endpoint) {
         var requests = plan.requests();
         switch (context.random().nextInt(10)) {
             case 0, 1 -> call(endpoint, KVGrpc.getPutMethod(), requests.put());
@@ -88,9 +88,10 @@ final class RestrictedUser {
         }
     }
 
-    private <Q extends Message, A extends Message> void call(Endpoint to, MethodDescriptor<Q, A> method, Q request) {
-        call(to, token.isEmpty() ? "" : user, token, method, request, outcome -> {
-            if (outcome instanceof Outcome.Refused refused && refused.text().equals(Refusal.INVALID_TOKEN.text())) {
+    private <Q extends Message, A extends Message> void call(
+            Endpoint target, MethodDescriptor<Q, A> method, Q request) {
+        call(target, token.isEmpty() ? "" : user, token, method, request, outcome -> {
+            if (outcome instanceof Outcome.Rejected refused && refused.text().equals(Refusal.INVALID_TOKEN.text())) {
                 token = "";
             }
             scheduleNext(outcome);
@@ -98,22 +99,22 @@ final class RestrictedUser {
     }
 
     private <Q extends Message, A extends Message> void call(
-            Endpoint to,
+            Endpoint target,
             String caller,
             String sentToken,
             MethodDescriptor<Q, A> method,
             Q request,
-            Consumer<Outcome> then) {
-        var entry = context.recorder().called(number, caller, to.member(), request);
-        var headers = UnaryCall.headers(context.leader(), sentToken);
-        var unaryCall = UnaryCall.<Q, A>begin(to.channel(), method, headers, request, _ -> {}, outcome -> {
-            context.recorder().ended(entry, outcome);
-            then.accept(outcome);
+            Consumer<Outcome> callback) {
+        var entry = context.recorder().recordCall(clientId, caller, target.member(), request);
+        var headers = UnaryCall.headers(context.randomLeaderPolicy(), sentToken);
+        var unaryCall = UnaryCall.<Q, A>start(target.channel(), method, headers, request, _ -> {}, outcome -> {
+            context.recorder().recordEnd(entry, outcome);
+            callback.accept(outcome);
         });
-        context.stage().in(context.profile().patience().any(context.random()), unaryCall::giveUp);
+        context.scheduler().schedule(context.profile().timeout().sample(context.random()), unaryCall::abandon);
     }
 
     private void scheduleNext(Outcome outcome) {
-        pause(outcome instanceof Outcome.Answered ? context.profile().pause() : WorkloadContext.AFTER_FAILURE);
+        pause(outcome instanceof Outcome.Succeeded ? context.profile().pause() : WorkloadContext.FAILURE_BACKOFF);
     }
 }

@@ -19,9 +19,9 @@ final class RootToken implements ClientInterceptor {
     static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
     private String token = "";
-    private boolean wanted;
+    private boolean needsRenewal;
 
-    Channel on(Channel channel) {
+    Channel attachTo(Channel channel) {
         return ClientInterceptors.intercept(channel, this);
     }
 
@@ -32,20 +32,20 @@ final class RootToken implements ClientInterceptor {
 
     /// Replaces the token.
     ///
-    /// @param fresh the new token; empty if none was issued
-    void renew(String fresh) {
-        token = fresh;
-        wanted = false;
+    /// @param newToken the new token; empty if none was issued
+    void renew(String newToken) {
+        token = newToken;
+        needsRenewal = false;
     }
 
     /// Returns whether a call has failed for lack of a valid token.
-    boolean isWanted() {
-        return wanted;
+    boolean needsRenewal() {
+        return needsRenewal;
     }
 
     /// Records the error of a call made as root.
     void onError(String text) {
-        wanted |= isTokenError(text) || isDenial(text);
+        needsRenewal |= isTokenError(text) || isDenial(text);
     }
 
     /// Returns whether the error is an auth denial, which for root implies a bad token. A watch receives the error
@@ -67,12 +67,12 @@ final class RootToken implements ClientInterceptor {
     public <Q, A> ClientCall<Q, A> interceptCall(MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
             @Override
-            public void start(Listener<A> responses, Metadata headers) {
+            public void start(Listener<A> responseListener, Metadata headers) {
                 if (!token.isEmpty()) {
                     headers.put(TOKEN, token);
                 }
                 super.start(
-                        new SimpleForwardingClientCallListener<>(responses) {
+                        new SimpleForwardingClientCallListener<>(responseListener) {
                             @Override
                             public void onClose(Status status, Metadata trailers) {
                                 var text = status.getDescription();

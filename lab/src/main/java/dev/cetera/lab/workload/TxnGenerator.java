@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.PutRequest;
 import dev.cetera.api.etcdserverpb.RangeRequest;
 import dev.cetera.api.etcdserverpb.RequestOp;
 import dev.cetera.api.etcdserverpb.TxnRequest;
-import dev.cetera.lab.workload.Profile.PastInTxns;
+import dev.cetera.lab.workload.Profile.HistoricalReads;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 /// meant to be rejected.
 final class TxnGenerator {
     /// The maximum nesting depth below the outermost transaction.
-    private static final int DEPTH = 2;
+    private static final int MAX_DEPTH = 2;
 
     /// The server's limit on operations per transaction.
     private static final int MAX_OPS = 128;
@@ -30,19 +30,19 @@ final class TxnGenerator {
         CompareResult.EQUAL, CompareResult.GREATER, CompareResult.LESS, CompareResult.NOT_EQUAL
     };
 
-    private final PastInTxns pastInTxns;
+    private final HistoricalReads historicalReads;
     private final Keyspace keys;
     private final ObservedState observedState;
     private final RequestGenerator requests;
     private final Random random;
 
     TxnGenerator(
-            PastInTxns pastInTxns,
+            HistoricalReads historicalReads,
             Keyspace keys,
             ObservedState observedState,
             RequestGenerator requests,
             Random random) {
-        this.pastInTxns = pastInTxns;
+        this.historicalReads = historicalReads;
         this.keys = keys;
         this.observedState = observedState;
         this.requests = requests;
@@ -72,7 +72,7 @@ final class TxnGenerator {
         }
         return switch (random.nextInt(7)) {
             case 0 -> readOnly();
-            case 1 -> pastInTxns == PastInTxns.READ ? compareOnly() : readOnly();
+            case 1 -> historicalReads == HistoricalReads.ALLOWED ? compareOnly() : readOnly();
             default -> {
                 var success = new Writes();
                 var failure = new Writes();
@@ -82,12 +82,12 @@ final class TxnGenerator {
     }
 
     /// Returns a transaction that increments a counter unless it was modified since it was read.
-    static TxnRequest raise(ByteString counter, long modified, long value) {
+    static TxnRequest increment(ByteString counter, long modRevision, long value) {
         return TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(counter)
                         .setTarget(CompareTarget.MOD)
-                        .setModRevision(modified))
+                        .setModRevision(modRevision))
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder()
                                 .setKey(counter)
@@ -102,18 +102,18 @@ final class TxnGenerator {
         switch (random.nextInt(5)) {
             case 0 -> txn.addSuccess(RequestOp.newBuilder().setRequestPut(requests.put(key)));
             case 1 -> {
-                var same = new Keyspace.Range(key, ByteString.EMPTY);
-                txn.addSuccess(RequestOp.newBuilder().setRequestDeleteRange(requests.delete(same)));
+                var sameKey = new Keyspace.Range(key, ByteString.EMPTY);
+                txn.addSuccess(RequestOp.newBuilder().setRequestDeleteRange(requests.delete(sameKey)));
             }
             case 2 -> txn.addFailure(RequestOp.newBuilder().setRequestPut(requests.put(ByteString.EMPTY)));
             case 3 -> {
-                var both = PutRequest.newBuilder()
+                var conflictingPut = PutRequest.newBuilder()
                         .setKey(key)
                         .setIgnoreValue(true)
                         .setValue(ByteString.copyFromUtf8("ignored"));
-                txn.addFailure(RequestOp.newBuilder().setRequestPut(both));
+                txn.addFailure(RequestOp.newBuilder().setRequestPut(conflictingPut));
             }
-            default -> txn.addAllSuccess(Collections.nCopies(MAX_OPS, newest(false)));
+            default -> txn.addAllSuccess(Collections.nCopies(MAX_OPS, readAllKeys(false)));
         }
         return txn.build();
     }
@@ -136,7 +136,7 @@ final class TxnGenerator {
         }
         if (random.nextInt(3) == 0) {
             // One serializable range must not make the whole transaction serializable.
-            txn.addSuccess(newest(true)).addSuccess(newest(false));
+            txn.addSuccess(readAllKeys(true)).addSuccess(readAllKeys(false));
         }
         return txn.build();
     }
@@ -152,22 +152,22 @@ final class TxnGenerator {
         for (int i = 1 + random.nextInt(4); i > 0; i--) {
             txn.addSuccess(op(success, depth));
         }
-        var other = failure.get();
+        var failureWrites = failure.get();
         for (int i = random.nextInt(3); i > 0; i--) {
-            txn.addFailure(op(other, depth));
+            txn.addFailure(op(failureWrites, depth));
         }
         return txn.build();
     }
 
     /// Returns a nested transaction. The writes of both its branches count for the enclosing ones. Its branches may
     /// put the same key, because only one of them runs.
-    private TxnRequest inner(Writes writes, int depth) {
-        var before = new TreeSet<>(writes.puts);
+    private TxnRequest nested(Writes writes, int depth) {
+        var earlierPuts = new TreeSet<>(writes.puts);
         var txn = txn(
                 writes,
                 () -> {
                     writes.shared.addAll(writes.puts);
-                    writes.shared.removeAll(before);
+                    writes.shared.removeAll(earlierPuts);
                     return writes;
                 },
                 depth);
@@ -186,7 +186,7 @@ final class TxnGenerator {
                         : readInWriteTxn();
             }
             case 4, 5 -> {
-                var range = keys.writable();
+                var range = keys.writableRange();
                 yield writes.admitDelete(range)
                         ? RequestOp.newBuilder()
                                 .setRequestDeleteRange(requests.delete(range))
@@ -194,9 +194,9 @@ final class TxnGenerator {
                         : readInWriteTxn();
             }
             case 6 ->
-                depth < DEPTH
+                depth < MAX_DEPTH
                         ? RequestOp.newBuilder()
-                                .setRequestTxn(inner(writes, depth + 1))
+                                .setRequestTxn(nested(writes, depth + 1))
                                 .build()
                         : readInWriteTxn();
             default -> readInWriteTxn();
@@ -208,11 +208,11 @@ final class TxnGenerator {
     }
 
     /// Returns a read of all keys at the current revision.
-    private static RequestOp newest(boolean serializable) {
+    private static RequestOp readAllKeys(boolean serializable) {
         return RequestOp.newBuilder()
                 .setRequestRange(RangeRequest.newBuilder()
-                        .setKey(Keyspace.OPEN)
-                        .setRangeEnd(Keyspace.OPEN)
+                        .setKey(Keyspace.UNBOUNDED)
+                        .setRangeEnd(Keyspace.UNBOUNDED)
                         .setSerializable(serializable))
                 .build();
     }
@@ -220,7 +220,7 @@ final class TxnGenerator {
     /// Returns a read for a transaction that may write.
     private RequestOp readInWriteTxn() {
         var range = requests.range();
-        return pastInTxns == PastInTxns.READ
+        return historicalReads == HistoricalReads.ALLOWED
                 ? RequestOp.newBuilder().setRequestRange(range).build()
                 : RequestOp.newBuilder()
                         .setRequestRange(range.toBuilder().clearRevision())
@@ -228,20 +228,20 @@ final class TxnGenerator {
     }
 
     private Compare compare() {
-        var range = random.nextInt(4) == 0 ? keys.any() : new Keyspace.Range(keys.key(), ByteString.EMPTY);
-        var seen = observedState.seen(range.key());
+        var range = random.nextInt(4) == 0 ? keys.randomRange() : new Keyspace.Range(keys.key(), ByteString.EMPTY);
+        var observed = observedState.lastKeyValue(range.key());
         var compare = Compare.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
                 .setResult(RESULTS[random.nextInt(RESULTS.length)]);
         switch (random.nextInt(5)) {
-            case 0 -> compare.setTarget(CompareTarget.VERSION).setVersion(near(seen.getVersion()));
-            case 1 -> compare.setTarget(CompareTarget.CREATE).setCreateRevision(near(seen.getCreateRevision()));
-            case 2 -> compare.setTarget(CompareTarget.MOD).setModRevision(near(seen.getModRevision()));
-            case 3 -> compare.setTarget(CompareTarget.VALUE).setValue(keys.like(seen.getValue()));
+            case 0 -> compare.setTarget(CompareTarget.VERSION).setVersion(near(observed.getVersion()));
+            case 1 -> compare.setTarget(CompareTarget.CREATE).setCreateRevision(near(observed.getCreateRevision()));
+            case 2 -> compare.setTarget(CompareTarget.MOD).setModRevision(near(observed.getModRevision()));
+            case 3 -> compare.setTarget(CompareTarget.VALUE).setValue(keys.compareValue(observed.getValue()));
             default ->
                 compare.setTarget(CompareTarget.LEASE)
-                        .setLease(random.nextBoolean() ? seen.getLease() : observedState.someLease());
+                        .setLease(random.nextBoolean() ? observed.getLease() : observedState.randomLease());
         }
         return compare.build();
     }

@@ -18,36 +18,36 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
 
     private final ClientCall<Q, A> call;
     private final Q request;
-    private final Consumer<A> each;
-    private final Consumer<Outcome> then;
-    private @Nullable A last;
+    private final Consumer<A> messageConsumer;
+    private final Consumer<Outcome> callback;
+    private @Nullable A lastResponse;
     private boolean ended;
 
-    private UnaryCall(ClientCall<Q, A> call, Q request, Consumer<A> each, Consumer<Outcome> then) {
+    private UnaryCall(ClientCall<Q, A> call, Q request, Consumer<A> messageConsumer, Consumer<Outcome> callback) {
         this.call = call;
         this.request = request;
-        this.each = each;
-        this.then = then;
+        this.messageConsumer = messageConsumer;
+        this.callback = callback;
     }
 
     /// Whether a member without a leader must reject the call. A stream may be rejected only after a delay.
-    enum Leader {
+    enum LeaderPolicy {
         REQUIRED,
-        WAITED_FOR
+        NOT_REQUIRED
     }
 
     /// Returns the call's headers, including the auth token if there is one.
-    static Metadata headers(Leader leader, String token) {
-        var headers = headers(leader);
+    static Metadata headers(LeaderPolicy leaderPolicy, String token) {
+        var headers = headers(leaderPolicy);
         if (!token.isEmpty()) {
             headers.put(RootToken.TOKEN, token);
         }
         return headers;
     }
 
-    static Metadata headers(Leader leader) {
+    static Metadata headers(LeaderPolicy leaderPolicy) {
         var headers = new Metadata();
-        if (leader == Leader.REQUIRED) {
+        if (leaderPolicy == LeaderPolicy.REQUIRED) {
             headers.put(HAS_LEADER, "true");
         }
         return headers;
@@ -55,17 +55,18 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
 
     /// Starts the call.
     ///
-    /// @param each receives every response
-    /// @param then receives the outcome exactly once, possibly before this method returns; a successful outcome
+    /// @param messageConsumer receives every response
+    /// @param callback receives the outcome exactly once, possibly before this method returns; a successful outcome
     ///     holds the last response
-    static <Q extends Message, A extends Message> UnaryCall<Q, A> begin(
+    static <Q extends Message, A extends Message> UnaryCall<Q, A> start(
             Channel channel,
             MethodDescriptor<Q, A> method,
             Metadata headers,
             Q request,
-            Consumer<A> each,
-            Consumer<Outcome> then) {
-        var unaryCall = new UnaryCall<>(channel.newCall(method, CallOptions.DEFAULT), request, each, then);
+            Consumer<A> messageConsumer,
+            Consumer<Outcome> callback) {
+        var unaryCall =
+                new UnaryCall<>(channel.newCall(method, CallOptions.DEFAULT), request, messageConsumer, callback);
         unaryCall.call.start(unaryCall, headers);
         if (!unaryCall.ended) {
             unaryCall.call.request(Integer.MAX_VALUE);
@@ -76,7 +77,7 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
     }
 
     /// Cancels the call with an unknown outcome, unless it has ended.
-    void giveUp() {
+    void abandon() {
         if (!ended) {
             end(new Outcome.Unknown("given up"));
             call.cancel("client timeout", null);
@@ -86,8 +87,8 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
     @Override
     public void onMessage(A message) {
         if (!ended) {
-            last = message;
-            each.accept(message);
+            lastResponse = message;
+            messageConsumer.accept(message);
         }
     }
 
@@ -98,15 +99,15 @@ final class UnaryCall<Q extends Message, A extends Message> extends ClientCall.L
         }
         if (!status.isOk()) {
             end(ErrorClassifier.of(request, status));
-        } else if (last == null) {
+        } else if (lastResponse == null) {
             end(new Outcome.Unknown("no response"));
         } else {
-            end(new Outcome.Answered(last));
+            end(new Outcome.Succeeded(lastResponse));
         }
     }
 
     private void end(Outcome outcome) {
         ended = true;
-        then.accept(outcome);
+        callback.accept(outcome);
     }
 }

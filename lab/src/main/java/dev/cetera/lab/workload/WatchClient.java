@@ -22,44 +22,44 @@ import org.jspecify.annotations.Nullable;
 /// A client with several watches, all on one stream at a time. It cancels and creates watches, requests progress, reads
 /// slowly for a while, and switches members, both at random and when its stream fails.
 final class WatchClient {
-    private static final DurationRange BETWEEN_ACTIONS = DurationRange.ofMillis(50, 3_000);
-    private static final DurationRange LAG = DurationRange.ofMillis(20, 1_000);
+    private static final DurationRange ACTION_INTERVAL = DurationRange.ofMillis(50, 3_000);
+    private static final DurationRange SLOW_READ_DELAY = DurationRange.ofMillis(20, 1_000);
 
     /// The interval between progress requests at the end of the run. The next constant is how many may go
     /// unanswered before the client switches members: a member can be silent for seconds while it scans history
     /// that matches no watch.
     private static final long FINAL_PROGRESS_NANOS = 300_000_000;
 
-    private static final int MAX_UNANSWERED = 100;
+    private static final int MAX_PENDING_PROGRESS = 100;
 
     private final WorkloadContext context;
     private final Workload.Plan plan;
-    private final int size;
+    private final int watchCount;
     private final Mode mode;
     private final List<WatchState> watches = new ArrayList<>();
     private @Nullable Stream stream;
-    private boolean slow;
+    private boolean readsSlowly;
 
     /// The purpose of a watch client.
     enum Mode {
         /// Randomized watches.
-        VARIED,
+        RANDOM,
         /// A single watch of all keys from the first revision, read promptly and never canceled. It reduces the
         /// guessing in the linearizability search.
-        WITNESS
+        ALL_EVENTS
     }
 
-    WatchClient(WorkloadContext context, Workload.Plan plan, int size, Mode mode) {
+    WatchClient(WorkloadContext context, Workload.Plan plan, int watchCount, Mode mode) {
         this.context = context;
         this.plan = plan;
-        this.size = size;
+        this.watchCount = watchCount;
         this.mode = mode;
     }
 
-    void begin() {
-        fill();
+    void start() {
+        replaceEndedWatches();
         connect();
-        context.stage().in(BETWEEN_ACTIONS.any(context.random()), this::randomAction);
+        context.scheduler().schedule(ACTION_INTERVAL.sample(context.random()), this::randomAction);
     }
 
     /// Returns whether every open watch is running and, as far as can be known, has received all events.
@@ -69,17 +69,17 @@ final class WatchClient {
 
     private boolean isSettled(WatchState watch) {
         return switch (context.profile().progress()) {
-            case BOOKMARK -> watch.knows(context.lore().newest());
-            case RUMOUR -> watch.isRunning();
+            case BOOKMARK -> watch.hasReached(context.observedState().newestRevision());
+            case INFORMATIONAL -> watch.isRunning();
         };
     }
 
     // Streams
 
     private void connect() {
-        var endpoint = context.doors().any(context.random());
+        var endpoint = context.endpoints().pick(context.random());
         if (endpoint == null) {
-            context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::connect);
+            context.scheduler().schedule(WorkloadContext.FAILURE_BACKOFF.sample(context.random()), this::connect);
             return;
         }
         var opened = new Stream(endpoint);
@@ -93,22 +93,22 @@ final class WatchClient {
     }
 
     /// Handles the loss of the stream. Open watches resume on the next one.
-    private void disconnected() {
+    private void onDisconnected() {
         stream = null;
-        watches.forEach(WatchState::broken);
+        watches.forEach(WatchState::onStreamBroken);
         watches.removeIf(WatchState::isEnded);
-        fill();
-        context.stage().in(WorkloadContext.AFTER_FAILURE.any(context.random()), this::connect);
+        replaceEndedWatches();
+        context.scheduler().schedule(WorkloadContext.FAILURE_BACKOFF.sample(context.random()), this::connect);
     }
 
     /// Starts new watches to replace those that have ended.
-    private void fill() {
-        while (!plan.isOver() && watches.size() < size) {
-            var wanted = switch (mode) {
-                case VARIED -> randomWatch();
-                case WITNESS -> watchOfAllKeys();
+    private void replaceEndedWatches() {
+        while (!plan.isStopped() && watches.size() < watchCount) {
+            var request = switch (mode) {
+                case RANDOM -> randomWatch();
+                case ALL_EVENTS -> watchOfAllKeys();
             };
-            var watch = new WatchState(context.recorder(), wanted);
+            var watch = new WatchState(context.recorder(), request);
             watches.add(watch);
             if (stream != null) {
                 stream.create(watch);
@@ -119,20 +119,20 @@ final class WatchClient {
     // Random actions
 
     private void randomAction() {
-        if (plan.isOver()) {
-            context.stage().in(FINAL_PROGRESS_NANOS, this::randomAction);
-            slow = false;
+        if (plan.isStopped()) {
+            context.scheduler().schedule(FINAL_PROGRESS_NANOS, this::randomAction);
+            readsSlowly = false;
             requestFinalProgress();
             return;
         }
-        context.stage().in(BETWEEN_ACTIONS.any(context.random()), this::randomAction);
+        context.scheduler().schedule(ACTION_INTERVAL.sample(context.random()), this::randomAction);
         var current = stream;
         if (current == null) {
             return;
         }
         int choice = context.random().nextInt(12);
-        if (mode == Mode.WITNESS) {
-            actAsWitness(current, choice);
+        if (mode == Mode.ALL_EVENTS) {
+            actOnAllEventsStream(current, choice);
         } else {
             act(current, choice);
         }
@@ -141,18 +141,18 @@ final class WatchClient {
     private void act(Stream current, int choice) {
         switch (choice) {
             case 0, 1, 2 -> current.cancel(watches.get(context.random().nextInt(watches.size())));
-            case 3, 4, 5, 6 -> current.askForProgress();
-            case 7, 8 -> slow = !slow;
-            case 9 -> current.drop();
+            case 3, 4, 5, 6 -> current.requestProgress();
+            case 7, 8 -> readsSlowly = !readsSlowly;
+            case 9 -> current.disconnect();
             default -> {}
         }
     }
 
-    private static void actAsWitness(Stream current, int choice) {
+    private static void actOnAllEventsStream(Stream current, int choice) {
         if (choice == 0) {
-            current.drop();
+            current.disconnect();
         } else {
-            current.askForProgress();
+            current.requestProgress();
         }
     }
 
@@ -160,12 +160,12 @@ final class WatchClient {
     /// already count as settled.
     private void requestFinalProgress() {
         if (stream != null && !isSettled()) {
-            if (stream.unanswered == MAX_UNANSWERED) {
-                plan.silent(stream.endpoint.member());
-                stream.drop();
+            if (stream.pendingProgressRequests == MAX_PENDING_PROGRESS) {
+                plan.reportProgressTimeout(stream.endpoint.member());
+                stream.disconnect();
             } else {
-                stream.unanswered++;
-                stream.askForProgress();
+                stream.pendingProgressRequests++;
+                stream.requestProgress();
             }
         }
     }
@@ -173,34 +173,34 @@ final class WatchClient {
     /// Returns a watch of all keys from the oldest revision not known to be compacted.
     private WatchCreateRequest watchOfAllKeys() {
         return WatchCreateRequest.newBuilder()
-                .setKey(Keyspace.OPEN)
-                .setRangeEnd(Keyspace.OPEN)
+                .setKey(Keyspace.UNBOUNDED)
+                .setRangeEnd(Keyspace.UNBOUNDED)
                 .setPrevKv(true)
-                .setStartRevision(Math.max(1, context.lore().compacted()))
+                .setStartRevision(Math.max(1, context.observedState().compactRevision()))
                 .build();
     }
 
     private WatchCreateRequest randomWatch() {
         var random = context.random();
-        var observedState = context.lore();
-        var range = context.once(30) ? plan.keys().nothing() : plan.keys().any();
-        var wanted = WatchCreateRequest.newBuilder()
+        var observedState = context.observedState();
+        var range = context.oneIn(30) ? plan.keys().emptyRange() : plan.keys().randomRange();
+        var request = WatchCreateRequest.newBuilder()
                 .setKey(range.key())
                 .setRangeEnd(range.end())
-                .setPrevKv(context.once(2))
-                .setProgressNotify(context.once(2))
-                .setFragment(context.once(3))
+                .setPrevKv(context.oneIn(2))
+                .setProgressNotify(context.oneIn(2))
+                .setFragment(context.oneIn(3))
                 .setStartRevision(
                         switch (random.nextInt(8)) {
                             case 0, 1, 2 -> 0;
-                            case 3, 4, 5 -> observedState.past();
-                            case 6 -> observedState.future();
-                            default -> observedState.someRevision();
+                            case 3, 4, 5 -> observedState.pastRevision();
+                            case 6 -> observedState.futureRevision();
+                            default -> observedState.randomRevision();
                         });
-        if (context.once(8)) {
-            wanted.addFilters(context.once(2) ? FilterType.NOPUT : FilterType.NODELETE);
+        if (context.oneIn(8)) {
+            request.addFilters(context.oneIn(2) ? FilterType.NOPUT : FilterType.NODELETE);
         }
-        return wanted.build();
+        return request.build();
     }
 
     /// One watch stream with manual flow control, read one response at a time.
@@ -209,7 +209,7 @@ final class WatchClient {
         private final ClientCall<WatchRequest, WatchResponse> call;
 
         /// The watches whose creation is pending, in request order.
-        private final Deque<WatchState> awaited = new ArrayDeque<>();
+        private final Deque<WatchState> pendingCreates = new ArrayDeque<>();
 
         /// All watches created on this stream. Ended ones are kept, so that late responses to them are recorded too.
         private final Map<Long, WatchState> byId = new TreeMap<>();
@@ -217,9 +217,9 @@ final class WatchClient {
         private long lastResponseAt;
 
         /// The number of final progress requests sent since the last response.
-        private int unanswered;
+        private int pendingProgressRequests;
 
-        private long ids;
+        private long nextWatchId;
         private boolean closed;
 
         Stream(Endpoint endpoint) {
@@ -228,41 +228,41 @@ final class WatchClient {
         }
 
         void open() {
-            call.start(this, UnaryCall.headers(context.leader()));
+            call.start(this, UnaryCall.headers(context.randomLeaderPolicy()));
             if (!closed) {
                 call.request(1);
             }
         }
 
         /// Cancels the stream.
-        void drop() {
+        void disconnect() {
             close();
             call.cancel("the client switches members", null);
         }
 
         private void close() {
             closed = true;
-            disconnected();
+            onDisconnected();
         }
 
         // Requests
 
         void create(WatchState watch) {
             // etcd 3.3 members ignore a client-chosen watch ID.
-            long id = context.once(6) ? 100 + ids++ : 0;
-            awaited.add(watch);
+            long id = context.oneIn(6) ? 100 + nextWatchId++ : 0;
+            pendingCreates.add(watch);
             send(WatchRequest.newBuilder().setCreateRequest(watch.createRequest(endpoint.member(), id)));
         }
 
         void cancel(WatchState watch) {
             if (watch.isRunning()) {
-                watch.leave();
+                watch.markCanceling();
                 send(WatchRequest.newBuilder()
                         .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watch.id())));
             }
         }
 
-        void askForProgress() {
+        void requestProgress() {
             send(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
         }
 
@@ -279,17 +279,17 @@ final class WatchClient {
             if (closed) {
                 return;
             }
-            lastResponseAt = context.stage().now();
-            unanswered = 0;
+            lastResponseAt = context.scheduler().now();
+            pendingProgressRequests = 0;
             if (response.getCreated() && RootToken.isDenial(response.getCancelReason())) {
                 plan.onRootError(response.getCancelReason());
-                drop();
+                disconnect();
                 return;
             }
-            context.lore().observe(WatchRequest.getDefaultInstance(), response);
+            context.observedState().observe(WatchRequest.getDefaultInstance(), response);
             dispatch(response);
-            if (slow) {
-                context.stage().in(LAG.any(context.random()), this::requestNext);
+            if (readsSlowly) {
+                context.scheduler().schedule(SLOW_READ_DELAY.sample(context.random()), this::requestNext);
             } else {
                 requestNext();
             }
@@ -303,37 +303,37 @@ final class WatchClient {
 
         private void dispatch(WatchResponse response) {
             if (response.getCreated()) {
-                var watch = awaited.poll();
+                var watch = pendingCreates.poll();
                 if (watch == null) {
-                    context.recorder().stray(endpoint.member(), response);
+                    context.recorder().recordStray(endpoint.member(), response);
                     return;
                 }
-                watch.received(lastResponseAt, response);
+                watch.onResponse(lastResponseAt, response);
                 if (!response.getCanceled()) {
                     byId.put(response.getWatchId(), watch);
                 }
             } else if (response.getWatchId() == -1 && !response.getCanceled()) {
-                progress(response);
+                onProgress(response);
                 return;
             } else {
                 var watch = byId.get(response.getWatchId());
                 if (watch == null) {
-                    context.recorder().stray(endpoint.member(), response);
+                    context.recorder().recordStray(endpoint.member(), response);
                     return;
                 }
-                watch.received(lastResponseAt, response);
+                watch.onResponse(lastResponseAt, response);
             }
             if (watches.removeIf(WatchState::isEnded)) {
-                fill();
+                replaceEndedWatches();
             }
         }
 
         /// Handles a progress response, which applies to all watches on the stream.
-        private void progress(WatchResponse response) {
+        private void onProgress(WatchResponse response) {
             if (context.profile().progress() == Profile.Progress.BOOKMARK) {
                 byId.values().stream()
                         .filter(WatchState::isRunning)
-                        .forEach(watch -> watch.received(lastResponseAt, response));
+                        .forEach(watch -> watch.onResponse(lastResponseAt, response));
             }
         }
 

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 final class WatchState {
     private final Recorder recorder;
     private final Recorder.WatchEntry entry;
-    private final WatchCreateRequest wanted;
+    private final WatchCreateRequest originalRequest;
 
     /// The first revision not yet received; 0 until a watch of the current revision has been created.
-    private long next;
+    private long nextRevision;
 
     private Recorder.@Nullable StreamEntry stream;
     private long id;
@@ -25,54 +25,56 @@ final class WatchState {
     /// The fragments of an incomplete response. They are discarded if the rest never arrives.
     private final List<Watch.TimedResponse> fragments = new ArrayList<>();
 
-    WatchState(Recorder recorder, WatchCreateRequest wanted) {
+    WatchState(Recorder recorder, WatchCreateRequest originalRequest) {
         this.recorder = recorder;
-        this.entry = recorder.watch();
-        this.wanted = wanted;
-        this.next = wanted.getStartRevision();
+        this.entry = recorder.newWatch();
+        this.originalRequest = originalRequest;
+        this.nextRevision = originalRequest.getStartRevision();
     }
 
     // Streams
 
     /// Returns the create request for a new stream, resuming where the last one stopped.
-    WatchCreateRequest createRequest(String member, long wantedId) {
-        var request =
-                wanted.toBuilder().setStartRevision(next).setWatchId(wantedId).build();
+    WatchCreateRequest createRequest(String member, long watchId) {
+        var request = originalRequest.toBuilder()
+                .setStartRevision(nextRevision)
+                .setWatchId(watchId)
+                .build();
         created = false;
-        stream = recorder.asked(entry, member, request);
+        stream = recorder.recordWatchRequest(entry, member, request);
         return request;
     }
 
     /// Records that a cancel request is in flight.
-    void leave() {
+    void markCanceling() {
         canceling = true;
     }
 
     /// Records that the stream broke.
-    void broken() {
+    void onStreamBroken() {
         fragments.clear();
         if (stream != null && !ended) {
             if (canceling) {
                 end(Watch.End.CANCELED_BY_CLIENT);
             } else {
-                recorder.ended(stream, Watch.End.BROKEN);
+                recorder.recordEnd(stream, Watch.End.DISCONNECTED);
             }
         }
         stream = null;
         created = false;
     }
 
-    private void end(Watch.End how) {
+    private void end(Watch.End reason) {
         if (stream != null) {
-            recorder.ended(stream, how);
+            recorder.recordEnd(stream, reason);
         }
         ended = true;
     }
 
     // Responses
 
-    /// Records a response that arrived at time `at`.
-    void received(long at, WatchResponse response) {
+    /// Records a response that arrived at time `receivedAt`.
+    void onResponse(long receivedAt, WatchResponse response) {
         if (stream == null) {
             throw new IllegalStateException("response without a create request: " + response);
         }
@@ -82,27 +84,27 @@ final class WatchState {
             return;
         }
         if (response.getFragment()) {
-            fragments.add(new Watch.TimedResponse(at, response));
+            fragments.add(new Watch.TimedResponse(receivedAt, response));
             return;
         }
         for (var fragment : fragments) {
-            recorder.received(stream, fragment.at(), fragment.response());
+            recorder.recordResponse(stream, fragment.receivedNanos(), fragment.response());
         }
         fragments.clear();
-        recorder.received(stream, at, response);
+        recorder.recordResponse(stream, receivedAt, response);
         if (response.getCreated() && !created) {
             created = true;
             id = response.getWatchId();
-            next = next == 0 ? response.getHeader().getRevision() + 1 : next;
+            nextRevision = nextRevision == 0 ? response.getHeader().getRevision() + 1 : nextRevision;
         }
         if (response.getCanceled() && !ended) {
             boolean requested = canceling && response.getCompactRevision() == 0;
             end(requested ? Watch.End.CANCELED_BY_CLIENT : Watch.End.CANCELED_BY_MEMBER);
         } else if (response.getEventsCount() > 0) {
             var last = response.getEvents(response.getEventsCount() - 1);
-            next = Math.max(next, last.getKv().getModRevision() + 1);
+            nextRevision = Math.max(nextRevision, last.getKv().getModRevision() + 1);
         } else if (!response.getCreated()) {
-            next = Math.max(next, response.getHeader().getRevision() + 1);
+            nextRevision = Math.max(nextRevision, response.getHeader().getRevision() + 1);
         }
     }
 
@@ -123,7 +125,7 @@ final class WatchState {
     }
 
     /// Returns whether the watch is running and has received all events up to `revision`.
-    boolean knows(long revision) {
-        return isRunning() && next > revision;
+    boolean hasReached(long revision) {
+        return isRunning() && nextRevision > revision;
     }
 }

@@ -21,19 +21,19 @@ public final class Workload {
     private final RootToken rootToken = new RootToken();
     private final Endpoints endpoints;
     private @Nullable Administrator administrator;
-    private @Nullable BiConsumer<String, ByteString> snapshots;
-    private Consumer<String> silence = _ -> {};
+    private @Nullable BiConsumer<String, ByteString> snapshotListener;
+    private Consumer<String> progressTimeoutListener = _ -> {};
     private Profile profile;
     private int keepAliveClients;
-    private int reading;
-    private boolean over;
+    private int pendingFinalReads;
+    private boolean stopped;
     private boolean disableAuth;
 
     /// The increments of one counter.
     ///
     /// @param acknowledged the number of acknowledged increments
-    /// @param open the number of increments with unknown outcome
-    public record Count(long acknowledged, long open) {}
+    /// @param unknown the number of increments with unknown outcome
+    public record Count(long acknowledged, long unknown) {}
 
     public Workload(Scheduler scheduler, Endpoints endpoints, Profile profile, Random random) {
         this.recorder = new Recorder(scheduler);
@@ -41,7 +41,7 @@ public final class Workload {
         this.profile = profile;
         this.context = new WorkloadContext(
                 scheduler,
-                profile.users() == 0 ? endpoints : this::anyForRoot,
+                profile.users() == 0 ? endpoints : this::pickRootEndpoint,
                 () -> this.profile,
                 random,
                 new ObservedState(profile.leases(), random),
@@ -49,27 +49,27 @@ public final class Workload {
         this.plan = new Plan();
     }
 
-    private @Nullable Endpoint anyForRoot(Random random) {
-        var endpoint = endpoints.any(random);
-        return endpoint == null ? null : new Endpoint(endpoint.member(), rootToken.on(endpoint.channel()));
+    private @Nullable Endpoint pickRootEndpoint(Random random) {
+        var endpoint = endpoints.pick(random);
+        return endpoint == null ? null : new Endpoint(endpoint.member(), rootToken.attachTo(endpoint.channel()));
     }
 
     /// Wraps a channel so that its calls run as root, whether or not auth is enabled.
     public Channel asRoot(Channel channel) {
-        return rootToken.on(channel);
+        return rootToken.attachTo(channel);
     }
 
     /// The state that clients share in addition to their [WorkloadContext].
     final class Plan {
         private final Keyspace keys = new Keyspace(context.profile(), context.random());
         private final RequestGenerator requests =
-                new RequestGenerator(context.profile(), keys, context.lore(), context.random());
-        private final TxnGenerator txnGenerator =
-                new TxnGenerator(context.profile().pastInTxns(), keys, context.lore(), requests, context.random());
+                new RequestGenerator(context.profile(), keys, context.observedState(), context.random());
+        private final TxnGenerator txnGenerator = new TxnGenerator(
+                context.profile().historicalReads(), keys, context.observedState(), requests, context.random());
 
         /// Returns whether clients must stop making new calls.
-        boolean isOver() {
-            return over;
+        boolean isStopped() {
+            return stopped;
         }
 
         /// Returns whether auth must be disabled for the rest of the run.
@@ -94,8 +94,8 @@ public final class Workload {
         }
 
         /// Adjusts the number of final reads in progress.
-        void reads(int more) {
-            reading += more;
+        void addFinalReads(int delta) {
+            pendingFinalReads += delta;
         }
 
         /// Records the error of a call made as root.
@@ -107,114 +107,116 @@ public final class Workload {
         void keepAlive(long lease) {
             if (keepAliveClients < context.profile().clients()) {
                 keepAliveClients++;
-                new KeepAliveClient(context, this, lease, () -> keepAliveClients--).begin();
+                new KeepAliveClient(context, this, lease, () -> keepAliveClients--).start();
             }
         }
 
         boolean wantsSnapshots() {
-            return snapshots != null;
+            return snapshotListener != null;
         }
 
-        void saved(String member, ByteString snapshot) {
-            if (snapshots != null) {
-                snapshots.accept(member, snapshot);
+        void onSnapshotSaved(String member, ByteString snapshot) {
+            if (snapshotListener != null) {
+                snapshotListener.accept(member, snapshot);
             }
         }
 
         /// Reports a member that has long ignored all progress requests on a watch stream.
-        void silent(String member) {
-            silence.accept(member);
+        void reportProgressTimeout(String member) {
+            progressTimeoutListener.accept(member);
         }
     }
 
-    /// Passes each saved snapshot to `to`, with the member's name. The bytes are those that etcd's client would
+    /// Passes each saved snapshot to `listener`, with the member's name. The bytes are those that etcd's client would
     /// write to a file, including the trailing checksum. By default snapshots are discarded.
-    public void onSnapshot(BiConsumer<String, ByteString> to) {
-        snapshots = to;
+    public void onSnapshot(BiConsumer<String, ByteString> listener) {
+        snapshotListener = listener;
     }
 
-    /// Passes to `to` the name of each member that ignores repeated progress requests after [#stop]. By default the
+    /// Passes to `listener` the name of each member that ignores repeated progress requests after [#stop]. By default
+    /// the
     /// client only switches to another member.
-    public void onSilence(Consumer<String> to) {
-        silence = to;
+    public void onProgressTimeout(Consumer<String> listener) {
+        progressTimeoutListener = listener;
     }
 
     /// Starts all clients. Must be called only once.
-    public void begin() {
+    public void start() {
         for (int i = 0; i < profile.clients(); i++) {
-            new Client(context, plan).begin();
+            new Client(context, plan).start();
         }
         if (profile.users() > 0) {
-            var one = new Administrator(context, plan, endpoints, rootToken);
-            administrator = one;
-            one.begin();
+            var admin = new Administrator(context, plan, endpoints, rootToken);
+            administrator = admin;
+            admin.start();
             for (int i = 0; i < profile.users(); i++) {
-                new RestrictedUser(context, plan, endpoints, one, Administrator.user(i)).begin();
+                new RestrictedUser(context, plan, endpoints, admin, Administrator.user(i)).start();
             }
         }
         if (profile.watchers() > 0) {
-            watchClients.add(new WatchClient(context, plan, 1, WatchClient.Mode.WITNESS));
+            watchClients.add(new WatchClient(context, plan, 1, WatchClient.Mode.ALL_EVENTS));
         }
         for (int i = 0; i < profile.watchStreams(); i++) {
             int size = profile.watchers() / profile.watchStreams()
                     + (i < profile.watchers() % profile.watchStreams() ? 1 : 0);
             if (size > 0) {
-                watchClients.add(new WatchClient(context, plan, size, WatchClient.Mode.VARIED));
+                watchClients.add(new WatchClient(context, plan, size, WatchClient.Mode.RANDOM));
             }
         }
-        watchClients.forEach(WatchClient::begin);
+        watchClients.forEach(WatchClient::start);
     }
 
     /// Changes how often clients request compactions.
     ///
-    /// @param share the weight, as in [Profile#shares]; 0 for never
-    public void compact(int share) {
-        profile = profile.with(OperationKind.COMPACT, share);
+    /// @param weight the weight, as in [Profile#weights]; 0 for never
+    public void setCompactionWeight(int weight) {
+        profile = profile.with(OperationKind.COMPACT, weight);
     }
 
     /// Disables leadership transfers, defragmentation and call timeouts, so that a call without a response never
     /// ends. Call this after the faults have stopped.
-    public void goOnInPeace() {
+    public void disableDisruptions() {
         profile = profile.withoutDisruptions();
     }
 
     /// Stops new calls. Calls in flight continue until they complete or time out. Watches stay open until the end
     /// of the history and resume at another member if their stream breaks, but none is created or canceled. Auth
-    /// stays unchanged until [#end].
+    /// stays unchanged until [#stopAndDisableAuth].
     public void stop() {
-        over = true;
+        stopped = true;
     }
 
     /// Like [#stop], and also disables auth.
-    public void end() {
-        over = true;
+    public void stopAndDisableAuth() {
+        stopped = true;
         disableAuth = true;
     }
 
     /// Reads all keys linearizably, retrying until it succeeds, so that the history shows whether every
-    /// acknowledged write survived. Call this after [#end], once the faults have stopped.
+    /// acknowledged write survived. Call this after [#stopAndDisableAuth], once the faults have stopped.
     public void readAll() {
         new Client(context, plan).readAll();
     }
 
-    /// Returns whether, after [#end], every call has an outcome and auth is disabled.
+    /// Returns whether, after [#stopAndDisableAuth], every call has an outcome and auth is disabled.
     public boolean isIdle() {
-        boolean open = administrator == null || administrator.isDone();
-        return over && recorder.inFlight() == 0 && reading == 0 && open;
+        boolean isAuthDisabled = administrator == null || administrator.isDone();
+        return stopped && recorder.inFlight() == 0 && pendingFinalReads == 0 && isAuthDisabled;
     }
 
     /// Records a revision that no client created, such as a lease expiry. Watches must receive it too.
-    public void reached(long revision) {
-        context.lore().reached(revision);
+    public void observeRevision(long revision) {
+        context.observedState().observeRevision(revision);
     }
 
     /// Records that a lease has ended. Clients rarely observe this themselves, because most leases have no keys
     /// left when they end.
-    public void leaseEnded(long lease) {
-        recorder.leaseEnded(lease);
+    public void recordLeaseEnd(long lease) {
+        recorder.recordLeaseEnd(lease);
     }
 
-    /// Returns whether, after [#end], every call has an outcome and every watch is running and has received all
+    /// Returns whether, after [#stopAndDisableAuth], every call has an outcome and every watch is running and has
+    /// received all
     /// events up to the newest observed revision. Without bookmarks ([Profile.Progress]) the latter cannot be
     /// verified, so the caller should wait a little longer.
     ///
@@ -226,19 +228,19 @@ public final class Workload {
 
     /// Returns the history so far.
     ///
-    /// @param settled see [History#settled]
-    /// @param members see [History#members]
+    /// @param settled see [History#isSettled]
+    /// @param members see [History#maxMembers]
     public History history(boolean settled, int members) {
         return recorder.history(settled, members);
     }
 
     /// Returns the outcome counts so far.
-    public OutcomeCounts tally() {
-        return recorder.tally();
+    public OutcomeCounts outcomeCounts() {
+        return recorder.outcomeCounts();
     }
 
     /// Returns the increments of each counter. Its value must lie between `acknowledged` and `acknowledged + open`.
     public Map<ByteString, Count> counts() {
-        return counts.all();
+        return counts.toMap();
     }
 }

@@ -5,23 +5,28 @@ import java.util.function.Supplier;
 
 /// The state shared by all clients of a workload.
 ///
-/// @param now supplies the current profile
+/// @param profileSupplier supplies the current profile
 record WorkloadContext(
-        Scheduler stage, Endpoints doors, Supplier<Profile> now, Random random, ObservedState lore, Recorder recorder) {
+        Scheduler scheduler,
+        Endpoints endpoints,
+        Supplier<Profile> profileSupplier,
+        Random random,
+        ObservedState observedState,
+        Recorder recorder) {
     /// The backoff after a failed call.
-    static final DurationRange AFTER_FAILURE = DurationRange.ofMillis(10, 300);
+    static final DurationRange FAILURE_BACKOFF = DurationRange.ofMillis(10, 300);
 
     Profile profile() {
-        return now.get();
+        return profileSupplier.get();
     }
 
     /// Returns true with probability `1 / of`.
-    boolean once(int of) {
-        return random.nextInt(of) == 0;
+    boolean oneIn(int n) {
+        return random.nextInt(n) == 0;
     }
 
     /// Randomly chooses whether a call requires a leader.
-    UnaryCall.Leader leader() {
-        return once(4) ? UnaryCall.Leader.REQUIRED : UnaryCall.Leader.WAITED_FOR;
+    UnaryCall.LeaderPolicy randomLeaderPolicy() {
+        return oneIn(4) ? UnaryCall.LeaderPolicy.REQUIRED : UnaryCall.LeaderPolicy.NOT_REQUIRED;
     }
 }

@@ -9,7 +9,7 @@ import picocli.CommandLine;
 
 class CampaignCommandTest {
     @Test
-    void aServerThatIsNotThereIsRefused() {
+    void missingServerBinaryIsAUsageError() {
         var err = new StringWriter();
         int code = new CommandLine(new CampaignCommand())
                 .setErr(new PrintWriter(err))

@@ -33,7 +33,7 @@ class CampaignTest {
 
     @ParameterizedTest(name = "{0} members, seed {2}")
     @MethodSource("rounds")
-    void aClusterKeepsItsPromisesWhileEverythingFails(int members, int seconds, long seed) throws Exception {
+    void clusterKeepsAllGuaranteesUnderFaults(int members, int seconds, long seed) throws Exception {
         String report = Campaign.run(
                 new Settings(
                         Program.underLoad(),

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class CompactorTest {
     /// Never responds.
-    private static final Channel DEAF = new Channel() {
+    private static final Channel UNRESPONSIVE = new Channel() {
         @Override
         public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
             return new ClientCall<>() {
@@ -45,32 +45,34 @@ class CompactorTest {
         }
     };
 
-    private static Operation put(int number, long called) {
+    private static Operation put(int number, long calledAt) {
         return new Operation(
-                number, 0, "m1", PutRequest.getDefaultInstance(), called, Operation.NEVER, new Outcome.Unknown(""));
+                number, 0, "m1", PutRequest.getDefaultInstance(), calledAt, Operation.NEVER, new Outcome.Unknown(""));
     }
 
     @Test
-    void compactionsStandInTheHistoryWhereTheyWereCalled() {
+    void compactionsAreMergedIntoTheHistoryByCallTime() {
         var compactor = new Compactor(() -> 100, new Random(1));
-        long before = System.nanoTime();
-        compactor.compact(DEAF, "m2");
-        var history = new History(List.of(put(0, before - 1), put(1, System.nanoTime() + 1)), List.of(), true, 3);
-        History all = compactor.into(history);
-        assertThat(all.operations()).extracting(Operation::number).containsExactly(0, 1, 2);
-        assertThat(all.operations().get(1).request())
+        long startNanos = System.nanoTime();
+        compactor.compact(UNRESPONSIVE, "m2");
+        var history = new History(List.of(put(0, startNanos - 1), put(1, System.nanoTime() + 1)), List.of(), true, 3);
+        History merged = compactor.mergeInto(history);
+        assertThat(merged.operations()).extracting(Operation::number).containsExactly(0, 1, 2);
+        assertThat(merged.operations().get(1).request())
                 .isInstanceOfSatisfying(
                         CompactionRequest.class,
                         request -> assertThat(request.getRevision()).isBetween(50L, 100L));
-        assertThat(all.operations().get(1).outcome()).isInstanceOf(Outcome.Unknown.class);
-        assertThat(all.settled()).isTrue();
+        assertThat(merged.operations().get(1).outcome()).isInstanceOf(Outcome.Unknown.class);
+        assertThat(merged.isSettled()).isTrue();
     }
 
     @Test
-    void thereIsNothingToCompactInAnEmptyStore() {
+    void emptyStoreIsNotCompacted() {
         var compactor = new Compactor(() -> 1, new Random(1));
-        compactor.compact(DEAF, "m2");
-        assertThat(compactor.into(new History(List.of(), List.of(), false, 1)).operations())
+        compactor.compact(UNRESPONSIVE, "m2");
+        assertThat(compactor
+                        .mergeInto(new History(List.of(), List.of(), false, 1))
+                        .operations())
                 .isEmpty();
     }
 }

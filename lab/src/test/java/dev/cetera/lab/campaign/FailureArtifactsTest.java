@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FailureArtifactsTest {
     private static final History SMALL = new History(List.of(call(1)), List.of(), true, 1);
-    private static final History WHOLE = new History(List.of(call(1), call(2)), List.of(), true, 1);
+    private static final History FULL = new History(List.of(call(1), call(2)), List.of(), true, 1);
 
     @TempDir
     private Path directory = Path.of("");
@@ -31,8 +31,8 @@ class FailureArtifactsTest {
     }
 
     @Test
-    void aViolationLeavesTheWholeHistoryAndTheSmallestThatShowsIt() throws Exception {
-        new FailureArtifacts(directory).keep(new Violation("Promise", "it was broken", SMALL), WHOLE);
+    void violationSavesTheFullAndTheMinimalHistory() throws Exception {
+        new FailureArtifacts(directory).save(new Violation("Promise", "it was broken", SMALL), FULL);
         assertThat(directory.resolve("broken.txt"))
                 .content()
                 .contains("Promise: it was broken", "FailureArtifactsTest");
@@ -44,8 +44,8 @@ class FailureArtifactsTest {
     }
 
     @Test
-    void whatEndsBeforeThereIsAHistoryIsToldAllTheSame() throws Exception {
-        new FailureArtifacts(directory).keep(new AssertionError("m1 ended by itself"), null);
+    void failureWithoutAHistoryIsStillSaved() throws Exception {
+        new FailureArtifacts(directory).save(new AssertionError("m1 ended by itself"), null);
         assertThat(directory.resolve("broken.txt")).content().contains("m1 ended by itself");
         assertThat(directory.resolve("history.txt")).doesNotExist();
     }

@@ -14,15 +14,15 @@ class FakeTimeClockTest {
     private Path directory = Path.of("");
 
     @Test
-    void aClockIsSetByAFileThatTheProgramIsToldOf() throws Exception {
+    void clockOffsetIsPassedThroughTheFaketimeFile() throws Exception {
         Path file = directory.resolve("m1.clock");
         FakeTimeClock fakeTimeClock = new FakeTimeClock(Path.of("/lib/liar.so"), file);
         assertThat(file).hasContent("+0\n");
-        fakeTimeClock.set(-3600);
+        fakeTimeClock.setOffset(-3600);
         assertThat(file).hasContent("-3600\n");
-        fakeTimeClock.set(5);
+        fakeTimeClock.setOffset(5);
         assertThat(file).hasContent("+5\n");
-        Program program = fakeTimeClock.of(new Program("server", List.of("server"), Map.of("A", "B")));
+        Program program = fakeTimeClock.applyTo(new Program("server", List.of("server"), Map.of("A", "B")));
         assertThat(program.environment())
                 .containsEntry("A", "B")
                 .containsEntry("LD_PRELOAD", "/lib/liar.so")

@@ -15,31 +15,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FaultClusterTest {
-    private static final Program ENDS = new Program("ends", List.of("false"), Map.of());
+    private static final Program EXITS_AT_ONCE = new Program("ends", List.of("false"), Map.of());
 
     @TempDir
     private Path directory = Path.of("");
 
     @Test
-    void noFaultHidesThatAMemberEndedByItself() throws Exception {
+    void injectedFaultsDoNotMaskAnUnexpectedMemberExit() throws Exception {
         try (var cluster = Cluster.of(directory, 1);
                 var network = new Network();
-                var leaderMonitor = LeaderMonitor.over(cluster.members());
+                var leaderMonitor = LeaderMonitor.start(cluster.members());
                 var eventLog = new EventLog(directory.resolve("events.txt"), 0, _ -> {})) {
             Member member = cluster.member(0);
-            var faultCluster =
-                    new FaultCluster(cluster, network, leaderMonitor, eventLog, new Random(1), Map.of(member, ENDS), 0);
-            member.launch(ENDS);
+            var faultCluster = new FaultCluster(
+                    cluster, network, leaderMonitor, eventLog, new Random(1), Map.of(member, EXITS_AT_ONCE), 0);
+            member.launch(EXITS_AT_ONCE);
             assertThat(member.awaitExit()).isEqualTo(1);
             assertThatThrownBy(() -> faultCluster.kill(member)).hasMessageStartingWith("m1 ended by itself with 1");
             assertThatThrownBy(() -> faultCluster.stop(member)).hasMessageStartingWith("m1 ended by itself with 1");
-            assertThatThrownBy(faultCluster::revive).hasMessageStartingWith("m1 ended by itself with 1");
+            assertThatThrownBy(faultCluster::restartIfDown).hasMessageStartingWith("m1 ended by itself with 1");
 
-            faultCluster.excuse(member);
+            faultCluster.allowExit(member);
             faultCluster.kill(member);
-            faultCluster.revive();
+            faultCluster.restartIfDown();
             assertThat(member.awaitExit()).isEqualTo(1);
-            assertThatThrownBy(faultCluster::revive).hasMessageStartingWith("m1 ended by itself with 1");
+            assertThatThrownBy(faultCluster::restartIfDown).hasMessageStartingWith("m1 ended by itself with 1");
         }
     }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class ReportTest {
-    private static final CampaignStats ONE = new CampaignStats(
+    private static final CampaignStats ONE_ROUND = new CampaignStats(
             1,
             0,
             Map.of(OperationKind.PUT, new OutcomeCounts.Row(1000, 20, 3)),
@@ -23,8 +23,8 @@ class ReportTest {
             1);
 
     @Test
-    void roundsAddUp() {
-        CampaignStats more = new CampaignStats(
+    void reportSumsTheStatsOfAllRounds() {
+        CampaignStats secondRound = new CampaignStats(
                 1,
                 1,
                 Map.of(
@@ -39,10 +39,10 @@ class ReportTest {
                 1,
                 1,
                 0);
-        CampaignStats both = CampaignStats.NONE.plus(ONE).plus(more);
-        assertThat(both.faultCount()).isEqualTo(4);
-        assertThat(both.calls().get(OperationKind.PUT)).isEqualTo(new OutcomeCounts.Row(1001, 22, 6));
-        assertThat(Report.of(both).replaceAll(" +", " "))
+        CampaignStats total = CampaignStats.NONE.plus(ONE_ROUND).plus(secondRound);
+        assertThat(total.faultCount()).isEqualTo(4);
+        assertThat(total.calls().get(OperationKind.PUT)).isEqualTo(new OutcomeCounts.Row(1001, 22, 6));
+        assertThat(Report.of(total).replaceAll(" +", " "))
                 .contains("put 1,001 22 6\n")
                 .contains("keep alive 4 0 0\n")
                 .contains("all 1,005 22 6\n")
@@ -54,8 +54,8 @@ class ReportTest {
     }
 
     @Test
-    void whatNeverHappenedIsSaid() {
-        assertThat(Report.of(ONE))
+    void reportPrintsNoneIfWritesNeverStalled() {
+        assertThat(Report.of(ONE_ROUND))
                 .contains("no write for more than an election timeout: none")
                 .endsWith("no violations\n");
     }

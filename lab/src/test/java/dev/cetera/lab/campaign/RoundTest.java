@@ -33,7 +33,7 @@ class RoundTest {
                 Settings.FileRetention.DELETED);
     }
 
-    private void fails() {
+    private void assertRoundFails() {
         assertThatThrownBy(() -> Round.run(settings(), SEED, directory, _ -> {}, _ -> {}))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("/nowhere/none");
@@ -41,22 +41,22 @@ class RoundTest {
 
     @Test
     void theReplayCommandDisablesTheSameFaults() {
-        assertThat(settings().again(SEED)).endsWith(" --election-timeout 1000 --without DISKS,CLOCKS");
+        assertThat(settings().replayCommand(SEED)).endsWith(" --election-timeout 1000 --without DISKS,CLOCKS");
     }
 
     @Test
-    void whateverEndsARoundIsToldAndKept() {
-        fails();
+    void roundFailureIsThrownAndSavedWithTheReplayCommand() {
+        assertRoundFails();
         assertThat(directory.resolve("broken.txt")).content().contains("/nowhere/none");
         assertThat(directory.resolve("events.txt"))
                 .content()
-                .contains("/nowhere/none", "to reproduce: " + settings().again(SEED));
+                .contains("/nowhere/none", "to reproduce: " + settings().replayCommand(SEED));
     }
 
     @Test
-    void aComplaintIsToldWhenNothingCanBeKept() throws Exception {
+    void failureIsThrownEvenIfArtifactsCannotBeSaved() throws Exception {
         Files.createDirectory(directory.resolve("broken.txt"));
-        fails();
+        assertRoundFails();
         assertThat(directory.resolve("events.txt")).content().contains("cannot save all evidence");
     }
 }

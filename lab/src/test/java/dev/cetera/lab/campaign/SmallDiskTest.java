@@ -13,20 +13,20 @@ class SmallDiskTest {
     private Path directory = Path.of("");
 
     @Test
-    void tryingWhetherOneMayMountLeavesNothingBehind() throws Exception {
-        boolean first = SmallDisk.possible(directory);
+    void mountProbeLeavesNoFiles() throws Exception {
+        boolean canMount = SmallDisk.isSupported(directory);
         assertThat(directory).isEmptyDirectory();
-        assertThat(SmallDisk.possible(directory)).isEqualTo(first);
+        assertThat(SmallDisk.isSupported(directory)).isEqualTo(canMount);
     }
 
     @Test
-    void aDiskGoesWhileSomebodyStillUsesIt() throws Exception {
-        assumeTrue(SmallDisk.possible(directory), "needs permission to mount");
-        Path mounted = directory.resolve("m1.etcd");
-        SmallDisk disk = SmallDisk.mount(mounted);
-        try (var _ = Files.newOutputStream(mounted.resolve("log"))) {
+    void diskUnmountsWhileAFileIsOpen() throws Exception {
+        assumeTrue(SmallDisk.isSupported(directory), "needs permission to mount");
+        Path mountPoint = directory.resolve("m1.etcd");
+        SmallDisk disk = SmallDisk.mount(mountPoint);
+        try (var _ = Files.newOutputStream(mountPoint.resolve("log"))) {
             disk.close();
-            assertThat(mounted).isEmptyDirectory();
+            assertThat(mountPoint).isEmptyDirectory();
         }
     }
 }

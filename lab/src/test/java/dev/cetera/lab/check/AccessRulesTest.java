@@ -39,19 +39,21 @@ import org.junit.jupiter.api.Test;
 class AccessRulesTest {
     private static final long STEP = 10;
 
-    private static final Outcome DONE = new Outcome.Answered(RangeResponse.getDefaultInstance());
-    private static final Outcome OPEN = new Outcome.Unknown("no answer");
-    private static final Outcome FAILED = new Outcome.Refused(Refusal.AUTH_FAILED.code(), Refusal.AUTH_FAILED.text());
+    private static final Outcome SUCCEEDED = new Outcome.Succeeded(RangeResponse.getDefaultInstance());
+    private static final Outcome UNKNOWN = new Outcome.Unknown("no answer");
+    private static final Outcome AUTH_FAILED =
+            new Outcome.Rejected(Refusal.AUTH_FAILED.code(), Refusal.AUTH_FAILED.text());
     private static final Outcome DENIED =
-            new Outcome.Refused(Refusal.PERMISSION_DENIED.code(), Refusal.PERMISSION_DENIED.text());
+            new Outcome.Rejected(Refusal.PERMISSION_DENIED.code(), Refusal.PERMISSION_DENIED.text());
 
     private final List<Operation> operations = new ArrayList<>();
     private long now;
 
     AccessRulesTest() {
-        root(grant(Permission.Type.READWRITE, "b", "d"));
-        root(AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
-        root(AuthEnableRequest.getDefaultInstance());
+        callAsRoot(grant(Permission.Type.READWRITE, "b", "d"));
+        callAsRoot(
+                AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
+        callAsRoot(AuthEnableRequest.getDefaultInstance());
     }
 
     private static Message grant(Permission.Type type, String key, String end) {
@@ -72,124 +74,134 @@ class AccessRulesTest {
                 .build();
     }
 
-    private void root(Message request) {
-        does(Operation.ROOT, request, DONE);
+    private void callAsRoot(Message request) {
+        call(Operation.ROOT, request, SUCCEEDED);
     }
 
-    private void does(String user, Message request, Outcome outcome) {
-        long ended = outcome instanceof Outcome.Unknown ? Operation.NEVER : now + STEP;
-        operations.add(new Operation(operations.size(), 1, user, "m1", request, now, ended, outcome));
+    private void call(String user, Message request, Outcome outcome) {
+        long endedAt = outcome instanceof Outcome.Unknown ? Operation.NEVER : now + STEP;
+        operations.add(new Operation(operations.size(), 1, user, "m1", request, now, endedAt, outcome));
         now += 2 * STEP;
     }
 
     /// Adds a successful call that overlaps the previous one.
-    private void meanwhile(String user, Message request) {
-        var before = operations.getLast();
+    private void callConcurrently(String user, Message request) {
+        var previous = operations.getLast();
         operations.add(new Operation(
-                operations.size(), 2, user, "m1", request, before.called() + 1, before.ended() + 1, DONE));
+                operations.size(),
+                2,
+                user,
+                "m1",
+                request,
+                previous.startNanos() + 1,
+                previous.endNanos() + 1,
+                SUCCEEDED));
     }
 
     private History history() {
         return new History(operations, List.of(), true, 1);
     }
 
-    private void isRight() {
+    private void assertValid() {
         assertThatCode(() -> AccessRules.check(history())).doesNotThrowAnyException();
     }
 
-    private void breaks() {
+    private void assertViolation() {
         assertThatExceptionOfType(Violation.class).isThrownBy(() -> AccessRules.check(history()));
     }
 
     @Test
-    void whoHasTheRightsReadsAndWrites() {
-        does("u", get("b"), DONE);
-        does("u", put("c", "1").setPrevKv(true).build(), DONE);
-        does("u", delete("c"), DONE);
-        isRight();
+    void permittedReadsAndWritesAreValid() {
+        call("u", get("b"), SUCCEEDED);
+        call("u", put("c", "1").setPrevKv(true).build(), SUCCEEDED);
+        call("u", delete("c"), SUCCEEDED);
+        assertValid();
     }
 
     @Test
-    void aReadWithoutARightIsNoticed() {
-        does("u", get("d"), DONE);
-        breaks();
+    void readWithoutPermissionIsAViolation() {
+        call("u", get("d"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aRangeThatIsOnlyPartlyGrantedIsNoticed() {
-        does("u", get("c").toBuilder().setRangeEnd(bytes("e")).build(), DONE);
-        breaks();
-        root(grant(Permission.Type.READ, "d", "f"));
+    void readOfAPartlyGrantedRangeIsAViolation() {
+        call("u", get("c").toBuilder().setRangeEnd(bytes("e")).build(), SUCCEEDED);
+        assertViolation();
+        callAsRoot(grant(Permission.Type.READ, "d", "f"));
         operations.remove(3);
-        does("u", get("c").toBuilder().setRangeEnd(bytes("e")).build(), DONE);
-        isRight();
+        call("u", get("c").toBuilder().setRangeEnd(bytes("e")).build(), SUCCEEDED);
+        assertValid();
     }
 
     @Test
-    void aWriteWithARightToReadIsNoticed() {
-        root(grant(Permission.Type.READ, "x", ""));
-        does("u", put("x", "1").build(), DONE);
-        breaks();
+    void writeWithOnlyReadPermissionIsAViolation() {
+        callAsRoot(grant(Permission.Type.READ, "x", ""));
+        call("u", put("x", "1").build(), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void theEarlierValueOfAPutIsRead() {
-        root(grant(Permission.Type.WRITE, "x", ""));
-        does("u", put("x", "1").build(), DONE);
-        isRight();
-        does("u", put("x", "1").setPrevKv(true).build(), DONE);
-        breaks();
+    void putWithPrevKvNeedsReadPermission() {
+        callAsRoot(grant(Permission.Type.WRITE, "x", ""));
+        call("u", put("x", "1").build(), SUCCEEDED);
+        assertValid();
+        call("u", put("x", "1").setPrevKv(true).build(), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void anotherUserIsNoticed() {
-        does("v", get("b"), DONE);
-        breaks();
+    void readByAUserWithoutTheRoleIsAViolation() {
+        call("v", get("b"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void nobodyIsNoticed() {
-        does("", get("b"), DONE);
-        breaks();
+    void anonymousReadIsAViolation() {
+        call("", get("b"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void whoIsRefusedIsNotTold() {
-        does("u", get("x"), DENIED);
-        does("u", get("x"), OPEN);
-        isRight();
+    void deniedOrUnknownReadWithoutPermissionIsValid() {
+        call("u", get("x"), DENIED);
+        call("u", get("x"), UNKNOWN);
+        assertValid();
     }
 
     @Test
-    void aTransactionNeedsAllThatEitherBranchDoesAtAnyDepth() {
-        var hidden = TxnRequest.newBuilder()
+    void txnNeedsPermissionForBothBranchesAtAnyDepth() {
+        var nestedRead = TxnRequest.newBuilder()
                 .addFailure(RequestOp.newBuilder()
                         .setRequestTxn(TxnRequest.newBuilder()
                                 .addSuccess(RequestOp.newBuilder().setRequestRange(get("x")))))
                 .build();
-        does("u", hidden, DONE);
-        breaks();
+        call("u", nestedRead, SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aTransactionNeedsAllThatItCompares() {
-        does(
+    void txnNeedsPermissionForItsCompares() {
+        call(
                 "u",
                 TxnRequest.newBuilder()
                         .addCompare(Compare.newBuilder().setKey(bytes("x")))
                         .build(),
-                DONE);
-        breaks();
+                SUCCEEDED);
+        assertViolation();
     }
 
     // Passwords and root-only calls
 
-    private void hasPassword(String password) {
-        root(AuthUserAddRequest.newBuilder().setName("u").setPassword(password).build());
+    private void addUserWithPassword(String password) {
+        callAsRoot(AuthUserAddRequest.newBuilder()
+                .setName("u")
+                .setPassword(password)
+                .build());
     }
 
-    private void triesPassword(String password, Outcome outcome) {
-        does(
+    private void authenticate(String password, Outcome outcome) {
+        call(
                 "",
                 AuthenticateRequest.newBuilder()
                         .setName("u")
@@ -199,167 +211,168 @@ class AccessRulesTest {
     }
 
     @Test
-    void whoeverGetsInWithAnotherPasswordIsNoticed() {
-        hasPassword("old");
-        triesPassword("old", DONE);
-        isRight();
-        triesPassword("new", DONE);
-        breaks();
+    void authenticationWithAWrongPasswordIsAViolation() {
+        addUserWithPassword("old");
+        authenticate("old", SUCCEEDED);
+        assertValid();
+        authenticate("new", SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aPasswordThatWasChangedIsNone() {
-        hasPassword("old");
-        root(AuthUserChangePasswordRequest.newBuilder()
+    void authenticationWithAReplacedPasswordIsAViolation() {
+        addUserWithPassword("old");
+        callAsRoot(AuthUserChangePasswordRequest.newBuilder()
                 .setName("u")
                 .setPassword("new")
                 .build());
-        triesPassword("new", DONE);
-        triesPassword("old", FAILED);
-        isRight();
-        triesPassword("old", DONE);
-        breaks();
+        authenticate("new", SUCCEEDED);
+        authenticate("old", AUTH_FAILED);
+        assertValid();
+        authenticate("old", SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void whoHasThePasswordIsNotTurnedAway() {
-        hasPassword("old");
-        triesPassword("old", FAILED);
-        breaks();
+    void rejectingTheCorrectPasswordIsAViolation() {
+        addUserWithPassword("old");
+        authenticate("old", AUTH_FAILED);
+        assertViolation();
     }
 
     @Test
-    void whatIsRootsIsNotForUsers() {
-        hasPassword("old");
-        does("u", HashKVRequest.getDefaultInstance(), DONE); // the member may not have enabled auth yet
-        isRight();
-        triesPassword("old", DONE);
-        does("u", HashKVRequest.getDefaultInstance(), DONE);
-        breaks();
+    void rootOnlyCallByAnotherUserIsAViolation() {
+        addUserWithPassword("old");
+        call("u", HashKVRequest.getDefaultInstance(), SUCCEEDED); // the member may not have enabled auth yet
+        assertValid();
+        authenticate("old", SUCCEEDED);
+        call("u", HashKVRequest.getDefaultInstance(), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void whoRenewsALeaseNeedsNoGoodToken() {
+    void rejectingAKeepAliveForAnInvalidTokenIsAViolation() {
         var renewal = LeaseKeepAliveRequest.newBuilder().setID(7).build();
-        does("u", renewal, DONE);
-        does("u", renewal, DENIED); // the lease may have other users' keys
-        isRight();
-        does("u", renewal, new Outcome.Refused(Refusal.INVALID_TOKEN.code(), Refusal.INVALID_TOKEN.text()));
-        breaks();
+        call("u", renewal, SUCCEEDED);
+        call("u", renewal, DENIED); // the lease may have other users' keys
+        assertValid();
+        call("u", renewal, new Outcome.Rejected(Refusal.INVALID_TOKEN.code(), Refusal.INVALID_TOKEN.text()));
+        assertViolation();
     }
 
     // Timing
 
     @Test
-    void anybodyMayDoAnythingWhileAccessControlIsOff() {
-        root(AuthDisableRequest.getDefaultInstance());
-        does("u", get("x"), DONE);
-        does("", get("x"), DONE);
-        isRight();
+    void anyRequestIsValidWhileAuthIsDisabled() {
+        callAsRoot(AuthDisableRequest.getDefaultInstance());
+        call("u", get("x"), SUCCEEDED);
+        call("", get("x"), SUCCEEDED);
+        assertValid();
     }
 
     @Test
-    void whileAccessControlIsTurnedOffItMayBeEither() {
-        root(AuthDisableRequest.getDefaultInstance());
-        meanwhile("u", get("x"));
-        isRight();
+    void readConcurrentWithAuthDisableMaySucceed() {
+        callAsRoot(AuthDisableRequest.getDefaultInstance());
+        callConcurrently("u", get("x"));
+        assertValid();
     }
 
     @Test
-    void aTurningOffThatIsOpenMayBeDone() {
-        does(Operation.ROOT, AuthDisableRequest.getDefaultInstance(), OPEN);
-        does("u", get("x"), DONE);
-        isRight();
+    void authDisableWithUnknownOutcomeMayHaveApplied() {
+        call(Operation.ROOT, AuthDisableRequest.getDefaultInstance(), UNKNOWN);
+        call("u", get("x"), SUCCEEDED);
+        assertValid();
     }
 
     @Test
-    void aRightThatWasTakenBackIsNone() {
-        root(revokePermission());
-        does("u", get("b"), DONE);
-        breaks();
+    void readAfterPermissionRevocationIsAViolation() {
+        callAsRoot(revokePermission());
+        call("u", get("b"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aRightThatIsTakenBackMeanwhileMayBeThere() {
-        root(revokePermission());
-        meanwhile("u", get("b"));
-        isRight();
+    void readConcurrentWithPermissionRevocationMaySucceed() {
+        callAsRoot(revokePermission());
+        callConcurrently("u", get("b"));
+        assertValid();
     }
 
     @Test
-    void aRevocationThatIsOpenProvesNothing() {
-        does(Operation.ROOT, revokePermission(), OPEN);
-        does("u", get("b"), DONE);
-        does("u", get("b"), DENIED);
-        isRight();
+    void revocationWithUnknownOutcomeAllowsEitherResult() {
+        call(Operation.ROOT, revokePermission(), UNKNOWN);
+        call("u", get("b"), SUCCEEDED);
+        call("u", get("b"), DENIED);
+        assertValid();
     }
 
     @Test
-    void aGrantThatIsOpenMayBeDoneAtAnyTime() {
-        root(revokePermission());
-        does(Operation.ROOT, grant(Permission.Type.READ, "b", "d"), OPEN);
-        root(revokePermission());
-        does("u", get("b"), DONE);
-        does("u", get("b"), DENIED);
-        isRight();
+    void grantWithUnknownOutcomeMayApplyAtAnyLaterTime() {
+        callAsRoot(revokePermission());
+        call(Operation.ROOT, grant(Permission.Type.READ, "b", "d"), UNKNOWN);
+        callAsRoot(revokePermission());
+        call("u", get("b"), SUCCEEDED);
+        call("u", get("b"), DENIED);
+        assertValid();
     }
 
     @Test
-    void aRoleThatWasTakenBackIsNone() {
-        root(AuthUserRevokeRoleRequest.newBuilder().setName("u").setRole("r").build());
-        does("u", get("b"), DONE);
-        breaks();
+    void readAfterRoleRevocationIsAViolation() {
+        callAsRoot(
+                AuthUserRevokeRoleRequest.newBuilder().setName("u").setRole("r").build());
+        call("u", get("b"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aDeletedUserHasNoRights() {
-        root(AuthUserDeleteRequest.newBuilder().setName("u").build());
-        does("u", get("b"), DONE);
-        breaks();
+    void readByADeletedUserIsAViolation() {
+        callAsRoot(AuthUserDeleteRequest.newBuilder().setName("u").build());
+        call("u", get("b"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aDeletedRoleGivesNoRights() {
-        root(AuthRoleDeleteRequest.newBuilder().setRole("r").build());
-        does("u", get("b"), DONE);
-        breaks();
+    void readThroughADeletedRoleIsAViolation() {
+        callAsRoot(AuthRoleDeleteRequest.newBuilder().setRole("r").build());
+        call("u", get("b"), SUCCEEDED);
+        assertViolation();
     }
 
     @Test
-    void aSerializableReadIsOfAnEarlierTime() {
+    void serializableReadMayUseStalePermissions() {
         var read = get("b").toBuilder().setSerializable(true).build();
-        does("u", read, DENIED);
-        root(revokePermission());
-        does("u", read, DONE);
-        isRight();
+        call("u", read, DENIED);
+        callAsRoot(revokePermission());
+        call("u", read, SUCCEEDED);
+        assertValid();
     }
 
     // Denials
 
     @Test
-    void whoHasTheRightsIsNotDenied() {
-        does("u", get("b"), DENIED);
-        breaks();
+    void denyingAPermittedReadIsAViolation() {
+        call("u", get("b"), DENIED);
+        assertViolation();
     }
 
     @Test
-    void anotherRightToTheSameRangeMayTakeThePlaceOfTheFirst() {
-        root(grant(Permission.Type.WRITE, "b", "d"));
-        does("u", get("b"), DENIED);
-        isRight();
+    void secondGrantOnTheSameRangeMayReplaceTheFirst() {
+        callAsRoot(grant(Permission.Type.WRITE, "b", "d"));
+        call("u", get("b"), DENIED);
+        assertValid();
     }
 
     @Test
-    void aLeaseMayHaveOtherKeysAsWell() {
-        does("u", put("b", "1").setLease(7).build(), DENIED);
-        isRight();
+    void putWithALeaseMayBeDeniedForItsOtherKeys() {
+        call("u", put("b", "1").setLease(7).build(), DENIED);
+        assertValid();
     }
 
     @Test
-    void allKeysTakesAllGrants() {
-        root(grant(Permission.Type.READ, "\0", "\0"));
-        var open = ByteString.copyFrom(new byte[1]);
-        does("u", get("\0").toBuilder().setRangeEnd(open).build(), DENIED);
-        breaks();
+    void denyingARangeUnderAnAllKeysGrantIsAViolation() {
+        callAsRoot(grant(Permission.Type.READ, "\0", "\0"));
+        var unbounded = ByteString.copyFrom(new byte[1]);
+        call("u", get("\0").toBuilder().setRangeEnd(unbounded).build(), DENIED);
+        assertViolation();
     }
 }

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.Test;
 class AvailabilityTest {
     /// Three calls, at steps 0, 2 and 4. The second gets no response.
     private final History history = new HistoryBuilder()
-            .does(put("a", "1").build())
-            .loses(put("a", "2").build())
-            .refuses(get("a"), Refusal.TOO_MANY_REQUESTS)
+            .apply(put("a", "1").build())
+            .dropRequest(put("a", "2").build())
+            .reject(get("a"), Refusal.TOO_MANY_REQUESTS)
             .history();
 
     @Test
-    void aCallWithoutAnAnswerIsNoticedWhileAllIsCalm() {
+    void callWithoutResponseInTheFaultFreePeriodIsAViolation() {
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> Availability.check(history, 0, 5 * STEP, Set.of("m1")))
                 .satisfies(violation -> {
@@ -34,7 +34,7 @@ class AvailabilityTest {
     }
 
     @Test
-    void beforeAndAfterAndWhereNobodyServesItMayBe() {
+    void callsOutsideThePeriodOrToOtherMembersAreExempt() {
         assertThat(Availability.check(history, 3 * STEP, 5 * STEP, Set.of("m1")))
                 .isEqualTo(1);
         assertThat(Availability.check(history, 0, 2 * STEP, Set.of("m1"))).isEqualTo(1);
@@ -42,9 +42,9 @@ class AvailabilityTest {
     }
 
     @Test
-    void aMemberWithoutRoomMayLeaveItOpen() {
-        var full = new Outcome.Unknown(Refusal.NO_SPACE.code() + ": " + Refusal.NO_SPACE.text());
-        var call = history.operations().getFirst().with(Operation.NEVER, full);
+    void noSpaceErrorCountsAsAResponse() {
+        var noSpace = new Outcome.Unknown(Refusal.NO_SPACE.code() + ": " + Refusal.NO_SPACE.text());
+        var call = history.operations().getFirst().withOutcome(Operation.NEVER, noSpace);
         assertThat(Availability.check(new History(List.of(call), List.of(), false, 1), 0, STEP, Set.of("m1")))
                 .isEqualTo(1);
     }

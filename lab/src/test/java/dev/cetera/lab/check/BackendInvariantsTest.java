@@ -50,10 +50,10 @@ class BackendInvariantsTest {
                 .toByteArray();
     }
 
-    private Optional<String> fault(Member... members) throws IOException {
+    private Optional<String> findViolation(Member... members) throws IOException {
         backend.consistentIndex(7);
         backend.commit();
-        return BackendInvariants.fault(backend, new Membership(List.of(members), Set.of(), null));
+        return BackendInvariants.findViolation(backend, new Membership(List.of(members), Set.of(), null));
     }
 
     private static Member member(long id) {
@@ -61,33 +61,33 @@ class BackendInvariantsTest {
     }
 
     @Test
-    void whatACompactionLeavesIsRight() throws IOException {
+    void correctlyCompactedBackendIsValid() throws IOException {
         put(4, "a");
         delete(5, "b");
         put(6, "a");
         put(7, "a");
         delete(8, "a");
-        assertThat(fault()).isEmpty();
+        assertThat(findViolation()).isEmpty();
     }
 
     @Test
-    void aSupersededRevisionIsNoticed() throws IOException {
+    void supersededRevisionLeftByCompactionIsAViolation() throws IOException {
         put(3, "a");
         put(5, "a");
-        assertThat(fault()).contains("the compaction at 5 has left revision 3 of a beside 5");
+        assertThat(findViolation()).contains("the compaction at 5 has left revision 3 of a beside 5");
     }
 
     @Test
-    void aDeletionIsNoticed() throws IOException {
+    void tombstoneLeftByCompactionIsAViolation() throws IOException {
         delete(4, "a");
-        assertThat(fault()).contains("the compaction at 5 has left the deletion of a at 4");
+        assertThat(findViolation()).contains("the compaction at 5 has left the deletion of a at 4");
     }
 
     @Test
-    void theMembersAreThoseOfTheCluster() throws IOException {
+    void membersBucketMustMatchTheMembership() throws IOException {
         backend.put(Bucket.MEMBERS, "a1".getBytes(UTF_8), new byte[] {1});
-        assertThat(fault(member(0xa1))).isEmpty();
-        assertThat(fault()).contains("bucket members has [a1], and members are []");
-        assertThat(fault(member(0xa1), member(2))).isPresent();
+        assertThat(findViolation(member(0xa1))).isEmpty();
+        assertThat(findViolation()).contains("bucket members has [a1], and members are []");
+        assertThat(findViolation(member(0xa1), member(2))).isPresent();
     }
 }

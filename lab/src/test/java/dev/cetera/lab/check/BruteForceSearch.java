@@ -6,8 +6,8 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.model.State;
-import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -16,57 +16,60 @@ import java.util.Set;
 /// unknown outcome and placing a lease expiry at any position. It uses headers only to check that responses are
 /// correct.
 final class BruteForceSearch {
-    private record Tried(long state, int done) {}
+    private record SearchState(long state, int placedMask) {}
 
     private final List<Operation> operations;
-    private final long newest;
-    private final Set<Tried> tried = new HashSet<>();
+    private final long maxRevision;
+    private final Set<SearchState> visited = new HashSet<>();
 
     private BruteForceSearch(History history) {
         operations = history.operations();
-        newest = operations.stream().mapToLong(BruteForceSearch::shown).max().orElse(1);
+        maxRevision = operations.stream()
+                .mapToLong(BruteForceSearch::headerRevision)
+                .max()
+                .orElse(1);
     }
 
     static boolean hasOrder(History history) {
-        return new BruteForceSearch(history).goesOn(State.EMPTY, 0);
+        return new BruteForceSearch(history).search(State.EMPTY, 0);
     }
 
-    private static long shown(Operation operation) {
-        return operation.outcome() instanceof Outcome.Answered(var response)
+    private static long headerRevision(Operation operation) {
+        return operation.outcome() instanceof Outcome.Succeeded(var response)
                 ? Requests.header(response).getRevision()
                 : 1;
     }
 
-    private boolean goesOn(State state, int done) {
-        if (isEnd(done) && state.revision() >= newest) {
+    private boolean search(State state, int placedMask) {
+        if (isComplete(placedMask) && state.revision() >= maxRevision) {
             return true;
         }
-        if (!tried.add(new Tried(state.print(), done))) {
+        if (!visited.add(new SearchState(state.fingerprint(), placedMask))) {
             return false;
         }
         for (int i = 0; i < operations.size(); i++) {
-            if (!isDone(done, i) && mayBeNext(i, state, done)) {
+            if (!isPlaced(placedMask, i) && mayBeNext(i, state, placedMask)) {
                 var step = state.apply(operations.get(i).request());
-                if (isRight(operations.get(i), step) && goesOn(step.after(), done | (1 << i))) {
+                if (matchesOutcome(operations.get(i), step) && search(step.after(), placedMask | (1 << i))) {
                     return true;
                 }
             }
         }
         for (long lease : state.leases().keySet()) {
-            if (goesOn(state.endLease(lease), done)) {
+            if (search(state.endLease(lease), placedMask)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean isDone(int done, int number) {
-        return (done & (1 << number)) != 0;
+    private static boolean isPlaced(int placedMask, int index) {
+        return (placedMask & (1 << index)) != 0;
     }
 
-    private boolean isEnd(int done) {
+    private boolean isComplete(int placedMask) {
         for (int i = 0; i < operations.size(); i++) {
-            if (!isDone(done, i) && !(operations.get(i).outcome() instanceof Outcome.Unknown)) {
+            if (!isPlaced(placedMask, i) && !(operations.get(i).outcome() instanceof Outcome.Unknown)) {
                 return false;
             }
         }
@@ -74,29 +77,29 @@ final class BruteForceSearch {
     }
 
     /// Returns whether all operations that ended before this call are placed, and their revisions are reached.
-    private boolean mayBeNext(int next, State state, int done) {
+    private boolean mayBeNext(int next, State state, int placedMask) {
         for (int i = 0; i < operations.size(); i++) {
             var other = operations.get(i);
-            if (other.ended() < operations.get(next).called()
-                    && (!isDone(done, i) || shown(other) > state.revision())) {
+            if (other.endNanos() < operations.get(next).startNanos()
+                    && (!isPlaced(placedMask, i) || headerRevision(other) > state.revision())) {
                 return false;
             }
         }
         return true;
     }
 
-    private static boolean isRight(Operation operation, State.Step step) {
+    private static boolean matchesOutcome(Operation operation, State.Step step) {
         return switch (operation.outcome()) {
-            case Outcome.Unknown _ -> step.outcome() instanceof Done;
-            case Outcome.Refused refused ->
-                step.outcome() instanceof Refused(var why) && why.text().equals(refused.text());
-            case Outcome.Answered(var response) -> {
-                boolean isOfLease = operation.request() instanceof LeaseGrantRequest
+            case Outcome.Unknown _ -> step.outcome() instanceof Success;
+            case Outcome.Rejected refused ->
+                step.outcome() instanceof Refused(var error) && error.text().equals(refused.text());
+            case Outcome.Succeeded(var response) -> {
+                boolean isLeaseRequest = operation.request() instanceof LeaseGrantRequest
                         || operation.request() instanceof LeaseRevokeRequest;
-                yield step.outcome() instanceof Done(var expected)
-                        && (isOfLease
-                                ? step.after().revision() <= shown(operation)
-                                : expected.equals(Requests.bare(response)));
+                yield step.outcome() instanceof Success(var expected)
+                        && (isLeaseRequest
+                                ? step.after().revision() <= headerRevision(operation)
+                                : expected.equals(Requests.withRevisionOnlyHeader(response)));
             }
         };
     }

@@ -16,74 +16,81 @@ final class CorruptedHistory {
     private CorruptedHistory() {}
 
     /// Replaces the response to one operation.
-    static History answer(History history, Operation operation, Message response) {
-        return operation(history, with(operation, new Outcome.Answered(response)));
+    static History withResponse(History history, Operation operation, Message response) {
+        return withOperation(history, withOutcome(operation, new Outcome.Succeeded(response)));
     }
 
-    static Operation with(Operation operation, Outcome outcome) {
-        long ended = outcome instanceof Outcome.Unknown
+    static Operation withOutcome(Operation operation, Outcome outcome) {
+        long endedAt = outcome instanceof Outcome.Unknown
                 ? Operation.NEVER
-                : operation.ended() == Operation.NEVER ? operation.called() + 1 : operation.ended();
+                : operation.endNanos() == Operation.NEVER ? operation.startNanos() + 1 : operation.endNanos();
         return new Operation(
                 operation.number(),
                 operation.client(),
                 operation.member(),
                 operation.request(),
-                operation.called(),
-                ended,
+                operation.startNanos(),
+                endedAt,
                 outcome);
     }
 
     /// Returns a copy with other call and end times.
-    static Operation at(Operation operation, long called, long ended) {
+    static Operation withTimes(Operation operation, long calledAt, long endedAt) {
         return new Operation(
                 operation.number(),
                 operation.client(),
                 operation.member(),
                 operation.request(),
-                called,
-                ended,
+                calledAt,
+                endedAt,
                 operation.outcome());
     }
 
     /// Replaces the operation with the same number.
-    static History operation(History history, Operation changed) {
-        return operations(
+    static History withOperation(History history, Operation changed) {
+        return withOperations(
                 history,
                 operations -> operations.stream()
-                        .map(one -> one.number() == changed.number() ? changed : one)
+                        .map(existing -> existing.number() == changed.number() ? changed : existing)
                         .toList());
     }
 
-    static History operations(History history, UnaryOperator<List<Operation>> change) {
-        return new History(change.apply(history.operations()), history.watches(), history.settled(), history.members());
+    static History withOperations(History history, UnaryOperator<List<Operation>> change) {
+        return new History(
+                change.apply(history.operations()), history.watches(), history.isSettled(), history.maxMembers());
     }
 
     /// Replaces the responses on one stream of a watch.
-    static History told(
+    static History withWatchResponses(
             History history,
-            int watch,
-            int leg,
+            int watchIndex,
+            int streamIndex,
             Function<List<Watch.TimedResponse>, List<Watch.TimedResponse>> change) {
         var watches = new ArrayList<>(history.watches());
-        var legs = new ArrayList<>(watches.get(watch).legs());
-        var old = legs.get(leg);
-        legs.set(
-                leg,
-                new Watch.WatchStream(old.member(), old.request(), old.asked(), change.apply(old.told()), old.end()));
-        watches.set(watch, new Watch(watches.get(watch).number(), legs));
-        return new History(history.operations(), watches, history.settled(), history.members());
+        var streams = new ArrayList<>(watches.get(watchIndex).streams());
+        var original = streams.get(streamIndex);
+        streams.set(
+                streamIndex,
+                new Watch.WatchStream(
+                        original.member(),
+                        original.request(),
+                        original.sentNanos(),
+                        change.apply(original.responses()),
+                        original.end()));
+        watches.set(watchIndex, new Watch(watches.get(watchIndex).number(), streams));
+        return new History(history.operations(), watches, history.isSettled(), history.maxMembers());
     }
 
     /// Replaces one response.
-    static List<Watch.TimedResponse> response(
-            List<Watch.TimedResponse> told, int number, UnaryOperator<WatchResponse.Builder> change) {
-        var changed = new ArrayList<>(told);
-        var old = told.get(number);
+    static List<Watch.TimedResponse> replaceResponse(
+            List<Watch.TimedResponse> responses, int index, UnaryOperator<WatchResponse.Builder> change) {
+        var changed = new ArrayList<>(responses);
+        var original = responses.get(index);
         changed.set(
-                number,
+                index,
                 new Watch.TimedResponse(
-                        old.at(), change.apply(old.response().toBuilder()).build()));
+                        original.receivedNanos(),
+                        change.apply(original.response().toBuilder()).build()));
         return changed;
     }
 }

@@ -19,8 +19,8 @@ import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.history.Watch;
 import dev.cetera.lab.model.State;
-import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -84,39 +84,39 @@ final class HistoryBuilder {
     }
 
     /// Applies a request and records the correct response.
-    HistoryBuilder does(Message request) {
+    HistoryBuilder apply(Message request) {
         var step = state.apply(request);
         state = step.after();
-        return record(request, answer(step));
+        return record(request, toOutcome(step));
     }
 
     /// Applies a request and records an unknown outcome.
-    HistoryBuilder doesUnseen(Message request) {
+    HistoryBuilder applyWithoutResponse(Message request) {
         state = state.apply(request).after();
         return record(request, new Outcome.Unknown("lost"));
     }
 
     /// Records an unknown outcome without applying the request.
-    HistoryBuilder loses(Message request) {
+    HistoryBuilder dropRequest(Message request) {
         return record(request, new Outcome.Unknown("lost"));
     }
 
     /// Records the given response without applying the request.
-    HistoryBuilder claims(Message request, Message response) {
-        return record(request, new Outcome.Answered(response));
+    HistoryBuilder respondWith(Message request, Message response) {
+        return record(request, new Outcome.Succeeded(response));
     }
 
-    HistoryBuilder refuses(Message request, Refusal why) {
-        return record(request, new Outcome.Refused(why.code(), why.text()));
+    HistoryBuilder reject(Message request, Refusal error) {
+        return record(request, new Outcome.Rejected(error.code(), error.text()));
     }
 
     /// Records the response that another state would give.
-    HistoryBuilder claimsAsOf(State other, Message request) {
-        return record(request, answer(other.apply(request)));
+    HistoryBuilder respondAsOf(State otherState, Message request) {
+        return record(request, toOutcome(otherState.apply(request)));
     }
 
-    HistoryBuilder renews(long lease, long ttl) {
-        return claims(
+    HistoryBuilder renewLease(long lease, long ttl) {
+        return respondWith(
                 LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
                 LeaseKeepAliveResponse.newBuilder()
                         .setHeader(RandomHistory.header(state.revision()))
@@ -125,61 +125,63 @@ final class HistoryBuilder {
                         .build());
     }
 
-    HistoryBuilder endsLease(long id) {
+    HistoryBuilder expireLease(long id) {
         state = state.endLease(id);
         return this;
     }
 
-    private Outcome answer(State.Step step) {
+    private Outcome toOutcome(State.Step step) {
         return switch (step.outcome()) {
-            case Refused(var why) -> new Outcome.Refused(why.code(), why.text());
-            case Done(var response) -> {
+            case Refused(var error) -> new Outcome.Rejected(error.code(), error.text());
+            case Success(var response) -> {
                 var field = response.getDescriptorForType().findFieldByName("header");
-                long shown = Requests.header(response).getRevision();
-                yield new Outcome.Answered(response.toBuilder()
+                long headerRevision = Requests.header(response).getRevision();
+                yield new Outcome.Succeeded(response.toBuilder()
                         .setField(
                                 field,
-                                RandomHistory.header(shown == 0 ? step.after().revision() : shown))
+                                RandomHistory.header(
+                                        headerRevision == 0 ? step.after().revision() : headerRevision))
                         .build());
             }
         };
     }
 
     private HistoryBuilder record(Message request, Outcome outcome) {
-        long ended = outcome instanceof Outcome.Unknown ? Operation.NEVER : now + STEP;
-        operations.add(new Operation(operations.size(), 1, "m1", request, now, ended, outcome));
+        long endedAt = outcome instanceof Outcome.Unknown ? Operation.NEVER : now + STEP;
+        operations.add(new Operation(operations.size(), 1, "m1", request, now, endedAt, outcome));
         now += 2 * STEP;
         return this;
     }
 
     /// Adds a watch with one stream that received these responses.
     HistoryBuilder watch(WatchCreateRequest.Builder request, WatchResponse.Builder... responses) {
-        return watch(request, Watch.End.HISTORY, responses);
+        return watch(request, Watch.End.STILL_OPEN, responses);
     }
 
     HistoryBuilder watch(WatchCreateRequest.Builder request, Watch.End end, WatchResponse.Builder... responses) {
-        return legs(leg(request, end, responses));
+        return watchStreams(watchStream(request, end, responses));
     }
 
-    HistoryBuilder legs(Watch.WatchStream... legs) {
-        watches.add(new Watch(watches.size(), List.of(legs)));
+    HistoryBuilder watchStreams(Watch.WatchStream... streams) {
+        watches.add(new Watch(watches.size(), List.of(streams)));
         return this;
     }
 
-    Watch.WatchStream leg(WatchCreateRequest.Builder request, Watch.End end, WatchResponse.Builder... responses) {
-        var told = new ArrayList<Watch.TimedResponse>();
+    Watch.WatchStream watchStream(
+            WatchCreateRequest.Builder request, Watch.End end, WatchResponse.Builder... responses) {
+        var timedResponses = new ArrayList<Watch.TimedResponse>();
         for (var response : responses) {
-            told.add(new Watch.TimedResponse(now++, response.build()));
+            timedResponses.add(new Watch.TimedResponse(now++, response.build()));
         }
-        return new Watch.WatchStream("m1", request.build(), now, told, end);
+        return new Watch.WatchStream("m1", request.build(), now, timedResponses, end);
     }
 
-    static WatchCreateRequest.Builder all(long start) {
+    static WatchCreateRequest.Builder watchAll(long startRevision) {
         return WatchCreateRequest.newBuilder()
                 .setKey(ByteString.copyFrom(new byte[1]))
                 .setRangeEnd(ByteString.copyFrom(new byte[1]))
                 .setPrevKv(true)
-                .setStartRevision(start);
+                .setStartRevision(startRevision);
     }
 
     WatchResponse.Builder created() {

@@ -12,41 +12,41 @@ import org.junit.jupiter.api.Test;
 
 class HistoryShrinkerTest {
     /// One read in the middle misses its key.
-    private static History withAStaleRead() {
-        var history = RandomHistory.history(RandomHistory.Profile.USUAL, 2);
+    private static History historyWithStaleRead() {
+        var history = RandomHistory.history(RandomHistory.Profile.MEDIUM, 2);
         var operation = history.operations().stream()
                 .skip(60)
                 .filter(HistoryShrinkerTest::isReadOfOneKey)
                 .findFirst()
                 .orElseThrow();
-        if (!(operation.outcome() instanceof Outcome.Answered(RangeResponse response))) {
+        if (!(operation.outcome() instanceof Outcome.Succeeded(RangeResponse response))) {
             throw new IllegalStateException("not a read");
         }
-        return CorruptedHistory.answer(
+        return CorruptedHistory.withResponse(
                 history, operation, response.toBuilder().clearKvs().setCount(0).build());
     }
 
     private static boolean isReadOfOneKey(Operation operation) {
-        return operation.outcome() instanceof Outcome.Answered(RangeResponse response)
+        return operation.outcome() instanceof Outcome.Succeeded(RangeResponse response)
                 && response.getKvsCount() == 1
                 && !Requests.isSerializable(operation.request());
     }
 
     @Test
-    void theSmallestHistoryStillBreaksTheSamePromise() {
-        var history = withAStaleRead();
+    void shrunkHistoryViolatesTheSameGuarantee() {
+        var history = historyWithStaleRead();
         var caught = new ArrayList<Violation>();
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.check(history, RandomHistory.SLACK))
+                .isThrownBy(() -> Checks.check(history, RandomHistory.TOLERANCE))
                 .satisfies(caught::add);
         var violation = caught.getFirst();
         assertThat(violation.guarantee()).isEqualTo("StrictSerializability");
         assertThat(violation.history().operations()).hasSizeLessThan(50);
         assertThat(violation.history().watches()).isEmpty();
-        assertThat(violation.getMessage()).contains(violation.complaint(), lastLine(violation.transcript()));
+        assertThat(violation.getMessage()).contains(violation.description(), lastLine(violation.transcript()));
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(violation.history(), RandomHistory.SLACK))
-                .satisfies(again -> assertThat(again.guarantee()).isEqualTo(violation.guarantee()));
+                .isThrownBy(() -> Checks.checkOnce(violation.history(), RandomHistory.TOLERANCE))
+                .satisfies(repeated -> assertThat(repeated.guarantee()).isEqualTo(violation.guarantee()));
     }
 
     private static String lastLine(String text) {
@@ -56,9 +56,9 @@ class HistoryShrinkerTest {
     @Test
     void aTranscriptHasALineForEachOperation() {
         var historyBuilder = new HistoryBuilder()
-                .does(HistoryBuilder.put("a", "1").setPrevKv(true).build())
-                .does(HistoryBuilder.get("a"))
-                .loses(HistoryBuilder.delete("a"));
+                .apply(HistoryBuilder.put("a", "1").setPrevKv(true).build())
+                .apply(HistoryBuilder.get("a"))
+                .dropRequest(HistoryBuilder.delete("a"));
         assertThat(Transcript.of(historyBuilder.history())).isEqualTo("""
                         #0 0.000ms-1.000ms client 1 at m1: put a 1 --prev-kv -> rev 2, OK
                         #1 2.000ms-3.000ms client 1 at m1: get a -> rev 2, count 1: a=1 (mod 2 create 2 version 1)

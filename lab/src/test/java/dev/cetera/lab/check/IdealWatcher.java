@@ -15,25 +15,25 @@ import java.util.Random;
 final class IdealWatcher {
     private final int number;
     private final Random random;
-    private final List<Watch.WatchStream> legs = new ArrayList<>();
-    private final List<Watch.TimedResponse> told = new ArrayList<>();
+    private final List<Watch.WatchStream> streams = new ArrayList<>();
+    private final List<Watch.TimedResponse> responses = new ArrayList<>();
     private final ByteString key;
-    private final ByteString end;
+    private final ByteString rangeEnd;
     private final List<FilterType> filters = new ArrayList<>();
     private final boolean prevKv;
     private WatchCreateRequest request = WatchCreateRequest.getDefaultInstance();
     private String member = "";
-    private long asked;
+    private long requestedAt;
     private boolean open;
 
     /// The next revision to deliver.
-    private long next;
+    private long nextRevision;
 
     IdealWatcher(int number, Random random) {
         this.number = number;
         this.random = random;
         this.key = number == 0 ? ByteString.copyFrom(new byte[1]) : RandomHistory.key(random.nextInt(4));
-        this.end = switch (number == 0 ? 1 : random.nextInt(3)) {
+        this.rangeEnd = switch (number == 0 ? 1 : random.nextInt(3)) {
             case 0 -> ByteString.EMPTY;
             case 1 -> ByteString.copyFrom(new byte[1]);
             default -> RandomHistory.key(4 + random.nextInt(4));
@@ -42,98 +42,99 @@ final class IdealWatcher {
             filters.add(random.nextBoolean() ? FilterType.NOPUT : FilterType.NODELETE);
         }
         prevKv = random.nextBoolean();
-        next = number == 0 ? 1 : 0;
+        nextRevision = number == 0 ? 1 : 0;
     }
 
     Watch watch() {
-        return new Watch(number, legs);
+        return new Watch(number, streams);
     }
 
-    void look(long now, State state, boolean mayBreak) {
+    void poll(long now, State state, boolean mayBreak) {
         if (!open) {
-            begin(now, state);
+            openStream(now, state);
         }
         catchUp(now, state);
         if (open && random.nextInt(5) == 0) {
             // A bookmark.
-            next = Math.max(next, state.revision() + 1);
-            tell(now, WatchResponse.newBuilder().setHeader(RandomHistory.header(state.revision())));
+            nextRevision = Math.max(nextRevision, state.revision() + 1);
+            send(now, WatchResponse.newBuilder().setHeader(RandomHistory.header(state.revision())));
         }
         if (open && mayBreak && random.nextInt(15) == 0) {
-            end(Watch.End.BROKEN);
+            endStream(Watch.End.DISCONNECTED);
         }
     }
 
     void finish(long now, State state) {
         do {
-            look(now, state, false);
+            poll(now, state, false);
         } while (!open);
-        end(Watch.End.HISTORY);
+        endStream(Watch.End.STILL_OPEN);
     }
 
-    private void begin(long now, State state) {
+    private void openStream(long now, State state) {
         open = true;
-        asked = now;
+        requestedAt = now;
         member = "m" + random.nextInt(3);
         request = WatchCreateRequest.newBuilder()
                 .setKey(key)
-                .setRangeEnd(end)
-                .setStartRevision(next)
+                .setRangeEnd(rangeEnd)
+                .setStartRevision(nextRevision)
                 .setPrevKv(prevKv)
                 .addAllFilters(filters)
                 .build();
-        tell(
+        send(
                 now,
                 WatchResponse.newBuilder()
                         .setHeader(RandomHistory.header(state.revision()))
                         .setCreated(true));
-        if (next == 0) {
-            next = state.revision() + 1;
+        if (nextRevision == 0) {
+            nextRevision = state.revision() + 1;
         }
     }
 
-    private void end(Watch.End why) {
-        legs.add(new Watch.WatchStream(member, request, asked, told, why));
-        told.clear();
+    private void endStream(Watch.End reason) {
+        streams.add(new Watch.WatchStream(member, request, requestedAt, responses, reason));
+        responses.clear();
         open = false;
     }
 
-    private void tell(long now, WatchResponse.Builder response) {
-        told.add(new Watch.TimedResponse(now, response.build()));
+    private void send(long now, WatchResponse.Builder response) {
+        responses.add(new Watch.TimedResponse(now, response.build()));
     }
 
     private void catchUp(long now, State state) {
-        if (next < state.compacted()) {
-            tell(
+        if (nextRevision < state.compactRevision()) {
+            send(
                     now,
                     WatchResponse.newBuilder()
                             .setHeader(RandomHistory.header(0))
                             .setCanceled(true)
-                            .setCompactRevision(state.compacted()));
-            next = state.compacted();
-            end(Watch.End.CANCELED_BY_MEMBER);
+                            .setCompactRevision(state.compactRevision()));
+            nextRevision = state.compactRevision();
+            endStream(Watch.End.CANCELED_BY_MEMBER);
             return;
         }
-        boolean together = random.nextBoolean();
+        boolean batched = random.nextBoolean();
         var events = new ArrayList<Event>();
-        for (; next <= state.revision(); next++) {
-            for (var event : state.eventsOf(next)) {
-                if (isWanted(event)) {
-                    boolean hidden = !prevKv || (next - 1 < state.compacted() && random.nextBoolean());
-                    events.add(hidden ? event.toBuilder().clearPrevKv().build() : event);
+        for (; nextRevision <= state.revision(); nextRevision++) {
+            for (var event : state.eventsOf(nextRevision)) {
+                if (matches(event)) {
+                    boolean omitsPrevKv =
+                            !prevKv || (nextRevision - 1 < state.compactRevision() && random.nextBoolean());
+                    events.add(omitsPrevKv ? event.toBuilder().clearPrevKv().build() : event);
                 }
             }
-            if (!events.isEmpty() && (!together || next == state.revision())) {
-                tell(now, events, together ? state.revision() : next);
+            if (!events.isEmpty() && (!batched || nextRevision == state.revision())) {
+                send(now, events, batched ? state.revision() : nextRevision);
             }
         }
         if (!events.isEmpty()) {
-            tell(now, events, state.revision());
+            send(now, events, state.revision());
         }
     }
 
-    private void tell(long now, List<Event> events, long revision) {
-        tell(
+    private void send(long now, List<Event> events, long revision) {
+        send(
                 now,
                 WatchResponse.newBuilder()
                         .setHeader(RandomHistory.header(revision))
@@ -141,7 +142,7 @@ final class IdealWatcher {
         events.clear();
     }
 
-    private boolean isWanted(Event event) {
+    private boolean matches(Event event) {
         return ExpectedWatchStream.range(request).contains(event.getKv().getKey())
                 && !filters.contains(event.getType() == Event.EventType.PUT ? FilterType.NOPUT : FilterType.NODELETE);
     }

@@ -1,10 +1,10 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.HistoryBuilder.all;
 import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.grant;
 import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.revoke;
+import static dev.cetera.lab.check.HistoryBuilder.watchAll;
 import static dev.cetera.lab.check.RandomHistory.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -26,19 +26,19 @@ class LeaseRulesTest {
     private static final TimeTolerance STRICT = new TimeTolerance(0, SECOND, List.of());
 
     /// No member ever lags.
-    private static final TimeTolerance CALM = TimeTolerance.calmSince(-10 * SECOND, 0, SECOND);
+    private static final TimeTolerance NO_LAG = TimeTolerance.stableSince(-10 * SECOND, 0, SECOND);
 
     /// Lease 7 of ten seconds with key a.
     private final HistoryBuilder historyBuilder = new HistoryBuilder()
-            .does(grant(7, 10))
-            .does(put("a", "1").setLease(7).build());
+            .apply(grant(7, 10))
+            .apply(put("a", "1").setLease(7).build());
 
-    private void isRight(TimeTolerance timeTolerance) {
+    private void assertValid(TimeTolerance timeTolerance) {
         assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), timeTolerance))
                 .doesNotThrowAnyException();
     }
 
-    private void breaks(TimeTolerance timeTolerance) {
+    private void assertViolation(TimeTolerance timeTolerance) {
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), timeTolerance))
                 .satisfies(violation -> assertThat(violation.guarantee())
@@ -47,311 +47,323 @@ class LeaseRulesTest {
     }
 
     @Test
-    void aLeaseEndsWhenItsTimeIsOver() {
-        historyBuilder.pause(10 * SECOND).endsLease(7).does(get("a"));
-        isRight(STRICT);
+    void expiryAfterTheTtlIsValid() {
+        historyBuilder.pause(10 * SECOND).expireLease(7).apply(get("a"));
+        assertValid(STRICT);
     }
 
     @Test
-    void aLeaseThatEndsTooEarlyIsNoticed() {
-        historyBuilder.pause(8 * SECOND).endsLease(7).does(get("a"));
-        breaks(STRICT);
+    void expiryBeforeTheTtlIsAViolation() {
+        historyBuilder.pause(8 * SECOND).expireLease(7).apply(get("a"));
+        assertViolation(STRICT);
     }
 
     @Test
-    void aRevisionThatNobodySawIsTheEndOfALeaseThatMayEnd() {
-        historyBuilder.does(grant(9, 2)).does(put("b", "1").setLease(9).build());
+    void unobservedRevisionMayBeTheExpiryOfADueLease() {
+        historyBuilder.apply(grant(9, 2)).apply(put("b", "1").setLease(9).build());
         historyBuilder
                 .pause(3 * SECOND)
-                .endsLease(9)
-                .does(put("a", "2").build())
-                .does(put("b", "2").build());
-        isRight(STRICT);
+                .expireLease(9)
+                .apply(put("a", "2").build())
+                .apply(put("b", "2").build());
+        assertValid(STRICT);
     }
 
     @Test
-    void aRevisionThatCanOnlyBeTheEndOfALeaseThatMayNotEndIsNoticed() {
-        historyBuilder.does(grant(9, 10)).does(put("b", "1").setLease(9).build());
+    void revisionExplainedOnlyByAnEarlyExpiryIsAViolation() {
+        historyBuilder.apply(grant(9, 10)).apply(put("b", "1").setLease(9).build());
         historyBuilder
                 .pause(3 * SECOND)
-                .endsLease(9)
-                .does(put("a", "2").build())
-                .does(put("b", "2").build());
-        breaks(STRICT);
+                .expireLease(9)
+                .apply(put("a", "2").build())
+                .apply(put("b", "2").build());
+        assertViolation(STRICT);
     }
 
     @Test
-    void aSlowClockMayEndItABitEarly() {
-        historyBuilder.pause(9 * SECOND).endsLease(7).does(get("a"));
-        isRight(new TimeTolerance(0.2, SECOND, List.of()));
-        breaks(new TimeTolerance(0.01, SECOND, List.of()));
+    void earlyExpiryIsValidOnlyWithinTheClockDrift() {
+        historyBuilder.pause(9 * SECOND).expireLease(7).apply(get("a"));
+        assertValid(new TimeTolerance(0.2, SECOND, List.of()));
+        assertViolation(new TimeTolerance(0.01, SECOND, List.of()));
     }
 
     @Test
-    void aLeaseThatEndsTooEarlyAfterARenewalIsNoticed() {
+    void expiryBeforeTheRenewedTtlIsAViolation() {
         historyBuilder
                 .pause(6 * SECOND)
-                .renews(7, 10)
+                .renewLease(7, 10)
                 .pause(6 * SECOND)
-                .endsLease(7)
-                .does(get("a"));
-        breaks(STRICT);
+                .expireLease(7)
+                .apply(get("a"));
+        assertViolation(STRICT);
     }
 
     @Test
-    void aLeaseWithoutKeysThatEndsTooEarlyIsNoticed() {
-        historyBuilder.does(grant(8, 10)).pause(SECOND).renews(8, 0);
-        breaks(STRICT);
+    void earlyExpiryOfALeaseWithoutKeysIsAViolation() {
+        historyBuilder.apply(grant(8, 10)).pause(SECOND).renewLease(8, 0);
+        assertViolation(STRICT);
     }
 
     @Test
-    void whoRevokesALeaseMayEndItEarly() {
-        historyBuilder.pause(SECOND).does(revoke(7)).does(get("a")).renews(7, 0);
-        isRight(STRICT);
+    void revokedLeaseMayEndBeforeItsTtl() {
+        historyBuilder.pause(SECOND).apply(revoke(7)).apply(get("a")).renewLease(7, 0);
+        assertValid(STRICT);
     }
 
     @Test
-    void aRevocationOfUnknownOutcomeMayHaveEndedIt() {
-        historyBuilder.pause(SECOND).doesUnseen(revoke(7)).does(get("a"));
-        isRight(STRICT);
+    void revokeWithUnknownOutcomeMayHaveEndedTheLease() {
+        historyBuilder.pause(SECOND).applyWithoutResponse(revoke(7)).apply(get("a"));
+        assertValid(STRICT);
     }
 
     @Test
-    void aLeaseThatLivesOnIsNoticed() {
-        historyBuilder.pause(12 * SECOND).does(get("a"));
-        breaks(STRICT);
+    void leaseOutlivingItsTtlIsAViolation() {
+        historyBuilder.pause(12 * SECOND).apply(get("a"));
+        assertViolation(STRICT);
     }
 
     @Test
-    void aLeaseThatLivesOnIsNoticedInTheEnd() {
-        historyBuilder.watch(all(2), historyBuilder.created(), historyBuilder.events(2));
-        historyBuilder.pause(12 * SECOND).does(get("b")).settled();
-        breaks(STRICT);
+    void overdueLeaseAtTheEndOfASettledHistoryIsAViolation() {
+        historyBuilder.watch(watchAll(2), historyBuilder.created(), historyBuilder.events(2));
+        historyBuilder.pause(12 * SECOND).apply(get("b")).settled();
+        assertViolation(STRICT);
     }
 
     @Test
-    void aRenewalProlongsIt() {
-        historyBuilder.pause(6 * SECOND).renews(7, 10).pause(9 * SECOND).does(get("a"));
-        isRight(STRICT);
+    void keepAliveExtendsTheLease() {
+        historyBuilder.pause(6 * SECOND).renewLease(7, 10).pause(9 * SECOND).apply(get("a"));
+        assertValid(STRICT);
     }
 
     @Test
-    void aRenewalOfUnknownOutcomeMayHaveProlongedIt() {
+    void keepAliveWithUnknownOutcomeMayHaveExtendedTheLease() {
         historyBuilder
                 .pause(6 * SECOND)
-                .loses(LeaseKeepAliveRequest.newBuilder().setID(7).build())
+                .dropRequest(LeaseKeepAliveRequest.newBuilder().setID(7).build())
                 .pause(9 * SECOND)
-                .does(get("a"));
-        isRight(STRICT);
+                .apply(get("a"));
+        assertValid(STRICT);
     }
 
     @Test
-    void aNewLeaderProlongsIt() {
-        historyBuilder.pause(12 * SECOND).does(get("a"));
-        isRight(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(5 * SECOND, 6 * SECOND))));
-        isRight(TimeTolerance.calmSince(5 * SECOND, 0, SECOND));
-        breaks(TimeTolerance.calmSince(-SECOND, 0, SECOND));
+    void leaderChangeExtendsTheLease() {
+        historyBuilder.pause(12 * SECOND).apply(get("a"));
+        assertValid(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(5 * SECOND, 6 * SECOND))));
+        assertValid(TimeTolerance.stableSince(5 * SECOND, 0, SECOND));
+        assertViolation(TimeTolerance.stableSince(-SECOND, 0, SECOND));
     }
 
     @Test
-    void aLeaderThatComesAfterTheEndProlongsNothing() {
-        historyBuilder.pause(15 * SECOND).does(get("a"));
-        breaks(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(13 * SECOND, 13 * SECOND))));
+    void leaderChangeAfterTheDeadlineDoesNotExtendTheLease() {
+        historyBuilder.pause(15 * SECOND).apply(get("a"));
+        assertViolation(
+                new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(13 * SECOND, 13 * SECOND))));
     }
 
     @Test
-    void aRenewalAfterTheEndIsNoticed() {
-        historyBuilder.pause(10 * SECOND).endsLease(7).does(get("a")).renews(7, 10);
-        breaks(STRICT);
+    void keepAliveSucceedingAfterExpiryIsAViolation() {
+        historyBuilder.pause(10 * SECOND).expireLease(7).apply(get("a")).renewLease(7, 10);
+        assertViolation(STRICT);
     }
 
     @Test
-    void aRenewalAfterARevocationIsNoticed() {
-        historyBuilder.does(revoke(7)).renews(7, 10);
-        breaks(STRICT);
+    void keepAliveSucceedingAfterRevokeIsAViolation() {
+        historyBuilder.apply(revoke(7)).renewLease(7, 10);
+        assertViolation(STRICT);
     }
 
     @Test
-    void aLeaseMayBeGrantedAnew() {
-        historyBuilder.does(revoke(7)).does(grant(7, 5)).renews(7, 5);
-        isRight(STRICT);
+    void revokedLeaseIdMayBeGrantedAgain() {
+        historyBuilder.apply(revoke(7)).apply(grant(7, 5)).renewLease(7, 5);
+        assertValid(STRICT);
     }
 
     @Test
-    void aRevocationForALifeThatWasOverMayEndTheNext() {
+    void pendingExpiryMayRevokeTheRegrantedLease() {
         historyBuilder
                 .pause(10 * SECOND)
-                .does(revoke(7))
-                .does(grant(7, 5))
-                .does(put("a", "2").setLease(7).build());
-        historyBuilder.endsLease(7).does(get("a"));
-        isRight(STRICT);
+                .apply(revoke(7))
+                .apply(grant(7, 5))
+                .apply(put("a", "2").setLease(7).build());
+        historyBuilder.expireLease(7).apply(get("a"));
+        assertValid(STRICT);
     }
 
     @Test
-    void aRevocationForALifeThatWasOverComesSoonOrNotAtAll() {
+    void pendingExpiryCannotRevokeTheRegrantedLeaseMuchLater() {
         historyBuilder
                 .pause(10 * SECOND)
-                .does(revoke(7))
-                .does(grant(7, 5))
-                .does(put("a", "2").setLease(7).build());
-        historyBuilder.pause(2 * SECOND).does(get("a")).endsLease(7).does(get("a"));
-        breaks(STRICT);
+                .apply(revoke(7))
+                .apply(grant(7, 5))
+                .apply(put("a", "2").setLease(7).build());
+        historyBuilder.pause(2 * SECOND).apply(get("a")).expireLease(7).apply(get("a"));
+        assertViolation(STRICT);
     }
 
     @Test
-    void aLifeThatWasNotOverIsNoReasonToEndTheNext() {
+    void unexpiredEarlierGrantDoesNotExcuseAnEarlyExpiry() {
         historyBuilder
                 .pause(8 * SECOND)
-                .does(revoke(7))
-                .does(grant(7, 5))
-                .does(put("a", "2").setLease(7).build());
-        historyBuilder.endsLease(7).does(get("a"));
-        breaks(STRICT);
+                .apply(revoke(7))
+                .apply(grant(7, 5))
+                .apply(put("a", "2").setLease(7).build());
+        historyBuilder.expireLease(7).apply(get("a"));
+        assertViolation(STRICT);
     }
 
     @Test
-    void aRenewalThatWasCalledBeforeTheEndMayBeToldAfterIt() {
-        historyBuilder.renews(7, 10).does(revoke(7));
+    void keepAliveSentBeforeARevokeMayReturnAfterIt() {
+        historyBuilder.renewLease(7, 10).apply(revoke(7));
         var history = historyBuilder.history();
         var renewal = history.operations().get(2);
-        var late = CorruptedHistory.at(renewal, renewal.called(), historyBuilder.now());
-        assertThatCode(() -> Checks.checkOnce(CorruptedHistory.operation(history, late), STRICT))
+        var lateRenewal = CorruptedHistory.withTimes(renewal, renewal.startNanos(), historyBuilder.now());
+        assertThatCode(() -> Checks.checkOnce(CorruptedHistory.withOperation(history, lateRenewal), STRICT))
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void whoMeetsALeaseThatWasGrantedAnewMayHaveAskedBefore() {
-        historyBuilder.does(grant(9, 2)).pause(5 * SECOND).endsLease(9);
-        long before = historyBuilder.now();
-        historyBuilder.pause(SECOND).does(grant(9, 2)).does(grant(9, 2));
+    void leaseExistsErrorIsValidIfItOverlapsTheRegrant() {
+        historyBuilder.apply(grant(9, 2)).pause(5 * SECOND).expireLease(9);
+        long earlierTime = historyBuilder.now();
+        historyBuilder.pause(SECOND).apply(grant(9, 2)).apply(grant(9, 2));
         var history = historyBuilder.history();
-        var refused = history.operations().getLast();
-        assertThat(refused.outcome()).isInstanceOf(Outcome.Refused.class);
+        var rejectedGrant = history.operations().getLast();
+        assertThat(rejectedGrant.outcome()).isInstanceOf(Outcome.Rejected.class);
         assertThatCode(() -> Checks.checkOnce(
-                        CorruptedHistory.operation(history, CorruptedHistory.at(refused, before, refused.ended())),
+                        CorruptedHistory.withOperation(
+                                history,
+                                CorruptedHistory.withTimes(rejectedGrant, earlierTime, rejectedGrant.endNanos())),
                         STRICT))
                 .doesNotThrowAnyException();
-        var tooEarly = CorruptedHistory.operation(history, CorruptedHistory.at(refused, before, before + 1));
+        var tooEarly = CorruptedHistory.withOperation(
+                history, CorruptedHistory.withTimes(rejectedGrant, earlierTime, earlierTime + 1));
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> Checks.checkOnce(tooEarly, STRICT))
                 .withMessageContaining("it outlived its TTL");
     }
 
     @Test
-    void aTimeThatWasNotGrantedIsNoticed() {
-        historyBuilder.renews(7, 11);
-        breaks(STRICT);
+    void keepAliveReturningAnotherTtlIsAViolation() {
+        historyBuilder.renewLease(7, 11);
+        assertViolation(STRICT);
     }
 
     @Test
-    void anAnswerForAnotherLeaseIsNoticed() {
-        historyBuilder.claims(
+    void keepAliveResponseWithAnotherLeaseIdIsAViolation() {
+        historyBuilder.respondWith(
                 LeaseKeepAliveRequest.newBuilder().setID(7).build(),
                 LeaseKeepAliveResponse.newBuilder()
                         .setHeader(RandomHistory.header(2))
                         .setID(8)
                         .setTTL(10)
                         .build());
-        breaks(STRICT);
+        assertViolation(STRICT);
     }
 
-    private HistoryBuilder asks(LeaseTimeToLiveResponse.Builder response) {
-        return historyBuilder.claims(
+    private HistoryBuilder addTimeToLive(LeaseTimeToLiveResponse.Builder response) {
+        return historyBuilder.respondWith(
                 LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build(),
                 response.setHeader(RandomHistory.header(2)).setID(7).build());
     }
 
     @Test
-    void theKeysOfALeaseAreThoseThatWereAttached() {
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
-        isRight(STRICT);
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
-        breaks(STRICT);
+    void timeToLiveMustListTheAttachedKeys() {
+        addTimeToLive(
+                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
+        assertValid(STRICT);
+        addTimeToLive(
+                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
+        assertViolation(STRICT);
     }
 
     @Test
-    void theLeaderThatNamesTheKeysMayBeAheadOfTheMemberThatIsAsked() {
+    void timeToLiveKeysMayBeNewerThanTheHeaderRevision() {
         historyBuilder
-                .does(put("b", "1").setLease(7).build())
-                .does(put("a", "2").build());
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
-        isRight(STRICT);
+                .apply(put("b", "1").setLease(7).build())
+                .apply(put("a", "2").build());
+        addTimeToLive(
+                LeaseTimeToLiveResponse.newBuilder().setTTL(9).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("b")));
+        assertValid(STRICT);
     }
 
     @Test
-    void keysThatAreAttachedOnlyLaterAreNoticed() {
-        asks(LeaseTimeToLiveResponse.newBuilder()
+    void timeToLiveListingAKeyAttachedLaterIsAViolation() {
+        addTimeToLive(LeaseTimeToLiveResponse.newBuilder()
                         .setTTL(9)
                         .setGrantedTTL(10)
                         .addKeys(HistoryBuilder.bytes("a"))
                         .addKeys(HistoryBuilder.bytes("b")))
-                .does(put("b", "1").setLease(7).build());
-        breaks(STRICT);
+                .apply(put("b", "1").setLease(7).build());
+        assertViolation(STRICT);
     }
 
     @Test
-    void moreTimeThanWasGrantedIsNoticed() {
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(19).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
-        breaks(STRICT);
+    void remainingTtlAboveTheGrantedTtlIsAViolation() {
+        addTimeToLive(LeaseTimeToLiveResponse.newBuilder()
+                .setTTL(19)
+                .setGrantedTTL(10)
+                .addKeys(HistoryBuilder.bytes("a")));
+        assertViolation(STRICT);
     }
 
     @Test
-    void lessTimeThanThereMustBeIsNoticedWhileNobodyLags() {
+    void tooLowRemainingTtlIsAViolationIfNoMemberLags() {
         historyBuilder.pause(2 * SECOND);
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(7).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
-        isRight(CALM);
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(3).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
-        isRight(STRICT);
-        breaks(CALM);
+        addTimeToLive(
+                LeaseTimeToLiveResponse.newBuilder().setTTL(7).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
+        assertValid(NO_LAG);
+        addTimeToLive(
+                LeaseTimeToLiveResponse.newBuilder().setTTL(3).setGrantedTTL(10).addKeys(HistoryBuilder.bytes("a")));
+        assertValid(STRICT);
+        assertViolation(NO_LAG);
     }
 
     @Test
-    void aLeaseThatIsGoneHasNoKeys() {
-        asks(LeaseTimeToLiveResponse.newBuilder().setTTL(-1).addKeys(HistoryBuilder.bytes("a")));
-        breaks(STRICT);
+    void expiredLeaseWithKeysIsAViolation() {
+        addTimeToLive(LeaseTimeToLiveResponse.newBuilder().setTTL(-1).addKeys(HistoryBuilder.bytes("a")));
+        assertViolation(STRICT);
     }
 
     @Test
-    void aLeaseThatNobodyAskedForIsNoticed() {
-        historyBuilder.claims(
+    void listingANeverGrantedLeaseIsAViolation() {
+        historyBuilder.respondWith(
                 LeaseLeasesRequest.getDefaultInstance(),
                 LeaseLeasesResponse.newBuilder()
                         .setHeader(RandomHistory.header(2))
                         .addLeases(LeaseStatus.newBuilder().setID(9))
                         .build());
-        breaks(STRICT);
+        assertViolation(STRICT);
     }
 
-    private void lists(long... leases) {
+    private void addLeaseList(long... leases) {
         var response = LeaseLeasesResponse.newBuilder().setHeader(RandomHistory.header(2));
         for (long lease : leases) {
             response.addLeases(LeaseStatus.newBuilder().setID(lease));
         }
-        historyBuilder.claims(LeaseLeasesRequest.getDefaultInstance(), response.build());
+        historyBuilder.respondWith(LeaseLeasesRequest.getDefaultInstance(), response.build());
     }
 
     @Test
-    void aLeaseThatIsMissingInAListIsNoticedWhileNobodyLags() {
+    void unlistedLiveLeaseIsAViolationIfNoMemberLags() {
         historyBuilder.pause(2 * SECOND);
-        lists(7);
-        isRight(CALM);
-        lists();
-        isRight(STRICT);
-        breaks(CALM);
+        addLeaseList(7);
+        assertValid(NO_LAG);
+        addLeaseList();
+        assertValid(STRICT);
+        assertViolation(NO_LAG);
     }
 
     @Test
-    void aLeaseThatMayHaveEndedNeedsNotBeListed() {
+    void possiblyExpiredLeaseNeedNotBeListed() {
         historyBuilder.pause(10 * SECOND);
-        lists();
-        isRight(CALM);
+        addLeaseList();
+        assertValid(NO_LAG);
     }
 
     @Test
-    void timesAreNeverAfterTheEndOfTime() {
-        assertThat(historyBuilder.history().operations()).allMatch(operation -> operation.ended() < Operation.NEVER);
-        historyBuilder.pause(12 * SECOND).does(get("a"));
-        isRight(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(0, Long.MAX_VALUE))));
+    void unboundedElectionWindowDoesNotOverflow() {
+        assertThat(historyBuilder.history().operations()).allMatch(operation -> operation.endNanos() < Operation.NEVER);
+        historyBuilder.pause(12 * SECOND).apply(get("a"));
+        assertValid(new TimeTolerance(0, SECOND, List.of(new TimeTolerance.ElectionWindow(0, Long.MAX_VALUE))));
     }
 }

@@ -25,7 +25,7 @@ import dev.cetera.lab.history.History;
 import dev.cetera.lab.history.Operation;
 import dev.cetera.lab.history.Outcome;
 import dev.cetera.lab.model.State;
-import dev.cetera.mvcc.Outcome.Done;
+import dev.cetera.mvcc.Outcome.Success;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,37 +39,37 @@ import java.util.Random;
 final class RandomHistory {
     static final long MILLISECOND = 1_000_000;
     static final long SECOND = 1_000 * MILLISECOND;
-    static final TimeTolerance SLACK = new TimeTolerance(0.001, SECOND, List.of());
+    static final TimeTolerance TOLERANCE = new TimeTolerance(0.001, SECOND, List.of());
 
     /// The size of a history.
     ///
-    /// @param lost one in this many responses is lost; 0 for none
-    record Profile(int clients, int operations, int keys, int watches, int lost) {
+    /// @param lostOneIn one in this many responses is lost; 0 for none
+    record Profile(int clients, int operations, int keys, int watches, int lostOneIn) {
         static final Profile SMALL = new Profile(4, 60, 4, 3, 8);
-        static final Profile USUAL = new Profile(8, 300, 8, 5, 15);
+        static final Profile MEDIUM = new Profile(8, 300, 8, 5, 15);
         static final Profile LARGE = new Profile(20, 5_000, 30, 20, 50);
     }
 
-    private record Due(long at, int number, Runnable what) {}
+    private record ScheduledTask(long dueNanos, int number, Runnable action) {}
 
     private static final int MEMBERS = 3;
 
     private final Profile profile;
     private final Random random;
-    private final PriorityQueue<Due> agenda =
-            new PriorityQueue<>(Comparator.comparingLong(Due::at).thenComparingInt(Due::number));
+    private final PriorityQueue<ScheduledTask> tasks = new PriorityQueue<>(
+            Comparator.comparingLong(ScheduledTask::dueNanos).thenComparingInt(ScheduledTask::number));
     private final List<Operation> operations = new ArrayList<>();
     private final Map<Long, Long> deadlines = new HashMap<>();
     private final Map<Long, Long> ttls = new HashMap<>();
     /// The newest revision that each member has returned to any client.
-    private final Map<String, Long> shown = new HashMap<>();
+    private final Map<String, Long> exposedRevisions = new HashMap<>();
 
-    private final List<IdealWatcher> followers = new ArrayList<>();
+    private final List<IdealWatcher> watchers = new ArrayList<>();
     private State state = State.EMPTY;
     private long now;
-    private int count;
-    private int scheduled;
-    private boolean over;
+    private int callCount;
+    private int taskCount;
+    private boolean finished;
 
     private RandomHistory(Profile profile, long seed) {
         this.profile = profile;
@@ -82,99 +82,100 @@ final class RandomHistory {
 
     private History run() {
         for (int client = 0; client < profile.clients(); client++) {
-            next(client);
+            scheduleNextCall(client);
         }
         for (int i = 0; i < profile.watches(); i++) {
             var idealWatcher = new IdealWatcher(i, random);
-            followers.add(idealWatcher);
-            in(random.nextLong(500 * MILLISECOND), () -> follow(idealWatcher));
+            watchers.add(idealWatcher);
+            schedule(random.nextLong(500 * MILLISECOND), () -> pollWatcher(idealWatcher));
         }
-        while (!agenda.isEmpty()) {
-            var due = agenda.remove();
-            now = due.at();
-            due.what().run();
+        while (!tasks.isEmpty()) {
+            var task = tasks.remove();
+            now = task.dueNanos();
+            task.action().run();
         }
-        followers.forEach(idealWatcher -> idealWatcher.finish(now + SECOND, state));
-        operations.sort(Comparator.comparingLong(Operation::called));
+        watchers.forEach(idealWatcher -> idealWatcher.finish(now + SECOND, state));
+        operations.sort(Comparator.comparingLong(Operation::startNanos));
         var numbered = new ArrayList<Operation>();
-        for (var one : operations) {
+        for (var operation : operations) {
             numbered.add(new Operation(
                     numbered.size(),
-                    one.client(),
-                    one.member(),
-                    one.request(),
-                    one.called(),
-                    one.ended(),
-                    one.outcome()));
+                    operation.client(),
+                    operation.member(),
+                    operation.request(),
+                    operation.startNanos(),
+                    operation.endNanos(),
+                    operation.outcome()));
         }
-        return new History(numbered, followers.stream().map(IdealWatcher::watch).toList(), true, MEMBERS);
+        return new History(numbered, watchers.stream().map(IdealWatcher::watch).toList(), true, MEMBERS);
     }
 
-    private void in(long delay, Runnable what) {
-        agenda.add(new Due(now + delay, scheduled++, what));
+    private void schedule(long delay, Runnable action) {
+        tasks.add(new ScheduledTask(now + delay, taskCount++, action));
     }
 
     // Clients
 
-    private void next(int client) {
-        in(random.nextLong(40 * MILLISECOND), () -> {
-            if (count++ < profile.operations()) {
-                call(client, request());
+    private void scheduleNextCall(int client) {
+        schedule(random.nextLong(40 * MILLISECOND), () -> {
+            if (callCount++ < profile.operations()) {
+                call(client, randomRequest());
             } else {
-                over = true;
+                finished = true;
             }
         });
     }
 
     private void call(int client, Message request) {
-        long called = now;
+        long calledAt = now;
         var member = "m" + random.nextInt(MEMBERS);
-        boolean lost = profile.lost() > 0 && random.nextInt(profile.lost()) == 0;
-        if (lost) {
-            operations.add(
-                    new Operation(0, client, member, request, called, Operation.NEVER, new Outcome.Unknown("made up")));
+        boolean isLost = profile.lostOneIn() > 0 && random.nextInt(profile.lostOneIn()) == 0;
+        if (isLost) {
+            operations.add(new Operation(
+                    0, client, member, request, calledAt, Operation.NEVER, new Outcome.Unknown("made up")));
             if (random.nextBoolean()) {
-                in(random.nextLong(200 * MILLISECOND), () -> carryOut(member, request));
+                schedule(random.nextLong(200 * MILLISECOND), () -> execute(member, request));
             }
-            in(50 * MILLISECOND, () -> next(client));
+            schedule(50 * MILLISECOND, () -> scheduleNextCall(client));
             return;
         }
-        in(random.nextLong(20 * MILLISECOND), () -> {
-            var outcome = carryOut(member, request);
-            in(random.nextLong(20 * MILLISECOND), () -> {
-                operations.add(new Operation(0, client, member, request, called, now, outcome));
-                next(client);
+        schedule(random.nextLong(20 * MILLISECOND), () -> {
+            var outcome = execute(member, request);
+            schedule(random.nextLong(20 * MILLISECOND), () -> {
+                operations.add(new Operation(0, client, member, request, calledAt, now, outcome));
+                scheduleNextCall(client);
             });
         });
     }
 
-    private Outcome carryOut(String member, Message request) {
-        var outcome = carryOutAt(member, request);
-        if (outcome instanceof Outcome.Answered(var response)) {
-            shown.merge(member, Requests.header(response).getRevision(), Math::max);
+    private Outcome execute(String member, Message request) {
+        var outcome = applyToModel(member, request);
+        if (outcome instanceof Outcome.Succeeded(var response)) {
+            exposedRevisions.merge(member, Requests.header(response).getRevision(), Math::max);
         }
         return outcome;
     }
 
-    private Outcome carryOutAt(String member, Message request) {
+    private Outcome applyToModel(String member, Message request) {
         return switch (request) {
-            case LeaseKeepAliveRequest renewal -> new Outcome.Answered(renew(renewal.getID()));
-            case LeaseTimeToLiveRequest question -> new Outcome.Answered(timeToLive(question));
-            case HashKVRequest question -> hash(question.getRevision());
+            case LeaseKeepAliveRequest renewal -> new Outcome.Succeeded(renew(renewal.getID()));
+            case LeaseTimeToLiveRequest query -> new Outcome.Succeeded(timeToLive(query));
+            case HashKVRequest query -> hash(query.getRevision());
             case RangeRequest range
             when range.getSerializable() -> {
-                long old = Math.max(shown.getOrDefault(member, 1L), state.revision() - random.nextInt(4));
-                yield outcome(state.asOf(old).apply(request), old);
+                long staleRevision =
+                        Math.max(exposedRevisions.getOrDefault(member, 1L), state.revision() - random.nextInt(4));
+                yield outcome(state.asOf(staleRevision).apply(request), staleRevision);
             }
             default -> {
                 var step = state.apply(request);
-                boolean done = step.outcome() instanceof Done;
+                boolean succeeded = step.outcome() instanceof Success;
                 state = step.after();
-                if (done && request instanceof LeaseGrantRequest grant) {
+                if (succeeded && request instanceof LeaseGrantRequest grant) {
                     ttls.put(grant.getID(), grant.getTTL());
-                    prolong(grant.getID());
+                    extendLease(grant.getID());
                 }
-                if (done && request instanceof LeaseRevokeRequest revoke) {
+                if (succeeded && request instanceof LeaseRevokeRequest revoke) {
                     deadlines.remove(revoke.getID());
                 }
                 yield outcome(step, state.revision());
@@ -182,18 +183,18 @@ final class RandomHistory {
         };
     }
 
-    private static Outcome outcome(State.Step step, long shown) {
+    private static Outcome outcome(State.Step step, long revision) {
         return switch (step.outcome()) {
-            case dev.cetera.mvcc.Outcome.Refused(var why) -> new Outcome.Refused(why.code(), why.text());
-            case Done(LeaseGrantResponse granted) ->
-                new Outcome.Answered(
-                        granted.toBuilder().setHeader(header(shown)).build());
-            case Done(LeaseRevokeResponse revoked) ->
-                new Outcome.Answered(
-                        revoked.toBuilder().setHeader(header(shown)).build());
-            case Done(var response) -> {
+            case dev.cetera.mvcc.Outcome.Refused(var error) -> new Outcome.Rejected(error.code(), error.text());
+            case Success(LeaseGrantResponse granted) ->
+                new Outcome.Succeeded(
+                        granted.toBuilder().setHeader(header(revision)).build());
+            case Success(LeaseRevokeResponse revoked) ->
+                new Outcome.Succeeded(
+                        revoked.toBuilder().setHeader(header(revision)).build());
+            case Success(var response) -> {
                 var field = response.getDescriptorForType().findFieldByName("header");
-                yield new Outcome.Answered(response.toBuilder()
+                yield new Outcome.Succeeded(response.toBuilder()
                         .setField(field, header(Requests.header(response).getRevision()))
                         .build());
             }
@@ -210,13 +211,13 @@ final class RandomHistory {
 
     private Outcome hash(long revision) {
         if (revision > state.revision()) {
-            return new Outcome.Refused(Refusal.FUTURE_REVISION.code(), Refusal.FUTURE_REVISION.text());
+            return new Outcome.Rejected(Refusal.FUTURE_REVISION.code(), Refusal.FUTURE_REVISION.text());
         }
-        var hash = state.hash(revision == 0 ? state.revision() : revision, state.compacted());
-        return new Outcome.Answered(HashKVResponse.newBuilder()
+        var hash = state.hash(revision == 0 ? state.revision() : revision, state.compactRevision());
+        return new Outcome.Succeeded(HashKVResponse.newBuilder()
                 .setHeader(header(state.revision()))
                 .setHash(hash == null ? 4711 : hash)
-                .setCompactRevision(state.compacted())
+                .setCompactRevision(state.compactRevision())
                 .build());
     }
 
@@ -227,32 +228,32 @@ final class RandomHistory {
                 .setHeader(header(state.revision()))
                 .setID(lease);
         if (state.hasLease(lease)) {
-            prolong(lease);
+            extendLease(lease);
             response.setTTL(ttls.getOrDefault(lease, 0L));
         }
         return response.build();
     }
 
-    private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest question) {
-        long lease = question.getID();
+    private LeaseTimeToLiveResponse timeToLive(LeaseTimeToLiveRequest query) {
+        long lease = query.getID();
         var response = LeaseTimeToLiveResponse.newBuilder()
                 .setHeader(header(state.revision()))
                 .setID(lease);
         if (!state.hasLease(lease)) {
             return response.setTTL(-1).build();
         }
-        if (question.getKeys()) {
-            response.addAllKeys(state.attached(lease));
+        if (query.getKeys()) {
+            response.addAllKeys(state.attachedKeys(lease));
         }
         return response.setTTL((deadlines.getOrDefault(lease, now) - now) / SECOND)
                 .setGrantedTTL(ttls.getOrDefault(lease, 0L))
                 .build();
     }
 
-    private void prolong(long lease) {
+    private void extendLease(long lease) {
         long deadline = now + ttls.getOrDefault(lease, 0L) * SECOND;
         deadlines.put(lease, deadline);
-        in(deadline - now + random.nextLong(300 * MILLISECOND), () -> {
+        schedule(deadline - now + random.nextLong(300 * MILLISECOND), () -> {
             if (deadlines.getOrDefault(lease, Long.MAX_VALUE) <= now && state.hasLease(lease)) {
                 deadlines.remove(lease);
                 state = state.endLease(lease);
@@ -262,7 +263,7 @@ final class RandomHistory {
 
     // Requests
 
-    private Message request() {
+    private Message randomRequest() {
         return switch (random.nextInt(24)) {
             case 0, 1, 2, 3, 4, 5 -> put(key());
             case 6, 7 -> delete();
@@ -290,7 +291,8 @@ final class RandomHistory {
         if (random.nextInt(12) == 0) {
             put.setIgnoreValue(true);
         } else {
-            put.setValue(ByteString.copyFromUtf8("v" + (random.nextInt(6) == 0 ? random.nextInt(3) : 1_000 + count)));
+            put.setValue(
+                    ByteString.copyFromUtf8("v" + (random.nextInt(6) == 0 ? random.nextInt(3) : 1_000 + callCount)));
         }
         if (random.nextInt(12) == 0) {
             put.setIgnoreLease(true);
@@ -352,8 +354,10 @@ final class RandomHistory {
                             .addFailure(RequestOp.newBuilder().setRequestRange(range()))
                             .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete()))));
         }
-        var made = txn.build();
-        return RequestValidity.refusal(made) == null ? made : txn.clearSuccess().build();
+        var built = txn.build();
+        return RequestValidity.validate(built) == null
+                ? built
+                : txn.clearSuccess().build();
     }
 
     private ByteString key() {
@@ -370,10 +374,10 @@ final class RandomHistory {
 
     // Watches
 
-    private void follow(IdealWatcher idealWatcher) {
-        idealWatcher.look(now, state, !over);
-        if (!over) {
-            in(1 + random.nextLong(120 * MILLISECOND), () -> follow(idealWatcher));
+    private void pollWatcher(IdealWatcher idealWatcher) {
+        idealWatcher.poll(now, state, !finished);
+        if (!finished) {
+            schedule(1 + random.nextLong(120 * MILLISECOND), () -> pollWatcher(idealWatcher));
         }
     }
 }

@@ -18,14 +18,15 @@ import org.junit.jupiter.api.Test;
 class ReplicaConsistencyTest {
     private static final Path FILE = Path.of("/db");
 
-    private interface Filling {
-        void fill(Backend backend) throws IOException;
+    private interface BackendWriter {
+        void write(Backend backend) throws IOException;
     }
 
-    private static ReplicaConsistency.Digest digest(String member, long index, Filling filling) throws IOException {
+    private static ReplicaConsistency.Digest digest(String member, long index, BackendWriter writer)
+            throws IOException {
         var disk = new FakeDisk(1);
         try (var backend = Backend.open(disk, FILE)) {
-            filling.fill(backend);
+            writer.write(backend);
             backend.consistentIndex(index);
             backend.commit();
             return ReplicaConsistency.of(member, backend);
@@ -46,90 +47,91 @@ class ReplicaConsistencyTest {
     }
 
     @Test
-    void theSameEntriesMakeTheReplicaConsistency() throws IOException {
-        var one = digest("m1", 7, backend -> put(backend, 2, "a", "1"));
-        var other = digest("m2", 7, backend -> put(backend, 2, "a", "1"));
-        assertThat(ReplicaConsistency.difference(List.of(one, other))).isEmpty();
+    void identicalBackendsHaveNoDifference() throws IOException {
+        var first = digest("m1", 7, backend -> put(backend, 2, "a", "1"));
+        var second = digest("m2", 7, backend -> put(backend, 2, "a", "1"));
+        assertThat(ReplicaConsistency.difference(List.of(first, second))).isEmpty();
     }
 
     @Test
     void aDifferenceNamesBucketAndKey() throws IOException {
-        var one = digest("m1", 7, backend -> put(backend, 2, "a", "1"));
-        var other = digest("m2", 7, backend -> put(backend, 2, "a", "2"));
-        assertThat(ReplicaConsistency.difference(List.of(one, other)).orElseThrow())
+        var first = digest("m1", 7, backend -> put(backend, 2, "a", "1"));
+        var second = digest("m2", 7, backend -> put(backend, 2, "a", "2"));
+        assertThat(ReplicaConsistency.difference(List.of(first, second)).orElseThrow())
                 .contains("KEY", "2_0", "m1", "m2", "entry 7");
     }
 
     @Test
     void aMissingRowIsADifference() throws IOException {
-        var one = digest("m1", 7, _ -> {});
-        var other = digest("m2", 7, backend -> backend.put(Bucket.LEASE, new byte[] {1}, new byte[] {2}));
-        assertThat(ReplicaConsistency.difference(List.of(one, other)).orElseThrow())
+        var first = digest("m1", 7, _ -> {});
+        var second = digest("m2", 7, backend -> backend.put(Bucket.LEASE, new byte[] {1}, new byte[] {2}));
+        assertThat(ReplicaConsistency.difference(List.of(first, second)).orElseThrow())
                 .contains("LEASE", "nothing");
     }
 
     @Test
     void longValuesAreComparedToo() throws IOException {
-        var one = digest("m1", 7, backend -> put(backend, 2, "a", "x".repeat(5_000)));
-        var other = digest("m2", 7, backend -> put(backend, 2, "a", "x".repeat(4_999) + "y"));
-        assertThat(ReplicaConsistency.difference(List.of(one, other))).isPresent();
+        var first = digest("m1", 7, backend -> put(backend, 2, "a", "x".repeat(5_000)));
+        var second = digest("m2", 7, backend -> put(backend, 2, "a", "x".repeat(4_999) + "y"));
+        assertThat(ReplicaConsistency.difference(List.of(first, second))).isPresent();
     }
 
     @Test
     void membersAtDifferentIndexesAreNotCompared() throws IOException {
-        var one = digest("m1", 7, backend -> put(backend, 2, "a", "1"));
-        var other = digest("m2", 8, backend -> put(backend, 2, "a", "2"));
-        assertThat(ReplicaConsistency.difference(List.of(one, other))).isEmpty();
+        var first = digest("m1", 7, backend -> put(backend, 2, "a", "1"));
+        var second = digest("m2", 8, backend -> put(backend, 2, "a", "2"));
+        assertThat(ReplicaConsistency.difference(List.of(first, second))).isEmpty();
     }
 
     @Test
-    void howFarTheCompactionIsDoesNotCount() throws IOException {
-        var accepted = Revision.putKey(5, 0);
-        var one = digest("m1", 7, backend -> {
+    void compactionProgressIsIgnored() throws IOException {
+        var compactRevision = Revision.putKey(5, 0);
+        var first = digest("m1", 7, backend -> {
             put(backend, 2, "a", "1");
             put(backend, 3, "b", "1");
             put(backend, 4, "a", "2");
             delete(backend, 5, "b");
             put(backend, 6, "a", "3");
-            backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), accepted);
+            backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), compactRevision);
         });
-        var other = digest("m2", 7, backend -> {
+        var second = digest("m2", 7, backend -> {
             put(backend, 4, "a", "2");
             put(backend, 6, "a", "3");
-            backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), accepted);
-            backend.put(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), accepted);
+            backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), compactRevision);
+            backend.put(Bucket.META, MetaKey.FINISHED_COMPACTION.bytes(), compactRevision);
         });
-        assertThat(ReplicaConsistency.difference(List.of(one, other))).isEmpty();
-        var without = digest("m3", 7, backend -> {
+        assertThat(ReplicaConsistency.difference(List.of(first, second))).isEmpty();
+        var missingLiveRevision = digest("m3", 7, backend -> {
             put(backend, 6, "a", "3");
-            backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), accepted);
+            backend.put(Bucket.META, MetaKey.SCHEDULED_COMPACTION.bytes(), compactRevision);
         });
-        assertThat(ReplicaConsistency.difference(List.of(one, without)).orElseThrow())
+        assertThat(ReplicaConsistency.difference(List.of(first, missingLiveRevision))
+                        .orElseThrow())
                 .contains("4_0");
     }
 
     @Test
-    void theNameOfAMemberThatHasNotPublishedItselfDoesNotCount() throws IOException {
-        var one = digest("m1", 7, backend -> member(backend, "{\"id\":1,\"name\":\"a\",\"peerURLs\":[\"x\"]}"));
-        var other = digest("m2", 7, backend -> member(backend, "{\"id\":1,\"peerURLs\":[\"x\"]}"));
-        assertThat(ReplicaConsistency.difference(List.of(one, other))).isEmpty();
+    void nameOfAnUnpublishedMemberIsIgnored() throws IOException {
+        var first = digest("m1", 7, backend -> putMember(backend, "{\"id\":1,\"name\":\"a\",\"peerURLs\":[\"x\"]}"));
+        var second = digest("m2", 7, backend -> putMember(backend, "{\"id\":1,\"peerURLs\":[\"x\"]}"));
+        assertThat(ReplicaConsistency.difference(List.of(first, second))).isEmpty();
     }
 
-    private static void member(Backend backend, String json) {
+    private static void putMember(Backend backend, String json) {
         backend.put(Bucket.MEMBERS, "1".getBytes(UTF_8), json.getBytes(UTF_8));
     }
 
     @Test
-    void aFileIsReadWithoutABackend() throws IOException {
+    void digestCanBeReadFromAClosedFile() throws IOException {
         var disk = new FakeDisk(1);
         try (var backend = Backend.open(disk, FILE)) {
             put(backend, 2, "a", "1");
             backend.consistentIndex(7);
             backend.commit();
         }
-        var one = ReplicaConsistency.of("m1", disk, FILE);
-        assertThat(one.index()).isEqualTo(7);
-        assertThat(ReplicaConsistency.difference(List.of(one, digest("m2", 7, backend -> put(backend, 2, "a", "1")))))
+        var first = ReplicaConsistency.of("m1", disk, FILE);
+        assertThat(first.index()).isEqualTo(7);
+        assertThat(ReplicaConsistency.difference(List.of(first, digest("m2", 7, backend -> put(backend, 2, "a", "1")))))
                 .isEmpty();
     }
 }

@@ -1,9 +1,9 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.HistoryBuilder.all;
 import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.progress;
 import static dev.cetera.lab.check.HistoryBuilder.put;
+import static dev.cetera.lab.check.HistoryBuilder.watchAll;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -21,125 +21,127 @@ import org.junit.jupiter.api.Test;
 class RevisionAlgebraTest {
     /// Key a with versions 1 and 2, then a read of it.
     private final HistoryBuilder historyBuilder = new HistoryBuilder()
-            .does(put("a", "1").build())
-            .does(put("a", "2").build())
-            .does(get("a"));
+            .apply(put("a", "1").build())
+            .apply(put("a", "2").build())
+            .apply(get("a"));
 
-    private static void breaks(History history) {
+    private static void assertViolation(History history) {
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(history, RandomHistory.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(history, RandomHistory.TOLERANCE))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("RevisionAlgebra"));
     }
 
     /// Returns the history with a modified key-value in the read's response.
-    private History showing(UnaryOperator<KeyValue.Builder> change) {
+    private History withReadResult(UnaryOperator<KeyValue.Builder> change) {
         var kv = historyBuilder.event(3).getKv().toBuilder();
         var response = RangeResponse.newBuilder()
                 .setHeader(RandomHistory.header(3))
                 .setCount(1)
                 .addKvs(change.apply(kv));
         var history = historyBuilder.history();
-        return CorruptedHistory.answer(history, history.operations().getLast(), response.build());
+        return CorruptedHistory.withResponse(history, history.operations().getLast(), response.build());
     }
 
-    private History header(int operation, UnaryOperator<ResponseHeader.Builder> change) {
+    private History withPutHeader(int operationIndex, UnaryOperator<ResponseHeader.Builder> change) {
         var history = historyBuilder.history();
-        var header = change.apply(RandomHistory.header(2 + operation).toBuilder());
-        return CorruptedHistory.answer(
+        var header = change.apply(RandomHistory.header(2 + operationIndex).toBuilder());
+        return CorruptedHistory.withResponse(
                 history,
-                history.operations().get(operation),
+                history.operations().get(operationIndex),
                 PutResponse.newBuilder().setHeader(header).build());
     }
 
     @Test
-    void aRightHistoryIsRight() {
+    void validHistoryPasses() {
         assertThatCode(() -> RevisionAlgebra.check(historyBuilder.history())).doesNotThrowAnyException();
     }
 
     @Test
-    void twoWritesOfOneRevisionAreNoticed() {
-        breaks(header(1, header -> header.setRevision(2)));
+    void twoWritesWithOneRevisionAreAViolation() {
+        assertViolation(withPutHeader(1, header -> header.setRevision(2)));
     }
 
     @Test
-    void aWriteOfTheFirstRevisionIsNoticed() {
-        breaks(header(0, header -> header.setRevision(1)));
+    void writeAtRevisionOneIsAViolation() {
+        assertViolation(withPutHeader(0, header -> header.setRevision(1)));
     }
 
     @Test
-    void aHeaderWithoutARevisionIsNoticed() {
-        breaks(header(0, ResponseHeader.Builder::clearRevision));
+    void headerWithoutRevisionIsAViolation() {
+        assertViolation(withPutHeader(0, ResponseHeader.Builder::clearRevision));
     }
 
     @Test
-    void anotherClustersIdIsNoticed() {
-        breaks(header(1, header -> header.setClusterId(78)));
+    void changedClusterIdIsAViolation() {
+        assertViolation(withPutHeader(1, header -> header.setClusterId(78)));
     }
 
     @Test
-    void twoIdsOfOneMemberAreNoticed() {
-        var once = header(0, header -> header.setMemberId(5));
-        var twice = CorruptedHistory.answer(
-                once,
-                once.operations().get(1),
+    void changedMemberIdIsAViolation() {
+        var firstMemberId = withPutHeader(0, header -> header.setMemberId(5));
+        var twoMemberIds = CorruptedHistory.withResponse(
+                firstMemberId,
+                firstMemberId.operations().get(1),
                 PutResponse.newBuilder()
                         .setHeader(RandomHistory.header(3).toBuilder().setMemberId(6))
                         .build());
-        breaks(twice);
+        assertViolation(twoMemberIds);
     }
 
     @Test
-    void versionsThatCannotBeAreNoticed() {
-        breaks(showing(kv -> kv.setVersion(0)));
-        breaks(showing(kv -> kv.setVersion(1)));
-        breaks(showing(kv -> kv.setVersion(3)));
-        breaks(showing(kv -> kv.setCreateRevision(3)));
-        breaks(showing(kv -> kv.setCreateRevision(1)));
-        breaks(showing(kv -> kv.setCreateRevision(4)));
+    void impossibleVersionOrCreateRevisionIsAViolation() {
+        assertViolation(withReadResult(kv -> kv.setVersion(0)));
+        assertViolation(withReadResult(kv -> kv.setVersion(1)));
+        assertViolation(withReadResult(kv -> kv.setVersion(3)));
+        assertViolation(withReadResult(kv -> kv.setCreateRevision(3)));
+        assertViolation(withReadResult(kv -> kv.setCreateRevision(1)));
+        assertViolation(withReadResult(kv -> kv.setCreateRevision(4)));
     }
 
     @Test
-    void aKeyNewerThanTheHeaderIsNoticed() {
-        breaks(showing(kv -> kv.setModRevision(4)));
+    void modRevisionAboveTheHeaderRevisionIsAViolation() {
+        assertViolation(withReadResult(kv -> kv.setModRevision(4)));
     }
 
     @Test
-    void twoValuesOfOneRevisionAreNoticed() {
-        historyBuilder.does(get("a"));
-        breaks(showing(kv -> kv.setValue(HistoryBuilder.bytes("9"))));
+    void twoValuesForOneRevisionAreAViolation() {
+        historyBuilder.apply(get("a"));
+        assertViolation(withReadResult(kv -> kv.setValue(HistoryBuilder.bytes("9"))));
     }
 
     @Test
-    void aMemberThatShowsLessThanBeforeIsNoticedWhileItLives() {
+    void revisionRegressionWithoutARestartIsAViolation() {
         var read = get("a").toBuilder().setSerializable(true).build();
-        var old = new HistoryBuilder().does(put("a", "1").build()).state();
-        historyBuilder.does(read).claimsAsOf(old, read);
+        var staleState = new HistoryBuilder().apply(put("a", "1").build()).state();
+        historyBuilder.apply(read).respondAsOf(staleState, read);
         // The member may have restarted in between.
-        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE))
                 .doesNotThrowAnyException();
-        historyBuilder.watch(all(4), historyBuilder.created(), progress(3));
-        breaks(alive(historyBuilder.history()));
+        historyBuilder.watch(watchAll(4), historyBuilder.created(), progress(3));
+        assertViolation(withUnbrokenStream(historyBuilder.history()));
     }
 
     @Test
-    void aTermThatGoesBackIsNoticedWhileTheMemberLives() {
-        historyBuilder.watch(all(4), historyBuilder.created(), progress(3));
-        breaks(alive(header(0, header -> header.setRaftTerm(3))));
+    void termRegressionWithoutARestartIsAViolation() {
+        historyBuilder.watch(watchAll(4), historyBuilder.created(), progress(3));
+        assertViolation(withUnbrokenStream(withPutHeader(0, header -> header.setRaftTerm(3))));
     }
 
     @Test
-    void aTermThatGoesBackOnAStreamIsNoticed() {
-        var early = progress(3).setHeader(RandomHistory.header(3).toBuilder().setRaftTerm(1));
-        historyBuilder.watch(all(4), historyBuilder.created(), early);
-        breaks(historyBuilder.history());
+    void termRegressionOnAWatchStreamIsAViolation() {
+        var olderTerm =
+                progress(3).setHeader(RandomHistory.header(3).toBuilder().setRaftTerm(1));
+        historyBuilder.watch(watchAll(4), historyBuilder.created(), olderTerm);
+        assertViolation(historyBuilder.history());
     }
 
     /// Extends the watch stream over the whole history, which rules out a restart.
-    private static History alive(History history) {
-        return CorruptedHistory.told(
+    private static History withUnbrokenStream(History history) {
+        return CorruptedHistory.withWatchResponses(
                 history,
                 0,
                 0,
-                told -> List.of(new Watch.TimedResponse(-1, told.getFirst().response()), told.getLast()));
+                responses ->
+                        List.of(new Watch.TimedResponse(-1, responses.getFirst().response()), responses.getLast()));
     }
 }

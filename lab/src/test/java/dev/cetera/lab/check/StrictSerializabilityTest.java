@@ -1,6 +1,5 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.HistoryBuilder.all;
 import static dev.cetera.lab.check.HistoryBuilder.compact;
 import static dev.cetera.lab.check.HistoryBuilder.delete;
 import static dev.cetera.lab.check.HistoryBuilder.deleteAll;
@@ -8,6 +7,7 @@ import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.grant;
 import static dev.cetera.lab.check.HistoryBuilder.put;
 import static dev.cetera.lab.check.HistoryBuilder.revoke;
+import static dev.cetera.lab.check.HistoryBuilder.watchAll;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -42,11 +42,11 @@ class StrictSerializabilityTest {
     // Random histories
 
     @Test
-    void rightHistoriesAreRight() {
+    void randomValidHistoriesPass() {
         for (long seed : Seeds.range(0, SEEDS)) {
             check(RandomHistory.Profile.SMALL, seed);
             if (seed % 10 == 0) {
-                check(RandomHistory.Profile.USUAL, seed);
+                check(RandomHistory.Profile.MEDIUM, seed);
             }
         }
     }
@@ -59,46 +59,47 @@ class StrictSerializabilityTest {
     private static void check(RandomHistory.Profile profile, long seed) {
         var history = RandomHistory.history(profile, seed);
         try {
-            assertThat(Checks.checkOnce(history, RandomHistory.SLACK).undecided())
+            assertThat(Checks.checkOnce(history, RandomHistory.TOLERANCE).undecided())
                     .isNull();
-        } catch (AssertionError wrong) {
-            throw new AssertionError("seed " + seed + " of " + profile + ": " + wrong.getMessage(), wrong);
+        } catch (AssertionError e) {
+            throw new AssertionError("seed " + seed + " of " + profile + ": " + e.getMessage(), e);
         }
     }
 
     /// Uses valid histories, and copies with a response, a revision or a time changed.
     @Test
-    void theSearchAgreesWithOneThatTriesEveryOrder() {
-        int right = 0;
-        int wrong = 0;
+    void searchAgreesWithBruteForce() {
+        int validCount = 0;
+        int invalidCount = 0;
         for (long seed : Seeds.range(0, 3L * SEEDS)) {
             var random = new Random(seed);
-            var history = ordered(RandomHistory.history(new RandomHistory.Profile(3, 9, 2, 0, 4), seed));
+            var history =
+                    withOnlyOrderedOperations(RandomHistory.history(new RandomHistory.Profile(3, 9, 2, 0, 4), seed));
             for (int i = 0; i < 1 + random.nextInt(2); i++) {
-                history = random.nextInt(3) == 0 ? history : twisted(history, random);
+                history = random.nextInt(3) == 0 ? history : mutate(history, random);
             }
             boolean expected = BruteForceSearch.hasOrder(history);
-            boolean found = hasOrder(history);
-            right += expected ? 1 : 0;
-            wrong += expected ? 0 : 1;
-            assertThat(found).as("seed %d: %s", seed, Transcript.of(history)).isEqualTo(expected);
+            boolean actual = hasOrder(history);
+            validCount += expected ? 1 : 0;
+            invalidCount += expected ? 0 : 1;
+            assertThat(actual).as("seed %d: %s", seed, Transcript.of(history)).isEqualTo(expected);
         }
-        assertThat(right).isGreaterThan(SEEDS / 4);
-        assertThat(wrong).isGreaterThan(SEEDS / 4);
+        assertThat(validCount).isGreaterThan(SEEDS / 4);
+        assertThat(invalidCount).isGreaterThan(SEEDS / 4);
     }
 
     private static boolean hasOrder(History history) {
         try {
             assertThat(StrictSerializability.check(history).isDecided()).isTrue();
             return true;
-        } catch (Violation none) {
+        } catch (Violation e) {
             return false;
         }
     }
 
     /// Keeps only the linearizable operations.
-    private static History ordered(History history) {
-        return CorruptedHistory.operations(
+    private static History withOnlyOrderedOperations(History history) {
+        return CorruptedHistory.withOperations(
                 history,
                 operations -> operations.stream()
                         .filter(operation -> isOrdered(operation))
@@ -113,81 +114,84 @@ class StrictSerializabilityTest {
         };
     }
 
-    private static History twisted(History history, Random random) {
+    private static History mutate(History history, Random random) {
         var operations = new ArrayList<>(history.operations());
         if (operations.isEmpty()) {
             return history;
         }
-        int which = random.nextInt(operations.size());
-        var operation = operations.get(which);
+        int index = random.nextInt(operations.size());
+        var operation = operations.get(index);
         var other = operations.get(random.nextInt(operations.size()));
         long shift = (random.nextInt(41) - 20) * RandomHistory.MILLISECOND;
-        boolean alike = other.request().getClass() == operation.request().getClass();
+        boolean isSameKind = other.request().getClass() == operation.request().getClass();
         Operation changed = switch (random.nextInt(4)) {
-            case 0 -> alike ? CorruptedHistory.with(operation, other.outcome()) : operation;
-            case 1 -> CorruptedHistory.with(operation, shifted(operation.outcome(), random.nextBoolean() ? 1 : -1));
+            case 0 -> isSameKind ? CorruptedHistory.withOutcome(operation, other.outcome()) : operation;
+            case 1 ->
+                CorruptedHistory.withOutcome(
+                        operation, shiftRevision(operation.outcome(), random.nextBoolean() ? 1 : -1));
             case 2 ->
-                operation.ended() == Operation.NEVER
+                operation.endNanos() == Operation.NEVER
                         ? operation
-                        : CorruptedHistory.at(operation, operation.called() + shift, operation.ended() + shift);
-            default -> CorruptedHistory.with(operation, new Outcome.Unknown("twisted"));
+                        : CorruptedHistory.withTimes(
+                                operation, operation.startNanos() + shift, operation.endNanos() + shift);
+            default -> CorruptedHistory.withOutcome(operation, new Outcome.Unknown("twisted"));
         };
-        operations.set(which, changed);
-        return CorruptedHistory.operations(history, _ -> operations);
+        operations.set(index, changed);
+        return CorruptedHistory.withOperations(history, _ -> operations);
     }
 
-    private static Outcome shifted(Outcome outcome, long by) {
-        if (!(outcome instanceof Outcome.Answered(var response))) {
+    private static Outcome shiftRevision(Outcome outcome, long delta) {
+        if (!(outcome instanceof Outcome.Succeeded(var response))) {
             return outcome;
         }
         var header = Requests.header(response);
         var field = response.getDescriptorForType().findFieldByName("header");
-        return new Outcome.Answered(response.toBuilder()
+        return new Outcome.Succeeded(response.toBuilder()
                 .setField(
                         field,
                         header.toBuilder()
-                                .setRevision(Math.max(1, header.getRevision() + by))
+                                .setRevision(Math.max(1, header.getRevision() + delta))
                                 .build())
                 .build());
     }
 
     // Injected violations
 
-    private void isRight() {
-        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
+    private void assertValid() {
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE))
                 .doesNotThrowAnyException();
     }
 
-    private Violation breaks() {
-        return breaks(historyBuilder.history());
+    private Violation assertViolation() {
+        return assertViolation(historyBuilder.history());
     }
 
-    private static Violation breaks(History history) {
+    private static Violation assertViolation(History history) {
         var caught = new ArrayList<Violation>();
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(history, RandomHistory.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(history, RandomHistory.TOLERANCE))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("StrictSerializability"))
                 .satisfies(caught::add);
         return caught.getFirst();
     }
 
     @Test
-    void aLostWriteIsNoticed() {
-        var before = historyBuilder.state();
-        historyBuilder.does(put("a", "1").build()).claimsAsOf(before, get("a"));
-        breaks();
+    void lostWriteIsAViolation() {
+        var earlierState = historyBuilder.state();
+        historyBuilder.apply(put("a", "1").build()).respondAsOf(earlierState, get("a"));
+        assertViolation();
     }
 
     @Test
-    void aWriteThatIsLostLaterIsNoticed() {
-        historyBuilder.does(put("a", "1").build()).does(get("a"));
-        var before = historyBuilder.state();
+    void writeLostBeforeALaterWriteIsAViolation() {
+        historyBuilder.apply(put("a", "1").build()).apply(get("a"));
+        var earlierState = historyBuilder.state();
         historyBuilder
-                .does(put("a", "2").build())
-                .claimsAsOf(before, put("b", "1").build());
+                .apply(put("a", "2").build())
+                .respondAsOf(earlierState, put("b", "1").build());
         // Two writes of one revision are detected before the search.
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("RevisionAlgebra"));
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> StrictSerializability.check(historyBuilder.history()))
@@ -195,122 +199,125 @@ class StrictSerializabilityTest {
     }
 
     @Test
-    void aStaleReadIsNoticed() {
-        historyBuilder.does(put("a", "1").build());
-        var before = historyBuilder.state();
-        historyBuilder.does(put("a", "2").build()).does(put("b", "2").build()).claimsAsOf(before, get("a"));
-        breaks();
+    void staleReadIsAViolation() {
+        historyBuilder.apply(put("a", "1").build());
+        var earlierState = historyBuilder.state();
+        historyBuilder.apply(put("a", "2").build()).apply(put("b", "2").build()).respondAsOf(earlierState, get("a"));
+        assertViolation();
     }
 
     @Test
-    void aStaleReadAfterAWatchHasShownMoreIsNoticed() {
-        historyBuilder.does(put("a", "1").build());
-        var before = historyBuilder.state();
-        historyBuilder.doesUnseen(put("a", "2").build());
-        historyBuilder.watch(all(3), Watch.End.BROKEN, historyBuilder.created(), historyBuilder.events(3));
-        historyBuilder.claimsAsOf(before, get("a"));
+    void readOlderThanADeliveredWatchEventIsAViolation() {
+        historyBuilder.apply(put("a", "1").build());
+        var earlierState = historyBuilder.state();
+        historyBuilder.applyWithoutResponse(put("a", "2").build());
+        historyBuilder.watch(watchAll(3), Watch.End.DISCONNECTED, historyBuilder.created(), historyBuilder.events(3));
+        historyBuilder.respondAsOf(earlierState, get("a"));
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK));
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE));
     }
 
     @Test
     void anUnknownWriteMayTakeEffectOrNot() {
         historyBuilder
-                .does(put("a", "1").build())
-                .loses(put("a", "2").build())
-                .does(get("a"))
-                .doesUnseen(put("a", "3").build())
-                .does(get("a"))
-                .loses(delete("a"))
-                .does(get("a"));
-        isRight();
+                .apply(put("a", "1").build())
+                .dropRequest(put("a", "2").build())
+                .apply(get("a"))
+                .applyWithoutResponse(put("a", "3").build())
+                .apply(get("a"))
+                .dropRequest(delete("a"))
+                .apply(get("a"));
+        assertValid();
     }
 
     @Test
     void anUnknownWriteMayTakeEffectLongAfterItsCall() {
-        historyBuilder.does(put("a", "1").build()).loses(put("a", "2").build()).does(get("a"));
-        var late = historyBuilder.state().apply(put("a", "2").build()).after();
-        historyBuilder.claimsAsOf(late, get("a"));
-        isRight();
+        historyBuilder
+                .apply(put("a", "1").build())
+                .dropRequest(put("a", "2").build())
+                .apply(get("a"));
+        var withLateWrite = historyBuilder.state().apply(put("a", "2").build()).after();
+        historyBuilder.respondAsOf(withLateWrite, get("a"));
+        assertValid();
     }
 
     @Test
-    void theOrderThatAWatchWasToldSaysWhichUnknownWriteItWas() {
+    void watchEventOrderIdentifiesTheAppliedUnknownWrite() {
         var backwards = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete("b")))
                 .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(delete("a")));
         historyBuilder
-                .does(put("a", "1").build())
-                .does(put("b", "1").build())
-                .loses(deleteAll())
-                .doesUnseen(backwards.build())
-                .does(get("a"))
+                .apply(put("a", "1").build())
+                .apply(put("b", "1").build())
+                .dropRequest(deleteAll())
+                .applyWithoutResponse(backwards.build())
+                .apply(get("a"))
                 .watch(
-                        HistoryBuilder.all(2),
+                        HistoryBuilder.watchAll(2),
                         historyBuilder.created(),
                         historyBuilder.events(2),
                         historyBuilder.events(3),
                         historyBuilder.events(4));
-        isRight();
+        assertValid();
     }
 
     @Test
-    void whatAWatchWasToldOfAnAnsweredWriteSaysWhichUnknownWriteCameBefore() {
+    void watchEventOfALaterWriteIdentifiesTheAppliedUnknownWrite() {
         historyBuilder
-                .does(put("a", "1").build())
-                .loses(delete("a"))
-                .doesUnseen(put("a", "2").build())
-                .does(put("a", "3").build())
-                .watch(HistoryBuilder.all(4), historyBuilder.created(), historyBuilder.events(4));
-        isRight();
+                .apply(put("a", "1").build())
+                .dropRequest(delete("a"))
+                .applyWithoutResponse(put("a", "2").build())
+                .apply(put("a", "3").build())
+                .watch(HistoryBuilder.watchAll(4), historyBuilder.created(), historyBuilder.events(4));
+        assertValid();
     }
 
     @Test
-    void aWriteThatWasSeenAndIsGoneIsNoticed() {
-        historyBuilder.does(put("a", "1").build());
-        var without = historyBuilder.state();
-        historyBuilder.doesUnseen(put("a", "2").build()).does(get("a"));
-        historyBuilder.claimsAsOf(without, get("a"));
-        breaks();
+    void observedWriteThatDisappearsIsAViolation() {
+        historyBuilder.apply(put("a", "1").build());
+        var withoutWrite = historyBuilder.state();
+        historyBuilder.applyWithoutResponse(put("a", "2").build()).apply(get("a"));
+        historyBuilder.respondAsOf(withoutWrite, get("a"));
+        assertViolation();
     }
 
     @Test
-    void aWriteThatTakesEffectTwiceIsNoticed() {
-        historyBuilder.doesUnseen(put("a", "1").build()).does(get("a"));
-        var twice = historyBuilder.state().apply(put("a", "1").build()).after();
-        historyBuilder.claimsAsOf(twice, get("a"));
-        breaks();
+    void writeAppliedTwiceIsAViolation() {
+        historyBuilder.applyWithoutResponse(put("a", "1").build()).apply(get("a"));
+        var appliedTwice = historyBuilder.state().apply(put("a", "1").build()).after();
+        historyBuilder.respondAsOf(appliedTwice, get("a"));
+        assertViolation();
     }
 
     @Test
-    void writesInAnOrderAgainstTimeAreNoticed() {
-        historyBuilder.does(put("a", "1").build()).does(put("b", "1").build());
+    void revisionOrderAgainstRealTimeOrderIsAViolation() {
+        historyBuilder.apply(put("a", "1").build()).apply(put("b", "1").build());
         var history = historyBuilder.history();
         var first = history.operations().get(0);
         var second = history.operations().get(1);
-        var swapped = CorruptedHistory.operations(
+        var swapped = CorruptedHistory.withOperations(
                 history,
                 _ -> List.of(
-                        CorruptedHistory.at(second, first.called(), first.ended()),
-                        CorruptedHistory.at(first, second.called(), second.ended())));
-        breaks(swapped);
+                        CorruptedHistory.withTimes(second, first.startNanos(), first.endNanos()),
+                        CorruptedHistory.withTimes(first, second.startNanos(), second.endNanos())));
+        assertViolation(swapped);
     }
 
     @Test
-    void halfATransactionIsNoticed() {
+    void partiallyAppliedTxnIsAViolation() {
         var txn = TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "1")))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("b", "1")))
                 .build();
-        var half = historyBuilder.state().apply(put("a", "1").build()).after();
-        historyBuilder.does(txn).claimsAsOf(half, get("b"));
-        breaks();
+        var partialState = historyBuilder.state().apply(put("a", "1").build()).after();
+        historyBuilder.apply(txn).respondAsOf(partialState, get("b"));
+        assertViolation();
     }
 
     @Test
-    void aComparisonThatTookTheWrongBranchIsNoticed() {
-        historyBuilder.does(put("a", "1").build());
-        var before = historyBuilder.state();
+    void txnTakingTheWrongBranchIsAViolation() {
+        historyBuilder.apply(put("a", "1").build());
+        var earlierState = historyBuilder.state();
         var txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(HistoryBuilder.bytes("a"))
@@ -318,114 +325,119 @@ class StrictSerializabilityTest {
                         .setValue(HistoryBuilder.bytes("1")))
                 .addSuccess(RequestOp.newBuilder().setRequestRange(get("a")))
                 .build();
-        historyBuilder.does(put("a", "2").build()).claimsAsOf(before, txn);
-        breaks();
+        historyBuilder.apply(put("a", "2").build()).respondAsOf(earlierState, txn);
+        assertViolation();
     }
 
     @Test
-    void aRangeAtAnOldRevisionShowsThatRevision() {
-        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build());
-        var old = get("a").toBuilder().setRevision(2).build();
-        historyBuilder.does(old);
-        isRight();
+    void historicalRangeMustReturnThatRevision() {
+        historyBuilder.apply(put("a", "1").build()).apply(put("a", "2").build());
+        var historicalRead = get("a").toBuilder().setRevision(2).build();
+        historyBuilder.apply(historicalRead);
+        assertValid();
         var newest = RangeResponse.newBuilder()
                 .setHeader(RandomHistory.header(3))
                 .setCount(1)
                 .addKvs(historyBuilder.event(3).getKv());
-        breaks(CorruptedHistory.answer(
+        assertViolation(CorruptedHistory.withResponse(
                 historyBuilder.history(), historyBuilder.history().operations().getLast(), newest.build()));
     }
 
     @Test
-    void aCompactionMustHaveHappenedToRefuseARead() {
-        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build());
-        var old = get("a").toBuilder().setRevision(2).build();
-        historyBuilder.refuses(old, Refusal.COMPACTED);
-        breaks();
+    void compactedErrorWithoutACompactionIsAViolation() {
+        historyBuilder.apply(put("a", "1").build()).apply(put("a", "2").build());
+        var historicalRead = get("a").toBuilder().setRevision(2).build();
+        historyBuilder.reject(historicalRead, Refusal.COMPACTED);
+        assertViolation();
     }
 
     @Test
-    void aCompactionOfUnknownOutcomeMayHaveRefusedARead() {
-        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build()).loses(compact(3));
-        historyBuilder.refuses(get("a").toBuilder().setRevision(2).build(), Refusal.COMPACTED);
-        isRight();
+    void compactionWithUnknownOutcomeExplainsACompactedError() {
+        historyBuilder.apply(put("a", "1").build()).apply(put("a", "2").build()).dropRequest(compact(3));
+        historyBuilder.reject(get("a").toBuilder().setRevision(2).build(), Refusal.COMPACTED);
+        assertValid();
     }
 
     @Test
-    void aReadOfWhatIsCompactedIsNoticed() {
-        historyBuilder.does(put("a", "1").build()).does(put("a", "2").build());
-        var before = historyBuilder.state();
+    void successfulReadOfACompactedRevisionIsAViolation() {
+        historyBuilder.apply(put("a", "1").build()).apply(put("a", "2").build());
+        var earlierState = historyBuilder.state();
         historyBuilder
-                .does(compact(3))
-                .claimsAsOf(before, get("a").toBuilder().setRevision(2).build());
-        breaks();
+                .apply(compact(3))
+                .respondAsOf(earlierState, get("a").toBuilder().setRevision(2).build());
+        assertViolation();
     }
 
     @Test
-    void aLeaseMayEndByItselfAndTakesItsKeysInOneRevision() {
+    void leaseExpiryDeletesItsKeysInOneRevision() {
         historyBuilder
-                .does(grant(7, 1))
-                .does(put("a", "1").setLease(7).build())
-                .does(put("b", "1").setLease(7).build())
+                .apply(grant(7, 1))
+                .apply(put("a", "1").setLease(7).build())
+                .apply(put("b", "1").setLease(7).build())
                 .pause(2 * RandomHistory.SECOND)
-                .endsLease(7)
-                .does(get("a"))
-                .does(get("b"))
-                .refuses(put("a", "2").setLease(7).build(), Refusal.LEASE_NOT_FOUND);
-        isRight();
+                .expireLease(7)
+                .apply(get("a"))
+                .apply(get("b"))
+                .reject(put("a", "2").setLease(7).build(), Refusal.LEASE_NOT_FOUND);
+        assertValid();
     }
 
     @Test
-    void aKeyThatOutlivesItsLeaseIsNoticed() {
+    void keyOutlivingItsLeaseIsAViolation() {
         historyBuilder
-                .does(grant(7, 1))
-                .does(put("a", "1").setLease(7).build())
-                .does(put("b", "1").setLease(7).build())
+                .apply(grant(7, 1))
+                .apply(put("a", "1").setLease(7).build())
+                .apply(put("b", "1").setLease(7).build())
                 .pause(2 * RandomHistory.SECOND);
-        var half = historyBuilder.state().apply(delete("a")).after();
-        historyBuilder.claimsAsOf(half, get("a")).claimsAsOf(half, get("b"));
-        breaks();
+        var partialState = historyBuilder.state().apply(delete("a")).after();
+        historyBuilder.respondAsOf(partialState, get("a")).respondAsOf(partialState, get("b"));
+        assertViolation();
     }
 
     @Test
-    void aLeaseThatRefusesWhileItsKeyLivesIsNoticed() {
-        historyBuilder.does(grant(7, 1)).does(put("a", "1").setLease(7).build()).pause(2 * RandomHistory.SECOND);
+    void leaseNotFoundWhileItsKeyExistsIsAViolation() {
         historyBuilder
-                .refuses(put("b", "2").setLease(7).build(), Refusal.LEASE_NOT_FOUND)
-                .does(get("a"));
-        breaks();
+                .apply(grant(7, 1))
+                .apply(put("a", "1").setLease(7).build())
+                .pause(2 * RandomHistory.SECOND);
+        historyBuilder
+                .reject(put("b", "2").setLease(7).build(), Refusal.LEASE_NOT_FOUND)
+                .apply(get("a"));
+        assertViolation();
     }
 
     @Test
-    void aLeaseMustBeThereToBeUsed() {
-        historyBuilder.does(grant(7, 100)).does(revoke(7));
-        var with = historyBuilder.state().apply(grant(7, 100)).after();
-        historyBuilder.claimsAsOf(with, put("a", "1").setLease(7).build());
-        breaks();
+    void putWithARevokedLeaseIsAViolation() {
+        historyBuilder.apply(grant(7, 100)).apply(revoke(7));
+        var withLease = historyBuilder.state().apply(grant(7, 100)).after();
+        historyBuilder.respondAsOf(withLease, put("a", "1").setLease(7).build());
+        assertViolation();
     }
 
     @Test
-    void aLeaseOfUnknownOutcomeMayBeUsed() {
-        historyBuilder.doesUnseen(grant(7, 100)).does(put("a", "1").setLease(7).build());
-        isRight();
+    void leaseGrantedWithUnknownOutcomeMayBeUsed() {
+        historyBuilder
+                .applyWithoutResponse(grant(7, 100))
+                .apply(put("a", "1").setLease(7).build());
+        assertValid();
     }
 
     @Test
-    void aRefusalWithoutReasonIsNoticed() {
-        historyBuilder.refuses(put("a", "1").build(), Refusal.EMPTY_KEY);
-        breaks();
+    void rejectingAValidRequestIsAViolation() {
+        historyBuilder.reject(put("a", "1").build(), Refusal.EMPTY_KEY);
+        assertViolation();
     }
 
     @Test
-    void aSerializableReadMayShowThePastButNotWhatNeverWas() {
-        historyBuilder.does(put("a", "1").build());
-        var old = historyBuilder.state();
-        var never = old.apply(put("a", "9").build()).after();
-        historyBuilder.does(put("a", "2").build());
+    void serializableReadMayBeStaleButNotInvented() {
+        historyBuilder.apply(put("a", "1").build());
+        var staleState = historyBuilder.state();
+        var impossibleState = staleState.apply(put("a", "9").build()).after();
+        historyBuilder.apply(put("a", "2").build());
         var read = get("a").toBuilder().setSerializable(true).build();
-        historyBuilder.claimsAsOf(old, read);
-        isRight();
-        historyBuilder.claimsAsOf(never, read);
+        historyBuilder.respondAsOf(staleState, read);
+        assertValid();
+        historyBuilder.respondAsOf(impossibleState, read);
         // Two values of one key and revision are detected before the search.
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> StrictSerializability.check(historyBuilder.history()))
@@ -433,23 +445,23 @@ class StrictSerializabilityTest {
     }
 
     @Test
-    void aWrongHashIsNoticed() {
-        historyBuilder.does(put("a", "1").build());
+    void wrongHashKvIsAViolation() {
+        historyBuilder.apply(put("a", "1").build());
         var hash = historyBuilder.state().hash(2, -1);
-        var answer = HashKVResponse.newBuilder()
+        var response = HashKVResponse.newBuilder()
                 .setHeader(RandomHistory.header(2))
                 .setHash(hash == null ? 0 : hash)
                 .setCompactRevision(-1);
-        historyBuilder.claims(HashKVRequest.getDefaultInstance(), answer.build());
-        isRight();
-        historyBuilder.claims(
+        historyBuilder.respondWith(HashKVRequest.getDefaultInstance(), response.build());
+        assertValid();
+        historyBuilder.respondWith(
                 HashKVRequest.getDefaultInstance(),
-                answer.setHash(answer.getHash() + 1).build());
-        breaks();
+                response.setHash(response.getHash() + 1).build());
+        assertViolation();
     }
 
     @Test
-    void aSearchThatTakesTooLongIsUndecided() {
+    void searchBeyondItsStepLimitIsUndecided() {
         var history = RandomHistory.history(RandomHistory.Profile.SMALL, 3);
         var linearization = StrictSerializability.check(history, Set.of(), 5);
         assertThat(linearization.isDecided()).isFalse();
@@ -457,22 +469,22 @@ class StrictSerializabilityTest {
     }
 
     @Test
-    void theStorySaysWhatMadeEachRevision() {
+    void linearizationNamesTheCauseOfEachRevision() {
         historyBuilder
-                .does(grant(7, 1))
-                .doesUnseen(put("a", "1").setLease(7).build())
-                .does(put("b", "1").build())
+                .apply(grant(7, 1))
+                .applyWithoutResponse(put("a", "1").setLease(7).build())
+                .apply(put("b", "1").build())
                 .pause(2 * RandomHistory.SECOND)
-                .endsLease(7)
-                .does(get("a"));
-        var linearization = Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK);
+                .expireLease(7)
+                .apply(get("a"));
+        var linearization = Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE);
         assertThat(linearization.revision()).isEqualTo(4);
-        assertThat(linearization.chapter(2).operation())
+        assertThat(linearization.recordAt(2).operation())
                 .isEqualTo(historyBuilder.history().operations().get(1));
-        assertThat(linearization.chapter(3).operation())
+        assertThat(linearization.recordAt(3).operation())
                 .isEqualTo(historyBuilder.history().operations().get(2));
-        assertThat(linearization.chapter(4).operation()).isNull();
-        assertThat(linearization.chapter(4).lease()).isEqualTo(7);
+        assertThat(linearization.recordAt(4).operation()).isNull();
+        assertThat(linearization.recordAt(4).lease()).isEqualTo(7);
         assertThat(linearization.keysAt(3)).hasSize(2);
         assertThat(linearization.keysAt(4)).hasSize(1);
     }

@@ -1,6 +1,5 @@
 package dev.cetera.lab.check;
 
-import static dev.cetera.lab.check.HistoryBuilder.all;
 import static dev.cetera.lab.check.HistoryBuilder.bytes;
 import static dev.cetera.lab.check.HistoryBuilder.compact;
 import static dev.cetera.lab.check.HistoryBuilder.delete;
@@ -8,6 +7,7 @@ import static dev.cetera.lab.check.HistoryBuilder.deleteAll;
 import static dev.cetera.lab.check.HistoryBuilder.get;
 import static dev.cetera.lab.check.HistoryBuilder.progress;
 import static dev.cetera.lab.check.HistoryBuilder.put;
+import static dev.cetera.lab.check.HistoryBuilder.watchAll;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -28,20 +28,20 @@ import org.junit.jupiter.api.Test;
 class WatchGuaranteesTest {
     /// Revisions 2 to 4 are puts, 5 deletes both keys.
     private final HistoryBuilder historyBuilder = new HistoryBuilder()
-            .does(put("a", "1").build())
-            .does(put("b", "2").build())
-            .does(put("a", "3").build())
-            .does(deleteAll())
+            .apply(put("a", "1").build())
+            .apply(put("b", "2").build())
+            .apply(put("a", "3").build())
+            .apply(deleteAll())
             .settled();
 
-    private void isRight() {
-        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
+    private void assertValid() {
+        assertThatCode(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE))
                 .doesNotThrowAnyException();
     }
 
-    private void breaks(String guarantee) {
+    private void assertViolation(String guarantee) {
         assertThatExceptionOfType(Violation.class)
-                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.SLACK))
+                .isThrownBy(() -> Checks.checkOnce(historyBuilder.history(), RandomHistory.TOLERANCE))
                 .satisfies(violation -> assertThat(violation.guarantee())
                         .as(violation.getMessage())
                         .isEqualTo(guarantee));
@@ -56,311 +56,323 @@ class WatchGuaranteesTest {
     }
 
     @Test
-    void everythingInOrderIsRight() {
-        historyBuilder.watch(all(1), created(), events(2), events(3, 4), events(5), progress(5));
-        isRight();
+    void completeOrderedStreamIsValid() {
+        historyBuilder.watch(watchAll(1), created(), events(2), events(3, 4), events(5), progress(5));
+        assertValid();
     }
 
     @Test
-    void anEventThatIsLeftOutIsNoticed() {
-        historyBuilder.watch(all(0), progress(1).setCreated(true), events(2), events(4), events(5));
-        breaks("WatchReliable");
+    void skippedEventIsAViolation() {
+        historyBuilder.watch(watchAll(0), progress(1).setCreated(true), events(2), events(4), events(5));
+        assertViolation("WatchReliable");
     }
 
     @Test
-    void aBeginningThatIsLeftOutIsNoticed() {
-        historyBuilder.watch(all(2), created(), events(3, 4, 5));
-        breaks("WatchResumable");
+    void skippedStartRevisionIsAViolation() {
+        historyBuilder.watch(watchAll(2), created(), events(3, 4, 5));
+        assertViolation("WatchResumable");
     }
 
     @Test
-    void anEndThatIsLeftOutIsNoticedWhenAllHasSettled() {
-        historyBuilder.watch(all(0), progress(1).setCreated(true), events(2), events(3), events(4));
-        breaks("WatchReliable");
+    void missingLastEventInASettledHistoryIsAViolation() {
+        historyBuilder.watch(watchAll(0), progress(1).setCreated(true), events(2), events(3), events(4));
+        assertViolation("WatchReliable");
     }
 
     @Test
-    void aBrokenStreamNeedNotHaveGotEverything() {
-        historyBuilder.legs(
-                historyBuilder.leg(all(2), Watch.End.BROKEN, created(), events(2)),
-                historyBuilder.leg(all(3), Watch.End.HISTORY, created(), events(3), events(4, 5)));
-        isRight();
+    void brokenStreamMayBeIncomplete() {
+        historyBuilder.watchStreams(
+                historyBuilder.watchStream(watchAll(2), Watch.End.DISCONNECTED, created(), events(2)),
+                historyBuilder.watchStream(watchAll(3), Watch.End.STILL_OPEN, created(), events(3), events(4, 5)));
+        assertValid();
     }
 
     @Test
-    void whatTheClientKnewIsNotToldAgainOnTheNextStream() {
-        historyBuilder.legs(
-                historyBuilder.leg(all(2), Watch.End.BROKEN, created(), events(2), events(3)),
-                historyBuilder.leg(all(4), Watch.End.HISTORY, created(), events(3), events(4, 5)));
-        breaks("WatchUnique");
+    void eventRepeatedOnAResumedStreamIsAViolation() {
+        historyBuilder.watchStreams(
+                historyBuilder.watchStream(watchAll(2), Watch.End.DISCONNECTED, created(), events(2), events(3)),
+                historyBuilder.watchStream(watchAll(4), Watch.End.STILL_OPEN, created(), events(3), events(4, 5)));
+        assertViolation("WatchUnique");
     }
 
     @Test
-    void anEventThatComesTwiceIsNoticed() {
-        historyBuilder.watch(all(2), created(), events(2), events(3), events(3), events(4, 5));
-        breaks("WatchUnique");
+    void duplicateEventIsAViolation() {
+        historyBuilder.watch(watchAll(2), created(), events(2), events(3), events(3), events(4, 5));
+        assertViolation("WatchUnique");
     }
 
     @Test
-    void eventsInTheWrongOrderAreNoticed() {
-        historyBuilder.watch(all(2), created(), events(2), events(4), events(3), events(5));
-        breaks("WatchOrdered");
+    void reorderedEventsAreAViolation() {
+        historyBuilder.watch(watchAll(2), created(), events(2), events(4), events(3), events(5));
+        assertViolation("WatchOrdered");
     }
 
     @Test
-    void subRevisionsInTheWrongOrderAreNoticed() {
+    void reorderedSubRevisionsAreAViolation() {
         var swapped = new ArrayList<>(historyBuilder.state().eventsOf(5));
         Collections.reverse(swapped);
-        historyBuilder.watch(all(2), created(), events(2, 3, 4), progress(5).addAllEvents(swapped));
-        breaks("WatchOrdered");
+        historyBuilder.watch(
+                watchAll(2), created(), events(2, 3, 4), progress(5).addAllEvents(swapped));
+        assertViolation("WatchOrdered");
     }
 
     @Test
-    void aRevisionInTwoResponsesIsNoticed() {
-        var both = historyBuilder.state().eventsOf(5);
+    void revisionSplitAcrossResponsesIsAViolation() {
+        var deleteEvents = historyBuilder.state().eventsOf(5);
         historyBuilder.watch(
-                all(2),
+                watchAll(2),
                 created(),
                 events(2, 3, 4),
-                progress(5).addEvents(both.get(0)),
-                progress(5).addEvents(both.get(1)));
-        breaks("WatchAtomic");
+                progress(5).addEvents(deleteEvents.get(0)),
+                progress(5).addEvents(deleteEvents.get(1)));
+        assertViolation("WatchAtomic");
     }
 
     @Test
-    void aRevisionInFragmentsIsRight() {
-        var both = historyBuilder.state().eventsOf(5);
+    void revisionSplitIntoFragmentsIsValid() {
+        var deleteEvents = historyBuilder.state().eventsOf(5);
         historyBuilder.watch(
-                all(2).setFragment(true),
+                watchAll(2).setFragment(true),
                 created(),
                 events(2, 3, 4),
-                progress(5).addEvents(both.get(0)).setFragment(true),
-                progress(5).addEvents(both.get(1)));
-        isRight();
+                progress(5).addEvents(deleteEvents.get(0)).setFragment(true),
+                progress(5).addEvents(deleteEvents.get(1)));
+        assertValid();
     }
 
     @Test
-    void fragmentsWithoutAnEndAreNoticed() {
-        var both = historyBuilder.state().eventsOf(5);
+    void missingLastFragmentIsAViolation() {
+        var deleteEvents = historyBuilder.state().eventsOf(5);
         historyBuilder.watch(
-                all(2).setFragment(true),
+                watchAll(2).setFragment(true),
                 created(),
                 events(2, 3, 4),
-                progress(5).addEvents(both.get(0)).setFragment(true),
-                progress(5).addEvents(both.get(1)).setFragment(true),
+                progress(5).addEvents(deleteEvents.get(0)).setFragment(true),
+                progress(5).addEvents(deleteEvents.get(1)).setFragment(true),
                 progress(5));
-        breaks("WatchAtomic");
+        assertViolation("WatchAtomic");
     }
 
     @Test
-    void halfARevisionIsNoticed() {
-        historyBuilder.watch(all(2), created(), events(2, 3, 4), progress(5).addEvents(historyBuilder.event(5)));
-        breaks("WatchAtomic");
+    void partialRevisionIsAViolation() {
+        historyBuilder.watch(
+                watchAll(2), created(), events(2, 3, 4), progress(5).addEvents(historyBuilder.event(5)));
+        assertViolation("WatchAtomic");
     }
 
     @Test
-    void anEventOfAnotherKeyIsNoticed() {
-        historyBuilder.watch(all(2).setKey(bytes("a")).clearRangeEnd(), created(), events(2), events(3));
-        breaks("WatchFiltered");
+    void eventOutsideTheWatchedRangeIsAViolation() {
+        historyBuilder.watch(watchAll(2).setKey(bytes("a")).clearRangeEnd(), created(), events(2), events(3));
+        assertViolation("WatchFiltered");
     }
 
     @Test
-    void anEventOfAKindThatIsFilteredOutIsNoticed() {
-        historyBuilder.watch(all(2).addFilters(FilterType.NOPUT), created(), events(2), events(5));
-        breaks("WatchFiltered");
+    void eventOfAFilteredTypeIsAViolation() {
+        historyBuilder.watch(watchAll(2).addFilters(FilterType.NOPUT), created(), events(2), events(5));
+        assertViolation("WatchFiltered");
     }
 
     @Test
-    void anEventBelowTheStartIsNoticed() {
-        historyBuilder.watch(all(4), created(), events(3), events(4, 5));
-        breaks("WatchFiltered");
+    void eventBeforeTheStartRevisionIsAViolation() {
+        historyBuilder.watch(watchAll(4), created(), events(3), events(4, 5));
+        assertViolation("WatchFiltered");
     }
 
     @Test
-    void aWrongPreviousValueIsNoticed() {
+    void wrongPrevKvIsAViolation() {
         var event = historyBuilder.event(4).toBuilder();
         event.getPrevKvBuilder().setValue(bytes("2"));
-        historyBuilder.watch(all(2), created(), events(2, 3), progress(4).addEvents(event), events(5));
-        breaks("WatchExact");
+        historyBuilder.watch(watchAll(2), created(), events(2, 3), progress(4).addEvents(event), events(5));
+        assertViolation("WatchExact");
     }
 
     @Test
-    void anOlderPreviousValueIsNoticed() {
-        historyBuilder.does(put("b", "4").build());
-        historyBuilder.does(put("b", "5").build());
-        historyBuilder.does(put("b", "6").build());
+    void outdatedPrevKvIsAViolation() {
+        historyBuilder.apply(put("b", "4").build());
+        historyBuilder.apply(put("b", "5").build());
+        historyBuilder.apply(put("b", "6").build());
         var event = historyBuilder.event(8).toBuilder()
                 .setPrevKv(historyBuilder.event(6).getKv());
-        historyBuilder.watch(all(6), created(), events(6, 7), progress(8).addEvents(event));
-        breaks("WatchExact");
+        historyBuilder.watch(watchAll(6), created(), events(6, 7), progress(8).addEvents(event));
+        assertViolation("WatchExact");
     }
 
     @Test
-    void aMissingPreviousValueIsNoticed() {
+    void missingPrevKvIsAViolation() {
         historyBuilder.watch(
-                all(4),
+                watchAll(4),
                 created(),
                 progress(4).addEvents(historyBuilder.event(4).toBuilder().clearPrevKv()),
                 events(5));
-        breaks("WatchExact");
+        assertViolation("WatchExact");
     }
 
     @Test
-    void aPreviousValueMayBeCompacted() {
-        historyBuilder.does(compact(4));
+    void compactedPrevKvMayBeMissing() {
+        historyBuilder.apply(compact(4));
         historyBuilder.watch(
-                all(4),
+                watchAll(4),
                 created(),
                 progress(4).addEvents(historyBuilder.event(4).toBuilder().clearPrevKv()),
                 events(5));
-        isRight();
+        assertValid();
     }
 
     @Test
-    void anEventThatNeverHappenedIsNoticed() {
-        historyBuilder.does(put("c", "4").build());
+    void inventedEventIsAViolation() {
+        historyBuilder.apply(put("c", "4").build());
         var invented = Event.newBuilder()
                 .setKv(historyBuilder.event(6).getKv().toBuilder().setKey(bytes("d")));
-        historyBuilder.watch(all(6), created(), progress(6).addEvents(invented));
-        breaks("WatchExact");
+        historyBuilder.watch(watchAll(6), created(), progress(6).addEvents(invented));
+        assertViolation("WatchExact");
     }
 
     @Test
-    void progressAheadOfAnEventIsNoticed() {
-        historyBuilder.watch(all(2), created(), events(2, 3), progress(4), events(4), events(5));
-        breaks("WatchBookmarkable");
+    void progressNotificationBeforeItsEventIsAViolation() {
+        historyBuilder.watch(watchAll(2), created(), events(2, 3), progress(4), events(4), events(5));
+        assertViolation("WatchBookmarkable");
     }
 
     @Test
-    void eventsUnderARevisionThatHasNotComeYetAreNoticed() {
-        historyBuilder.watch(all(2), created(), progress(5).addEvents(historyBuilder.event(2)), events(3, 4, 5));
-        breaks("WatchBookmarkable");
+    void headerRevisionAheadOfUndeliveredEventsIsAViolation() {
+        historyBuilder.watch(watchAll(2), created(), progress(5).addEvents(historyBuilder.event(2)), events(3, 4, 5));
+        assertViolation("WatchBookmarkable");
     }
 
     /// One of two deletes with unknown outcome was applied: the one outside the watched range.
     @Test
-    void progressSaysWhichUnknownWriteItWasNot() {
+    void progressNotificationRulesOutAnUnknownWrite() {
         historyBuilder
-                .does(put("a", "4").build())
-                .does(put("b", "5").build())
-                .loses(delete("a"))
-                .doesUnseen(delete("b"))
-                .does(get("c"))
-                .watch(all(6).setKey(bytes("a")).clearRangeEnd(), Watch.End.BROKEN, created(), events(6), progress(8));
-        isRight();
+                .apply(put("a", "4").build())
+                .apply(put("b", "5").build())
+                .dropRequest(delete("a"))
+                .applyWithoutResponse(delete("b"))
+                .apply(get("c"))
+                .watch(
+                        watchAll(6).setKey(bytes("a")).clearRangeEnd(),
+                        Watch.End.DISCONNECTED,
+                        created(),
+                        events(6),
+                        progress(8));
+        assertValid();
     }
 
     @Test
-    void progressBeforeTheBeginningIsNoticed() {
-        historyBuilder.watch(all(5), created(), progress(3), events(5));
-        breaks("WatchBookmarkable");
+    void progressBelowTheStartRevisionIsAViolation() {
+        historyBuilder.watch(watchAll(5), created(), progress(3), events(5));
+        assertViolation("WatchBookmarkable");
     }
 
     @Test
-    void progressAheadOfTheEndIsNoticed() {
-        historyBuilder.watch(all(2), Watch.End.BROKEN, created(), events(2, 3), progress(5));
-        breaks("WatchBookmarkable");
+    void progressPastUndeliveredEventsIsAViolation() {
+        historyBuilder.watch(watchAll(2), Watch.End.DISCONNECTED, created(), events(2, 3), progress(5));
+        assertViolation("WatchBookmarkable");
     }
 
     @Test
-    void aWatchIsCreatedFirst() {
-        historyBuilder.watch(all(2), events(2), events(3, 4, 5));
-        breaks("WatchLifecycle");
+    void eventBeforeTheCreatedResponseIsAViolation() {
+        historyBuilder.watch(watchAll(2), events(2), events(3, 4, 5));
+        assertViolation("WatchLifecycle");
     }
 
     @Test
-    void aWatchIsCreatedOnce() {
-        historyBuilder.watch(all(2), created(), created(), events(2, 3, 4, 5));
-        breaks("WatchLifecycle");
+    void secondCreatedResponseIsAViolation() {
+        historyBuilder.watch(watchAll(2), created(), created(), events(2, 3, 4, 5));
+        assertViolation("WatchLifecycle");
     }
 
     @Test
-    void nothingComesAfterTheEnd() {
+    void eventAfterCancellationIsAViolation() {
         historyBuilder.watch(
-                all(2), Watch.End.CANCELED_BY_CLIENT, created(), progress(5).setCanceled(true), events(2, 3, 4, 5));
-        breaks("WatchLifecycle");
+                watchAll(2),
+                Watch.End.CANCELED_BY_CLIENT,
+                created(),
+                progress(5).setCanceled(true),
+                events(2, 3, 4, 5));
+        assertViolation("WatchLifecycle");
     }
 
     @Test
-    void aMemberCancelsForAReason() {
+    void cancellationWithoutAReasonIsAViolation() {
         historyBuilder.watch(
-                all(2),
+                watchAll(2),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
                 events(2),
                 progress(0).setCanceled(true));
-        breaks("WatchLifecycle");
+        assertViolation("WatchLifecycle");
     }
 
     @Test
-    void aRangeWithoutKeysIsCancelledAtOnce() {
+    void emptyRangeMayBeCanceledAtCreation() {
         historyBuilder.watch(
-                all(2).setKey(bytes("b")).setRangeEnd(bytes("a")),
+                watchAll(2).setKey(bytes("b")).setRangeEnd(bytes("a")),
                 Watch.End.CANCELED_BY_MEMBER,
                 created().setCanceled(true).setWatchId(-1));
-        isRight();
+        assertValid();
     }
 
     @Test
-    void aCompactedBeginningIsCancelled() {
-        historyBuilder.does(compact(4));
+    void cancelingACompactedStartRevisionIsValid() {
+        historyBuilder.apply(compact(4));
         historyBuilder.watch(
-                all(2),
+                watchAll(2),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
                 progress(0).setCanceled(true).setCompactRevision(4));
-        isRight();
+        assertValid();
     }
 
     @Test
-    void aWrongCompactedRevisionIsNoticed() {
-        historyBuilder.does(compact(4));
+    void wrongCompactRevisionIsAViolation() {
+        historyBuilder.apply(compact(4));
         historyBuilder.watch(
-                all(2),
+                watchAll(2),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
                 progress(0).setCanceled(true).setCompactRevision(3));
-        breaks("WatchCompaction");
+        assertViolation("WatchCompaction");
     }
 
     @Test
-    void nobodyIsCancelledWhoNeedsNothingThatIsCompacted() {
-        historyBuilder.does(compact(4));
+    void cancelingAWatchAboveTheCompactRevisionIsAViolation() {
+        historyBuilder.apply(compact(4));
         historyBuilder.watch(
-                all(5),
+                watchAll(5),
                 Watch.End.CANCELED_BY_MEMBER,
                 created(),
                 progress(0).setCanceled(true).setCompactRevision(4));
-        breaks("WatchCompaction");
+        assertViolation("WatchCompaction");
     }
 
     @Test
-    void aCompactedBeginningThatIsSkippedIsNoticed() {
-        historyBuilder.does(compact(4));
-        historyBuilder.watch(all(2), created(), events(4, 5));
-        breaks("WatchResumable");
+    void silentlySkippingCompactedEventsIsAViolation() {
+        historyBuilder.apply(compact(4));
+        historyBuilder.watch(watchAll(2), created(), events(4, 5));
+        assertViolation("WatchResumable");
     }
 
     @Test
-    void aCompactedBeginningThatNobodyCancelsIsNoticed() {
-        historyBuilder.watch(all(4), Watch.End.BROKEN, created(), events(4));
-        historyBuilder.does(compact(5));
-        historyBuilder.does(delete("x"));
+    void uncanceledWatchOfACompactedRevisionIsAViolation() {
+        historyBuilder.watch(watchAll(4), Watch.End.DISCONNECTED, created(), events(4));
+        historyBuilder.apply(compact(5));
+        historyBuilder.apply(delete("x"));
         // Another stream shows that the member has not restarted.
-        historyBuilder.watch(all(6), created());
-        historyBuilder.watch(all(2).setKey(bytes("x")).clearRangeEnd(), created());
+        historyBuilder.watch(watchAll(6), created());
+        historyBuilder.watch(watchAll(2).setKey(bytes("x")).clearRangeEnd(), created());
         var history = historyBuilder.history();
-        var lasting = history.watches().getFirst().legs().getFirst();
-        var late = new Watch.TimedResponse(historyBuilder.now() + 1, progress(5).build());
-        var told = new ArrayList<>(lasting.told());
-        told.set(0, new Watch.TimedResponse(0, told.getFirst().response()));
-        told.add(late);
-        var spoiled = CorruptedHistory.told(history, 0, 0, _ -> List.copyOf(told));
+        var unbrokenStream = history.watches().getFirst().streams().getFirst();
+        var lateResponse =
+                new Watch.TimedResponse(historyBuilder.now() + 1, progress(5).build());
+        var responses = new ArrayList<>(unbrokenStream.responses());
+        responses.set(0, new Watch.TimedResponse(0, responses.getFirst().response()));
+        responses.add(lateResponse);
+        var corrupted = CorruptedHistory.withWatchResponses(history, 0, 0, _ -> List.copyOf(responses));
         assertThatExceptionOfType(Violation.class)
                 .isThrownBy(() -> WatchCompaction.check(new ExpectedWatchStream(
-                        spoiled,
-                        StrictSerializability.check(spoiled),
-                        spoiled.watches().getLast(),
+                        corrupted,
+                        StrictSerializability.check(corrupted),
+                        corrupted.watches().getLast(),
                         0)))
                 .satisfies(violation -> assertThat(violation.guarantee()).isEqualTo("WatchCompaction"));
     }
@@ -368,23 +380,23 @@ class WatchGuaranteesTest {
     // Random histories
 
     /// Picks a response of the first watch, which covers all keys. Returns -1 if none has events.
-    private static int anyResponseWithEvents(List<Watch.TimedResponse> told, Random random) {
-        var candidates = IntStream.range(0, told.size())
-                .filter(i -> told.get(i).response().getEventsCount() > 0)
+    private static int randomResponseWithEvents(List<Watch.TimedResponse> responses, Random random) {
+        var candidates = IntStream.range(0, responses.size())
+                .filter(i -> responses.get(i).response().getEventsCount() > 0)
                 .toArray();
         return candidates.length == 0 ? -1 : candidates[random.nextInt(candidates.length)];
     }
 
-    private static void spoils(
+    private static void assertCorruptionIsDetected(
             Function<List<Watch.TimedResponse>, List<Watch.TimedResponse>> change, String... guarantees) {
         for (long seed : Seeds.range(0, 150)) {
             var history = RandomHistory.history(RandomHistory.Profile.SMALL, seed);
-            var told = history.watches().getFirst().legs().getFirst().told();
-            var spoiled = CorruptedHistory.told(history, 0, 0, change);
-            if (!spoiled.watches().getFirst().legs().getFirst().told().equals(told)) {
+            var responses = history.watches().getFirst().streams().getFirst().responses();
+            var corrupted = CorruptedHistory.withWatchResponses(history, 0, 0, change);
+            if (!corrupted.watches().getFirst().streams().getFirst().responses().equals(responses)) {
                 assertThatExceptionOfType(Violation.class)
                         .as("seed %d", seed)
-                        .isThrownBy(() -> Checks.checkOnce(spoiled, RandomHistory.SLACK))
+                        .isThrownBy(() -> Checks.checkOnce(corrupted, RandomHistory.TOLERANCE))
                         .satisfies(violation -> assertThat(violation.guarantee())
                                 .as(violation.getMessage())
                                 .isIn((Object[]) guarantees));
@@ -393,14 +405,14 @@ class WatchGuaranteesTest {
     }
 
     @Test
-    void aResponseThatIsDoubledIsNoticedAnywhere() {
+    void duplicatedResponseIsDetectedInRandomHistories() {
         var random = new Random(1);
-        spoils(
-                told -> {
-                    int which = anyResponseWithEvents(told, random);
-                    var changed = new ArrayList<>(told);
-                    if (which >= 0) {
-                        changed.add(which, told.get(which));
+        assertCorruptionIsDetected(
+                responses -> {
+                    int index = randomResponseWithEvents(responses, random);
+                    var changed = new ArrayList<>(responses);
+                    if (index >= 0) {
+                        changed.add(index, responses.get(index));
                     }
                     return changed;
                 },
@@ -408,18 +420,18 @@ class WatchGuaranteesTest {
     }
 
     @Test
-    void aResponseThatIsDroppedIsNoticedAnywhere() {
+    void droppedResponseIsDetectedInRandomHistories() {
         var random = new Random(2);
-        spoils(
-                told -> {
-                    int which = anyResponseWithEvents(told, random);
+        assertCorruptionIsDetected(
+                responses -> {
+                    int index = randomResponseWithEvents(responses, random);
                     // The last response of a broken stream may have been in flight.
-                    boolean isFollowed = which >= 0
-                            && told.subList(which + 1, told.size()).stream()
+                    boolean isFollowed = index >= 0
+                            && responses.subList(index + 1, responses.size()).stream()
                                     .anyMatch(later -> later.response().getEventsCount() > 0);
-                    var changed = new ArrayList<>(told);
+                    var changed = new ArrayList<>(responses);
                     if (isFollowed) {
-                        changed.remove(which);
+                        changed.remove(index);
                     }
                     return changed;
                 },
@@ -430,14 +442,14 @@ class WatchGuaranteesTest {
     }
 
     @Test
-    void aValueThatIsChangedIsNoticedAnywhere() {
+    void changedValueIsDetectedInRandomHistories() {
         var random = new Random(3);
-        spoils(
-                told -> {
-                    int which = anyResponseWithEvents(told, random);
-                    return which < 0
-                            ? told
-                            : CorruptedHistory.response(told, which, response -> {
+        assertCorruptionIsDetected(
+                responses -> {
+                    int index = randomResponseWithEvents(responses, random);
+                    return index < 0
+                            ? responses
+                            : CorruptedHistory.replaceResponse(responses, index, response -> {
                                 response.getEventsBuilder(0).getKvBuilder().setValue(bytes("spoiled"));
                                 return response;
                             });

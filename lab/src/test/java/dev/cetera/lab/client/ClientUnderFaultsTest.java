@@ -38,14 +38,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// and no lock has two holders.
 @Tag("interop")
 class ClientUnderFaultsTest {
-    private static final Duration SOON = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
     /// Below the 7 s after which a member times out a proposal that was lost with its leader. The callers here
     /// tolerate unknown outcomes.
-    private static final Duration CALL = Duration.ofSeconds(2);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(2);
 
     private static final Duration TTL = Duration.ofSeconds(15);
     private static final int ROUNDS = 4;
-    private static final int STEP = 15;
+    private static final int WRITES_PER_PHASE = 15;
     private static final Key GUARDED = Key.of("guarded");
 
     @RegisterExtension
@@ -57,8 +57,8 @@ class ClientUnderFaultsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("ceteraSeeds")
-    void nothingIsLostOrComesTwiceOnOurMembers(long seed) throws Exception {
-        tryWith(Program.underTest(), seed);
+    void watchesLeasesAndLocksSurviveFaultsOfCeteraMembers(long seed) throws Exception {
+        runWithFaults(Program.underTest(), seed);
     }
 
     static long[] etcdSeeds() {
@@ -67,72 +67,72 @@ class ClientUnderFaultsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("etcdSeeds")
-    void nothingIsLostOrComesTwiceOnEtcdsMembers(long seed) throws Exception {
-        tryWith(Program.etcd(), seed);
+    void watchesLeasesAndLocksSurviveFaultsOfGoMembers(long seed) throws Exception {
+        runWithFaults(Program.etcd(), seed);
     }
 
-    private void tryWith(Program program, long seed) throws Exception {
+    private void runWithFaults(Program program, long seed) throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
         cluster.start(List.of(program, program, program));
         var stop = new AtomicBoolean();
         var failures = new CopyOnWriteArrayList<Throwable>();
         var threads = new ArrayList<Thread>();
         var acknowledged = new AtomicInteger();
-        var locked = new AtomicInteger();
-        var seen = new ConcurrentLinkedQueue<KeyValue>();
-        var guarded = new ConcurrentLinkedQueue<KeyValue>();
+        var lockCount = new AtomicInteger();
+        var watchedKvs = new ConcurrentLinkedQueue<KeyValue>();
+        var guardedKvs = new ConcurrentLinkedQueue<KeyValue>();
         var holders = new AtomicInteger();
 
         var client = client(cluster);
-        var lost = new CopyOnWriteArrayList<EtcdException>();
-        var lease = client.lease().hold(TTL, lost::add);
+        var leaseErrors = new CopyOnWriteArrayList<EtcdException>();
+        var lease = client.lease().hold(TTL, leaseErrors::add);
         var watch = client.watch()
                 .listen(
                         KeyRange.prefix("w/"),
                         WatchOption.DEFAULTS,
-                        batch -> batch.events().forEach(event -> seen.add(event.kv())));
-        var guard = client.watch()
+                        batch -> batch.events().forEach(event -> watchedKvs.add(event.kv())));
+        var guardedWatch = client.watch()
                 .listen(
                         KeyRange.of(GUARDED),
                         WatchOption.DEFAULTS,
-                        batch -> batch.events().forEach(event -> guarded.add(event.kv())));
+                        batch -> batch.events().forEach(event -> guardedKvs.add(event.kv())));
         watch.created().join();
-        guard.created().join();
+        guardedWatch.created().join();
         try {
             threads.add(start(failures, () -> write(client, stop, acknowledged)));
             for (int i = 0; i < 3; i++) {
                 var contender = client(cluster);
-                threads.add(start(failures, () -> lock(contender, stop, holders, locked)));
+                threads.add(start(failures, () -> lock(contender, stop, holders, lockCount)));
             }
-            hurt(cluster, program, new Random(seed), acknowledged, locked, failures);
+            injectFaults(cluster, program, new Random(seed), acknowledged, lockCount, failures);
         } finally {
             stop.set(true);
         }
         for (var thread : threads) {
-            thread.join(SOON.toMillis());
+            thread.join(TIMEOUT.toMillis());
             assertThat(thread.isAlive()).as(thread.getName() + " still runs").isFalse();
         }
         assertThat(failures).isEmpty();
 
-        var there = client.kv().within(SOON).get(KeyRange.prefix("w/"));
-        assertThat(there.count()).isEqualTo(acknowledged.get());
-        Await.await("the watch has seen all", SOON, () -> seen.size() >= there.count());
-        assertThat(seen.stream().map(KeyValue::modRevision)).isSorted().doesNotHaveDuplicates();
-        assertThat(seen.stream().map(KeyValue::key))
+        var stored = client.kv().within(TIMEOUT).get(KeyRange.prefix("w/"));
+        assertThat(stored.count()).isEqualTo(acknowledged.get());
+        Await.await("the watch has seen all", TIMEOUT, () -> watchedKvs.size() >= stored.count());
+        assertThat(watchedKvs.stream().map(KeyValue::modRevision)).isSorted().doesNotHaveDuplicates();
+        assertThat(watchedKvs.stream().map(KeyValue::key))
                 .containsExactlyElementsOf(
-                        there.kvs().stream().map(KeyValue::key).toList());
+                        stored.kvs().stream().map(KeyValue::key).toList());
 
         long writes =
-                client.kv().within(SOON).get(GUARDED).first().orElseThrow().version();
-        Await.await("the watch of the guarded key has seen all", SOON, () -> guarded.size() >= writes);
-        assertThat(guarded).hasSize((int) writes);
+                client.kv().within(TIMEOUT).get(GUARDED).first().orElseThrow().version();
+        Await.await("the watch of the guarded key has seen all", TIMEOUT, () -> guardedKvs.size() >= writes);
+        assertThat(guardedKvs).hasSize((int) writes);
         // A write with a fencing token excludes all lower tokens, so the writes are in token order.
-        assertThat(guarded.stream().map(kv -> Long.parseLong(kv.value().string())))
+        assertThat(guardedKvs.stream().map(kv -> Long.parseLong(kv.value().string())))
                 .isSorted();
 
-        assertThat(lost).isEmpty();
+        assertThat(leaseErrors).isEmpty();
         assertThat(lease.isAlive()).isTrue();
-        assertThat(client.lease().within(SOON).timeToLive(lease.leaseId()).expired())
+        assertThat(client.lease().within(TIMEOUT).timeToLive(lease.leaseId()).expired())
                 .isFalse();
     }
 
@@ -140,7 +140,7 @@ class ClientUnderFaultsTest {
         return evidence.closing(Client.builder()
                 .endpoints(cluster.members().stream().map(Member::endpoint).toList())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
-                .dialTimeout(SOON)
+                .dialTimeout(TIMEOUT)
                 .waitUntilConnected()
                 .connect());
     }
@@ -159,24 +159,24 @@ class ClientUnderFaultsTest {
 
     /// Writes one key after another. Each put is conditional, so it is safe to retry after an unknown outcome.
     private static void write(Client client, AtomicBoolean stop, AtomicInteger acknowledged) {
-        var kv = client.kv().within(CALL);
+        var kv = client.kv().within(CALL_TIMEOUT);
         for (int i = 0; !stop.get(); i++) {
             var key = Key.of("w/%06d".formatted(i));
-            var once = Txn.when(Compare.missing(key)).then(Op.put(key, Value.of("x")));
-            boolean there = false;
-            while (!there) {
+            var putIfAbsent = Txn.when(Compare.missing(key)).then(Op.put(key, Value.of("x")));
+            boolean written = false;
+            while (!written) {
                 try {
-                    kv.commit(once);
-                    there = true;
+                    kv.commit(putIfAbsent);
+                    written = true;
                 } catch (EtcdException e) {
-                    there = false;
+                    written = false;
                 }
             }
             acknowledged.incrementAndGet();
         }
     }
 
-    private static void lock(Client client, AtomicBoolean stop, AtomicInteger holders, AtomicInteger locked) {
+    private static void lock(Client client, AtomicBoolean stop, AtomicInteger holders, AtomicInteger lockCount) {
         try (var session = Session.open(client, TTL)) {
             var mutex = new Mutex(session, "lock");
             while (!stop.get()) {
@@ -187,7 +187,7 @@ class ClientUnderFaultsTest {
                     } finally {
                         holders.decrementAndGet();
                     }
-                    locked.incrementAndGet();
+                    lockCount.incrementAndGet();
                 }
             }
         }
@@ -196,8 +196,10 @@ class ClientUnderFaultsTest {
     private static void guardedWrite(Client client, Mutex.Held held) {
         var token = Value.of(Long.toString(held.fencingToken()));
         try {
-            var answer = client.kv().within(CALL).commit(Txn.when(held.isHeld()).then(Op.put(GUARDED, token)));
-            assertThat(answer.succeeded()).as("the lock is held").isTrue();
+            var response = client.kv()
+                    .within(CALL_TIMEOUT)
+                    .commit(Txn.when(held.isHeld()).then(Op.put(GUARDED, token)));
+            assertThat(response.succeeded()).as("the lock is held").isTrue();
         } catch (EtcdException e) {
             // The outcome is unknown. The watch checks the token if the write was applied.
             assertThat(e.fate()).isNotNull();
@@ -205,44 +207,44 @@ class ClientUnderFaultsTest {
     }
 
     /// Each round kills, freezes or gracefully stops one member, and restores it once the clients have made progress.
-    private static void hurt(
+    private static void injectFaults(
             Cluster cluster,
             Program program,
             Random random,
             AtomicInteger acknowledged,
-            AtomicInteger locked,
+            AtomicInteger lockCount,
             List<Throwable> failures)
             throws Exception {
         var kinds = new ArrayList<>(List.of(0, 1, 2, 1));
         Collections.shuffle(kinds, random);
-        progress("before any fault", acknowledged, locked, failures);
+        awaitProgress("before any fault", acknowledged, lockCount, failures);
         for (int round = 0; round < ROUNDS; round++) {
             var victim = round % 2 == 0 ? cluster.leader() : cluster.member(random.nextInt(3));
             int kind = kinds.get(round);
             switch (kind) {
                 case 0 -> victim.kill();
-                case 1 -> victim.freeze();
+                case 1 -> victim.suspend();
                 default -> victim.terminate();
             }
-            progress("round " + round + " without " + victim.name(), acknowledged, locked, failures);
+            awaitProgress("round " + round + " without " + victim.name(), acknowledged, lockCount, failures);
             if (kind == 1) {
-                victim.thaw();
-                victim.awaitHealthy(SOON);
+                victim.resume();
+                victim.awaitHealthy(TIMEOUT);
             } else {
                 victim.start(program);
             }
-            progress("round " + round + " with all", acknowledged, locked, failures);
+            awaitProgress("round " + round + " with all", acknowledged, lockCount, failures);
         }
     }
 
-    private static void progress(
-            String when, AtomicInteger acknowledged, AtomicInteger locked, List<Throwable> failures) {
-        int writes = acknowledged.get() + STEP;
-        int locks = locked.get() + 2;
+    private static void awaitProgress(
+            String phase, AtomicInteger acknowledged, AtomicInteger lockCount, List<Throwable> failures) {
+        int writes = acknowledged.get() + WRITES_PER_PHASE;
+        int locks = lockCount.get() + 2;
         Await.await(
-                "writes and locks go on, " + when + ", from " + acknowledged + " and " + locked,
-                SOON,
-                () -> !failures.isEmpty() || (acknowledged.get() >= writes && locked.get() >= locks));
+                "writes and locks go on, " + phase + ", from " + acknowledged + " and " + lockCount,
+                TIMEOUT,
+                () -> !failures.isEmpty() || (acknowledged.get() >= writes && lockCount.get() >= locks));
         assertThat(failures).isEmpty();
     }
 }

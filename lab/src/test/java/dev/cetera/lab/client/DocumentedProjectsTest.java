@@ -29,14 +29,14 @@ class DocumentedProjectsTest {
         "junit.md, junit-partition, jetcd-core|maven-resources-plugin",
         "spring-boot.md, spring-boot, .*-webmvc|.*-actuator|cetera-junit|junit-jupiter"
     })
-    void aPageDeclaresWhatItsExampleProjectDoes(String page, String example, String extras) throws Exception {
+    void documentedPomMatchesItsExampleProject(String page, String example, String extras) throws Exception {
         var documented = firstBlock(page, "xml");
-        var built = Files.readString(ROOT.resolve("examples/" + example + "/pom.xml"));
-        var bom = artifacts(built, "/project/dependencyManagement/dependencies/*", "");
+        var examplePom = Files.readString(ROOT.resolve("examples/" + example + "/pom.xml"));
+        var bom = artifacts(examplePom, "/project/dependencyManagement/dependencies/*", "");
         var version = bom.getFirst().split(":", -1)[2];
 
         assertThat(artifacts(documented, ARTIFACTS, ""))
-                .containsExactlyElementsOf(artifacts(built, ARTIFACTS, version).stream()
+                .containsExactlyElementsOf(artifacts(examplePom, ARTIFACTS, version).stream()
                         .filter(artifact -> !artifact.split(":", -1)[1].matches(extras))
                         .toList());
         assertThat(documented)
@@ -57,17 +57,17 @@ class DocumentedProjectsTest {
                 DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(new InputSource(new StringReader(pom)));
         var xpath = XPathFactory.newInstance().newXPath();
         var nodes = (NodeList) xpath.evaluate(selector, document, XPathConstants.NODESET);
-        var found = new ArrayList<String>();
+        var coordinates = new ArrayList<String>();
         for (int i = 0; i < nodes.getLength(); i++) {
             var node = nodes.item(i);
             var version = xpath.evaluate("version", node);
-            found.add(String.join(
+            coordinates.add(String.join(
                     ":",
                     xpath.evaluate("groupId", node),
                     xpath.evaluate("artifactId", node),
                     version.isEmpty() ? defaultVersion : version,
                     xpath.evaluate("scope", node)));
         }
-        return found;
+        return coordinates;
     }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 class EmbeddedMemberTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -33,7 +33,7 @@ class EmbeddedMemberTest {
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
-        try (var member = Cetera.start(config, why -> System.err.println("the member has ended: " + why))) {
+        try (var member = Cetera.start(config, error -> System.err.println("the member has ended: " + error))) {
             member.awaitServing(30_000);
             int port = member.clientAddresses().getFirst().getPort();
             try (var client = Client.connect("http://127.0.0.1:" + port)) {
@@ -41,9 +41,9 @@ class EmbeddedMemberTest {
             }
         }
 
-        try (var again = Cetera.start(config, why -> System.err.println("the member has ended: " + why))) {
-            again.awaitServing(30_000);
-            int port = again.clientAddresses().getFirst().getPort();
+        try (var restarted = Cetera.start(config, error -> System.err.println("the member has ended: " + error))) {
+            restarted.awaitServing(30_000);
+            int port = restarted.clientAddresses().getFirst().getPort();
             try (var client = Client.connect("http://127.0.0.1:" + port)) {
                 assertThat(client.kv()
                                 .get("greeting")
@@ -59,16 +59,18 @@ class EmbeddedMemberTest {
     @Test
     void threeMembersFormAClusterInOneJvm() throws Exception {
         var peerUrls = new TreeMap<String, URI>();
-        var held = new ArrayList<ServerSocket>();
+        var reservedPorts = new ArrayList<ServerSocket>();
         for (var name : List.of("a", "b", "c")) {
-            held.add(evidence.closing(Ports.hold()));
-            peerUrls.put(name, URI.create("http://127.0.0.1:" + held.getLast().getLocalPort()));
+            reservedPorts.add(evidence.closing(Ports.reserve()));
+            peerUrls.put(
+                    name,
+                    URI.create("http://127.0.0.1:" + reservedPorts.getLast().getLocalPort()));
         }
         var members = new ArrayList<Cetera>();
         for (var name : peerUrls.keySet()) {
             var builder = onFreePorts(name).peerUrls(peerUrls.get(name)).release(Release.LATEST);
             peerUrls.forEach(builder::initialMember);
-            held.removeFirst().close();
+            reservedPorts.removeFirst().close();
             members.add(evidence.closing(builder.start(Throwable::printStackTrace)));
         }
         var clients = new ArrayList<Client>();
@@ -76,15 +78,12 @@ class EmbeddedMemberTest {
             clients.add(clientOf(member));
         }
 
-        await(
-                "a put",
-                PATIENCE,
-                () -> clients.get(0).kv().put("k", "v").header().revision() > 0);
+        await("a put", TIMEOUT, () -> clients.get(0).kv().put("k", "v").header().revision() > 0);
         members.getFirst().close();
 
         await(
                 "a get after the first member has closed",
-                PATIENCE,
+                TIMEOUT,
                 () -> clients.get(2).kv().get("k").count() == 1);
     }
 
@@ -111,7 +110,7 @@ class EmbeddedMemberTest {
     }
 
     private Client clientOf(Cetera member) throws Exception {
-        member.awaitServing(PATIENCE.toMillis());
+        member.awaitServing(TIMEOUT.toMillis());
         return evidence.closing(Client.connect(
                 "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort()));
     }

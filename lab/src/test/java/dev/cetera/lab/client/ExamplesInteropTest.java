@@ -58,33 +58,33 @@ class ExamplesInteropTest {
 
     @BeforeAll
     static void publish() throws Exception {
-        var users = System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository");
-        linkEntries(Path.of(users), in("local"), "dev");
-        linkEntries(Path.of(users, "dev"), in("local/dev"), "cetera");
-        copySources(ROOT, in("sources"));
+        var userRepository = System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository");
+        linkEntries(Path.of(userRepository), workPath("local"), "dev");
+        linkEntries(Path.of(userRepository, "dev"), workPath("local/dev"), "cetera");
+        copySources(ROOT, workPath("sources"));
         for (var module : PUBLISHED) {
             if (!DOCUMENTED.contains(module)) {
-                skipJavadoc(in("sources/" + module + "/pom.xml"));
+                skipJavadoc(workPath("sources/" + module + "/pom.xml"));
             }
         }
         var _ = maven(
-                in("sources"),
+                workPath("sources"),
                 Map.of(),
                 "--threads=2",
                 "--projects=!lab",
                 "-Prelease",
                 "-Dquick",
                 "-Dmaven.test.skip",
-                "-DaltDeploymentRepository=files::" + in("deployed").toUri(),
+                "-DaltDeploymentRepository=files::" + workPath("deployed").toUri(),
                 "deploy");
         // The examples must not depend on it.
-        Files.move(in("sources"), in("moved"));
+        Files.move(workPath("sources"), workPath("moved"));
     }
 
     @Test
     void everyDeployedJarHasSourcesJavadocAndAnEntryInTheBom() throws IOException {
         var expected = Stream.concat(PUBLISHED.stream(), Stream.of("bom", "parent"));
-        assertThat(in("deployed/dev/cetera").toFile().list())
+        assertThat(workPath("deployed/dev/cetera").toFile().list())
                 .containsExactlyInAnyOrderElementsOf(
                         expected.map(name -> "cetera-" + name).toList());
         var bom = Files.readString(deployed("bom", ".pom"));
@@ -103,7 +103,7 @@ class ExamplesInteropTest {
 
     @Test
     void serviceDiscoveryFailsOverOnAnEmbeddedMember() throws Exception {
-        var listing = in("class-path");
+        var listing = workPath("class-path");
         var plugin = "org.apache.maven.plugins:maven-dependency-plugin:"
                 + fromRootPom("maven-dependency-plugin</artifactId>\\s*<version>([^<]+)");
 
@@ -123,8 +123,8 @@ class ExamplesInteropTest {
         var classPath = Stream.of(Files.readString(listing).strip().split(File.pathSeparator, -1))
                 .map(Path::of)
                 .toList();
-        var own = classPath.stream().filter(jar -> jar.startsWith(in("local/dev/cetera")));
-        assertThat(Linkage.unresolvedReferences(own.collect(Collectors.toSet()), classPath, ".*"))
+        var ceteraJars = classPath.stream().filter(jar -> jar.startsWith(workPath("local/dev/cetera")));
+        assertThat(Linkage.unresolvedReferences(ceteraJars.collect(Collectors.toSet()), classPath, ".*"))
                 .isEmpty();
     }
 
@@ -158,7 +158,7 @@ class ExamplesInteropTest {
 
     /// Copies an example, and adds the root POM's profile with Error Prone to it.
     private static Path example(String name) throws IOException {
-        var project = in(name);
+        var project = workPath(name);
         copySources(ROOT.resolve("examples").resolve(name), project);
         copySources(ROOT.resolve(".mvn"), project.resolve(".mvn"));
         var profile = fromRootPom("(?s)(<profile>\\s*<id>analysis</id>.*?</profile>)");
@@ -182,16 +182,16 @@ class ExamplesInteropTest {
     }
 
     private static String fromRootPom(String pattern) throws IOException {
-        var found = Pattern.compile(pattern).matcher(Files.readString(ROOT.resolve("pom.xml")));
-        return found.results().findFirst().orElseThrow().group(1);
+        var matcher = Pattern.compile(pattern).matcher(Files.readString(ROOT.resolve("pom.xml")));
+        return matcher.results().findFirst().orElseThrow().group(1);
     }
 
-    private static Path in(String name) {
+    private static Path workPath(String name) {
         return evidence.directory().resolve(name);
     }
 
     private static Path deployed(String name, String suffix) throws IOException {
-        try (var files = Files.walk(in("deployed/dev/cetera/cetera-" + name))) {
+        try (var files = Files.walk(workPath("deployed/dev/cetera/cetera-" + name))) {
             return files.filter(file -> file.toString().matches(".*\\d" + Pattern.quote(suffix)))
                     .findAny()
                     .orElseThrow(() -> new AssertionError("cetera-" + name + " has no " + suffix));
@@ -235,7 +235,7 @@ class ExamplesInteropTest {
     /// Runs Maven on this JDK, expects success and returns the output.
     private static String maven(Path project, Map<String, String> environment, String... arguments)
             throws IOException, InterruptedException {
-        var command = new ArrayList<>(List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + in("local")));
+        var command = new ArrayList<>(List.of("mvn", "-B", "-ntp", "-Dmaven.repo.local=" + workPath("local")));
         command.addAll(List.of(arguments));
         var log = Files.createTempFile(evidence.directory(), "maven-", ".log");
         var builder = new ProcessBuilder(command)
@@ -245,7 +245,10 @@ class ExamplesInteropTest {
         builder.environment().keySet().removeIf(name -> name.matches("MAVEN_(PROJECT)?BASEDIR|CETERA_(JAVA_)?HOME"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         builder.environment()
-                .merge("MAVEN_OPTS", "-XX:TieredStopAtLevel=1 -XX:+UseParallelGC", (given, own) -> given + " " + own);
+                .merge(
+                        "MAVEN_OPTS",
+                        "-XX:TieredStopAtLevel=1 -XX:+UseParallelGC",
+                        (existing, added) -> existing + " " + added);
         builder.environment().putAll(environment);
         var process = builder.start();
         try {

@@ -27,138 +27,139 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Requests that reach the member after the client has abandoned them.
 @Tag("interop")
 class LateRequestTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private Member started(Program program) throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "solo"));
+    private Member startMember(Program program) throws Exception {
+        var member = evidence.closing(Member.create(evidence.directory(), "solo"));
         member.start(program);
         return member;
     }
 
-    private StallingProxy before(Member member) throws Exception {
+    private StallingProxy proxyFor(Member member) throws Exception {
         return evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
     }
 
     /// Returns a client that detects a stalled connection quickly.
-    private Client reaching(StallingProxy water) {
+    private Client connectThrough(StallingProxy proxy) {
         return evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
+                .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
-                .dialTimeout(SOON)
+                .dialTimeout(TIMEOUT)
                 .waitUntilConnected()
                 .connect());
     }
 
     @Test
-    void aLateRequestForAPlaceTakesNoneOnOurMember() throws Exception {
-        aLateRequestForAPlaceTakesNone(Program.underTest());
+    void delayedLockOrCampaignRequestLeavesNoKeyOnCetera() throws Exception {
+        assertDelayedRequestLeavesNoKey(Program.underTest());
     }
 
     @Test
-    void aLateRequestForAPlaceTakesNoneOnEtcdsMember() throws Exception {
-        aLateRequestForAPlaceTakesNone(Program.etcd());
+    void delayedLockOrCampaignRequestLeavesNoKeyOnEtcd() throws Exception {
+        assertDelayedRequestLeavesNoKey(Program.etcd());
     }
 
-    private void aLateRequestForAPlaceTakesNone(Program program) throws Exception {
-        var member = started(program);
-        var water = before(member);
-        var client = reaching(water);
+    private void assertDelayedRequestLeavesNoKey(Program program) throws Exception {
+        var member = startMember(program);
+        var proxy = proxyFor(member);
+        var client = connectThrough(proxy);
         var direct = evidence.closing(Client.connect(member.endpoint()));
-        try (var session = Session.open(client, SOON)) {
+        try (var session = Session.open(client, TIMEOUT)) {
             var mutex = new Mutex(session, "m");
             mutex.lock().unlock(); // warm-up, so that the next request creates the lock key
-            water.stand();
+            proxy.stall();
             mutex.lock().unlock();
-            water.flow(SOON);
+            proxy.resume(TIMEOUT);
             assertThat(direct.kv().get(KeyRange.prefix("m/")).kvs()).isEmpty();
             assertThat(mutex.tryLock()).isPresent();
 
             var election = new Election("e");
             election.campaign(session, Value.of("1")).resign();
-            water.stand();
+            proxy.stall();
             election.campaign(session, Value.of("2")).resign();
-            water.flow(SOON);
+            proxy.resume(TIMEOUT);
             assertThat(election.leader(direct)).isEmpty();
         }
         assertThat(direct.lease().leases().ids()).isEmpty();
     }
 
     @Test
-    void aLateProclamationReplacesNoNewerOne() throws Exception {
-        var member = started(Program.underTest());
-        var water = before(member);
-        var client = reaching(water);
+    void delayedProclaimDoesNotOverwriteANewerOne() throws Exception {
+        var member = startMember(Program.underTest());
+        var proxy = proxyFor(member);
+        var client = connectThrough(proxy);
         var direct = evidence.closing(Client.connect(member.endpoint()));
-        try (var session = Session.open(client, SOON)) {
+        try (var session = Session.open(client, TIMEOUT)) {
             var election = new Election("e");
             var leader = election.campaign(session, Value.of("1"));
-            water.stand();
+            proxy.stall();
             leader.proclaim(Value.of("2"));
             leader.proclaim(Value.of("3"));
-            water.flow(SOON);
+            proxy.resume(TIMEOUT);
             assertThat(election.leader(direct).orElseThrow().value().string()).isEqualTo("3");
         }
     }
 
     @Test
-    void whoeverWaitsForALockOutlivesTheHistoryOfIt() throws Exception {
-        var member = started(Program.underTest());
-        var water = before(member);
-        var client = reaching(water);
+    void lockWaiterSurvivesCompactionWhileDisconnected() throws Exception {
+        var member = startMember(Program.underTest());
+        var proxy = proxyFor(member);
+        var client = connectThrough(proxy);
         var direct = evidence.closing(Client.connect(member.endpoint()));
-        try (var owner = Session.open(direct, SOON);
-                var waiter = Session.open(client, SOON)) {
+        try (var owner = Session.open(direct, TIMEOUT);
+                var waiter = Session.open(client, TIMEOUT)) {
             var held = new Mutex(owner, "m").lock();
-            var waiting = CompletableFuture.supplyAsync(() -> new Mutex(waiter, "m").lock());
+            var future = CompletableFuture.supplyAsync(() -> new Mutex(waiter, "m").lock());
             Await.await(
                     "two in the queue",
-                    SOON,
+                    TIMEOUT,
                     () -> direct.kv().get(KeyRange.prefix("m/")).count() == 2);
-            water.cut();
+            proxy.stallBothDirections();
             held.unlock();
             direct.kv().put("x", "1");
             direct.kv().compact(direct.kv().put("x", "2").header().revision());
-            waiting.get(30, TimeUnit.SECONDS).unlock();
+            future.get(30, TimeUnit.SECONDS).unlock();
         }
     }
 
     @Test
-    void whoeverWaitsAtABarrierOutlivesTheHistoryOfIt() throws Exception {
-        var member = started(Program.underTest());
-        var water = before(member);
-        var client = reaching(water);
+    void barrierWaiterSurvivesCompactionWhileDisconnected() throws Exception {
+        var member = startMember(Program.underTest());
+        var proxy = proxyFor(member);
+        var client = connectThrough(proxy);
         var direct = evidence.closing(Client.connect(member.endpoint()));
-        try (var early = Session.open(client, SOON);
-                var late = Session.open(direct, SOON)) {
-            var waiting = CompletableFuture.runAsync(() -> new DoubleBarrier(early, "d", 2).enter());
-            Await.await("one waits", SOON, () -> member.get("/metrics").body().contains("mvcc_watcher_total 1"));
-            water.cut();
-            new DoubleBarrier(late, "d", 2).enter();
+        try (var firstSession = Session.open(client, TIMEOUT);
+                var secondSession = Session.open(direct, TIMEOUT)) {
+            var future = CompletableFuture.runAsync(() -> new DoubleBarrier(firstSession, "d", 2).enter());
+            Await.await(
+                    "one waits", TIMEOUT, () -> member.get("/metrics").body().contains("mvcc_watcher_total 1"));
+            proxy.stallBothDirections();
+            new DoubleBarrier(secondSession, "d", 2).enter();
             direct.kv().put("x", "1");
             direct.kv().compact(direct.kv().put("x", "2").header().revision());
-            waiting.get(30, TimeUnit.SECONDS);
+            future.get(30, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void aLateWriteIsOfUnknownFateToWhomGaveItUp() throws Exception {
-        var member = started(Program.underTest());
-        var water = before(member);
+    void timedOutWriteHasUnknownOutcomeAndMayApplyLater() throws Exception {
+        var member = startMember(Program.underTest());
+        var proxy = proxyFor(member);
         var client = evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
-                .dialTimeout(SOON)
+                .endpoints(proxy.endpoint())
+                .dialTimeout(TIMEOUT)
                 .waitUntilConnected()
                 .connect());
-        water.stand();
+        proxy.stall();
         var failure = catchThrowableOfType(
                 DeadlineException.class,
                 () -> client.kv().within(Duration.ofMillis(300)).put("a", "1"));
         assertThat(failure.fate()).isEqualTo(EtcdException.Fate.UNKNOWN);
         client.close();
-        water.flow(SOON);
+        proxy.resume(TIMEOUT);
         try (var direct = Client.connect(member.endpoint())) {
             assertThat(direct.kv().get("a").count()).isEqualTo(1);
         }

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// authentication on.
 @Tag("interop")
 class LeaderlessMemberInteropTest {
-    private static final Duration SOON = Cluster.PATIENCE;
+    private static final Duration TIMEOUT = Cluster.WAIT_TIMEOUT;
     private static final String PREFIX = "watched/by/every/member/";
 
     @RegisterExtension
@@ -60,57 +60,61 @@ class LeaderlessMemberInteropTest {
 
     @ParameterizedTest
     @MethodSource("programs")
-    void callsAndStreamsUseTheOtherMembers(String name) throws Exception {
+    void callsAndStreamsFailOverFromALeaderlessMember(String name) throws Exception {
         var program = Program.underTest(name);
-        var cluster = evidence.closing(Cluster.behind(evidence.closing(network), evidence.directory(), 3, List.of()));
-        cluster.start(List.of(program, program, program)).introduce(network);
+        var cluster =
+                evidence.closing(Cluster.withProxies(evidence.closing(network), evidence.directory(), 3, List.of()));
+        cluster.start(List.of(program, program, program)).registerIds(network);
         var leader = cluster.leader();
         var victim = cluster.others(leader).getFirst();
         long victimId = cluster.status(victim).getHeader().getMemberId();
-        var all = Stream.concat(Stream.of(victim), cluster.others(victim).stream())
+        var endpoints = Stream.concat(Stream.of(victim), cluster.others(victim).stream())
                 .map(Member::endpoint)
                 .toList();
         enableAuth(leader);
-        var majority = connect(all.subList(1, 3));
-        var proxied = connect(List.of(startProxy(all)));
+        var majority = connect(endpoints.subList(1, 3));
+        var proxied = connect(List.of(startProxy(endpoints)));
 
         // The streams open on the victim, because the client has no other endpoint yet.
-        var client = connect(all.subList(0, 1));
-        var seen = new CopyOnWriteArrayList<KeyValue>();
-        watch(client, PREFIX, seen).created().join();
-        var seenByProxy = watchThroughProxy(proxied, victimId);
+        var client = connect(endpoints.subList(0, 1));
+        var watchedKvs = new CopyOnWriteArrayList<KeyValue>();
+        watch(client, PREFIX, watchedKvs).created().join();
+        var proxyWatchedKvs = watchThroughProxy(proxied, victimId);
         var session = evidence.closing(Session.open(client, Duration.ofSeconds(15)));
-        var holder = evidence.closing(Session.open(majority, SOON));
+        var holder = evidence.closing(Session.open(majority, TIMEOUT));
         var held = new Mutex(holder, "lock").lock();
         var locked = CompletableFuture.runAsync(
                 () -> new Mutex(session, "lock").lock().close(), Thread::startVirtualThread);
-        await("a waiter", SOON, () -> majority.kv().get(KeyRange.prefix("lock")).count() == 2);
+        await(
+                "a waiter",
+                TIMEOUT,
+                () -> majority.kv().get(KeyRange.prefix("lock")).count() == 2);
         majority.kv().put(PREFIX + "before", "");
-        await("the first event", SOON, () -> seen.size() == 1 && seenByProxy.size() == 1);
+        await("the first event", TIMEOUT, () -> watchedKvs.size() == 1 && proxyWatchedKvs.size() == 1);
 
-        var balanced = connect(all);
-        await("all are connected", SOON, () -> balanced.connectedEndpoints().equals(all));
-        all.forEach(_ -> balanced.kv().get("k")); // any login happens before the partition
+        var balanced = connect(endpoints);
+        await("all are connected", TIMEOUT, () -> balanced.connectedEndpoints().equals(endpoints));
+        endpoints.forEach(_ -> balanced.kv().get("k")); // any login happens before the partition
 
         isolate(cluster, victim);
         // Reads and writes go to each member, before the victim has noticed the partition. A retry also advances the
         // round-robin, so one write per member could miss the victim.
-        var reads = all.stream().map(_ -> balanced.kv().async().get("k")).toList();
-        var writes = IntStream.range(0, 4 * all.size())
+        var reads = endpoints.stream().map(_ -> balanced.kv().async().get("k")).toList();
+        var writes = IntStream.range(0, 4 * endpoints.size())
                 .mapToObj(key -> balanced.kv().async().put("in doubt " + key, ""))
                 .toList();
-        client.endpoints(all);
+        client.endpoints(endpoints);
         majority.kv().put(PREFIX + "during", "");
         held.close();
 
-        await("the second event", SOON, () -> seen.size() == 2 && seenByProxy.size() == 2);
+        await("the second event", TIMEOUT, () -> watchedKvs.size() == 2 && proxyWatchedKvs.size() == 2);
         assertThat(reads).allMatch(read -> read.join().header().memberId() != victimId);
         assertThatThrownBy(() -> writes.forEach(CompletableFuture::join))
                 .cause()
                 .isInstanceOfSatisfying(
                         ConnectionException.class, e -> assertThat(e.fate()).isEqualTo(EtcdException.Fate.UNKNOWN));
-        assertThat(locked).succeedsWithin(SOON);
-        var callers = List.of(client, proxied, connect(all));
+        assertThat(locked).succeedsWithin(TIMEOUT);
+        var callers = List.of(client, proxied, connect(endpoints));
         for (int i = 0; i < 9; i++) {
             var kv = callers.get(i % 3).kv();
             assertThat(kv.put(PREFIX + i, "").header().memberId()).isNotEqualTo(victimId);
@@ -118,31 +122,34 @@ class LeaderlessMemberInteropTest {
         }
         assertThat(client.lease().keepAliveOnce(session.leaseId()).header().memberId())
                 .isNotEqualTo(victimId);
-        assertThat(putWithCeteractl(all)).isEqualTo("OK\n");
+        assertThat(putWithCeteractl(endpoints)).isEqualTo("OK\n");
 
         // No member has a leader.
         isolate(cluster, leader);
-        await("no leader", SOON, () -> cluster.members().stream().allMatch(LeaderlessMemberInteropTest::hasNoLeader));
+        await(
+                "no leader",
+                TIMEOUT,
+                () -> cluster.members().stream().allMatch(LeaderlessMemberInteropTest::hasNoLeader));
         for (var caller : callers) {
-            var found = caller.kv().get(KeyRange.of(PREFIX + "before"), GetOption.DEFAULTS.withSerializable());
-            assertThat(found.count()).isEqualTo(1);
+            var response = caller.kv().get(KeyRange.of(PREFIX + "before"), GetOption.DEFAULTS.withSerializable());
+            assertThat(response.count()).isEqualTo(1);
         }
 
         network.heal();
         for (var caller : callers) {
             await(
                     "the member is used again",
-                    SOON,
+                    TIMEOUT,
                     () -> caller.kv().get("k").header().memberId() == victimId);
         }
-        await("all events", SOON, () -> {
+        await("all events", TIMEOUT, () -> {
             var stored = majority.kv().get(KeyRange.prefix(PREFIX)).kvs();
             assertThat(stored).allMatch(kv -> kv.version() == 1, "written once");
-            return Stream.of(seen, seenByProxy)
+            return Stream.of(watchedKvs, proxyWatchedKvs)
                     .allMatch(events -> events.size() == stored.size() && events.containsAll(stored));
         });
-        assertThat(seen.stream().map(KeyValue::modRevision)).isSorted();
-        assertThat(seenByProxy).isEqualTo(seen);
+        assertThat(watchedKvs.stream().map(KeyValue::modRevision)).isSorted();
+        assertThat(proxyWatchedKvs).isEqualTo(watchedKvs);
         assertThat(session.isAlive()).isTrue();
         assertThat(proxyFailures).isEmpty();
     }
@@ -178,7 +185,7 @@ class LeaderlessMemberInteropTest {
 
     private static void enableAuth(Member member) {
         try (var client = Client.connect(member.endpoint())) {
-            var auth = client.auth().within(SOON);
+            var auth = client.auth().within(TIMEOUT);
             auth.addUser("root", "secret");
             auth.addRole("root");
             auth.grantRole("root", "root");
@@ -190,8 +197,8 @@ class LeaderlessMemberInteropTest {
         return evidence.closing(Client.builder()
                 .endpoints(endpoints)
                 .login("root", "secret")
-                .dialTimeout(SOON)
-                .timeout(SOON)
+                .dialTimeout(TIMEOUT)
+                .timeout(TIMEOUT)
                 .connect());
     }
 
@@ -206,21 +213,21 @@ class LeaderlessMemberInteropTest {
         return "127.0.0.1:" + proxy.address().getPort();
     }
 
-    private static Watching watch(Client client, String prefix, List<KeyValue> seen) {
+    private static Watching watch(Client client, String prefix, List<KeyValue> watchedKvs) {
         return client.watch()
                 .listen(
                         KeyRange.prefix(prefix),
                         WatchOption.DEFAULTS,
-                        batch -> batch.events().forEach(event -> seen.add(event.kv())));
+                        batch -> batch.events().forEach(event -> watchedKvs.add(event.kv())));
     }
 
     /// Opens watches, with different ranges so that they share nothing, until the proxy places one on the member.
     private static List<KeyValue> watchThroughProxy(Client proxied, long memberId) {
         for (int length = PREFIX.length(); length > 0; length--) {
-            var seen = new CopyOnWriteArrayList<KeyValue>();
-            var watch = watch(proxied, PREFIX.substring(0, length), seen);
+            var watchedKvs = new CopyOnWriteArrayList<KeyValue>();
+            var watch = watch(proxied, PREFIX.substring(0, length), watchedKvs);
             if (watch.created().join().memberId() == memberId) {
-                return seen;
+                return watchedKvs;
             }
             watch.close();
         }

@@ -43,39 +43,39 @@ import org.junit.jupiter.params.provider.EnumSource;
 /// A leasing client serves owned keys from its cache and is never stale, against Cetera and against Go etcd.
 @Tag("interop")
 class LeasingTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
-    private static final Duration AT_ONCE = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(5);
     private static final Key K = Key.of("k");
 
     @RegisterExtension
     static final Evidence EVIDENCE = new Evidence();
 
-    private static final Map<Whose, Member> SHARED = new EnumMap<>(Whose.class);
+    private static final Map<Server, Member> SHARED = new EnumMap<>(Server.class);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     /// The server implementation.
-    enum Whose {
-        OURS,
-        ETCDS;
+    enum Server {
+        CETERA,
+        ETCD;
 
         Program program() {
-            return this == OURS ? Program.underTest() : Program.etcd();
+            return this == CETERA ? Program.underTest() : Program.etcd();
         }
     }
 
-    private Member started(Whose whose) throws IOException, InterruptedException {
-        return evidence.closing(Member.in(evidence.directory(), "solo")).start(whose.program());
+    private Member startMember(Server server) throws IOException, InterruptedException {
+        return evidence.closing(Member.create(evidence.directory(), "solo")).start(server.program());
     }
 
     /// Returns an emptied member that is shared by the tests that leave it running.
-    private Member shared(Whose whose) throws IOException, InterruptedException {
-        var member = SHARED.get(whose);
+    private Member sharedMember(Server server) throws IOException, InterruptedException {
+        var member = SHARED.get(server);
         if (member == null) {
-            member = EVIDENCE.closing(Member.in(EVIDENCE.directory(), "shared-" + whose))
-                    .start(whose.program());
-            SHARED.put(whose, member);
+            member = EVIDENCE.closing(Member.create(EVIDENCE.directory(), "shared-" + server))
+                    .start(server.program());
+            SHARED.put(server, member);
         }
         client(member).kv().delete(KeyRange.all());
         return member;
@@ -90,19 +90,19 @@ class LeasingTest {
     }
 
     private static String text(KV kv, String key) {
-        return kv.get(key).first().map(each -> each.value().string()).orElse("");
+        return kv.get(key).first().map(keyValue -> keyValue.value().string()).orElse("");
     }
 
     @ParameterizedTest
     @EnumSource
-    void whatIsOwnedIsAnsweredWithoutAMember(Whose whose) throws Exception {
-        var member = started(whose);
+    void ownedKeysAreServedFromTheCacheWithoutAMember(Server server) throws Exception {
+        var member = startMember(server);
         var client = client(member);
         client.kv().put("k", "abc");
-        var kv = leasing(client).kv().within(AT_ONCE);
+        var kv = leasing(client).kv().within(SHORT_TIMEOUT);
         kv.get(KeyRange.of("k"), GetOption.DEFAULTS.withKeysOnly());
         kv.get("absent");
-        var questions = List.<Op>of(
+        var reads = List.<Op>of(
                 Op.get("k"),
                 Op.get("absent"),
                 Op.get(KeyRange.of("k"), GetOption.DEFAULTS.withKeysOnly()),
@@ -115,49 +115,49 @@ class LeasingTest {
                 Op.get(KeyRange.of("k"), GetOption.DEFAULTS.withModRevisions(0, 1)),
                 Op.get(KeyRange.of("k"), GetOption.DEFAULTS.withCreateRevisions(3, 0)),
                 Op.get(KeyRange.of("k"), GetOption.DEFAULTS.withCreateRevisions(1, 9)),
-                asked(Compare.value(K).equalTo("abc")),
-                asked(Compare.value(K).greaterThan(Value.of("abb"))),
-                asked(Compare.value(K).lessThan(Value.of("abc"))),
-                asked(Compare.value(K).notEqualTo(Value.of("abc"))),
-                asked(Compare.value(Key.of("absent")).notEqualTo(Value.of("abc"))),
-                asked(Compare.missing(Key.of("absent"))),
-                asked(Compare.createRevision(K).equalTo(2)),
-                asked(Compare.modRevision(K).greaterThan(2)),
-                asked(Compare.lease(K).equalTo(0)),
-                asked(Compare.version(K).equalTo(1), Compare.version(K).lessThan(1)),
+                readTxn(Compare.value(K).equalTo("abc")),
+                readTxn(Compare.value(K).greaterThan(Value.of("abb"))),
+                readTxn(Compare.value(K).lessThan(Value.of("abc"))),
+                readTxn(Compare.value(K).notEqualTo(Value.of("abc"))),
+                readTxn(Compare.value(Key.of("absent")).notEqualTo(Value.of("abc"))),
+                readTxn(Compare.missing(Key.of("absent"))),
+                readTxn(Compare.createRevision(K).equalTo(2)),
+                readTxn(Compare.modRevision(K).greaterThan(2)),
+                readTxn(Compare.lease(K).equalTo(0)),
+                readTxn(Compare.version(K).equalTo(1), Compare.version(K).lessThan(1)),
                 Txn.of(Op.get("k"), Txn.when(Compare.exists(K)).then(Op.get("absent")), Op.get("k")));
-        var expected = questions.stream().map(client.kv()::run).toList();
-        member.freeze();
-        var answers = questions.stream().map(kv::run).toList();
+        var expected = reads.stream().map(client.kv()::run).toList();
+        member.suspend();
+        var responses = reads.stream().map(kv::run).toList();
         // One failed compare on a cached key decides the transaction, regardless of the uncached keys.
-        var decided = kv.commit(Txn.when(Compare.exists(Key.of("unknown")), Compare.missing(K))
+        var txnResponse = kv.commit(Txn.when(Compare.exists(Key.of("unknown")), Compare.missing(K))
                 .then(Op.put("k", "x"))
                 .otherwise(Op.get("k")));
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(100)).get("unknown"))
                 .isInstanceOf(DeadlineException.class);
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(100)).put("unknown", "x"))
                 .isInstanceOf(DeadlineException.class);
-        member.thaw();
-        assertThat(answers)
+        member.resume();
+        assertThat(responses)
                 .usingRecursiveComparison()
                 .ignoringFieldsMatchingRegexes(".*header")
                 .isEqualTo(expected);
-        assertThat(decided.succeeded()).isFalse();
-        assertThat(decided.get(0).first().orElseThrow().value().string()).isEqualTo("abc");
+        assertThat(txnResponse.succeeded()).isFalse();
+        assertThat(txnResponse.get(0).first().orElseThrow().value().string()).isEqualTo("abc");
     }
 
-    private static Txn asked(Compare... compares) {
+    private static Txn readTxn(Compare... compares) {
         return Txn.when(compares).then(Op.get("k")).otherwise(Op.get("absent"), Op.get("k"));
     }
 
     @ParameterizedTest
     @EnumSource
-    void theOwnersWritesAreKept(Whose whose) throws Exception {
-        var member = started(whose);
+    void ownerWritesUpdateTheCache(Server server) throws Exception {
+        var member = startMember(server);
         var client = client(member);
         client.kv().put("k", "abc");
         var leasing = leasing(client);
-        var kv = leasing.kv().within(AT_ONCE);
+        var kv = leasing.kv().within(SHORT_TIMEOUT);
         var keys = List.of("k", "new", "gone", "kept", "nested", "in/1", "in/2");
         keys.forEach(kv::get);
         var put = kv.put(K, Value.of("def"), PutOption.DEFAULTS.withPrevious());
@@ -170,31 +170,31 @@ class LeasingTest {
         kv.put(Key.of("kept"), Value.EMPTY, PutOption.DEFAULTS.keepingValue());
         kv.put("in/1", "1");
         assertThat(kv.delete(KeyRange.prefix("in/")).deleted()).isEqualTo(1);
-        var done = kv.commit(Txn.when(Compare.missing(Key.of("nobody's")))
+        var response = kv.commit(Txn.when(Compare.missing(Key.of("nobody's")))
                 .then(Txn.when(Compare.exists(Key.of("nobody's")))
                         .then(Op.put("k", "not"))
                         .otherwise(Op.put("nested", "1"), Op.get("nested"))));
-        assertThat(done.succeeded()).isTrue();
+        assertThat(response.succeeded()).isTrue();
         assertThat(leasing.size()).isEqualTo(keys.size());
         var expected = keys.stream().map(key -> client.kv().get(key).kvs()).toList();
-        member.freeze();
+        member.suspend();
         assertThat(keys.stream().map(key -> kv.get(key).kvs()).toList()).isEqualTo(expected);
-        assertThat(kv.get("k").header().revision()).isEqualTo(done.header().revision());
+        assertThat(kv.get("k").header().revision()).isEqualTo(response.header().revision());
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(200)).put("k", "perhaps"))
                 .isInstanceOf(DeadlineException.class);
         // The write has an unknown outcome, so the cached value must not be served.
         assertThatThrownBy(() -> kv.within(Duration.ofMillis(200)).get("k")).isInstanceOf(DeadlineException.class);
-        member.thaw();
+        member.resume();
         Await.await(
                 "it is owned again",
-                SOON,
+                TIMEOUT,
                 () -> kv.get("k").kvs().equals(client.kv().get("k").kvs()) && leasing.size() == keys.size());
     }
 
     @ParameterizedTest
     @EnumSource
-    void whatOneWritesAllOthersRead(Whose whose) throws Exception {
-        var client = client(shared(whose));
+    void writeRevokesTheOwnershipOfOtherClients(Server server) throws Exception {
+        var client = client(sharedMember(server));
         var first = leasing(client);
         var second = leasing(client).kv();
         var third = leasing(client).kv();
@@ -208,12 +208,12 @@ class LeasingTest {
         second.delete("k2");
         assertThat(kv.get("k2").count()).isZero();
         assertThat(first.size()).isEqualTo(4);
-        var done = second.commit(Txn.of(
+        var response = second.commit(Txn.of(
                 Txn.of(Op.put("j", "ghi")),
                 Op.put("k", "ghi"),
                 Op.put("k3", "ghi"),
                 Op.delete(KeyRange.prefix("in/"))));
-        assertThat(done.responses()).hasSize(4);
+        assertThat(response.responses()).hasSize(4);
         assertThat(List.of(text(kv, "j"), text(kv, "k"), text(kv, "k3"))).containsOnly("ghi");
         assertThat(kv.get("in/1").count()).isZero();
         // Keys outside the deleted range are still owned.
@@ -242,9 +242,9 @@ class LeasingTest {
 
     @ParameterizedTest
     @EnumSource
-    void whatGoesByItselfOrIsTooMuchIsNotOwned(Whose whose) throws Exception {
-        var client = client(shared(whose));
-        long lease = client.lease().grant(SOON).id();
+    void leasedKeysAndKeysBeyondTheLimitAreNotCached(Server server) throws Exception {
+        var client = client(sharedMember(server));
+        long lease = client.lease().grant(TIMEOUT).id();
         var attached = PutOption.DEFAULTS.withLease(lease);
         long first = client.kv().put(K, Value.of("v"), attached).header().revision();
         var leasing =
@@ -262,9 +262,9 @@ class LeasingTest {
         assertThat(leasing.size()).isEqualTo(2);
         Await.await(
                 "one is given up",
-                SOON,
+                TIMEOUT,
                 () -> !client.kv().get(KeyRange.prefix("leasing/")).kvs().stream()
-                        .map(each -> each.key().string())
+                        .map(keyValue -> keyValue.key().string())
                         .toList()
                         .contains("leasing/2"));
         assertThat(kv.get(KeyRange.of("k"), GetOption.DEFAULTS.withRevision(first))
@@ -275,190 +275,190 @@ class LeasingTest {
     /// The owner sees neither the revocation nor the lease expiry, and must rely on its own clock.
     @ParameterizedTest
     @EnumSource
-    void whoIsCutOffAnswersNothingOnceOthersMayWrite(Whose whose) throws Exception {
-        var member = shared(whose);
-        var water =
+    void partitionedOwnerStopsServingBeforeOthersMayWrite(Server server) throws Exception {
+        var member = sharedMember(server);
+        var proxy =
                 evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         // The client reconnects only after the lease has expired.
-        var cutOff = evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
+        var partitioned = evidence.closing(Client.builder()
+                .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofSeconds(2), Duration.ofSeconds(2))
                 .connect());
         var ttl = LeasingOption.DEFAULTS.withTtl(Duration.ofSeconds(2));
-        var owner = evidence.closing(Leasing.open(cutOff, Key.of("leasing/"), ttl));
+        var owner = evidence.closing(Leasing.open(partitioned, Key.of("leasing/"), ttl));
         var other = leasing(client(member)).kv();
         other.put("k", "old");
         assertThat(text(owner.kv(), "k")).isEqualTo("old");
-        water.cut();
-        var writing = other.async().put("k", "new");
-        var quick = owner.kv().within(Duration.ofMillis(300));
-        int answered = 0;
+        proxy.stallBothDirections();
+        var pendingWrite = other.async().put("k", "new");
+        var shortTimeoutKv = owner.kv().within(Duration.ofMillis(300));
+        int cachedReads = 0;
         try {
             while (true) {
-                boolean written = writing.isDone();
-                assertThat(text(quick, "k")).isEqualTo("old");
-                assertThat(written)
-                        .as("stale value served after the write")
-                        .isFalse();
-                answered++;
+                boolean written = pendingWrite.isDone();
+                assertThat(text(shortTimeoutKv, "k")).isEqualTo("old");
+                assertThat(written).as("stale value served after the write").isFalse();
+                cachedReads++;
             }
         } catch (DeadlineException e) {
-            assertThat(answered).isPositive();
+            assertThat(cachedReads).isPositive();
         }
-        writing.get(30, TimeUnit.SECONDS);
+        pendingWrite.get(30, TimeUnit.SECONDS);
         assertThat(text(owner.kv(), "k")).isEqualTo("new");
-        Await.await("the key is owned again", SOON, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
+        Await.await("the key is owned again", TIMEOUT, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
     }
 
     @ParameterizedTest
-    @EnumSource(names = "OURS")
-    void noRangeIsWrittenBeforeItsOwnersHaveGivenItUp(Whose whose) throws Exception {
-        var member = shared(whose);
-        var water =
+    @EnumSource(names = "CETERA")
+    void rangeDeleteWaitsUntilOwnersReleaseTheirKeys(Server server) throws Exception {
+        var member = sharedMember(server);
+        var proxy =
                 evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var cutOff = evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
+        var partitioned = evidence.closing(Client.builder()
+                .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofSeconds(4), Duration.ofSeconds(2))
                 .connect());
-        var owner = leasing(cutOff).kv();
+        var owner = leasing(partitioned).kv();
         var direct = client(member);
         var other = leasing(direct).kv();
         other.put("k", "old");
         assertThat(text(owner, "k")).isEqualTo("old");
-        water.cut();
+        proxy.stallBothDirections();
         // Long enough for the writer to recheck the owners.
         assertThatThrownBy(() -> other.within(Duration.ofSeconds(3)).delete(KeyRange.prefix("k")))
                 .isInstanceOf(DeadlineException.class);
         assertThat(direct.kv().get("k").count()).isEqualTo(1);
-        assertThat(other.within(SOON).delete(KeyRange.prefix("k")).deleted()).isEqualTo(1);
-        assertThat(owner.within(SOON).get("k").count()).isZero();
+        assertThat(other.within(TIMEOUT).delete(KeyRange.prefix("k")).deleted()).isEqualTo(1);
+        assertThat(owner.within(TIMEOUT).get("k").count()).isZero();
     }
 
     /// The timer and the common pool serve the whole JVM, and a callback may block.
     @ParameterizedTest
-    @EnumSource(names = "OURS")
-    void whoHearsThatTheTimeOfAWriteIsOverDoesNotHoldUpTheTimer(Whose whose) throws Exception {
-        var member = shared(whose);
-        var water =
+    @EnumSource(names = "CETERA")
+    void writeTimeoutCallbackDoesNotRunOnTheCommonPool(Server server) throws Exception {
+        var member = sharedMember(server);
+        var proxy =
                 evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var cutOff = evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
+        var partitioned = evidence.closing(Client.builder()
+                .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .connect());
-        var owner = leasing(cutOff).kv();
+        var owner = leasing(partitioned).kv();
         var other = leasing(client(member)).kv();
         owner.get("k");
-        water.cut();
+        proxy.stallBothDirections();
         var thread = other.within(Duration.ofMillis(500))
                 .async()
                 .put("k", "new")
-                .handle((done, failure) -> Thread.currentThread().getName());
+                .handle((response, failure) -> Thread.currentThread().getName());
         assertThat(thread.get(30, TimeUnit.SECONDS)).doesNotStartWith("ForkJoinPool");
     }
 
     @ParameterizedTest
-    @EnumSource(names = "OURS")
-    void aRevocationIsNotMissedWithTheHistoryOfIt(Whose whose) throws Exception {
-        var member = shared(whose);
-        var water =
+    @EnumSource(names = "CETERA")
+    void ownershipRevocationSurvivesCompaction(Server server) throws Exception {
+        var member = sharedMember(server);
+        var proxy =
                 evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
-        var cutOff = evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
+        var partitioned = evidence.closing(Client.builder()
+                .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
                 .connect());
-        var owner = leasing(cutOff);
+        var owner = leasing(partitioned);
         var direct = client(member);
         var other = leasing(direct).kv();
         owner.kv().get("k");
-        water.cut();
-        var writing = other.within(SOON).async().put("k", "new");
-        Await.await("revoked", SOON, () -> text(direct.kv(), "leasing/k").equals("REVOKE"));
+        proxy.stallBothDirections();
+        var pendingWrite = other.within(TIMEOUT).async().put("k", "new");
+        Await.await("revoked", TIMEOUT, () -> text(direct.kv(), "leasing/k").equals("REVOKE"));
         direct.kv().put("x", "1");
         direct.kv().compact(direct.kv().put("x", "2").header().revision());
-        writing.get(30, TimeUnit.SECONDS);
+        pendingWrite.get(30, TimeUnit.SECONDS);
         assertThat(text(owner.kv(), "k")).isEqualTo("new");
     }
 
     /// Timed-out writes reach the member late, between reads of an owned key.
     @ParameterizedTest
-    @EnumSource(names = "OURS")
-    void aLateWriteIsNotHidden(Whose whose) throws Exception {
-        var member = shared(whose);
-        var water =
+    @EnumSource(names = "CETERA")
+    void delayedWriteDoesNotLeaveTheCacheStale(Server server) throws Exception {
+        var member = sharedMember(server);
+        var proxy =
                 evidence.closing(new StallingProxy(URI.create(member.endpoint()).getPort()));
         var client = evidence.closing(Client.builder()
-                .endpoints(water.endpoint())
+                .endpoints(proxy.endpoint())
                 .keepAlive(Duration.ofMillis(500), Duration.ofSeconds(1))
-                .dialTimeout(SOON)
+                .dialTimeout(TIMEOUT)
                 .waitUntilConnected()
                 .connect());
         var owner = leasing(client);
         var direct = client(member).kv();
         for (Op write : List.<Op>of(Op.put("k", "late"), Op.delete(KeyRange.prefix("k")))) {
             owner.kv().put("k", "early");
-            Await.await("it is owned", SOON, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
-            water.stand();
+            Await.await("it is owned", TIMEOUT, () -> owner.kv().get("k").count() == 1 && owner.size() == 1);
+            proxy.stall();
             assertThatThrownBy(() -> owner.kv().within(Duration.ofMillis(200)).run(write))
                     .isInstanceOf(DeadlineException.class);
-            Await.await("it is known again", SOON, () -> text(owner.kv(), "k").equals(text(direct, "k")));
-            water.flow(SOON);
+            Await.await(
+                    "it is known again", TIMEOUT, () -> text(owner.kv(), "k").equals(text(direct, "k")));
+            proxy.resume(TIMEOUT);
             assertThat(owner.kv().get("k").kvs()).isEqualTo(direct.get("k").kvs());
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void nobodyReadsWhatIsOlderThanWhatAnybodyHasSeen(Whose whose) throws Exception {
-        var member = shared(whose);
+    void concurrentClientsNeverReadStaleRevisions(Server server) throws Exception {
+        var member = sharedMember(server);
         int keys = 3;
-        var seen = new AtomicLongArray(keys);
+        var maxRevisions = new AtomicLongArray(keys);
         var fromCache = new AtomicLong();
-        var all = new ArrayList<CompletableFuture<Void>>();
+        var futures = new ArrayList<CompletableFuture<Void>>();
         var clients = List.of(client(member), client(member), client(member));
         for (int i = 0; i < 6; i++) {
             var random = new Random(i);
             var leasing = i < 3 ? leasing(clients.get(i)) : null;
             // Half of the threads share a leasing client with another.
-            all.add(CompletableFuture.runAsync(
+            futures.add(CompletableFuture.runAsync(
                     () -> {
-                        var mine = leasing != null ? leasing : leasing(clients.get(random.nextInt(3)));
+                        var threadLeasing = leasing != null ? leasing : leasing(clients.get(random.nextInt(3)));
                         for (int j = 0; j < 200; j++) {
-                            step(mine, random, seen, fromCache);
+                            runRandomOperation(threadLeasing, random, maxRevisions, fromCache);
                         }
                     },
                     task -> new Thread(task).start()));
         }
-        for (var each : all) {
-            each.get(60, TimeUnit.SECONDS);
+        for (var future : futures) {
+            future.get(60, TimeUnit.SECONDS);
         }
         assertThat(fromCache.get()).isPositive();
         assertThat(IntStream.range(0, keys).mapToObj(i -> clients.get(0).kv().get("r" + i)))
-                .allSatisfy(found ->
-                        assertThat(found.first().orElseThrow().modRevision()).isPositive());
+                .allSatisfy(result ->
+                        assertThat(result.first().orElseThrow().modRevision()).isPositive());
     }
 
-    private static void step(Leasing leasing, Random random, AtomicLongArray seen, AtomicLong fromCache) {
-        int number = random.nextInt(seen.length());
-        var key = Key.of("r" + number);
-        int what = random.nextInt(20);
-        long before = seen.get(number);
-        if (what == 0) {
-            long at = leasing.kv().put(key, Value.of("x")).header().revision();
-            seen.accumulateAndGet(number, at, Math::max);
-        } else if (what == 1) {
-            long[] both = {before, seen.get((number + 1) % seen.length())};
-            var next = Key.of("r" + (number + 1) % seen.length());
-            var done = leasing.kv().commit(Txn.of(Op.put(key, Value.of("t")), Op.put(next, Value.of("t"))));
-            long at = done.header().revision();
-            assertThat(at).isGreaterThan(Math.max(both[0], both[1]));
-            seen.accumulateAndGet(number, at, Math::max);
-            seen.accumulateAndGet((number + 1) % seen.length(), at, Math::max);
+    private static void runRandomOperation(
+            Leasing leasing, Random random, AtomicLongArray maxRevisions, AtomicLong fromCache) {
+        int keyIndex = random.nextInt(maxRevisions.length());
+        var key = Key.of("r" + keyIndex);
+        int choice = random.nextInt(20);
+        long minRevision = maxRevisions.get(keyIndex);
+        if (choice == 0) {
+            long revision = leasing.kv().put(key, Value.of("x")).header().revision();
+            maxRevisions.accumulateAndGet(keyIndex, revision, Math::max);
+        } else if (choice == 1) {
+            long[] minRevisions = {minRevision, maxRevisions.get((keyIndex + 1) % maxRevisions.length())};
+            var next = Key.of("r" + (keyIndex + 1) % maxRevisions.length());
+            var response = leasing.kv().commit(Txn.of(Op.put(key, Value.of("t")), Op.put(next, Value.of("t"))));
+            long revision = response.header().revision();
+            assertThat(revision).isGreaterThan(Math.max(minRevisions[0], minRevisions[1]));
+            maxRevisions.accumulateAndGet(keyIndex, revision, Math::max);
+            maxRevisions.accumulateAndGet((keyIndex + 1) % maxRevisions.length(), revision, Math::max);
         } else {
             boolean owned = leasing.size() > 0;
-            var found = leasing.kv().get(key).first();
-            long at = found.isEmpty() ? 0 : found.get().modRevision();
-            assertThat(at).isGreaterThanOrEqualTo(before);
-            seen.accumulateAndGet(number, at, Math::max);
+            var result = leasing.kv().get(key).first();
+            long revision = result.isEmpty() ? 0 : result.get().modRevision();
+            assertThat(revision).isGreaterThanOrEqualTo(minRevision);
+            maxRevisions.accumulateAndGet(keyIndex, revision, Math::max);
             fromCache.addAndGet(owned ? 1 : 0);
         }
     }

@@ -49,31 +49,33 @@ class LibraryVersionsInteropTest {
 
     @ParameterizedTest
     @MethodSource("combinations")
-    void theClientLinksAndRuns(String combination) throws Exception {
+    void clientLinksAndRunsWithOtherGrpcAndProtobufVersions(String combination) throws Exception {
         var versions = combination.split("/", -1);
         var libraries = resolve(versions[0], versions[1]);
         assertThat(libraries.stream().map(jar -> jar.getFileName().toString()))
                 .contains("grpc-netty-shaded-" + versions[0] + ".jar", "protobuf-java-" + versions[1] + ".jar");
-        var own = new LinkedHashSet<Path>();
+        var ceteraClasses = new LinkedHashSet<Path>();
         for (var type : List.of(PutRequest.class, Refusal.class, Client.class)) {
-            own.add(location(type));
+            ceteraClasses.add(location(type));
         }
-        var classPath = new ArrayList<>(own);
+        var classPath = new ArrayList<>(ceteraClasses);
         classPath.addAll(libraries);
 
         // The BlockingV2Stub classes are known to need a recent grpc-stub.
-        assertThat(Linkage.unresolvedReferences(own, classPath, "(api|client)/(?!.*(BlockingV2Stub|Test)[.$]).*"))
+        assertThat(Linkage.unresolvedReferences(
+                        ceteraClasses, classPath, "(api|client)/(?!.*(BlockingV2Stub|Test)[.$]).*"))
                 .isEmpty();
 
-        var member = evidence.closing(Member.in(evidence.directory(), "a"));
-        String secure;
-        try (var port = Ports.hold()) {
-            secure = "https://127.0.0.1:" + port.getLocalPort();
+        var member = evidence.closing(Member.create(evidence.directory(), "a"));
+        String tlsEndpoint;
+        try (var port = Ports.reserve()) {
+            tlsEndpoint = "https://127.0.0.1:" + port.getLocalPort();
         }
-        member.start(Program.underTest(), "--auto-tls", "--listen-client-urls=" + member.endpoint() + "," + secure);
-        var bound = evidence.closing(new Socket());
-        bound.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-        var closed = "127.0.0.1:" + bound.getLocalPort();
+        member.start(
+                Program.underTest(), "--auto-tls", "--listen-client-urls=" + member.endpoint() + "," + tlsEndpoint);
+        var reservedSocket = evidence.closing(new Socket());
+        reservedSocket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        var closedEndpoint = "127.0.0.1:" + reservedSocket.getLocalPort();
         classPath.add(location(LibraryVersionsApplication.class));
         var output = run(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -84,15 +86,15 @@ class LibraryVersionsInteropTest {
                 classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
                 LibraryVersionsApplication.class.getName(),
                 member.endpoint(),
-                secure,
-                closed);
+                tlsEndpoint,
+                closedEndpoint);
 
         // Standard error is included, so a warning about the generated code fails too.
         assertThat(output.lines())
                 .containsExactly(
                         "watched green",
                         "over TLS green",
-                        "dev.cetera.client.ConnectionException: " + closed
+                        "dev.cetera.client.ConnectionException: " + closedEndpoint
                                 + ": connection refused (no member is listening)");
         assertThat(member.logFrom(0)).doesNotContainIgnoringCase("gencode");
     }
@@ -139,16 +141,16 @@ class LibraryVersionsInteropTest {
                 .toList();
     }
 
-    private static String dependency(String group, String artifact, String rest) {
+    private static String dependency(String group, String artifact, String extraXml) {
         return "<dependency><groupId>%s</groupId><artifactId>%s</artifactId>%s</dependency>"
-                .formatted(group, artifact, rest);
+                .formatted(group, artifact, extraXml);
     }
 
     private static List<String> elements(String xml, String name) {
         return Pattern.compile("(?s)<" + name + ">(.*?)</" + name + ">")
                 .matcher(xml)
                 .results()
-                .map(each -> each.group(1))
+                .map(match -> match.group(1))
                 .toList();
     }
 

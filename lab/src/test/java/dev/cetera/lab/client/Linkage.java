@@ -24,19 +24,21 @@ import java.util.stream.Stream;
 final class Linkage {
     private Linkage() {}
 
-    /// Returns the fields and methods that classes in `own` refer to and that the class path lacks.
+    /// Returns the fields and methods that classes in `checkedEntries` refer to and that the class path lacks.
     ///
-    /// @param checked a pattern for the paths of those classes, below `dev/cetera/`
-    static Set<String> unresolvedReferences(Set<Path> own, List<Path> classPath, String checked) throws IOException {
+    /// @param pathPattern a pattern for the paths of those classes, below `dev/cetera/`
+    static Set<String> unresolvedReferences(Set<Path> checkedEntries, List<Path> classPath, String pathPattern)
+            throws IOException {
         var urls = new ArrayList<URL>();
         for (var entry : classPath) {
             urls.add(entry.toUri().toURL());
         }
         var references = new TreeSet<String>();
-        for (var entry : own) {
+        for (var entry : checkedEntries) {
             try (var jar = Files.isDirectory(entry) ? null : FileSystems.newFileSystem(entry);
                     var files = Files.walk(jar == null ? entry : jar.getPath("/"))) {
-                for (var file : files.filter(each -> each.toString().matches(".*/dev/cetera/" + checked + "\\.class"))
+                for (var file : files.filter(
+                                candidate -> candidate.toString().matches(".*/dev/cetera/" + pathPattern + "\\.class"))
                         .toList()) {
                     for (var constant : ClassFile.of().parse(file).constantPool()) {
                         if (constant instanceof MemberRefEntry member) {
@@ -47,8 +49,8 @@ final class Linkage {
             }
         }
         assertThat(references)
-                .anyMatch(each -> each.startsWith("io/grpc/"))
-                .anyMatch(each -> each.startsWith("com/google/protobuf/"));
+                .anyMatch(candidate -> candidate.startsWith("io/grpc/"))
+                .anyMatch(candidate -> candidate.startsWith("com/google/protobuf/"));
         var members = new HashMap<String, Set<String>>();
         try (var loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             var unresolved = new TreeSet<String>();
@@ -64,29 +66,29 @@ final class Linkage {
     }
 
     /// Returns the declared and inherited members of a class as name and descriptor; none if the class is missing.
-    private static Set<String> members(String name, ClassLoader loader, Map<String, Set<String>> known)
+    private static Set<String> members(String name, ClassLoader loader, Map<String, Set<String>> cache)
             throws IOException {
-        var cached = known.get(name);
+        var cached = cache.get(name);
         if (cached != null) {
             return cached;
         }
-        var all = new HashSet<String>();
+        var signatures = new HashSet<String>();
         try (var in = loader.getResourceAsStream(name + ".class")) {
             if (in != null) {
                 var type = ClassFile.of().parse(in.readAllBytes());
                 type.fields()
-                        .forEach(field ->
-                                all.add(field.fieldName() + field.fieldType().stringValue()));
+                        .forEach(field -> signatures.add(
+                                field.fieldName() + field.fieldType().stringValue()));
                 type.methods()
-                        .forEach(method -> all.add(
+                        .forEach(method -> signatures.add(
                                 method.methodName() + method.methodType().stringValue()));
                 for (var parent : Stream.concat(type.superclass().stream(), type.interfaces().stream())
                         .toList()) {
-                    all.addAll(members(parent.asInternalName(), loader, known));
+                    signatures.addAll(members(parent.asInternalName(), loader, cache));
                 }
             }
         }
-        known.put(name, all);
-        return all;
+        cache.put(name, signatures);
+        return signatures;
     }
 }

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The client's APIs and recipes, against one Cetera member.
 @Tag("interop")
 class RecipesTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration TTL = Duration.ofSeconds(10);
 
     @RegisterExtension
@@ -76,7 +76,7 @@ class RecipesTest {
 
     @BeforeAll
     static void start() throws IOException, InterruptedException {
-        member = EVIDENCE.closing(Member.in(EVIDENCE.directory(), "solo"));
+        member = EVIDENCE.closing(Member.create(EVIDENCE.directory(), "solo"));
         member.start(Program.underTest());
         client = EVIDENCE.closing(Client.connect(member.endpoint()));
     }
@@ -88,22 +88,22 @@ class RecipesTest {
     }
 
     /// Starts a separate member, for changes that must not affect the other tests.
-    private Member ownMember() throws IOException, InterruptedException {
-        return evidence.closing(Member.in(evidence.directory(), "own")).start(Program.underTest());
+    private Member startDedicatedMember() throws IOException, InterruptedException {
+        return evidence.closing(Member.create(evidence.directory(), "own")).start(Program.underTest());
     }
 
     @Test
-    void theExamplesOfTheDocumentationWork() {
+    void documentationExamplesWork() {
         client.kv().put("greeting", "hello");
         assertThat(client.kv().get("greeting").first().orElseThrow().value().string())
                 .isEqualTo("hello");
 
         var key = Key.of("made");
         var kv = client.kv();
-        var made = kv.commit(Txn.when(Compare.missing(key))
+        var response = kv.commit(Txn.when(Compare.missing(key))
                 .then(Op.put(key, Value.of("once")))
                 .otherwise(Op.get(key)));
-        assertThat(made.succeeded()).isTrue();
+        assertThat(response.succeeded()).isTrue();
 
         try (var session = Session.open(client, Duration.ofSeconds(10));
                 var held = new Mutex(session, "locks/report").lock()) {
@@ -121,8 +121,8 @@ class RecipesTest {
         kv.put("a", "10");
         kv.put("b", "0");
         Stm.run(client, Stm.Isolation.SERIALIZABLE_SNAPSHOT, stm -> {
-            long from = Long.parseLong(stm.get("a"));
-            stm.put("a", Long.toString(from - 1));
+            long balance = Long.parseLong(stm.get("a"));
+            stm.put("a", Long.toString(balance - 1));
             stm.put("b", Long.toString(Long.parseLong(stm.get("b")) + 1));
         });
         assertThat(kv.get("a").first().orElseThrow().value().string()).isEqualTo("9");
@@ -130,7 +130,7 @@ class RecipesTest {
     }
 
     @Test
-    void locksAreHadInTurnAndOneSessionsLocksExcludeEachOther() throws Exception {
+    void mutexIsExclusiveEvenWithinOneSession() throws Exception {
         try (var session = Session.open(client, TTL)) {
             var mutex = new Mutex(session, "m");
             var first = mutex.lock();
@@ -139,7 +139,7 @@ class RecipesTest {
             var second = CompletableFuture.supplyAsync(mutex::lock);
             Await.await(
                     "two in the queue",
-                    SOON,
+                    TIMEOUT,
                     () -> client.kv().get(KeyRange.prefix("m/")).count() == 2);
             assertThat(second).isNotDone();
             first.unlock();
@@ -154,51 +154,51 @@ class RecipesTest {
     }
 
     @Test
-    void aFreeLockIsNotHadByWhoeverHasLostHisPlaceMeanwhile() throws Exception {
+    void tryLockFailsIfItsKeyIsDeletedBeforeTheOwnerCheck() throws Exception {
         try (var session = Session.open(client, TTL)) {
-            var other = new CompletableFuture<Mutex.Held>();
+            var otherLock = new CompletableFuture<Mutex.Held>();
             // Runs between the creation of the lock key and the check for earlier owners.
-            var slow = evidence.closing(Client.builder()
+            var slowClient = evidence.closing(Client.builder()
                     .endpoints(member.endpoint())
-                    .observer((method, endpoint, outcome, took, attempts) -> {
-                        if (method.equals("etcdserverpb.KV/Txn") && !other.isDone()) {
+                    .observer((method, endpoint, outcome, latency, attempts) -> {
+                        if (method.equals("etcdserverpb.KV/Txn") && !otherLock.isDone()) {
                             client.kv().delete(KeyRange.prefix("m/"));
-                            other.complete(new Mutex(session, "m").lock());
+                            otherLock.complete(new Mutex(session, "m").lock());
                         }
                     })
                     .connect());
-            try (var late = Session.open(slow, TTL)) {
-                assertThatThrownBy(() -> new Mutex(late, "m").tryLock()).hasMessage("mutex: session is expired");
+            try (var slowSession = Session.open(slowClient, TTL)) {
+                assertThatThrownBy(() -> new Mutex(slowSession, "m").tryLock()).hasMessage("mutex: session is expired");
             }
-            assertThat(other.get(30, TimeUnit.SECONDS).isAlive()).isTrue();
+            assertThat(otherLock.get(30, TimeUnit.SECONDS).isAlive()).isTrue();
         }
     }
 
     @Test
-    void aWaiterWhoseSessionIsLostIsToldSo() throws Exception {
+    void lockWaiterFailsWhenItsSessionIsLost() throws Exception {
         try (var owner = Session.open(client, TTL)) {
             var held = new Mutex(owner, "m").lock();
             var waiter = Session.open(client, TTL);
-            var waiting = CompletableFuture.supplyAsync(() -> new Mutex(waiter, "m").lock());
+            var pending = CompletableFuture.supplyAsync(() -> new Mutex(waiter, "m").lock());
             Await.await(
                     "two in the queue",
-                    SOON,
+                    TIMEOUT,
                     () -> client.kv().get(KeyRange.prefix("m/")).count() == 2);
             client.lease().revoke(waiter.leaseId());
-            assertThatThrownBy(() -> waiting.get(30, TimeUnit.SECONDS)).hasCauseInstanceOf(EtcdException.class);
+            assertThatThrownBy(() -> pending.get(30, TimeUnit.SECONDS)).hasCauseInstanceOf(EtcdException.class);
             held.unlock();
         }
     }
 
     @Test
-    void whoHasWaitedForALockLeavesNothingInTheSession() throws Exception {
+    void timedOutTryLockLeaksNoCallbackInTheSession() throws Exception {
         try (var owner = Session.open(client, TTL);
                 var waiter = Session.open(client, TTL)) {
             assertThat(new Mutex(owner, "m").tryLock()).isPresent();
             assertThat(new Mutex(waiter, "m").tryLock(Duration.ofMillis(500))).isEmpty();
-            var lost = Session.class.getDeclaredField("lost");
-            lost.setAccessible(true);
-            assertThat(lost.get(waiter))
+            var lostField = Session.class.getDeclaredField("lost");
+            lostField.setAccessible(true);
+            assertThat(lostField.get(waiter))
                     .isInstanceOfSatisfying(
                             CompletableFuture.class,
                             future -> assertThat(future.getNumberOfDependents()).isZero());
@@ -206,7 +206,7 @@ class RecipesTest {
     }
 
     @Test
-    void whoeverRevokesTheLeaseOfALockEndsItsSession() throws Exception {
+    void revokingTheLeaseOfALockEndsItsSession() throws Exception {
         try (var session = Session.open(client, TTL)) {
             var held = new Mutex(session, "m").lock();
             var key = client.kv().get(held.key()).first().orElseThrow();
@@ -218,180 +218,182 @@ class RecipesTest {
     }
 
     @Test
-    void whoHearsThatHisSessionIsLostMayWaitForWhatItHeld() throws Exception {
+    void sessionLostCallbackCanReacquireTheLock() throws Exception {
         var session = Session.open(client, Duration.ofSeconds(2));
         var held = new Mutex(session, "m").lock();
-        try (var next = Session.open(client, TTL)) {
-            var again = session.lost().thenApply(why -> new Mutex(next, "m").lock());
+        try (var nextSession = Session.open(client, TTL)) {
+            var retry = session.lost().thenApply(cause -> new Mutex(nextSession, "m").lock());
             client.lease().revoke(session.leaseId());
-            assertThat(again.get(30, TimeUnit.SECONDS).fencingToken()).isGreaterThan(held.fencingToken());
+            assertThat(retry.get(30, TimeUnit.SECONDS).fencingToken()).isGreaterThan(held.fencingToken());
         }
     }
 
     @Test
-    void aLeaseThatSomebodyRevokedWhileNoLockHadItIsReplaced() {
+    void idleLockLeaseIsReplacedAfterRevocation() {
         try (var session = Session.open(client, TTL)) {
             var mutex = new Mutex(session, "m");
-            long kept;
+            long leaseId;
             try (var held = mutex.lock()) {
-                kept = client.kv().get(held.key()).first().orElseThrow().lease();
+                leaseId = client.kv().get(held.key()).first().orElseThrow().lease();
             }
-            client.lease().revoke(kept);
+            client.lease().revoke(leaseId);
             try (var held = mutex.lock()) {
                 assertThat(client.kv().get(held.key()).first().orElseThrow().lease())
-                        .isNotEqualTo(kept);
+                        .isNotEqualTo(leaseId);
                 assertThat(session.isAlive()).isTrue();
             }
         }
     }
 
     @Test
-    void waitingForALockEndsInTimeWhenNobodyAnswers() throws Exception {
-        var own = ownMember();
-        var session = Session.open(evidence.closing(Client.connect(own.endpoint())), Duration.ofSeconds(60));
+    void tryLockTimesOutWhenTheMemberIsUnresponsive() throws Exception {
+        var dedicated = startDedicatedMember();
+        var session = Session.open(evidence.closing(Client.connect(dedicated.endpoint())), Duration.ofSeconds(60));
         var mutex = new Mutex(session, "m");
         mutex.lock().unlock();
-        own.freeze();
+        dedicated.suspend();
         try {
             assertTimeoutPreemptively(
-                    SOON, () -> assertThat(mutex.tryLock(Duration.ofSeconds(1))).isEmpty());
+                    TIMEOUT,
+                    () -> assertThat(mutex.tryLock(Duration.ofSeconds(1))).isEmpty());
         } finally {
-            own.thaw();
+            dedicated.resume();
         }
         try (session) {
-            assertThat(mutex.tryLock(SOON)).isPresent();
+            assertThat(mutex.tryLock(TIMEOUT)).isPresent();
         }
     }
 
     @Test
-    void readersShareAndWritersDoNot() throws Exception {
+    void readLocksAreSharedAndBlockTheWriteLock() throws Exception {
         try (var session = Session.open(client, TTL)) {
             var lock = new ReadWriteMutex(session, "rw");
-            var one = lock.readLock();
-            var two = lock.readLock();
+            var firstReader = lock.readLock();
+            var secondReader = lock.readLock();
             var writer = CompletableFuture.supplyAsync(lock::writeLock);
             Await.await(
                     "three in the queue",
-                    SOON,
+                    TIMEOUT,
                     () -> client.kv().get(KeyRange.prefix("rw/")).count() == 3);
-            one.unlock();
+            firstReader.unlock();
             assertThat(writer).isNotDone();
-            two.unlock();
+            secondReader.unlock();
             writer.get(30, TimeUnit.SECONDS).unlock();
         }
     }
 
     @Test
-    void leadersFollowOneAnother() throws Exception {
+    void nextCandidateIsElectedWhenTheLeaderResigns() throws Exception {
         var election = new Election("e");
-        var seen = new CopyOnWriteArrayList<String>();
+        var observedValues = new CopyOnWriteArrayList<String>();
         try (var first = Session.open(client, TTL);
                 var second = Session.open(client, TTL);
-                var observing =
-                        election.observe(client, kv -> seen.add(kv.value().string()))) {
+                var observation = election.observe(
+                        client, kv -> observedValues.add(kv.value().string()))) {
             var leader = election.campaign(first, Value.of("one"));
             leader.proclaim(Value.of("still one"));
-            var next = CompletableFuture.supplyAsync(() -> election.campaign(second, Value.of("two")));
+            var nextLeader = CompletableFuture.supplyAsync(() -> election.campaign(second, Value.of("two")));
             assertThat(election.leader(client).orElseThrow().value().string()).isEqualTo("still one");
             leader.resign();
-            assertThat(next.get(30, TimeUnit.SECONDS).fencingToken()).isGreaterThan(leader.fencingToken());
+            assertThat(nextLeader.get(30, TimeUnit.SECONDS).fencingToken()).isGreaterThan(leader.fencingToken());
             assertThatThrownBy(() -> leader.proclaim(Value.of("late"))).hasMessage("election: not leader");
-            Await.await("the observer has seen the last", SOON, () -> seen.contains("two"));
-            assertThat(observing.size()).isEqualTo(1);
+            Await.await("the observer has seen the last", TIMEOUT, () -> observedValues.contains("two"));
+            assertThat(observation.size()).isEqualTo(1);
         }
         assertThat(election.leader(client)).isEmpty();
     }
 
     @Test
-    void anObserverThatThrowsAtTheFirstLeaderHearsOfNoOther() {
+    void electionObserverThatThrowsOnFirstLeaderIsNotCalledAgain() {
         var election = new Election("e");
-        var heard = new AtomicInteger();
-        var seen = new CopyOnWriteArrayList<String>();
+        var callCount = new AtomicInteger();
+        var observedValues = new CopyOnWriteArrayList<String>();
         try (var session = Session.open(client, TTL)) {
             var leader = election.campaign(session, Value.of("one"));
             assertThatThrownBy(() -> election.observe(client, kv -> {
-                        heard.incrementAndGet();
+                        callCount.incrementAndGet();
                         throw new IllegalStateException("as the test wants it");
                     }))
                     .hasMessage("as the test wants it");
-            try (var _ = election.observe(client, kv -> seen.add(kv.value().string()))) {
-                for (var word : List.of("two", "three")) {
-                    leader.proclaim(Value.of(word));
-                    Await.await("another has heard it", SOON, () -> seen.contains(word));
+            try (var _ =
+                    election.observe(client, kv -> observedValues.add(kv.value().string()))) {
+                for (var value : List.of("two", "three")) {
+                    leader.proclaim(Value.of(value));
+                    Await.await("another has heard it", TIMEOUT, () -> observedValues.contains(value));
                 }
             }
         }
-        assertThat(heard).hasValue(1);
+        assertThat(callCount).hasValue(1);
     }
 
     @Test
-    void barriersHoldUpUntilAllHaveCome() throws Exception {
+    void barriersBlockUntilReleasedOrAllHaveEntered() throws Exception {
         var barrier = new Barrier(client, "b");
         assertThat(barrier.hold()).isTrue();
         assertThat(barrier.hold()).isFalse();
-        var waiting = CompletableFuture.runAsync(barrier::await);
+        var pending = CompletableFuture.runAsync(barrier::await);
         barrier.release();
-        waiting.get(30, TimeUnit.SECONDS);
+        pending.get(30, TimeUnit.SECONDS);
 
-        var all = new ArrayList<CompletableFuture<Void>>();
-        var inside = new CopyOnWriteArrayList<Integer>();
+        var futures = new ArrayList<CompletableFuture<Void>>();
+        var entered = new CopyOnWriteArrayList<Integer>();
         for (int i = 0; i < 3; i++) {
-            int number = i;
-            all.add(CompletableFuture.runAsync(
+            int participant = i;
+            futures.add(CompletableFuture.runAsync(
                     () -> {
                         try (var session = Session.open(client, TTL)) {
-                            var meeting = new DoubleBarrier(session, "d", 3);
-                            meeting.enter();
-                            inside.add(number);
-                            meeting.leave();
-                            assertThat(inside).hasSize(3);
+                            var doubleBarrier = new DoubleBarrier(session, "d", 3);
+                            doubleBarrier.enter();
+                            entered.add(participant);
+                            doubleBarrier.leave();
+                            assertThat(entered).hasSize(3);
                         }
                     },
                     task -> new Thread(task).start()));
         }
-        for (var each : all) {
-            each.get(30, TimeUnit.SECONDS);
+        for (var future : futures) {
+            future.get(30, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void whoComesToABarrierAgainAfterAnInterruptCountsOnce() throws Exception {
+    void reenteringADoubleBarrierAfterAnInterruptCountsOnce() throws Exception {
         try (var session = Session.open(client, TTL);
-                var other = Session.open(client, TTL)) {
-            var interrupted = new Thread(() -> assertThatThrownBy(() -> new DoubleBarrier(session, "d", 2).enter())
+                var otherSession = Session.open(client, TTL)) {
+            var thread = new Thread(() -> assertThatThrownBy(() -> new DoubleBarrier(session, "d", 2).enter())
                     .isInstanceOf(CanceledException.class));
-            interrupted.start();
+            thread.start();
             Await.await(
                     "one waits",
-                    SOON,
+                    TIMEOUT,
                     () -> client.kv().get(KeyRange.prefix("d/waiters/")).count() == 1);
-            interrupted.interrupt();
-            interrupted.join();
-            var again = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 2).enter());
-            assertThatThrownBy(() -> again.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
-            new DoubleBarrier(other, "d", 2).enter();
-            again.get(30, TimeUnit.SECONDS);
+            thread.interrupt();
+            thread.join();
+            var retry = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 2).enter());
+            assertThatThrownBy(() -> retry.get(500, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
+            new DoubleBarrier(otherSession, "d", 2).enter();
+            retry.get(30, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void whoeverLosesHisSessionAtABarrierIsToldSo() {
+    void doubleBarrierWaiterFailsWhenItsSessionIsLost() {
         var session = Session.open(client, TTL);
-        var waiting = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 2).enter());
+        var pending = CompletableFuture.runAsync(() -> new DoubleBarrier(session, "d", 2).enter());
         Await.await(
                 "one waits",
-                SOON,
+                TIMEOUT,
                 () -> client.kv().get(KeyRange.prefix("d/waiters/")).count() == 1);
         client.lease().revoke(session.leaseId());
-        assertThatThrownBy(() -> waiting.get(30, TimeUnit.SECONDS)).hasCauseInstanceOf(EtcdException.class);
+        assertThatThrownBy(() -> pending.get(30, TimeUnit.SECONDS)).hasCauseInstanceOf(EtcdException.class);
     }
 
     @Test
-    void queuesHandEachValueToOneTaker() throws Exception {
+    void queuesDeliverEachValueOnceInOrder() throws Exception {
         var queue = new DistributedQueue(client, "q");
-        var early = CompletableFuture.supplyAsync(queue::dequeue);
+        var pendingDequeue = CompletableFuture.supplyAsync(queue::dequeue);
         queue.enqueue(Value.of("0"));
-        assertThat(early.get(30, TimeUnit.SECONDS)).isEqualTo(Value.of("0"));
+        assertThat(pendingDequeue.get(30, TimeUnit.SECONDS)).isEqualTo(Value.of("0"));
         for (int i = 1; i < 5; i++) {
             queue.enqueue(Value.of(Integer.toString(i)));
         }
@@ -400,24 +402,24 @@ class RecipesTest {
         }
         assertThat(queue.poll()).isEmpty();
 
-        var priorities = new PriorityQueue(client, "p");
-        priorities.enqueue(Value.of("low"), 9);
-        priorities.enqueue(Value.of("high"), 1);
-        priorities.enqueue(Value.of("high too"), 1);
-        assertThat(List.of(priorities.dequeue(), priorities.dequeue(), priorities.dequeue()))
+        var priorityQueue = new PriorityQueue(client, "p");
+        priorityQueue.enqueue(Value.of("low"), 9);
+        priorityQueue.enqueue(Value.of("high"), 1);
+        priorityQueue.enqueue(Value.of("high too"), 1);
+        assertThat(List.of(priorityQueue.dequeue(), priorityQueue.dequeue(), priorityQueue.dequeue()))
                 .extracting(Value::string)
                 .containsExactly("high", "high too", "low");
     }
 
     @Test
-    void transactionsAsCodeLoseNoUpdate() throws Exception {
+    void stmLosesNoUpdateUnderContention() throws Exception {
         for (var isolation : List.of(
                 Stm.Isolation.SERIALIZABLE_SNAPSHOT, Stm.Isolation.SERIALIZABLE, Stm.Isolation.REPEATABLE_READS)) {
             var counter = "counter-" + isolation;
             client.kv().put(counter, "0");
-            var all = new ArrayList<CompletableFuture<Void>>();
+            var futures = new ArrayList<CompletableFuture<Void>>();
             for (int i = 0; i < 3; i++) {
-                all.add(CompletableFuture.runAsync(
+                futures.add(CompletableFuture.runAsync(
                         () -> {
                             for (int j = 0; j < 10; j++) {
                                 Stm.run(
@@ -429,8 +431,8 @@ class RecipesTest {
                         },
                         task -> new Thread(task).start()));
             }
-            for (var each : all) {
-                each.get(60, TimeUnit.SECONDS);
+            for (var future : futures) {
+                future.get(60, TimeUnit.SECONDS);
             }
             assertThat(client.kv().get(counter).first().orElseThrow().value().string())
                     .isEqualTo("30");
@@ -438,18 +440,18 @@ class RecipesTest {
     }
 
     @Test
-    void aTransactionThatIsTriedAgainSeesOneMomentToo() {
+    void retriedStmTransactionReadsAtOneRevision() {
         var kv = client.kv();
         kv.commit(Txn.of(Op.put("a", "0"), Op.put("x", "10"), Op.put("y", "0")));
-        var tries = new AtomicInteger();
+        var attempts = new AtomicInteger();
         var sums = new ArrayList<Integer>();
         Stm.run(client, Stm.Isolation.SERIALIZABLE, stm -> {
-            if (tries.incrementAndGet() == 1) {
+            if (attempts.incrementAndGet() == 1) {
                 stm.get("a");
                 kv.put("a", "1");
                 return;
             }
-            if (tries.get() == 2) {
+            if (attempts.get() == 2) {
                 kv.commit(Txn.of(Op.put("x", "0"), Op.put("y", "10")));
             }
             sums.add(Integer.parseInt(stm.get("x")) + Integer.parseInt(stm.get("y")));
@@ -458,27 +460,27 @@ class RecipesTest {
     }
 
     @Test
-    void aViewFollowsItsRangeThroughCompaction() {
+    void viewTracksItsRangeAcrossCompaction() {
         client.kv().put("v/1", "a");
         client.kv().put("other", "x");
         try (var view = client.view(KeyRange.prefix("v/"))) {
             assertThat(view.get(Key.of("v/1")).orElseThrow().value().string()).isEqualTo("a");
-            var changed = new CopyOnWriteArrayList<String>();
-            view.onChange(
-                    events -> events.forEach(event -> changed.add(event.key().string())));
+            var changedKeys = new CopyOnWriteArrayList<String>();
+            view.onChange(events ->
+                    events.forEach(event -> changedKeys.add(event.key().string())));
             long revision = client.kv().put("v/2", "b").header().revision();
-            assertThat(view.awaitRevision(revision, SOON)).isTrue();
+            assertThat(view.awaitRevision(revision, TIMEOUT)).isTrue();
             client.kv().compact(revision);
-            long last = client.kv().delete("v/1").header().revision();
-            assertThat(view.awaitRevision(last, SOON)).isTrue();
+            long deleteRevision = client.kv().delete("v/1").header().revision();
+            assertThat(view.awaitRevision(deleteRevision, TIMEOUT)).isTrue();
             assertThat(view.all()).extracting(KeyValue::key).containsExactly(Key.of("v/2"));
-            Await.await("the listener was told", SOON, () -> changed.size() == 2);
-            assertThat(changed).containsExactly("v/2", "v/1");
+            Await.await("the listener was told", TIMEOUT, () -> changedKeys.size() == 2);
+            assertThat(changedKeys).containsExactly("v/2", "v/1");
         }
     }
 
     @Test
-    void aNamespaceIsAllThereIs() {
+    void namespaceConfinesOperationsToItsPrefix() {
         client.kv().put("n", "outside");
         client.kv().put("o/", "outside");
         var kv = new Namespace("n/").kv(client.kv());
@@ -487,11 +489,11 @@ class RecipesTest {
         assertThat(client.kv().get("n/a").count()).isEqualTo(1);
         assertThat(kv.get(KeyRange.all()).kvs()).extracting(KeyValue::key).containsExactly(Key.of("a"), Key.of("b"));
         assertThat(kv.get(KeyRange.from(Key.of("b"))).count()).isEqualTo(1);
-        var answer = kv.commit(
+        var response = kv.commit(
                 Txn.when(Compare.exists(Key.of("a"))).then(Op.get("b"), Txn.of(Op.delete(KeyRange.prefix("")))));
-        assertThat(answer.get(0).first().orElseThrow().key()).isEqualTo(Key.of("b"));
-        for (Op nameless : List.<Op>of(Op.get(""), Op.put("", "x"), Op.delete(""), Txn.of(Op.put("", "x")))) {
-            assertThatThrownBy(() -> kv.run(nameless)).hasMessage("etcdserver: key is not provided");
+        assertThat(response.get(0).first().orElseThrow().key()).isEqualTo(Key.of("b"));
+        for (Op emptyKeyOp : List.<Op>of(Op.get(""), Op.put("", "x"), Op.delete(""), Txn.of(Op.put("", "x")))) {
+            assertThatThrownBy(() -> kv.run(emptyKeyOp)).hasMessage("etcdserver: key is not provided");
         }
         assertThat(client.kv()
                         .get(KeyRange.all(), GetOption.DEFAULTS.withCountOnly())
@@ -500,50 +502,52 @@ class RecipesTest {
     }
 
     @Test
-    void aNamespaceNamesTheKeysOfALeaseThatAreInIt() {
+    void namespaceTimeToLiveListsOnlyKeysUnderItsPrefix() {
         long lease = client.lease().grant(TTL).id();
-        var attached = PutOption.DEFAULTS.withLease(lease);
-        client.kv().put(Key.of("n/a"), Value.of("1"), attached);
-        client.kv().put(Key.of("outside"), Value.of("1"), attached);
-        var answer = new Namespace("n/").timeToLive(client.lease(), lease, Lease.Keys.LISTED);
-        assertThat(answer.keys()).containsExactly(Key.of("a"));
-        assertThat(answer.grantedTtl()).isEqualTo(TTL.toSeconds());
+        var leaseOption = PutOption.DEFAULTS.withLease(lease);
+        client.kv().put(Key.of("n/a"), Value.of("1"), leaseOption);
+        client.kv().put(Key.of("outside"), Value.of("1"), leaseOption);
+        var response = new Namespace("n/").timeToLive(client.lease(), lease, Lease.Keys.LISTED);
+        assertThat(response.keys()).containsExactly(Key.of("a"));
+        assertThat(response.grantedTtl()).isEqualTo(TTL.toSeconds());
     }
 
     @Test
-    void theMembersOwnLocksAndElections() throws Exception {
+    void lockAndElectionRpcsPassOwnershipToTheNextWaiter() throws Exception {
         long lease = client.lease().grant(TTL).id();
-        long other = client.lease().grant(TTL).id();
+        long otherLease = client.lease().grant(TTL).id();
         var first = client.lock().lock(Key.of("l"), lease);
-        var second = client.lock().async().lock(Key.of("l"), other);
+        var second = client.lock().async().lock(Key.of("l"), otherLease);
         assertThat(client.kv().get(first.key()).first().orElseThrow().lease()).isEqualTo(lease);
         client.lock().unlock(first.key());
         client.lock().unlock(second.get(30, TimeUnit.SECONDS).key());
 
         var name = Key.of("e");
-        var seen = new CopyOnWriteArrayList<String>();
-        var won = client.election().campaign(name, lease, Value.of("one")).leader();
-        try (var observing = client.election()
-                .observe(name, answer -> seen.add(answer.leader().value().string()))) {
-            Await.await("the first", SOON, () -> seen.size() == 1);
-            client.election().proclaim(won, Value.of("two"));
-            Await.await("its second word", SOON, () -> seen.size() == 2);
+        var observedValues = new CopyOnWriteArrayList<String>();
+        var leaderKey = client.election().campaign(name, lease, Value.of("one")).leader();
+        try (var observation = client.election()
+                .observe(
+                        name,
+                        response -> observedValues.add(response.leader().value().string()))) {
+            Await.await("the first", TIMEOUT, () -> observedValues.size() == 1);
+            client.election().proclaim(leaderKey, Value.of("two"));
+            Await.await("its second word", TIMEOUT, () -> observedValues.size() == 2);
             assertThat(client.election().leader(name).leader().value().string()).isEqualTo("two");
-            var next = client.election().async().campaign(name, other, Value.of("three"));
-            client.election().resign(won);
-            next.get(30, TimeUnit.SECONDS);
-            Await.await("the next", SOON, () -> seen.size() == 3);
-            assertThat(seen).containsExactly("one", "two", "three");
-            assertThatThrownBy(() -> client.election().proclaim(won, Value.of("four")))
+            var nextLeader = client.election().async().campaign(name, otherLease, Value.of("three"));
+            client.election().resign(leaderKey);
+            nextLeader.get(30, TimeUnit.SECONDS);
+            Await.await("the next", TIMEOUT, () -> observedValues.size() == 3);
+            assertThat(observedValues).containsExactly("one", "two", "three");
+            assertThatThrownBy(() -> client.election().proclaim(leaderKey, Value.of("four")))
                     .hasMessage("election: not leader");
-            assertThat(observing.ended()).isNotDone();
+            assertThat(observation.ended()).isNotDone();
         }
     }
 
     @Test
-    void usersAndRoles() throws Exception {
-        var nobody = evidence.closing(Client.connect(ownMember().endpoint()));
-        var auth = nobody.auth();
+    void authApiManagesUsersRolesAndPermissions() throws Exception {
+        var anonymous = evidence.closing(Client.connect(startDedicatedMember().endpoint()));
+        var auth = anonymous.auth();
         auth.addUser("root", "secret");
         auth.addUser("eve", "first");
         auth.addRole("root");
@@ -558,13 +562,13 @@ class RecipesTest {
         assertThat(auth.roles().names()).containsExactly("reader", "root");
         auth.changePassword("eve", "second");
         auth.enable();
-        try (var root = nobody.as("root", "secret");
-                var eve = nobody.as("eve", "second")) {
+        try (var root = anonymous.as("root", "secret");
+                var eve = anonymous.as("eve", "second")) {
             root.kv().put("r/a", "1");
             assertThat(eve.kv().get("r/a").count()).isEqualTo(1);
             assertThat(Mirror.of(eve, KeyRange.prefix("r/")).revision()).isPositive();
             assertThatThrownBy(() -> eve.kv().put("r/a", "2")).hasMessage("etcdserver: permission denied");
-            assertThatThrownBy(() -> nobody.as("eve", "first"))
+            assertThatThrownBy(() -> anonymous.as("eve", "first"))
                     .hasMessage("etcdserver: authentication failed, invalid user ID or password");
             root.auth().revokePermission("reader", KeyRange.prefix("r/"));
             assertThatThrownBy(() -> eve.kv().get("r/a")).hasMessage("etcdserver: permission denied");
@@ -578,24 +582,24 @@ class RecipesTest {
     }
 
     @Test
-    void endpointsAreWhatTheMembersSay() {
+    void syncEndpointsUsesTheAdvertisedClientUrls() {
         assertThat(client.syncEndpoints()).containsExactly(member.endpoint());
         assertThat(client.endpoints()).containsExactly(member.endpoint());
         assertThat(client.kv().get("a").count()).isZero();
     }
 
     @Test
-    void aRequestThatIsTooLargeForTheMemberIsItsRefusal() {
-        var large = evidence.closing(Client.builder()
+    void oversizedRequestFailsWithRequestTooLarge() {
+        var largeSendClient = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
                 .maxSendBytes(3 << 20)
                 .connect());
-        assertThatThrownBy(() -> large.kv().put(Key.of("a"), Value.of(new byte[1700 << 10])))
+        assertThatThrownBy(() -> largeSendClient.kv().put(Key.of("a"), Value.of(new byte[1700 << 10])))
                 .hasMessage("etcdserver: request is too large");
     }
 
     @Test
-    void aLeaseThatIsGoneIsExpired() {
+    void timeToLiveReportsARevokedLeaseAsExpired() {
         long lease = client.lease().grant(TTL).id();
         assertThat(client.lease().timeToLive(lease).expired()).isFalse();
         client.lease().revoke(lease);
@@ -603,7 +607,7 @@ class RecipesTest {
     }
 
     @Test
-    void aChannelFindsAServiceByItsName() throws Exception {
+    void grpcNameResolverFindsARegisteredService() throws Exception {
         var services = new NamedServices(client);
         NameResolverRegistry.getDefaultRegistry().register(services);
         var channel = ManagedChannelBuilder.forTarget("etcd:///keys")
@@ -611,21 +615,21 @@ class RecipesTest {
                 .defaultLoadBalancingPolicy("round_robin")
                 .build();
         try (var session = Session.open(client, TTL)) {
-            var ask = RangeRequest.newBuilder()
+            var request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("a"))
                     .build();
             // No address is registered yet.
-            var answer = KVGrpc.newFutureStub(channel)
+            var response = KVGrpc.newFutureStub(channel)
                     .withWaitForReady()
                     .withDeadlineAfter(30, TimeUnit.SECONDS)
-                    .range(ask);
+                    .range(request);
             var naming = new Naming(client.kv());
             var address = URI.create(member.endpoint()).getAuthority();
-            var attached = PutOption.DEFAULTS.withLease(session.leaseId());
-            naming.register("keys", "\"nonsense\"", attached);
-            naming.register("keys", address, attached);
+            var leaseOption = PutOption.DEFAULTS.withLease(session.leaseId());
+            naming.register("keys", "\"nonsense\"", leaseOption);
+            naming.register("keys", address, leaseOption);
             assertThat(naming.addresses("keys")).containsExactly("\"nonsense\"", address);
-            assertThat(answer.get(30, TimeUnit.SECONDS).getCount()).isZero();
+            assertThat(response.get(30, TimeUnit.SECONDS).getCount()).isZero();
             assertThat(client.kv()
                             .get("keys/" + address)
                             .first()
@@ -643,7 +647,7 @@ class RecipesTest {
     }
 
     @Test
-    void aMirrorHasTheBaseAndEveryChangeAfterIt() {
+    void mirrorReturnsTheBaseAndThenLaterChanges() {
         CompletableFuture.allOf(IntStream.range(0, 1100)
                         .mapToObj(i -> client.kv().async().put("s/%04d".formatted(i), "x"))
                         .toArray(CompletableFuture<?>[]::new))

@@ -22,25 +22,25 @@ import java.util.concurrent.LinkedBlockingQueue;
 /// would. On a second command it forwards their buffered requests, but not the cancellations that clients sent since.
 /// Later connections are not stalled.
 final class StallingProxy implements AutoCloseable {
-    private static final int PREFACE = 24;
-    private static final int HEAD = 9;
+    private static final int PREFACE_BYTES = 24;
+    private static final int FRAME_HEADER_BYTES = 9;
     private static final int DATA = 0;
     private static final int HEADERS = 1;
     private static final int RST_STREAM = 3;
     private static final int GOAWAY = 7;
     private static final int END_STREAM = 1;
 
-    private final ServerSocket entrance = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    private final List<Way> ways = new CopyOnWriteArrayList<>();
+    private final ServerSocket serverSocket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final List<Connection> connections = new CopyOnWriteArrayList<>();
     private final int port;
 
     StallingProxy(int port) throws IOException {
         this.port = port;
         Thread.ofVirtual().start(() -> {
-            while (!entrance.isClosed()) {
+            while (!serverSocket.isClosed()) {
                 try {
-                    ways.add(new Way(entrance.accept()));
-                } catch (IOException closed) {
+                    connections.add(new Connection(serverSocket.accept()));
+                } catch (IOException e) {
                     return;
                 }
             }
@@ -48,37 +48,39 @@ final class StallingProxy implements AutoCloseable {
     }
 
     String endpoint() {
-        return "http://127.0.0.1:" + entrance.getLocalPort();
+        return "http://127.0.0.1:" + serverSocket.getLocalPort();
     }
 
-    void stand() {
-        ways.forEach(way -> way.gate = new CountDownLatch(1));
+    void stall() {
+        connections.forEach(connection -> connection.requestGate = new CountDownLatch(1));
     }
 
     /// Stalls the existing connections in both directions.
-    void cut() {
-        ways.forEach(way -> way.backGate = new CountDownLatch(1));
-        stand();
+    void stallBothDirections() {
+        connections.forEach(connection -> connection.responseGate = new CountDownLatch(1));
+        stall();
     }
 
     /// Resumes forwarding, and waits until every delayed request has a response.
-    void flow(Duration limit) {
-        ways.forEach(way -> {
-            way.gate.countDown();
-            way.backGate.countDown();
+    void resume(Duration timeout) {
+        connections.forEach(connection -> {
+            connection.requestGate.countDown();
+            connection.responseGate.countDown();
         });
         Await.await(
                 "all that came late is answered",
-                limit,
-                () -> ways.stream().allMatch(way -> way.arrived && way.answered.containsAll(way.late)));
+                timeout,
+                () -> connections.stream()
+                        .allMatch(connection -> connection.isDrained
+                                && connection.completedStreams.containsAll(connection.delayedStreams)));
     }
 
     @Override
     public void close() throws IOException {
-        entrance.close();
-        for (var way : ways) {
-            way.near.close();
-            way.far.close();
+        serverSocket.close();
+        for (var connection : connections) {
+            connection.clientSocket.close();
+            connection.memberSocket.close();
         }
     }
 
@@ -87,113 +89,113 @@ final class StallingProxy implements AutoCloseable {
             return bytes[3];
         }
 
-        int stream() {
+        int streamId() {
             return ByteBuffer.wrap(bytes).getInt(5);
         }
 
-        boolean isLast() {
+        boolean endsStream() {
             return type() == RST_STREAM || ((type() == DATA || type() == HEADERS) && (bytes[4] & END_STREAM) != 0);
         }
 
         static Frame read(DataInputStream in) throws IOException {
-            var head = in.readNBytes(HEAD);
-            if (head.length < HEAD) {
+            var header = in.readNBytes(FRAME_HEADER_BYTES);
+            if (header.length < FRAME_HEADER_BYTES) {
                 throw new IOException("the connection has ended");
             }
-            int length = ByteBuffer.wrap(head).getInt() >>> 8;
-            var all = ByteBuffer.allocate(HEAD + length).put(head);
-            in.readFully(all.array(), HEAD, length);
-            return new Frame(all.array());
+            int length = ByteBuffer.wrap(header).getInt() >>> 8;
+            var buffer = ByteBuffer.allocate(FRAME_HEADER_BYTES + length).put(header);
+            in.readFully(buffer.array(), FRAME_HEADER_BYTES, length);
+            return new Frame(buffer.array());
         }
     }
 
-    private final class Way {
-        private final Socket near;
-        private final Socket far;
-        private final BlockingQueue<Frame> waiting = new LinkedBlockingQueue<>();
-        private final Set<Integer> late = ConcurrentHashMap.newKeySet();
-        private final Set<Integer> answered = ConcurrentHashMap.newKeySet();
-        private volatile CountDownLatch gate = new CountDownLatch(0);
-        private volatile CountDownLatch backGate = new CountDownLatch(0);
-        private volatile boolean arrived = true;
+    private final class Connection {
+        private final Socket clientSocket;
+        private final Socket memberSocket;
+        private final BlockingQueue<Frame> pendingFrames = new LinkedBlockingQueue<>();
+        private final Set<Integer> delayedStreams = ConcurrentHashMap.newKeySet();
+        private final Set<Integer> completedStreams = ConcurrentHashMap.newKeySet();
+        private volatile CountDownLatch requestGate = new CountDownLatch(0);
+        private volatile CountDownLatch responseGate = new CountDownLatch(0);
+        private volatile boolean isDrained = true;
 
-        Way(Socket near) throws IOException {
-            this.near = near;
-            this.far = new Socket(InetAddress.getLoopbackAddress(), port);
-            Thread.ofVirtual().start(this::gather);
-            Thread.ofVirtual().start(this::handOn);
-            Thread.ofVirtual().start(this::answer);
+        Connection(Socket clientSocket) throws IOException {
+            this.clientSocket = clientSocket;
+            this.memberSocket = new Socket(InetAddress.getLoopbackAddress(), port);
+            Thread.ofVirtual().start(this::readRequests);
+            Thread.ofVirtual().start(this::forwardRequests);
+            Thread.ofVirtual().start(this::forwardResponses);
         }
 
-        private void gather() {
+        private void readRequests() {
             try {
-                var in = new DataInputStream(new BufferedInputStream(near.getInputStream()));
-                far.getOutputStream().write(in.readNBytes(PREFACE));
+                var in = new DataInputStream(new BufferedInputStream(clientSocket.getInputStream()));
+                memberSocket.getOutputStream().write(in.readNBytes(PREFACE_BYTES));
                 while (true) {
                     var frame = Frame.read(in);
-                    if (gate.getCount() > 0) {
-                        arrived = false;
+                    if (requestGate.getCount() > 0) {
+                        isDrained = false;
                         if (frame.type() == RST_STREAM || frame.type() == GOAWAY) {
                             continue;
                         }
-                        if (frame.isLast()) {
-                            late.add(frame.stream());
+                        if (frame.endsStream()) {
+                            delayedStreams.add(frame.streamId());
                         }
                     }
-                    waiting.add(frame);
+                    pendingFrames.add(frame);
                 }
-            } catch (IOException gone) {
-                waiting.add(new Frame(new byte[0]));
+            } catch (IOException e) {
+                pendingFrames.add(new Frame(new byte[0]));
             }
         }
 
-        private void handOn() {
+        private void forwardRequests() {
             try {
-                for (var frame = waiting.take(); frame.bytes.length > 0; frame = waiting.take()) {
-                    gate.await();
-                    far.getOutputStream().write(frame.bytes);
+                for (var frame = pendingFrames.take(); frame.bytes.length > 0; frame = pendingFrames.take()) {
+                    requestGate.await();
+                    memberSocket.getOutputStream().write(frame.bytes);
                 }
-                gate.await();
-                arrived = true; // the socket stays open for the member's responses
-            } catch (IOException | InterruptedException gone) {
-                arrived = true;
+                requestGate.await();
+                isDrained = true; // the socket stays open for the member's responses
+            } catch (IOException | InterruptedException e) {
+                isDrained = true;
             }
         }
 
-        private void answer() {
+        private void forwardResponses() {
             try {
-                var in = new DataInputStream(new BufferedInputStream(far.getInputStream()));
-                var back = new Back(near.getOutputStream());
+                var in = new DataInputStream(new BufferedInputStream(memberSocket.getInputStream()));
+                var clientOutput = new ClientOutput(clientSocket.getOutputStream());
                 while (true) {
                     var frame = Frame.read(in);
-                    if (frame.isLast()) {
-                        answered.add(frame.stream());
+                    if (frame.endsStream()) {
+                        completedStreams.add(frame.streamId());
                     }
-                    backGate.await();
-                    back.write(frame.bytes);
+                    responseGate.await();
+                    clientOutput.write(frame.bytes);
                 }
-            } catch (IOException | InterruptedException gone) {
-                answered.addAll(late);
+            } catch (IOException | InterruptedException e) {
+                completedStreams.addAll(delayedStreams);
             }
         }
     }
 
     /// Discards writes once the client has disconnected.
-    private static final class Back {
+    private static final class ClientOutput {
         private final OutputStream out;
-        private boolean gone;
+        private boolean isDisconnected;
 
-        Back(OutputStream out) {
+        ClientOutput(OutputStream out) {
             this.out = out;
         }
 
         void write(byte[] bytes) {
             try {
-                if (!gone) {
+                if (!isDisconnected) {
                     out.write(bytes);
                 }
             } catch (IOException e) {
-                gone = true;
+                isDisconnected = true;
             }
         }
     }

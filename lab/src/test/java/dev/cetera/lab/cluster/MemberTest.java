@@ -21,20 +21,20 @@ class MemberTest {
 
     /// The shutdown hook may close a member while a campaign restarts it.
     @Test
-    void aClosedMemberIsNotStartedAgain() throws Exception {
-        Member member = Member.in(directory, "m1");
+    void closedMemberCannotBeRestarted() throws Exception {
+        Member member = Member.create(directory, "m1");
         member.close();
         assertThatThrownBy(() -> member.launch(new Program("ends", List.of("true"), Map.of())))
                 .hasMessage("m1 is closed");
-        assertThat(member.alive()).isFalse();
+        assertThat(member.isAlive()).isFalse();
     }
 
     /// A failed AOT training run or a rejected cache has no symptom other than a slow start.
     @Test
     @EnabledOnOs(OS.LINUX)
     @DisabledIfSystemProperty(named = "cetera.server", matches = ".*")
-    void ceteraStartsWithWhatItsRehearsalHasLeft() throws Exception {
-        try (var member = Member.in(directory, "m1")) {
+    void ceteraStartsWithItsAotCache() throws Exception {
+        try (var member = Member.create(directory, "m1")) {
             member.start(Program.underLoad());
             assertThat(Files.readString(Path.of("/proc/" + member.pid() + "/maps")))
                     .contains("cetera-launcher.aot");

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What the launcher scripts, such as `bin/cetera`, do before they start Java.
 class ScriptsTest {
-    private static final Instant BUILT = Instant.parse("2020-01-01T00:00:00Z");
+    private static final Instant BUILD_TIME = Instant.parse("2020-01-01T00:00:00Z");
 
     @TempDir
     private Path root;
 
     @BeforeEach
-    void aModuleThatWasBuilt() throws IOException {
+    void createBuiltModule() throws IOException {
         Files.createDirectories(root.resolve("bin"));
         for (var script : new String[] {"bin/lib.sh", "bin/jvm.sh", "bin/install.sh"}) {
             Files.copy(Program.repository().resolve(script), root.resolve(script));
@@ -31,22 +31,23 @@ class ScriptsTest {
             Files.createDirectories(root.resolve(file).getParent());
             Files.createFile(root.resolve(file));
         }
-        for (var old : new String[] {"pom.xml", "launcher/pom.xml", "launcher/src/main", "launcher/src/main/A.java"}) {
-            Files.setLastModifiedTime(root.resolve(old), FileTime.from(BUILT.minusSeconds(1)));
+        for (var source :
+                new String[] {"pom.xml", "launcher/pom.xml", "launcher/src/main", "launcher/src/main/A.java"}) {
+            Files.setLastModifiedTime(root.resolve(source), FileTime.from(BUILD_TIME.minusSeconds(1)));
         }
-        Files.setLastModifiedTime(root.resolve("launcher/target/.built"), FileTime.from(BUILT));
+        Files.setLastModifiedTime(root.resolve("launcher/target/.built"), FileTime.from(BUILD_TIME));
     }
 
     @Test
-    void aChangedSourceIsNoticedFromWhereverTheScriptIsCalled() throws Exception {
+    void changedSourceIsDetectedFromAnyWorkingDirectory() throws Exception {
         assertThat(isUpToDate("/")).isTrue();
-        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
+        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILD_TIME.plusSeconds(1)));
         assertThat(isUpToDate("/")).isFalse();
         assertThat(isUpToDate(root.toString())).isFalse();
     }
 
     @Test
-    void aCommandIsNotCarriedOutWhenItsRehearsalIsInterrupted() throws Exception {
+    void commandDoesNotRunWhenAotTrainingIsInterrupted() throws Exception {
         // Like a JVM, the training run handles the signal and exits with a code.
         assertThat(run("""
                 cache_for=x
@@ -58,7 +59,7 @@ class ScriptsTest {
     }
 
     @Test
-    void whereNothingCanBeNotedOfARehearsalTheProgramStarts() throws Exception {
+    void programStartsWhenTheAotMarkerCannotBeWritten() throws Exception {
         assertThat(run("""
                 cache_for=x
                 rehearse_launcher() { false; }
@@ -68,8 +69,8 @@ class ScriptsTest {
     }
 
     @Test
-    void aServiceThatIsStartedAgainTakesTheLastBuild() throws Exception {
-        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
+    void systemdServiceUsesTheLastBuildWithoutRebuilding() throws Exception {
+        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILD_TIME.plusSeconds(1)));
         assertThat(run("""
                 maven() { false; }
                 export NOTIFY_SOCKET=/x
@@ -78,8 +79,8 @@ class ScriptsTest {
     }
 
     @Test
-    void whoCannotBuildTakesTheLastBuild() throws Exception {
-        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILT.plusSeconds(1)));
+    void userWithoutWriteAccessUsesTheLastBuild() throws Exception {
+        Files.setLastModifiedTime(root.resolve("launcher/src/main/A.java"), FileTime.from(BUILD_TIME.plusSeconds(1)));
         // Without its privileges root may not write there either.
         assertThat(run("""
                 chmod a-w launcher/target
@@ -90,7 +91,7 @@ class ScriptsTest {
     }
 
     @Test
-    void whereNothingCanBeLockedABuildGoesOn() throws Exception {
+    void buildProceedsWhenFlockFails() throws Exception {
         assertThat(run("""
                 flock() { return 65; }
                 alone echo built
@@ -98,7 +99,7 @@ class ScriptsTest {
     }
 
     @Test
-    void aJdkHasOneNameWhicheverLinkLeadsToIt() throws Exception {
+    void findJdkResolvesSymlinksInJavaHome() throws Exception {
         assertThat(run("""
                 mkdir -p jdk/bin
                 touch jdk/bin/javac
@@ -128,7 +129,7 @@ class ScriptsTest {
     }
 
     @Test
-    void aJdkThatCannotBeInstalledIsNamed() throws Exception {
+    void failedJdkInstallReportsTheRequiredVersion() throws Exception {
         assertThat(run("""
                 need_jdk=99 cache_dir=$root/cache
                 apt-get() { false; }
@@ -163,8 +164,8 @@ class ScriptsTest {
         assertThat(root.resolve("calls")).doesNotExist();
     }
 
-    private boolean isUpToDate(String folder) throws IOException, InterruptedException {
-        return run(folder, "up_to_date launcher").equals("exit 0");
+    private boolean isUpToDate(String workingDirectory) throws IOException, InterruptedException {
+        return run(workingDirectory, "up_to_date launcher").equals("exit 0");
     }
 
     @Test
@@ -200,11 +201,11 @@ class ScriptsTest {
     }
 
     @Test
-    void theUsersCollectorIsTheOnlyOneWhereverItIsGiven() throws Exception {
+    void userGcOptionFromAnyVariableReplacesTheDefaultGc() throws Exception {
         withPrintingJdk(25);
         Files.writeString(root.resolve("options"), "-Xmx1g\n\"-XX:+UseZGC\"\n");
         for (var launcher : new String[] {"cetera", "ceteractl", "lab sim"}) {
-            for (var given : new String[] {
+            for (var assignment : new String[] {
                 "JAVA_TOOL_OPTIONS='-Dx=y -XX:+UseZGC'",
                 "JDK_JAVA_OPTIONS=-XX:+UseZGC",
                 "_JAVA_OPTIONS=-XX:+UseZGC",
@@ -212,8 +213,8 @@ class ScriptsTest {
                 "JDK_JAVA_OPTIONS=@options",
                 "JAVA_TOOL_OPTIONS=-XX:VMOptionsFile=options"
             }) {
-                assertThat(launch(given, launcher))
-                        .as("%s %s", given, launcher)
+                assertThat(launch(assignment, launcher))
+                        .as("%s %s", assignment, launcher)
                         .contains("-XX:+UseZGC")
                         .doesNotContain("G1", "UseSerialGC", "UseParallelGC")
                         .endsWith("exit 0");
@@ -231,7 +232,7 @@ class ScriptsTest {
     }
 
     @Test
-    void anUntriedJdkGetsNoTuning() throws Exception {
+    void untestedJdkGetsNoTuningFlags() throws Exception {
         withPrintingJdk(26);
         assertThat(launch("", "cetera") + launch("", "lab bench"))
                 .contains("-XX:+UseG1GC", "-XX:+ExitOnOutOfMemoryError")
@@ -239,7 +240,7 @@ class ScriptsTest {
     }
 
     @Test
-    void trainingRunsOnceAndWithoutTheUsersCollector() throws Exception {
+    void aotTrainingRunsOnceAndIgnoresTheUsersGcOption() throws Exception {
         withPrintingJdk(25);
         var output = run("""
                 export JAVA_HOME=$root/jdk
@@ -260,7 +261,7 @@ class ScriptsTest {
     /// Runs commands as a script that has sourced `lib.sh`.
     ///
     /// @return their output and exit code
-    private String run(String folder, String commands) throws IOException, InterruptedException {
+    private String run(String workingDirectory, String commands) throws IOException, InterruptedException {
         // SIGINT stays within the new session and is not ignored, however the tests were started.
         var shell = new ProcessBuilder(
                         "env",
@@ -270,10 +271,10 @@ class ScriptsTest {
                         "bash",
                         "-c",
                         "set -eu; . '" + root + "/bin/lib.sh'\n" + commands)
-                .directory(new File(folder))
+                .directory(new File(workingDirectory))
                 .redirectErrorStream(true)
                 .start();
-        var said = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return said + "exit " + shell.waitFor();
+        var output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        return output + "exit " + shell.waitFor();
     }
 }

@@ -38,7 +38,7 @@ final class Browser implements AutoCloseable {
 
     Browser(Path directory) throws IOException {
         this.directory = directory;
-        var options = new ChromeOptions().setBinary(onPath("chromium"));
+        var options = new ChromeOptions().setBinary(findOnPath("chromium"));
         options.addArguments(
                 "--headless",
                 "--disable-gpu",
@@ -57,8 +57,8 @@ final class Browser implements AutoCloseable {
         options.setExperimentalOption("prefs", Map.of("download.default_directory", directory.toString()));
         options.setCapability(ChromeOptions.LOGGING_PREFS, Map.of(LogType.BROWSER, Level.SEVERE.getName()));
         service = new ChromeDriverService.Builder()
-                .usingDriverExecutable(onPath("chromedriver"))
-                .withTimeout(Cluster.PATIENCE)
+                .usingDriverExecutable(findOnPath("chromedriver"))
+                .withTimeout(Cluster.WAIT_TIMEOUT)
                 .build();
         service.start();
         try {
@@ -69,7 +69,7 @@ final class Browser implements AutoCloseable {
         }
     }
 
-    private static File onPath(String program) {
+    private static File findOnPath(String program) {
         return Stream.of(String.valueOf(System.getenv("PATH")).split(File.pathSeparator, -1))
                 .map(folder -> new File(folder, program))
                 .filter(File::canExecute)
@@ -82,7 +82,7 @@ final class Browser implements AutoCloseable {
     }
 
     /// Goes to a place in the open console, as a bookmark does.
-    void go(String route) {
+    void navigateTo(String route) {
         open(url().replaceFirst("#.*", "") + "#/" + route);
     }
 
@@ -174,10 +174,10 @@ final class Browser implements AutoCloseable {
     }
 
     void awaitCount(String selector, int count) {
-        await(count + " of " + selector, () -> all(selector).size() == count);
+        await(count + " of " + selector, () -> findAll(selector).size() == count);
     }
 
-    List<WebElement> all(String selector) {
+    List<WebElement> findAll(String selector) {
         return driver.findElements(By.cssSelector(selector));
     }
 
@@ -193,22 +193,22 @@ final class Browser implements AutoCloseable {
                 .toList();
     }
 
-    void await(String what, Callable<Boolean> condition) {
+    void await(String description, Callable<Boolean> condition) {
         try {
-            Await.await(what, Cluster.PATIENCE, () -> {
-                boolean holds = false;
+            Await.await(description, Cluster.WAIT_TIMEOUT, () -> {
+                boolean isSatisfied = false;
                 try {
-                    holds = condition.call();
-                    return holds;
+                    isSatisfied = condition.call();
+                    return isSatisfied;
                 } finally {
-                    LockSupport.parkNanos(holds ? 0 : POLL_PAUSE.toNanos());
+                    LockSupport.parkNanos(isSatisfied ? 0 : POLL_PAUSE.toNanos());
                 }
             });
         } catch (AssertionError e) {
             try {
                 Files.write(directory.resolve("failure.png"), driver.getScreenshotAs(OutputType.BYTES));
-            } catch (IOException unsaved) {
-                e.addSuppressed(unsaved);
+            } catch (IOException screenshotError) {
+                e.addSuppressed(screenshotError);
             }
             var page = text("body");
             throw new AssertionError(

@@ -58,7 +58,7 @@ class ConsoleAccessTest {
     }
 
     @Test
-    void withoutAUserTheConsoleNamesTheFlag() throws Exception {
+    void unauthenticatedConsoleSuggestsTheUserFlag() throws Exception {
         try (var console = new ConsoleApi(anonymous, false)) {
             for (var name : List.of("scope", "tree", "access", "space")) {
                 assertThat(console.get(name).body()).as(name).contains("NO_USER", "--user NAME");
@@ -140,7 +140,7 @@ class ConsoleAccessTest {
                     var console = new ConsoleApi(client, false, Duration.ofMillis(200))) {
                 Await.await(
                         "the cause is known",
-                        Cluster.PATIENCE,
+                        Cluster.WAIT_TIMEOUT,
                         () -> console.get("cluster").body().contains(endpoint + ": connection refused"));
                 assertThat(console.get("tree").body()).contains("UNAVAILABLE", endpoint + ": connection refused");
             }

@@ -30,7 +30,7 @@ final class ConsoleApi implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
 
     ConsoleApi(Client client, boolean allowWrites) throws IOException {
-        this(client, allowWrites, Cluster.PATIENCE);
+        this(client, allowWrites, Cluster.WAIT_TIMEOUT);
     }
 
     ConsoleApi(Client client, boolean allowWrites, Duration timeout) throws IOException {
@@ -77,7 +77,7 @@ final class ConsoleApi implements AutoCloseable {
     }
 
     /// Returns the last message of a change, whether it succeeds or not.
-    String attempt(String name, Object... parameters) throws IOException, InterruptedException {
+    String tryChange(String name, Object... parameters) throws IOException, InterruptedException {
         return lastLine(request(name).POST(HttpRequest.BodyPublishers.ofString(encode(parameters))));
     }
 
@@ -106,7 +106,7 @@ final class ConsoleApi implements AutoCloseable {
     }
 
     /// Sends a request with exactly these headers, and returns the whole response.
-    String raw(String methodAndPath, String... headers) throws IOException {
+    String sendRaw(String methodAndPath, String... headers) throws IOException {
         try (var socket = new Socket(url.getHost(), url.getPort())) {
             var head = new StringJoiner("\r\n", "", "\r\n\r\n").add(methodAndPath + " HTTP/1.0");
             List.of(headers).forEach(head::add);
@@ -118,7 +118,7 @@ final class ConsoleApi implements AutoCloseable {
     private HttpRequest.Builder request(String target) {
         return HttpRequest.newBuilder(url.resolve("/api/" + target))
                 .header("Authorization", authorization())
-                .timeout(Cluster.PATIENCE);
+                .timeout(Cluster.WAIT_TIMEOUT);
     }
 
     private static String encode(Object... parameters) {

@@ -19,8 +19,8 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,28 +60,28 @@ class ConsoleInteropTest {
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "etcd-3.7"})
     void everyViewAndEveryChangeWorks(String server) throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "ca");
-        var signed = authority.sign("member", Wish.of("root", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var ca = new TestCa(evidence.directory(), "ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("root", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
         var cluster = evidence.closing(
-                Cluster.encrypted(tls, evidence.directory(), 3, "--bcrypt-cost=4", "--election-timeout=3000"));
-        var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest"));
+                Cluster.withTls(tls, evidence.directory(), 3, "--bcrypt-cost=4", "--election-timeout=3000"));
+        var cetera = Program.underTest().withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "latest"));
         var program = server.equals("cetera") ? cetera.withFlags("--metrics=extensive") : Program.named(server);
         cluster.start(List.of(program, program, program));
         // The certificate's name makes this client root.
         var client = evidence.closing(Client.builder()
                 .endpoints(cluster.members().stream().map(Member::endpoint).toList())
-                .tls(Tls.trusting(tls.authority()).withCertificate(tls.certificate(), tls.key()))
-                .timeout(Cluster.PATIENCE)
+                .tls(Tls.trusting(tls.caFile()).withCertificate(tls.certificate(), tls.key()))
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
         enableAuth(client.auth());
-        var root =
+        var rootUrl =
                 startConsole(cluster, tls, "root", "--user=root:password", "--allow-writes", "--command-timeout=10s");
-        var readerCertificate = authority.sign("reader", Wish.of("reader", "IP:127.0.0.1"));
-        var readerTls = new ClusterTls(authority.file(), readerCertificate.certificate(), readerCertificate.key());
-        var reader = startConsole(cluster, readerTls, "reader", "--command-timeout=2s");
+        var readerCertificate = ca.sign("reader", CertificateSpec.of("reader", "IP:127.0.0.1"));
+        var readerTls = new ClusterTls(ca.file(), readerCertificate.certificate(), readerCertificate.key());
+        var readerUrl = startConsole(cluster, readerTls, "reader", "--command-timeout=2s");
 
-        openWithToken(root);
+        openWithToken(rootUrl);
         browseKeys(client);
         showUnusualKeysAndValuesAsText(client);
         revealSecret(client);
@@ -96,13 +96,13 @@ class ConsoleInteropTest {
             // These steps test only the page, so one server is enough.
             useShortcuts();
             showAllOfALargeValue();
-            guardEdits(client);
+            checkEditorWarnings(client);
             useNarrowWindow(client);
         }
-        maintain(cluster, client);
+        runMaintenance(cluster, client);
         watchWhileTheLeaderIsKilled(cluster, client);
         showWhatOnlyCeteraReports(server.equals("cetera"));
-        showMissingPermissionsAndAnOutage(cluster, reader);
+        showMissingPermissionsAndAnOutage(cluster, readerUrl);
         assertThat(browser.errors()).isEmpty();
     }
 
@@ -127,7 +127,7 @@ class ConsoleInteropTest {
                         + String.join(
                                 ",",
                                 cluster.members().stream().map(Member::endpoint).toList()),
-                "--cacert=" + tls.authority(),
+                "--cacert=" + tls.caFile(),
                 "--cert=" + tls.certificate(),
                 "--key=" + tls.key()));
         command.addAll(List.of(flags));
@@ -160,7 +160,7 @@ class ConsoleInteropTest {
     }
 
     private static void useShortcuts() {
-        var theme = browser.all("html").getFirst().getDomAttribute("data-theme");
+        var theme = browser.findAll("html").getFirst().getDomAttribute("data-theme");
         browser.press("t");
         browser.awaitCount("html[data-theme=" + theme + "]", 0);
         browser.press("?");
@@ -174,7 +174,8 @@ class ConsoleInteropTest {
             var puts = IntStream.range(100 * batch + 100, 100 * batch + 200).mapToObj(i -> Op.put("/many/" + i, "v"));
             client.kv().commit(Txn.of(puts.toArray(Op[]::new)));
         }
-        long first = client.kv().put(CONFIG, "{\"replicas\":1}").header().revision();
+        long firstRevision =
+                client.kv().put(CONFIG, "{\"replicas\":1}").header().revision();
         client.kv().put("/many/100", "between");
         client.kv().put(CONFIG, "{\"replicas\":2}");
         browser.clickAt("//button[@title='Refresh']");
@@ -187,7 +188,7 @@ class ConsoleInteropTest {
 
         browser.press("/", "/app/c", Keys.ENTER);
         browser.awaitCount(".tree .row", 1);
-        browser.all(".tree").getFirst().sendKeys(Keys.ARROW_DOWN);
+        browser.findAll(".tree").getFirst().sendKeys(Keys.ARROW_DOWN);
         browser.press(Keys.ENTER);
         browser.awaitText(".code.json", "\"replicas\": 2");
         browser.click("YAML");
@@ -199,24 +200,24 @@ class ConsoleInteropTest {
         browser.click("History");
         browser.awaitText(".versions", "version 2", "version 1", "The key was created here");
         browser.awaitText(".diff", "- \"replicas\": 1 + \"replicas\": 2");
-        browser.awaitText(".changes", "Changes from revision " + first + " to revision " + (first + 2));
+        browser.awaitText(".changes", "Changes from revision " + firstRevision + " to revision " + (firstRevision + 2));
         browser.click("Value");
-        browser.type("[name=revision]", "" + first, Keys.ENTER);
-        browser.awaitText("main", "as of revision " + first, "{\"replicas\":1}");
+        browser.type("[name=revision]", "" + firstRevision, Keys.ENTER);
+        browser.awaitText("main", "as of revision " + firstRevision, "{\"replicas\":1}");
         browser.reload();
-        browser.awaitText("main", "as of revision " + first, "{\"replicas\":1}");
+        browser.awaitText("main", "as of revision " + firstRevision, "{\"replicas\":1}");
         assertThat(browser.text("main")).doesNotContain("Edit", "Delete");
     }
 
     private static void showUnusualKeysAndValuesAsText(Client client) {
-        var odd = Key.of("/odd/" + MARKUP + "\033\n").plus(Key.of(new byte[] {(byte) 0xff}));
-        client.kv().put(odd, Value.of("<script>alert(1)</script>" + MARKUP));
+        var unusualKey = Key.of("/odd/" + MARKUP + "\033\n").plus(Key.of(new byte[] {(byte) 0xff}));
+        client.kv().put(unusualKey, Value.of("<script>alert(1)</script>" + MARKUP));
         client.kv().put(Key.of("/odd/binary"), Value.of(new byte[] {'a', 0, (byte) 0xc3, '\r'}));
         client.kv().put("/odd/large", "0123456789".repeat(150_000) + "END");
-        browser.go("keys?prefix=/odd/");
+        browser.navigateTo("keys?prefix=/odd/");
         browser.click(MARKUP + "\\x1b\\x0a\\xff");
         browser.awaitText(".detail", "<script>alert(1)</script>" + MARKUP);
-        assertThat(browser.all("main img, main script")).isEmpty();
+        assertThat(browser.findAll("main img, main script")).isEmpty();
 
         browser.click("binary");
         browser.awaitText(".code.hex", "61 00 c3 0d");
@@ -229,7 +230,7 @@ class ConsoleInteropTest {
     }
 
     private static void showAllOfALargeValue() {
-        browser.go("keys?key=/odd/large");
+        browser.navigateTo("keys?key=/odd/large");
         browser.awaitText(".detail", "1.4 MiB", "Only the start of this value is shown");
         browser.click("Show all");
         browser.awaitText(".code", "789END");
@@ -238,16 +239,16 @@ class ConsoleInteropTest {
     private static void revealSecret(Client client) {
         client.kv().put(SECRET, "hunter1");
         client.kv().put(SECRET, "hunter2");
-        browser.go("keys?key=" + SECRET);
+        browser.navigateTo("keys?key=" + SECRET);
         browser.awaitText(".detail", "This value is a secret");
         browser.click("History");
         browser.awaitText(".history", "version 2", "This value is a secret");
         assertThat(browser.text("body")).doesNotContain("hunter");
         browser.click("Reveal");
         browser.awaitText(".diff", "- hunter1 + hunter2");
-        browser.go("keys?key=" + CONFIG);
+        browser.navigateTo("keys?key=" + CONFIG);
         browser.awaitText(".detail", "replicas");
-        browser.go("keys?key=" + SECRET);
+        browser.navigateTo("keys?key=" + SECRET);
         browser.awaitText(".detail", "This value is a secret");
     }
 
@@ -266,7 +267,8 @@ class ConsoleInteropTest {
         client.kv().put("/app/new", "theirs");
         browser.click("Save");
         browser.awaitText("dialog", "Conflict", "Your value", "Current value", "theirs");
-        assertThat(browser.all("textarea").getFirst().getDomProperty("value")).isEqualTo("mine");
+        assertThat(browser.findAll("textarea").getFirst().getDomProperty("value"))
+                .isEqualTo("mine");
         assertThat(valueOf(client, "/app/new").string()).isEqualTo("theirs");
         browser.confirm("Overwrite");
         assertThat(valueOf(client, "/app/new").string()).isEqualTo("mine");
@@ -283,7 +285,7 @@ class ConsoleInteropTest {
         browser.awaitText(".detail", "This key does not exist");
         assertThat(client.kv().get("/app/new").count()).isZero();
 
-        browser.go("keys?prefix=/many/3");
+        browser.navigateTo("keys?prefix=/many/3");
         browser.click("Delete prefix");
         browser.awaitText("dialog", "Delete 100 keys?");
         client.kv().put("/many/3-late", "");
@@ -295,7 +297,7 @@ class ConsoleInteropTest {
     }
 
     private static void restoreDeletedKey(Client client) {
-        browser.go("keys?prefix=/app/new");
+        browser.navigateTo("keys?prefix=/app/new");
         browser.click("Look for a deleted key with this name");
         browser.awaitText(".detail", "It was deleted at revision");
         browser.click("Restore");
@@ -308,11 +310,12 @@ class ConsoleInteropTest {
         browser.awaitText("main", "It was deleted at revision", "No key starts with this prefix");
     }
 
-    private static void guardEdits(Client client) {
-        browser.go("keys?key=" + CONFIG);
+    private static void checkEditorWarnings(Client client) {
+        browser.navigateTo("keys?key=" + CONFIG);
         browser.click("Edit");
         browser.awaitCount("textarea", 1);
-        assertThat(browser.all("textarea").getFirst().getDomProperty("value")).isEqualTo("{\n  \"replicas\": 2\n}");
+        assertThat(browser.findAll("textarea").getFirst().getDomProperty("value"))
+                .isEqualTo("{\n  \"replicas\": 2\n}");
         browser.type("textarea", "{\"a\": }");
         browser.press(Keys.ESCAPE, Keys.ESCAPE, Keys.ESCAPE);
         browser.awaitText("dialog", "Discard your changes?");
@@ -359,11 +362,11 @@ class ConsoleInteropTest {
         browser.awaitText(".search-status", "0 results in 205 keys");
         browser.clickAt("//*[@name='values']");
         browser.awaitText(".tree", "/odd/<img", "<script>alert", "1 result in 205 keys", "1 secret");
-        assertThat(browser.all("main img, main script")).isEmpty();
+        assertThat(browser.findAll("main img, main script")).isEmpty();
     }
 
     private void exportAndImport(Client client) throws Exception {
-        browser.go("keys?prefix=/odd/");
+        browser.navigateTo("keys?prefix=/odd/");
         browser.click("Export");
         browser.click("Export");
         browser.awaitText("dialog", "Exported 3 keys");
@@ -389,10 +392,10 @@ class ConsoleInteropTest {
 
     private static void useNarrowWindow(Client client) {
         browser.resize(390, 844);
-        browser.go("leases");
+        browser.navigateTo("leases");
         browser.awaitFits("main, .table, td.backend, td.fill", 300);
         browser.awaitFits("td .button", 40);
-        browser.go("keys?tab=history&key=" + CONFIG);
+        browser.navigateTo("keys?tab=history&key=" + CONFIG);
         browser.awaitFits("main, .versions, .diff", 300);
         browser.clickAt("//li[contains(., 'version 1')]/button[.='Restore']");
         browser.awaitText(".versions", "version 4");
@@ -421,7 +424,7 @@ class ConsoleInteropTest {
         browser.awaitText("main", "Authentication is enabled", "reader Read Prefix /app/", "root Everything");
     }
 
-    private static void maintain(Cluster cluster, Client client) throws Exception {
+    private static void runMaintenance(Cluster cluster, Client client) throws Exception {
         var target = cluster.others(cluster.leader()).getFirst();
         var row = "//tr[.//div[.='" + target.name() + "']]";
         browser.click("Cluster");
@@ -432,9 +435,9 @@ class ConsoleInteropTest {
 
         browser.click("Compact history");
         browser.awaitText("dialog", "The history reaches from revision 1 to");
-        assertThat(browser.all("dialog [name=revision]").getFirst().getDomProperty("value"))
+        assertThat(browser.findAll("dialog [name=revision]").getFirst().getDomProperty("value"))
                 .isEmpty();
-        assertThat(browser.all("dialog button:disabled")).hasSize(1);
+        assertThat(browser.findAll("dialog button:disabled")).hasSize(1);
         browser.type("dialog [name=revision]", "10");
         browser.awaitText("dialog", "This discards 9 revisions");
         browser.confirm("Compact");
@@ -455,7 +458,7 @@ class ConsoleInteropTest {
         browser.awaitText("main", "No alarms");
         assertThat(client.maintenance().alarms().alarms()).isEmpty();
 
-        browser.go("keys?revision=5");
+        browser.navigateTo("keys?revision=5");
         browser.awaitText("main", "This revision has been compacted");
     }
 
@@ -479,7 +482,7 @@ class ConsoleInteropTest {
         browser.click("Resume");
         browser.awaitText("table", "Delete /app/before");
 
-        browser.go("keys?key=" + CONFIG);
+        browser.navigateTo("keys?key=" + CONFIG);
         browser.click("Edit");
         browser.type("textarea", "two members");
         browser.click("Save");
@@ -515,7 +518,7 @@ class ConsoleInteropTest {
         browser.awaitText("main", "in 2 keys");
         browser.click("Access");
         browser.awaitText("main", "Access", "No permission");
-        browser.go("keys?prefix=/app/&key=" + CONFIG);
+        browser.navigateTo("keys?prefix=/app/&key=" + CONFIG);
         browser.awaitText("main", "lock", "two members");
         assertThat(browser.text("main")).doesNotContain("Edit", "Delete", "New key", "Import");
 

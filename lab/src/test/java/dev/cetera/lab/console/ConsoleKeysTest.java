@@ -53,7 +53,7 @@ class ConsoleKeysTest {
         return client.kv().put(key, value).header().revision();
     }
 
-    private static KeyValue stored(String key) {
+    private static KeyValue getKeyValue(String key) {
         return client.kv().get(key).first().orElseThrow();
     }
 
@@ -61,11 +61,12 @@ class ConsoleKeysTest {
         return client.kv().get(KeyRange.prefix(prefix)).count();
     }
 
-    /// Returns a file with `count` numbered keys, followed by `more` entries.
-    private static String file(String prefix, int count, String... more) {
+    /// Returns a file with `count` numbered keys, followed by `extraEntries` entries.
+    private static String file(String prefix, int count, String... extraEntries) {
         var numbered =
                 IntStream.range(0, count).mapToObj(i -> "{\"key\":\"%s%03d\",\"value\":\"v\"}".formatted(prefix, i));
-        return Stream.concat(numbered, Stream.of(more)).collect(Collectors.joining(",", "{\"entries\":[", "]}"));
+        return Stream.concat(numbered, Stream.of(extraEntries))
+                .collect(Collectors.joining(",", "{\"entries\":[", "]}"));
     }
 
     private static String importFile(String file) throws Exception {
@@ -74,7 +75,7 @@ class ConsoleKeysTest {
 
     @Test
     void searchComparesBytesAndLooksAtValuesOnRequest() throws Exception {
-        long before = put("find/needle-key", "");
+        long earlierRevision = put("find/needle-key", "");
         put("find/text", "é".repeat(20) + "-needle-" + "é".repeat(20));
         client.kv().put(Key.of("find/binary"), Value.of(new byte[] {1, (byte) 0xff, 0}));
         assertThat(matches("prefix", "find/", "text", "needle"))
@@ -82,7 +83,7 @@ class ConsoleKeysTest {
         assertThat(matches("prefix", "find/", "text", "needle", "values", true))
                 .contains("find/needle-key", "\"before\":\"…" + "é".repeat(12) + "-\",\"text\":\"needle\"")
                 .doesNotContain("\\x");
-        assertThat(matches("prefix", "find/", "text", "needle", "values", true, "revision", before))
+        assertThat(matches("prefix", "find/", "text", "needle", "values", true, "revision", earlierRevision))
                 .doesNotContain("find/text");
         assertThat(matches("prefix", "find/", "text", "\\xff\\x00", "values", true))
                 .contains("find/binary");
@@ -98,12 +99,12 @@ class ConsoleKeysTest {
     @Test
     void searchStopsAtItsLimitAndContinues() throws Exception {
         importFile(file("page/", 250));
-        var first = console.read("search", "prefix", "page/", "text", "age");
-        assertThat(first.getAsJsonArray("matches")).hasSize(200);
-        assertThat(first.get("next").getAsString()).isEqualTo("page/200");
-        var rest = console.read("search", "prefix", "page/", "text", "age", "from", "page/200");
-        assertThat(rest.getAsJsonArray("matches")).hasSize(50);
-        assertThat(rest.get("next").isJsonNull()).isTrue();
+        var firstPage = console.read("search", "prefix", "page/", "text", "age");
+        assertThat(firstPage.getAsJsonArray("matches")).hasSize(200);
+        assertThat(firstPage.get("next").getAsString()).isEqualTo("page/200");
+        var secondPage = console.read("search", "prefix", "page/", "text", "age", "from", "page/200");
+        assertThat(secondPage.getAsJsonArray("matches")).hasSize(50);
+        assertThat(secondPage.get("next").isJsonNull()).isTrue();
     }
 
     @Test
@@ -167,7 +168,7 @@ class ConsoleKeysTest {
     }
 
     @Test
-    void anImportOverwritesOnlyOnRequestAndOnlyWhatThePlanSaw() throws Exception {
+    void importOverwritesOnlyOnRequestAndIfUnchangedSinceThePlan() throws Exception {
         long lease = client.lease().grant(Duration.ofHours(1)).id();
         client.kv().put(Key.of("plan/000"), Value.of("old"), PutOption.DEFAULTS.withLease(lease));
         long revision = put("plan/001", "v");
@@ -181,10 +182,10 @@ class ConsoleKeysTest {
         assertThat(count("plan/")).isEqualTo(2);
         assertThat(console.upload("import", file, "revision", revision, "existing", "KEEP"))
                 .contains("\"written\":1");
-        assertThat(stored("plan/000").value().string()).isEqualTo("old");
+        assertThat(getKeyValue("plan/000").value().string()).isEqualTo("old");
         assertThat(importFile(file)).contains("\"written\":1");
-        assertThat(stored("plan/000").value().string()).isEqualTo("v");
-        assertThat(stored("plan/000").lease()).isEqualTo(lease);
+        assertThat(getKeyValue("plan/000").value().string()).isEqualTo("v");
+        assertThat(getKeyValue("plan/000").lease()).isEqualTo(lease);
     }
 
     @Test
@@ -205,7 +206,7 @@ class ConsoleKeysTest {
                     }
                 }))
                 .hasMessageContaining("another client changed a key");
-        assertThat(stored("race/255").value().string()).isEqualTo("theirs");
+        assertThat(getKeyValue("race/255").value().string()).isEqualTo("theirs");
     }
 
     @Test
@@ -230,7 +231,7 @@ class ConsoleKeysTest {
                 .isEqualTo(404);
         assertThat(console.change("restore", "key", "undo", "revision", oldest, "modRevision", current))
                 .isEqualTo(200);
-        assertThat(stored("undo").value().bytes()).containsExactly(0, 0xff);
+        assertThat(getKeyValue("undo").value().bytes()).containsExactly(0, 0xff);
     }
 
     /// The deletions are old enough for the probes to skip revisions.
@@ -244,11 +245,11 @@ class ConsoleKeysTest {
             keys.forEach(key -> put(key, "last"));
         }
         keys.forEach(key -> deletions.put(key, client.kv().delete(key).header().revision()));
-        var sparse = new Revisions(client.kv(), 2);
+        var sparseRevisions = new Revisions(client.kv(), 2);
         for (int round = 0; round < 6; round++) {
             put("gone-unrelated", "");
             deletions.forEach((key, revision) ->
-                    assertThat(sparse.deletion(Key.of(key)).revision()).isEqualTo(revision));
+                    assertThat(sparseRevisions.deletion(Key.of(key)).revision()).isEqualTo(revision));
         }
         assertThat(console.read("deletion", "key", "gone/a").get("revision").getAsLong())
                 .isEqualTo(deletions.get("gone/a"));
@@ -257,10 +258,10 @@ class ConsoleKeysTest {
     }
 
     @Test
-    void aKeyWithATtlHasItsOwnLeaseWhichIsRevokedOnlyAsSeen() throws Exception {
+    void ttlKeyGetsItsOwnLeaseAndRevokeRequiresTheCurrentDigest() throws Exception {
         assertThat(console.change("put-with-ttl", "key", "ttl/a", "value", "v", "ttl", 600))
                 .isEqualTo(200);
-        var created = stored("ttl/a");
+        var created = getKeyValue("ttl/a");
         assertThat(client.lease().timeToLive(created.lease()).grantedTtl()).isEqualTo(600);
         var leases = client.lease().leases().ids();
         assertThat(console.change("put-with-ttl", "key", "ttl/a", "value", "v", "ttl", 600))
@@ -274,18 +275,18 @@ class ConsoleKeysTest {
         Object[] restore = {"key", "ttl/a", "revision", created.modRevision(), "modRevision", 0};
         client.kv().delete("ttl/a");
         assertThat(console.change("restore", restore)).isEqualTo(200);
-        assertThat(stored("ttl/a").lease()).isEqualTo(created.lease());
+        assertThat(getKeyValue("ttl/a").lease()).isEqualTo(created.lease());
 
         var id = Long.toHexString(created.lease());
-        var seen = console.read("lease", "lease", id).get("digest").getAsString();
+        var digest = console.read("lease", "lease", id).get("digest").getAsString();
         client.kv().put(Key.of("ttl/b"), Value.EMPTY, PutOption.DEFAULTS.withLease(created.lease()));
-        assertThat(console.change("revoke", "lease", id, "digest", seen)).isEqualTo(409);
-        seen = console.read("lease", "lease", id).get("digest").getAsString();
-        assertThat(console.change("revoke", "lease", id, "digest", seen)).isEqualTo(200);
+        assertThat(console.change("revoke", "lease", id, "digest", digest)).isEqualTo(409);
+        digest = console.read("lease", "lease", id).get("digest").getAsString();
+        assertThat(console.change("revoke", "lease", id, "digest", digest)).isEqualTo(200);
         assertThat(count("ttl/")).isZero();
-        assertThat(console.change("revoke", "lease", id, "digest", seen)).isEqualTo(404);
+        assertThat(console.change("revoke", "lease", id, "digest", digest)).isEqualTo(404);
         assertThat(console.change("restore", restore)).isEqualTo(200);
-        assertThat(stored("ttl/a").lease()).isZero();
+        assertThat(getKeyValue("ttl/a").lease()).isZero();
     }
 
     @Test
@@ -293,13 +294,13 @@ class ConsoleKeysTest {
         long revision = put("edit", "a: 1\n");
         assertThat(console.read("source", "key", "edit").get("syntax").getAsString())
                 .isEqualTo("YAML");
-        assertThat(console.attempt(
+        assertThat(console.tryChange(
                         "put", "key", "edit", "value", "\"a", "syntax", "YAML", "check", true, "modRevision", revision))
                 .contains("INVALID_SYNTAX", "not valid YAML");
         assertThat(console.read("head", "key", "edit").get("modRevision").getAsLong())
                 .isEqualTo(revision);
         assertThat(console.change("put", "key", "edit", "value", "{ broken", "compact", true, "modRevision", revision))
                 .isEqualTo(200);
-        assertThat(stored("edit").value().string()).isEqualTo("{ broken");
+        assertThat(getKeyValue("edit").value().string()).isEqualTo("{ broken");
     }
 }

@@ -39,8 +39,8 @@ class ConsoleServerTest {
     private static Client client;
     private static ConsoleApi readOnly;
     private static ConsoleApi writable;
-    private static String host;
-    private static String token;
+    private static String hostHeader;
+    private static String authHeader;
 
     @BeforeAll
     static void start() throws Exception {
@@ -51,8 +51,8 @@ class ConsoleServerTest {
                 .connect());
         readOnly = EVIDENCE.closing(new ConsoleApi(client, false));
         writable = EVIDENCE.closing(new ConsoleApi(client, true));
-        host = "Host: " + readOnly.url().getAuthority();
-        token = "Authorization: " + readOnly.authorization();
+        hostHeader = "Host: " + readOnly.url().getAuthority();
+        authHeader = "Authorization: " + readOnly.authorization();
     }
 
     private static long put(String key, String value) {
@@ -66,36 +66,38 @@ class ConsoleServerTest {
     @Test
     void theApiNeedsTheTokenOfThisConsole() throws Exception {
         assertThat(readOnly.url().getHost()).isEqualTo("127.0.0.1");
-        assertThat(readOnly.raw("GET /api/settings", host, token)).startsWith(OK);
-        assertThat(readOnly.raw("GET /api/settings", host)).startsWith("HTTP/1.1 401");
-        assertThat(readOnly.raw("GET /api/settings", host, "Authorization: " + writable.authorization()))
+        assertThat(readOnly.sendRaw("GET /api/settings", hostHeader, authHeader))
+                .startsWith(OK);
+        assertThat(readOnly.sendRaw("GET /api/settings", hostHeader)).startsWith("HTTP/1.1 401");
+        assertThat(readOnly.sendRaw("GET /api/settings", hostHeader, "Authorization: " + writable.authorization()))
                 .startsWith("HTTP/1.1 401");
     }
 
     @Test
     void otherHostsAndOriginsAreRefused() throws Exception {
         for (var request : List.of("GET /", "GET /api/settings")) {
-            assertThat(readOnly.raw(request, token)).startsWith(FORBIDDEN);
-            assertThat(readOnly.raw(request, token, "Host: 127.0.0.1.example.com"))
+            assertThat(readOnly.sendRaw(request, authHeader)).startsWith(FORBIDDEN);
+            assertThat(readOnly.sendRaw(request, authHeader, "Host: 127.0.0.1.example.com"))
                     .startsWith(FORBIDDEN);
             for (var origin : List.of(
                     "http://example.com", "null", "http://" + writable.url().getAuthority())) {
-                assertThat(readOnly.raw(request, token, host, "Origin: " + origin))
+                assertThat(readOnly.sendRaw(request, authHeader, hostHeader, "Origin: " + origin))
                         .startsWith(FORBIDDEN);
             }
-            assertThat(readOnly.raw(request, token, "Host: localhost:8000", "Origin: http://localhost:8000"))
+            assertThat(readOnly.sendRaw(request, authHeader, "Host: localhost:8000", "Origin: http://localhost:8000"))
                     .startsWith(OK);
         }
     }
 
     @Test
-    void onlyThePagesOwnFilesAreServedUnderAStrictPolicy() throws Exception {
-        assertThat(readOnly.raw("GET /", host))
+    void onlyBundledAssetsAreServedWithAStrictCsp() throws Exception {
+        assertThat(readOnly.sendRaw("GET /", hostHeader))
                 .contains("default-src 'none'", "frame-ancestors 'none'", "require-trusted-types-for", "nosniff")
                 .doesNotContain("unsafe-", readOnly.url().getFragment());
-        assertThat(readOnly.raw("GET /lib/preact/dist/preact.module.js", host)).startsWith(OK);
+        assertThat(readOnly.sendRaw("GET /lib/preact/dist/preact.module.js", hostHeader))
+                .startsWith(OK);
         for (var path : List.of("/views/../main.js", "/%2e%2e/web/main.js", "/../Assets.class", "/missing.js")) {
-            assertThat(readOnly.raw("GET " + path, host)).startsWith("HTTP/1.1 404");
+            assertThat(readOnly.sendRaw("GET " + path, hostHeader)).startsWith("HTTP/1.1 404");
         }
     }
 
@@ -116,10 +118,10 @@ class ConsoleServerTest {
                 "move-leader",
                 "defragment",
                 "disarm")) {
-            assertThat(writable.raw("POST /api/" + name, host)).startsWith("HTTP/1.1 401");
-            assertThat(writable.raw(
+            assertThat(writable.sendRaw("POST /api/" + name, hostHeader)).startsWith("HTTP/1.1 401");
+            assertThat(writable.sendRaw(
                             "POST /api/" + name,
-                            host,
+                            hostHeader,
                             "Authorization: " + writable.authorization(),
                             "Origin: http://example.com"))
                     .startsWith(FORBIDDEN);
@@ -140,7 +142,7 @@ class ConsoleServerTest {
         assertThat(console.get("settings").statusCode()).isEqualTo(200);
 
         streams.getFirst().close();
-        Await.await("a stream is free", Cluster.PATIENCE, () -> {
+        Await.await("a stream is free", Cluster.WAIT_TIMEOUT, () -> {
             // The console notices a closed stream when it writes to it.
             put("limit/key", "value");
             return console.get("space", "prefix", "limit/").statusCode() == 200;
@@ -188,7 +190,7 @@ class ConsoleServerTest {
     void aSecretIsSentOnlyWhenItIsRevealed() throws Exception {
         var key = "/registry/secrets/default/login";
         try (var updates = readOnly.stream("watch", "prefix", "/registry/")) {
-            long first = put(key, "hunter1");
+            long firstRevision = put(key, "hunter1");
             put(key, "hunter2");
             put("/registry/configmaps/default/last", "public");
             assertThat(updates.takeWhile(line -> !line.contains("\"error\""))
@@ -196,12 +198,12 @@ class ConsoleServerTest {
                             .anyMatch(line -> line.contains("\"preview\":\"public\"")))
                     .isTrue();
             for (var name : List.of("value", "source", "history", "diff", "tree", "space", "head", "export")) {
-                assertThat(readOnly.get(name, "key", key, "prefix", key, "from", first)
+                assertThat(readOnly.get(name, "key", key, "prefix", key, "from", firstRevision)
                                 .body())
                         .doesNotContain("hunter");
             }
             for (var name : List.of("value", "source", "diff", "export")) {
-                assertThat(readOnly.get(name, "key", key, "prefix", key, "from", first, "reveal", true)
+                assertThat(readOnly.get(name, "key", key, "prefix", key, "from", firstRevision, "reveal", true)
                                 .body())
                         .contains("hunter2");
             }
@@ -212,9 +214,9 @@ class ConsoleServerTest {
     void neitherSearchNorImportConfirmsAGuessOfASecret() throws Exception {
         put("guess/secrets/a", "swordfish");
         put("guess/public", "swordfish");
-        var found = readOnly.read("search", "prefix", "guess/", "text", "swordfish", "values", true, "reveal", true);
-        assertThat(found.get("matches").toString()).contains("guess/public").doesNotContain("secrets");
-        assertThat(found.get("skippedSecrets").getAsInt()).isEqualTo(1);
+        var result = readOnly.read("search", "prefix", "guess/", "text", "swordfish", "values", true, "reveal", true);
+        assertThat(result.get("matches").toString()).contains("guess/public").doesNotContain("secrets");
+        assertThat(result.get("skippedSecrets").getAsInt()).isEqualTo(1);
         assertThat(readOnly.read("search", "prefix", "guess/", "text", "s", "values", true)
                         .toString())
                 .contains("{\"key\":\"guess/secrets/a\",\"excerpt\":null}");
@@ -231,7 +233,7 @@ class ConsoleServerTest {
             }
             client.kv().commit(Txn.of(puts));
             var update = updates.map(line -> JsonParser.parseString(line).getAsJsonObject())
-                    .filter(each -> each.get("total").getAsInt() == puts.length)
+                    .filter(message -> message.get("total").getAsInt() == puts.length)
                     .findFirst()
                     .orElseThrow();
             assertThat(update.getAsJsonArray("changes")).hasSize(100);
@@ -243,22 +245,23 @@ class ConsoleServerTest {
 
     @Test
     void theHistoryIsPagedAndADiffShowsWhiteSpace() throws Exception {
-        long before = 0;
+        long earlierRevision = 0;
         for (int i = 0; i < 29; i++) {
-            before = put("history", "{}");
+            earlierRevision = put("history", "{}");
         }
-        long previous = put("history", "{ }");
+        long previousRevision = put("history", "{ }");
         var page = readOnly.read("history", "key", "history");
         assertThat(page.getAsJsonArray("versions")).hasSize(25);
         assertThat(page.get("end").getAsString()).isEqualTo("MORE");
-        var rest = readOnly.read("history", "key", "history", "revision", before - 24);
-        assertThat(rest.getAsJsonArray("versions")).hasSize(5);
-        assertThat(rest.get("end").getAsString()).isEqualTo("CREATED");
+        var secondPage = readOnly.read("history", "key", "history", "revision", earlierRevision - 24);
+        assertThat(secondPage.getAsJsonArray("versions")).hasSize(5);
+        assertThat(secondPage.get("end").getAsString()).isEqualTo("CREATED");
         put("history-unrelated", "");
-        long last = put("history", "[]");
-        assertThat(readOnly.get("diff", "key", "history", "from", last - 1).body())
-                .startsWith("{\"from\":" + previous + ",\"to\":" + last + ",");
-        assertThat(readOnly.get("diff", "key", "history", "from", before, "to", previous)
+        long lastRevision = put("history", "[]");
+        assertThat(readOnly.get("diff", "key", "history", "from", lastRevision - 1)
+                        .body())
+                .startsWith("{\"from\":" + previousRevision + ",\"to\":" + lastRevision + ",");
+        assertThat(readOnly.get("diff", "key", "history", "from", earlierRevision, "to", previousRevision)
                         .body())
                 .contains("{\"change\":\"ADDED\",\"text\":\"{ }\"}");
     }
@@ -287,17 +290,17 @@ class ConsoleServerTest {
             expected.merge(slash < 0 ? text : text.substring(0, slash + 1), slash < 0 ? 0L : 1L, Long::sum);
         }
 
-        var listed = new ArrayList<String>();
+        var listedEntries = new ArrayList<String>();
         JsonElement next = JsonParser.parseString("''");
         while (!next.isJsonNull()) {
             var page = readOnly.read("tree", "prefix", "tree/", "from", next.getAsString());
             assertThat(page.getAsJsonArray("entries")).hasSizeLessThan(400);
             page.getAsJsonArray("entries").asList().stream()
                     .map(JsonElement::getAsJsonObject)
-                    .forEach(entry -> listed.add(entry.get("key").getAsString() + " " + entry.get("keys")));
+                    .forEach(entry -> listedEntries.add(entry.get("key").getAsString() + " " + entry.get("keys")));
             next = page.get("next");
         }
-        assertThat(listed)
+        assertThat(listedEntries)
                 .isEqualTo(expected.entrySet().stream()
                         .map(entry -> entry.getKey() + " " + entry.getValue())
                         .toList());

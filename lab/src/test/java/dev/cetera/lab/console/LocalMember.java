@@ -9,13 +9,13 @@ import java.util.List;
 /// A single member in this JVM, on free ports.
 record LocalMember(Cetera member, String endpoint) implements AutoCloseable {
     static LocalMember start(Path directory, String... flags) throws Exception {
-        var all = new ArrayList<>(List.of(
+        var allFlags = new ArrayList<>(List.of(
                 "--data-dir=" + directory.resolve("data"),
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0"));
-        all.addAll(List.of(flags));
-        var member = Cetera.start(Config.ofFlags(all.toArray(String[]::new)), Throwable::printStackTrace);
+        allFlags.addAll(List.of(flags));
+        var member = Cetera.start(Config.ofFlags(allFlags.toArray(String[]::new)), Throwable::printStackTrace);
         member.awaitServing(60_000);
         return new LocalMember(
                 member,

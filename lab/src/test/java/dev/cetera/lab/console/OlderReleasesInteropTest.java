@@ -24,7 +24,7 @@ class OlderReleasesInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6"})
-    void readsAndChangesWork(String release) throws Exception {
+    void consoleApiReadsAndWritesOnOlderEtcdReleases(String release) throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(Program.etcd(release)));
         var client = evidence.closing(Client.connect(cluster.member(0).endpoint()));
         var console = evidence.closing(new ConsoleApi(client, true));

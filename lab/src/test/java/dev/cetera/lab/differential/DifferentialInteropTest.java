@@ -74,7 +74,7 @@ class DifferentialInteropTest {
     }
 
     @Test
-    void aWatchFromBelowMinusOneIsCompactedAt33() throws Exception {
+    void watchFromRevisionBelowMinusOneIsCompactedInRelease33() throws Exception {
         assertPasses(ScriptFormat.parse("""
                 cluster 3.3 2
                 start m1=etcd-3.3 m2=cetera
@@ -84,7 +84,7 @@ class DifferentialInteropTest {
     }
 
     @Test
-    void aMemberThatJoinsAfterTheGoMembersHaveLeftDoesNotReplayTheirProvisionalEntries() throws Exception {
+    void lateJoinerDoesNotReplayGoMembersProvisionalEntries() throws Exception {
         assertPasses(ScriptFormat.parse("""
                 cluster 3.7 3
                 start m1=etcd-3.7 m2=etcd-3.7

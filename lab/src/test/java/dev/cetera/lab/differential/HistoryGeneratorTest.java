@@ -38,7 +38,7 @@ class HistoryGeneratorTest {
     @Test
     void aReplaySkipsNoGeneratedStep() {
         for (Script script : SCRIPTS) {
-            var topology = new Topology(script.release(), script.founders());
+            var topology = new Topology(script.release(), script.initialMembers());
             for (Step step : script.steps()) {
                 assertThat(topology.allows(step)).as("%s", step).isTrue();
                 topology.apply(step);

@@ -15,7 +15,7 @@ class KnownDifferenceTest {
     private static final Pattern MARKED_ROW = Pattern.compile("(?m)^\\| (.+?) \u2020 \\|");
 
     @Test
-    void theMarkedRowsOfTheDocumentationAreTheList() throws IOException {
+    void markedRowsInTheDocsMatchTheKnownDifferences() throws IOException {
         String page = Files.readString(Path.of("../docs/differences.md"));
 
         assertThat(MARKED_ROW.matcher(page).results().map(row -> row.group(1)))
@@ -25,22 +25,23 @@ class KnownDifferenceTest {
     }
 
     @Test
-    void aRequestThatCrashesEtcdEntersOnlyAtCetera() {
-        assertThat(plan("3.3", "call m1 - RoleAdd").skippedFor()).isEqualTo(KnownDifference.EMPTY_ROLE_NAME);
+    void requestThatCrashesEtcdIsSentOnlyToCetera() {
+        assertThat(plan("3.3", "call m1 - RoleAdd").skipReason()).isEqualTo(KnownDifference.EMPTY_ROLE_NAME);
 
-        Plan atCetera = plan("3.3", "call m2 - RoleAdd");
-        assertThat(atCetera.skippedFor()).isNull();
-        assertThat(atCetera.explainRefusal(error("etcdserver: role name is empty")))
+        Plan ceteraPlan = plan("3.3", "call m2 - RoleAdd");
+        assertThat(ceteraPlan.skipReason()).isNull();
+        assertThat(ceteraPlan.explainRejection(error("etcdserver: role name is empty")))
                 .isEqualTo(KnownDifference.EMPTY_ROLE_NAME);
-        assertThat(atCetera.explainRefusal(error("etcdserver: another reason"))).isNull();
+        assertThat(ceteraPlan.explainRejection(error("etcdserver: another reason")))
+                .isNull();
     }
 
     @Test
-    void aDifferenceEndsWithTheReleaseThatFixesIt() {
+    void knownDifferenceDoesNotApplyFromTheReleaseThatFixesIt() {
         for (String call : new String[] {"call m1 - RoleAdd", "call m2 - RoleAdd"}) {
             Plan plan = plan("3.4", call);
-            assertThat(plan.skippedFor()).isNull();
-            assertThat(plan.refusals()).isEmpty();
+            assertThat(plan.skipReason()).isNull();
+            assertThat(plan.allowedErrors()).isEmpty();
         }
     }
 
@@ -51,9 +52,9 @@ class KnownDifferenceTest {
     private static Plan plan(String release, String call) {
         Script script =
                 ScriptFormat.parse("cluster " + release + " 2\nstart m1=etcd-" + release + " m2=cetera\n" + call);
-        var topology = new Topology(script.release(), script.founders());
+        var topology = new Topology(script.release(), script.initialMembers());
         topology.apply(script.steps().getFirst());
-        return Plan.of(
-                new Situation((Call) script.steps().getLast(), topology, Facts.INITIAL, script.options(), _ -> true));
+        return Plan.of(new Situation(
+                (Call) script.steps().getLast(), topology, TrackedState.INITIAL, script.options(), _ -> true));
     }
 }

@@ -59,7 +59,7 @@ class ScriptFormatTest {
             call m1 root Put         | expected a caller
             call m1 - Put colour: 1  | colour
             """)
-    void anInvalidLineIsNamed(String line, String problem) {
+    void parseErrorNamesTheLineAndTheProblem(String line, String problem) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> ScriptFormat.parse("cluster 3.5 2\n" + line))
                 .withMessageStartingWith("line 2: ")

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ShrinkerTest {
-    private static final Script LONG = ScriptFormat.parse("""
+    private static final Script LONG_SCRIPT = ScriptFormat.parse("""
             cluster 3.5 3 jwt small-quota
             start m1=etcd-3.5 m2=etcd-3.5 m3=cetera
             call m1 - Put key: "a"
@@ -26,8 +26,8 @@ class ShrinkerTest {
     }
 
     @Test
-    void keepsOnlyWhatTheFailureNeeds() {
-        Script shrunk = Shrinker.shrink(LONG, ShrinkerTest::fails, () -> false);
+    void keepsOnlyTheStepsNeededToReproduceTheFailure() {
+        Script shrunk = Shrinker.shrink(LONG_SCRIPT, ShrinkerTest::fails, () -> false);
 
         // The first start and the stop stay, because the other steps are impossible without them.
         assertThat(ScriptFormat.print(shrunk)).isEqualTo("""
@@ -41,13 +41,13 @@ class ShrinkerTest {
     }
 
     @Test
-    void stopsInTimeWithAScriptThatFails() {
+    void returnsAFailingScriptWhenTimeRunsOut() {
         var trials = new AtomicInteger();
-        Script shrunk =
-                Shrinker.shrink(LONG, script -> trials.incrementAndGet() > 0 && fails(script), () -> trials.get() >= 3);
+        Script shrunk = Shrinker.shrink(
+                LONG_SCRIPT, script -> trials.incrementAndGet() > 0 && fails(script), () -> trials.get() >= 3);
 
         assertThat(trials).hasValue(3);
         assertThat(fails(shrunk)).isTrue();
-        assertThat(shrunk.steps()).hasSizeLessThan(LONG.steps().size());
+        assertThat(shrunk.steps()).hasSizeLessThan(LONG_SCRIPT.steps().size());
     }
 }

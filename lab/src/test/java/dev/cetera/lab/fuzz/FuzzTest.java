@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 /// package's resources; each file is a reproducer or an extreme input.
 final class FuzzTest {
     /// The number of recipes per target: as many as a few seconds allow.
-    private static final Map<String, Integer> RECIPES = Map.ofEntries(
+    private static final Map<String, Integer> RECIPE_COUNTS = Map.ofEntries(
             Map.entry("wal", 300),
             Map.entry("snap", 1_000),
             Map.entry("v2-tree", 800),
@@ -56,25 +56,25 @@ final class FuzzTest {
             Map.entry("pem", 300),
             Map.entry("client-hello", 300));
 
-    private static final Logger ROOT = Logger.getLogger("");
-    private static final Level LEVEL = Objects.requireNonNull(ROOT.getLevel());
+    private static final Logger ROOT_LOGGER = Logger.getLogger("");
+    private static final Level ORIGINAL_LEVEL = Objects.requireNonNull(ROOT_LOGGER.getLevel());
 
     @BeforeAll
-    static void silence() {
-        ROOT.setLevel(Level.OFF);
+    static void disableLogging() {
+        ROOT_LOGGER.setLevel(Level.OFF);
     }
 
     @AfterAll
-    static void restore() {
-        ROOT.setLevel(LEVEL);
+    static void restoreLogging() {
+        ROOT_LOGGER.setLevel(ORIGINAL_LEVEL);
     }
 
     private static Path resources(String folder) {
-        var found = FuzzTest.class.getResource(folder);
+        var url = FuzzTest.class.getResource(folder);
         try {
-            return Path.of(Objects.requireNonNull(found, folder).toURI());
-        } catch (URISyntaxException impossible) {
-            throw new IllegalStateException(impossible);
+            return Path.of(Objects.requireNonNull(url, folder).toURI());
+        } catch (URISyntaxException e) {
+            throw new IllegalStateException(e);
         }
     }
 
@@ -106,7 +106,7 @@ final class FuzzTest {
 
     @TestFactory
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    Stream<DynamicTest> everyInputIsAcceptedOrRefused() {
+    Stream<DynamicTest> corpusAndRecipesCauseNoFindingInAnyTarget() {
         return Targets.names().stream().map(name -> dynamicTest(name, () -> replay(name)));
     }
 
@@ -116,19 +116,18 @@ final class FuzzTest {
         for (var file : corpus(name).entrySet()) {
             check(target, file.getKey(), file.getValue());
         }
-        assertThat(RECIPES).containsKey(name);
-        for (int i = 0; i < RECIPES.getOrDefault(name, 0); i++) {
+        assertThat(RECIPE_COUNTS).containsKey(name);
+        for (int i = 0; i < RECIPE_COUNTS.getOrDefault(name, 0); i++) {
             check(
                     target,
                     "recipe " + i,
-                    Recipes.numbered(
-                            i % target.seeds().size(), i / target.seeds().size()));
+                    Recipes.recipe(i % target.seeds().size(), i / target.seeds().size()));
         }
     }
 
     private static void check(FuzzTarget target, String description, byte[] generated) throws IOException {
         for (byte[] input : Recipes.expand(target, generated)) {
-            if (Oracle.judge(target, input) instanceof Oracle.Verdict.Broken(var finding)) {
+            if (Oracle.evaluate(target, input) instanceof Oracle.Verdict.Failed(var finding)) {
                 var file = Files.write(Files.createTempFile("fuzz-", ".input"), input);
                 fail(description + ", saved as " + file + ": " + finding);
             }

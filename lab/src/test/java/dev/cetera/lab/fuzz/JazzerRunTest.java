@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class JazzerRunTest {
     private static final Duration TIME_LIMIT = Duration.ofMinutes(5);
 
-    private static FuzzTarget planted() {
+    private static FuzzTarget plantedTarget() {
         return FuzzTarget.of("planted", List.of("abcdefghijkl".getBytes(UTF_8)), Set.of(), PlantedParser::parse);
     }
 
@@ -31,7 +31,7 @@ final class JazzerRunTest {
         private PlantedHarness() {}
 
         public static void fuzzerInitialize() {
-            Harness.initialize(planted());
+            Harness.initialize(plantedTarget());
         }
 
         public static void fuzzerTestOneInput(byte[] generated) throws IOException {
@@ -41,8 +41,8 @@ final class JazzerRunTest {
 
     @Test
     void findsABugBehindAMultiByteComparison(@TempDir Path evidence, @TempDir Path corpus) throws Exception {
-        var given = Files.writeString(corpus.resolve("given"), "a longer input than the seed");
-        var run = new JazzerRun(planted(), PlantedHarness.class, evidence, corpus);
+        var corpusFile = Files.writeString(corpus.resolve("given"), "a longer input than the seed");
+        var run = new JazzerRun(plantedTarget(), PlantedHarness.class, evidence, corpus);
 
         var result = run.run(TIME_LIMIT, 1, "-runs=100000");
 
@@ -53,14 +53,14 @@ final class JazzerRunTest {
         assertThat(ByteBuffer.wrap(Files.readAllBytes(finding)).getLong()).isEqualTo(PlantedParser.TRIGGER);
         assertThat(Path.of(finding + ".txt")).content(UTF_8).contains("IllegalStateException: planted");
         try (var files = Files.list(corpus)) {
-            assertThat(files.toList()).containsExactly(given);
+            assertThat(files.toList()).containsExactly(corpusFile);
         }
     }
 
     @Test
     void aTargetThatCannotStartIsAnError(@TempDir Path evidence) {
         // The regular harness does not know the planted target.
-        var run = new JazzerRun(planted(), Harness.class, evidence, null);
+        var run = new JazzerRun(plantedTarget(), Harness.class, evidence, null);
 
         assertThatThrownBy(() -> run.run(TIME_LIMIT, 1, "-runs=1"))
                 .isInstanceOf(IOException.class)

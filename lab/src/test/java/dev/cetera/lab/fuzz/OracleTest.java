@@ -20,11 +20,11 @@ final class OracleTest {
     }
 
     private static Verdict judge(FuzzTarget.Reader reader) {
-        return Oracle.judge(target(reader), new byte[0]);
+        return Oracle.evaluate(target(reader), new byte[0]);
     }
 
     private static Finding finding(Verdict verdict) {
-        return ((Verdict.Broken) verdict).finding();
+        return ((Verdict.Failed) verdict).finding();
     }
 
     @Test
@@ -40,7 +40,7 @@ final class OracleTest {
             throw new IOException("typed");
         });
 
-        assertThat(verdict).isInstanceOf(Verdict.Refused.class);
+        assertThat(verdict).isInstanceOf(Verdict.Rejected.class);
     }
 
     @Test
@@ -64,7 +64,7 @@ final class OracleTest {
             return "late";
         });
 
-        var hang = finding(FuzzCommand.judge(() -> target, new byte[0], Duration.ofSeconds(1)));
+        var hang = finding(FuzzCommand.evaluate(() -> target, new byte[0], Duration.ofSeconds(1)));
 
         assertThat(hang.kind()).isEqualTo("hang");
         assertThat(hang.text()).contains("OracleTest");
@@ -76,7 +76,7 @@ final class OracleTest {
             throw new IOException("typed");
         });
 
-        var refusal = finding(FuzzCommand.judge(() -> target, new byte[0], Duration.ofMinutes(1)));
+        var refusal = finding(FuzzCommand.evaluate(() -> target, new byte[0], Duration.ofMinutes(1)));
 
         assertThat(refusal.text()).contains("a seed of planted is not accepted");
     }

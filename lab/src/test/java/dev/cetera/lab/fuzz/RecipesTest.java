@@ -14,9 +14,9 @@ final class RecipesTest {
     @Test
     void aRecipeMutatesItsSeedAndOtherInputsAreUnchanged() {
         var target = FuzzTarget.of("append", List.of(new byte[] {1}, new byte[] {2}), Set.of(), _ -> "valid")
-                .with((input, _) -> Arrays.copyOf(input, input.length + 1));
+                .withMutations((input, _) -> Arrays.copyOf(input, input.length + 1));
 
-        assertThat(Recipes.expand(target, Recipes.numbered(1, 3))).containsExactly(new byte[] {2, 0, 0, 0});
+        assertThat(Recipes.expand(target, Recipes.recipe(1, 3))).containsExactly(new byte[] {2, 0, 0, 0});
         assertThat(Recipes.expand(target, new byte[] {7})).containsExactly(new byte[] {7});
     }
 
@@ -26,8 +26,8 @@ final class RecipesTest {
             var target = Targets.named(name);
             var hashes = new HashSet<Integer>();
             for (int i = 0; i < 50; i++) {
-                byte[] input = Recipes.expand(target, Recipes.numbered(0, i)).getFirst();
-                assertThat(Recipes.expand(target, Recipes.numbered(0, i)).getFirst())
+                byte[] input = Recipes.expand(target, Recipes.recipe(0, i)).getFirst();
+                assertThat(Recipes.expand(target, Recipes.recipe(0, i)).getFirst())
                         .isEqualTo(input);
                 hashes.add(Arrays.hashCode(input));
             }
@@ -36,18 +36,18 @@ final class RecipesTest {
     }
 
     @Test
-    void checksumsAreRepaired() throws IOException {
+    void expansionRepairsChecksumsOfMutatedInput() throws IOException {
         var target = Targets.named("wal");
-        int repaired = 0;
-        for (int at = 0; at < target.seeds().getFirst().length; at++) {
-            byte[] changed = target.seeds().getFirst().clone();
-            changed[at] ^= 1;
-            var inputs = Recipes.expand(target, changed);
-            if (Oracle.judge(target, inputs.getFirst()).toString().contains("crc mismatch")
-                    && Oracle.judge(target, inputs.getLast()) instanceof Verdict.Accepted) {
-                repaired++;
+        int repairedCount = 0;
+        for (int offset = 0; offset < target.seeds().getFirst().length; offset++) {
+            byte[] corrupted = target.seeds().getFirst().clone();
+            corrupted[offset] ^= 1;
+            var inputs = Recipes.expand(target, corrupted);
+            if (Oracle.evaluate(target, inputs.getFirst()).toString().contains("crc mismatch")
+                    && Oracle.evaluate(target, inputs.getLast()) instanceof Verdict.Accepted) {
+                repairedCount++;
             }
         }
-        assertThat(repaired).isPositive();
+        assertThat(repairedCount).isPositive();
     }
 }

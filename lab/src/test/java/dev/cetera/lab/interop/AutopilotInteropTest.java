@@ -29,9 +29,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 @Order(8)
 class AutopilotInteropTest {
-    private static final Program OURS = Program.underTest().withFlags("--autopilot");
+    private static final Program CETERA = Program.underTest().withFlags("--autopilot");
     private static final String LATEST = "--initial-cluster-release=latest";
-    private static final int SOME = 25;
+    private static final int WRITES_PER_STEP = 25;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -39,27 +39,27 @@ class AutopilotInteropTest {
     private List<String> ctlFlags = List.of();
 
     @Test
-    void allMembersAreWipedInTurnAndNeverFormASecondCluster() throws Exception {
+    void membersWipedOneByOneRejoinAndNeverFormASecondCluster() throws Exception {
         var tls = ClusterTls.generateRsa(
                 Files.createDirectory(evidence.directory().resolve("tls")));
-        ctlFlags = List.of("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key());
-        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 3, LATEST))
-                .start(List.of(OURS, OURS, OURS));
+        ctlFlags = List.of("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key());
+        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 3, LATEST))
+                .start(List.of(CETERA, CETERA, CETERA));
         try (var writers = Writers.start(cluster.members(), Pace.LIGHT, 1)) {
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (var member : cluster.members()) {
                 long formerId = cluster.status(member).getHeader().getMemberId();
                 member.terminate();
                 wipe(member);
-                member.start(OURS);
+                member.start(CETERA);
                 awaitHealthyVoters(cluster, member, 3);
                 assertThat(cluster.status(member).getHeader().getMemberId()).isNotEqualTo(formerId);
-                writers.awaitMore(SOME);
+                writers.awaitMore(WRITES_PER_STEP);
             }
             System.out.println("longest pause between acknowledged writes: "
-                    + Duration.ofNanos(writers.timeline().longestGapNanos(began)));
+                    + Duration.ofNanos(writers.writeLog().longestGapNanos(startNanos)));
             writers.stop();
-            cluster.awaitSame();
+            cluster.awaitConvergence();
             cluster.members().forEach(writers::verify);
         }
 
@@ -82,14 +82,14 @@ class AutopilotInteropTest {
         }
         launchUntilLogged(cluster, survivor, "--force-new-cluster");
         survivor.kill();
-        survivor.start(OURS, "--force-new-cluster");
+        survivor.start(CETERA, "--force-new-cluster");
         awaitHealthyVoters(cluster, survivor, 3);
-        cluster.awaitSame();
+        cluster.awaitConvergence();
     }
 
     @Test
-    void membersJoinAtOnceAndLeave() throws Exception {
-        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(OURS));
+    void membersJoinConcurrentlyAndLeaveOnlyIfQuorumRemains() throws Exception {
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(CETERA));
         var first = cluster.member(0);
         try (var writers = Writers.start(cluster.members(), Pace.LIGHT, 2)) {
             assertThat(ctl(first).run("cluster leave m1").err()).contains("it is the only voter");
@@ -98,7 +98,7 @@ class AutopilotInteropTest {
             writers.include(second);
             writers.include(third);
             awaitHealthyVoters(cluster, first, 3);
-            assertThat(ctl(third).ok("cluster status")).contains("has a quorum, and tolerates 1 failure.");
+            assertThat(ctl(third).runOk("cluster status")).contains("has a quorum, and tolerates 1 failure.");
             assertThat(first.get("/metrics").body()
                             + second.get("/metrics").body()
                             + third.get("/metrics").body())
@@ -109,19 +109,20 @@ class AutopilotInteropTest {
                     "the status shows the failure",
                     () -> ctl(first).run("cluster status").out().contains("unreachable"));
             assertThat(ctl(first).run("cluster leave second").err()).contains("only 1 of the 2 remaining voters");
-            third.start(OURS, "--join=" + first.peerUrl());
+            third.start(CETERA, "--join=" + first.peerUrl());
             awaitHealthyVoters(cluster, first, 3);
 
             cluster.moveLeader(first);
-            assertThat(ctl(second).ok("cluster leave m1")).contains("Leadership transferred", "has left the cluster");
+            assertThat(ctl(second).runOk("cluster leave m1"))
+                    .contains("Leadership transferred", "has left the cluster");
             assertThat(first.awaitExit()).isZero();
-            first.launch(OURS);
+            first.launch(CETERA);
             assertThat(first.awaitExit()).as(first.logTail()).isZero();
             awaitHealthyVoters(cluster, second, 2);
             assertThat(ctl(second).run("cluster leave m1").code()).isNotZero();
-            assertThat(ctl(second).ok("cluster leave m1 --if-present")).contains("No member");
+            assertThat(ctl(second).runOk("cluster leave m1 --if-present")).contains("No member");
 
-            writers.awaitMore(SOME);
+            writers.awaitMore(WRITES_PER_STEP);
             writers.stop();
             writers.verify(second);
             writers.verify(third);
@@ -129,12 +130,12 @@ class AutopilotInteropTest {
     }
 
     @Test
-    void stepsOfAnOperatorLeaveOneHealthyCluster() throws Exception {
-        var latest = OURS.withFlags(LATEST);
+    void manualOperatorStepsDoNotSplitTheCluster() throws Exception {
+        var latest = CETERA.withFlags(LATEST);
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(latest));
         var first = cluster.member(0);
-        ctl(first).ok("put key VALUE-A");
-        var second = cluster.add("second", first).start(OURS);
+        ctl(first).runOk("put key VALUE-A");
+        var second = cluster.add("second", first).start(CETERA);
         var third = join(first, "third");
         awaitHealthyVoters(cluster, first, 3);
 
@@ -142,61 +143,64 @@ class AutopilotInteropTest {
         var volume = evidence.directory().resolve("volume");
         second.kill();
         Files.move(second.dataDir(), volume);
-        second.start(OURS, "--force-new-cluster");
+        second.start(CETERA, "--force-new-cluster");
         awaitHealthyVoters(cluster, second, 3);
         second.kill();
         wipe(second);
         Files.move(volume, second.dataDir());
-        second.start(OURS);
+        second.start(CETERA);
         awaitHealthyVoters(cluster, second, 3);
 
         // The only initial member leaves, and starts empty.
-        ctl(third).ok("cluster leave m1");
+        ctl(third).runOk("cluster leave m1");
         assertThat(first.awaitExit()).isZero();
         wipe(first);
         first.start(latest);
-        assertThat(ctl(first).ok("get key")).contains("VALUE-A");
+        assertThat(ctl(first).runOk("get key")).contains("VALUE-A");
         awaitHealthyVoters(cluster, first, 3);
 
         // A new cluster gets its name and address.
         first.kill();
         wipe(first);
         first.start(latest, "--initial-cluster-token=another");
-        assertThat(ctl(first).ok("get key")).isEmpty();
-        assertThat(ctl(third).ok("get key")).contains("VALUE-A");
+        assertThat(ctl(first).runOk("get key")).isEmpty();
+        assertThat(ctl(third).runOk("get key")).contains("VALUE-A");
     }
 
     @Test
-    void aDamagedValueAndAMinorityHashLeadToAReplacement() throws Exception {
-        var latest = OURS.withFlags(LATEST);
+    void memberWithCorruptValueOrMinorityHashIsReplaced() throws Exception {
+        var latest = CETERA.withFlags(LATEST);
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(latest, latest, latest));
         var member = cluster.member(2);
-        ctl(member).ok("put key VALUE-A");
+        ctl(member).runOk("put key VALUE-A");
         member.terminate();
         changeStoredValue(member);
-        member.launch(OURS);
+        member.launch(CETERA);
         var copy = member.dataDir().resolve("damaged/member/snap/db");
         cluster.eventually("the directory is set aside", () -> {
-            assertThat(ctl(member).with("--command-timeout=2s").run("get key").out())
+            assertThat(ctl(member)
+                            .withFlags("--command-timeout=2s")
+                            .run("get key")
+                            .out())
                     .doesNotContain("VALUE-B");
             return Files.exists(copy);
         });
         awaitHealthyVoters(cluster, member, 3);
         assertThat(member.logFrom(0)).contains("checksum mismatch");
-        assertThat(ctl(member).ok("get key --consistency=s")).contains("VALUE-A");
+        assertThat(ctl(member).runOk("get key --consistency=s")).contains("VALUE-A");
 
         // What etcd has written has no checksums, so only the hash reveals the damage.
         member.terminate();
         member.start(Program.etcd("3.7"));
         member.terminate();
         changeStoredValue(member);
-        long logged = member.logLength();
-        member.start(OURS);
-        cluster.eventually("it rejoins", () -> member.logFrom(logged).contains("starting as member"));
+        long logOffset = member.logLength();
+        member.start(CETERA);
+        cluster.eventually("it rejoins", () -> member.logFrom(logOffset).contains("starting as member"));
         awaitHealthyVoters(cluster, member, 3);
-        assertThat(member.logFrom(logged)).contains("differs from that of the majority");
-        assertThat(ctl(member).ok("get key --consistency=s")).contains("VALUE-A");
-        assertThat(ctl(member).ok("alarm list")).isEmpty();
+        assertThat(member.logFrom(logOffset)).contains("differs from that of the majority");
+        assertThat(ctl(member).runOk("get key --consistency=s")).contains("VALUE-A");
+        assertThat(ctl(member).runOk("alarm list")).isEmpty();
     }
 
     @Test
@@ -204,59 +208,61 @@ class AutopilotInteropTest {
         var etcd = Program.etcd("3.7");
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 2)).start(List.of(etcd, etcd));
         var leader = cluster.member(0);
-        var ours = cluster.add("ours", leader).start(OURS);
+        var cetera = cluster.add("ours", leader).start(CETERA);
         cluster.moveLeader(leader);
-        ctl(leader).ok("user add root:secret");
-        ctl(leader).ok("user grant-role root root");
-        ctl(leader).ok("auth enable");
+        ctl(leader).runOk("user add root:secret");
+        ctl(leader).runOk("user grant-role root root");
+        ctl(leader).runOk("auth enable");
         ctlFlags = List.of("--user=root:secret");
 
         var joiner = join(leader, "joiner");
         assertThat(joiner.awaitExit()).isEqualTo(1);
         assertThat(joiner.logTail()).contains("set --join-user");
         joiner.launch(
-                OURS.with(Map.of("ETCD_JOIN_PASSWORD", "secret")), "--join=" + leader.peerUrl(), "--join-user=root");
+                CETERA.withEnvironment(Map.of("ETCD_JOIN_PASSWORD", "secret")),
+                "--join=" + leader.peerUrl(),
+                "--join-user=root");
         awaitHealthyVoters(cluster, leader, 4);
 
-        assertThat(ctl(ours).ok("cluster leave m1")).contains("Leadership transferred");
+        assertThat(ctl(cetera).runOk("cluster leave m1")).contains("Leadership transferred");
         assertThat(leader.awaitExit()).isZero();
         awaitHealthyVoters(cluster, joiner, 3);
     }
 
     @Test
-    void aSmallQuotaTakesOverwritesOfManyTimesItsSize() throws Exception {
+    void autopilotKeepsTheBackendUnderQuotaDuringOverwrites() throws Exception {
         int quota = 64 << 20;
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, LATEST, "--quota-backend-bytes=" + quota))
-                .start(List.of(OURS));
+                .start(List.of(CETERA));
         var member = cluster.member(0);
         var value = ByteString.copyFrom(new byte[30_000]);
         for (int i = 0; i < 4 * quota / value.size(); i++) {
             var put = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("key" + i % 100))
                     .setValue(value);
-            var _ = cluster.direct(member).kv(Cluster.PATIENCE).put(put.build());
+            var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).put(put.build());
         }
 
         assertThat(cluster.status(member).getDbSize()).isLessThan(quota);
-        assertThat(ctl(member).ok("get --prefix key --keys-only").lines().filter(line -> !line.isEmpty()))
+        assertThat(ctl(member).runOk("get --prefix key --keys-only").lines().filter(line -> !line.isEmpty()))
                 .hasSize(100);
     }
 
     private static void launchUntilLogged(Cluster cluster, Member member, String message) throws IOException {
-        long logged = member.logLength();
-        member.launch(OURS);
-        cluster.eventually("it logs " + message, () -> member.logFrom(logged).contains(message));
+        long logOffset = member.logLength();
+        member.launch(CETERA);
+        cluster.eventually("it logs " + message, () -> member.logFrom(logOffset).contains(message));
     }
 
     private Member join(Member contact, String name) throws IOException {
-        var member = evidence.closing(Member.in(evidence.directory(), name));
+        var member = evidence.closing(Member.create(evidence.directory(), name));
         member.omitInitialCluster();
-        member.launch(OURS, "--join=" + contact.peerUrl());
+        member.launch(CETERA, "--join=" + contact.peerUrl());
         return member;
     }
 
     private Ceteractl ctl(Member member) {
-        return Ceteractl.at(member).with(ctlFlags.toArray(String[]::new));
+        return Ceteractl.forMember(member).withFlags(ctlFlags.toArray(String[]::new));
     }
 
     private void awaitHealthyVoters(Cluster cluster, Member observer, int count) {

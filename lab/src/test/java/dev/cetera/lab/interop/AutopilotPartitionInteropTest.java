@@ -30,22 +30,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// command once the network is whole. Member `mN` runs on host N of [Namespaces].
 @Tag("interop")
 class AutopilotPartitionInteropTest {
-    private static final List<Integer> ALL = List.of(1, 2, 3);
+    private static final List<Integer> ALL_HOSTS = List.of(1, 2, 3);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     private final Map<Integer, Process> processes = new HashMap<>();
-    private final List<String> acknowledged = new ArrayList<>();
+    private final List<String> acknowledgedKeys = new ArrayList<>();
     private Namespaces network;
 
     @BeforeEach
     void createNetwork() throws Exception {
-        network = evidence.closing(new Namespaces(ALL.size()));
+        network = evidence.closing(new Namespaces(ALL_HOSTS.size()));
     }
 
     @Test
-    void aJoinAReplacementAndALeaveEndAfterAPartition() throws Exception {
+    void joinReplacementAndLeaveCompleteAfterAPartitionHeals() throws Exception {
         start(1, "m1");
         start(2, "m2");
         awaitVoters(List.of(1, 2));
@@ -63,39 +63,41 @@ class AutopilotPartitionInteropTest {
         put(1);
 
         network.connect(3);
-        awaitVoters(ALL);
+        awaitVoters(ALL_HOSTS);
     }
 
     /// Isolates the leader between the removal and the end of the replacement, when the quorum depends on it.
     private void partitionDuringReplacement() throws Exception {
         int leader = leader();
-        int lost = leader % 3 + 1;
-        int other = lost % 3 + 1;
-        var formerId = memberId(status(lost));
-        process(lost).destroyForcibly().waitFor();
-        start(lost, "empty");
-        await("the former member is removed", () -> logs(leader, other).contains("autopilot is removing member"));
+        int wipedHost = leader % 3 + 1;
+        int otherHost = wipedHost % 3 + 1;
+        var formerId = memberId(status(wipedHost));
+        process(wipedHost).destroyForcibly().waitFor();
+        start(wipedHost, "empty");
+        await("the former member is removed", () -> logs(leader, otherHost).contains("autopilot is removing member"));
         network.isolate(leader);
         await("the leader steps down", () -> !status(leader).has("leader"));
 
         network.connect(leader);
-        awaitVoters(ALL);
-        assertThat(memberId(status(lost))).isNotEqualTo(formerId);
+        awaitVoters(ALL_HOSTS);
+        assertThat(memberId(status(wipedHost))).isNotEqualTo(formerId);
     }
 
     /// The leaving member is the leader, and misses both the election and its removal.
     private void partitionDuringLeave() throws Exception {
-        int leaving = leader();
-        var staying = ALL.stream().filter(host -> host != leaving).toList();
-        network.isolate(leaving);
-        put(staying.getFirst());
-        assertThat(ctl(staying.getFirst(), "cluster", "leave", "m" + leaving)).contains("has left the cluster");
-        assertThat(process(leaving).isAlive()).isTrue();
+        int leavingHost = leader();
+        var remainingHosts =
+                ALL_HOSTS.stream().filter(host -> host != leavingHost).toList();
+        network.isolate(leavingHost);
+        put(remainingHosts.getFirst());
+        assertThat(ctl(remainingHosts.getFirst(), "cluster", "leave", "m" + leavingHost))
+                .contains("has left the cluster");
+        assertThat(process(leavingHost).isAlive()).isTrue();
 
-        network.connect(leaving);
-        await("the member exits", () -> !process(leaving).isAlive());
-        assertThat(process(leaving).exitValue()).as(logs(leaving)).isZero();
-        awaitVoters(staying);
+        network.connect(leavingHost);
+        await("the member exits", () -> !process(leavingHost).isAlive());
+        assertThat(process(leavingHost).exitValue()).as(logs(leavingHost)).isZero();
+        awaitVoters(remainingHosts);
     }
 
     // Processes
@@ -114,7 +116,7 @@ class AutopilotPartitionInteropTest {
                         host == 3
                                 ? "--join=" + peerUrl(1)
                                 : "--initial-cluster=m1=" + peerUrl(1) + ",m2=" + peerUrl(2));
-        var builder = network.on(host, program.command())
+        var builder = network.commandOn(host, program.command())
                 .redirectOutput(Redirect.appendTo(log(host).toFile()));
         builder.environment().putAll(program.environment());
         var process = builder.start();
@@ -152,14 +154,15 @@ class AutopilotPartitionInteropTest {
         var command = new ArrayList<>(
                 List.of(Program.repository().resolve("bin/ceteractl").toString(), "--endpoints=" + clientUrl(host)));
         command.addAll(List.of(arguments));
-        var builder = network.on(host, command);
+        var builder = network.commandOn(host, command);
         builder.environment().put("CETERA_BUILD", "never");
         return Namespaces.run(builder);
     }
 
     private JsonObject call(int host, String method, String body) throws IOException, InterruptedException {
         var curl = List.of("curl", "-fsS", "--noproxy", "*", "-m", "3", "-d", body, clientUrl(host) + "/v3/" + method);
-        return JsonParser.parseString(Namespaces.run(network.on(host, curl))).getAsJsonObject();
+        return JsonParser.parseString(Namespaces.run(network.commandOn(host, curl)))
+                .getAsJsonObject();
     }
 
     private JsonObject status(int host) throws IOException, InterruptedException {
@@ -173,7 +176,7 @@ class AutopilotPartitionInteropTest {
     private int leader() {
         var leader = new int[1];
         await("a leader", () -> {
-            leader[0] = leader[0] % ALL.size() + 1;
+            leader[0] = leader[0] % ALL_HOSTS.size() + 1;
             var status = status(leader[0]);
             return memberId(status).equals(status.get("leader"));
         });
@@ -181,11 +184,11 @@ class AutopilotPartitionInteropTest {
     }
 
     private void put(int host) {
-        var key = Base64.getEncoder().encodeToString(("k" + acknowledged.size()).getBytes(UTF_8));
+        var key = Base64.getEncoder().encodeToString(("k" + acknowledgedKeys.size()).getBytes(UTF_8));
         await(
                 "a write at m" + host,
                 () -> call(host, "kv/put", "{\"key\":\"" + key + "\"}").has("header"));
-        acknowledged.add(key);
+        acknowledgedKeys.add(key);
     }
 
     /// Waits until these are exactly the voters, and each of them takes a write and has all acknowledged ones.
@@ -194,7 +197,7 @@ class AutopilotPartitionInteropTest {
         for (int host : hosts) {
             await("m" + host + " lists the voters " + names, () -> voters(host).equals(names));
             put(host);
-            for (var key : acknowledged) {
+            for (var key : acknowledgedKeys) {
                 await(
                         "m" + host + " has the key " + key,
                         () -> call(host, "kv/range", "{\"key\":\"" + key + "\"}")
@@ -214,7 +217,7 @@ class AutopilotPartitionInteropTest {
                 .toList();
     }
 
-    private static void await(String what, Callable<Boolean> condition) {
-        Await.await(what, Cluster.PATIENCE, condition);
+    private static void await(String description, Callable<Boolean> condition) {
+        Await.await(description, Cluster.WAIT_TIMEOUT, condition);
     }
 }

@@ -20,8 +20,8 @@ import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ class BackupInteropTest {
     private Client client(Member member) {
         return evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
     }
 
@@ -62,34 +62,34 @@ class BackupInteropTest {
         return client.kv().get("any").header().revision();
     }
 
-    private String ok(Member member, String words) {
-        var result = new CommandLines(member.endpoint(), evidence.directory()).ceteractl(Line.of(words));
-        assertThat(result.code()).as(words + ": " + result.err()).isZero();
+    private String runOk(Member member, String arguments) {
+        var result = new CommandLines(member.endpoint(), evidence.directory()).ceteractl(Line.of(arguments));
+        assertThat(result.code()).as(arguments + ": " + result.err()).isZero();
         return result.out();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
-    void aGoReleaseIsBackedUpAndStartsOnTheRestore(String release) throws Exception {
+    void goEtcdIsBackedUpAndStartsFromTheRestoredData(String release) throws Exception {
         var dir = evidence.directory();
         var etcd = Program.etcd(release).withFlags(QUICK_ELECTIONS);
-        var source = evidence.closing(Member.in(dir, "source")).start(etcd, "--max-request-bytes=20000");
+        var source = evidence.closing(Member.create(dir, "source")).start(etcd, "--max-request-bytes=20000");
         var client = client(source);
         client.kv().put("changed", "0");
         client.kv().put("deleted", "0");
-        ok(source, "role add early");
-        ok(source, "role add revoked");
+        runOk(source, "role add early");
+        runOk(source, "role add revoked");
         var backup = evidence.closing(
                 BackupProcess.start(dir, List.of(source), "--hash-interval=100ms", "--max-recv-bytes=600000"));
         backup.awaitRestorable(1, 3);
         // Go etcd 3.4 is asked for its users and roles, and 3.5 for its auth revision.
-        boolean revoked = release.equals("3.4") || release.equals("3.5");
-        if (revoked) {
-            ok(source, "role delete revoked");
+        boolean isRoleDeleted = release.equals("3.4") || release.equals("3.5");
+        if (isRoleDeleted) {
+            runOk(source, "role delete revoked");
             Await.await(
                     "a second snapshot",
-                    Cluster.PATIENCE,
-                    () -> backup.ok("list").endsWith(", 2\n"));
+                    Cluster.WAIT_TIMEOUT,
+                    () -> backup.runOk("list").endsWith(", 2\n"));
         }
 
         long lease = client.lease().grant(Duration.ofSeconds(777)).id();
@@ -102,46 +102,47 @@ class BackupInteropTest {
         client.kv().commit(Txn.of(Op.put("changed", "1"), Op.delete(Key.of("deleted"))));
         backup.awaitRestorable(1, revision(client));
         assertThat(backup.log()).contains("asking for fragments");
-        ok(source, "compaction --physical " + revision(client));
+        runOk(source, "compaction --physical " + revision(client));
         client.kv().put("changed", "2");
-        long target = revision(client);
+        long targetRevision = revision(client);
         var expected = keys(client);
         client.kv().delete(KeyRange.prefix(""));
         client.kv().put("later", "1");
         Await.await(
                 "a hash of the last revision matches",
-                Cluster.PATIENCE,
-                () -> backup.ok("verify").contains("up to revision " + (target + 2)));
+                Cluster.WAIT_TIMEOUT,
+                () -> backup.runOk("verify").contains("up to revision " + (targetRevision + 2)));
         assertThat(backup.terminate()).as(backup.log()).isZero();
         source.kill();
 
-        var restored = evidence.closing(Member.in(dir, "restored"));
-        backup.restore(List.of(restored), "--to-revision=" + target);
-        var after = client(restored.start(etcd));
-        assertThat(keys(after)).hasSize(2).isEqualTo(expected);
-        assertThat(revision(after)).isEqualTo(2_000_000_000);
-        assertThat(ok(restored, "lease timetolive --keys " + Long.toHexString(lease)))
+        var restored = evidence.closing(Member.create(dir, "restored"));
+        backup.restore(List.of(restored), "--to-revision=" + targetRevision);
+        var restoredClient = client(restored.start(etcd));
+        assertThat(keys(restoredClient)).hasSize(2).isEqualTo(expected);
+        assertThat(revision(restoredClient)).isEqualTo(2_000_000_000);
+        assertThat(runOk(restored, "lease timetolive --keys " + Long.toHexString(lease)))
                 .contains("TTL(777s)", "[leased]");
-        assertThat(ok(restored, "role list")).isEqualTo(revoked ? "early\n" : "early\nrevoked\n");
+        assertThat(runOk(restored, "role list")).isEqualTo(isRoleDeleted ? "early\n" : "early\nrevoked\n");
         assertThat(new CommandLines(restored.endpoint(), dir)
-                        .ceteractl(Line.of("get changed --rev=" + target))
+                        .ceteractl(Line.of("get changed --rev=" + targetRevision))
                         .err())
                 .contains("compacted");
-        after.kv().put("changed", "3");
-        assertThat(after.kv().get("changed").kvs().getFirst().version()).isEqualTo(4);
+        restoredClient.kv().put("changed", "3");
+        assertThat(restoredClient.kv().get("changed").kvs().getFirst().version())
+                .isEqualTo(4);
     }
 
     @Test
-    void itSurvivesItsOwnCrashAndAMembersAndRestoresThreeMembers() throws Exception {
+    void backupSurvivesRecorderAndMemberCrashesAndRestoresACluster() throws Exception {
         var dir = evidence.directory();
         var programs = List.of(Program.etcd(), Program.underTest(), Program.etcd());
         var cluster = evidence.closing(Cluster.of(dir, 3)).start(programs);
         cluster.moveLeader(cluster.member(2));
         var client = client(cluster.member(2));
         var writers = evidence.closing(Writers.start(cluster.members(), Writers.Pace.LIGHT, 1));
-        var killed = evidence.closing(BackupProcess.start(dir, cluster.members()));
-        killed.awaitRestorable(1, revision(client) + 100);
-        killed.close();
+        var killedBackup = evidence.closing(BackupProcess.start(dir, cluster.members()));
+        killedBackup.awaitRestorable(1, revision(client) + 100);
+        killedBackup.close();
 
         writers.awaitMore(100);
         var backup = evidence.closing(
@@ -151,123 +152,132 @@ class BackupInteropTest {
         backup.awaitLog("through " + cluster.member(1).endpoint());
         writers.awaitMore(100);
         writers.stop();
-        long target = revision(client);
+        long targetRevision = revision(client);
         var expected = keys(client);
         Await.await(
                 "a hash of the last revision matches",
-                Cluster.PATIENCE,
-                () -> backup.ok("verify").contains("up to revision " + target));
+                Cluster.WAIT_TIMEOUT,
+                () -> backup.runOk("verify").contains("up to revision " + targetRevision));
         backup.close();
 
         client.kv().put("missed", "1");
         client.kv().put("missed", "2");
-        ok(cluster.member(2), "compaction " + (target + 2));
-        var resumed = evidence.closing(BackupProcess.start(dir, cluster.members()));
-        resumed.awaitRestorable(2, target + 2);
-        assertThat(resumed.ok("list").lines()).hasSize(2).last().asString().contains("compacted");
-        assertThat(resumed.offline("restore --data-dir=" + dir.resolve("gap") + " --to-revision=" + (target + 1))
+        runOk(cluster.member(2), "compaction " + (targetRevision + 2));
+        var resumedBackup = evidence.closing(BackupProcess.start(dir, cluster.members()));
+        resumedBackup.awaitRestorable(2, targetRevision + 2);
+        assertThat(resumedBackup.runOk("list").lines())
+                .hasSize(2)
+                .last()
+                .asString()
+                .contains("compacted");
+        assertThat(resumedBackup
+                        .runOffline(
+                                "restore --data-dir=" + dir.resolve("gap") + " --to-revision=" + (targetRevision + 1))
                         .err())
                 .contains("not in the backup");
-        resumed.close();
+        resumedBackup.close();
         cluster.close();
 
         var restored = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
-        resumed.restore(restored.members(), "--to-revision=" + target);
+        resumedBackup.restore(restored.members(), "--to-revision=" + targetRevision);
         restored.start(programs);
-        var after = client(restored.member(1));
-        assertThat(keys(after)).isEqualTo(expected);
-        after.kv().put("new", "1");
-        assertThat(restored.awaitSame().revision()).isEqualTo(2_000_000_001);
+        var restoredClient = client(restored.member(1));
+        assertThat(keys(restoredClient)).isEqualTo(expected);
+        restoredClient.kv().put("new", "1");
+        assertThat(restored.awaitConvergence().revision()).isEqualTo(2_000_000_001);
     }
 
     @Test
-    void itLogsInAgainWhenItsTokenIsNoLongerValid() throws Exception {
+    void recorderReauthenticatesWhenItsTokenIsInvalidated() throws Exception {
         var dir = evidence.directory();
-        var member = evidence.closing(Member.in(dir, "source"))
+        var member = evidence.closing(Member.create(dir, "source"))
                 .start(Program.etcd("3.6").withFlags(QUICK_ELECTIONS), "--bcrypt-cost=4");
         for (var line : List.of("user add root:secret", "user grant-role root root", "auth enable")) {
-            ok(member, line);
+            runOk(member, line);
         }
         var backup = evidence.closing(
                 BackupProcess.start(dir, List.of(member), "--user=root:secret", "--hash-interval=50ms"));
         backup.awaitRestorable(1, 1);
 
         // This discards all tokens, as their expiry would.
-        ok(member, "--user=root:secret auth disable");
-        ok(member, "auth enable");
-        ok(member, "--user=root:secret put key value");
+        runOk(member, "--user=root:secret auth disable");
+        runOk(member, "auth enable");
+        runOk(member, "--user=root:secret put key value");
         Await.await(
                 "a hash of the put matches",
-                Cluster.PATIENCE,
-                () -> backup.ok("verify").contains("up to revision 2"));
-        assertThat(backup.ok("list").lines()).hasSize(1);
+                Cluster.WAIT_TIMEOUT,
+                () -> backup.runOk("verify").contains("up to revision 2"));
+        assertThat(backup.runOk("list").lines()).hasSize(1);
     }
 
     @Test
-    void aPrefixDeletedByAccidentReturnsUnderARunningApiServer() throws Exception {
+    void deletedPrefixIsRecoveredUnderARunningKubeApiserver() throws Exception {
         var dir = evidence.directory();
-        var authority = new TestAuthority(dir, "etcd-ca");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var cluster = evidence.closing(Cluster.encrypted(tls, dir, 1));
-        var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
+        var ca = new TestCa(dir, "etcd-ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var cluster = evidence.closing(Cluster.withTls(tls, dir, 1));
+        var cetera = Program.underTest().withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
         var member = cluster.start(List.of(cetera)).member(0);
         var api = evidence.closing(new ApiServer(dir, tls, member.endpoint()));
-        String[] files = {"--cacert=" + authority.file(), "--cert=" + signed.certificate(), "--key=" + signed.key()};
-        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), files));
+        String[] tlsFlags = {
+            "--cacert=" + ca.file(), "--cert=" + memberCertificate.certificate(), "--key=" + memberCertificate.key()
+        };
+        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), tlsFlags));
         backup.awaitRestorable(1, 1);
         api.awaitReady();
         cluster.eventually("the default namespace exists", () -> create(api, "first") == 201);
         assertThat(create(api, "second")).isEqualTo(201);
         assertThat(items(api.get(CONFIG_MAPS))).contains("\"first\"", "\"second\"");
 
-        revertADeletedPrefix(member, String.join(" ", files), api, backup);
-        var before = items(api.get(CONFIG_MAPS));
+        revertADeletedPrefix(member, String.join(" ", tlsFlags), api, backup);
+        var itemsBefore = items(api.get(CONFIG_MAPS));
 
         var deletion = Pattern.compile("\"revision\":(\\d+)")
-                .matcher(ok(member, String.join(" ", files) + " del --prefix /registry/configmaps/ -w json"));
+                .matcher(runOk(member, String.join(" ", tlsFlags) + " del --prefix /registry/configmaps/ -w json"));
         assertThat(deletion.find()).isTrue();
-        long accident = Long.parseLong(deletion.group(1));
+        long deleteRevision = Long.parseLong(deletion.group(1));
         assertThat(create(api, "after-the-accident")).isEqualTo(201);
         assertThat(api.get(CONFIG_MAPS)).doesNotContain("\"first\"");
-        backup.awaitRestorable(1, accident + 1);
+        backup.awaitRestorable(1, deleteRevision + 1);
 
         member.kill();
         Files.move(member.dataDir(), dir.resolve("before-the-restore"));
-        backup.restore(List.of(member), "--to-revision=" + (accident - 1));
+        backup.restore(List.of(member), "--to-revision=" + (deleteRevision - 1));
         member.start(cetera);
 
         // Resource version 0 is served from the watch cache, which must have listed again.
         cluster.eventually(
                 "the cache has the restored objects",
-                () -> items(api.get(CONFIG_MAPS + "?resourceVersion=0")).equals(before));
-        assertThat(items(api.get(CONFIG_MAPS))).isEqualTo(before);
+                () -> items(api.get(CONFIG_MAPS + "?resourceVersion=0")).equals(itemsBefore));
+        assertThat(items(api.get(CONFIG_MAPS))).isEqualTo(itemsBefore);
         assertThat(create(api, "after-the-restore")).isEqualTo(201);
         backup.awaitRestorable(2, 2_000_000_001);
-        assertThat(backup.ok("list")).contains("the cluster ID changed");
-        assertThat(backup.ok("verify")).contains("chain 1: ok", "chain 2: ok");
+        assertThat(backup.runOk("list")).contains("the cluster ID changed");
+        assertThat(backup.runOk("verify")).contains("chain 1: ok", "chain 2: ok");
     }
 
     /// Deletes the namespace's objects and compacts, then finds the moment with `log` and undoes it with `revert`.
     private void revertADeletedPrefix(Member member, String tls, ApiServer api, BackupProcess backup) throws Exception {
         var prefix = " --prefix /registry/configmaps/default/";
         var objects = withoutVersions(items(api.get(CONFIG_MAPS)));
-        ok(member, tls + " del" + prefix);
+        runOk(member, tls + " del" + prefix);
         Await.await(
                 "the log has the deletes",
-                Cluster.PATIENCE,
-                () -> backup.ok("log" + prefix).contains("DELETE"));
-        long accident = Long.parseLong(
-                backup.ok("log" + prefix).lines().toList().getLast().split(", ", -1)[1]);
-        ok(member, tls + " compaction " + accident);
+                Cluster.WAIT_TIMEOUT,
+                () -> backup.runOk("log" + prefix).contains("DELETE"));
+        long deleteRevision = Long.parseLong(
+                backup.runOk("log" + prefix).lines().toList().getLast().split(", ", -1)[1]);
+        runOk(member, tls + " compaction " + deleteRevision);
         assertThat(api.get(CONFIG_MAPS)).doesNotContain("\"first\"");
 
-        var from = " --from=" + evidence.directory().resolve("backups");
-        assertThat(ok(member, tls + " backup revert --yes --to-revision=" + (accident - 1) + from + prefix))
+        var fromFlag = " --from=" + evidence.directory().resolve("backups");
+        assertThat(runOk(
+                        member, tls + " backup revert --yes --to-revision=" + (deleteRevision - 1) + fromFlag + prefix))
                 .endsWith("Reverted 2 keys.\n");
         Await.await(
                 "the watch cache has the objects",
-                Cluster.PATIENCE,
+                Cluster.WAIT_TIMEOUT,
                 () -> withoutVersions(items(api.get(CONFIG_MAPS + "?resourceVersion=0")))
                         .equals(objects));
     }
@@ -292,8 +302,8 @@ class BackupInteropTest {
                 .results()
                 .map(block -> block.group(1).strip())
                 .toList();
-        var source = evidence.closing(Member.in(dir, "source")).start(Program.underTest());
-        var restored = evidence.closing(Member.in(dir, "restored"));
+        var source = evidence.closing(Member.create(dir, "source")).start(Program.underTest());
+        var restored = evidence.closing(Member.create(dir, "restored"));
         var variables = new HashMap<>(Map.of(
                 "PATH", Program.repository().resolve("bin") + ":" + System.getenv("PATH"),
                 "ETCDCTL_ENDPOINTS", source.endpoint(),
@@ -301,8 +311,8 @@ class BackupInteropTest {
                 "name", restored.name(),
                 "peer", restored.peerUrl(),
                 "all", restored.name() + "=" + restored.peerUrl()));
-        try (var free = Ports.hold()) {
-            variables.put("metrics", "127.0.0.1:" + free.getLocalPort());
+        try (var freePort = Ports.reserve()) {
+            variables.put("metrics", "127.0.0.1:" + freePort.getLocalPort());
         }
         var backup = evidence.closing(shell(dir, variables, "exec " + blocks.getFirst()));
         backup.awaitRestorable(1, 1);
@@ -328,7 +338,7 @@ class BackupInteropTest {
                         byTime -> assertThat(byTime).contains("Restored 1 key as of revision 2"),
                         metrics -> assertThat(metrics)
                                 .contains("\ncetera_backup_revision 3\n", "\ncetera_backup_lag_seconds "));
-        assertThat(ok(restored.start(Program.underTest()), "get app/config")).contains("precious");
+        assertThat(runOk(restored.start(Program.underTest()), "get app/config")).contains("precious");
     }
 
     private static BackupProcess shell(Path dir, Map<String, String> variables, String script) throws IOException {

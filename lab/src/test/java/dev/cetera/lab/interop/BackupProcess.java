@@ -26,16 +26,16 @@ final class BackupProcess implements AutoCloseable {
     private final Map<String, String> environment;
 
     /// The flags with which the offline commands read the backup.
-    private final String source;
+    private final String sourceFlags;
 
     BackupProcess(Path root, ProcessBuilder command) throws IOException {
         this(root, command, Map.of(), "--from=" + root.resolve("backups"));
     }
 
-    BackupProcess(Path root, ProcessBuilder command, Map<String, String> environment, String source)
+    BackupProcess(Path root, ProcessBuilder command, Map<String, String> environment, String sourceFlags)
             throws IOException {
         this.environment = environment;
-        this.source = source;
+        this.sourceFlags = sourceFlags;
         command.environment().putAll(environment);
         this.root = root;
         this.log = Files.createTempFile(root, "backup-", ".log");
@@ -50,49 +50,49 @@ final class BackupProcess implements AutoCloseable {
         return new BackupProcess(root, command("backups", members, flags));
     }
 
-    static ProcessBuilder command(String to, List<Member> members, String... flags) {
+    static ProcessBuilder command(String destination, List<Member> members, String... flags) {
         var command = new ArrayList<>(List.of(
                 Program.repository().resolve("bin/ceteractl").toString(),
                 "backup",
                 "run",
-                "--to=" + to,
+                "--to=" + destination,
                 "--endpoints=" + members.stream().map(Member::endpoint).collect(Collectors.joining(","))));
         command.addAll(List.of(flags));
         return new ProcessBuilder(command);
     }
 
     /// Runs `list`, `verify` or `restore` with its flags.
-    Result offline(String words) {
-        return new CommandLines("", root).ceteractl(environment, Line.of("backup " + words + " " + source));
+    Result runOffline(String arguments) {
+        return new CommandLines("", root).ceteractl(environment, Line.of("backup " + arguments + " " + sourceFlags));
     }
 
     /// Returns the output of a command that must succeed.
-    String ok(String words) {
-        var result = offline(words);
+    String runOk(String arguments) {
+        var result = runOffline(arguments);
         assertThat(result.code()).as(result.out() + result.err()).isZero();
         return result.out();
     }
 
     /// Restores each of the members, which have no data directory.
-    void restore(List<Member> members, String moment) {
-        var all =
-                members.stream().map(each -> each.name() + "=" + each.peerUrl()).collect(Collectors.joining(","));
+    void restore(List<Member> members, String restorePointFlag) {
+        var initialCluster =
+                members.stream().map(peer -> peer.name() + "=" + peer.peerUrl()).collect(Collectors.joining(","));
         for (var member : members) {
-            var _ = ok("restore " + moment + " --name=" + member.name() + " --data-dir=" + member.dataDir()
-                    + " --initial-advertise-peer-urls=" + member.peerUrl() + " --initial-cluster=" + all);
+            var _ = runOk("restore " + restorePointFlag + " --name=" + member.name() + " --data-dir=" + member.dataDir()
+                    + " --initial-advertise-peer-urls=" + member.peerUrl() + " --initial-cluster=" + initialCluster);
         }
     }
 
     /// Waits until the last range belongs to the chain and reaches the revision.
     void awaitRestorable(int chain, long revision) {
-        Await.await("chain " + chain + " reaches revision " + revision + "; see " + log, Cluster.PATIENCE, () -> {
-            var last = offline("list").out().lines().toList().getLast().split(", ", -1);
-            return Integer.parseInt(last[0]) == chain && Long.parseLong(last[3]) >= revision;
+        Await.await("chain " + chain + " reaches revision " + revision + "; see " + log, Cluster.WAIT_TIMEOUT, () -> {
+            var lastRow = runOffline("list").out().lines().toList().getLast().split(", ", -1);
+            return Integer.parseInt(lastRow[0]) == chain && Long.parseLong(lastRow[3]) >= revision;
         });
     }
 
     void awaitLog(String text) {
-        Await.await(log + " has: " + text, Cluster.PATIENCE, () -> log().contains(text));
+        Await.await(log + " has: " + text, Cluster.WAIT_TIMEOUT, () -> log().contains(text));
     }
 
     boolean isAlive() {
@@ -104,7 +104,7 @@ final class BackupProcess implements AutoCloseable {
     }
 
     int awaitExit() throws InterruptedException {
-        assertThat(process.waitFor(Cluster.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+        assertThat(process.waitFor(Cluster.WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .isTrue();
         return process.exitValue();
     }

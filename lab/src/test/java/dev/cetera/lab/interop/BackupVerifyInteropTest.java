@@ -42,39 +42,39 @@ class BackupVerifyInteropTest {
     final Evidence evidence = new Evidence();
 
     /// The last revision in an object.
-    private record End(int chain, long revision) {}
+    private record EndPosition(int chain, long revision) {}
 
     private final Random random = new Random(Seeds.of(1)[0]);
 
     /// The end of each object, as it was read before any damage.
-    private final Map<String, End> ends = new HashMap<>();
+    private final Map<String, EndPosition> endPositions = new HashMap<>();
 
     private final Map<String, Integer> outcomes = new TreeMap<>();
-    private int restores;
+    private int restoreCount;
     private long revision = 1;
 
     /// Whether the test has changed the recorder's own objects.
-    private boolean damaged;
+    private boolean isOriginalDamaged;
 
     /// The running parts.
-    private final class Site {
+    private final class Fixture {
         final Path dir = evidence.directory();
         final Minio minio = evidence.closing(new Minio(dir)).start();
         final RefusingRelay relay =
                 evidence.closing(new RefusingRelay(minio.environment().getOrDefault("AWS_ENDPOINT_URL", "")));
-        final ObjectStore store = evidence.closing(ObjectStore.at(BACKUP, minio.environment()));
-        final ObjectStore copy = evidence.closing(ObjectStore.at(COPY, minio.environment()));
+        final ObjectStore store = evidence.closing(ObjectStore.forLocation(BACKUP, minio.environment()));
+        final ObjectStore copy = evidence.closing(ObjectStore.forLocation(COPY, minio.environment()));
         final AgeKeyFile key = AgeKeyFile.create(dir.resolve("key.txt"));
         final Member member =
-                evidence.closing(Member.in(dir, "source")).start(Program.underTest(), "--election-timeout=500");
+                evidence.closing(Member.create(dir, "source")).start(Program.underTest(), "--election-timeout=500");
         final Client client = evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
 
-        Site() throws IOException, InterruptedException {}
+        Fixture() throws IOException, InterruptedException {}
 
-        BackupProcess recorder() throws IOException {
+        BackupProcess startRecorder() throws IOException {
             var command = BackupProcess.command(
                     BACKUP,
                     List.of(member),
@@ -86,8 +86,8 @@ class BackupVerifyInteropTest {
             return evidence.closing(new BackupProcess(dir, command, environment, "--from=" + BACKUP));
         }
 
-        Result backup(String words, String from) {
-            var line = Line.of("backup " + words + " --from=" + from + " --identity=" + key.file());
+        Result backup(String arguments, String location) {
+            var line = Line.of("backup " + arguments + " --from=" + location + " --identity=" + key.file());
             return new CommandLines("", dir).ceteractl(minio.environment(), line);
         }
 
@@ -107,115 +107,118 @@ class BackupVerifyInteropTest {
     }
 
     @Test
-    void verifySucceedsExactlyWhenTheLatestRestoreGivesTheNewestRecordedRevision() throws Exception {
-        var site = new Site();
-        site.write();
-        try (var recorder = site.recorder()) {
+    void verifySucceedsExactlyWhenRestoreToLatestDoes() throws Exception {
+        var fixture = new Fixture();
+        fixture.write();
+        try (var recorder = fixture.startRecorder()) {
             recorder.awaitRestorable(1, revision);
         }
-        assertThat(checkWithCopies(site)).isTrue();
+        assertThat(checkWithCopies(fixture)).isTrue();
 
-        site.causeGap();
-        site.relay.refuse(upload -> upload.contains("/snapshot-"));
-        try (var recorder = site.recorder()) {
+        fixture.causeGap();
+        fixture.relay.refuse(upload -> upload.contains("/snapshot-"));
+        try (var recorder = fixture.startRecorder()) {
             recorder.awaitLog("cannot take a snapshot");
         }
-        assertThat(checkWithCopies(site)).isFalse();
+        assertThat(checkWithCopies(fixture)).isFalse();
 
-        site.write();
-        site.relay.refuse(_ -> false);
-        try (var recorder = site.recorder()) {
+        fixture.write();
+        fixture.relay.refuse(_ -> false);
+        try (var recorder = fixture.startRecorder()) {
             recorder.awaitRestorable(2, revision);
         }
-        assertThat(checkWithCopies(site)).isTrue();
+        assertThat(checkWithCopies(fixture)).isTrue();
 
         for (int round = 0; round < ROUNDS; round++) {
-            randomRound(site);
-            var _ = checkWithCopies(site);
+            randomRound(fixture);
+            var _ = checkWithCopies(fixture);
         }
         System.out.println("outcomes: " + outcomes);
     }
 
-    private void randomRound(Site site) throws Exception {
+    private void randomRound(Fixture fixture) throws Exception {
         if (random.nextInt(3) == 0) {
-            site.causeGap();
+            fixture.causeGap();
         }
-        var refused = List.of("/snapshot-", "/log-", "nothing", "nothing").get(random.nextInt(4));
-        site.relay.refuse(upload -> upload.contains(refused));
-        try (var _ = site.recorder()) {
+        var rejectedPattern =
+                List.of("/snapshot-", "/log-", "nothing", "nothing").get(random.nextInt(4));
+        fixture.relay.refuse(upload -> upload.contains(rejectedPattern));
+        try (var _ = fixture.startRecorder()) {
             for (int step = random.nextInt(40); step >= 0; step--) {
-                site.write();
+                fixture.write();
                 Thread.sleep(300);
             }
         }
-        readEnds(site);
+        readEndPositions(fixture);
         if (random.nextInt(4) == 0) {
-            damaged = true;
-            damage(site.store);
+            isOriginalDamaged = true;
+            damage(fixture.store);
         }
     }
 
-    private void readEnds(Site site) throws IOException {
-        for (var chain : ArchiveCatalog.read(site.store).chains()) {
+    private void readEndPositions(Fixture fixture) throws IOException {
+        for (var chain : ArchiveCatalog.read(fixture.store).chains()) {
             chain.snapshots()
-                    .forEach(each -> ends.put(each.path().toString(), new End(chain.number(), each.revision())));
+                    .forEach(snapshot -> endPositions.put(
+                            snapshot.path().toString(), new EndPosition(chain.number(), snapshot.revision())));
             for (var segment : chain.segments()) {
                 var header = segment.header();
                 if (header != null) {
-                    ends.put(
+                    endPositions.put(
                             segment.path().toString(),
-                            new End(chain.number(), header.end().revision()));
+                            new EndPosition(chain.number(), header.end().revision()));
                 }
             }
         }
     }
 
     /// Checks the backup and some damaged copies of it, and returns whether the backup restores.
-    private boolean checkWithCopies(Site site) throws IOException {
-        readEnds(site);
+    private boolean checkWithCopies(Fixture fixture) throws IOException {
+        readEndPositions(fixture);
         for (int i = 0; i < COPIES_PER_ROUND; i++) {
-            for (var name : site.copy.list("", "")) {
-                site.copy.delete(name);
+            for (var name : fixture.copy.list("", "")) {
+                fixture.copy.delete(name);
             }
-            for (var name : site.store.list("", "")) {
-                var bytes = read(site.store, name);
-                site.copy.put(name, bytes.length, out -> out.write(bytes));
+            for (var name : fixture.store.list("", "")) {
+                var bytes = read(fixture.store, name);
+                fixture.copy.put(name, bytes.length, out -> out.write(bytes));
             }
             for (int faults = random.nextInt(2); faults >= 0; faults--) {
-                damage(site.copy);
+                damage(fixture.copy);
             }
-            var _ = check(site, site.copy, true);
+            var _ = check(fixture, fixture.copy, true);
         }
-        return check(site, site.store, damaged);
+        return check(fixture, fixture.store, isOriginalDamaged);
     }
 
-    private boolean check(Site site, ObjectStore store, boolean isDamaged) throws IOException {
-        var from = store.location();
-        var restore = site.backup("restore --to-latest --data-dir=" + site.dir.resolve("restored-" + restores++), from);
-        var latest = site.backup("verify --to-latest", from);
-        var all = site.backup("verify", from);
+    private boolean check(Fixture fixture, ObjectStore store, boolean isDamaged) throws IOException {
+        var location = store.location();
+        var restore = fixture.backup(
+                "restore --to-latest --data-dir=" + fixture.dir.resolve("restored-" + restoreCount++), location);
+        var verifyLatest = fixture.backup("verify --to-latest", location);
+        var verifyAll = fixture.backup("verify", location);
         var names = store.list("", "");
-        var evidenceText = names + "\n" + restore + "\n" + latest + "\n" + all;
-        boolean restored = restore.code() == 0;
+        var evidenceText = names + "\n" + restore + "\n" + verifyLatest + "\n" + verifyAll;
+        boolean isRestored = restore.code() == 0;
 
-        if (restored) {
+        if (isRestored) {
             var newest = names.stream()
-                    .filter(ends::containsKey)
-                    .map(name -> Objects.requireNonNull(ends.get(name)))
-                    .max(Comparator.comparingInt(End::chain).thenComparingLong(End::revision))
+                    .filter(endPositions::containsKey)
+                    .map(name -> Objects.requireNonNull(endPositions.get(name)))
+                    .max(Comparator.comparingInt(EndPosition::chain).thenComparingLong(EndPosition::revision))
                     .orElseThrow();
             assertThat(restore.out())
                     .as(evidenceText)
                     .contains("Restored " + (newest.revision - 1) + " keys as of revision " + newest.revision
                             + " of chain " + newest.chain + ".");
         }
-        assertThat(latest.code() == 0).as(evidenceText).isEqualTo(restored);
+        assertThat(verifyLatest.code() == 0).as(evidenceText).isEqualTo(isRestored);
         // Without --to-latest, it also reports damage that affects only older moments.
-        if (!restored || !isDamaged) {
-            assertThat(all.code() == 0).as(evidenceText).isEqualTo(restored);
+        if (!isRestored || !isDamaged) {
+            assertThat(verifyAll.code() == 0).as(evidenceText).isEqualTo(isRestored);
         }
-        outcomes.merge("restore " + restore.code() + " verify " + all.code(), 1, Integer::sum);
-        return restored;
+        outcomes.merge("restore " + restore.code() + " verify " + verifyAll.code(), 1, Integer::sum);
+        return isRestored;
     }
 
     /// Deletes, truncates or flips a bit of a log object or a snapshot, usually one of the newest.

@@ -42,13 +42,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// and can restart.
 @Tag("interop")
 class BadInputInteropTest {
-    private static final String FUTURE = "OUT_OF_RANGE: etcdserver: mvcc: required revision is a future revision";
+    private static final String FUTURE_REVISION =
+            "OUT_OF_RANGE: etcdserver: mvcc: required revision is a future revision";
     private static final String COMPACTED = "OUT_OF_RANGE: etcdserver: mvcc: required revision has been compacted";
-    private static final String NO_KEY = "INVALID_ARGUMENT: etcdserver: key is not provided";
-    private static final String DUPLICATE = "INVALID_ARGUMENT: etcdserver: duplicate key given in txn request";
-    private static final String TOO_MANY = "INVALID_ARGUMENT: etcdserver: too many operations in txn request";
-    private static final String NO_LEASE = "NOT_FOUND: etcdserver: requested lease not found";
-    private static final String NO_SUCH_KEY = "INVALID_ARGUMENT: etcdserver: key not found";
+    private static final String EMPTY_KEY = "INVALID_ARGUMENT: etcdserver: key is not provided";
+    private static final String DUPLICATE_KEY = "INVALID_ARGUMENT: etcdserver: duplicate key given in txn request";
+    private static final String TOO_MANY_OPS = "INVALID_ARGUMENT: etcdserver: too many operations in txn request";
+    private static final String LEASE_NOT_FOUND = "NOT_FOUND: etcdserver: requested lease not found";
+    private static final String KEY_NOT_FOUND = "INVALID_ARGUMENT: etcdserver: key not found";
     private static final long REVISION = 5;
 
     @RegisterExtension
@@ -62,7 +63,7 @@ class BadInputInteropTest {
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        member = evidence.closing(Member.in(evidence.directory(), "solo"));
+        member = evidence.closing(Member.create(evidence.directory(), "solo"));
         member.start(Program.underTest());
         rawConnection = evidence.closing(new RawConnection(member));
         kv = KVGrpc.newBlockingStub(rawConnection.channel());
@@ -73,28 +74,30 @@ class BadInputInteropTest {
     }
 
     @Test
-    void noKindOfBadRequestChangesAnything() {
+    void invalidRequestsGetEtcdErrorsAndChangeNothing() {
         int hash = rawConnection.hash().getHash();
-        badReads();
-        badWrites();
-        badTransactions();
-        badLeasesAndMaintenance();
+        checkInvalidReads();
+        checkInvalidWrites();
+        checkInvalidTxns();
+        checkInvalidLeaseAndMaintenanceRequests();
         softly.assertAll();
         assertThat(rawConnection.hash().getHash()).isEqualTo(hash);
         assertThat(rawConnection.hash().getHeader().getRevision()).isEqualTo(REVISION);
     }
 
-    private void badReads() {
-        refused(NO_KEY, () -> kv.range(RangeRequest.getDefaultInstance()));
-        refused(FUTURE, () -> kv.range(range().setRevision(99).build()));
-        refused(FUTURE, () -> kv.range(range().setRevision(Long.MAX_VALUE).build()));
-        refused(COMPACTED, () -> kv.range(range().setRevision(2).build()));
+    private void checkInvalidReads() {
+        assertRejected(EMPTY_KEY, () -> kv.range(RangeRequest.getDefaultInstance()));
+        assertRejected(FUTURE_REVISION, () -> kv.range(range().setRevision(99).build()));
+        assertRejected(
+                FUTURE_REVISION,
+                () -> kv.range(range().setRevision(Long.MAX_VALUE).build()));
+        assertRejected(COMPACTED, () -> kv.range(range().setRevision(2).build()));
         // As in etcd, a negative revision means the current one.
         softly.assertThat(kv.range(range().setRevision(-5).build()).getCount()).isEqualTo(1);
         softly.assertThat(kv.range(range().setRevision(Long.MIN_VALUE).build()).getCount())
                 .isEqualTo(1);
         // etcd 3.3 panics on this request.
-        refused(
+        assertRejected(
                 "INVALID_ARGUMENT: etcdserver: invalid sort option",
                 () -> kv.range(range().setSortTargetValue(7).build()));
         softly.assertThat(kv.range(range().setLimit(-1).build()).getKvsCount()).isEqualTo(1);
@@ -102,84 +105,86 @@ class BadInputInteropTest {
                 .isZero();
     }
 
-    private void badWrites() {
-        refused(NO_KEY, () -> kv.put(PutRequest.getDefaultInstance()));
-        refused(
+    private void checkInvalidWrites() {
+        assertRejected(EMPTY_KEY, () -> kv.put(PutRequest.getDefaultInstance()));
+        assertRejected(
                 "INVALID_ARGUMENT: etcdserver: value is provided",
                 () -> kv.put(put("a").setValue(key("x")).setIgnoreValue(true).build()));
-        refused(
+        assertRejected(
                 "INVALID_ARGUMENT: etcdserver: lease is provided",
                 () -> kv.put(put("a").setLease(5).setIgnoreLease(true).build()));
-        refused(NO_SUCH_KEY, () -> kv.put(put("none").setIgnoreValue(true).build()));
-        refused(NO_SUCH_KEY, () -> kv.put(put("none").setIgnoreLease(true).build()));
-        refused(NO_LEASE, () -> kv.put(put("a").setLease(77).build()));
-        refused(NO_LEASE, () -> kv.put(put("a").setLease(-1).build()));
-        refused(
+        assertRejected(
+                KEY_NOT_FOUND, () -> kv.put(put("none").setIgnoreValue(true).build()));
+        assertRejected(
+                KEY_NOT_FOUND, () -> kv.put(put("none").setIgnoreLease(true).build()));
+        assertRejected(LEASE_NOT_FOUND, () -> kv.put(put("a").setLease(77).build()));
+        assertRejected(LEASE_NOT_FOUND, () -> kv.put(put("a").setLease(-1).build()));
+        assertRejected(
                 "INVALID_ARGUMENT: etcdserver: request is too large",
                 () -> kv.put(put("a").setValue(zeros(1_572_864)).build()));
-        refused(
+        assertRejected(
                 "RESOURCE_EXHAUSTED: grpc: received message larger than max (3000008 vs. 2097152)",
                 () -> kv.put(put("a").setValue(zeros(3_000_000)).build()));
-        refused(NO_KEY, () -> kv.deleteRange(DeleteRangeRequest.getDefaultInstance()));
-        refused(FUTURE, () -> kv.compact(compaction(99)));
-        refused(COMPACTED, () -> kv.compact(compaction(3)));
-        refused(COMPACTED, () -> kv.compact(compaction(-1)));
-        for (byte[] cut : List.of(new byte[] {10, 50, 1}, new byte[] {-1, -1, -1})) {
-            String answer = answer(() -> unparsed("etcdserverpb.KV/Put", cut));
-            softly.assertThat(answer).startsWith("INTERNAL: grpc: error unmarshalling request: ");
+        assertRejected(EMPTY_KEY, () -> kv.deleteRange(DeleteRangeRequest.getDefaultInstance()));
+        assertRejected(FUTURE_REVISION, () -> kv.compact(compaction(99)));
+        assertRejected(COMPACTED, () -> kv.compact(compaction(3)));
+        assertRejected(COMPACTED, () -> kv.compact(compaction(-1)));
+        for (byte[] malformed : List.of(new byte[] {10, 50, 1}, new byte[] {-1, -1, -1})) {
+            String status = statusOf(() -> callWithRawBody("etcdserverpb.KV/Put", malformed));
+            softly.assertThat(status).startsWith("INTERNAL: grpc: error unmarshalling request: ");
         }
-        softly.assertThat(answer(() -> unparsed("etcdserverpb.KV/Nothing", new byte[0])))
+        softly.assertThat(statusOf(() -> callWithRawBody("etcdserverpb.KV/Nothing", new byte[0])))
                 .startsWith("UNIMPLEMENTED: ");
     }
 
-    private void badTransactions() {
+    private void checkInvalidTxns() {
         RequestOp putX = op(put("x"));
         RequestOp deleteX = RequestOp.newBuilder()
                 .setRequestDeleteRange(
                         DeleteRangeRequest.newBuilder().setKey(key("w")).setRangeEnd(key("z")))
                 .build();
         RequestOp rangeA = RequestOp.newBuilder().setRequestRange(range()).build();
-        refused(DUPLICATE, () -> kv.txn(txn(putX, putX)));
-        refused(DUPLICATE, () -> kv.txn(txn(putX, deleteX)));
-        refused(DUPLICATE, () -> kv.txn(txn(putX, nested(txn(putX)))));
-        refused(
-                DUPLICATE,
+        assertRejected(DUPLICATE_KEY, () -> kv.txn(txn(putX, putX)));
+        assertRejected(DUPLICATE_KEY, () -> kv.txn(txn(putX, deleteX)));
+        assertRejected(DUPLICATE_KEY, () -> kv.txn(txn(putX, nested(txn(putX)))));
+        assertRejected(
+                DUPLICATE_KEY,
                 () -> kv.txn(TxnRequest.newBuilder()
                         .addFailure(putX)
                         .addFailure(putX)
                         .build()));
-        refused(TOO_MANY, () -> kv.txn(txn(repeated(rangeA, 129))));
-        refused(TOO_MANY, () -> kv.txn(txn(nested(txn(repeated(rangeA, 129))))));
-        refused(NO_KEY, () -> kv.txn(txn(op(PutRequest.newBuilder()))));
-        refused(
-                NO_KEY,
+        assertRejected(TOO_MANY_OPS, () -> kv.txn(txn(repeated(rangeA, 129))));
+        assertRejected(TOO_MANY_OPS, () -> kv.txn(txn(nested(txn(repeated(rangeA, 129))))));
+        assertRejected(EMPTY_KEY, () -> kv.txn(txn(op(PutRequest.newBuilder()))));
+        assertRejected(
+                EMPTY_KEY,
                 () -> kv.txn(TxnRequest.newBuilder()
                         .addCompare(Compare.newBuilder().setVersion(1))
                         .build()));
-        refused(NO_LEASE, () -> kv.txn(txn(putX, op(put("y").setLease(99)))));
-        refused(NO_SUCH_KEY, () -> kv.txn(txn(putX, op(put("y").setIgnoreValue(true)))));
-        var future = RequestOp.newBuilder().setRequestRange(range().setRevision(99));
-        refused(FUTURE, () -> kv.txn(txn(putX, future.build())));
-        var past = RequestOp.newBuilder().setRequestRange(range().setRevision(2));
-        refused(COMPACTED, () -> kv.txn(txn(putX, past.build())));
+        assertRejected(LEASE_NOT_FOUND, () -> kv.txn(txn(putX, op(put("y").setLease(99)))));
+        assertRejected(KEY_NOT_FOUND, () -> kv.txn(txn(putX, op(put("y").setIgnoreValue(true)))));
+        var futureRange = RequestOp.newBuilder().setRequestRange(range().setRevision(99));
+        assertRejected(FUTURE_REVISION, () -> kv.txn(txn(putX, futureRange.build())));
+        var compactedRange = RequestOp.newBuilder().setRequestRange(range().setRevision(2));
+        assertRejected(COMPACTED, () -> kv.txn(txn(putX, compactedRange.build())));
     }
 
-    private void badLeasesAndMaintenance() {
+    private void checkInvalidLeaseAndMaintenanceRequests() {
         var leases = LeaseGrpc.newBlockingStub(rawConnection.channel());
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
-        refused(
+        assertRejected(
                 "OUT_OF_RANGE: etcdserver: too large lease TTL",
                 () -> leases.leaseGrant(
                         LeaseGrantRequest.newBuilder().setTTL(Long.MAX_VALUE).build()));
-        refused(
-                NO_LEASE,
+        assertRejected(
+                LEASE_NOT_FOUND,
                 () -> leases.leaseRevoke(
                         LeaseRevokeRequest.newBuilder().setID(4242).build()));
-        refused(
-                FUTURE,
+        assertRejected(
+                FUTURE_REVISION,
                 () -> maintenance.hashKV(
                         HashKVRequest.newBuilder().setRevision(99).build()));
-        refused(
+        assertRejected(
                 COMPACTED,
                 () -> maintenance.hashKV(
                         HashKVRequest.newBuilder().setRevision(2).build()));
@@ -187,7 +192,7 @@ class BadInputInteropTest {
 
     /// WAL entries are replayed at every start, so one that crashes the member would crash it each time.
     @Test
-    void alarmsThatDoNotExistStopNeitherTheMemberNorItsNextStart() throws Exception {
+    void unknownAlarmTypesCrashNeitherTheMemberNorItsRestart() throws Exception {
         var maintenance = MaintenanceGrpc.newBlockingStub(rawConnection.channel());
         for (int type : List.of(0, 9, -1)) {
             for (int action : List.of(0, 1, 2, 7)) {
@@ -204,11 +209,11 @@ class BadInputInteropTest {
         assertThat(member.get("/health").body()).contains("true");
     }
 
-    private void refused(String expected, Runnable request) {
-        softly.assertThat(answer(request)).isEqualTo(expected);
+    private void assertRejected(String expected, Runnable request) {
+        softly.assertThat(statusOf(request)).isEqualTo(expected);
     }
 
-    private static String answer(Runnable request) {
+    private static String statusOf(Runnable request) {
         try {
             request.run();
             return "accepted";
@@ -217,15 +222,16 @@ class BadInputInteropTest {
         }
     }
 
-    private void unparsed(String method, byte[] body) {
-        var descriptor = MethodDescriptor.<byte[], byte[]>newBuilder(new Bytes(), new Bytes())
+    private void callWithRawBody(String method, byte[] body) {
+        var descriptor = MethodDescriptor.<byte[], byte[]>newBuilder(
+                        new ByteArrayMarshaller(), new ByteArrayMarshaller())
                 .setFullMethodName(method)
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .build();
         var _ = ClientCalls.blockingUnaryCall(rawConnection.channel(), descriptor, CallOptions.DEFAULT, body);
     }
 
-    private record Bytes() implements MethodDescriptor.Marshaller<byte[]> {
+    private record ByteArrayMarshaller() implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {
             return new ByteArrayInputStream(value);
@@ -274,8 +280,8 @@ class BadInputInteropTest {
     }
 
     private static RequestOp[] repeated(RequestOp operation, int count) {
-        var all = new ArrayList<RequestOp>();
-        IntStream.range(0, count).forEach(_ -> all.add(operation));
-        return all.toArray(RequestOp[]::new);
+        var operations = new ArrayList<RequestOp>();
+        IntStream.range(0, count).forEach(_ -> operations.add(operation));
+        return operations.toArray(RequestOp[]::new);
     }
 }

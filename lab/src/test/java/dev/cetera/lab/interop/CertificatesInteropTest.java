@@ -34,16 +34,16 @@ class CertificatesInteropTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void chainsGetTheVerdictOfGo() throws Exception {
+    void certificateChainsGetTheSameVerdictAsInGo() throws Exception {
         long[] seeds = Seeds.range(0, CHAINS);
         var generator = new ChainGenerator();
-        var ours = new ArrayList<String>();
+        var ceteraVerdicts = new ArrayList<String>();
         var requests = evidence.directory().resolve("chains.json");
         var gson = new Gson();
         try (var out = Files.newBufferedWriter(requests)) {
             for (long seed : seeds) {
                 var chain = generator.generate(seed);
-                ours.add(verdict(chain));
+                ceteraVerdicts.add(verdict(chain));
                 var request = Map.of(
                         "Roots", base64(chain.roots()), "Presented", base64(chain.presented()), "Host", chain.host());
                 out.write(gson.toJson(request) + "\n");
@@ -54,20 +54,22 @@ class CertificatesInteropTest {
                 .redirectInput(requests.toFile())
                 .redirectErrorStream(true)
                 .start();
-        List<String> go;
+        List<String> goVerdicts;
         try (var lines = process.inputReader()) {
-            go = lines.lines().toList();
+            goVerdicts = lines.lines().toList();
         }
 
-        assertThat(go).hasSize(seeds.length);
+        assertThat(goVerdicts).hasSize(seeds.length);
         var differences = new ArrayList<String>();
         for (int i = 0; i < seeds.length; i++) {
-            if (go.get(i).equals(OK) != ours.get(i).equals(OK) && !go.get(i).contains(COMMON_NAME_ONLY)) {
-                differences.add("seed " + seeds[i] + ": Go: " + go.get(i) + "; ours: " + ours.get(i) + "\n");
+            if (goVerdicts.get(i).equals(OK) != ceteraVerdicts.get(i).equals(OK)
+                    && !goVerdicts.get(i).contains(COMMON_NAME_ONLY)) {
+                differences.add(
+                        "seed " + seeds[i] + ": Go: " + goVerdicts.get(i) + "; ours: " + ceteraVerdicts.get(i) + "\n");
             }
         }
         assertThat(differences).isEmpty();
-        assertThat(go.stream().filter(OK::equals).count()).isBetween(CHAINS / 5L, CHAINS * 4L / 5);
+        assertThat(goVerdicts.stream().filter(OK::equals).count()).isBetween(CHAINS / 5L, CHAINS * 4L / 5);
         for (var reason : List.of(
                 "has expired or is not yet valid",
                 "signed by unknown authority",
@@ -81,10 +83,10 @@ class CertificatesInteropTest {
                 "unhandled critical extension",
                 "no valid chains built",
                 "certificate is valid for")) {
-            assertThat(go.stream().anyMatch(line -> line.contains(reason)))
+            assertThat(goVerdicts.stream().anyMatch(line -> line.contains(reason)))
                     .as("Go reports: %s", reason)
                     .isTrue();
-            assertThat(ours.stream().anyMatch(line -> line.contains(reason)))
+            assertThat(ceteraVerdicts.stream().anyMatch(line -> line.contains(reason)))
                     .as("we report: %s", reason)
                     .isTrue();
         }
@@ -99,8 +101,8 @@ class CertificatesInteropTest {
                 verifier.verifyServer(chain.presented(), chain.host());
             }
             return OK;
-        } catch (VerificationException rejected) {
-            return String.valueOf(rejected.getMessage());
+        } catch (VerificationException e) {
+            return String.valueOf(e.getMessage());
         }
     }
 

@@ -46,26 +46,26 @@ public record Ceteractl(List<String> globalFlags) {
                     .toList();
         }
 
-        public List<Finding> of(String check) {
+        public List<Finding> findingsOf(String check) {
             return findings.stream()
                     .filter(finding -> finding.check().equals(check))
                     .toList();
         }
 
         public List<String> messages(String check) {
-            return of(check).stream().map(Finding::message).toList();
+            return findingsOf(check).stream().map(Finding::message).toList();
         }
     }
 
-    public static Ceteractl at(Member member) {
+    public static Ceteractl forMember(Member member) {
         return new Ceteractl(
                 List.of("--endpoints=" + member.endpoint(), "--dial-timeout=20s", "--command-timeout=20s"));
     }
 
-    public Ceteractl with(String... flags) {
-        var all = new ArrayList<>(globalFlags);
-        all.addAll(List.of(flags));
-        return new Ceteractl(all);
+    public Ceteractl withFlags(String... flags) {
+        var allFlags = new ArrayList<>(globalFlags);
+        allFlags.addAll(List.of(flags));
+        return new Ceteractl(allFlags);
     }
 
     public Result run(String arguments) {
@@ -73,16 +73,16 @@ public record Ceteractl(List<String> globalFlags) {
     }
 
     /// Returns the output of a command that must succeed.
-    public String ok(String arguments) {
-        return succeeded(run(arguments));
+    public String runOk(String arguments) {
+        return assertSucceeded(run(arguments));
     }
 
-    public static String v2(Member member, String arguments) {
+    public static String runV2(Member member, String arguments) {
         var flags = List.of("--endpoints=" + member.endpoint(), "--timeout=20s", "--total-timeout=20s");
-        return succeeded(run(Map.of("ETCDCTL_API", "2"), flags, arguments));
+        return assertSucceeded(run(Map.of("ETCDCTL_API", "2"), flags, arguments));
     }
 
-    private static String succeeded(Result result) {
+    private static String assertSucceeded(Result result) {
         assertThat(result.code()).as("%s", result).isZero();
         return result.out();
     }
@@ -113,7 +113,7 @@ public record Ceteractl(List<String> globalFlags) {
     }
 
     /// Runs the doctor on the directories of stopped members, and checks that it changes none of their files.
-    public static Report onDirectories(String arguments, Member... members) throws IOException {
+    public static Report doctorOnDataDirs(String arguments, Member... members) throws IOException {
         var line = new StringBuilder(arguments);
         var before = new ArrayList<String>();
         for (var member : members) {
@@ -131,13 +131,13 @@ public record Ceteractl(List<String> globalFlags) {
 
     /// Any write changes the inode's time of change, even one of the same bytes.
     private static List<String> fingerprint(Path directory) throws IOException {
-        var all = new ArrayList<String>();
+        var entries = new ArrayList<String>();
         try (var files = Files.walk(directory)) {
             for (var file : files.sorted().toList()) {
-                all.add(file + " " + Files.size(file) + " " + Files.getAttribute(file, "unix:ctime"));
+                entries.add(file + " " + Files.size(file) + " " + Files.getAttribute(file, "unix:ctime"));
             }
         }
-        return all;
+        return entries;
     }
 
     private static Result run(Map<String, String> environment, List<String> flags, String arguments) {
@@ -151,9 +151,9 @@ public record Ceteractl(List<String> globalFlags) {
                 Optional::empty,
                 _ -> {},
                 () -> 80);
-        var words = new ArrayList<>(flags);
-        words.addAll(List.of(arguments.strip().split(" +", -1)));
-        int code = new Ctl(terminal).run(words);
+        var commandLine = new ArrayList<>(flags);
+        commandLine.addAll(List.of(arguments.strip().split(" +", -1)));
+        int code = new Ctl(terminal).run(commandLine);
         return new Result(code, out.toString(UTF_8), err.toString(UTF_8));
     }
 }

@@ -9,8 +9,8 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,11 +31,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// whole list is here, and each entry on it must differ.
 @Tag("interop")
 class CeteractlInteropTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final List<String> FORMATS = List.of("", "json", "table", "fields", "protobuf");
 
     /// Read-only commands.
-    private static final List<Line> READS = Line.all("""
+    private static final List<Line> READS = Line.parseAll("""
             get a/1
             get nothing
             get a/ --prefix
@@ -69,7 +69,7 @@ class CeteractlInteropTest {
             txn""");
 
     /// Commands that the program or the server rejects.
-    private static final List<Line> REFUSED = Line.all("""
+    private static final List<Line> INVALID_COMMANDS = Line.parseAll("""
             get a/1 --consistency=x
             get a/1 --sort-by=x
             get a/1 --order=x
@@ -168,7 +168,7 @@ class CeteractlInteropTest {
 
     private static final Line RESET = new Line("txn", "\nput w/1 a\nput w/2 b\nput w/3 c\ndel w/4\n\n\n");
 
-    private static final List<Line> PAGES = Line.all("""
+    private static final List<Line> HELP_COMMANDS = Line.parseAll("""
             lease
             member
             endpoint
@@ -183,36 +183,36 @@ class CeteractlInteropTest {
             --help
             --nosuch""");
 
-    /// @param lines a pattern for the command lines, including their output format
-    private record Known(String lines, String reason) {}
+    /// @param commandPattern a pattern for the command lines, including their output format
+    private record ExpectedDifference(String commandPattern, String reason) {}
 
-    private static final List<Known> KNOWN = List.of(
-            new Known("version", "each prints its own version"),
-            new Known("get( -w \\w+)?", "3.4 has another error for missing arguments"),
-            new Known("lease revoke 1234( -w \\w+)?", "3.3 ends this one with an empty line"),
-            new Known("member list( -w (table|fields))?", "3.4 also shows which members are learners"),
-            new Known("endpoint status( -w (table|fields))?", "3.4 shows more fields of the response"),
-            new Known("(member remove|move-leader) zz( -w \\w+)?", "ceteractl takes names, and lists the members"),
-            new Known("txn( -w \\w+)?", "ceteractl explains an early end of the input"),
-            new Known("alarm \\w+ -w fields", "etcdctl crashes when there is no alarm"),
-            new Known(
-                    "member promote 1234( -w \\w+)?",
-                    "3.3 has no such command; ceteractl omits gRPC's error prefix"));
+    private static final List<ExpectedDifference> EXPECTED_DIFFERENCES = List.of(
+            new ExpectedDifference("version", "each prints its own version"),
+            new ExpectedDifference("get( -w \\w+)?", "3.4 has another error for missing arguments"),
+            new ExpectedDifference("lease revoke 1234( -w \\w+)?", "3.3 ends this one with an empty line"),
+            new ExpectedDifference("member list( -w (table|fields))?", "3.4 also shows which members are learners"),
+            new ExpectedDifference("endpoint status( -w (table|fields))?", "3.4 shows more fields of the response"),
+            new ExpectedDifference(
+                    "(member remove|move-leader) zz( -w \\w+)?", "ceteractl takes names, and lists the members"),
+            new ExpectedDifference("txn( -w \\w+)?", "ceteractl explains an early end of the input"),
+            new ExpectedDifference("alarm \\w+ -w fields", "etcdctl crashes when there is no alarm"),
+            new ExpectedDifference(
+                    "member promote 1234( -w \\w+)?", "3.3 has no such command; ceteractl omits gRPC's error prefix"));
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private final Set<Known> seen = new HashSet<>();
+    private final Set<ExpectedDifference> observedDifferences = new HashSet<>();
     private final List<String> differences = new ArrayList<>();
 
-    private CommandLines member(Program program) throws IOException, InterruptedException {
-        var member = evidence.closing(Member.in(evidence.directory(), "solo"));
+    private CommandLines startMember(Program program) throws IOException, InterruptedException {
+        var member = evidence.closing(Member.create(evidence.directory(), "solo"));
         member.start(program);
         return new CommandLines(member.endpoint(), evidence.directory());
     }
 
-    private static void fill(CommandLines lines) {
-        for (var line : Line.all("""
+    private static void populate(CommandLines cli) {
+        for (var line : Line.parseAll("""
                 put a/1 v1
                 put a/2 v2
                 put a/3 v3
@@ -223,142 +223,150 @@ class CeteractlInteropTest {
                 role grant-permission r readwrite foo
                 role grant-permission r read pre/ --prefix=true
                 role grant-permission r write from --from-key=true""")) {
-            done(lines, line);
+            runOk(cli, line);
         }
-        done(lines, new Line("put bin", "\u0000\u0001bin"));
-        done(lines, new Line("user add u --interactive=false", "secret\n"));
-        done(lines, Line.of("user grant-role u r"));
+        runOk(cli, new Line("put bin", "\u0000\u0001bin"));
+        runOk(cli, new Line("user add u --interactive=false", "secret\n"));
+        runOk(cli, Line.of("user grant-role u r"));
     }
 
-    private static void done(CommandLines lines, Line line) {
-        var result = lines.ceteractl(line);
+    private static void runOk(CommandLines cli, Line line) {
+        var result = cli.ceteractl(line);
         assertThat(result.code()).as(line + ": " + result).isZero();
     }
 
     @Test
-    void scriptsSeeNoDifference() throws Exception {
-        var lines = member(Program.underTest());
-        fill(lines);
-        compare(lines, Line.of("version"));
+    void readsAndErrorsMatchEtcdctlOutputAndExitCodes() throws Exception {
+        var cli = startMember(Program.underTest());
+        populate(cli);
+        compare(cli, Line.of("version"));
         for (var line : READS) {
             for (var format : FORMATS) {
-                compare(lines, line.in(format));
+                compare(cli, line.withFormat(format));
             }
         }
-        for (var line : REFUSED) {
-            compare(lines, line);
+        for (var line : INVALID_COMMANDS) {
+            compare(cli, line);
         }
-        for (var line : Line.all("get\nget a/1 --rev 2\nlease revoke 1234\nmember promote 1234\nuser get nobody")) {
-            compare(lines, line.in("json"));
+        for (var line :
+                Line.parseAll("get\nget a/1 --rev 2\nlease revoke 1234\nmember promote 1234\nuser get nobody")) {
+            compare(cli, line.withFormat("json"));
         }
         assertThat(differences).isEmpty();
-        assertThat(seen).as("observed differences").containsExactlyInAnyOrderElementsOf(KNOWN);
+        assertThat(observedDifferences)
+                .as("observed differences")
+                .containsExactlyInAnyOrderElementsOf(EXPECTED_DIFFERENCES);
     }
 
     @Test
-    void whatIsChangedIsToldAlike() throws Exception {
-        var lines = member(Program.underTest());
+    void writeCommandsPrintTheSameOutputAsEtcdctl() throws Exception {
+        var cli = startMember(Program.underTest());
         for (var line : WRITES) {
             for (var format : List.of("", "json", "table", "fields")) {
-                var formatted = line.in(format);
-                done(lines, RESET);
-                var expected = lines.etcdctl(formatted);
-                done(lines, RESET);
-                judge(formatted, changed(expected, format), changed(lines.ceteractl(formatted), format));
+                var formatted = line.withFormat(format);
+                runOk(cli, RESET);
+                var expected = cli.etcdctl(formatted);
+                runOk(cli, RESET);
+                recordDifference(
+                        formatted,
+                        maskIdsAndRevisions(expected, format),
+                        maskIdsAndRevisions(cli.ceteractl(formatted), format));
             }
         }
         assertThat(differences).isEmpty();
     }
 
     @Test
-    void pagesOfHelpComeWhereEtcdctlHasThem() throws Exception {
-        var lines = member(Program.underTest());
-        for (var line : PAGES) {
-            compare(lines, line);
+    void helpIsPrintedForTheSameCommandsAsInEtcdctl() throws Exception {
+        var cli = startMember(Program.underTest());
+        for (var line : HELP_COMMANDS) {
+            compare(cli, line);
         }
         assertThat(differences).isEmpty();
     }
 
     @Test
-    void theScriptIsThatProgram() throws Exception {
-        var lines = member(Program.underTest());
-        done(lines, Line.of("put käse brie"));
-        for (var line : Line.all("version\nget käse\nget käse -w json\nget a b c")) {
+    void launcherScriptMatchesInProcessRunInAnyLocale() throws Exception {
+        var cli = startMember(Program.underTest());
+        runOk(cli, Line.of("put käse brie"));
+        for (var line : Line.parseAll("version\nget käse\nget käse -w json\nget a b c")) {
             // A JVM would decode the key wrongly in the C locale, and in one that is not installed: ssh forwards
             // the second from a Mac.
             for (var locale : List.of(Map.of("LC_ALL", "C"), Map.of("LC_ALL", "", "LC_CTYPE", "UTF-8"))) {
-                assertThat(script(lines, locale, line)).as(locale.toString()).isEqualTo(lines.ceteractl(line));
+                assertThat(runScript(cli, locale, line)).as(locale.toString()).isEqualTo(cli.ceteractl(line));
             }
         }
     }
 
-    private static Result script(CommandLines lines, Map<String, String> environment, Line line)
+    private static Result runScript(CommandLines cli, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
-        return script(lines, "exec \"$0\" \"$@\"", environment, line);
+        return runScript(cli, "exec \"$0\" \"$@\"", environment, line);
     }
 
-    /// @param how a shell command, in which the script is `$0` and the arguments are `$@`
-    private static Result script(CommandLines lines, String how, Map<String, String> environment, Line line)
+    /// @param shellCommand a shell command, in which the script is `$0` and the arguments are `$@`
+    private static Result runScript(CommandLines cli, String shellCommand, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
         var script = Path.of(Program.cetera().command().getFirst()).resolveSibling("ceteractl");
-        var all = new HashMap<>(environment);
-        all.put("CETERA_BUILD", "never");
-        return lines.process(List.of("bash", "-c", how, script.toString()), all, line);
+        var variables = new HashMap<>(environment);
+        variables.put("CETERA_BUILD", "never");
+        return cli.runProcess(List.of("bash", "-c", shellCommand, script.toString()), variables, line);
     }
 
     @Test
-    void keysThatAreNoTextAreTakenFromArgumentsAndFromWhatIsTyped() throws Exception {
-        var lines = member(Program.underTest());
-        var put = script(lines, "exec \"$0\" \"$@\" $'\\376' v", Map.of(), Line.of("put"));
+    void binaryKeysAreAcceptedFromArgumentsAndStdin() throws Exception {
+        var cli = startMember(Program.underTest());
+        var put = runScript(cli, "exec \"$0\" \"$@\" $'\\376' v", Map.of(), Line.of("put"));
         assertThat(put.code()).as(put.toString()).isZero();
-        var txn = script(lines, "printf '\\nput \\377 v\\n\\n\\n' | \"$0\" \"$@\"", Map.of(), Line.of("txn"));
+        var txn = runScript(cli, "printf '\\nput \\377 v\\n\\n\\n' | \"$0\" \"$@\"", Map.of(), Line.of("txn"));
         assertThat(txn.code()).as(txn.toString()).isZero();
-        assertThat(lines.ceteractl(Line.of("get '' --prefix --keys-only --hex")).out())
+        assertThat(cli.ceteractl(Line.of("get '' --prefix --keys-only --hex")).out())
                 .isEqualTo("\\xfe\n\n\\xff\n\n");
     }
 
     /// In some containers the JVM warns at each start. Here it warns that large pages are unavailable.
     @Test
-    void whatTheJvmWarnsOfIsNotAmongTheData() throws Exception {
-        var lines = member(Program.underTest());
-        done(lines, Line.of("put a v"));
-        var result = script(lines, Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseLargePages"), Line.of("get a"));
+    void jvmWarningsStayOutOfStdout() throws Exception {
+        var cli = startMember(Program.underTest());
+        runOk(cli, Line.of("put a v"));
+        var result = runScript(cli, Map.of("JAVA_TOOL_OPTIONS", "-XX:+UseLargePages"), Line.of("get a"));
         assertThat(result.out()).isEqualTo("a\nv\n");
     }
 
     @Test
-    void whatALockStartsHasTheUsersOwnJdkAndLocale() throws Exception {
-        var lines = member(Program.underTest());
-        var result = script(lines, Map.of("JAVA_HOME", "/x", "LC_ALL", "POSIX"), Line.of("lock l env"));
+    void lockChildProcessInheritsTheUsersJavaHomeAndLocale() throws Exception {
+        var cli = startMember(Program.underTest());
+        var result = runScript(cli, Map.of("JAVA_HOME", "/x", "LC_ALL", "POSIX"), Line.of("lock l env"));
         assertThat(result.out().lines()).contains("JAVA_HOME=/x", "LC_ALL=POSIX");
     }
 
     @Test
-    void filesOfARealEtcdAreReadAlikeAndWhatIsRestoredOrDefragmentedStarts() throws Exception {
-        var etcd = evidence.closing(Member.in(evidence.directory(), "origin"));
+    void snapshotStatusRestoreAndDefragWorkOnGoEtcdFiles() throws Exception {
+        var etcd = evidence.closing(Member.create(evidence.directory(), "origin"));
         etcd.start(Program.etcd());
-        var lines = new CommandLines(etcd.endpoint(), evidence.directory());
-        fill(lines);
-        var theirs = evidence.directory().resolve("theirs.db");
-        var ours = evidence.directory().resolve("ours.db");
-        assertThat(lines.etcdctl(Line.of("snapshot save " + theirs)).code()).isZero();
-        done(lines, Line.of("snapshot save " + ours));
-        var keys = lines.etcdctl(Line.of("get '' --prefix"));
+        var cli = new CommandLines(etcd.endpoint(), evidence.directory());
+        populate(cli);
+        var etcdctlSnapshot = evidence.directory().resolve("theirs.db");
+        var ceteractlSnapshot = evidence.directory().resolve("ours.db");
+        assertThat(cli.etcdctl(Line.of("snapshot save " + etcdctlSnapshot)).code())
+                .isZero();
+        runOk(cli, Line.of("snapshot save " + ceteractlSnapshot));
+        var keys = cli.etcdctl(Line.of("get '' --prefix"));
         etcd.terminate();
 
-        for (var file : List.of(theirs, ours, etcd.dataDir().resolve("member/snap/db"))) {
+        for (var file :
+                List.of(etcdctlSnapshot, ceteractlSnapshot, etcd.dataDir().resolve("member/snap/db"))) {
             for (var format : FORMATS) {
-                compare(lines, Line.of("snapshot status " + file).in(format));
+                compare(cli, Line.of("snapshot status " + file).withFormat(format));
             }
         }
         assertThat(differences).isEmpty();
 
-        done(lines, Line.of("defrag --data-dir " + etcd.dataDir()));
+        runOk(cli, Line.of("defrag --data-dir " + etcd.dataDir()));
         etcd.start(Program.etcd());
-        assertThat(lines.etcdctl(Line.of("get '' --prefix"))).isEqualTo(keys);
+        assertThat(cli.etcdctl(Line.of("get '' --prefix"))).isEqualTo(keys);
 
-        var restored = evidence.closing(Member.in(evidence.directory(), "default"));
-        done(lines, Line.of("snapshot restore " + theirs + " --data-dir=" + restored.dataDir()));
+        var restored = evidence.closing(Member.create(evidence.directory(), "default"));
+        runOk(cli, Line.of("snapshot restore " + etcdctlSnapshot + " --data-dir=" + restored.dataDir()));
         restored.start(Program.etcd());
         assertThat(new CommandLines(restored.endpoint(), evidence.directory()).etcdctl(Line.of("get '' --prefix")))
                 .isEqualTo(keys);
@@ -366,63 +374,64 @@ class CeteractlInteropTest {
 
     /// `/dev/full` simulates a full disk.
     @Test
-    void aSnapshotThatHasNoRoomLeavesNothing() throws Exception {
-        var lines = member(Program.underTest());
+    void snapshotSaveOnAFullDiskLeavesNoPartialFile() throws Exception {
+        var cli = startMember(Program.underTest());
         var file = evidence.directory().resolve("x.db");
-        var part = Files.createSymbolicLink(evidence.directory().resolve("x.db.part"), Path.of("/dev/full"));
-        var result = lines.ceteractl(Line.of("snapshot save " + file));
+        var partFile = Files.createSymbolicLink(evidence.directory().resolve("x.db.part"), Path.of("/dev/full"));
+        var result = cli.ceteractl(Line.of("snapshot save " + file));
         assertThat(result.code()).isEqualTo(5);
         assertThat(result.err()).endsWith("Error: No space left on device\n");
-        assertThat(part).doesNotExist();
+        assertThat(partFile).doesNotExist();
     }
 
     /// Covers a long-running command too, because those use a different client.
     @Test
-    void whoeverDoesNotCheckCertificatesReachesAMemberOfAnUnknownAuthority() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "authority");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var clusterTls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var member = evidence.closing(Member.in(evidence.directory(), "solo", clusterTls));
+    void insecureSkipTlsVerifyAcceptsAnUnknownCa() throws Exception {
+        var ca = new TestCa(evidence.directory(), "authority");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var clusterTls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var member = evidence.closing(Member.create(evidence.directory(), "solo", clusterTls));
         member.start(Program.underTest(), "--client-cert-auth=false");
-        var lines = new CommandLines(member.endpoint(), evidence.directory());
-        for (var line : Line.all("get a --insecure-skip-tls-verify\nlock l true --insecure-skip-tls-verify")) {
-            assertTimeoutPreemptively(SOON, () -> done(lines, line));
+        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        for (var line : Line.parseAll("get a --insecure-skip-tls-verify\nlock l true --insecure-skip-tls-verify")) {
+            assertTimeoutPreemptively(TIMEOUT, () -> runOk(cli, line));
         }
     }
 
-    private void compare(CommandLines lines, Line line) throws IOException, InterruptedException {
-        judge(line, lines.etcdctl(line), lines.ceteractl(line));
+    private void compare(CommandLines cli, Line line) throws IOException, InterruptedException {
+        recordDifference(line, cli.etcdctl(line), cli.ceteractl(line));
     }
 
-    private void judge(Line line, Result etcdctl, Result ceteractl) {
-        var expected = plain(etcdctl);
-        var actual = plain(ceteractl);
+    private void recordDifference(Line line, Result etcdctl, Result ceteractl) {
+        var expected = normalize(etcdctl);
+        var actual = normalize(ceteractl);
         if (expected.equals(actual)) {
             return;
         }
-        KNOWN.stream()
-                .filter(known -> Pattern.matches(known.lines(), line.words()))
+        EXPECTED_DIFFERENCES.stream()
+                .filter(difference -> Pattern.matches(difference.commandPattern(), line.args()))
                 .findFirst()
                 .ifPresentOrElse(
-                        seen::add, () -> differences.add(line + "\netcdctl:   " + expected + "\nceteractl: " + actual));
+                        observedDifferences::add,
+                        () -> differences.add(line + "\netcdctl:   " + expected + "\nceteractl: " + actual));
     }
 
     /// Masks the program name, durations, and the final periods that 3.4 removed from errors. Of a
     /// help page only the command's name is kept: the descriptions differ, and 3.4 has more flags in another order.
-    private static Result plain(Result result) {
+    private static Result normalize(Result result) {
         var out = result.out().startsWith("NAME:\n") ? result.out().split(" - ", 2)[0] : result.out();
-        return new Result(result.code(), plain(out), plain(result.err()).replaceAll("(?m)\\.$", ""));
+        return new Result(result.code(), normalize(out), normalize(result.err()).replaceAll("(?m)\\.$", ""));
     }
 
-    private static String plain(String text) {
-        var named = text.replace("ceteractl", "etcdctl");
-        var timed = named.replaceAll("\\d+(\\.\\d+)?(ms|µs|Âµs|s)\\b", "TIME");
+    private static String normalize(String text) {
+        var renamed = text.replace("ceteractl", "etcdctl");
+        var masked = renamed.replaceAll("\\d+(\\.\\d+)?(ms|µs|Âµs|s)\\b", "TIME");
         // A table's width depends on the durations in it.
-        return timed.equals(named) ? named : timed.replaceAll("-{2,}| {2,}", " ");
+        return masked.equals(renamed) ? renamed : masked.replaceAll("-{2,}| {2,}", " ");
     }
 
     /// Masks revisions and lease IDs, which differ between runs.
-    private static Result changed(Result result, String format) {
+    private static Result maskIdsAndRevisions(Result result, String format) {
         var out = format.isEmpty()
                 ? result.out().replaceAll("[0-9a-f]{16}", "ID")
                 : result.out().replaceAll("\\d+", "#");

@@ -13,7 +13,7 @@ import dev.cetera.lab.interop.CommandLines.Result;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.DnsServer;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
+import dev.cetera.tls.TestCa;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +26,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// codes and both outputs.
 @Tag("interop")
 class CeteractlV2InteropTest {
-    private static final Map<String, String> V2 = Map.of("ETCDCTL_API", "2");
+    private static final Map<String, String> V2_ENVIRONMENT = Map.of("ETCDCTL_API", "2");
 
     /// Each runs in every output format, below a directory of its own.
-    private static final String KEYS = """
+    private static final String KEY_COMMANDS = """
             set /@/a 1
             set @/a <b>&ü+%25;=
             set /@/a 2 --ttl 500
@@ -74,7 +74,7 @@ class CeteractlV2InteropTest {
             """;
 
     /// `#` stands for the ID of the member.
-    private static final String OTHERS = """
+    private static final String OTHER_COMMANDS = """
             ls --sort
             -o other get /simple/dash
             --debug --no-sync set /debug a&b --ttl 0
@@ -168,30 +168,30 @@ class CeteractlV2InteropTest {
     private final SoftAssertions softly = new SoftAssertions();
 
     private Member start(String name) throws Exception {
-        var member = Member.in(evidence.directory(), name).start(Program.etcd("3.3"));
+        var member = Member.create(evidence.directory(), name).start(Program.etcd("3.3"));
         // Setting the cluster version raises the v2 index.
         Await.await(
                 "the cluster version",
-                Cluster.PATIENCE,
+                Cluster.WAIT_TIMEOUT,
                 () -> !member.get("/version").body().contains("not_decided"));
         return member;
     }
 
     private Result etcdctl(String endpoint, Line line) throws Exception {
         var program = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
-        return new CommandLines(endpoint, evidence.directory()).process(program, V2, line);
+        return new CommandLines(endpoint, evidence.directory()).runProcess(program, V2_ENVIRONMENT, line);
     }
 
     private Result ceteractl(String endpoint, Line line) {
-        return new CommandLines(endpoint, evidence.directory()).ceteractl(V2, line);
+        return new CommandLines(endpoint, evidence.directory()).ceteractl(V2_ENVIRONMENT, line);
     }
 
-    private String id(Member member) throws Exception {
+    private String memberId(Member member) throws Exception {
         return etcdctl(member.endpoint(), Line.of("member list")).out().replaceFirst("(?s):.*", "");
     }
 
-    private static Line naming(Line line, String id) {
-        return new Line("--timeout=1m --total-timeout=1m " + line.words().replace(" #", " " + id), line.input());
+    private static Line withMemberId(Line line, String id) {
+        return new Line("--timeout=1m --total-timeout=1m " + line.args().replace(" #", " " + id), line.input());
     }
 
     private static Result normalized(Result result) {
@@ -215,30 +215,32 @@ class CeteractlV2InteropTest {
     }
 
     private void compare(Line line, Result actual, Result expected) {
-        softly.assertThat(normalized(actual)).as(line.words()).isEqualTo(normalized(expected));
+        softly.assertThat(normalized(actual)).as(line.args()).isEqualTo(normalized(expected));
     }
 
     @Test
-    void commandLinesGiveTheSameResults() throws Exception {
+    void v2CommandsMatchEtcdctlOutputAndExitCodes() throws Exception {
         var lines = new ArrayList<Line>();
         for (var format : List.of("simple", "extended", "json")) {
-            KEYS.lines().forEach(words -> lines.add(Line.of("-o " + format + " " + words.replace("@", format))));
+            KEY_COMMANDS
+                    .lines()
+                    .forEach(arguments -> lines.add(Line.of("-o " + format + " " + arguments.replace("@", format))));
         }
         lines.add(new Line("set /typed", "two\nlines\n"));
-        lines.addAll(Line.all(OTHERS));
+        lines.addAll(Line.parseAll(OTHER_COMMANDS));
         try (var first = start("first");
                 var second = start("second")) {
-            var firstId = id(first);
-            var secondId = id(second);
+            var firstId = memberId(first);
+            var secondId = memberId(second);
             for (var line : lines) {
                 compare(
                         line,
-                        ceteractl(second.endpoint(), naming(line, secondId)),
-                        etcdctl(first.endpoint(), naming(line, firstId)));
+                        ceteractl(second.endpoint(), withMemberId(line, secondId)),
+                        etcdctl(first.endpoint(), withMemberId(line, firstId)));
             }
             // The added member has not started, so there is no quorum.
             for (var member : List.of(first, second)) {
-                Await.await("the loss of the leader", Cluster.PATIENCE, () -> !member.healthy());
+                Await.await("the loss of the leader", Cluster.WAIT_TIMEOUT, () -> !member.isHealthy());
             }
             var health = Line.of("cluster-health");
             var result = ceteractl(first.endpoint(), health);
@@ -251,28 +253,29 @@ class CeteractlV2InteropTest {
     }
 
     @Test
-    void anUnreachableClusterGivesTheSameResults() throws Exception {
+    void v2ErrorsForAnUnreachableClusterMatchEtcdctl() throws Exception {
         String endpoint;
-        try (var closed = Ports.hold()) {
-            endpoint = "http://127.0.0.1:" + closed.getLocalPort();
+        try (var reserved = Ports.reserve()) {
+            endpoint = "http://127.0.0.1:" + reserved.getLocalPort();
         }
-        for (var line : Line.all("get a\nget\n--no-sync get a\n--no-sync rm a\n--no-sync user list\ncluster-health")) {
+        for (var line :
+                Line.parseAll("get a\nget\n--no-sync get a\n--no-sync rm a\n--no-sync user list\ncluster-health")) {
             compare(line, ceteractl(endpoint, line), etcdctl(endpoint, line));
         }
         softly.assertAll();
     }
 
     @Test
-    void variablesSupplyEndpointsAndCertificates() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "ca");
-        var signed = authority.sign("any", TestAuthority.Wish.of("any", "IP:127.0.0.1", "DNS:example.test"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        try (var member = Member.in(evidence.directory(), "secure", tls).start(Program.etcd("3.3"));
+    void environmentVariablesSupplyEndpointsAndCertificates() throws Exception {
+        var ca = new TestCa(evidence.directory(), "ca");
+        var certificate = ca.sign("any", TestCa.CertificateSpec.of("any", "IP:127.0.0.1", "DNS:example.test"));
+        var tls = new ClusterTls(ca.file(), certificate.certificate(), certificate.key());
+        try (var member = Member.create(evidence.directory(), "secure", tls).start(Program.etcd("3.3"));
                 var dns = new DnsServer()) {
             var environment = Map.of(
                     "ETCDCTL_API", "2",
                     "ETCDCTL_PEERS", member.endpoint(),
-                    "ETCDCTL_CA_FILE", tls.authority().toString(),
+                    "ETCDCTL_CA_FILE", tls.caFile().toString(),
                     "ETCDCTL_CERT_FILE", tls.certificate().toString(),
                     "ETCDCTL_KEY_FILE", tls.key().toString());
 
@@ -282,16 +285,16 @@ class CeteractlV2InteropTest {
             assertThat(ceteractl(member.endpoint(), Line.of("get a")).code()).isEqualTo(4);
 
             // With SRV records, the certificate must name the domain; that it names the target is not enough.
-            dns.add("_etcd-client-ssl._tcp.example.test", "127.0.0.1", member.clientEntrance());
-            dns.add("_etcd-client-ssl._tcp.other.test", "127.0.0.1", member.clientEntrance());
-            var lines = new CommandLines("", evidence.directory());
-            assertThat(lines.ceteractl(environment, Line.of("-D example.test get a"))
+            dns.add("_etcd-client-ssl._tcp.example.test", "127.0.0.1", member.advertisedClientPort());
+            dns.add("_etcd-client-ssl._tcp.other.test", "127.0.0.1", member.advertisedClientPort());
+            var cli = new CommandLines("", evidence.directory());
+            assertThat(cli.ceteractl(environment, Line.of("-D example.test get a"))
                             .out())
                     .isEqualTo("1\n");
-            assertThat(lines.ceteractl(environment, Line.of("-D other.test get a"))
+            assertThat(cli.ceteractl(environment, Line.of("-D other.test get a"))
                             .err())
                     .contains("not other.test");
-            assertThat(lines.ceteractl(environment, Line.of("-D other.test --insecure-discovery get a"))
+            assertThat(cli.ceteractl(environment, Line.of("-D other.test --insecure-discovery get a"))
                             .out())
                     .isEqualTo("1\n");
             member.kill();

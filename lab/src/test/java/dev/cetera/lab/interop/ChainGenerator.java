@@ -113,8 +113,8 @@ final class ChainGenerator {
             roots.add(issue(issuer, issuer, true)); // renewed
         }
         if (oneIn(8)) {
-            var namesake = entity("root");
-            roots.add(issue(namesake, namesake, true));
+            var sameNameRoot = entity("root");
+            roots.add(issue(sameNameRoot, sameNameRoot, true));
         }
         if (oneIn(5)) {
             presented.add(oneIn(6) ? roots.removeFirst() : roots.getFirst());
@@ -164,11 +164,11 @@ final class ChainGenerator {
         return new X500Name(new RDN[] {new RDN(BCStyle.CN, commonName)});
     }
 
-    private X509Certificate issue(Entity subject, Entity issuer, boolean ca)
+    private X509Certificate issue(Entity subject, Entity issuer, boolean isCa)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         var start = Instant.now().plus(Duration.ofDays(oneIn(40) ? -9 : oneIn(60) ? 1 : -1));
-        var from = Date.from(start);
-        var to = Date.from(start.plus(Duration.ofDays(2)));
+        var notBefore = Date.from(start);
+        var notAfter = Date.from(start.plus(Duration.ofDays(2)));
         var serial = BigInteger.valueOf(1 + random.nextInt(1000));
         // The same name in another string type is another name to Go.
         var issuerName = oneIn(60)
@@ -177,18 +177,19 @@ final class ChainGenerator {
                 : issuer.name();
         var signer = signer(oneIn(60) ? pick(rsaKeys) : issuer.keys());
         var key = subject.keys().getPublic();
-        X509CertificateHolder signed;
+        X509CertificateHolder holder;
         if (oneIn(25)) {
-            signed = new JcaX509v1CertificateBuilder(issuerName, serial, from, to, subject.name(), key).build(signer);
+            holder = new JcaX509v1CertificateBuilder(issuerName, serial, notBefore, notAfter, subject.name(), key)
+                    .build(signer);
         } else {
-            var builder = new JcaX509v3CertificateBuilder(issuerName, serial, from, to, subject.name(), key);
-            addUsages(builder, ca);
-            addNamesAndPolicies(builder, ca);
+            var builder = new JcaX509v3CertificateBuilder(issuerName, serial, notBefore, notAfter, subject.name(), key);
+            addUsages(builder, isCa);
+            addNamesAndPolicies(builder, isCa);
             addUnusedExtensions(builder, issuerName);
-            signed = builder.build(signer);
+            holder = builder.build(signer);
         }
         return (X509Certificate) CertificateFactory.getInstance("X.509")
-                .generateCertificate(new ByteArrayInputStream(signed.getEncoded()));
+                .generateCertificate(new ByteArrayInputStream(holder.getEncoded()));
     }
 
     private ContentSigner signer(KeyPair keys) throws OperatorCreationException {
@@ -205,19 +206,20 @@ final class ChainGenerator {
         return builder.build(keys.getPrivate());
     }
 
-    private void addUsages(X509v3CertificateBuilder builder, boolean ca) throws IOException {
-        if (ca ? !oneIn(40) : oneIn(2)) {
-            var basic =
-                    ca && oneIn(4) ? new BasicConstraints(random.nextInt(3)) : new BasicConstraints(ca != oneIn(40));
-            builder.addExtension(Extension.basicConstraints, oneIn(2), basic);
+    private void addUsages(X509v3CertificateBuilder builder, boolean isCa) throws IOException {
+        if (isCa ? !oneIn(40) : oneIn(2)) {
+            var basicConstraints = isCa && oneIn(4)
+                    ? new BasicConstraints(random.nextInt(3))
+                    : new BasicConstraints(isCa != oneIn(40));
+            builder.addExtension(Extension.basicConstraints, oneIn(2), basicConstraints);
         }
         if (oneIn(2)) {
-            int usage = ca && !oneIn(20)
+            int usage = isCa && !oneIn(20)
                     ? KeyUsage.keyCertSign | KeyUsage.cRLSign
                     : pick(List.of(KeyUsage.digitalSignature, KeyUsage.keyEncipherment, KeyUsage.cRLSign));
             builder.addExtension(Extension.keyUsage, oneIn(2), new KeyUsage(usage));
         }
-        if (oneIn(ca ? 8 : 2)) {
+        if (oneIn(isCa ? 8 : 2)) {
             var purposes = new KeyPurposeId[1 + random.nextInt(3)];
             Arrays.setAll(
                     purposes,
@@ -232,8 +234,8 @@ final class ChainGenerator {
     }
 
     /// A chain has policies or name constraints. With both, the JDK's stricter name constraints can apply.
-    private void addNamesAndPolicies(X509v3CertificateBuilder builder, boolean ca) throws IOException {
-        if (ca == oneIn(10)) {
+    private void addNamesAndPolicies(X509v3CertificateBuilder builder, boolean isCa) throws IOException {
+        if (isCa == oneIn(10)) {
             var names = new GeneralName[1 + random.nextInt(2)];
             Arrays.setAll(names, _ -> alternativeName());
             builder.addExtension(Extension.subjectAlternativeName, oneIn(8), new GeneralNames(names));
@@ -252,12 +254,14 @@ final class ChainGenerator {
                         true,
                         new PolicyConstraints(BigInteger.valueOf(random.nextInt(3)), null));
             }
-        } else if (oneIn(ca ? 4 : 40)) {
-            boolean permits = !oneIn(3);
+        } else if (oneIn(isCa ? 4 : 40)) {
+            boolean hasPermittedSubtrees = !oneIn(3);
             builder.addExtension(
                     Extension.nameConstraints,
                     oneIn(2),
-                    new NameConstraints(permits ? subtrees() : null, !permits || oneIn(3) ? subtrees() : null));
+                    new NameConstraints(
+                            hasPermittedSubtrees ? subtrees() : null,
+                            !hasPermittedSubtrees || oneIn(3) ? subtrees() : null));
         }
     }
 

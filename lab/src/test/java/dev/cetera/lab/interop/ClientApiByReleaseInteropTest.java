@@ -44,10 +44,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Sends the same requests to a Go etcd and to Cetera at the same release, and compares the responses.
 @Tag("interop")
 class ClientApiByReleaseInteropTest {
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /// Fields whose values differ between any two members; only their presence is compared.
-    private static final Set<String> LOCAL = Set.of(
+    private static final Set<String> MEMBER_SPECIFIC_FIELDS = Set.of(
             "cluster_id",
             "member_id",
             "raft_term",
@@ -64,7 +64,7 @@ class ClientApiByReleaseInteropTest {
             "token");
 
     /// One request per line: caller (`-` for none), method, path, body. A successful login stores the user's token.
-    private static final String TABLE = """
+    private static final String REQUESTS = """
             - GET /version
             - GET /health
             - GET /health?serializable=true
@@ -161,7 +161,7 @@ class ClientApiByReleaseInteropTest {
             """.replace("LONG", "x".repeat(73));
 
     /// Of RangeStream, in protobuf's text format.
-    private static final List<String> STREAMED = List.of(
+    private static final List<String> RANGE_STREAM_REQUESTS = List.of(
             "key: 'k' range_end: 'l'",
             "key: 'k' range_end: 'l' limit: 15 keys_only: true",
             "key: 'k' range_end: 'l' count_only: true",
@@ -173,7 +173,7 @@ class ClientApiByReleaseInteropTest {
             "");
 
     /// Series that have the same value in both programs after the table.
-    private static final String SERIES =
+    private static final String COMPARED_METRICS =
             "etcd_(debugging_lease_(granted_total|renewed_total|revoked_total|ttl_total_sum)|disk_defrag_inflight|server_healthcheck.*readyz|server_apply_duration_seconds_count.op=.LeaseGrant).*";
 
     @RegisterExtension
@@ -181,12 +181,12 @@ class ClientApiByReleaseInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.5", "3.6", "3.7"})
-    void responsesAreThoseOfEtcd(String release) throws Exception {
-        var etcd = evidence.closing(Member.in(evidence.directory(), "etcd"));
-        var cetera = evidence.closing(Member.in(evidence.directory(), "cetera"));
+    void responsesMatchGoEtcdOfTheSameRelease(String release) throws Exception {
+        var etcd = evidence.closing(Member.create(evidence.directory(), "etcd"));
+        var cetera = evidence.closing(Member.create(evidence.directory(), "cetera"));
         etcd.launch(Program.etcd(release));
         cetera.start(Program.underTest(), "--initial-cluster-release=" + release);
-        etcd.awaitHealthy(LIMIT);
+        etcd.awaitHealthy(TIMEOUT);
         var expected = transcript(etcd, release);
         var actual = transcript(cetera, release);
         var differences = new ArrayList<String>();
@@ -200,13 +200,13 @@ class ClientApiByReleaseInteropTest {
 
     private static List<String> transcript(Member member, String release) throws Exception {
         // Go sets the cluster version, and then the storage version, after it has begun to serve.
-        Await.await("the cluster and storage versions", LIMIT, () -> {
+        Await.await("the cluster and storage versions", TIMEOUT, () -> {
             var versions = member.get("/version").body();
             return versions.endsWith("\"" + release + ".0\"}");
         });
         var lines = new ArrayList<String>();
         var tokens = new HashMap<>(Map.of("invalid", "invalid.1"));
-        for (var row : TABLE.lines().toList()) {
+        for (var row : REQUESTS.lines().toList()) {
             lines.add(row + " -> " + send(member, row.split(" ", 4), tokens));
         }
         for (var request : List.of("POST //v3/kv/put?a=b", "GET /v3//kv/range", "GET //version", "GET /v3")) {
@@ -215,7 +215,7 @@ class ClientApiByReleaseInteropTest {
         var metrics = member.get("/metrics")
                 .body()
                 .lines()
-                .filter(line -> line.matches(SERIES))
+                .filter(line -> line.matches(COMPARED_METRICS))
                 .sorted()
                 .toList();
         assertThat(metrics).hasSizeGreaterThan(10);
@@ -240,8 +240,8 @@ class ClientApiByReleaseInteropTest {
     }
 
     private static void callGrpc(RawConnection connection, String release, List<String> lines) throws Exception {
-        var health =
-                HealthGrpc.newBlockingStub(connection.channel()).withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS);
+        var health = HealthGrpc.newBlockingStub(connection.channel())
+                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         for (var service : List.of("", "other")) {
             lines.add(outcome(() -> health.check(
                     HealthCheckRequest.newBuilder().setService(service).build())));
@@ -249,42 +249,43 @@ class ClientApiByReleaseInteropTest {
         lines.add(outcome(() -> {
             var versions = new ArrayList<String>();
             connection
-                    .maintenance(LIMIT)
+                    .maintenance(TIMEOUT)
                     .snapshot(SnapshotRequest.getDefaultInstance())
                     .forEachRemaining(chunk -> versions.add(chunk.getVersion()));
             return "snapshot versions " + Set.copyOf(versions);
         }));
         if (release.equals("3.7")) {
-            KVGrpc.KVBlockingStub kv = connection.kv(LIMIT);
+            KVGrpc.KVBlockingStub kv = connection.kv(TIMEOUT);
             for (int i = 0; i < 25; i++) {
                 var _ = kv.put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k" + i))
                         .build());
             }
-            for (var text : STREAMED) {
-                lines.add(text + " -> " + outcome(() -> merged(kv, TextFormat.parse(text, RangeRequest.class))));
+            for (var text : RANGE_STREAM_REQUESTS) {
+                lines.add(text + " -> "
+                        + outcome(() -> mergeRangeStream(kv, TextFormat.parse(text, RangeRequest.class))));
             }
         }
     }
 
     /// The sizes of the chunks are each server's own choice.
-    private static RangeResponse merged(KVGrpc.KVBlockingStub kv, RangeRequest request) {
-        var all = RangeResponse.newBuilder();
+    private static RangeResponse mergeRangeStream(KVGrpc.KVBlockingStub kv, RangeRequest request) {
+        var response = RangeResponse.newBuilder();
         kv.rangeStream(request).forEachRemaining(chunk -> {
-            assertThat(all.hasHeader() || all.getMore() || all.getCount() > 0)
+            assertThat(response.hasHeader() || response.getMore() || response.getCount() > 0)
                     .as("a chunk follows the last")
                     .isFalse();
-            all.mergeFrom(chunk.getRangeResponse());
+            response.mergeFrom(chunk.getRangeResponse());
         });
-        all.getHeaderBuilder().clearClusterId().clearMemberId().clearRaftTerm();
-        return all.build();
+        response.getHeaderBuilder().clearClusterId().clearMemberId().clearRaftTerm();
+        return response.build();
     }
 
     private static String outcome(Callable<Object> call) throws Exception {
         try {
             return String.valueOf(call.call());
-        } catch (StatusRuntimeException refused) {
-            return refused.getStatus().getCode() + " " + refused.getStatus().getDescription();
+        } catch (StatusRuntimeException e) {
+            return e.getStatus().getCode() + " " + e.getStatus().getDescription();
         }
     }
 
@@ -292,7 +293,7 @@ class ClientApiByReleaseInteropTest {
         // Not HttpClient, which fails at the trailers of the gateway's errors.
         var http = (HttpURLConnection)
                 URI.create(member.endpoint() + row[2]).toURL().openConnection();
-        http.setReadTimeout((int) LIMIT.toMillis());
+        http.setReadTimeout((int) TIMEOUT.toMillis());
         http.setRequestMethod(row[1]);
         http.setRequestProperty("Connection", "close");
         http.setRequestProperty("Accept", "*/*");
@@ -323,20 +324,20 @@ class ClientApiByReleaseInteropTest {
             tokens.put(row[0], json.get("token").getAsString());
         }
 
-        maskLocal(json);
+        maskMemberSpecificFields(json);
         return head + json + (body.endsWith("\n") ? "|" : "");
     }
 
-    private static void maskLocal(JsonElement json) {
+    private static void maskMemberSpecificFields(JsonElement json) {
         if (json instanceof JsonObject object) {
             for (var name : List.copyOf(object.keySet())) {
-                if (LOCAL.contains(name)) {
+                if (MEMBER_SPECIFIC_FIELDS.contains(name)) {
                     object.addProperty(name, "*");
                 }
-                maskLocal(object.get(name));
+                maskMemberSpecificFields(object.get(name));
             }
         } else if (json.isJsonArray()) {
-            json.getAsJsonArray().forEach(ClientApiByReleaseInteropTest::maskLocal);
+            json.getAsJsonArray().forEach(ClientApiByReleaseInteropTest::maskMemberSpecificFields);
         }
     }
 }

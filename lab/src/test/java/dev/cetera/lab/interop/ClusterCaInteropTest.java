@@ -39,7 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// `--cluster-ca` with real processes, by the procedures of the manual.
 @Tag("interop")
 class ClusterCaInteropTest {
-    private static final Program OURS =
+    private static final Program CETERA =
             Program.underTest().withFlags("--autopilot", "--initial-cluster-release=latest");
 
     /// A busy machine must not cause an election, which may fail a request.
@@ -52,36 +52,40 @@ class ClusterCaInteropTest {
 
     @Test
     void renewalAndRotationFailNoRequestInAClusterWithAnEtcdMember() throws Exception {
-        var file = path("cluster.pem");
-        Ceteractl.OFFLINE.ok("ca init " + file);
+        var caFile = path("cluster.pem");
+        Ceteractl.OFFLINE.runOk("ca init " + caFile);
         var s1 = member("s1");
         var s2 = member("s2");
-        var go = member("go");
-        var ours = OURS.withFlags("--cluster-ca-cert-validity=8s", ELECTION_TIMEOUT);
-        copyTo(file, s1, s2);
-        s1.launch(ours, secure(s1, "--cluster-ca=" + path("s1.pem"), "--initial-cluster=s1=" + https(s1.peerUrl())));
+        var goMember = member("go");
+        var cetera = CETERA.withFlags("--cluster-ca-cert-validity=8s", ELECTION_TIMEOUT);
+        copyTo(caFile, s1, s2);
+        s1.launch(
+                cetera,
+                httpsFlags(s1, "--cluster-ca=" + path("s1.pem"), "--initial-cluster=s1=" + https(s1.peerUrl())));
         s2.omitInitialCluster();
-        s2.launch(ours, secure(s2, "--cluster-ca=" + path("s2.pem"), "--join=" + https(s1.peerUrl())));
+        s2.launch(cetera, httpsFlags(s2, "--cluster-ca=" + path("s2.pem"), "--join=" + https(s1.peerUrl())));
         var aliceFlags = issue("alice");
         var ctl = ctl(s1, aliceFlags);
         awaitHealthyVoters(ctl, 2);
 
         eventually(
                 "the learner is added",
-                () -> ctl.run("member add go --learner --peer-urls=" + https(go.peerUrl()))
+                () -> ctl.run("member add go --learner --peer-urls=" + https(goMember.peerUrl()))
                                 .code()
                         == 0);
-        var initial = Stream.of(s1, s2, go)
-                .map(each -> each.name() + "=" + https(each.peerUrl()))
+        var initialCluster = Stream.of(s1, s2, goMember)
+                .map(peer -> peer.name() + "=" + https(peer.peerUrl()))
                 .collect(Collectors.joining(","));
         var etcd = Program.etcd("3.7").withFlags(ELECTION_TIMEOUT, "--initial-cluster-state=existing");
-        go.launch(etcd.withFlags(issue("go --peer --san=127.0.0.1")), secure(go, "--initial-cluster=" + initial));
+        goMember.launch(
+                etcd.withFlags(issue("go --peer --san=127.0.0.1")),
+                httpsFlags(goMember, "--initial-cluster=" + initialCluster));
         eventually("the learner is promoted", () -> ctl.run("member promote go").code() == 0);
         awaitHealthyVoters(ctl, 3);
         // The lag of etcd comes from its client port.
         eventually(
                 "the lag of etcd is known",
-                () -> !ctl.ok("cluster status -w json").contains("\"lag\":-1"));
+                () -> !ctl.runOk("cluster status -w json").contains("\"lag\":-1"));
 
         var stop = new AtomicBoolean();
         var written = new AtomicLong();
@@ -98,26 +102,26 @@ class ClusterCaInteropTest {
             var firstExpiry = presentedExpiry(s2);
 
             // One member has the new CAs. The other, etcd and the clients know only the old ones.
-            ctl.ok("ca rotate " + file);
-            copyTo(file, s1);
-            assertThat(ctl.run("ca rotate --drop " + file).err()).contains("(\"s2\") uses CA", "(\"go\") is etcd");
+            ctl.runOk("ca rotate " + caFile);
+            copyTo(caFile, s1);
+            assertThat(ctl.run("ca rotate --drop " + caFile).err()).contains("(\"s2\") uses CA", "(\"go\") is etcd");
             assertThat(ctl.doctor("").messages("cluster-ca")).anyMatch(message -> message.contains("different"));
-            etcdctl(aliceFlags, s1, s2, go);
+            etcdctl(aliceFlags, s1, s2, goMember);
 
             // etcd gets the new CAs before s2.
-            go.terminate();
-            go.launch(etcd.withFlags(issue("go --peer --san=127.0.0.1")), secure(go));
+            goMember.terminate();
+            goMember.launch(etcd.withFlags(issue("go --peer --san=127.0.0.1")), httpsFlags(goMember));
             issue("alice");
             awaitHealthyVoters(ctl, 3);
-            etcdctl(aliceFlags, s1, s2, go);
-            copyTo(file, s2);
-            assertThat(ctl.run("ca rotate --drop " + file).err())
+            etcdctl(aliceFlags, s1, s2, goMember);
+            copyTo(caFile, s2);
+            assertThat(ctl.run("ca rotate --drop " + caFile).err())
                     .contains("is etcd")
                     .doesNotContain("s2");
 
-            ctl.ok("ca rotate --drop --force " + file);
-            copyTo(file, s2, s1);
-            var api = apiServer(s1, s2, go);
+            ctl.runOk("ca rotate --drop --force " + caFile);
+            copyTo(caFile, s2, s1);
+            var api = apiServer(s1, s2, goMember);
             api.awaitReady();
             assertThat(api.post("/api/v1/namespaces", "{\"metadata\": {\"name\": \"secure\"}}"))
                     .isEqualTo(201);
@@ -125,17 +129,19 @@ class ClusterCaInteropTest {
             eventually(
                     "the first certificates have expired", () -> Instant.now().isAfter(firstExpiry));
             assertThat(presentedExpiry(s2)).isAfter(firstExpiry);
-            etcdctl(aliceFlags, s1, s2, go);
-            long before = written.get();
-            eventually("a write after the rotation", () -> writer.isDone() || written.get() > before);
+            etcdctl(aliceFlags, s1, s2, goMember);
+            long writtenBefore = written.get();
+            eventually("a write after the rotation", () -> writer.isDone() || written.get() > writtenBefore);
             stop.set(true);
             writer.join();
         }
-        assertThat(ctl(go, aliceFlags).ok("get counter --print-value-only").strip())
+        assertThat(ctl(goMember, aliceFlags)
+                        .runOk("get counter --print-value-only")
+                        .strip())
                 .isEqualTo(written.toString());
-        assertThat(ctl(go, aliceFlags).ok("get /registry/namespaces/secure --keys-only"))
+        assertThat(ctl(goMember, aliceFlags).runOk("get /registry/namespaces/secure --keys-only"))
                 .contains("secure");
-        assertThat(ctl.ok("cluster status")).doesNotContainPattern("[0-9a-f]{8},[0-9a-f]{8}");
+        assertThat(ctl.runOk("cluster status")).doesNotContainPattern("[0-9a-f]{8},[0-9a-f]{8}");
     }
 
     private Path path(String name) {
@@ -143,19 +149,19 @@ class ClusterCaInteropTest {
     }
 
     private Member member(String name) throws IOException {
-        return evidence.closing(Member.in(evidence.directory(), name));
+        return evidence.closing(Member.create(evidence.directory(), name));
     }
 
-    private void copyTo(Path file, Member... members) throws IOException {
+    private void copyTo(Path caFile, Member... members) throws IOException {
         for (var member : members) {
-            Files.copy(file, path(member.name() + ".pem"), StandardCopyOption.REPLACE_EXISTING);
+            Files.copy(caFile, path(member.name() + ".pem"), StandardCopyOption.REPLACE_EXISTING);
         }
     }
 
     /// Runs `ca issue`, and returns the flags that it prints for etcdctl or etcd.
     private String[] issue(String arguments) {
         return Ceteractl.OFFLINE
-                .ok("ca issue --force --output-dir=" + path("issued") + " " + path("cluster.pem") + " " + arguments)
+                .runOk("ca issue --force --output-dir=" + path("issued") + " " + path("cluster.pem") + " " + arguments)
                 .lines()
                 .filter(line -> line.startsWith("  --") && !line.contains("--etcd-"))
                 .flatMap(line -> Stream.of(line.strip().split(" ")))
@@ -166,14 +172,14 @@ class ClusterCaInteropTest {
         return url.replace("http:", "https:");
     }
 
-    /// Returns flags that override the member's URLs with `https`, followed by `more`.
-    private static String[] secure(Member member, String... more) {
+    /// Returns flags that override the member's URLs with `https`, followed by `extraFlags`.
+    private static String[] httpsFlags(Member member, String... extraFlags) {
         var urls = Stream.of(
                 "--listen-client-urls=" + https(member.endpoint()),
                 "--advertise-client-urls=" + https(member.endpoint()),
                 "--listen-peer-urls=" + https(member.peerUrl()),
                 "--initial-advertise-peer-urls=" + https(member.peerUrl()));
-        return Stream.concat(urls, Stream.of(more)).toArray(String[]::new);
+        return Stream.concat(urls, Stream.of(extraFlags)).toArray(String[]::new);
     }
 
     private static String endpoints(Member... members) {
@@ -182,12 +188,12 @@ class ClusterCaInteropTest {
 
     static Ceteractl ctl(Member member, String[] tlsFlags) {
         return Ceteractl.OFFLINE
-                .with("--endpoints=" + endpoints(member), "--dial-timeout=20s", "--command-timeout=20s")
-                .with(tlsFlags);
+                .withFlags("--endpoints=" + endpoints(member), "--dial-timeout=20s", "--command-timeout=20s")
+                .withFlags(tlsFlags);
     }
 
-    private static void eventually(String what, Callable<Boolean> condition) {
-        Await.await(what, Cluster.PATIENCE, condition);
+    private static void eventually(String description, Callable<Boolean> condition) {
+        Await.await(description, Cluster.WAIT_TIMEOUT, condition);
     }
 
     static void awaitHealthyVoters(Ceteractl ctl, int count) {
@@ -206,7 +212,7 @@ class ClusterCaInteropTest {
                 .endpoints(endpoints(members).split(","))
                 .tls(Tls.trusting(path("issued/ca.crt"))
                         .withCertificate(path("issued/alice.crt"), path("issued/alice.key")))
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .connect();
     }
 
@@ -233,15 +239,16 @@ class ClusterCaInteropTest {
     }
 
     private ApiServer apiServer(Member... members) throws IOException {
-        var own = ClusterTls.generateRsa(Files.createDirectory(path("apiserver")));
-        var store = new ClusterTls(path("issued/ca.crt"), path("issued/alice.crt"), path("issued/alice.key"));
-        return evidence.closing(new ApiServer(evidence.directory(), own, endpoints(members), store));
+        var apiServerTls = ClusterTls.generateRsa(Files.createDirectory(path("apiserver")));
+        var storeTls = new ClusterTls(path("issued/ca.crt"), path("issued/alice.crt"), path("issued/alice.key"));
+        return evidence.closing(new ApiServer(evidence.directory(), apiServerTls, endpoints(members), storeTls));
     }
 
     private Instant presentedExpiry(Member member) throws IOException {
         var context = TlsContexts.context(
                 path("issued/ca.crt"), path("issued/alice.crt"), path("issued/alice.key"), TlsContexts.Checks.ALL);
-        try (var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", member.clientEntrance())) {
+        try (var socket =
+                (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", member.advertisedClientPort())) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
                     .getNotAfter()
                     .toInstant();

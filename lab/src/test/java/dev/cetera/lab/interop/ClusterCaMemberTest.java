@@ -33,23 +33,23 @@ class ClusterCaMemberTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private Path file;
+    private Path caFile;
     private int clientPort;
     private int peerPort;
 
     @BeforeEach
     void createFile() {
-        file = path("cluster.pem");
-        CTL.ok("ca init " + file);
+        caFile = path("cluster.pem");
+        CTL.runOk("ca init " + caFile);
     }
 
     @Test
-    void eachPortAcceptsOnlyItsOwnCaAndMembersAreNoUsers() throws Exception {
+    void eachPortAcceptsOnlyItsOwnCaAndPeerCertsMapToNoUser() throws Exception {
         start("--name=root");
-        var root = issue(file, "root");
-        CTL.ok("ca issue " + file + " root --peer --san=localhost --output-dir=" + path("member"));
+        var root = issue(caFile, "root");
+        CTL.runOk("ca issue " + caFile + " root --peer --san=localhost --output-dir=" + path("member"));
         var peer = context("member/peer-ca.crt", "member/root-peer");
-        CTL.ok("ca init " + path("other.pem"));
+        CTL.runOk("ca init " + path("other.pem"));
         issue(path("other.pem"), "other");
 
         assertThat(get(context("root/ca.crt", "root/root"), clientPort, "/version"))
@@ -60,10 +60,10 @@ class ClusterCaMemberTest {
         assertRefused(context("root/ca.crt", "other/other"), clientPort);
         assertRefused(TlsContexts.context(path("root/ca.crt"), null, null, TlsContexts.Checks.ALL), clientPort);
 
-        root.ok("user add root --no-password");
-        root.ok("auth enable");
-        root.ok("put key value");
-        assertThat(issue(file, "alice").run("get key").err()).contains("permission denied");
+        root.runOk("user add root --no-password");
+        root.runOk("auth enable");
+        root.runOk("put key value");
+        assertThat(issue(caFile, "alice").run("get key").err()).contains("permission denied");
         assertThat(client("member", "root").run("get key").err()).contains("user name is empty");
         try (var socket = connect(peer, peerPort)) {
             assertThat(CommonName.of((X509Certificate) socket.getSession().getPeerCertificates()[0]))
@@ -74,50 +74,51 @@ class ClusterCaMemberTest {
     @Test
     void aDroppedCaIsRefusedInResumedSessionsAndOpenConnectionsContinue() throws Exception {
         start();
-        var old = issue(file, "old");
-        var copy = Files.copy(file, path("copy.pem"));
-        CTL.ok("ca rotate " + copy);
+        var oldClient = issue(caFile, "old");
+        var copy = Files.copy(caFile, path("copy.pem"));
+        CTL.runOk("ca rotate " + copy);
         assertThat(CTL.run("ca rotate " + copy).err()).contains("in progress");
-        assertThat(old.run("ca rotate --drop " + copy).err()).contains("not every member", "uses CA");
-        var renewed = issue(copy, "new");
-        renewed.ok("put key value");
+        assertThat(oldClient.run("ca rotate --drop " + copy).err()).contains("not every member", "uses CA");
+        var newClient = issue(copy, "new");
+        newClient.runOk("put key value");
 
-        Files.copy(copy, file, StandardCopyOption.REPLACE_EXISTING);
-        var ca = ClusterCaFile.read(file);
-        assertThat(old.ok("cluster status")).contains("USES CA", ca.activeId() + "," + ca.retiringId());
-        assertThat(old.doctor("").messages("cluster-ca"))
+        Files.copy(copy, caFile, StandardCopyOption.REPLACE_EXISTING);
+        var ca = ClusterCaFile.read(caFile);
+        assertThat(oldClient.runOk("cluster status")).contains("USES CA", ca.activeId() + "," + ca.retiringId());
+        assertThat(oldClient.doctor("").messages("cluster-ca"))
                 .singleElement()
                 .asString()
                 .contains("in progress");
-        var resuming = context("new/ca.crt", "old/old");
-        assertThat(sessionStart(resuming)).as("the session is resumed").isEqualTo(sessionStart(resuming));
+        var resumingContext = context("new/ca.crt", "old/old");
+        assertThat(sessionStart(resumingContext)).as("the session is resumed").isEqualTo(sessionStart(resumingContext));
 
-        try (var open = connect(resuming, clientPort)) {
+        try (var openSocket = connect(resumingContext, clientPort)) {
             // A response shows that the member has admitted the connection.
-            open.getOutputStream()
+            openSocket
+                    .getOutputStream()
                     .write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            assertThat(open.getInputStream().read()).isEqualTo('H');
-            renewed.ok("ca rotate --drop " + file);
+            assertThat(openSocket.getInputStream().read()).isEqualTo('H');
+            newClient.runOk("ca rotate --drop " + caFile);
 
-            assertRefused(resuming, clientPort);
+            assertRefused(resumingContext, clientPort);
             assertRefused(context("new/ca.crt", "old/old"), clientPort);
-            assertThat(get(open, "/health")).contains("health");
+            assertThat(get(openSocket, "/health")).contains("health");
         }
-        assertThat(renewed.ok("cluster status -w json")).contains("\"trusts\":[\"" + ca.activeId() + "\"]");
-        assertThat(renewed.doctor("").faults()).isEmpty();
+        assertThat(newClient.runOk("cluster status -w json")).contains("\"trusts\":[\"" + ca.activeId() + "\"]");
+        assertThat(newClient.doctor("").faults()).isEmpty();
     }
 
     @Test
-    void aPartialFileKeepsThePreviousCasAndIsReportedLikeTheirExpiry() throws Exception {
-        Files.delete(file);
-        CTL.ok("ca init --validity=1000h " + file);
+    void truncatedCaFileKeepsThePreviousCasAndIsReported() throws Exception {
+        Files.delete(caFile);
+        CTL.runOk("ca init --validity=1000h " + caFile);
         start();
-        var alice = issue(file, "alice");
-        var expiry = ClusterCaFile.read(file).activeExpiry();
-        var text = Files.readString(file);
-        Files.writeString(file, text.substring(0, text.length() / 2));
+        var alice = issue(caFile, "alice");
+        var expiry = ClusterCaFile.read(caFile).activeExpiry();
+        var text = Files.readString(caFile);
+        Files.writeString(caFile, text.substring(0, text.length() / 2));
 
-        assertThat(alice.ok("cluster status")).contains("keeps its previous CAs", "partial copy");
+        assertThat(alice.runOk("cluster status")).contains("keeps its previous CAs", "partial copy");
         var report = alice.doctor("");
         assertThat(report.messages("cluster-ca")).singleElement().asString().contains("partial copy");
         assertThat(report.messages("certificate-expiry"))
@@ -130,8 +131,8 @@ class ClusterCaMemberTest {
                 .satisfies(line -> assertThat(Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                         .isEqualTo((double) expiry.getEpochSecond()));
 
-        Files.writeString(file, text);
-        assertThat(alice.ok("cluster status")).doesNotContain("keeps");
+        Files.writeString(caFile, text);
+        assertThat(alice.runOk("cluster status")).doesNotContain("keeps");
     }
 
     @Test
@@ -166,22 +167,22 @@ class ClusterCaMemberTest {
                 .doesNotContain("http:");
         assertThat(defaults.bootstrap().initialCluster()).isEqualTo("default=https://localhost:2380");
 
-        var clearPeers = Config.ofFlags("--cluster-ca=a", "--listen-peer-urls=http://localhost:2380");
-        assertThat(clearPeers.bootstrap().initialCluster()).isEqualTo("default=http://localhost:2380");
+        var plaintextPeers = Config.ofFlags("--cluster-ca=a", "--listen-peer-urls=http://localhost:2380");
+        assertThat(plaintextPeers.bootstrap().initialCluster()).isEqualTo("default=http://localhost:2380");
     }
 
     @Test
-    void commandsRefuseBadInputAndReplaceNoFileUnasked() throws Exception {
-        var before = Files.readString(file);
-        var issue = "ca issue " + file + " --output-dir=" + path("out") + " ";
-        assertThat(CTL.ok(issue + "alice")).contains("--etcd-keyfile=" + path("out/alice.key"));
-        CTL.ok(issue + "bob");
+    void caCommandsRejectBadInputAndOverwriteOnlyWithForce() throws Exception {
+        var before = Files.readString(caFile);
+        var issue = "ca issue " + caFile + " --output-dir=" + path("out") + " ";
+        assertThat(CTL.runOk(issue + "alice")).contains("--etcd-keyfile=" + path("out/alice.key"));
+        CTL.runOk(issue + "bob");
         var key = Files.readString(path("out/alice.key"));
-        Files.createSymbolicLink(path("out/link.key"), file);
+        Files.createSymbolicLink(path("out/link.key"), caFile);
 
         Map.of(
-                        "ca init " + file, "exists",
-                        "ca rotate --drop --force " + file, "has no old CAs",
+                        "ca init " + caFile, "exists",
+                        "ca rotate --drop --force " + caFile, "has no old CAs",
                         issue + "alice", "--force replaces it",
                         issue + "link --force", "is the cluster CA file",
                         issue + "../a", "cannot name the files",
@@ -194,40 +195,40 @@ class ClusterCaMemberTest {
                     assertThat(result.code()).as(line).isNotZero();
                     assertThat(result.err()).contains(message);
                 });
-        assertThat(file).hasContent(before);
+        assertThat(caFile).hasContent(before);
         assertThat(path("out/alice.key")).hasContent(key);
     }
 
-    private void start(String... more) throws Exception {
-        try (var client = Ports.hold();
-                var peer = Ports.hold()) {
+    private void start(String... extraFlags) throws Exception {
+        try (var client = Ports.reserve();
+                var peer = Ports.reserve()) {
             clientPort = client.getLocalPort();
             peerPort = peer.getLocalPort();
         }
         var flags = new ArrayList<>(List.of(
-                "--cluster-ca=" + file,
+                "--cluster-ca=" + caFile,
                 "--data-dir=" + path("data"),
                 "--initial-cluster-release=latest",
                 "--listen-client-urls=https://127.0.0.1:" + clientPort,
                 "--advertise-client-urls=https://127.0.0.1:" + clientPort,
                 "--listen-peer-urls=https://127.0.0.1:" + peerPort,
                 "--initial-advertise-peer-urls=https://127.0.0.1:" + peerPort));
-        flags.addAll(List.of(more));
+        flags.addAll(List.of(extraFlags));
         evidence.closing(Cetera.start(Config.ofFlags(flags.toArray(String[]::new)), _ -> {}))
-                .awaitServing(Cluster.PATIENCE.toMillis());
+                .awaitServing(Cluster.WAIT_TIMEOUT.toMillis());
     }
 
     private Path path(String name) {
         return evidence.directory().resolve(name);
     }
 
-    private Ceteractl issue(Path from, String name) {
-        CTL.ok("ca issue " + from + " " + name + " --output-dir=" + path(name));
+    private Ceteractl issue(Path issuerFile, String name) {
+        CTL.runOk("ca issue " + issuerFile + " " + name + " --output-dir=" + path(name));
         return client(name, name);
     }
 
     private Ceteractl client(String directory, String name) {
-        return CTL.with(
+        return CTL.withFlags(
                 "--endpoints=https://127.0.0.1:" + clientPort,
                 "--dial-timeout=20s",
                 "--command-timeout=20s",
@@ -236,14 +237,14 @@ class ClusterCaMemberTest {
                 "--key=" + path(directory + "/" + name + ".key"));
     }
 
-    private SSLContext context(String authorities, String identity) {
+    private SSLContext context(String trustedCaFile, String identity) {
         return TlsContexts.context(
-                path(authorities), path(identity + ".crt"), path(identity + ".key"), TlsContexts.Checks.ALL);
+                path(trustedCaFile), path(identity + ".crt"), path(identity + ".key"), TlsContexts.Checks.ALL);
     }
 
     private static SSLSocket connect(SSLContext context, int port) throws IOException {
         var socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", port);
-        socket.setSoTimeout((int) Cluster.PATIENCE.toMillis());
+        socket.setSoTimeout((int) Cluster.WAIT_TIMEOUT.toMillis());
         return socket;
     }
 
@@ -270,8 +271,8 @@ class ClusterCaMemberTest {
     private static void assertRefused(SSLContext context, int port) {
         try {
             assertThat(get(context, port, "/version")).isEmpty();
-        } catch (IOException refused) {
-            assertThat(refused).hasMessageNotContaining("x509").hasMessageNotContaining("timed out");
+        } catch (IOException e) {
+            assertThat(e).hasMessageNotContaining("x509").hasMessageNotContaining("timed out");
         }
     }
 }

@@ -25,21 +25,21 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Clusters with autopilot that are partly in clear text, with the members in this process.
 class ClusterCaMigrationTest {
-    private static final String CLEAR = "http";
-    private static final String TLS = "https";
+    private static final String HTTP = "http";
+    private static final String HTTPS = "https";
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private Path file;
+    private Path caFile;
     private String[] tlsFlags;
 
     @BeforeEach
     void createFiles() {
         var directory = evidence.directory();
-        file = directory.resolve("cluster.pem");
-        Ceteractl.OFFLINE.ok("ca init " + file);
-        Ceteractl.OFFLINE.ok("ca issue " + file + " a --output-dir=" + directory);
+        caFile = directory.resolve("cluster.pem");
+        Ceteractl.OFFLINE.runOk("ca init " + caFile);
+        Ceteractl.OFFLINE.runOk("ca issue " + caFile + " a --output-dir=" + directory);
         tlsFlags = new String[] {
             "--cacert=" + directory.resolve("ca.crt"),
             "--cert=" + directory.resolve("a.crt"),
@@ -48,70 +48,76 @@ class ClusterCaMigrationTest {
     }
 
     @Test
-    void aClusterMovesFromClearTextOneMemberAtATime() throws Exception {
+    void clusterMigratesFromPlaintextToTlsOneMemberAtATime() throws Exception {
         var members = List.of(member("s1"), member("s2"), member("s3"));
-        var initial = "--initial-cluster="
+        var initialCluster = "--initial-cluster="
                 + members.stream()
-                        .map(each -> each.name() + "=" + each.peerUrl())
+                        .map(peer -> peer.name() + "=" + peer.peerUrl())
                         .collect(Collectors.joining(","));
         var running = new HashMap<Member, CompletableFuture<Cetera>>();
-        members.forEach(member -> running.put(member, start(member, CLEAR, List.of(CLEAR), initial)));
+        members.forEach(member -> running.put(member, start(member, HTTP, List.of(HTTP), initialCluster)));
         for (var started : running.values()) {
-            started.join().awaitServing(Cluster.PATIENCE.toMillis());
+            started.join().awaitServing(Cluster.WAIT_TIMEOUT.toMillis());
         }
-        var first = Ceteractl.at(members.getFirst());
+        var first = Ceteractl.forMember(members.getFirst());
         awaitHealthyVoters(first, 3);
-        var ids = first.ok("member list").replaceAll(",.*", "");
+        var ids = first.runOk("member list").replaceAll(",.*", "");
 
         for (int step = 1; step <= 3; step++) {
             for (var member : members) {
                 if (step == 2) {
-                    Ceteractl.at(member)
-                            .ok("member update " + member.name() + " --peer-urls=" + https(member.peerUrl()));
+                    Ceteractl.forMember(member)
+                            .runOk("member update " + member.name() + " --peer-urls=" + https(member.peerUrl()));
                 }
                 Objects.requireNonNull(running.get(member)).join().close();
-                var peers = step >= 2 ? TLS : CLEAR;
-                var clients = step == 3 ? List.of(TLS) : List.of(CLEAR, TLS);
+                var peerScheme = step >= 2 ? HTTPS : HTTP;
+                var clientSchemes = step == 3 ? List.of(HTTPS) : List.of(HTTP, HTTPS);
                 running.put(
                         member,
-                        start(member, peers, clients, "--cluster-ca=" + file, step >= 2 ? https(initial) : initial));
+                        start(
+                                member,
+                                peerScheme,
+                                clientSchemes,
+                                "--cluster-ca=" + caFile,
+                                step >= 2 ? https(initialCluster) : initialCluster));
                 awaitHealthyVoters(ctl(member, tlsFlags), 3);
             }
         }
 
         var ctl = ctl(members.getFirst(), tlsFlags);
-        ctl.ok("put key value");
-        assertThat(ctl.ok("member list").replaceAll(",.*", "")).isEqualTo(ids);
-        assertThat(ctl.ok("member list")).doesNotContain("http:");
-        assertThatThrownBy(members.getFirst()::healthy).isInstanceOf(IOException.class);
+        ctl.runOk("put key value");
+        assertThat(ctl.runOk("member list").replaceAll(",.*", "")).isEqualTo(ids);
+        assertThat(ctl.runOk("member list")).doesNotContain("http:");
+        assertThatThrownBy(members.getFirst()::isHealthy).isInstanceOf(IOException.class);
     }
 
     @Test
-    void theFileIsTheCredentialOfAJoinIfOnlyTheClientPortHasTls() throws Exception {
+    void clusterCaAuthenticatesAJoinWhenOnlyTheClientPortHasTls() throws Exception {
         var first = member("s1");
-        start(first, CLEAR, List.of(TLS), "--cluster-ca=" + file).join();
-        var other = evidence.directory().resolve("other.pem");
-        Ceteractl.OFFLINE.ok("ca init " + other);
-        var join = "--join=" + first.peerUrl();
+        start(first, HTTP, List.of(HTTPS), "--cluster-ca=" + caFile).join();
+        var otherCaFile = evidence.directory().resolve("other.pem");
+        Ceteractl.OFFLINE.runOk("ca init " + otherCaFile);
+        var joinFlag = "--join=" + first.peerUrl();
 
-        assertThatThrownBy(start(member("s2"), CLEAR, List.of(TLS), "--cluster-ca=" + other, join)::join)
+        assertThatThrownBy(start(member("s2"), HTTP, List.of(HTTPS), "--cluster-ca=" + otherCaFile, joinFlag)::join)
                 .hasMessageContaining("unknown authority");
-        start(member("s3"), CLEAR, List.of(TLS), "--cluster-ca=" + file, join).join();
+        start(member("s3"), HTTP, List.of(HTTPS), "--cluster-ca=" + caFile, joinFlag)
+                .join();
         awaitHealthyVoters(ctl(first, tlsFlags), 2);
     }
 
     private Member member(String name) throws IOException {
-        var member = Member.in(evidence.directory(), name);
+        var member = Member.create(evidence.directory(), name);
         member.releasePorts();
         return member;
     }
 
     /// Starts a member on the ports of `member`. It advertises the first client scheme.
     private CompletableFuture<Cetera> start(
-            Member member, String peerScheme, List<String> clientSchemes, String... more) {
-        var peerUrl = member.peerUrl().replace(CLEAR, peerScheme);
+            Member member, String peerScheme, List<String> clientSchemes, String... extraFlags) {
+        var peerUrl = member.peerUrl().replace(HTTP, peerScheme);
         var clientUrls = clientSchemes.stream()
-                .map(scheme -> member.endpoint().replace(CLEAR, scheme))
+                .map(scheme -> member.endpoint().replace(HTTP, scheme))
                 .toList();
         var flags = Stream.of(
                 "--autopilot",
@@ -122,14 +128,14 @@ class ClusterCaMigrationTest {
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--listen-client-urls=" + String.join(",", clientUrls),
                 "--advertise-client-urls=" + clientUrls.getFirst());
-        var config = Config.ofFlags(Stream.concat(flags, Stream.of(more)).toArray(String[]::new));
+        var config = Config.ofFlags(Stream.concat(flags, Stream.of(extraFlags)).toArray(String[]::new));
         var started = new CompletableFuture<Cetera>();
         // The start blocks until the member has joined.
         var thread = Thread.ofPlatform().start(() -> {
             try {
                 started.complete(Cetera.start(config, _ -> {}));
-            } catch (IOException | RuntimeException failed) {
-                started.completeExceptionally(failed);
+            } catch (IOException | RuntimeException e) {
+                started.completeExceptionally(e);
             }
         });
         var _ = evidence.<AutoCloseable>closing(() -> {

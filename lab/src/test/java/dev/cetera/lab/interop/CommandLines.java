@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Confined to its test's thread.
 final class CommandLines {
-    private static final long LIMIT_SECONDS = 60;
-    private static final int WIDTH = 80;
+    private static final long TIMEOUT_SECONDS = 60;
+    private static final int TERMINAL_WIDTH = 80;
 
     private final String endpoint;
     private final Path directory;
@@ -35,18 +35,18 @@ final class CommandLines {
     }
 
     /// Space-separated arguments, with `''` for an empty one, and the standard input.
-    record Line(String words, String input) {
-        static Line of(String words) {
-            return new Line(words, "");
+    record Line(String args, String input) {
+        static Line of(String args) {
+            return new Line(args, "");
         }
 
         /// Returns one command line for each line of the text.
-        static List<Line> all(String text) {
+        static List<Line> parseAll(String text) {
             return text.lines().map(Line::of).toList();
         }
 
-        Line in(String format) {
-            return format.isEmpty() ? this : new Line(words + " -w " + format, input);
+        Line withFormat(String format) {
+            return format.isEmpty() ? this : new Line(args + " -w " + format, input);
         }
     }
 
@@ -54,14 +54,14 @@ final class CommandLines {
     record Result(int code, String out, String err) {}
 
     private List<String> arguments(Line line) {
-        var all = new ArrayList<String>();
+        var result = new ArrayList<String>();
         if (!endpoint.isEmpty()) {
-            all.add("--endpoints=" + endpoint);
+            result.add("--endpoints=" + endpoint);
         }
-        Arrays.stream(line.words().split(" ", -1))
+        Arrays.stream(line.args().split(" ", -1))
                 .map(word -> word.equals("''") ? "" : word)
-                .forEach(all::add);
-        return all;
+                .forEach(result::add);
+        return result;
     }
 
     Result ceteractl(Line line) {
@@ -83,17 +83,17 @@ final class CommandLines {
                 environment,
                 Optional::empty,
                 _ -> {},
-                () -> WIDTH);
+                () -> TERMINAL_WIDTH);
         int code = new Ctl(terminal).run(arguments(line));
         return new Result(code, out.toString(StandardCharsets.ISO_8859_1), err.toString(StandardCharsets.UTF_8));
     }
 
     Result etcdctl(Line line) throws IOException, InterruptedException {
-        return process(List.of("etcdctl"), Map.of("ETCDCTL_API", "3"), line);
+        return runProcess(List.of("etcdctl"), Map.of("ETCDCTL_API", "3"), line);
     }
 
     /// @param program the command, to which the line's arguments are appended
-    Result process(List<String> program, Map<String, String> environment, Line line)
+    Result runProcess(List<String> program, Map<String, String> environment, Line line)
             throws IOException, InterruptedException {
         var command = new ArrayList<>(program);
         command.addAll(arguments(line));
@@ -106,9 +106,9 @@ final class CommandLines {
                 .redirectError(err.toFile());
         builder.environment().putAll(environment);
         var process = builder.start();
-        if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new AssertionError(line + " ran for " + LIMIT_SECONDS + " s");
+            throw new AssertionError(line + " ran for " + TIMEOUT_SECONDS + " s");
         }
         return new Result(
                 process.exitValue(),

@@ -44,13 +44,13 @@ class ConcurrentLargeValuesInteropTest {
     @BeforeEach
     void start() throws IOException {
         member = evidence.closing(Cluster.of(evidence.directory(), 1))
-                .start(List.of(Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))))
+                .start(List.of(Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))))
                 .member(0);
     }
 
-    private static void atOnce(IntFunction<Callable<Object>> client) throws Exception {
-        try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            for (var result : threads.invokeAll(
+    private static void runConcurrently(IntFunction<Callable<Object>> client) throws Exception {
+        try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            for (var result : executor.invokeAll(
                     IntStream.range(0, CLIENTS).mapToObj(client).toList())) {
                 var _ = result.get();
             }
@@ -65,17 +65,18 @@ class ConcurrentLargeValuesInteropTest {
     }
 
     @Test
-    void grpcClientsAreAllServed() throws Exception {
+    void concurrentLargeGrpcRequestsAllSucceedOnASmallHeap() throws Exception {
         var connections = Stream.generate(() -> evidence.closing(new RawConnection(member)))
                 .limit(CLIENTS)
                 .toList();
         var put = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();
         var range = RangeRequest.newBuilder().setKey(KEY).build();
 
-        atOnce(i -> () -> connections.get(i).kv(Cluster.PATIENCE).put(put));
-        atOnce(_ -> () -> connections.getFirst().kv(Cluster.PATIENCE).put(put));
-        atOnce(i -> () -> assertThat(
-                        connections.get(i).kv(Cluster.PATIENCE).range(range).getKvsList())
+        runConcurrently(i -> () -> connections.get(i).kv(Cluster.WAIT_TIMEOUT).put(put));
+        runConcurrently(
+                _ -> () -> connections.getFirst().kv(Cluster.WAIT_TIMEOUT).put(put));
+        runConcurrently(i -> () -> assertThat(
+                        connections.get(i).kv(Cluster.WAIT_TIMEOUT).range(range).getKvsList())
                 .allMatch(kv -> kv.getValue().equals(VALUE))
                 .hasSize(1));
 
@@ -84,23 +85,23 @@ class ConcurrentLargeValuesInteropTest {
 
     private HttpRequest post(String method, String json) {
         return HttpRequest.newBuilder(URI.create(member.endpoint() + "/v3beta/kv/" + method))
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .POST(HttpRequest.BodyPublishers.ofByteArray(json.getBytes(StandardCharsets.US_ASCII)))
                 .build();
     }
 
     @Test
-    void gatewayClientsAreAllServed() throws Exception {
+    void concurrentLargeGatewayRequestsAllSucceedOnASmallHeap() throws Exception {
         String json =
                 "{\"key\":\"YQ==\",\"value\":\"" + Base64.getEncoder().encodeToString(VALUE.toByteArray()) + "\"}";
         var put = post("put", json);
         var range = post("range", "{\"key\":\"YQ==\"}");
         try (var http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            atOnce(_ -> () -> assertThat(
+            runConcurrently(_ -> () -> assertThat(
                             http.send(put, HttpResponse.BodyHandlers.ofString()).body())
                     .contains("\"revision\""));
-            atOnce(_ -> () -> assertThat(http.send(range, HttpResponse.BodyHandlers.ofByteArray())
+            runConcurrently(_ -> () -> assertThat(http.send(range, HttpResponse.BodyHandlers.ofByteArray())
                             .body()
                             .length)
                     .isGreaterThan(json.length()));

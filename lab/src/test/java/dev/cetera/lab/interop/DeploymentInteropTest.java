@@ -23,11 +23,11 @@ class DeploymentInteropTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void aMemberServesAtASocketPathDespiteAVersionVariable() throws Exception {
+    void memberServesOnAUnixSocketAndToleratesEtcdVersionVariable() throws Exception {
         var socket = "unix://" + evidence.directory().resolve("etcd.sock");
-        try (var member = Member.in(evidence.directory(), "m1")) {
+        try (var member = Member.create(evidence.directory(), "m1")) {
             member.start(
-                    CETERA.with(Map.of("ETCD_VERSION", "v3.7.5")),
+                    CETERA.withEnvironment(Map.of("ETCD_VERSION", "v3.7.5")),
                     "--listen-client-urls=" + socket + "," + member.endpoint());
             try (var client = Client.connect(socket)) {
                 assertThat(client.kv().put("key", "value").header().revision()).isEqualTo(2);
@@ -36,7 +36,7 @@ class DeploymentInteropTest {
     }
 
     @Test
-    void callsAvoidALearnerAndTheLogShowsWhetherAMemberBelongs() throws Exception {
+    void clientAvoidsALearnerAndClusterIdMismatchIsLogged() throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1)).start(List.of(CETERA));
         var voter = cluster.member(0);
         var learner = cluster.addLearner("m2", voter).start(CETERA);

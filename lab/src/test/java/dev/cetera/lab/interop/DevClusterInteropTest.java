@@ -21,33 +21,37 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// `cetera dev`, as its documentation describes it.
 @Tag("interop")
 class DevClusterInteropTest {
-    private static final Pattern MEMBER = Pattern.compile("(?m)^s\\d: .* process (\\d+), data (\\S+),");
+    private static final Pattern MEMBER_LINE = Pattern.compile("(?m)^s\\d: .* process (\\d+), data (\\S+),");
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void itRestartsAKilledMemberAndCleansUp() throws Exception {
+    void devClusterRestartsAKilledMemberAndCleansUpOnExit() throws Exception {
         int port = freePorts(4);
         var output = evidence.directory().resolve("dev.out");
         var dev = start(output, "--members=2", "--port=" + port);
         try {
             awaitOutput(output, "ETCDCTL_ENDPOINTS=http://127.0.0.1:" + port + ",http://127.0.0.1:" + (port + 2));
             var ctl = new Ceteractl(List.of("--endpoints=127.0.0.1:" + port, "--command-timeout=20s"));
-            assertThat(ctl.ok("cluster status")).contains("s1", "s2", "has a quorum");
-            var members = MEMBER.matcher(Files.readString(output)).results().toList();
+            assertThat(ctl.runOk("cluster status")).contains("s1", "s2", "has a quorum");
+            var members =
+                    MEMBER_LINE.matcher(Files.readString(output)).results().toList();
             assertThat(members).hasSize(2);
 
-            var second = evidence.directory().resolve("second.out");
-            assertThat(start(second, "--members=1", "--port=" + port).waitFor()).isEqualTo(1);
-            assertThat(second).content().contains("choose another --port");
+            var secondOutput = evidence.directory().resolve("second.out");
+            assertThat(start(secondOutput, "--members=1", "--port=" + port).waitFor())
+                    .isEqualTo(1);
+            assertThat(secondOutput).content().contains("choose another --port");
 
             ProcessHandle.of(Long.parseLong(members.getLast().group(1)))
                     .orElseThrow()
                     .destroyForcibly();
             awaitOutput(output, "s2 exited with code 137, and restarts");
             Await.await(
-                    "a put succeeds", Cluster.PATIENCE, () -> ctl.run("put k v").code() == 0);
+                    "a put succeeds",
+                    Cluster.WAIT_TIMEOUT,
+                    () -> ctl.run("put k v").code() == 0);
 
             var children = dev.children().toList();
             dev.destroy();
@@ -61,11 +65,11 @@ class DevClusterInteropTest {
     }
 
     @Test
-    void withTlsItPrintsTheVariablesOfAClientCertificate() throws Exception {
+    void devClusterWithTlsPrintsClientCertificateVariables() throws Exception {
         var output = evidence.directory().resolve("dev.out");
-        var data = "--data-dir=" + evidence.directory().resolve("data");
+        var dataDirFlag = "--data-dir=" + evidence.directory().resolve("data");
         var port = "--port=" + freePorts(2);
-        var dev = start(output, "--tls", "--members=1", port, data);
+        var dev = start(output, "--tls", "--members=1", port, dataDirFlag);
         try {
             awaitOutput(output, "Press Ctrl-C");
             var flags = Pattern.compile("ETCDCTL_(\\w+)=(\\S+)")
@@ -73,13 +77,14 @@ class DevClusterInteropTest {
                     .results()
                     .map(variable -> "--" + variable.group(1).toLowerCase(Locale.ROOT) + "=" + variable.group(2));
             assertThat(new Ceteractl(flags.toList())
-                            .with("--command-timeout=20s")
-                            .ok("cluster status"))
+                            .withFlags("--command-timeout=20s")
+                            .runOk("cluster status"))
                     .contains("https://", "USES CA");
             dev.destroy();
             dev.waitFor();
 
-            assertThat(start(output, "--members=1", port, data).waitFor()).isEqualTo(1);
+            assertThat(start(output, "--members=1", port, dataDirFlag).waitFor())
+                    .isEqualTo(1);
             assertThat(output).content().contains("was created with --tls");
         } finally {
             dev.descendants().forEach(ProcessHandle::destroyForcibly);
@@ -98,7 +103,7 @@ class DevClusterInteropTest {
     }
 
     private static void awaitOutput(Path output, String text) {
-        Await.await(text, Cluster.PATIENCE, () -> Files.readString(output).contains(text));
+        Await.await(text, Cluster.WAIT_TIMEOUT, () -> Files.readString(output).contains(text));
     }
 
     /// Returns the first of `count` consecutive free ports.
@@ -106,7 +111,7 @@ class DevClusterInteropTest {
         int first = 0;
         int next = 0;
         while (next - first < count) {
-            try (var socket = Ports.hold()) {
+            try (var socket = Ports.reserve()) {
                 first = socket.getLocalPort() == next ? first : socket.getLocalPort();
                 next = socket.getLocalPort() + 1;
             }

@@ -23,14 +23,15 @@ class DiscoveryInteropTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void byDiscoveryUrl() throws Exception {
-        try (var service = Member.in(evidence.directory(), "service").start(Program.etcd("3.3"));
+    void mixedClusterBootstrapsThroughV2Discovery() throws Exception {
+        try (var service = Member.create(evidence.directory(), "service").start(Program.etcd("3.3"));
                 var http = HttpClient.newHttpClient()) {
             var url = service.endpoint() + "/v2/keys/discovery/token";
-            var size = HttpRequest.newBuilder(URI.create(url + "/_config/size?value=2"))
+            var sizeRequest = HttpRequest.newBuilder(URI.create(url + "/_config/size?value=2"))
                     .PUT(HttpRequest.BodyPublishers.noBody())
                     .build();
-            assertThat(http.send(size, HttpResponse.BodyHandlers.discarding()).statusCode())
+            assertThat(http.send(sizeRequest, HttpResponse.BodyHandlers.discarding())
+                            .statusCode())
                     .isEqualTo(201);
 
             bootstrap("3.3", "--discovery=" + url, "--discovery-fallback=exit");
@@ -38,8 +39,8 @@ class DiscoveryInteropTest {
     }
 
     @Test
-    void byV3Discovery() throws Exception {
-        try (var service = Member.in(evidence.directory(), "service").start(Program.etcd("3.6"));
+    void mixedClusterBootstrapsThroughV3Discovery() throws Exception {
+        try (var service = Member.create(evidence.directory(), "service").start(Program.etcd("3.6"));
                 var operator = Client.connect(service.endpoint())) {
             operator.kv().put("/_etcd/registry/token/_config/size", "2");
 
@@ -49,34 +50,34 @@ class DiscoveryInteropTest {
 
     private void bootstrap(String release, String... flags) throws Exception {
         var program = Program.underTest().withFlags("--initial-cluster-release=" + release);
-        try (var cetera = discovering("cetera");
-                var go = discovering("go");
-                var late = discovering("late")) {
+        try (var cetera = newDiscoveryMember("cetera");
+                var goMember = newDiscoveryMember("go");
+                var extraMember = newDiscoveryMember("late")) {
             cetera.launch(program, flags);
             Await.await(
                     "the registration",
-                    Cluster.PATIENCE,
+                    Cluster.WAIT_TIMEOUT,
                     () -> cetera.logFrom(0).contains("found 1 peer(s), waiting for 1 more"));
             assertThat(cetera.dataDir()).doesNotExist();
-            go.start(Program.etcd(release), flags);
-            cetera.awaitHealthy(Cluster.PATIENCE);
-            try (var writer = Client.connect(go.endpoint());
+            goMember.start(Program.etcd(release), flags);
+            cetera.awaitHealthy(Cluster.WAIT_TIMEOUT);
+            try (var writer = Client.connect(goMember.endpoint());
                     var reader = Client.connect(cetera.endpoint())) {
                 writer.kv().put("key", "value");
                 assertThat(reader.kv().get("key").count()).isOne();
             }
 
-            late.launch(program, flags);
-            assertThat(late.awaitExit()).isOne();
-            assertThat(late.logFrom(0)).contains("discovery: cluster is full");
-            assertThat(late.dataDir()).doesNotExist();
-            go.kill();
+            extraMember.launch(program, flags);
+            assertThat(extraMember.awaitExit()).isOne();
+            assertThat(extraMember.logFrom(0)).contains("discovery: cluster is full");
+            assertThat(extraMember.dataDir()).doesNotExist();
+            goMember.kill();
             cetera.kill();
         }
     }
 
-    private Member discovering(String name) throws Exception {
-        var member = Member.in(evidence.directory(), name);
+    private Member newDiscoveryMember(String name) throws Exception {
+        var member = Member.create(evidence.directory(), name);
         member.omitInitialCluster();
         return member;
     }

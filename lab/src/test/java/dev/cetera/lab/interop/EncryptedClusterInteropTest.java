@@ -9,8 +9,8 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -21,53 +21,53 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// catches up from a snapshot, leads, and rejoins after it is killed.
 @Tag("interop")
 class EncryptedClusterInteropTest {
-    private static final Program OURS = Program.underTest();
+    private static final Program CETERA = Program.underTest();
     private static final Program ETCD = Program.etcd();
 
     /// More than the 5000 entries that etcd keeps behind its snapshot, and the steps between snapshots.
-    private static final int BEFORE = 5600;
+    private static final int PUTS_BEFORE_JOIN = 5600;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void oursIsCaughtUpByAnEtcd() throws Exception {
+    void ceteraInstallsASnapshotFromAGoLeaderOverTls() throws Exception {
         // The second member is Cetera, so that the cluster stays at a version that both support.
-        var joined = joins(OURS, ETCD, OURS);
-        assertThat(Files.readString(joined.log()))
+        var joiner = joinLeadAndRestart(CETERA, ETCD, CETERA);
+        assertThat(Files.readString(joiner.log()))
                 .contains("successfully received and saved database snapshot")
                 .contains("applied incoming snapshot at index");
     }
 
     @Test
-    void oursCatchesAnEtcdUp() throws Exception {
-        var joined = joins(ETCD, OURS);
-        assertThat(Files.readString(joined.log())).contains("successfully received and saved database snapshot");
+    void goMemberInstallsASnapshotFromACeteraLeaderOverTls() throws Exception {
+        var joiner = joinLeadAndRestart(ETCD, CETERA);
+        assertThat(Files.readString(joiner.log())).contains("successfully received and saved database snapshot");
     }
 
-    /// @param there the initial members; the first one leads
-    private Member joins(Program newcomer, Program... there) throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "authority");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var clusterTls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+    /// @param initialPrograms the initial members; the first one leads
+    private Member joinLeadAndRestart(Program joinerProgram, Program... initialPrograms) throws Exception {
+        var ca = new TestCa(evidence.directory(), "authority");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var clusterTls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
         var cluster = evidence.closing(
-                Cluster.encrypted(clusterTls, evidence.directory(), there.length, "--snapshot-count=200"));
-        cluster.start(List.of(there));
+                Cluster.withTls(clusterTls, evidence.directory(), initialPrograms.length, "--snapshot-count=200"));
+        cluster.start(List.of(initialPrograms));
         var first = cluster.member(0);
         cluster.moveLeader(first);
-        cluster.direct(first).putAll(BEFORE, i -> put("before/" + i % 1000, i));
+        cluster.connection(first).putAll(PUTS_BEFORE_JOIN, i -> put("before/" + i % 1000, i));
 
-        var joined = cluster.add("joined", first);
-        joined.start(newcomer);
-        cluster.awaitSame();
-        cluster.moveLeader(joined);
-        cluster.direct(joined).putAll(100, i -> put("after/" + i, i));
-        cluster.awaitSame();
-        joined.kill();
-        joined.start(newcomer);
-        cluster.direct(first).putAll(100, i -> put("later/" + i, i));
-        cluster.awaitSame();
-        return joined;
+        var joiner = cluster.add("joined", first);
+        joiner.start(joinerProgram);
+        cluster.awaitConvergence();
+        cluster.moveLeader(joiner);
+        cluster.connection(joiner).putAll(100, i -> put("after/" + i, i));
+        cluster.awaitConvergence();
+        joiner.kill();
+        joiner.start(joinerProgram);
+        cluster.connection(first).putAll(100, i -> put("later/" + i, i));
+        cluster.awaitConvergence();
+        return joiner;
     }
 
     private static PutRequest put(String key, long value) {

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 ///
 /// Immutable.
 final class Etcdctl {
-    private static final long LIMIT_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     private final Member member;
     private final Path directory;
@@ -25,7 +25,7 @@ final class Etcdctl {
     }
 
     /// The exit code and both outputs, stripped.
-    record Answer(int code, String out, String err) {
+    record Result(int code, String out, String err) {
         /// The last line on standard error: what scripts look at.
         String lastError() {
             return err.substring(err.lastIndexOf('\n') + 1);
@@ -33,30 +33,30 @@ final class Etcdctl {
     }
 
     /// Standard output of a command that must succeed.
-    String ok(String... arguments) throws IOException, InterruptedException {
-        return okWithInput("", arguments);
+    String runOk(String... arguments) throws IOException, InterruptedException {
+        return runOkWithInput("", arguments);
     }
 
-    String okWithInput(String input, String... arguments) throws IOException, InterruptedException {
-        Answer answer = run(input, arguments);
-        if (answer.code() != 0) {
-            throw new AssertionError("etcdctl " + String.join(" ", arguments) + " ended with " + answer.code() + ": "
-                    + answer.err() + "\nlog of the server:\n" + member.logTail());
+    String runOkWithInput(String input, String... arguments) throws IOException, InterruptedException {
+        Result result = run(input, arguments);
+        if (result.code() != 0) {
+            throw new AssertionError("etcdctl " + String.join(" ", arguments) + " ended with " + result.code() + ": "
+                    + result.err() + "\nlog of the server:\n" + member.logTail());
         }
-        return answer.out();
+        return result.out();
     }
 
-    Answer run(String input, String... arguments) throws IOException, InterruptedException {
+    Result run(String input, String... arguments) throws IOException, InterruptedException {
         Path in = Files.createTempFile(directory, "ctl-", ".in");
         Path out = Files.createTempFile(directory, "ctl-", ".out");
         Path err = Files.createTempFile(directory, "ctl-", ".err");
         Files.writeString(in, input);
         Process process = start(in, out, err, arguments);
-        if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             process.destroyForcibly();
-            throw new AssertionError("etcdctl " + String.join(" ", arguments) + " ran for " + LIMIT_SECONDS + " s");
+            throw new AssertionError("etcdctl " + String.join(" ", arguments) + " ran for " + TIMEOUT_SECONDS + " s");
         }
-        return new Answer(process.exitValue(), read(out), read(err));
+        return new Result(process.exitValue(), read(out), read(err));
     }
 
     /// Starts a command without waiting for it. Its output goes to `out`.

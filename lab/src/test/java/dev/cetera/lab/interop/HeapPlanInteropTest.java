@@ -75,7 +75,7 @@ class HeapPlanInteropTest {
     final Evidence evidence = new Evidence();
 
     /// The connections that hold the member's memory.
-    private final List<AutoCloseable> load = new ArrayList<>();
+    private final List<AutoCloseable> loadConnections = new ArrayList<>();
 
     /// The errors and cancel reasons that the load has received.
     private final Set<String> errors = ConcurrentHashMap.newKeySet();
@@ -86,12 +86,12 @@ class HeapPlanInteropTest {
 
     private Cluster cluster;
     private Member member;
-    private int keys;
+    private int keyCount;
 
     @BeforeEach
     void start() throws IOException {
         cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--max-txn-ops", "" + TXN_OPS))
-                .start(List.of(Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))));
+                .start(List.of(Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx256m"))));
         member = cluster.member(0);
     }
 
@@ -102,13 +102,13 @@ class HeapPlanInteropTest {
     }
 
     @Test
-    void aMemberSurvivesWithItsBudgetsFullAtOnce() throws Exception {
+    void memberSurvivesWithAllMemoryBudgetsFull() throws Exception {
         putLarge(0);
         fillIndex();
         fillRoles();
-        var unread = connect();
+        var unreadChannel = connect();
         for (int i = 0; i < LARGE_KEYS; i++) {
-            watch(unread, 1, List.of(largeKey(i)));
+            watch(unreadChannel, 1, List.of(largeKey(i)));
         }
         fillWatchers();
         fillStreams();
@@ -121,26 +121,26 @@ class HeapPlanInteropTest {
         fillConnections();
 
         cluster.eventually("one scrape shows all budgets full", () -> {
-            var now = scrape();
-            assertThat(now.value("cetera_memory_pool_limit_bytes")).isEqualTo(84 * MIB);
-            return now.value("cetera_memory_pool_used_bytes") > 83 * MIB
-                    && now.used("state") > 102 * MIB
-                    && now.used("watchers") > 13 * MIB
-                    && now.used("streams") > MIB
-                    && now.used("events") >= 3 * MIB
-                    && now.used("requests") > 4 * MIB
-                    && now.used("chunks") >= MIB
-                    && now.refusals("events") > 0;
+            var metrics = scrape();
+            assertThat(metrics.value("cetera_memory_pool_limit_bytes")).isEqualTo(84 * MIB);
+            return metrics.value("cetera_memory_pool_used_bytes") > 83 * MIB
+                    && metrics.used("state") > 102 * MIB
+                    && metrics.used("watchers") > 13 * MIB
+                    && metrics.used("streams") > MIB
+                    && metrics.used("events") >= 3 * MIB
+                    && metrics.used("requests") > 4 * MIB
+                    && metrics.used("chunks") >= MIB
+                    && metrics.refusals("events") > 0;
         });
-        var full = scrape();
+        var metricsWhenFull = scrape();
         for (var budget : List.of("state", "watchers", "streams", "requests", "chunks")) {
-            assertThat(full.refusals(budget)).as(budget).isPositive();
+            assertThat(metricsWhenFull.refusals(budget)).as(budget).isPositive();
         }
-        assertThat(countKeys()).isEqualTo(keys);
+        assertThat(countKeys()).isEqualTo(keyCount);
 
         endLoad();
         cluster.eventually("only the state borrows", () -> scrape().value("cetera_memory_pool_used_bytes") <= 72 * MIB);
-        var kv = evidence.closing(new RawConnection(member)).kv(Cluster.PATIENCE);
+        var kv = evidence.closing(new RawConnection(member)).kv(Cluster.WAIT_TIMEOUT);
         var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
                 .setKey(longKey(0))
                 .setRangeEnd(longKey(5000))
@@ -148,7 +148,7 @@ class HeapPlanInteropTest {
         var _ = kv.compact(CompactionRequest.newBuilder()
                 .setRevision(deleted.getHeader().getRevision())
                 .build());
-        assertThat(countKeys()).isEqualTo(keys - 5000);
+        assertThat(countKeys()).isEqualTo(keyCount - 5000);
         var _ = auth().roleDelete(
                         AuthRoleDeleteRequest.newBuilder().setRole("role0").build());
         assertThat(addRole("again").getCode()).isEqualTo(Status.Code.OK);
@@ -158,12 +158,12 @@ class HeapPlanInteropTest {
 
     /// Adds keys until the index has its largest share of the state, and overwrites them to fill its cache.
     private void fillIndex() {
-        while (keys < INDEX_KEYS) {
+        while (keyCount < INDEX_KEYS) {
             cluster.eventually("keys are added", () -> addKeys().isOk());
         }
-        for (int i = 0; i < keys; i += TXN_OPS) {
-            int first = i;
-            cluster.eventually("keys are overwritten", () -> putKeys(first).isOk());
+        for (int i = 0; i < keyCount; i += TXN_OPS) {
+            int firstIndex = i;
+            cluster.eventually("keys are overwritten", () -> putKeys(firstIndex).isOk());
         }
     }
 
@@ -186,24 +186,24 @@ class HeapPlanInteropTest {
                     .setPerm(permission)
                     .build());
             return Status.OK;
-        } catch (StatusRuntimeException refused) {
-            return refused.getStatus();
+        } catch (StatusRuntimeException e) {
+            return e.getStatus();
         }
     }
 
     private AuthGrpc.AuthBlockingStub auth() {
-        return AuthGrpc.newBlockingStub(cluster.direct(member).channel()).withDeadlineAfter(Cluster.PATIENCE);
+        return AuthGrpc.newBlockingStub(cluster.connection(member).channel()).withDeadlineAfter(Cluster.WAIT_TIMEOUT);
     }
 
     private void fillWatchers() throws InterruptedException {
         var channel = connect();
         var padding = ByteString.copyFrom(new byte[50_000]);
         for (int stream = 0; stream < 3; stream++) {
-            var watched = new ArrayList<ByteString>();
+            var watchedKeys = new ArrayList<ByteString>();
             for (int i = 0; i < 120; i++) {
-                watched.add(ByteString.copyFromUtf8(stream + "/" + i).concat(padding));
+                watchedKeys.add(ByteString.copyFromUtf8(stream + "/" + i).concat(padding));
             }
-            watch(channel, watched.size(), watched);
+            watch(channel, watchedKeys.size(), watchedKeys);
         }
         assertThat(errors).anyMatch(error -> error.contains("too many watchers"));
     }
@@ -231,20 +231,20 @@ class HeapPlanInteropTest {
     }
 
     private void fillRequests() throws Exception {
-        var incomplete = ("POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 250000\r\n\r\n"
+        var partialRequest = ("POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 250000\r\n\r\n"
                         + "{\"value\":\"" + "A".repeat(200_000))
                 .getBytes(StandardCharsets.US_ASCII);
-        long before = scrape().refusals("requests");
+        long refusalsBefore = scrape().refusals("requests");
         for (int i = 0; i < 40; i++) {
-            socket().getOutputStream().write(incomplete);
+            openSocket().getOutputStream().write(partialRequest);
         }
-        cluster.eventually("requests are refused", () -> scrape().refusals("requests") > before);
+        cluster.eventually("requests are refused", () -> scrape().refusals("requests") > refusalsBefore);
     }
 
     private void fillConnections() throws IOException {
         // Without the pool, the member would accept 8,419.
         for (int i = 0; i < 400; i++) {
-            var _ = socket();
+            var _ = openSocket();
         }
         cluster.eventually(
                 "connections are limited",
@@ -274,35 +274,38 @@ class HeapPlanInteropTest {
     }
 
     private Status addKeys() {
-        var status = putKeys(keys);
-        keys += status.isOk() ? TXN_OPS : 0;
+        var status = putKeys(keyCount);
+        keyCount += status.isOk() ? TXN_OPS : 0;
         return status;
     }
 
-    private Status putKeys(int first) {
+    private Status putKeys(int firstIndex) {
         var txn = TxnRequest.newBuilder();
         for (int i = 0; i < TXN_OPS; i++) {
             txn.addSuccess(
-                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(longKey(first + i))));
+                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(longKey(firstIndex + i))));
         }
         return write(txn);
     }
 
     private Status write(TxnRequest.Builder txn) {
         try {
-            var _ = cluster.direct(member).kv(Cluster.PATIENCE).txn(txn.build());
+            var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).txn(txn.build());
             return Status.OK;
-        } catch (StatusRuntimeException refused) {
-            return refused.getStatus();
+        } catch (StatusRuntimeException e) {
+            return e.getStatus();
         }
     }
 
     private long countKeys() {
         var count = RangeRequest.newBuilder()
                 .setKey(longKey(0))
-                .setRangeEnd(longKey(keys))
+                .setRangeEnd(longKey(keyCount))
                 .setCountOnly(true);
-        return cluster.direct(member).kv(Cluster.PATIENCE).range(count.build()).getCount();
+        return cluster.connection(member)
+                .kv(Cluster.WAIT_TIMEOUT)
+                .range(count.build())
+                .getCount();
     }
 
     /// Opens a connection whose flow-control window is so small that unread responses stay in the member.
@@ -313,30 +316,31 @@ class HeapPlanInteropTest {
                 .disableRetry()
                 .flowControlWindow(64 << 10)
                 .build();
-        load.add(channel::shutdownNow);
+        loadConnections.add(channel::shutdownNow);
         return channel;
     }
 
-    private Socket socket() throws IOException {
+    private Socket openSocket() throws IOException {
         var endpoint = URI.create(member.endpoint());
         var socket = new Socket(endpoint.getHost(), endpoint.getPort());
-        load.add(socket);
+        loadConnections.add(socket);
         return socket;
     }
 
     private void endLoad() throws Exception {
-        for (var connection : load) {
+        for (var connection : loadConnections) {
             connection.close();
         }
-        load.clear();
+        loadConnections.clear();
     }
 
     /// Creates watchers on one stream, and reads no more than `responses` responses.
-    private void watch(ManagedChannel channel, int responses, List<ByteString> watched) throws InterruptedException {
+    private void watch(ManagedChannel channel, int responses, List<ByteString> watchedKeys)
+            throws InterruptedException {
         var received = new Semaphore(0);
         var call = call(channel, WatchGrpc.getWatchMethod(), new Metadata(), received);
         call.request(responses);
-        for (var key : watched) {
+        for (var key : watchedKeys) {
             call.sendMessage(WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
                     .build());
@@ -354,7 +358,7 @@ class HeapPlanInteropTest {
     }
 
     private static void await(Semaphore received, int count) throws InterruptedException {
-        assertThat(received.tryAcquire(count, Cluster.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+        assertThat(received.tryAcquire(count, Cluster.WAIT_TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .isTrue();
     }
 
@@ -389,7 +393,7 @@ class HeapPlanInteropTest {
 
     private Scrape scrape() throws IOException, InterruptedException {
         var request = HttpRequest.newBuilder(URI.create(member.endpoint() + "/metrics"))
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .build();
         return new Scrape(
                 http.send(request, HttpResponse.BodyHandlers.ofString()).body());
@@ -398,7 +402,7 @@ class HeapPlanInteropTest {
     private record Scrape(String text) {
         long value(String series) {
             var line = text.lines()
-                    .filter(each -> each.startsWith(series + " "))
+                    .filter(candidate -> candidate.startsWith(series + " "))
                     .findFirst()
                     .orElseThrow();
             return (long) Double.parseDouble(line.substring(series.length()));

@@ -8,8 +8,8 @@ import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.auth.Permission;
@@ -31,17 +31,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// jetcd with password authentication, including tokens that become invalid while in use.
 @Tag("interop")
 class JetcdAuthInteropTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /// Exceeds the token TTL of 1 s plus the 0.5 s in which the member detects the expiry.
-    private static final Duration UNUSED = Duration.ofSeconds(2);
+    private static final Duration TOKEN_IDLE_TIME = Duration.ofSeconds(2);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     /// Starts a member on which root has all permissions, and alice may read and write under `hers/`.
-    private Member member(String... flags) throws IOException, InterruptedException {
-        var member = evidence.closing(Member.in(evidence.directory(), "solo"));
+    private Member startMemberWithAuth(String... flags) throws IOException, InterruptedException {
+        var member = evidence.closing(Member.create(evidence.directory(), "solo"));
         member.start(Program.underTest(), flags);
         try (var client = Client.builder().endpoints(member.endpoint()).build()) {
             var auth = client.getAuthClient();
@@ -68,16 +68,17 @@ class JetcdAuthInteropTest {
     }
 
     @Test
-    void everybodyMayDoWhatTheirRolesSay() throws Exception {
-        var member = member();
+    void rolesDetermineWhichKeysAUserCanAccess() throws Exception {
+        var member = startMemberWithAuth();
         var kv = client(member, "alice", "alice's").getKVClient();
         get(kv.put(bytes("hers/1"), bytes("x")));
-        var all = GetOption.builder().isPrefix(true).build();
-        assertThat(get(kv.get(bytes("hers/"), all)).getKvs()).hasSize(1);
-        denied(kv.put(bytes("other"), bytes("x")));
-        denied(kv.get(bytes("\0"), GetOption.builder().withRange(bytes("\0")).build()));
-        denied(kv.delete(bytes("other")));
-        denied(kv.txn()
+        var prefixOption = GetOption.builder().isPrefix(true).build();
+        assertThat(get(kv.get(bytes("hers/"), prefixOption)).getKvs()).hasSize(1);
+        assertDenied(kv.put(bytes("other"), bytes("x")));
+        assertDenied(
+                kv.get(bytes("\0"), GetOption.builder().withRange(bytes("\0")).build()));
+        assertDenied(kv.delete(bytes("other")));
+        assertDenied(kv.txn()
                 .If(new Cmp(bytes("hers/1"), Cmp.Op.EQUAL, CmpTarget.version(99)))
                 .Then(Op.put(bytes("other"), bytes("x"), PutOption.DEFAULT))
                 .Else(Op.get(bytes("hers/1"), GetOption.DEFAULT))
@@ -89,46 +90,47 @@ class JetcdAuthInteropTest {
         var root = client(member, "root", "root's");
         assertThat(get(root.getAuthClient().userGet(bytes("alice"))).getRoles()).containsExactly("writer");
         get(root.getAuthClient().userRevokeRole(bytes("alice"), bytes("writer")));
-        denied(kv.put(bytes("hers/1"), bytes("y")));
+        assertDenied(kv.put(bytes("hers/1"), bytes("y")));
         get(root.getAuthClient().authDisable());
-        var anybody =
+        var anonymous =
                 evidence.closing(Client.builder().endpoints(member.endpoint()).build());
-        get(anybody.getKVClient().put(bytes("other"), bytes("z")));
+        get(anonymous.getKVClient().put(bytes("other"), bytes("z")));
     }
 
     @Test
-    void aClientWhoseTokenEndedGetsAnotherOne() throws Exception {
-        var member = member("--auth-token-ttl=1");
+    void clientReauthenticatesAfterTokenExpiryAndRestart() throws Exception {
+        var member = startMemberWithAuth("--auth-token-ttl=1");
         var alice = client(member, "alice", "alice's");
         var kv = alice.getKVClient();
-        var seen = new CopyOnWriteArrayList<String>();
+        var watchedKeys = new CopyOnWriteArrayList<String>();
         try (var _ = alice.getWatchClient()
                 .watch(
                         bytes("hers/"),
                         // From the beginning: the put may be faster than the watch.
                         WatchOption.builder().isPrefix(true).withRevision(1).build(),
                         response -> response.getEvents()
-                                .forEach(event ->
-                                        seen.add(event.getKeyValue().getKey().toString(UTF_8))))) {
+                                .forEach(event -> watchedKeys.add(
+                                        event.getKeyValue().getKey().toString(UTF_8))))) {
             get(kv.put(bytes("hers/1"), bytes("x")));
-            long start = System.nanoTime();
-            Await.await("the token has expired", SOON, () -> System.nanoTime() - start > UNUSED.toNanos());
+            long startNanos = System.nanoTime();
+            Await.await(
+                    "the token has expired", TIMEOUT, () -> System.nanoTime() - startNanos > TOKEN_IDLE_TIME.toNanos());
             get(kv.put(bytes("hers/2"), bytes("x")));
             // A restart invalidates all simple tokens.
             member.kill();
             member.start(Program.underTest(), "--auth-token-ttl=1");
             get(kv.put(bytes("hers/3"), bytes("x")));
-            Await.await("the watch resumes", SOON, () -> seen.contains("hers/3"));
+            Await.await("the watch resumes", TIMEOUT, () -> watchedKeys.contains("hers/3"));
         }
-        assertThat(seen).containsExactly("hers/1", "hers/2", "hers/3");
-        denied(kv.put(bytes("other"), bytes("x")));
+        assertThat(watchedKeys).containsExactly("hers/1", "hers/2", "hers/3");
+        assertDenied(kv.put(bytes("other"), bytes("x")));
     }
 
     @Test
-    void signedTokensOutliveARestartAndEndWhenRightsChange() throws Exception {
-        var keys = new TestAuthority(evidence.directory(), "authority").sign("token", Wish.of("token"));
+    void jwtSurvivesARestartButNotAPermissionChange() throws Exception {
+        var keys = new TestCa(evidence.directory(), "authority").sign("token", CertificateSpec.of("token"));
         var flag = "--auth-token=jwt,sign-method=ES256,pub-key=" + keys.certificate() + ",priv-key=" + keys.key();
-        var member = member(flag);
+        var member = startMemberWithAuth(flag);
         var kv = client(member, "alice", "alice's").getKVClient();
         get(kv.put(bytes("hers/1"), bytes("x")));
         member.kill();
@@ -139,12 +141,12 @@ class JetcdAuthInteropTest {
         // This is the error of etcd 3.3. No release of jetcd handles it.
         assertThatThrownBy(() -> get(kv.put(bytes("more"), bytes("z"))))
                 .hasMessageContaining("auth: revision in header is old");
-        var again = client(member, "alice", "alice's").getKVClient();
-        get(again.put(bytes("more"), bytes("z")));
-        denied(again.put(bytes("other"), bytes("x")));
+        var reauthenticated = client(member, "alice", "alice's").getKVClient();
+        get(reauthenticated.put(bytes("more"), bytes("z")));
+        assertDenied(reauthenticated.put(bytes("other"), bytes("x")));
     }
 
-    private static void denied(CompletableFuture<?> call) {
+    private static void assertDenied(CompletableFuture<?> call) {
         assertThatThrownBy(() -> get(call)).hasMessageContaining("etcdserver: permission denied");
     }
 
@@ -153,6 +155,6 @@ class JetcdAuthInteropTest {
     }
 
     private static <T> T get(CompletableFuture<T> future) {
-        return future.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
+        return future.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
 }

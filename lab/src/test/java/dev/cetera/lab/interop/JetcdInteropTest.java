@@ -46,7 +46,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// The JVM's best known etcd client, with every option that it offers.
 @Tag("interop")
 class JetcdInteropTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final ByteSequence FIRST_KEY = bytes("\0");
 
@@ -62,7 +62,7 @@ class JetcdInteropTest {
 
     @BeforeAll
     static void start() throws IOException, InterruptedException {
-        member = EVIDENCE.closing(Member.in(EVIDENCE.directory(), "solo"));
+        member = EVIDENCE.closing(Member.create(EVIDENCE.directory(), "solo"));
         member.start(Program.underTest());
         client = EVIDENCE.closing(Client.builder().endpoints(member.endpoint()).build());
         kv = client.getKVClient();
@@ -75,24 +75,24 @@ class JetcdInteropTest {
     }
 
     @Test
-    void putsAreNumberedAndTellWhatWasThereBefore() {
-        long first = get(kv.put(bytes("a"), bytes("1"))).getHeader().getRevision();
-        var second = get(
+    void putIncrementsTheRevisionAndReturnsPrevKv() {
+        long firstRevision = get(kv.put(bytes("a"), bytes("1"))).getHeader().getRevision();
+        var secondPut = get(
                 kv.put(bytes("a"), bytes("2"), PutOption.builder().withPrevKV().build()));
-        assertThat(second.getHeader().getRevision()).isEqualTo(first + 1);
-        assertThat(second.hasPrevKv()).isTrue();
-        assertThat(second.getPrevKv().getValue()).isEqualTo(bytes("1"));
-        assertThat(second.getPrevKv().getModRevision()).isEqualTo(first);
-        KeyValue now = get(kv.get(bytes("a"))).getKvs().getFirst();
-        assertThat(now.getCreateRevision()).isEqualTo(first);
-        assertThat(now.getModRevision()).isEqualTo(first + 1);
-        assertThat(now.getVersion()).isEqualTo(2);
+        assertThat(secondPut.getHeader().getRevision()).isEqualTo(firstRevision + 1);
+        assertThat(secondPut.hasPrevKv()).isTrue();
+        assertThat(secondPut.getPrevKv().getValue()).isEqualTo(bytes("1"));
+        assertThat(secondPut.getPrevKv().getModRevision()).isEqualTo(firstRevision);
+        KeyValue current = get(kv.get(bytes("a"))).getKvs().getFirst();
+        assertThat(current.getCreateRevision()).isEqualTo(firstRevision);
+        assertThat(current.getModRevision()).isEqualTo(firstRevision + 1);
+        assertThat(current.getVersion()).isEqualTo(2);
     }
 
     @Test
-    void getsObeyEveryOption() {
+    void rangeHonorsEveryOption() {
         // Values fall while keys and revisions rise, so that orders differ.
-        long base = get(kv.put(bytes("k0"), bytes("v9"))).getHeader().getRevision();
+        long baseRevision = get(kv.put(bytes("k0"), bytes("v9"))).getHeader().getRevision();
         for (int i = 1; i < 10; i++) {
             put("k" + i, "v" + (9 - i));
         }
@@ -112,13 +112,13 @@ class JetcdInteropTest {
                 .containsExactly("k3");
         assertThat(keys(sorted(SortTarget.CREATE, SortOrder.ASCEND).withLimit(1), "k"))
                 .containsExactly("k0");
-        assertThat(keys(GetOption.builder().isPrefix(true).withMinModRevision(base + 10), "k"))
+        assertThat(keys(GetOption.builder().isPrefix(true).withMinModRevision(baseRevision + 10), "k"))
                 .containsExactly("k3");
-        assertThat(keys(GetOption.builder().isPrefix(true).withMaxModRevision(base + 1), "k"))
+        assertThat(keys(GetOption.builder().isPrefix(true).withMaxModRevision(baseRevision + 1), "k"))
                 .containsExactly("k0", "k1");
-        assertThat(keys(GetOption.builder().isPrefix(true).withMinCreateRevision(base + 8), "k"))
+        assertThat(keys(GetOption.builder().isPrefix(true).withMinCreateRevision(baseRevision + 8), "k"))
                 .containsExactly("k8", "k9");
-        assertThat(keys(GetOption.builder().isPrefix(true).withMaxCreateRevision(base), "k"))
+        assertThat(keys(GetOption.builder().isPrefix(true).withMaxCreateRevision(baseRevision), "k"))
                 .containsExactly("k0");
 
         GetResponse limited = get(kv.get(
@@ -134,26 +134,26 @@ class JetcdInteropTest {
         GetResponse keysOnly =
                 get(kv.get(bytes("k3"), GetOption.builder().withKeysOnly(true).build()));
         assertThat(keysOnly.getKvs().getFirst().getValue().isEmpty()).isTrue();
-        GetResponse old = get(kv.get(
+        GetResponse historical = get(kv.get(
                 bytes("k3"),
                 GetOption.builder()
-                        .withRevision(base + 9)
+                        .withRevision(baseRevision + 9)
                         .withSerializable(true)
                         .build()));
-        assertThat(old.getKvs().getFirst().getValue()).isEqualTo(bytes("v6"));
+        assertThat(historical.getKvs().getFirst().getValue()).isEqualTo(bytes("v6"));
     }
 
     @Test
-    void deletesCountAndTellWhatTheyRemoved() {
+    void deleteReturnsTheCountAndPrevKvs() {
         put("d/1", "a");
         put("d/2", "b");
         put("e", "c");
-        var gone = get(kv.delete(
+        var response = get(kv.delete(
                 bytes("d/"),
                 DeleteOption.builder().isPrefix(true).withPrevKV(true).build()));
-        assertThat(gone.getDeleted()).isEqualTo(2);
-        assertThat(gone.getPrevKvs()).extracting(JetcdInteropTest::value).containsExactly("a", "b");
-        long revision = gone.getHeader().getRevision();
+        assertThat(response.getDeleted()).isEqualTo(2);
+        assertThat(response.getPrevKvs()).extracting(JetcdInteropTest::value).containsExactly("a", "b");
+        long revision = response.getHeader().getRevision();
         assertThat(get(kv.delete(bytes("none"))).getHeader().getRevision()).isEqualTo(revision);
         assertThat(get(kv.get(bytes("e"))).getKvs()).hasSize(1);
     }
@@ -161,7 +161,7 @@ class JetcdInteropTest {
     @Test
     void transactionsCompareEveryTargetAndNest() {
         long revision = get(kv.put(bytes("t"), bytes("one"))).getHeader().getRevision();
-        var done = get(kv.txn()
+        var succeededTxn = get(kv.txn()
                 .If(
                         new Cmp(bytes("t"), Cmp.Op.EQUAL, CmpTarget.value(bytes("one"))),
                         new Cmp(bytes("t"), Cmp.Op.EQUAL, CmpTarget.version(1)),
@@ -179,12 +179,12 @@ class JetcdInteropTest {
                         Op.delete(bytes("none"), DeleteOption.DEFAULT))
                 .Else(Op.put(bytes("t"), bytes("wrong"), PutOption.DEFAULT))
                 .commit());
-        assertThat(done.isSucceeded()).isTrue();
-        assertThat(done.getGetResponses().getFirst().getKvs())
+        assertThat(succeededTxn.isSucceeded()).isTrue();
+        assertThat(succeededTxn.getGetResponses().getFirst().getKvs())
                 .extracting(JetcdInteropTest::value)
                 .containsExactly("two");
-        assertThat(done.getDeleteResponses().getFirst().getDeleted()).isZero();
-        assertThat(done.getTxnResponses()).hasSize(1);
+        assertThat(succeededTxn.getDeleteResponses().getFirst().getDeleted()).isZero();
+        assertThat(succeededTxn.getTxnResponses()).hasSize(1);
         // All operations of a transaction share one revision.
         KeyValue outer = get(kv.get(bytes("t"))).getKvs().getFirst();
         KeyValue inner = get(kv.get(bytes("inner"))).getKvs().getFirst();
@@ -192,56 +192,58 @@ class JetcdInteropTest {
         assertThat(inner.getModRevision()).isEqualTo(revision + 1);
         // Compares are all made on the state before the transaction, those of nested ones too.
         assertThat(value(inner)).isEqualTo("then");
-        var refused = get(kv.txn()
+        var failedTxn = get(kv.txn()
                 .If(new Cmp(bytes("t"), Cmp.Op.NOT_EQUAL, CmpTarget.value(bytes("two"))))
                 .Then(Op.put(bytes("t"), bytes("wrong"), PutOption.DEFAULT))
                 .commit());
-        assertThat(refused.isSucceeded()).isFalse();
-        assertThat(refused.getHeader().getRevision()).isEqualTo(revision + 1);
+        assertThat(failedTxn.isSucceeded()).isFalse();
+        assertThat(failedTxn.getHeader().getRevision()).isEqualTo(revision + 1);
     }
 
     @Test
-    void whatIsCompactedIsRefusedWithEtcdsText() {
+    void rangeAtCompactedOrFutureRevisionFailsWithEtcdError() {
         put("a", "1");
         long revision = get(kv.put(bytes("a"), bytes("2"))).getHeader().getRevision();
         get(kv.compact(revision));
-        var old = GetOption.builder().withRevision(revision - 1).build();
-        assertThatThrownBy(() -> get(kv.get(bytes("a"), old)))
+        var atCompactedRevision = GetOption.builder().withRevision(revision - 1).build();
+        assertThatThrownBy(() -> get(kv.get(bytes("a"), atCompactedRevision)))
                 .hasMessageContaining("etcdserver: mvcc: required revision has been compacted");
-        var ahead = GetOption.builder().withRevision(revision + 1).build();
-        assertThatThrownBy(() -> get(kv.get(bytes("a"), ahead)))
+        var atFutureRevision = GetOption.builder().withRevision(revision + 1).build();
+        assertThatThrownBy(() -> get(kv.get(bytes("a"), atFutureRevision)))
                 .hasMessageContaining("etcdserver: mvcc: required revision is a future revision");
         assertThat(get(kv.get(bytes("a"))).getKvs()).hasSize(1);
     }
 
     @Test
-    void aWatchGoesOnWhereItWasWhenTheServerIsKilledUnderIt() throws Exception {
-        var mortal = evidence.closing(Member.in(evidence.directory(), "mortal"));
-        mortal.start(Program.underTest());
-        var its = evidence.closing(Client.builder().endpoints(mortal.endpoint()).build());
+    void watchResumesAfterTheServerIsKilled() throws Exception {
+        var dedicatedMember = evidence.closing(Member.create(evidence.directory(), "mortal"));
+        dedicatedMember.start(Program.underTest());
+        var dedicatedClient = evidence.closing(
+                Client.builder().endpoints(dedicatedMember.endpoint()).build());
         var events = new CopyOnWriteArrayList<WatchEvent>();
         var errors = new ConcurrentLinkedQueue<Throwable>();
-        try (var _ = its.getWatchClient()
+        try (var _ = dedicatedClient
+                .getWatchClient()
                 .watch(
                         bytes("w/"),
                         WatchOption.builder().isPrefix(true).withRevision(1).build(),
                         Watch.listener(response -> events.addAll(response.getEvents()), errors::add))) {
             for (int i = 0; i < 20; i++) {
-                get(its.getKVClient().put(bytes("w/" + i), bytes("before")));
+                get(dedicatedClient.getKVClient().put(bytes("w/" + i), bytes("before")));
             }
-            Await.await("events before", SOON, () -> events.size() == 20);
+            Await.await("events before", TIMEOUT, () -> events.size() == 20);
             for (int restart = 1; restart <= 2; restart++) {
-                mortal.kill();
-                mortal.start(Program.underTest());
+                dedicatedMember.kill();
+                dedicatedMember.start(Program.underTest());
                 int round = restart;
                 Await.await(
                         "a put after restart " + restart,
-                        SOON,
-                        () -> !get(its.getKVClient().put(bytes("w/r"), bytes("round " + round)))
+                        TIMEOUT,
+                        () -> !get(dedicatedClient.getKVClient().put(bytes("w/r"), bytes("round " + round)))
                                 .hasPrevKv());
                 Await.await(
                         "the event of restart " + restart,
-                        SOON,
+                        TIMEOUT,
                         () -> value(events.getLast().getKeyValue()).equals("round " + round));
             }
             // jetcd reports each broken connection, and no other error.
@@ -249,7 +251,7 @@ class JetcdInteropTest {
                     .allSatisfy(error -> assertThat(error)
                             .isInstanceOfSatisfying(
                                     EtcdException.class,
-                                    lost -> assertThat(lost.getErrorCode()).isEqualTo(ErrorCode.UNAVAILABLE)));
+                                    e -> assertThat(e.getErrorCode()).isEqualTo(ErrorCode.UNAVAILABLE)));
             assertThat(events)
                     .extracting(event -> event.getKeyValue().getModRevision())
                     .as("each revision once, in order")
@@ -264,65 +266,67 @@ class JetcdInteropTest {
     }
 
     @Test
-    void watchesObeyEveryOption() {
-        long start = get(kv.put(bytes("o"), bytes("1"))).getHeader().getRevision();
-        var everything = new CopyOnWriteArrayList<WatchEvent>();
+    void watchHonorsEveryOption() {
+        long startRevision = get(kv.put(bytes("o"), bytes("1"))).getHeader().getRevision();
+        var allEvents = new CopyOnWriteArrayList<WatchEvent>();
         var puts = new CopyOnWriteArrayList<WatchEvent>();
         var deletes = new CopyOnWriteArrayList<WatchEvent>();
-        var notices = new CopyOnWriteArrayList<String>();
-        var watches = client.getWatchClient();
-        var base = WatchOption.builder().withRevision(start);
-        try (var all = watches.watch(
+        var notifications = new CopyOnWriteArrayList<String>();
+        var watchClient = client.getWatchClient();
+        var baseOptions = WatchOption.builder().withRevision(startRevision);
+        try (var watcher = watchClient.watch(
                         bytes("o"),
-                        base.withPrevKV(true)
+                        baseOptions
+                                .withPrevKV(true)
                                 .withCreateNotify(true)
                                 .withProgressNotify(true)
                                 .withRange(bytes("p"))
                                 .withRequireLeader(true)
                                 .build(),
                         response -> {
-                            everything.addAll(response.getEvents());
+                            allEvents.addAll(response.getEvents());
                             if (response.isCreatedNotify()) {
-                                notices.add("created");
+                                notifications.add("created");
                             } else if (response.isProgressNotify()) {
-                                notices.add("progress " + response.getHeader().getRevision());
+                                notifications.add(
+                                        "progress " + response.getHeader().getRevision());
                             }
                         });
-                var _ = watches.watch(
+                var _ = watchClient.watch(
                         bytes("o"),
                         WatchOption.builder()
-                                .withRevision(start)
+                                .withRevision(startRevision)
                                 .withNoDelete(true)
                                 .build(),
                         response -> puts.addAll(response.getEvents()));
-                var _ = watches.watch(
+                var _ = watchClient.watch(
                         bytes("o"),
                         WatchOption.builder()
-                                .withRevision(start)
+                                .withRevision(startRevision)
                                 .withNoPut(true)
                                 .build(),
                         response -> deletes.addAll(response.getEvents()))) {
             put("o", "2");
             get(kv.delete(bytes("o")));
             put("oo", "3");
-            Await.await("all events", SOON, () -> everything.size() == 4 && puts.size() == 2 && deletes.size() == 1);
-            assertThat(everything)
+            Await.await("all events", TIMEOUT, () -> allEvents.size() == 4 && puts.size() == 2 && deletes.size() == 1);
+            assertThat(allEvents)
                     .extracting(WatchEvent::getEventType)
                     .containsExactly(
                             WatchEvent.EventType.PUT,
                             WatchEvent.EventType.PUT,
                             WatchEvent.EventType.DELETE,
                             WatchEvent.EventType.PUT);
-            assertThat(value(everything.get(2).getPrevKV())).isEqualTo("2");
+            assertThat(value(allEvents.get(2).getPrevKV())).isEqualTo("2");
             assertThat(deletes.getFirst().getEventType()).isEqualTo(WatchEvent.EventType.DELETE);
-            assertThat(notices).contains("created");
-            all.requestProgress();
-            Await.await("a progress notice", SOON, () -> notices.contains("progress " + (start + 3)));
+            assertThat(notifications).contains("created");
+            watcher.requestProgress();
+            Await.await("a progress notice", TIMEOUT, () -> notifications.contains("progress " + (startRevision + 3)));
         }
     }
 
     @Test
-    void aWatchThatBeginsInCompactedHistoryIsToldSo() {
+    void watchFromACompactedRevisionFailsAsCompacted() {
         put("a", "1");
         long revision = get(kv.put(bytes("a"), bytes("2"))).getHeader().getRevision();
         get(kv.compact(revision));
@@ -332,13 +336,13 @@ class JetcdInteropTest {
                         bytes("a"),
                         WatchOption.builder().withRevision(1).build(),
                         Watch.listener(_ -> {}, errors::add))) {
-            Await.await("the refusal", SOON, () -> !errors.isEmpty());
+            Await.await("the refusal", TIMEOUT, () -> !errors.isEmpty());
             assertThat(errors.element()).hasMessageContaining("required revision has been compacted");
         }
     }
 
     @Test
-    void leasesAreKeptAliveAndTakeTheirKeysWithThem() {
+    void keepAliveRenewsALeaseAndExpiryDeletesItsKeys() {
         var leases = client.getLeaseClient();
         long lease = get(leases.grant(2)).getID();
         get(kv.put(
@@ -346,7 +350,7 @@ class JetcdInteropTest {
                 bytes("x"),
                 PutOption.builder().withLeaseId(lease).build()));
         var renewals = new CopyOnWriteArrayList<LeaseKeepAliveResponse>();
-        var keeping = leases.keepAlive(lease, new StreamObserver<>() {
+        var keepAlive = leases.keepAlive(lease, new StreamObserver<>() {
             @Override
             public void onNext(LeaseKeepAliveResponse response) {
                 renewals.add(response);
@@ -363,38 +367,38 @@ class JetcdInteropTest {
             }
         });
         // Renewals come every third of the TTL, so four of them span about one TTL.
-        Await.await("renewals", SOON, () -> renewals.size() >= 4);
+        Await.await("renewals", TIMEOUT, () -> renewals.size() >= 4);
         assertThat(renewals).allMatch(renewal -> renewal.getID() == lease && renewal.getTTL() == 2);
-        var left = get(leases.timeToLive(
+        var timeToLive = get(leases.timeToLive(
                 lease, LeaseOption.builder().withAttachedKeys().build()));
-        assertThat(left.getGrantedTTL()).isEqualTo(2);
-        assertThat(left.getKeys()).containsExactly(bytes("mortal"));
-        keeping.close();
+        assertThat(timeToLive.getGrantedTTL()).isEqualTo(2);
+        assertThat(timeToLive.getKeys()).containsExactly(bytes("mortal"));
+        keepAlive.close();
         Await.await(
                 "the key expires with its lease",
-                SOON,
+                TIMEOUT,
                 () -> get(kv.get(bytes("mortal"))).getKvs().isEmpty());
         assertThat(get(leases.timeToLive(lease, LeaseOption.DEFAULT)).getTTL()).isEqualTo(-1);
 
-        long revoked = get(leases.grant(600)).getID();
+        long revokedLease = get(leases.grant(600)).getID();
         get(kv.put(
                 bytes("other"),
                 bytes("x"),
-                PutOption.builder().withLeaseId(revoked).build()));
-        assertThat(get(leases.keepAliveOnce(revoked)).getTTL()).isEqualTo(600);
-        get(leases.revoke(revoked));
+                PutOption.builder().withLeaseId(revokedLease).build()));
+        assertThat(get(leases.keepAliveOnce(revokedLease)).getTTL()).isEqualTo(600);
+        get(leases.revoke(revokedLease));
         assertThat(get(kv.get(bytes("other"))).getKvs()).isEmpty();
-        assertThatThrownBy(() -> get(leases.revoke(revoked)))
+        assertThatThrownBy(() -> get(leases.revoke(revokedLease)))
                 .hasMessageContaining("etcdserver: requested lease not found");
         assertThatThrownBy(() -> get(kv.put(
                         bytes("other"),
                         bytes("x"),
-                        PutOption.builder().withLeaseId(revoked).build())))
+                        PutOption.builder().withLeaseId(revokedLease).build())))
                 .hasMessageContaining("etcdserver: requested lease not found");
     }
 
     @Test
-    void aMemberIsListedMeasuredAndSaved() {
+    void memberListStatusHashDefragAndSnapshotWork() {
         put("a", "1");
         var members = get(client.getClusterClient().listMember()).getMembers();
         assertThat(members).hasSize(1);
@@ -412,9 +416,9 @@ class JetcdInteropTest {
         long hash = get(maintenance.hashKV(member.endpoint(), 0)).getHash();
         get(maintenance.defragmentMember(member.endpoint()));
         assertThat(get(maintenance.hashKV(member.endpoint(), 0)).getHash()).isEqualTo(hash);
-        var saved = new ByteArrayOutputStream();
-        long size = get(maintenance.snapshot(saved));
-        assertThat(saved.size()).isEqualTo((int) size).isGreaterThan(4096);
+        var snapshot = new ByteArrayOutputStream();
+        long size = get(maintenance.snapshot(snapshot));
+        assertThat(snapshot.size()).isEqualTo((int) size).isGreaterThan(4096);
     }
 
     private void put(String key, String value) {
@@ -427,7 +431,7 @@ class JetcdInteropTest {
 
     private List<String> keys(GetOption.Builder options, String key) {
         return get(kv.get(bytes(key), options.build())).getKvs().stream()
-                .map(found -> found.getKey().toString(UTF_8))
+                .map(keyValue -> keyValue.getKey().toString(UTF_8))
                 .toList();
     }
 
@@ -440,6 +444,6 @@ class JetcdInteropTest {
     }
 
     private static <T> T get(CompletableFuture<T> future) {
-        return future.orTimeout(SOON.toSeconds(), TimeUnit.SECONDS).join();
+        return future.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
 }

@@ -15,8 +15,8 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class KubernetesInteropTest {
     private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
-    private static final String STORED = "/registry/configmaps/default/";
+    private static final String STORAGE_PREFIX = "/registry/configmaps/default/";
     private static final int OBJECTS = 20;
     private static final int OBJECT_BYTES = 50_000;
 
@@ -39,17 +39,17 @@ class KubernetesInteropTest {
 
     @Test
     void listsComeFromTheCacheAndASecondMemberJoinsAsALearner() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var cluster = evidence.closing(Cluster.encrypted(
+        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var cluster = evidence.closing(Cluster.withTls(
                 tls,
                 evidence.directory(),
                 1,
                 "--snapshot-count=10000",
                 "--feature-gates=InitialCorruptCheck=true",
                 "--watch-progress-notify-interval=5s"));
-        var cetera = Program.underTest().with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
+        var cetera = Program.underTest().withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.6"));
         cluster.start(List.of(cetera));
         var first = cluster.member(0);
         var api = evidence.closing(new ApiServer(evidence.directory(), tls, first.endpoint()));
@@ -62,23 +62,23 @@ class KubernetesInteropTest {
         try (var events = api.watch(
                 CONFIG_MAPS
                         + "?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan&timeoutSeconds=30")) {
-            var initial = events.limit(OBJECTS + 1).toList();
-            assertThat(initial.subList(0, OBJECTS)).allMatch(event -> event.startsWith("{\"type\":\"ADDED\""));
-            assertThat(initial.getLast()).contains("k8s.io/initial-events-end");
+            var initialEvents = events.limit(OBJECTS + 1).toList();
+            assertThat(initialEvents.subList(0, OBJECTS)).allMatch(event -> event.startsWith("{\"type\":\"ADDED\""));
+            assertThat(initialEvents.getLast()).contains("k8s.io/initial-events-end");
         }
 
-        double sent = sentBytes(first);
+        double sentBefore = sentBytes(first);
         for (int i = 0; i < 10; i++) {
             assertThat(api.get(CONFIG_MAPS)).contains("object-" + (OBJECTS - 1));
         }
-        assertThat(sentBytes(first) - sent)
+        assertThat(sentBytes(first) - sentBefore)
                 .as("bytes that ten consistent lists read from the store")
                 .isLessThan(OBJECTS * OBJECT_BYTES);
 
         var second = cluster.addLearner("second", first);
         second.launch(Program.underTest());
         cluster.promote(second, first);
-        second.awaitHealthy(Cluster.PATIENCE);
+        second.awaitHealthy(Cluster.WAIT_TIMEOUT);
         assertThat(second.get("/readyz").body()).isEqualTo("ok\n");
         assertThat(cluster.status(second).getVersion()).startsWith("3.6.");
         assertThat(create(api, "after-promotion")).isEqualTo(201);
@@ -94,24 +94,24 @@ class KubernetesInteropTest {
     }
 
     @Test
-    void itKeepsWorkingWhileEachMemberOfAMixedClusterIsRestarted() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var cluster = evidence.closing(
-                Cluster.encrypted(tls, evidence.directory(), 3, "--watch-progress-notify-interval=5s"));
+    void apiServerSurvivesARollingRestartOfAMixedCluster() throws Exception {
+        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var cluster =
+                evidence.closing(Cluster.withTls(tls, evidence.directory(), 3, "--watch-progress-notify-interval=5s"));
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
         cluster.start(List.of(Program.etcd("3.7"), cetera, Program.etcd("3.7")));
         var endpoints = cluster.members().stream().map(Member::endpoint).collect(Collectors.joining(","));
         var api = evidence.closing(new ApiServer(evidence.directory(), tls, endpoints));
         api.awaitReady();
-        var created = new ArrayList<String>();
-        createNext(cluster, api, created);
+        var createdNames = new ArrayList<String>();
+        createNext(cluster, api, createdNames);
 
         try (var events = api.watch(CONFIG_MAPS + "?watch=1&timeoutSeconds=180")) {
             // The first member comes back as Cetera and later as Go, so each kind is the majority for a while.
-            var successors = List.of(cetera, cetera, Program.etcd("3.7"), Program.etcd("3.7"));
-            for (int i = 0; i < successors.size(); i++) {
+            var restartPrograms = List.of(cetera, cetera, Program.etcd("3.7"), Program.etcd("3.7"));
+            for (int i = 0; i < restartPrograms.size(); i++) {
                 var member = cluster.member(i % 3);
                 cluster.moveLeader(member);
                 if (i == 1) {
@@ -119,88 +119,92 @@ class KubernetesInteropTest {
                 } else {
                     member.terminate();
                 }
-                createNext(cluster, api, created);
-                member.start(successors.get(i));
-                createNext(cluster, api, created);
+                createNext(cluster, api, createdNames);
+                member.start(restartPrograms.get(i));
+                createNext(cluster, api, createdNames);
             }
 
-            assertThat(events.limit(created.size())
+            assertThat(events.limit(createdNames.size())
                             .map(line -> JsonParser.parseString(line).getAsJsonObject()))
                     .as("the events of one watch")
                     .allMatch(event -> event.get("type").getAsString().equals("ADDED"))
                     .map(event -> name(event.get("object")))
-                    .containsExactlyElementsOf(created);
+                    .containsExactlyElementsOf(createdNames);
         }
-        var listed =
+        var items =
                 JsonParser.parseString(api.get(CONFIG_MAPS)).getAsJsonObject().getAsJsonArray("items");
-        assertThat(listed).map(KubernetesInteropTest::name).containsExactlyInAnyOrderElementsOf(created);
+        assertThat(items).map(KubernetesInteropTest::name).containsExactlyInAnyOrderElementsOf(createdNames);
         api.awaitReady();
         api.close();
-        assertThat(cluster.awaitSame().history()).as("HashKV").isPresent();
+        assertThat(cluster.awaitConvergence().historyHash()).as("HashKV").isPresent();
     }
 
     /// The property `cetera.objects` sets the number of objects. They have at least 48 MB together.
     @Test
-    void itKeepsItsWatchesThroughTheDeleteOfManyObjectsInOneRevision() throws Exception {
-        int objects = Integer.getInteger("cetera.objects", 2_000);
-        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1));
+    void apiServerWatchSurvivesAMassDeleteInOneRevision() throws Exception {
+        int objectCount = Integer.getInteger("cetera.objects", 2_000);
+        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1));
         cluster.start(List.of(Program.underLoad()
-                .with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.7", "CETERA_JAVA_OPTS", "-Xmx256m"))));
-        var store = cluster.direct(cluster.member(0));
+                .withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.7", "CETERA_JAVA_OPTS", "-Xmx256m"))));
+        var store = cluster.connection(cluster.member(0));
         var api = evidence.closing(
                 new ApiServer(evidence.directory(), tls, cluster.member(0).endpoint()));
         api.awaitReady();
-        int objectBytes = Math.max(500, 48_000_000 / objects);
-        cluster.eventually("the default namespace exists", () -> create(api, numbered(0), objectBytes) == 201);
+        int objectBytes = Math.max(500, 48_000_000 / objectCount);
+        cluster.eventually("the default namespace exists", () -> create(api, objectName(0), objectBytes) == 201);
 
         // The API server takes minutes to create that many, so copies of the first are written to the store.
-        var first = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(STORED + numbered(0)));
-        var template = store.kv(Cluster.PATIENCE)
-                .range(first.build())
+        var firstObjectRequest =
+                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(STORAGE_PREFIX + objectName(0)));
+        var template = store.kv(Cluster.WAIT_TIMEOUT)
+                .range(firstObjectRequest.build())
                 .getKvs(0)
                 .getValue()
                 .toString(ISO_8859_1);
         store.putAll(
-                objects - 1,
+                objectCount - 1,
                 i -> PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(STORED + numbered(i + 1)))
-                        .setValue(ByteString.copyFrom(template.replace(numbered(0), numbered(i + 1)), ISO_8859_1))
+                        .setKey(ByteString.copyFromUtf8(STORAGE_PREFIX + objectName(i + 1)))
+                        .setValue(ByteString.copyFrom(template.replace(objectName(0), objectName(i + 1)), ISO_8859_1))
                         .build());
 
         // A watch of all objects would be ended for reading too slowly, whatever the store does.
-        var last = numbered(objects - 1);
-        try (var lines = api.watch(CONFIG_MAPS + "?watch=1&timeoutSeconds=180&fieldSelector=metadata.name%3D" + last)) {
+        var lastName = objectName(objectCount - 1);
+        try (var lines =
+                api.watch(CONFIG_MAPS + "?watch=1&timeoutSeconds=180&fieldSelector=metadata.name%3D" + lastName)) {
             var events = lines.iterator();
             assertThat(events.next()).startsWith("{\"type\":\"ADDED\"");
-            var all = DeleteRangeRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8(STORED + "object-"))
-                    .setRangeEnd(ByteString.copyFromUtf8(STORED + "object."));
-            assertThat(store.kv(Cluster.PATIENCE).deleteRange(all.build()).getDeleted())
-                    .isEqualTo(objects);
+            var deleteAll = DeleteRangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(STORAGE_PREFIX + "object-"))
+                    .setRangeEnd(ByteString.copyFromUtf8(STORAGE_PREFIX + "object."));
+            assertThat(store.kv(Cluster.WAIT_TIMEOUT)
+                            .deleteRange(deleteAll.build())
+                            .getDeleted())
+                    .isEqualTo(objectCount);
             assertThat(events.next()).startsWith("{\"type\":\"DELETED\"");
-            assertThat(create(api, last, 1)).isEqualTo(201);
+            assertThat(create(api, lastName, 1)).isEqualTo(201);
             assertThat(events.next()).startsWith("{\"type\":\"ADDED\"");
         }
         var cached = JsonParser.parseString(api.get(CONFIG_MAPS + "?resourceVersion=0"));
         assertThat(cached.getAsJsonObject().getAsJsonArray("items"))
                 .map(KubernetesInteropTest::name)
-                .containsExactly(last);
+                .containsExactly(lastName);
         assertThat(api.log()).doesNotContain("Terminating all watchers", "watch chan error");
     }
 
     /// Returns a name whose length does not depend on the number.
-    private static String numbered(long number) {
+    private static String objectName(long number) {
         return "object-%08d".formatted(number);
     }
 
     /// Creates one more object. A request that a leader change interrupts fails, and may still have taken effect.
-    private static void createNext(Cluster cluster, ApiServer api, List<String> created) {
-        var name = "object-" + created.size();
+    private static void createNext(Cluster cluster, ApiServer api, List<String> createdNames) {
+        var name = "object-" + createdNames.size();
         cluster.eventually(name + " is created", () -> Set.of(201, 409).contains(create(api, name)));
-        created.add(name);
+        createdNames.add(name);
     }
 
     private static String name(JsonElement object) {
@@ -222,7 +226,7 @@ class KubernetesInteropTest {
         var line = member.get("/metrics")
                 .body()
                 .lines()
-                .filter(each -> each.startsWith(name))
+                .filter(candidate -> candidate.startsWith(name))
                 .findFirst()
                 .orElseThrow();
         return Double.parseDouble(line.substring(name.length()));

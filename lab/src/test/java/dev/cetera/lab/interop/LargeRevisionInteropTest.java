@@ -38,8 +38,8 @@ class LargeRevisionInteropTest {
     private static final long LEASE = 7;
 
     private final Program etcd = Program.etcd("3.7");
-    private final Program cetera =
-            Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx96m", "ETCD_INITIAL_CLUSTER_RELEASE", "3.7"));
+    private final Program cetera = Program.underTest()
+            .withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx96m", "ETCD_INITIAL_CLUSTER_RELEASE", "3.7"));
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -57,7 +57,7 @@ class LargeRevisionInteropTest {
                 txn.addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder().setKey(key).setLease(lease)));
             }
-            var _ = connection.kv(Cluster.PATIENCE).txn(txn.build());
+            var _ = connection.kv(Cluster.WAIT_TIMEOUT).txn(txn.build());
         }
     }
 
@@ -69,55 +69,66 @@ class LargeRevisionInteropTest {
     }
 
     private static long count(Cluster cluster, Member member, long revision) {
-        var all = RangeRequest.newBuilder()
+        var request = RangeRequest.newBuilder()
                 .setKey(RawConnection.FIRST_KEY)
                 .setRangeEnd(RawConnection.FIRST_KEY)
                 .setRevision(revision)
                 .setCountOnly(true);
-        return cluster.direct(member).kv(Cluster.PATIENCE).range(all.build()).getCount();
+        return cluster.connection(member)
+                .kv(Cluster.WAIT_TIMEOUT)
+                .range(request.build())
+                .getCount();
     }
 
     @Test
-    void aDeleteAndARevocationThroughEtcdLeaveTheSameStateOnBothKindsOfMember() throws Exception {
+    void largeDeleteAndRevokeGiveTheSameStateOnGoAndCetera() throws Exception {
         var cluster = start(etcd, cetera);
-        var go = cluster.direct(cluster.member(0));
-        var java = cluster.member(1);
+        var goConnection = cluster.connection(cluster.member(0));
+        var ceteraMember = cluster.member(1);
         cluster.moveLeader(cluster.member(0));
-        var _ = go.lease(Cluster.PATIENCE)
+        var _ = goConnection
+                .lease(Cluster.WAIT_TIMEOUT)
                 .leaseGrant(
                         LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600).build());
-        fill(cluster.direct(java), "plain", 0);
-        fill(cluster.direct(java), "leased", LEASE);
+        fill(cluster.connection(ceteraMember), "plain", 0);
+        fill(cluster.connection(ceteraMember), "leased", LEASE);
 
         var request = LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true);
-        var listed = cluster.direct(java).lease(Cluster.PATIENCE).leaseTimeToLive(request.build());
-        assertThat(listed.getGrantedTTL()).isEqualTo(3600);
-        assertThat(new HashSet<>(listed.getKeysList()).size()).isEqualTo(KEYS);
+        var response =
+                cluster.connection(ceteraMember).lease(Cluster.WAIT_TIMEOUT).leaseTimeToLive(request.build());
+        assertThat(response.getGrantedTTL()).isEqualTo(3600);
+        assertThat(new HashSet<>(response.getKeysList()).size()).isEqualTo(KEYS);
 
-        assertThat(go.kv(Cluster.PATIENCE).deleteRange(deletePrefix("plain")).getDeleted())
+        assertThat(goConnection
+                        .kv(Cluster.WAIT_TIMEOUT)
+                        .deleteRange(deletePrefix("plain"))
+                        .getDeleted())
                 .isEqualTo(KEYS);
-        var _ = go.lease(Cluster.PATIENCE)
+        var _ = goConnection
+                .lease(Cluster.WAIT_TIMEOUT)
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(LEASE).build());
 
-        var state = cluster.awaitSame();
-        assertThat(count(cluster, java, 0)).isZero();
-        java.kill();
-        java.start(etcd);
-        assertThat(cluster.awaitSame()).isEqualTo(state);
+        var state = cluster.awaitConvergence();
+        assertThat(count(cluster, ceteraMember, 0)).isZero();
+        ceteraMember.kill();
+        ceteraMember.start(etcd);
+        assertThat(cluster.awaitConvergence()).isEqualTo(state);
     }
 
     @Test
     void etcdTakesOverADirectoryWhoseMemberWasKilledDuringADelete() throws Exception {
         var cluster = start(cetera);
         var member = cluster.member(0);
-        fill(cluster.direct(member), "key", 0);
-        long filled = cluster.status(member).getHeader().getRevision();
+        fill(cluster.connection(member), "key", 0);
+        long revisionBeforeDelete = cluster.status(member).getHeader().getRevision();
         var backend = member.dataDir().resolve("member/snap/db");
-        var _ = cluster.direct(member).maintenance(Cluster.PATIENCE).hash(HashRequest.getDefaultInstance()); // commits
+        var _ = cluster.connection(member)
+                .maintenance(Cluster.WAIT_TIMEOUT)
+                .hash(HashRequest.getDefaultInstance()); // commits
         long index = cluster.status(member).getRaftIndex();
         long size = Files.size(backend);
 
-        var _ = KVGrpc.newFutureStub(cluster.direct(member).channel()).deleteRange(deletePrefix("key"));
+        var _ = KVGrpc.newFutureStub(cluster.connection(member).channel()).deleteRange(deletePrefix("key"));
         cluster.eventually(
                 "the delete is in the log and makes the backend grow",
                 () -> cluster.status(member).getRaftIndex() > index && Files.size(backend) > size);
@@ -125,13 +136,13 @@ class LargeRevisionInteropTest {
         member.start(etcd);
 
         assertThat(count(cluster, member, 0)).isZero();
-        assertThat(count(cluster, member, filled)).isEqualTo(KEYS);
-        var hash = cluster.direct(member).hash();
-        assertThat(hash.getHeader().getRevision()).isEqualTo(filled + 1);
+        assertThat(count(cluster, member, revisionBeforeDelete)).isEqualTo(KEYS);
+        var hash = cluster.connection(member).hash();
+        assertThat(hash.getHeader().getRevision()).isEqualTo(revisionBeforeDelete + 1);
 
         // The rebuild of the index meets the large revision.
         var _ = member.terminate();
         member.start(cetera);
-        assertThat(cluster.direct(member).hash().getHash()).isEqualTo(hash.getHash());
+        assertThat(cluster.connection(member).hash().getHash()).isEqualTo(hash.getHash());
     }
 }

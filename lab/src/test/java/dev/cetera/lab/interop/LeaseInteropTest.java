@@ -32,10 +32,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// still expires.
 @Tag("interop")
 class LeaseInteropTest {
-    private static final Program OURS = Program.underTest();
+    private static final Program CETERA = Program.underTest();
     private static final Program ETCD = Program.etcd();
-    private static final Duration CALL = Duration.ofSeconds(8);
-    private static final long SHORT_SECONDS = 4;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(8);
+    private static final long SHORT_TTL_SECONDS = 4;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -44,72 +44,72 @@ class LeaseInteropTest {
 
     @BeforeEach
     void start() throws IOException {
-        cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(OURS, ETCD, OURS));
+        cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(CETERA, ETCD, CETERA));
     }
 
     @Test
-    void leasesOutliveTheirLeaders() throws Exception {
+    void leasesSurviveLeaderChangesAndExpireOnlyWhenNotRenewed() throws Exception {
         cluster.moveLeader(cluster.member(0));
-        long renewed = grant(cluster.member(1), SHORT_SECONDS, "renewed");
-        long patient = grant(cluster.member(2), 3600, "patient");
-        var keeper = evidence.closing(new Keeper(cluster, renewed));
+        long renewedLease = grant(cluster.member(1), SHORT_TTL_SECONDS, "renewed");
+        long longLease = grant(cluster.member(2), 3600, "patient");
+        var renewer = evidence.closing(new LeaseRenewer(cluster, renewedLease));
 
-        assertEveryMemberKnowsTheRestOf(patient);
+        assertRemainingTtlOnEveryMember(longLease);
         // Leadership moves between Cetera and Go members, by kills and by transfers.
-        killAndBringBack(cluster.member(0));
-        assertEveryMemberKnowsTheRestOf(patient);
+        killAndRestart(cluster.member(0));
+        assertRemainingTtlOnEveryMember(longLease);
         cluster.moveLeader(cluster.member(1));
-        keeper.awaitRenewals(3);
-        killAndBringBack(cluster.member(1));
+        renewer.awaitRenewals(3);
+        killAndRestart(cluster.member(1));
         cluster.moveLeader(cluster.member(2));
 
-        long mortal = grant(cluster.member(0), SHORT_SECONDS, "mortal");
-        long granted = System.nanoTime();
+        long expiringLease = grant(cluster.member(0), SHORT_TTL_SECONDS, "mortal");
+        long grantNanos = System.nanoTime();
         cluster.moveLeader(cluster.member(0));
         cluster.eventually("the lease without renewals expires", () -> !exists("mortal"));
-        assertThat(System.nanoTime() - granted)
-                .as("life of a lease of %s s, ns", SHORT_SECONDS)
-                .isGreaterThanOrEqualTo(Duration.ofSeconds(SHORT_SECONDS).toNanos());
-        assertThat(timeToLive(cluster.member(1), mortal).getTTL()).isEqualTo(-1);
+        assertThat(System.nanoTime() - grantNanos)
+                .as("life of a lease of %s s, ns", SHORT_TTL_SECONDS)
+                .isGreaterThanOrEqualTo(Duration.ofSeconds(SHORT_TTL_SECONDS).toNanos());
+        assertThat(timeToLive(cluster.member(1), expiringLease).getTTL()).isEqualTo(-1);
 
-        keeper.awaitRenewals(3);
-        assertIsThere("renewed");
-        assertEveryMemberKnowsTheRestOf(patient);
-        keeper.close();
+        renewer.awaitRenewals(3);
+        awaitKey("renewed");
+        assertRemainingTtlOnEveryMember(longLease);
+        renewer.close();
         cluster.eventually("the lease expires once its renewals stop", () -> !exists("renewed"));
-        assertIsThere("patient");
-        cluster.awaitSame();
+        awaitKey("patient");
+        cluster.awaitConvergence();
     }
 
-    private void killAndBringBack(Member member) throws Exception {
+    private void killAndRestart(Member member) throws Exception {
         member.kill();
         cluster.leader();
-        assertIsThere("renewed");
+        awaitKey("renewed");
         member.start(member.program());
     }
 
     /// Retries, because a read that was sent to the previous leader fails.
-    private void assertIsThere(String key) {
+    private void awaitKey(String key) {
         cluster.eventually("the key " + key + " is there", () -> exists(key));
     }
 
     /// Followers forward the request to the leader, which returns the remaining TTL.
-    private void assertEveryMemberKnowsTheRestOf(long lease) {
+    private void assertRemainingTtlOnEveryMember(long lease) {
         for (Member member : cluster.running()) {
             // Only the member that served the grant is certain to have applied it.
             cluster.eventually(
                     member.name() + " knows the lease",
                     () -> timeToLive(member, lease).getTTL() > 0);
-            LeaseTimeToLiveResponse answer = timeToLive(member, lease);
-            assertThat(answer.getTTL()).as(member.name()).isBetween(3400L, 3601L);
-            assertThat(answer.getGrantedTTL()).isEqualTo(3600);
-            assertThat(answer.getKeysList()).containsExactly(ByteString.copyFromUtf8("patient"));
+            LeaseTimeToLiveResponse response = timeToLive(member, lease);
+            assertThat(response.getTTL()).as(member.name()).isBetween(3400L, 3601L);
+            assertThat(response.getGrantedTTL()).isEqualTo(3600);
+            assertThat(response.getKeysList()).containsExactly(ByteString.copyFromUtf8("patient"));
         }
     }
 
     private LeaseTimeToLiveResponse timeToLive(Member member, long lease) {
-        return cluster.direct(member)
-                .lease(CALL)
+        return cluster.connection(member)
+                .lease(CALL_TIMEOUT)
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
                         .setID(lease)
                         .setKeys(true)
@@ -117,8 +117,8 @@ class LeaseInteropTest {
     }
 
     private boolean exists(String key) {
-        return cluster.direct(cluster.running().getFirst())
-                        .kv(CALL)
+        return cluster.connection(cluster.running().getFirst())
+                        .kv(CALL_TIMEOUT)
                         .range(RangeRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8(key))
                                 .build())
@@ -128,13 +128,13 @@ class LeaseInteropTest {
 
     /// A new lease with one key.
     private long grant(Member member, long seconds, String key) {
-        RawConnection rawConnection = cluster.direct(member);
+        RawConnection rawConnection = cluster.connection(member);
         long lease = rawConnection
-                .lease(CALL)
+                .lease(CALL_TIMEOUT)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build())
                 .getID();
         var _ = rawConnection
-                .kv(CALL)
+                .kv(CALL_TIMEOUT)
                 .put(PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8(key))
                         .setLease(lease)
@@ -143,55 +143,56 @@ class LeaseInteropTest {
     }
 
     /// Renews a lease several times a second, through any member that responds.
-    private static final class Keeper implements AutoCloseable {
+    private static final class LeaseRenewer implements AutoCloseable {
         private static final long PAUSE_NANOS = 200_000_000;
 
         private final Cluster cluster;
-        private final List<RawConnection> members;
+        private final List<RawConnection> connections;
         private final long lease;
         private final Thread thread;
         private volatile boolean stopping;
         private final AtomicInteger renewals = new AtomicInteger();
-        private volatile boolean lost;
+        private volatile boolean hasExpired;
 
-        Keeper(Cluster cluster, long lease) {
+        LeaseRenewer(Cluster cluster, long lease) {
             this.cluster = cluster;
-            this.members = cluster.members().stream().map(RawConnection::new).toList();
+            this.connections =
+                    cluster.members().stream().map(RawConnection::new).toList();
             this.lease = lease;
             this.thread = Thread.ofPlatform().name("keeper").daemon().start(this::run);
         }
 
         private void run() {
             for (int i = 0; !stopping; i++) {
-                stayWith(members.get(i % members.size()));
+                renewThrough(connections.get(i % connections.size()));
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         }
 
-        private void stayWith(RawConnection member) {
-            var over = new CountDownLatch(1);
-            member.channel().resetConnectBackoff();
-            StreamObserver<LeaseKeepAliveRequest> requests = LeaseGrpc.newStub(member.channel())
+        private void renewThrough(RawConnection connection) {
+            var streamEnded = new CountDownLatch(1);
+            connection.channel().resetConnectBackoff();
+            StreamObserver<LeaseKeepAliveRequest> requests = LeaseGrpc.newStub(connection.channel())
                     .leaseKeepAlive(new StreamObserver<>() {
                         @Override
-                        public void onNext(LeaseKeepAliveResponse answer) {
+                        public void onNext(LeaseKeepAliveResponse response) {
                             renewals.incrementAndGet();
-                            if (answer.getTTL() <= 0) {
-                                lost = true;
+                            if (response.getTTL() <= 0) {
+                                hasExpired = true;
                             }
                         }
 
                         @Override
                         public void onError(Throwable error) {
-                            over.countDown();
+                            streamEnded.countDown();
                         }
 
                         @Override
                         public void onCompleted() {
-                            over.countDown();
+                            streamEnded.countDown();
                         }
                     });
-            while (!stopping && over.getCount() > 0) {
+            while (!stopping && streamEnded.getCount() > 0) {
                 requests.onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
@@ -200,10 +201,10 @@ class LeaseInteropTest {
             }
         }
 
-        void awaitRenewals(int more) {
-            int enough = renewals.get() + more;
-            cluster.eventually("the lease is renewed", () -> renewals.get() >= enough);
-            assertThat(lost).as("a renewal reported the lease as expired").isFalse();
+        void awaitRenewals(int count) {
+            int target = renewals.get() + count;
+            cluster.eventually("the lease is renewed", () -> renewals.get() >= target);
+            assertThat(hasExpired).as("a renewal reported the lease as expired").isFalse();
         }
 
         @Override
@@ -214,7 +215,7 @@ class LeaseInteropTest {
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
-            members.forEach(RawConnection::close);
+            connections.forEach(RawConnection::close);
         }
     }
 }

@@ -17,44 +17,44 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Members are added, removed and switched between Go and Cetera during writes.
 @Tag("interop")
 class MembershipInteropTest {
-    private static final Program OURS = Program.underTest();
+    private static final Program CETERA = Program.underTest();
     private static final Program ETCD = Program.etcd();
-    private static final int SOME = 25;
+    private static final int WRITES_PER_STEP = 25;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     /// A new Cetera member replaces a Go member, then a new Go member replaces a Cetera member.
     @Test
-    void membersAreReplaced() throws Exception {
-        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, OURS, ETCD));
+    void goAndCeteraMembersReplaceEachOtherUnderWrites() throws Exception {
+        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, CETERA, ETCD));
         try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 2)) {
-            Member first = cluster.member(0);
-            replace(cluster, first, cluster.member(1), "m4", OURS);
-            assertSaysThatItIsRemoved(first);
-            writers.awaitMore(SOME);
+            Member goMember = cluster.member(0);
+            replace(cluster, goMember, cluster.member(1), "m4", CETERA);
+            assertLogsItsRemoval(goMember);
+            writers.awaitMore(WRITES_PER_STEP);
 
-            Member ours = cluster.member(0);
-            assertThat(ours.program()).isEqualTo(OURS);
-            replace(cluster, ours, cluster.member(1), "m5", ETCD);
-            assertSaysThatItIsRemoved(ours);
-            writers.awaitMore(SOME);
+            Member ceteraMember = cluster.member(0);
+            assertThat(ceteraMember.program()).isEqualTo(CETERA);
+            replace(cluster, ceteraMember, cluster.member(1), "m5", ETCD);
+            assertLogsItsRemoval(ceteraMember);
+            writers.awaitMore(WRITES_PER_STEP);
 
             writers.stop();
-            cluster.awaitSame();
+            cluster.awaitConvergence();
             cluster.members().forEach(writers::verify);
         }
     }
 
     /// Removes a member, which exits with code 0, and adds a new one.
-    private static void replace(Cluster cluster, Member old, Member through, String name, Program program)
+    private static void replace(Cluster cluster, Member oldMember, Member contact, String name, Program program)
             throws Exception {
-        cluster.remove(old, through);
-        assertThat(old.awaitExit()).as(old.logTail()).isZero();
-        cluster.add(name, through).start(program);
+        cluster.remove(oldMember, contact);
+        assertThat(oldMember.awaitExit()).as(oldMember.logTail()).isZero();
+        cluster.add(name, contact).start(program);
     }
 
-    private static void assertSaysThatItIsRemoved(Member member) throws Exception {
+    private static void assertLogsItsRemoval(Member member) throws Exception {
         assertThat(Files.readString(member.log()))
                 .contains("the member has been permanently removed from the cluster")
                 .contains("the data-dir used by this member must be removed");
@@ -63,25 +63,25 @@ class MembershipInteropTest {
     /// A member stops and the other implementation takes over its data directory. This is done in both
     /// directions, during writes.
     @Test
-    void directoriesAreHandedOverInsideALiveCluster() throws Exception {
-        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, OURS, OURS));
+    void goAndCeteraTakeOverEachOthersDataDirInALiveCluster() throws Exception {
+        Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(ETCD, CETERA, CETERA));
         try (Writers writers = Writers.start(cluster.members(), Pace.LIGHT, 3)) {
-            for (int place = 0; place < 2; place++) {
-                Member member = cluster.member(place);
-                Program next = member.program().equals(OURS) ? ETCD : OURS;
-                writers.awaitMore(SOME);
+            for (int index = 0; index < 2; index++) {
+                Member member = cluster.member(index);
+                Program nextProgram = member.program().equals(CETERA) ? ETCD : CETERA;
+                writers.awaitMore(WRITES_PER_STEP);
                 member.terminate();
-                member.start(next);
+                member.start(nextProgram);
                 cluster.moveLeader(member);
-                writers.awaitMore(SOME);
+                writers.awaitMore(WRITES_PER_STEP);
             }
             Member killed = cluster.member(1);
             killed.kill();
-            killed.start(OURS);
-            writers.awaitMore(SOME);
+            killed.start(CETERA);
+            writers.awaitMore(WRITES_PER_STEP);
 
             writers.stop();
-            cluster.awaitSame();
+            cluster.awaitConvergence();
             cluster.members().forEach(writers::verify);
         }
     }

@@ -18,26 +18,26 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// is killed, and no write or event is lost.
 @Tag("interop")
 class MixedClusterInteropTest {
-    private static final Program OURS = Program.underTest();
+    private static final Program CETERA = Program.underTest();
     private static final Program ETCD = Program.etcd();
 
     /// Enough to see that a change of leaders did not end the service.
-    private static final int SOME = 25;
+    private static final int WRITES_PER_STEP = 25;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void oursAmongTwoEtcds() throws Exception {
-        everyMemberLeadsAndEveryMemberIsKilled(List.of(ETCD, OURS, ETCD));
+    void oneCeteraAndTwoGoMembersLoseNoWriteAcrossFailovers() throws Exception {
+        electAndKillEachMember(List.of(ETCD, CETERA, ETCD));
     }
 
     @Test
-    void oneEtcdAmongTwoOfOurs() throws Exception {
-        everyMemberLeadsAndEveryMemberIsKilled(List.of(OURS, ETCD, OURS));
+    void oneGoAndTwoCeteraMembersLoseNoWriteAcrossFailovers() throws Exception {
+        electAndKillEachMember(List.of(CETERA, ETCD, CETERA));
     }
 
-    private void everyMemberLeadsAndEveryMemberIsKilled(List<Program> programs) throws Exception {
+    private void electAndKillEachMember(List<Program> programs) throws Exception {
         Cluster cluster = evidence.closing(Cluster.of(evidence.directory(), programs.size()));
         cluster.start(programs);
         Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 1));
@@ -45,12 +45,12 @@ class MixedClusterInteropTest {
 
         for (Member member : cluster.members()) {
             cluster.moveLeader(member);
-            writers.awaitMore(SOME);
+            writers.awaitMore(WRITES_PER_STEP);
         }
         for (Member member : cluster.members()) {
             member.kill();
             cluster.leader();
-            writers.awaitMore(SOME);
+            writers.awaitMore(WRITES_PER_STEP);
             member.start(member.program());
         }
 
@@ -58,11 +58,11 @@ class MixedClusterInteropTest {
             assertThat(member.get("/version").body()).contains("\"etcdcluster\":\"3.3.0\"");
         }
         writers.stop();
-        cluster.awaitSame();
+        cluster.awaitConvergence();
         for (Member member : cluster.members()) {
             writers.verify(member);
         }
-        verifyingWatcher.verify(cluster.member(0), writers.timeline().newestRevision());
-        assertThat(verifyingWatcher.streams()).as("streams of the watch").isGreaterThan(1);
+        verifyingWatcher.verify(cluster.member(0), writers.writeLog().newestRevision());
+        assertThat(verifyingWatcher.streamCount()).as("streams of the watch").isGreaterThan(1);
     }
 }

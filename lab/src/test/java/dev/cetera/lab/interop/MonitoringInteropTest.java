@@ -25,8 +25,8 @@ import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.prometheus.MemberMetrics;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,12 +49,12 @@ class MonitoringInteropTest {
     private static final Path ALERTS = MONITORING.resolve("alerts.yaml");
 
     /// The metrics that `docs/monitoring.md` lists as absent.
-    private static final Pattern ABSENT = Pattern.compile("go_gc_gogc_percent"
+    private static final Pattern ABSENT_METRICS = Pattern.compile("go_gc_gogc_percent"
             + "|go_gc_duration_seconds\\{quantile|go_memstats_(buck_hash|frees|gc_sys|heap_objects|heap_released"
             + "|last_gc|mallocs|mcache|mspan|next_gc|other_sys|stack)");
 
     /// Alerts whose condition depends on the test machine: on how busy it is, or on how full its disk is.
-    private static final Set<String> ON_MACHINE = Set.of(
+    private static final Set<String> MACHINE_DEPENDENT_ALERTS = Set.of(
             "etcdGRPCRequestsSlow",
             "etcdMemberCommunicationSlow",
             "etcdHighFsyncDurations",
@@ -69,49 +69,53 @@ class MonitoringInteropTest {
     void exportsEverySeriesOfEtcdWithItsTypeLabelsAndBuckets() throws Exception {
         var etcd = Program.etcd("3.7");
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
-        var theirs = evidence.closing(
+        var etcdCluster = evidence.closing(
                 Cluster.of(Files.createDirectory(evidence.directory().resolve("etcd")), 3));
-        var ours = evidence.closing(Cluster.of(evidence.directory(), 3));
-        for (var cluster : List.of(theirs, ours)) {
-            cluster.start(Collections.nCopies(3, cluster == ours ? cetera : etcd));
-            load(cluster);
+        var ceteraCluster = evidence.closing(Cluster.of(evidence.directory(), 3));
+        for (var cluster : List.of(etcdCluster, ceteraCluster)) {
+            cluster.start(Collections.nCopies(3, cluster == ceteraCluster ? cetera : etcd));
+            generateLoad(cluster);
             var member = cluster.member(0);
-            var connection = cluster.direct(member);
+            var connection = cluster.connection(member);
             var _ = connection
-                    .lease(Cluster.PATIENCE)
+                    .lease(Cluster.WAIT_TIMEOUT)
                     .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
             var _ = connection
-                    .kv(Cluster.PATIENCE)
+                    .kv(Cluster.WAIT_TIMEOUT)
                     .compact(CompactionRequest.newBuilder()
                             .setRevision(5)
                             .setPhysical(true)
                             .build());
-            var _ = connection.maintenance(Cluster.PATIENCE).defragment(DefragmentRequest.getDefaultInstance());
+            var _ = connection.maintenance(Cluster.WAIT_TIMEOUT).defragment(DefragmentRequest.getDefaultInstance());
             assertThat(member.get("/readyz").statusCode()).isEqualTo(200);
             watch(member);
         }
         Await.await(
                 "etcd has probed a peer",
-                Cluster.PATIENCE,
-                () -> shapes(theirs).stream()
-                        .anyMatch(shape -> shape.startsWith("etcd_network_peer_round_trip_time_seconds")));
+                Cluster.WAIT_TIMEOUT,
+                () -> seriesSignatures(etcdCluster).stream()
+                        .anyMatch(signature -> signature.startsWith("etcd_network_peer_round_trip_time_seconds")));
 
-        var missing = shapes(theirs);
+        var missing = seriesSignatures(etcdCluster);
         assertThat(missing).hasSizeGreaterThan(500);
-        missing.removeIf(ABSENT.asPredicate());
-        missing.removeAll(shapes(ours));
+        missing.removeIf(ABSENT_METRICS.asPredicate());
+        missing.removeAll(seriesSignatures(ceteraCluster));
         assertThat(missing).isEmpty();
-        assertThat(shapes(ours)).noneMatch(ABSENT.asPredicate());
+        assertThat(seriesSignatures(ceteraCluster)).noneMatch(ABSENT_METRICS.asPredicate());
 
-        var commit = "etcd_debugging_disk_backend_commit_";
-        var sends = "etcd_debugging_server_watch_send_loop_";
+        var commitPrefix = "etcd_debugging_disk_backend_commit_";
+        var sendLoopPrefix = "etcd_debugging_server_watch_send_loop_";
         Await.await(
                 "the progress notification is counted",
-                Cluster.PATIENCE,
-                () -> !ours.member(0).get("/metrics").body().contains(sends + "progress_duration_seconds_count 0"));
-        var scrape = ours.member(0).get("/metrics").body();
-        var measured = MemberMetrics.parse(scrape, commit, sends, "process_", "cetera_disk_");
-        assertThat(measured.samples())
+                Cluster.WAIT_TIMEOUT,
+                () -> !ceteraCluster
+                        .member(0)
+                        .get("/metrics")
+                        .body()
+                        .contains(sendLoopPrefix + "progress_duration_seconds_count 0"));
+        var scrape = ceteraCluster.member(0).get("/metrics").body();
+        var metrics = MemberMetrics.parse(scrape, commitPrefix, sendLoopPrefix, "process_", "cetera_disk_");
+        assertThat(metrics.samples())
                 .filteredOn(sample -> !sample.name().endsWith("_bucket"))
                 .hasSizeGreaterThan(15)
                 .allMatch(sample -> sample.value() > 0);
@@ -121,13 +125,13 @@ class MonitoringInteropTest {
     private static void watch(Member member) throws Exception {
         try (var client = Client.builder()
                         .endpoints(member.endpoint())
-                        .timeout(Cluster.PATIENCE)
+                        .timeout(Cluster.WAIT_TIMEOUT)
                         .connect();
                 var batches = client.watch().open(KeyRange.prefix("w"), WatchOption.DEFAULTS.withProgress())) {
             client.kv().put("w", "1");
-            assertThat(batches.poll(Cluster.PATIENCE).orElseThrow().isProgress())
+            assertThat(batches.poll(Cluster.WAIT_TIMEOUT).orElseThrow().isProgress())
                     .isFalse();
-            Await.await("a progress notification", Cluster.PATIENCE, () -> {
+            Await.await("a progress notification", Cluster.WAIT_TIMEOUT, () -> {
                 client.watch().requestProgress();
                 return batches.poll(Duration.ofSeconds(1)).isPresent();
             });
@@ -135,26 +139,26 @@ class MonitoringInteropTest {
     }
 
     /// Returns the type lines and the series of all members, without label values other than bucket bounds.
-    private static Set<String> shapes(Cluster cluster) throws Exception {
-        var shapes = new TreeSet<String>();
+    private static Set<String> seriesSignatures(Cluster cluster) throws Exception {
+        var signatures = new TreeSet<String>();
         for (var member : cluster.members()) {
             for (var line : member.get("/metrics").body().lines().toList()) {
                 if (line.startsWith("# TYPE ")) {
-                    shapes.add(line);
+                    signatures.add(line);
                 } else if (!line.startsWith("#")) {
-                    shapes.add(line.substring(0, line.lastIndexOf(' ')).replaceAll("(?<![{,]le)=\"[^\"]*\"", ""));
+                    signatures.add(line.substring(0, line.lastIndexOf(' ')).replaceAll("(?<![{,]le)=\"[^\"]*\"", ""));
                 }
             }
         }
-        return shapes;
+        return signatures;
     }
 
-    private static void load(Cluster cluster) {
+    private static void generateLoad(Cluster cluster) {
         for (var member : cluster.members()) {
             for (int i = 0; i < 5; i++) {
                 put(cluster, member, "/app/" + i, 100);
                 var range = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("/app/" + i));
-                var _ = cluster.direct(member).kv(Cluster.PATIENCE).range(range.build());
+                var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).range(range.build());
             }
         }
     }
@@ -163,20 +167,20 @@ class MonitoringInteropTest {
         var request = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8(key))
                 .setValue(ByteString.copyFrom(new byte[bytes]));
-        var _ = cluster.direct(member).kv(Cluster.PATIENCE).put(request.build());
+        var _ = cluster.connection(member).kv(Cluster.WAIT_TIMEOUT).put(request.build());
     }
 
     @Test
-    void eachAlertFiresInOneCaseAndNotInAnother() throws Exception {
+    void everyAlertHasAFiringAndANonFiringPromtoolCase() throws Exception {
         String cases;
         try (var in = Objects.requireNonNull(getClass().getResourceAsStream("alerts-test.yaml"))) {
             cases = new String(in.readAllBytes(), StandardCharsets.UTF_8);
         }
-        var alerts = groups("- alert: (\\w+)", Files.readString(ALERTS));
-        assertThat(groups("- alertname: (\\w+)\\s+eval_time: \\w+\\s+exp_alerts:\\s+- ", cases))
+        var alerts = findGroups("- alert: (\\w+)", Files.readString(ALERTS));
+        assertThat(findGroups("- alertname: (\\w+)\\s+eval_time: \\w+\\s+exp_alerts:\\s+- ", cases))
                 .isNotEmpty()
                 .isEqualTo(alerts);
-        assertThat(groups("alertname: (\\w+), eval_time: \\w+, exp_alerts: \\[]", cases))
+        assertThat(findGroups("alertname: (\\w+), eval_time: \\w+, exp_alerts: \\[]", cases))
                 .isEqualTo(alerts);
 
         Files.copy(ALERTS, evidence.directory().resolve("alerts.yaml"));
@@ -189,46 +193,47 @@ class MonitoringInteropTest {
         assertThat(process.waitFor()).as(output).isZero();
     }
 
-    private static Set<String> groups(String pattern, String text) {
-        var found = new TreeSet<String>();
-        Pattern.compile(pattern).matcher(text).results().forEach(match -> found.add(match.group(1)));
-        return found;
+    private static Set<String> findGroups(String pattern, String text) {
+        var captures = new TreeSet<String>();
+        Pattern.compile(pattern).matcher(text).results().forEach(match -> captures.add(match.group(1)));
+        return captures;
     }
 
     @Test
     void prometheusEvaluatesEveryRuleAndDashboardQuery() throws Exception {
         var directory = evidence.directory();
-        var authority = new TestAuthority(directory, "ca");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var ca = new TestCa(directory, "ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
         var limits = Files.writeString(directory.resolve("limits.yaml"), """
                 limits:
                   - prefix: /limited/
                     max-bytes: 1000
                 """);
-        var cluster = evidence.closing(Cluster.encrypted(tls, directory, 3, "--initial-cluster-release=latest"));
+        var cluster = evidence.closing(Cluster.withTls(tls, directory, 3, "--initial-cluster-release=latest"));
         cluster.start(cluster.members().stream()
                 .map(member -> Program.underTest()
                         .withFlags("--limits-file=" + limits, "--audit-log-path=" + member.log() + ".audit"))
                 .toList());
-        var prometheus = evidence.closing(new Prometheus(directory, configuration(cluster, tls, record(cluster, tls))));
+        var prometheus =
+                evidence.closing(new Prometheus(directory, configuration(cluster, tls, startRecorder(cluster, tls))));
         awaitResult(prometheus, "count(count_over_time(up[1m]) > 1 and up == 1) == 4");
-        load(cluster);
+        generateLoad(cluster);
         awaitResult(prometheus, "count(increase(grpc_server_started_total{grpc_method='Put'}[1m]) > 0) == 3");
         Await.await(
                 "every rule is evaluated",
-                Cluster.PATIENCE,
+                Cluster.WAIT_TIMEOUT,
                 () -> prometheus.rules().stream()
                         .allMatch(rule -> rule.get("health").getAsString().equals("ok")));
 
         // No condition holds, so no alert is even pending.
         var rules = prometheus.rules();
-        assertThat(rules).extracting(rule -> rule.get("name").getAsString()).containsAll(ON_MACHINE);
+        assertThat(rules).extracting(rule -> rule.get("name").getAsString()).containsAll(MACHINE_DEPENDENT_ALERTS);
         var expressions = new ArrayList<String>();
         for (var rule : rules) {
             var expression = rule.get("query").getAsString();
             expressions.add(expression);
-            if (!ON_MACHINE.contains(rule.get("name").getAsString())) {
+            if (!MACHINE_DEPENDENT_ALERTS.contains(rule.get("name").getAsString())) {
                 assertThat(prometheus.query(expression)).as(expression).isEmpty();
             }
         }
@@ -241,8 +246,8 @@ class MonitoringInteropTest {
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setMemberID(cluster.idOf(member, member));
         for (var type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
-            var _ = cluster.direct(member)
-                    .maintenance(Cluster.PATIENCE)
+            var _ = cluster.connection(member)
+                    .maintenance(Cluster.WAIT_TIMEOUT)
                     .alarm(alarm.setAlarm(type).build());
         }
         awaitResult(prometheus, "count(ALERTS{alertname=~'Cetera(NoSpace|Corrupt)Alarm'}) == 2");
@@ -250,7 +255,7 @@ class MonitoringInteropTest {
         var panels = dashboardQueries();
         assertThat(panels).hasSizeGreaterThan(20);
         expressions.addAll(panels);
-        var selectors = groups("(\\w+\\{[^}]*})", String.join("\n", expressions));
+        var selectors = findGroups("(\\w+\\{[^}]*})", String.join("\n", expressions));
         // etcd's rules aggregate over this label.
         selectors.add("etcd_network_peer_sent_failures_total{To!=''}");
         selectors.removeIf(selector -> selector.startsWith("ALERTS"));
@@ -267,10 +272,10 @@ class MonitoringInteropTest {
     }
 
     /// Starts a recorder with a spool, waits for its first snapshot, and returns the address of its metrics.
-    private String record(Cluster cluster, ClusterTls tls) throws Exception {
+    private String startRecorder(Cluster cluster, ClusterTls tls) throws Exception {
         String address;
-        try (var free = Ports.hold()) {
-            address = "127.0.0.1:" + free.getLocalPort();
+        try (var freePort = Ports.reserve()) {
+            address = "127.0.0.1:" + freePort.getLocalPort();
         }
         var directory = evidence.directory();
         evidence.closing(BackupProcess.start(
@@ -281,16 +286,16 @@ class MonitoringInteropTest {
                                 + AgeKeyFile.create(directory.resolve("key.txt"))
                                         .recipient(),
                         "--spool-dir=" + directory.resolve("spool"),
-                        "--cacert=" + tls.authority(),
+                        "--cacert=" + tls.caFile(),
                         "--cert=" + tls.certificate(),
                         "--key=" + tls.key()))
                 .awaitRestorable(1, 1);
         return address;
     }
 
-    private static String configuration(Cluster cluster, ClusterTls tls, String recorder) {
+    private static String configuration(Cluster cluster, ClusterTls tls, String recorderAddress) {
         var members = cluster.members().stream()
-                .map(member -> "'127.0.0.1:" + member.clientEntrance() + "'")
+                .map(member -> "'127.0.0.1:" + member.advertisedClientPort() + "'")
                 .toList();
         var etcdAlerts = ReferencePrograms.path("etcd-alerts", "etcd-alerts.json");
         return """
@@ -303,7 +308,7 @@ class MonitoringInteropTest {
                     static_configs: [{targets: %s}]
                   - job_name: cetera-backup
                     static_configs: [{targets: ['%s']}]
-                """.formatted(ALERTS, etcdAlerts, tls.authority(), tls.certificate(), tls.key(), members, recorder);
+                """.formatted(ALERTS, etcdAlerts, tls.caFile(), tls.certificate(), tls.key(), members, recorderAddress);
     }
 
     /// Returns the queries of the panels, and the selectors of the variables, with all values selected.
@@ -323,12 +328,12 @@ class MonitoringInteropTest {
         }
         for (var variable : dashboard.getAsJsonObject("templating").getAsJsonArray("list")) {
             var query = variable.getAsJsonObject().get("query").getAsString();
-            queries.addAll(groups("label_values\\((.*), \\w+\\)", query));
+            queries.addAll(findGroups("label_values\\((.*), \\w+\\)", query));
         }
         return queries;
     }
 
     private static void awaitResult(Prometheus prometheus, String query) {
-        Await.await(query, Cluster.PATIENCE, () -> !prometheus.query(query).isEmpty());
+        Await.await(query, Cluster.WAIT_TIMEOUT, () -> !prometheus.query(query).isEmpty());
     }
 }

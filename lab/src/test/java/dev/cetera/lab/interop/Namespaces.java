@@ -16,10 +16,10 @@ final class Namespaces implements AutoCloseable {
 
     /// Creates hosts with the numbers from 1 to `hosts`.
     Namespaces(int hosts) throws IOException, InterruptedException {
-        hold();
+        createNamespace();
         ip(BRIDGE, "link add name bridge0 up type bridge");
         for (int host = 1; host <= hosts; host++) {
-            long pid = hold().pid();
+            long pid = createNamespace().pid();
             ip(BRIDGE, "link add name port" + host + " up type veth peer name eth0 netns " + pid);
             ip(host, "address add " + address(host) + "/24 dev eth0");
             ip(host, "link set dev eth0 up");
@@ -28,7 +28,7 @@ final class Namespaces implements AutoCloseable {
         }
     }
 
-    private Process hold() throws IOException {
+    private Process createNamespace() throws IOException {
         var holder = new ProcessBuilder("unshare", "--net", "sh", "-c", "echo ready; read -r _")
                 .redirectErrorStream(true)
                 .start();
@@ -54,11 +54,11 @@ final class Namespaces implements AutoCloseable {
     }
 
     /// Prepares a command that runs on a host, with both outputs merged.
-    ProcessBuilder on(int host, List<String> command) {
-        var all = new ArrayList<>(List.of(
+    ProcessBuilder commandOn(int host, List<String> command) {
+        var fullCommand = new ArrayList<>(List.of(
                 "nsenter", "--net", "--target", String.valueOf(holders.get(host).pid())));
-        all.addAll(command);
-        return new ProcessBuilder(all).redirectErrorStream(true);
+        fullCommand.addAll(command);
+        return new ProcessBuilder(fullCommand).redirectErrorStream(true);
     }
 
     /// Runs a command, and returns its output.
@@ -76,7 +76,7 @@ final class Namespaces implements AutoCloseable {
     }
 
     private void ip(int host, String arguments) throws IOException, InterruptedException {
-        var _ = run(on(host, List.of(("ip " + arguments).split(" "))));
+        var _ = run(commandOn(host, List.of(("ip " + arguments).split(" "))));
     }
 
     @Override

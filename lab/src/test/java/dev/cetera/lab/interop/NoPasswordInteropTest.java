@@ -26,24 +26,24 @@ class NoPasswordInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.4", "3.5", "3.6", "3.7"})
-    void theEmptyPasswordIsRejected(String release) throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "a")).start(Program.etcd(release));
-        var client = Client.builder().endpoints(member.endpoint()).timeout(Cluster.PATIENCE);
+    void userWithoutPasswordCannotLogInWithAnEmptyOne(String release) throws Exception {
+        var member = evidence.closing(Member.create(evidence.directory(), "a")).start(Program.etcd(release));
+        var client = Client.builder().endpoints(member.endpoint()).timeout(Cluster.WAIT_TIMEOUT);
         var auth = evidence.closing(client.connect()).auth();
         auth.addUserWithoutPassword("by-client");
-        var added = new CommandLines(member.endpoint(), evidence.directory())
+        var result = new CommandLines(member.endpoint(), evidence.directory())
                 .ceteractl(Line.of("user add by-ceteractl --no-password"));
-        assertThat(added.code()).as(added.err()).isZero();
+        assertThat(result.code()).as(result.err()).isZero();
         auth.addUser("root", "secret");
         auth.addRole("root");
         auth.grantRole("root", "root");
         auth.enable();
 
-        var raw = AuthGrpc.newBlockingStub(
+        var authStub = AuthGrpc.newBlockingStub(
                 evidence.closing(new RawConnection(member)).channel());
         for (var name : List.of("by-client", "by-ceteractl")) {
             var login = AuthenticateRequest.newBuilder().setName(name).build();
-            assertThatThrownBy(() -> raw.authenticate(login))
+            assertThatThrownBy(() -> authStub.authenticate(login))
                     .hasMessageContaining(release.equals("3.3") ? "invalid user ID or password" : "no password user");
         }
     }

@@ -36,7 +36,7 @@ class OutputReleaseInteropTest {
     private final SoftAssertions softly = new SoftAssertions();
 
     private Member start() throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "a"));
+        var member = evidence.closing(Member.create(evidence.directory(), "a"));
         return member.start(
                 Program.etcd("3.7"), "--unsafe-no-fsync", "--bcrypt-cost=4", "--strict-reconfig-check=false");
     }
@@ -45,19 +45,19 @@ class OutputReleaseInteropTest {
         return ReferencePrograms.path("etcdctl-3.7", name).toString();
     }
 
-    private static String ok(CommandLines lines, String words) {
-        var result = lines.ceteractl(Line.of(words));
-        assertThat(result.code()).as("%s: %s", words, result.err()).isZero();
+    private static String runOk(CommandLines cli, String arguments) {
+        var result = cli.ceteractl(Line.of(arguments));
+        assertThat(result.code()).as("%s: %s", arguments, result.err()).isZero();
         return result.out();
     }
 
-    private void compare(CommandLines lines, String program, String release, Line line) throws Exception {
-        var theirs = lines.process(List.of(program), Map.of(), line);
-        var ours = lines.ceteractl(
-                new Line(line.words().replaceFirst("^\\S+", "$0 --output-release=" + release), line.input()));
-        softly.assertThat(normalized(ours))
-                .as("%s as %s", line.words(), release)
-                .isEqualTo(normalized(theirs));
+    private void compare(CommandLines cli, String program, String release, Line line) throws Exception {
+        var expected = cli.runProcess(List.of(program), Map.of(), line);
+        var actual = cli.ceteractl(
+                new Line(line.args().replaceFirst("^\\S+", "$0 --output-release=" + release), line.input()));
+        softly.assertThat(normalized(actual))
+                .as("%s as %s", line.args(), release)
+                .isEqualTo(normalized(expected));
     }
 
     /// Drops durations and etcdutl's log. Go's protobuf varies the spacing of its text format on purpose.
@@ -70,26 +70,26 @@ class OutputReleaseInteropTest {
 
     @Test
     void commandsPrintWhatEtcdctlPrints() throws Exception {
-        var lines = new CommandLines(start().endpoint(), evidence.directory());
-        var lease = ok(lines, "lease grant 3600").split(" ", -1)[1];
+        var cli = new CommandLines(start().endpoint(), evidence.directory());
+        var lease = runOk(cli, "lease grant 3600").split(" ", -1)[1];
         for (int i = 0; i < 25; i++) {
-            ok(lines, "put k" + i + " v" + i + " --lease=" + lease);
+            runOk(cli, "put k" + i + " v" + i + " --lease=" + lease);
         }
-        ok(lines, "role add root");
-        assertThat(ok(lines, "member add b --learner --peer-urls=http://127.0.0.1:1 --output-release=3.6"))
+        runOk(cli, "role add root");
+        assertThat(runOk(cli, "member add b --learner --peer-urls=http://127.0.0.1:1 --output-release=3.6"))
                 .contains(" added as learner to cluster ");
-        ok(lines, "defrag");
+        runOk(cli, "defrag");
 
         for (var format : FORMATS) {
-            for (var line : Line.all("""
+            for (var line : Line.parseAll("""
                     endpoint status
                     endpoint hashkv
                     endpoint hashkv --rev=5
                     member list""")) {
-                compare(lines, tool("etcdctl"), "3.7", line.in(format));
-                compare(lines, "etcdctl", "3.4", line.in(format));
+                compare(cli, tool("etcdctl"), "3.7", line.withFormat(format));
+                compare(cli, "etcdctl", "3.4", line.withFormat(format));
             }
-            for (var line : Line.all("""
+            for (var line : Line.parseAll("""
                     member list --hex --consistency=s
                     get k --prefix --stream --limit=12
                     get k --prefix --count-only
@@ -98,10 +98,10 @@ class OutputReleaseInteropTest {
                     role get root
                     auth status
                     downgrade validate 3.6""")) {
-                compare(lines, tool("etcdctl"), "3.7", line.in(format));
+                compare(cli, tool("etcdctl"), "3.7", line.withFormat(format));
             }
         }
-        for (var line : Line.all("""
+        for (var line : Line.parseAll("""
                 get k --prefix --stream
                 get k --prefix --stream --sort-by=VALUE
                 get k --prefix --min-mod-rev=5 --max-mod-rev=7
@@ -120,20 +120,20 @@ class OutputReleaseInteropTest {
                 endpoint health
                 endpoint health -w json
                 lock name false""")) {
-            compare(lines, tool("etcdctl"), "3.7", line);
+            compare(cli, tool("etcdctl"), "3.7", line);
         }
-        compare(lines, tool("etcdctl"), "3.7", new Line("txn -w json", "\nget k1\n\n\n"));
-        compare(lines, "etcdctl", "3.4", new Line("txn -w json", "\nget k1\n\n\n"));
-        compare(lines, "etcdctl", "3.4", Line.of("endpoint health"));
-        compare(lines, "etcdctl", "3.4", Line.of("get"));
-        softly.assertThat(lines.ceteractl(Line.of("put k value --max-request-bytes=5"))
+        compare(cli, tool("etcdctl"), "3.7", new Line("txn -w json", "\nget k1\n\n\n"));
+        compare(cli, "etcdctl", "3.4", new Line("txn -w json", "\nget k1\n\n\n"));
+        compare(cli, "etcdctl", "3.4", Line.of("endpoint health"));
+        compare(cli, "etcdctl", "3.4", Line.of("get"));
+        softly.assertThat(cli.ceteractl(Line.of("put k value --max-request-bytes=5"))
                         .err())
                 .contains("larger than max (10 vs. 5)");
-        softly.assertThat(ok(lines, "endpoint status -w json")).doesNotContain("storageVersion", "downgradeInfo");
-        softly.assertThat(ok(lines, "endpoint hashkv -w json")).doesNotContain("hash_revision");
-        softly.assertThat(lines.ceteractl(Line.of("lock name ls /nonexistent")).code())
+        softly.assertThat(runOk(cli, "endpoint status -w json")).doesNotContain("storageVersion", "downgradeInfo");
+        softly.assertThat(runOk(cli, "endpoint hashkv -w json")).doesNotContain("hash_revision");
+        softly.assertThat(cli.ceteractl(Line.of("lock name ls /nonexistent")).code())
                 .isEqualTo(1);
-        softly.assertThat(lines.ceteractl(Line.of("lock --output-release=3.5 name -- ls --nonexistent"))
+        softly.assertThat(cli.ceteractl(Line.of("lock --output-release=3.5 name -- ls --nonexistent"))
                         .code())
                 .isEqualTo(2);
         softly.assertAll();
@@ -142,17 +142,17 @@ class OutputReleaseInteropTest {
     @Test
     void credentialsAndAlarmsAreHandledAsByEtcdctl() throws Exception {
         var member = start();
-        var lines = new CommandLines(member.endpoint(), evidence.directory());
-        ok(lines, "user add root --new-user-password=a:b");
-        ok(lines, "user add team:billing --no-password");
-        ok(lines, "auth enable");
-        var login = " --user=root --password=a:b";
-        assertThat(ok(lines, "user list" + login)).isEqualTo("root\nteam:billing\n");
-        assertThat(lines.ceteractl(Line.of("get k --user=team:billing --password=x"))
+        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        runOk(cli, "user add root --new-user-password=a:b");
+        runOk(cli, "user add team:billing --no-password");
+        runOk(cli, "auth enable");
+        var loginFlags = " --user=root --password=a:b";
+        assertThat(runOk(cli, "user list" + loginFlags)).isEqualTo("root\nteam:billing\n");
+        assertThat(cli.ceteractl(Line.of("get k --user=team:billing --password=x"))
                         .err())
                 .contains("no password user");
-        assertThat(ok(lines, "endpoint status --cluster" + login)).startsWith(member.endpoint());
-        assertThat(lines.ceteractl(Line.of("get k --debug" + login)).err())
+        assertThat(runOk(cli, "endpoint status --cluster" + loginFlags)).startsWith(member.endpoint());
+        assertThat(cli.ceteractl(Line.of("get k --debug" + loginFlags)).err())
                 .contains("ETCDCTL_USER=root")
                 .doesNotContain("a:b");
 
@@ -165,7 +165,7 @@ class OutputReleaseInteropTest {
                     .setPassword("a:b")
                     .build();
             var token = AuthGrpc.newBlockingStub(channel).authenticate(request).getToken();
-            assertThat(ok(lines, "put k v --auth-jwt-token=" + token)).isEqualTo("OK\n");
+            assertThat(runOk(cli, "put k v --auth-jwt-token=" + token)).isEqualTo("OK\n");
         } finally {
             channel.shutdownNow();
         }
@@ -177,88 +177,90 @@ class OutputReleaseInteropTest {
             long id = client.maintenance().status(member.endpoint()).header().memberId();
             client.maintenance().raise(new Maintenance.Alarm(id, Maintenance.AlarmKind.NO_SPACE));
         }
-        compare(lines, tool("etcdctl"), "3.7", Line.of("endpoint health" + login));
-        compare(lines, tool("etcdctl"), "3.7", Line.of("alarm list -w fields --hex" + login));
-        compare(lines, tool("etcdctl"), "3.7", Line.of("auth status" + login));
-        ok(lines, "endpoint health" + login);
+        compare(cli, tool("etcdctl"), "3.7", Line.of("endpoint health" + loginFlags));
+        compare(cli, tool("etcdctl"), "3.7", Line.of("alarm list -w fields --hex" + loginFlags));
+        compare(cli, tool("etcdctl"), "3.7", Line.of("auth status" + loginFlags));
+        runOk(cli, "endpoint health" + loginFlags);
         softly.assertAll();
     }
 
     @Test
     void aMirrorStartsAtARevisionAndSplitsTransactions() throws Exception {
         var source = start();
-        var destination = evidence.closing(Member.in(evidence.directory(), "b"))
+        var destination = evidence.closing(Member.create(evidence.directory(), "b"))
                 .start(Program.etcd("3.7"), "--max-txn-ops=2", "--bcrypt-cost=4");
-        var from = new CommandLines(source.endpoint(), evidence.directory());
-        var to = new CommandLines(destination.endpoint(), evidence.directory());
-        ok(to, "user add root:secret");
-        ok(to, "auth enable");
-        ok(from, "put early 1");
-        assertThat(from.ceteractl(new Line("txn", "\nput a 1\nput b 1\nput c 1\n\n\n"))
+        var sourceCli = new CommandLines(source.endpoint(), evidence.directory());
+        var destinationCli = new CommandLines(destination.endpoint(), evidence.directory());
+        runOk(destinationCli, "user add root:secret");
+        runOk(destinationCli, "auth enable");
+        runOk(sourceCli, "put early 1");
+        assertThat(sourceCli
+                        .ceteractl(new Line("txn", "\nput a 1\nput b 1\nput c 1\n\n\n"))
                         .code())
                 .isZero();
 
         var mirror = Thread.ofPlatform()
                 .daemon()
-                .start(() -> from.ceteractl(Line.of("make-mirror " + destination.endpoint()
+                .start(() -> sourceCli.ceteractl(Line.of("make-mirror " + destination.endpoint()
                         + " --rev=3 --max-txn-ops=2 --dest-user=root --dest-password=secret")));
         try {
             Await.await(
                     "the last key",
                     Duration.ofSeconds(30),
-                    () -> !ok(to, "get c --user=root:secret").isEmpty());
+                    () -> !runOk(destinationCli, "get c --user=root:secret").isEmpty());
         } finally {
             mirror.interrupt();
         }
 
-        assertThat(ok(to, "get a --from-key --user=root:secret")).isEqualTo("a\n1\nb\n1\nc\n1\n");
+        assertThat(runOk(destinationCli, "get a --from-key --user=root:secret")).isEqualTo("a\n1\nb\n1\nc\n1\n");
     }
 
     @Test
     void fileCommandsPrintWhatEtcdutlPrints() throws Exception {
         var member = start();
-        var lines = new CommandLines(member.endpoint(), evidence.directory());
-        for (var words : List.of(
+        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        for (var arguments : List.of(
                 "put a 1", "put a 2", "put b 1", "put gone 1", "del gone", "compaction 4 --physical", "put a 3")) {
-            ok(lines, words);
+            runOk(cli, arguments);
         }
         var file = evidence.directory().resolve("backup.db");
-        assertThat(ok(lines, "snapshot save " + file + " --output-release=3.7")).endsWith("\nServer version 3.7.0\n");
+        assertThat(runOk(cli, "snapshot save " + file + " --output-release=3.7"))
+                .endsWith("\nServer version 3.7.0\n");
         member.terminate();
-        var saved = Files.readAllBytes(file);
+        var savedBytes = Files.readAllBytes(file);
         var database = member.dataDir().resolve("member/snap/db");
-        var offline = new CommandLines("", evidence.directory());
+        var offlineCli = new CommandLines("", evidence.directory());
 
         for (var format : FORMATS) {
             compare(
-                    offline,
+                    offlineCli,
                     tool("etcdutl"),
                     "3.7",
-                    Line.of("snapshot status " + file).in(format));
+                    Line.of("snapshot status " + file).withFormat(format));
             compare(
-                    offline,
+                    offlineCli,
                     tool("etcdutl"),
                     "3.7",
-                    Line.of("hashkv " + database).in(format));
+                    Line.of("hashkv " + database).withFormat(format));
         }
         for (int revision = 3; revision <= 8; revision++) {
-            compare(offline, tool("etcdutl"), "3.7", Line.of("hashkv " + database + " --rev=" + revision));
+            compare(offlineCli, tool("etcdutl"), "3.7", Line.of("hashkv " + database + " --rev=" + revision));
         }
-        softly.assertThat(ok(offline, "hashkv " + file)).isEqualTo(ok(offline, "hashkv " + database));
-        softly.assertThat(file).hasBinaryContent(saved);
+        softly.assertThat(runOk(offlineCli, "hashkv " + file)).isEqualTo(runOk(offlineCli, "hashkv " + database));
+        softly.assertThat(file).hasBinaryContent(savedBytes);
 
         var migrate = "migrate --data-dir=" + member.dataDir() + " --target-version=";
-        for (var refused : List.of("3.4", "3.6.0", "3.8", "3.a")) {
-            compare(offline, tool("etcdutl"), "3.7", Line.of(migrate + refused));
+        for (var invalidVersion : List.of("3.4", "3.6.0", "3.8", "3.a")) {
+            compare(offlineCli, tool("etcdutl"), "3.7", Line.of(migrate + invalidVersion));
         }
         for (var step : List.of("3.6=3.6.0", "3.5=", "3.7=3.7.0", "3.8 --force=3.8.0")) {
             var parts = step.split("=", -1);
-            ok(offline, migrate + parts[0]);
-            var status =
-                    offline.process(List.of(tool("etcdutl")), Map.of(), Line.of("snapshot status -w json " + database));
+            runOk(offlineCli, migrate + parts[0]);
+            var status = offlineCli.runProcess(
+                    List.of(tool("etcdutl")), Map.of(), Line.of("snapshot status -w json " + database));
             softly.assertThat(status.out()).contains("\"version\":\"" + parts[1] + "\"");
         }
-        softly.assertThat(ok(offline, "check v2store --data-dir=" + member.dataDir()))
+        softly.assertThat(runOk(offlineCli, "check v2store --data-dir=" + member.dataDir()))
                 .startsWith("No custom content");
         softly.assertAll();
     }

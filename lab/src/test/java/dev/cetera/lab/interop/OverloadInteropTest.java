@@ -51,7 +51,7 @@ class OverloadInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private final Program program = Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
+    private final Program program = Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
 
     private Cluster start(int size, String... flags) throws Exception {
         return evidence.closing(Cluster.of(evidence.directory(), size))
@@ -65,16 +65,16 @@ class OverloadInteropTest {
     private static Status put(RawConnection connection, ByteString key, ByteString value, long lease) {
         try {
             var request = PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease);
-            var _ = connection.kv(Cluster.PATIENCE).put(request.build());
+            var _ = connection.kv(Cluster.WAIT_TIMEOUT).put(request.build());
             return Status.OK;
-        } catch (StatusRuntimeException refused) {
-            return refused.getStatus();
+        } catch (StatusRuntimeException e) {
+            return e.getStatus();
         }
     }
 
     private static long grant(RawConnection connection) {
         var request = LeaseGrantRequest.newBuilder().setTTL(3600).build();
-        return connection.lease(Cluster.PATIENCE).leaseGrant(request).getID();
+        return connection.lease(Cluster.WAIT_TIMEOUT).leaseGrant(request).getID();
     }
 
     private static long refusals(Member member, String budget) throws Exception {
@@ -92,7 +92,7 @@ class OverloadInteropTest {
     }
 
     @Test
-    void manyLargeRequestsWaitAndStalledOnesGiveWay() throws Exception {
+    void largeRequestsQueueAndStalledRequestsAreEvicted() throws Exception {
         var cluster = start(1);
         var member = cluster.member(0);
         var request = PutRequest.newBuilder().setKey(KEY).setValue(MEGABYTE).build();
@@ -109,8 +109,8 @@ class OverloadInteropTest {
         for (var put : puts) {
             try {
                 var _ = put.get(60, TimeUnit.SECONDS);
-            } catch (ExecutionException refused) {
-                assertThat(Status.fromThrowable(refused).getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
+            } catch (ExecutionException e) {
+                assertThat(Status.fromThrowable(e).getDescription()).isEqualTo(Refusal.TOO_MANY_REQUESTS.text());
             }
         }
 
@@ -124,29 +124,30 @@ class OverloadInteropTest {
             try {
                 assertThat(read.get(60, TimeUnit.SECONDS).getKvs(0).getValue().size())
                         .isEqualTo(MEGABYTE.size());
-            } catch (ExecutionException refused) {
-                assertThat(Status.fromThrowable(refused).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            } catch (ExecutionException e) {
+                assertThat(Status.fromThrowable(e).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
             }
         }
 
         var endpoint = URI.create(member.endpoint());
-        var half = ("POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1400000\r\n\r\n{\"value\":\""
-                        + "A".repeat(700_000))
-                .getBytes(StandardCharsets.US_ASCII);
+        var partialRequest =
+                ("POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1400000\r\n\r\n{\"value\":\""
+                                + "A".repeat(700_000))
+                        .getBytes(StandardCharsets.US_ASCII);
         for (int i = 0; i < 150; i++) {
             evidence.closing(new Socket(endpoint.getHost(), endpoint.getPort()))
                     .getOutputStream()
-                    .write(half);
+                    .write(partialRequest);
         }
         cluster.eventually(
                 "a large put succeeds",
-                () -> put(cluster.direct(member), KEY, MEGABYTE).isOk());
+                () -> put(cluster.connection(member), KEY, MEGABYTE).isOk());
         assertThat(refusals(member, "requests")).isPositive();
         assertThat(member.logFrom(0)).contains("refused a request for lack of memory: requests in progress");
     }
 
     private static ClientCall<WatchRequest, WatchResponse> watch(
-            RawConnection connection, BlockingQueue<WatchResponse> responses, int wanted) {
+            RawConnection connection, BlockingQueue<WatchResponse> responses, int responseCount) {
         var call = connection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
@@ -156,11 +157,11 @@ class OverloadInteropTest {
                     }
                 },
                 new Metadata());
-        call.request(wanted);
+        call.request(responseCount);
         return call;
     }
 
-    private static WatchRequest create(ByteString key, long revision) {
+    private static WatchRequest createRequest(ByteString key, long revision) {
         return WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision))
                 .build();
@@ -170,12 +171,12 @@ class OverloadInteropTest {
     void watchersAndUnreadEventsAreLimited() throws Exception {
         var cluster = start(1);
         var member = cluster.member(0);
-        var connection = cluster.direct(member);
+        var connection = cluster.connection(member);
         var responses = new LinkedBlockingQueue<WatchResponse>();
         var stream = watch(connection, responses, 100);
         var reasons = new ArrayList<String>();
         for (int i = 0; i < 40; i++) {
-            stream.sendMessage(create(ByteString.copyFromUtf8("" + i).concat(MEGABYTE), 0));
+            stream.sendMessage(createRequest(ByteString.copyFromUtf8("" + i).concat(MEGABYTE), 0));
             cluster.eventually("the watch is answered", () -> !responses.isEmpty());
             reasons.add(responses.remove().getCancelReason());
         }
@@ -186,17 +187,17 @@ class OverloadInteropTest {
             cluster.eventually(
                     "a put succeeds", () -> put(connection, KEY, MEGABYTE).isOk());
         }
-        var deaf = evidence.closing(new RawConnection(member));
+        var unreadConnection = evidence.closing(new RawConnection(member));
         for (int i = 0; i < 150; i++) {
-            watch(deaf, new LinkedBlockingQueue<>(), 1).sendMessage(create(KEY, 1));
+            watch(unreadConnection, new LinkedBlockingQueue<>(), 1).sendMessage(createRequest(KEY, 1));
         }
         cluster.eventually("streams are reset", () -> refusals(member, "events") > 0);
-        deaf.close();
+        unreadConnection.close();
         // Until then the events hold the pool, and a new watcher would be refused.
         cluster.eventually("the unread events are released", () -> budgetMetric(member, "used_bytes", "events") == 0);
-        stream.sendMessage(create(KEY, 25));
+        stream.sendMessage(createRequest(KEY, 25));
         cluster.eventually(
-                "a watcher catches up", () -> responses.stream().anyMatch(each -> each.getEventsCount() > 0));
+                "a watcher catches up", () -> responses.stream().anyMatch(response -> response.getEventsCount() > 0));
     }
 
     @Test
@@ -204,18 +205,18 @@ class OverloadInteropTest {
         // A short log keeps the leader from sending entries from its WAL.
         var cluster = start(3, "--snapshot-catchup-entries=10");
         var leader = cluster.leader();
-        var writer = cluster.direct(cluster.others(leader).getFirst());
+        var writer = cluster.connection(cluster.others(leader).getFirst());
         var lagging = cluster.others(leader).getLast();
-        var large = ByteString.copyFromUtf8("large/");
+        var prefix = ByteString.copyFromUtf8("large/");
         var keys = new ArrayList<ByteString>();
         long lease = grant(writer);
         for (int i = 0; i < 40; i++) {
-            var key = large.concat(ByteString.copyFromUtf8("" + i)).concat(MEGABYTE);
+            var key = prefix.concat(ByteString.copyFromUtf8("" + i)).concat(MEGABYTE);
             cluster.eventually(
                     "a key is attached", () -> put(writer, key, KEY, lease).isOk());
             keys.add(key);
         }
-        var _ = cluster.awaitSame();
+        var _ = cluster.awaitConvergence();
 
         lagging.kill();
         // More than the leader's log holds.
@@ -223,23 +224,24 @@ class OverloadInteropTest {
             var key = ByteString.copyFromUtf8("plain/" + i).concat(MEGABYTE);
             cluster.eventually("a key is written", () -> put(writer, key, KEY).isOk());
         }
-        long logged = lagging.logLength();
+        long logOffset = lagging.logLength();
         lagging.start(program);
-        var _ = cluster.awaitSame();
-        assertThat(lagging.logFrom(logged)).contains("finished applying incoming snapshot");
+        var _ = cluster.awaitConvergence();
+        assertThat(lagging.logFrom(logOffset)).contains("finished applying incoming snapshot");
 
-        var kv = cluster.direct(lagging).kv(Cluster.PATIENCE);
-        var last = RangeRequest.newBuilder().setKey(keys.getLast()).build();
-        assertThat(kv.range(last).getCount()).isOne();
-        var revoked = cluster.direct(lagging)
-                .lease(Cluster.PATIENCE)
+        var kv = cluster.connection(lagging).kv(Cluster.WAIT_TIMEOUT);
+        var lastKeyRequest = RangeRequest.newBuilder().setKey(keys.getLast()).build();
+        assertThat(kv.range(lastKeyRequest).getCount()).isOne();
+        var revokeResponse = cluster.connection(lagging)
+                .lease(Cluster.WAIT_TIMEOUT)
                 .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
-        assertThat(kv.range(last).getCount()).isZero();
-        var _ = cluster.awaitSame();
+        assertThat(kv.range(lastKeyRequest).getCount()).isZero();
+        var _ = cluster.awaitConvergence();
         var compaction = CompactionRequest.newBuilder()
-                .setRevision(revoked.getHeader().getRevision())
+                .setRevision(revokeResponse.getHeader().getRevision())
                 .build();
-        assertThat(writer.kv(Cluster.PATIENCE).compact(compaction).hasHeader()).isTrue();
+        assertThat(writer.kv(Cluster.WAIT_TIMEOUT).compact(compaction).hasHeader())
+                .isTrue();
         assertThat(cluster.running()).hasSize(3);
     }
 }

@@ -7,9 +7,9 @@ import dev.cetera.embed.Cetera;
 import dev.cetera.lab.cluster.Ports;
 import dev.cetera.lab.interop.CommandLines.Line;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Signed;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
+import dev.cetera.tls.TestCa.SignedCertificate;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,20 +18,20 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// From 3.4 on, `--peer-trusted-ca-file` alone makes peers verify each other as clients.
 class PeerCertificateUpgradeTest {
-    private static final Wish FIT = Wish.of("member", "IP:127.0.0.1");
+    private static final CertificateSpec VALID_CERTIFICATE = CertificateSpec.of("member", "IP:127.0.0.1");
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
     void theUpgradeIsRefusedUntilEveryPeerCertificateIsValidForClients() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "ca");
+        var ca = new TestCa(evidence.directory(), "ca");
         var urls = List.of("https://127.0.0.1:" + freePort(), "https://127.0.0.1:" + freePort());
-        var certificates = new ArrayList<Signed>();
+        var certificates = new ArrayList<SignedCertificate>();
         var members = new ArrayList<Cetera>();
         for (int i = 0; i < urls.size(); i++) {
-            var signed = authority.sign("m" + i, FIT.forServersAlone());
-            certificates.add(signed);
+            var memberCertificate = ca.sign("m" + i, VALID_CERTIFICATE.serverAuthOnly());
+            certificates.add(memberCertificate);
             var clientUrl = "http://127.0.0.1:" + freePort();
             var config = Config.ofFlags(
                     "--name=m" + i,
@@ -41,10 +41,11 @@ class PeerCertificateUpgradeTest {
                     "--initial-advertise-peer-urls=" + urls.get(i),
                     "--listen-client-urls=" + clientUrl,
                     "--advertise-client-urls=" + clientUrl,
-                    "--peer-cert-file=" + signed.certificate(),
-                    "--peer-key-file=" + signed.key(),
-                    "--peer-trusted-ca-file=" + authority.file());
-            members.add(evidence.closing(Cetera.start(config, why -> System.err.println("a member stopped: " + why))));
+                    "--peer-cert-file=" + memberCertificate.certificate(),
+                    "--peer-key-file=" + memberCertificate.key(),
+                    "--peer-trusted-ca-file=" + ca.file());
+            members.add(
+                    evidence.closing(Cetera.start(config, cause -> System.err.println("a member stopped: " + cause))));
         }
         for (var member : members) {
             member.awaitServing(60_000);
@@ -56,21 +57,21 @@ class PeerCertificateUpgradeTest {
         var upgrade = Line.of("--command-timeout=30s --dial-timeout=30s cluster upgrade 3.4");
 
         for (int i = 0; i < members.size(); i++) {
-            var refused = commands.ceteractl(upgrade);
-            assertThat(refused.code()).as("%s", refused).isOne();
-            assertThat(refused.err())
+            var result = commands.ceteractl(upgrade);
+            assertThat(result.code()).as("%s", result).isOne();
+            assertThat(result.err())
                     .contains("nothing was changed")
                     .contains("member m" + i + " (" + certificates.get(i).certificate()
                             + ": x509: certificate specifies an incompatible key usage)");
-            authority.sign("m" + i, FIT);
+            ca.sign("m" + i, VALID_CERTIFICATE);
         }
 
         assertThat(commands.ceteractl(upgrade).out()).endsWith("The cluster presents release 3.4.\n");
     }
 
     private static int freePort() throws IOException {
-        try (var free = Ports.hold()) {
-            return free.getLocalPort();
+        try (var socket = Ports.reserve()) {
+            return socket.getLocalPort();
         }
     }
 }

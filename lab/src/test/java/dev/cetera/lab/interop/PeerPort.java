@@ -18,10 +18,10 @@ import java.util.Map;
 
 /// A client of one member's peer port that poses as another member or as an unknown peer. Immutable.
 final class PeerPort {
-    private static final Duration CALL = Duration.ofSeconds(10);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
     /// What [#post] and [#get] return if the connection closes without a response.
-    static final String NO_ANSWER = "no response";
+    static final String NO_RESPONSE = "no response";
 
     private final Member member;
     private final Map<String, String> headers;
@@ -32,28 +32,28 @@ final class PeerPort {
     }
 
     /// Returns a client of the first member's peer port that poses as the second member.
-    static PeerPort of(Cluster cluster, Member member, Member from) {
+    static PeerPort of(Cluster cluster, Member member, Member sender) {
         var header = cluster.status(member).getHeader();
         return new PeerPort(
                 member,
                 Map.of(
                         "X-Etcd-Cluster-ID", Long.toHexString(header.getClusterId()),
-                        "X-Server-From", Long.toHexString(cluster.idOf(from, member)),
+                        "X-Server-From", Long.toHexString(cluster.idOf(sender, member)),
                         "X-Raft-To", Long.toHexString(header.getMemberId()),
                         "X-Server-Version", "3.3.27",
                         "X-Min-Cluster-Version", "3.0.0",
-                        "X-PeerURLs", from.peerUrl()));
+                        "X-PeerURLs", sender.peerUrl()));
     }
 
-    PeerPort with(String header, String value) {
-        var changed = new HashMap<>(headers);
-        changed.put(header, value);
-        return new PeerPort(member, Map.copyOf(changed));
+    PeerPort withHeader(String header, String value) {
+        var newHeaders = new HashMap<>(headers);
+        newHeaders.put(header, value);
+        return new PeerPort(member, Map.copyOf(newHeaders));
     }
 
-    /// Returns the status and body of the response, or [#NO_ANSWER], as in "412 cluster ID mismatch".
+    /// Returns the status and body of the response, or [#NO_RESPONSE], as in "412 cluster ID mismatch".
     String post(String path, byte[] body) throws InterruptedException {
-        return answer(request(path).POST(HttpRequest.BodyPublishers.ofByteArray(body)));
+        return send(request(path).POST(HttpRequest.BodyPublishers.ofByteArray(body)));
     }
 
     String post(RaftMessage message) throws InterruptedException {
@@ -61,17 +61,17 @@ final class PeerPort {
     }
 
     String get(String path) throws InterruptedException {
-        return answer(request(path).GET());
+        return send(request(path).GET());
     }
 
-    private static String answer(HttpRequest.Builder request) throws InterruptedException {
+    private static String send(HttpRequest.Builder request) throws InterruptedException {
         try (HttpClient http = client()) {
-            var response = http.send(request.timeout(CALL).build(), HttpResponse.BodyHandlers.ofString());
+            var response = http.send(request.timeout(CALL_TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
             return (response.statusCode() + " " + response.body()).strip();
         } catch (HttpTimeoutException e) {
-            throw new AssertionError("neither a response nor a closed connection within " + CALL, e);
+            throw new AssertionError("neither a response nor a closed connection within " + CALL_TIMEOUT, e);
         } catch (IOException e) {
-            return NO_ANSWER;
+            return NO_RESPONSE;
         }
     }
 
@@ -79,7 +79,7 @@ final class PeerPort {
     private static HttpClient client() {
         return HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(CALL)
+                .connectTimeout(CALL_TIMEOUT)
                 .build();
     }
 

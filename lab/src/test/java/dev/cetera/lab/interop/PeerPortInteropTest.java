@@ -44,14 +44,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @ExtendWith(SoftAssertionsExtension.class)
 @Tag("interop")
 class PeerPortInteropTest {
-    private static final Duration CALL = Duration.ofSeconds(10);
-    private static final int AGAIN = 30;
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+    private static final int REPETITIONS = 30;
 
     /// The log lines allowed for one kind of error, however often it occurs: one for each of two listeners.
-    private static final int SAID_ONCE = 2;
+    private static final int MAX_LOG_LINES = 2;
 
-    private static final String TURNED_DOWN = "4\\d\\d .*|500 .*|" + PeerPort.NO_ANSWER;
-    private static final String STRANGER = "deadbeef00000001";
+    private static final String REJECTED = "4\\d\\d .*|500 .*|" + PeerPort.NO_RESPONSE;
+    private static final String UNKNOWN_MEMBER_ID = "deadbeef00000001";
 
     @RegisterExtension
     static final Evidence EVIDENCE = new Evidence();
@@ -63,10 +63,10 @@ class PeerPortInteropTest {
 
     private Member leader;
     private Member target;
-    private Member other;
-    private State before;
+    private Member otherFollower;
+    private State expectedState;
     /// Where the log of `target` ended before the test.
-    private long logged;
+    private long logOffset;
 
     /// What must not change.
     private record State(long term, long leader, Set<Object> members, StateDigest contents) {}
@@ -80,32 +80,32 @@ class PeerPortInteropTest {
     }
 
     @BeforeEach
-    void lookAround() throws Exception {
+    void recordInitialState() throws Exception {
         for (Member member : cluster.members()) {
             // Restart a member that died, so that only the test that stopped it fails.
-            if (!member.alive()) {
+            if (!member.isAlive()) {
                 member.start(member.program());
             }
         }
         leader = cluster.leader();
         target = cluster.others(leader).getFirst();
-        other = cluster.others(leader).getLast();
+        otherFollower = cluster.others(leader).getLast();
         put(leader, 50);
-        before = state();
-        logged = target.logLength();
+        expectedState = state();
+        logOffset = target.logLength();
     }
 
     private State state() {
         StatusResponse status = cluster.status(target);
-        var members = new HashSet<Object>(cluster.direct(target)
-                .cluster(CALL)
+        var members = new HashSet<Object>(cluster.connection(target)
+                .cluster(CALL_TIMEOUT)
                 .memberList(MemberListRequest.getDefaultInstance())
                 .getMembersList());
-        return new State(status.getRaftTerm(), status.getLeader(), members, cluster.awaitSame());
+        return new State(status.getRaftTerm(), status.getLeader(), members, cluster.awaitConvergence());
     }
 
-    private void put(Member through, int count) throws InterruptedException {
-        cluster.direct(through)
+    private void put(Member member, int count) throws InterruptedException {
+        cluster.connection(member)
                 .putAll(
                         count,
                         i -> PutRequest.newBuilder()
@@ -115,79 +115,82 @@ class PeerPortInteropTest {
     }
 
     @AfterEach
-    void nothingHasChanged() throws Exception {
+    void assertStateUnchanged() throws Exception {
         for (Member member : cluster.members()) {
-            assertThat(member.alive())
+            assertThat(member.isAlive())
                     .as(member.name() + " runs\n" + member.logTail())
                     .isTrue();
         }
-        assertThat(state()).isEqualTo(before);
+        assertThat(state()).isEqualTo(expectedState);
         put(target, 10);
-        cluster.awaitSame();
+        cluster.awaitConvergence();
     }
 
     @Test
-    void strangersAreTurnedAway() throws Exception {
-        PeerPort port = PeerPort.of(cluster, target, other);
-        String from = "/raft/stream/message/";
-        String own = from + Long.toHexString(cluster.idOf(other, target));
+    void wrongClusterVersionOrSenderIsRejectedAndLoggedOnce() throws Exception {
+        PeerPort port = PeerPort.of(cluster, target, otherFollower);
+        String streamPrefix = "/raft/stream/message/";
+        String streamPath = streamPrefix + Long.toHexString(cluster.idOf(otherFollower, target));
         byte[] message = heartbeat(1).bytes();
         for (String path : List.of("/raft", "/raft/snapshot")) {
-            refused(
+            assertRejected(
                     "412 cluster ID mismatch",
-                    port.with("X-Etcd-Cluster-ID", "abc").post(path, message));
-            refused(
+                    port.withHeader("X-Etcd-Cluster-ID", "abc").post(path, message));
+            assertRejected(
                     "412 incompatible version",
-                    port.with("X-Server-Version", "2.3.0").post(path, message));
-            refused(
+                    port.withHeader("X-Server-Version", "2.3.0").post(path, message));
+            assertRejected(
                     "412 incompatible version",
-                    port.with("X-Min-Cluster-Version", "9.0.0").post(path, message));
-            refused("405 Method Not Allowed", port.get(path));
+                    port.withHeader("X-Min-Cluster-Version", "9.0.0").post(path, message));
+            assertRejected("405 Method Not Allowed", port.get(path));
         }
-        refused("412 cluster ID mismatch", port.with("X-Etcd-Cluster-ID", "abc").get(own));
-        refused(
+        assertRejected(
+                "412 cluster ID mismatch",
+                port.withHeader("X-Etcd-Cluster-ID", "abc").get(streamPath));
+        assertRejected(
                 "412 incompatible version",
-                port.with("X-Server-Version", "2.3.0").get(own));
-        refused("412 to field mismatch", port.with("X-Raft-To", "abc").get(own));
-        refused("404 invalid from", port.get(from + "xyz"));
-        refused("404 error sender not found", port.get(from + STRANGER));
-        refused("404 invalid path", port.get("/raft/stream/msgappv2/" + STRANGER));
-        refused("405 Method Not Allowed", port.post(own, message));
-        refused("404 404 page not found", port.get("/raft/xyz"));
-        for (int i = 0; i < AGAIN; i++) {
-            refused(
+                port.withHeader("X-Server-Version", "2.3.0").get(streamPath));
+        assertRejected(
+                "412 to field mismatch", port.withHeader("X-Raft-To", "abc").get(streamPath));
+        assertRejected("404 invalid from", port.get(streamPrefix + "xyz"));
+        assertRejected("404 error sender not found", port.get(streamPrefix + UNKNOWN_MEMBER_ID));
+        assertRejected("404 invalid path", port.get("/raft/stream/msgappv2/" + UNKNOWN_MEMBER_ID));
+        assertRejected("405 Method Not Allowed", port.post(streamPath, message));
+        assertRejected("404 404 page not found", port.get("/raft/xyz"));
+        for (int i = 0; i < REPETITIONS; i++) {
+            assertRejected(
                     "412 cluster ID mismatch",
-                    port.with("X-Etcd-Cluster-ID", "abc").post("/raft", message));
-            refused("404 error sender not found", port.get(from + STRANGER));
+                    port.withHeader("X-Etcd-Cluster-ID", "abc").post("/raft", message));
+            assertRejected("404 error sender not found", port.get(streamPrefix + UNKNOWN_MEMBER_ID));
         }
-        assertSaidOnce("cluster ID mismatch");
-        assertSaidOnce(STRANGER);
+        assertLoggedOnce("cluster ID mismatch");
+        assertLoggedOnce(UNKNOWN_MEMBER_ID);
     }
 
-    private void refused(String expected, String answer) {
-        softly.assertThat(answer).isEqualTo(expected);
+    private void assertRejected(String expected, String response) {
+        softly.assertThat(response).isEqualTo(expected);
     }
 
-    private void assertSaidOnce(String text) throws IOException {
-        softly.assertThat(target.logFrom(logged).lines().filter(line -> line.contains(text)))
+    private void assertLoggedOnce(String text) throws IOException {
+        softly.assertThat(target.logFrom(logOffset).lines().filter(line -> line.contains(text)))
                 .as("lines with \"" + text + "\"")
-                .hasSizeLessThanOrEqualTo(SAID_ONCE);
+                .hasSizeLessThanOrEqualTo(MAX_LOG_LINES);
     }
 
     @Test
-    void garbageIsNoMessage() throws Exception {
-        PeerPort port = PeerPort.of(cluster, target, other);
+    void malformedPeerMessagesAreRejected() throws Exception {
+        PeerPort port = PeerPort.of(cluster, target, otherFollower);
         var random = new Random(7);
-        refused("400 error unmarshaling raft message", port.post("/raft", new byte[] {10, 50, 1}));
-        byte[] whole = heartbeat(1).bytes();
-        for (int i = 0; i < AGAIN; i++) {
+        assertRejected("400 error unmarshaling raft message", port.post("/raft", new byte[] {10, 50, 1}));
+        byte[] validMessage = heartbeat(1).bytes();
+        for (int i = 0; i < REPETITIONS; i++) {
             byte[] noise = new byte[1 + random.nextInt(2000)];
             random.nextBytes(noise);
             noise[0] = (byte) 0x0f; // no field ends like this: none of the noise is a message by chance
-            softly.assertThat(port.post("/raft", noise)).matches(TURNED_DOWN);
-            softly.assertThat(port.post("/raft/snapshot", noise)).matches(TURNED_DOWN);
-            softly.assertThat(port.post("/raft", Arrays.copyOf(whole, whole.length - 1)))
-                    .matches(TURNED_DOWN);
+            softly.assertThat(port.post("/raft", noise)).matches(REJECTED);
+            softly.assertThat(port.post("/raft/snapshot", noise)).matches(REJECTED);
+            softly.assertThat(port.post("/raft", Arrays.copyOf(validMessage, validMessage.length - 1)))
+                    .matches(REJECTED);
             sendRaw(port, noise);
         }
         for (String text : List.of(
@@ -205,7 +208,7 @@ class PeerPortInteropTest {
     /// Sends the bytes and waits until the connection closes, with or without a response.
     private static void sendRaw(PeerPort port, byte[] bytes) throws IOException {
         try (Socket socket = port.connect()) {
-            socket.setSoTimeout((int) CALL.toMillis());
+            socket.setSoTimeout((int) CALL_TIMEOUT.toMillis());
             OutputStream out = socket.getOutputStream();
             out.write(bytes);
             out.flush();
@@ -217,22 +220,22 @@ class PeerPortInteropTest {
         }
     }
 
-    /// From `other` to `target`, at index 0.
+    /// From `otherFollower` to `target`, at index 0.
     private RaftMessage heartbeat(long term) {
         return message(RaftMessage.HEARTBEAT, term);
     }
 
     private RaftMessage message(int type, long term) {
-        return RaftMessage.of(type, cluster.idOf(target, leader), cluster.idOf(other, leader), term);
+        return RaftMessage.of(type, cluster.idOf(target, leader), cluster.idOf(otherFollower, leader), term);
     }
 
     /// The messages are well-formed and come from a member, but must be ignored.
     @Test
-    void messagesOutOfPlaceChangeNothing() throws Exception {
-        PeerPort port = PeerPort.of(cluster, target, other);
-        long term = before.term();
+    void localStaleAndUnsolicitedRaftMessagesAreIgnored() throws Exception {
+        PeerPort port = PeerPort.of(cluster, target, otherFollower);
+        long term = expectedState.term();
         var noise = ByteString.copyFromUtf8("no request of any version");
-        var sent = new ArrayList<RaftMessage>();
+        var messages = new ArrayList<RaftMessage>();
         for (int type : List.of(
                 RaftMessage.HUP,
                 RaftMessage.BEAT,
@@ -241,45 +244,50 @@ class PeerPortInteropTest {
                 RaftMessage.CHECK_QUORUM,
                 42,
                 -1)) {
-            sent.add(message(type, 0));
-            sent.add(message(type, term));
+            messages.add(message(type, 0));
+            messages.add(message(type, term));
         }
         // Messages with an earlier term or without one: a leader's messages are valid only in its term.
-        for (long old : new long[] {0, 1}) {
-            sent.add(message(RaftMessage.APP, old).at(1, 3, 1L << 40).withEntry(RaftMessage.entry(0, 1, 4, noise)));
-            sent.add(message(RaftMessage.HEARTBEAT, old).at(0, 0, 1L << 40));
-            sent.add(message(RaftMessage.TIMEOUT_NOW, old));
-            sent.add(message(RaftMessage.READ_INDEX_RESP, old));
-            sent.add(message(RaftMessage.APP_RESP, old).at(0, 1L << 40, 0));
+        for (long staleTerm : new long[] {0, 1}) {
+            messages.add(message(RaftMessage.APP, staleTerm)
+                    .withPosition(1, 3, 1L << 40)
+                    .withEntry(RaftMessage.entry(0, 1, 4, noise)));
+            messages.add(message(RaftMessage.HEARTBEAT, staleTerm).withPosition(0, 0, 1L << 40));
+            messages.add(message(RaftMessage.TIMEOUT_NOW, staleTerm));
+            messages.add(message(RaftMessage.READ_INDEX_RESP, staleTerm));
+            messages.add(message(RaftMessage.APP_RESP, staleTerm).withPosition(0, 1L << 40, 0));
         }
         // Unsolicited responses, and one from a non-member.
-        sent.add(message(RaftMessage.APP_RESP, term).at(0, 1L << 40, 0));
-        sent.add(message(RaftMessage.HEARTBEAT_RESP, term).at(0, 1L << 40, 0));
-        sent.add(RaftMessage.of(
-                RaftMessage.APP_RESP, cluster.idOf(target, leader), Long.parseUnsignedLong(STRANGER, 16), term));
-        for (RaftMessage message : sent) {
+        messages.add(message(RaftMessage.APP_RESP, term).withPosition(0, 1L << 40, 0));
+        messages.add(message(RaftMessage.HEARTBEAT_RESP, term).withPosition(0, 1L << 40, 0));
+        messages.add(RaftMessage.of(
+                RaftMessage.APP_RESP,
+                cluster.idOf(target, leader),
+                Long.parseUnsignedLong(UNKNOWN_MEMBER_ID, 16),
+                term));
+        for (RaftMessage message : messages) {
             for (int i = 0; i < 3; i++) {
-                softly.assertThat(port.post(message)).as(message.toString()).matches("204|" + TURNED_DOWN);
+                softly.assertThat(port.post(message)).as(message.toString()).matches("204|" + REJECTED);
             }
         }
     }
 
     /// Replays a captured heartbeat after its sender has lost the leadership.
     @Test
-    void messagesOfAnEarlierLeaderAreStale() throws Exception {
-        PeerPort listening = PeerPort.of(cluster, leader, target);
+    void replayedHeartbeatOfAFormerLeaderIsIgnored() throws Exception {
+        PeerPort leaderPort = PeerPort.of(cluster, leader, target);
         byte[] heartbeat;
-        target.freeze();
+        target.suspend();
         try {
-            heartbeat = listening.capture(RaftMessage.HEARTBEAT);
+            heartbeat = leaderPort.capture(RaftMessage.HEARTBEAT);
         } finally {
-            target.thaw();
+            target.resume();
         }
-        cluster.moveLeader(other);
-        put(other, 50);
-        before = state();
+        cluster.moveLeader(otherFollower);
+        put(otherFollower, 50);
+        expectedState = state();
         PeerPort port = PeerPort.of(cluster, target, leader);
-        for (int i = 0; i < AGAIN; i++) {
+        for (int i = 0; i < REPETITIONS; i++) {
             softly.assertThat(port.post("/raft", heartbeat)).startsWith("204");
         }
     }
@@ -287,7 +295,7 @@ class PeerPortInteropTest {
     /// Snapshots at a past and at a future index, whose database is random, empty or
     /// truncated. None leaves a file on disk.
     @Test
-    void snapshotsThatAreNoneAreRefused() throws Exception {
+    void invalidSnapshotsAreRejectedAndLeaveNoFiles() throws Exception {
         PeerPort port = PeerPort.of(cluster, target, leader);
         long to = cluster.idOf(target, leader);
         long from = cluster.idOf(leader, target);
@@ -295,16 +303,18 @@ class PeerPortInteropTest {
         byte[] noise = new byte[32 * 1024];
         new Random(5).nextBytes(noise);
         for (long index : new long[] {2, 1_000_000}) {
-            RaftMessage message = RaftMessage.of(RaftMessage.SNAP, to, from, before.term())
-                    .withSnapshot(snapshot(index, before.term()));
+            RaftMessage message = RaftMessage.of(RaftMessage.SNAP, to, from, expectedState.term())
+                    .withSnapshot(snapshot(index, expectedState.term()));
             for (byte[] db : List.of(noise, new byte[0], Arrays.copyOf(file, file.length / 2 + 7))) {
                 softly.assertThat(port.post("/raft/snapshot", framed(message, db)))
                         .as("index " + index + ", " + db.length + " bytes")
-                        .matches(TURNED_DOWN);
+                        .matches(REJECTED);
             }
         }
-        refused("400 wrong raft message type", port.post("/raft/snapshot", framed(heartbeat(before.term()), file)));
-        assertNothingIsLeftOf();
+        assertRejected(
+                "400 wrong raft message type",
+                port.post("/raft/snapshot", framed(heartbeat(expectedState.term()), file)));
+        assertNoSnapshotFilesRemain();
     }
 
     private static ByteString snapshot(long index, long term) {
@@ -319,7 +329,7 @@ class PeerPortInteropTest {
                 .toByteArray();
     }
 
-    private void assertNothingIsLeftOf() throws IOException {
+    private void assertNoSnapshotFilesRemain() throws IOException {
         try (var files = Files.list(target.dataDir().resolve("member/snap"))) {
             softly.assertThat(files.map(Path::getFileName).map(Path::toString)).containsExactly("db");
         }
@@ -328,9 +338,9 @@ class PeerPortInteropTest {
     /// Connections that send nothing, or stall within a request. That they time out is covered by the
     /// server's own tests.
     @Test
-    void halfOpenConnectionsHoldNobodyUp() throws Exception {
-        PeerPort port = PeerPort.of(cluster, target, other);
-        List<String> beginnings = List.of(
+    void stalledPeerConnectionsDoNotBlockWrites() throws Exception {
+        PeerPort port = PeerPort.of(cluster, target, otherFollower);
+        List<String> partialRequests = List.of(
                 "",
                 "GE",
                 "POST /raft HTTP/1.1\r\nHo",
@@ -342,11 +352,11 @@ class PeerPortInteropTest {
                 Socket socket = port.connect();
                 sockets.add(socket);
                 socket.getOutputStream()
-                        .write(beginnings.get(i % beginnings.size()).getBytes(StandardCharsets.US_ASCII));
+                        .write(partialRequests.get(i % partialRequests.size()).getBytes(StandardCharsets.US_ASCII));
             }
             put(target, 50);
             put(leader, 50);
-            before = state();
+            expectedState = state();
         } finally {
             for (Socket socket : sockets) {
                 socket.close();
@@ -357,30 +367,30 @@ class PeerPortInteropTest {
     /// A copy of a member's data directory starts on other ports with the same member ID. The original
     /// member is unaffected, and no acknowledged write is lost.
     @Test
-    void aSecondMemberWithTheSameIdentityDoesNoHarm() throws Exception {
+    void cloneWithTheSameMemberIdDoesNotDisruptTheCluster() throws Exception {
         target.terminate();
         copy(target.dataDir(), EVIDENCE.directory().resolve("copy.etcd"));
         target.start(target.program());
-        try (Member copy = Member.in(EVIDENCE.directory(), "copy")) {
+        try (Member copy = Member.create(EVIDENCE.directory(), "copy")) {
             // With the cluster's timeouts: shorter ones would have it campaign again and again.
             copy.launch(
                     target.program(), "--name=" + target.name(), "--election-timeout=5000", "--heartbeat-interval=500");
             Await.await(
                     "the peers connect to the copy",
-                    CALL.multipliedBy(3),
+                    CALL_TIMEOUT.multipliedBy(3),
                     () -> copy.logFrom(0).contains("became active"));
             put(leader, 200);
-            put(other, 200);
-            before = state();
+            put(otherFollower, 200);
+            expectedState = state();
         }
         put(leader, 200);
-        cluster.awaitSame();
-        before = state();
+        cluster.awaitConvergence();
+        expectedState = state();
     }
 
     private static void copy(Path from, Path to) throws IOException {
-        try (var all = Files.walk(from)) {
-            for (Path source : all.toList()) {
+        try (var paths = Files.walk(from)) {
+            for (Path source : paths.toList()) {
                 Files.copy(source, to.resolve(from.relativize(source).toString()));
             }
         }

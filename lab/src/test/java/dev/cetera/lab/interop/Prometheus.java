@@ -25,8 +25,8 @@ final class Prometheus implements AutoCloseable {
 
     /// Starts the server, and returns before it responds.
     Prometheus(Path directory, String configuration) throws IOException {
-        try (var free = Ports.hold()) {
-            address = "127.0.0.1:" + free.getLocalPort();
+        try (var freePort = Ports.reserve()) {
+            address = "127.0.0.1:" + freePort.getLocalPort();
         }
         process = new ProcessBuilder(
                         ReferencePrograms.path("prometheus", "prometheus").toString(),

@@ -39,7 +39,7 @@ record RaftMessage(
         return new RaftMessage(type, to, from, term, 0, 0, ByteString.EMPTY, 0, ByteString.EMPTY);
     }
 
-    RaftMessage at(long newLogTerm, long newIndex, long newCommit) {
+    RaftMessage withPosition(long newLogTerm, long newIndex, long newCommit) {
         return new RaftMessage(type, to, from, term, newLogTerm, newIndex, entry, newCommit, snapshot);
     }
 
@@ -53,7 +53,7 @@ record RaftMessage(
 
     /// An entry of the given term and index.
     static ByteString entry(int type, long term, long index, ByteString data) {
-        return written(out -> {
+        return encode(out -> {
             out.writeInt32(1, type);
             out.writeUInt64(2, term);
             out.writeUInt64(3, index);
@@ -63,19 +63,19 @@ record RaftMessage(
 
     /// A snapshot of the given index and term, without members.
     static ByteString snapshot(ByteString data, long index, long term) {
-        ByteString metadata = written(out -> {
+        ByteString metadata = encode(out -> {
             out.writeBytes(1, ByteString.EMPTY);
             out.writeUInt64(2, index);
             out.writeUInt64(3, term);
         });
-        return written(out -> {
+        return encode(out -> {
             out.writeBytes(1, data);
             out.writeBytes(2, metadata);
         });
     }
 
     byte[] bytes() {
-        return written(out -> {
+        return encode(out -> {
                     out.writeInt32(1, type);
                     out.writeUInt64(2, to);
                     out.writeUInt64(3, from);
@@ -97,15 +97,15 @@ record RaftMessage(
     private static final ByteString EMPTY_SNAPSHOT =
             ByteString.copyFrom(new byte[] {0x12, 0x06, 0x0a, 0x00, 0x10, 0x00, 0x18, 0x00});
 
-    private interface Content {
+    private interface FieldWriter {
         void writeTo(CodedOutputStream out) throws IOException;
     }
 
-    private static ByteString written(Content content) {
+    private static ByteString encode(FieldWriter writer) {
         var bytes = new ByteArrayOutputStream();
         var out = CodedOutputStream.newInstance(bytes);
         try {
-            content.writeTo(out);
+            writer.writeTo(out);
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -16,7 +16,7 @@ final class RefusingRelay implements AutoCloseable {
 
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     private final URI store;
-    private volatile Predicate<String> refused = _ -> false;
+    private volatile Predicate<String> shouldRefuse = _ -> false;
 
     RefusingRelay(String storeUrl) throws IOException {
         store = URI.create(storeUrl);
@@ -28,8 +28,8 @@ final class RefusingRelay implements AutoCloseable {
     }
 
     /// Selects the uploads to refuse, by their request line.
-    void refuse(Predicate<String> uploads) {
-        refused = uploads;
+    void refuse(Predicate<String> predicate) {
+        shouldRefuse = predicate;
     }
 
     private void accept() {
@@ -52,7 +52,7 @@ final class RefusingRelay implements AutoCloseable {
             var in = client.getInputStream();
             for (int count = in.read(buffer); count > 0; count = in.read(buffer)) {
                 var line = new String(buffer, 0, count, ISO_8859_1).split("\r", 2)[0];
-                if (line.startsWith("PUT /") && refused.test(line)) {
+                if (line.startsWith("PUT /") && shouldRefuse.test(line)) {
                     var head = "HTTP/1.1 403 Forbidden\r\nConnection: close\r\nContent-Length: " + ERROR.length();
                     client.getOutputStream().write((head + "\r\n\r\n" + ERROR).getBytes(ISO_8859_1));
                     var _ = in.transferTo(OutputStream.nullOutputStream());

@@ -29,70 +29,71 @@ class ReleaseCommandsTest {
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
-        member = Cetera.start(config, why -> System.err.println("the member stopped: " + why));
+        member = Cetera.start(config, cause -> System.err.println("the member stopped: " + cause));
         member.awaitServing(60_000);
         commands = new CommandLines(
                 "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort(), directory);
     }
 
-    private Result run(String words) {
-        return commands.ceteractl(Line.of("--command-timeout=30s --dial-timeout=30s " + words));
+    private Result run(String arguments) {
+        return commands.ceteractl(Line.of("--command-timeout=30s --dial-timeout=30s " + arguments));
     }
 
-    private String succeeds(String words) {
-        var result = run(words);
+    private String assertSucceeds(String arguments) {
+        var result = run(arguments);
         assertThat(result.code()).as("%s", result).isZero();
         return result.out();
     }
 
-    private void fails(String words, int code, String message) {
-        var result = run(words);
+    private void assertFails(String arguments, int code, String message) {
+        var result = run(arguments);
         assertThat(result.code()).as("%s", result).isEqualTo(code);
         assertThat(result.out() + result.err()).contains(message);
     }
 
     @Test
     void theReleaseChangesOnlyOnAValidRequest() {
-        fails("cluster upgrade", 128, "exactly one release is needed: expected 3.3 to 3.7, or latest");
-        fails("cluster downgrade 3.2", 128, "unsupported release \"3.2\"");
-        fails("cluster upgrade 3.6 -w json", 4, "json not supported");
-        fails("cluster downgrade 3.6", 1, "nothing was changed: the cluster version is 3.3, so 3.6 is an upgrade");
-        assertThat(succeeds("cluster upgrade latest --dry-run")).endsWith("""
+        assertFails("cluster upgrade", 128, "exactly one release is needed: expected 3.3 to 3.7, or latest");
+        assertFails("cluster downgrade 3.2", 128, "unsupported release \"3.2\"");
+        assertFails("cluster upgrade 3.6 -w json", 4, "json not supported");
+        assertFails(
+                "cluster downgrade 3.6", 1, "nothing was changed: the cluster version is 3.3, so 3.6 is an upgrade");
+        assertThat(assertSucceeds("cluster upgrade latest --dry-run")).endsWith("""
                 Cluster version 3.3, target 3.7.
                   only: Cetera as 3.3.27, changes online
                 Next step: set the cluster version to 3.7. Nothing was changed.
                 """);
-        assertThat(succeeds("endpoint status")).contains(" 3.3.27,");
+        assertThat(assertSucceeds("endpoint status")).contains(" 3.3.27,");
 
-        assertThat(succeeds("cluster upgrade 3.6")).contains("Step: set the cluster version to 3.6.");
-        assertThat(succeeds("endpoint status")).contains(" 3.6.18,");
-        assertThat(succeeds("cluster upgrade 3.6"))
+        assertThat(assertSucceeds("cluster upgrade 3.6")).contains("Step: set the cluster version to 3.6.");
+        assertThat(assertSucceeds("endpoint status")).contains(" 3.6.18,");
+        assertThat(assertSucceeds("cluster upgrade 3.6"))
                 .doesNotContain("Step")
                 .endsWith("The cluster presents release 3.6.\n");
     }
 
     @Test
     void v2KeysPreventAnUpgradeAbove35() {
-        var written = commands.ceteractl(
+        var result = commands.ceteractl(
                 Map.of("ETCDCTL_API", "2"), Line.of("--no-sync --timeout=30s --total-timeout=30s set /key value"));
-        assertThat(written.code()).as("%s", written).isZero();
-        fails("cluster upgrade 3.6", 1, "nothing was changed");
-        assertThat(succeeds("cluster upgrade 3.5")).contains("Warning: the v2 store has keys");
+        assertThat(result.code()).as("%s", result).isZero();
+        assertFails("cluster upgrade 3.6", 1, "nothing was changed");
+        assertThat(assertSucceeds("cluster upgrade 3.5")).contains("Warning: the v2 store has keys");
         // The doctor can no longer see the keys, but the member can.
-        fails("cluster upgrade 3.6", 1, "nothing was changed: the v2 store has keys");
-        assertThat(succeeds("endpoint status")).contains(" 3.5.37,");
+        assertFails("cluster upgrade 3.6", 1, "nothing was changed: the v2 store has keys");
+        assertThat(assertSucceeds("endpoint status")).contains(" 3.5.37,");
     }
 
     @Test
     void withAuthenticationOnlyRootMayChangeTheRelease() {
-        succeeds("user add root:secret");
-        succeeds("user add reader:secret");
-        succeeds("auth enable");
-        fails("cluster upgrade 3.7", 1, "user name is empty");
-        fails("--user=reader:secret cluster upgrade 3.7", 1, "permission denied");
-        assertThat(succeeds("endpoint status")).contains(" 3.3.27,");
-        succeeds("--user=root:secret cluster upgrade 3.7");
-        succeeds("--user=root:secret cluster downgrade 3.4");
-        assertThat(succeeds("--user=root:secret endpoint status")).contains(" 3.4.45,");
+        assertSucceeds("user add root:secret");
+        assertSucceeds("user add reader:secret");
+        assertSucceeds("auth enable");
+        assertFails("cluster upgrade 3.7", 1, "user name is empty");
+        assertFails("--user=reader:secret cluster upgrade 3.7", 1, "permission denied");
+        assertThat(assertSucceeds("endpoint status")).contains(" 3.3.27,");
+        assertSucceeds("--user=root:secret cluster upgrade 3.7");
+        assertSucceeds("--user=root:secret cluster downgrade 3.4");
+        assertThat(assertSucceeds("--user=root:secret endpoint status")).contains(" 3.4.45,");
     }
 }

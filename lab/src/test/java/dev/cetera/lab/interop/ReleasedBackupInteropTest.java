@@ -21,31 +21,31 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// at revision 11, and its member has gone on to revision 12.
 @Tag("interop")
 class ReleasedBackupInteropTest {
-    private static final String ROOT = "--user=root:root-password";
+    private static final String ROOT_USER_FLAG = "--user=root:root-password";
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     @Test
-    void theChainGoesOnAndRestoresAcrossTheUpgrade() throws Exception {
+    void backupChainOfAReleasedVersionIsContinuedAndRestores() throws Exception {
         var dir = evidence.directory();
-        var member = evidence.closing(Member.in(dir, "source"));
+        var member = evidence.closing(Member.create(dir, "source"));
         unzip(new GZIPInputStream(fixture("data-dir.zip.gz")), member.dataDir());
         unzip(fixture("continuous.zip"), dir.resolve("backups"));
         member.start(Program.underTest());
 
-        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), ROOT));
-        Ceteractl.at(member).with(ROOT).ok("put after upgrade");
+        var backup = evidence.closing(BackupProcess.start(dir, List.of(member), ROOT_USER_FLAG));
+        Ceteractl.forMember(member).withFlags(ROOT_USER_FLAG).runOk("put after upgrade");
         backup.awaitRestorable(1, 13);
         assertThat(backup.terminate()).isZero();
 
-        assertThat(backup.ok("list").lines()).singleElement().asString().contains(", 10, 13, ");
-        assertThat(backup.ok("verify")).contains("chain 1: ok");
-        var restored = evidence.closing(Member.in(dir, "restored"));
+        assertThat(backup.runOk("list").lines()).singleElement().asString().contains(", 10, 13, ");
+        assertThat(backup.runOk("verify")).contains("chain 1: ok");
+        var restored = evidence.closing(Member.create(dir, "restored"));
         backup.restore(List.of(restored), "--to-latest");
-        assertThat(Ceteractl.at(restored.start(Program.underTest()))
-                        .with(ROOT)
-                        .ok("get --from-key after --print-value-only"))
+        assertThat(Ceteractl.forMember(restored.start(Program.underTest()))
+                        .withFlags(ROOT_USER_FLAG)
+                        .runOk("get --from-key after --print-value-only"))
                 .contains("upgrade\n", "v5\n", "wal\n");
     }
 

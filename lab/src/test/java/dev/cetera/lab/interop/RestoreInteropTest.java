@@ -26,87 +26,87 @@ class RestoreInteropTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void membersOfBothKindsGoOnFromABackupThatEtcdctlHasRestored() throws Exception {
+    void mixedClusterStartsFromASnapshotRestoredByEtcdctl() throws Exception {
         Path dir = evidence.directory();
-        Program ours = Program.underTest();
-        Cluster lost = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("lost")), 1))
-                .start(List.of(ours));
-        var before = new Etcdctl(lost.member(0), dir);
-        String lease = before.ok("lease", "grant", "3600").split(" ", -1)[1];
-        before.ok("put", "mortal", "1", "--lease", lease);
-        before.ok("put", "key", "old");
-        before.ok("put", "key", "new");
-        before.ok("compact", "3");
-        var saved = lost.awaitSame();
+        Program cetera = Program.underTest();
+        Cluster original = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("lost")), 1))
+                .start(List.of(cetera));
+        var originalCtl = new Etcdctl(original.member(0), dir);
+        String lease = originalCtl.runOk("lease", "grant", "3600").split(" ", -1)[1];
+        originalCtl.runOk("put", "mortal", "1", "--lease", lease);
+        originalCtl.runOk("put", "key", "old");
+        originalCtl.runOk("put", "key", "new");
+        originalCtl.runOk("compact", "3");
+        var savedState = original.awaitConvergence();
         String backup = dir.resolve("backup.db").toString();
-        before.ok("snapshot", "save", backup);
-        lost.member(0).kill();
+        originalCtl.runOk("snapshot", "save", backup);
+        original.member(0).kill();
 
         Cluster restored = evidence.closing(Cluster.of(Files.createDirectory(dir.resolve("restored")), 3));
-        String all = restored.members().stream()
+        String initialCluster = restored.members().stream()
                 .map(member -> member.name() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
         for (var member : restored.members()) {
-            before.ok(
+            originalCtl.runOk(
                     "snapshot",
                     "restore",
                     backup,
                     "--name=" + member.name(),
                     "--data-dir=" + member.dataDir(),
-                    "--initial-cluster=" + all,
+                    "--initial-cluster=" + initialCluster,
                     "--initial-advertise-peer-urls=" + member.peerUrl());
         }
-        restored.start(List.of(ours, ours, Program.etcd()));
-        assertThat(restored.awaitSame().visible()).isEqualTo(saved.visible());
+        restored.start(List.of(cetera, cetera, Program.etcd()));
+        assertThat(restored.awaitConvergence().keysDigest()).isEqualTo(savedState.keysDigest());
 
-        var after = new Etcdctl(restored.member(0), dir);
-        assertThat(after.ok("member", "list").lines()).hasSize(3);
-        assertThat(after.ok("get", "key", "--rev=3", "--print-value-only")).isEqualTo("old");
-        assertThat(after.run("", "get", "key", "--rev=2").lastError()).contains("compacted");
-        after.ok("lease", "revoke", lease);
-        var goneOn = restored.awaitSame();
-        assertThat(goneOn.revision()).isEqualTo(saved.revision() + 1);
-        assertThat(goneOn.count()).isEqualTo(1);
+        var restoredCtl = new Etcdctl(restored.member(0), dir);
+        assertThat(restoredCtl.runOk("member", "list").lines()).hasSize(3);
+        assertThat(restoredCtl.runOk("get", "key", "--rev=3", "--print-value-only"))
+                .isEqualTo("old");
+        assertThat(restoredCtl.run("", "get", "key", "--rev=2").lastError()).contains("compacted");
+        restoredCtl.runOk("lease", "revoke", lease);
+        var stateAfterRevoke = restored.awaitConvergence();
+        assertThat(stateAfterRevoke.revision()).isEqualTo(savedState.revision() + 1);
+        assertThat(stateAfterRevoke.keyCount()).isEqualTo(1);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.5", "3.6", "3.7"})
     void aRestoredSnapshotStartsUnderItsGoReleaseAndUnderCetera(String release) throws Exception {
         Path dir = evidence.directory();
-        var lost = evidence.closing(Member.in(dir, "lost")).start(Program.etcd(release));
-        var before = new CommandLines(lost.endpoint(), dir);
+        var original = evidence.closing(Member.create(dir, "lost")).start(Program.etcd(release));
+        var originalCtl = new CommandLines(original.endpoint(), dir);
         var backup = dir.resolve("backup.db");
-        for (var line : Line.all("put key old\nput key new\nsnapshot save " + backup)) {
-            assertThat(before.ceteractl(line).code()).isZero();
+        for (var line : Line.parseAll("put key old\nput key new\nsnapshot save " + backup)) {
+            assertThat(originalCtl.ceteractl(line).code()).isZero();
         }
-        lost.kill();
+        original.kill();
 
         for (var program : List.of(Program.etcd(release), Program.underTest())) {
-            var member = evidence.closing(Member.in(Files.createTempDirectory(dir, "restored"), "new"));
-            var lines = new CommandLines(member.endpoint(), dir);
-            var restored =
-                    lines.ceteractl(Line.of("snapshot restore " + backup + " --name=new --data-dir=" + member.dataDir()
+            var member = evidence.closing(Member.create(Files.createTempDirectory(dir, "restored"), "new"));
+            var cli = new CommandLines(member.endpoint(), dir);
+            var result =
+                    cli.ceteractl(Line.of("snapshot restore " + backup + " --name=new --data-dir=" + member.dataDir()
                             + " --initial-cluster=new=" + member.peerUrl() + " --initial-advertise-peer-urls="
                             + member.peerUrl()
                             + " --bump-revision=1000 --mark-compacted"));
-            assertThat(restored.code()).as(restored.err()).isZero();
+            assertThat(result.code()).as(result.err()).isZero();
 
             // A second start finds the compaction finished, and the row without a value still there.
             for (int start = 0; start < (release.equals("3.7") ? 2 : 1); start++) {
                 member.start(program);
                 try (var client = Client.builder()
                         .endpoints(member.endpoint())
-                        .timeout(Cluster.PATIENCE)
+                        .timeout(Cluster.WAIT_TIMEOUT)
                         .connect()) {
-                    var all = client.kv().get(KeyRange.prefix(""));
-                    assertThat(all.header().revision()).as(program.name()).isEqualTo(1003 + start);
-                    assertThat(all.kvs())
+                    var response = client.kv().get(KeyRange.prefix(""));
+                    assertThat(response.header().revision()).as(program.name()).isEqualTo(1003 + start);
+                    assertThat(response.kvs())
                             .singleElement()
                             .satisfies(kv -> assertThat(kv.value().string()).isEqualTo("new"));
-                    assertThat(lines.ceteractl(Line.of("get key --rev=3")).err())
-                            .contains("compacted");
+                    assertThat(cli.ceteractl(Line.of("get key --rev=3")).err()).contains("compacted");
                     assertThat(client.cluster().list().members())
-                            .extracting(each -> each.name())
+                            .extracting(listedMember -> listedMember.name())
                             .containsExactly("new");
                     assertThat(client.maintenance().status(member.endpoint()).version())
                             .startsWith(release);

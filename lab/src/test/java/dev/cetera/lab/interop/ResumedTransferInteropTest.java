@@ -38,34 +38,34 @@ class ResumedTransferInteropTest {
     private final Network network = new Network();
 
     @Test
-    void ceteraResumesWithTheSentIndexAndEtcdDeletesThePartialFiles() throws Exception {
+    void ceteraResumesASnapshotTransferAndGoDeletesPartialFiles() throws Exception {
         var cluster = filledCluster();
         var leader = cluster.member(0);
 
-        var resuming = interruptedLearner(cluster, "m2");
-        resuming.launch(CETERA);
-        awaitKeys(cluster, resuming);
+        var ceteraLearner = interruptedLearner(cluster, "m2");
+        ceteraLearner.launch(CETERA);
+        awaitKeys(cluster, ceteraLearner);
         assertThat(Files.readString(leader.log())).contains("resuming database snapshot");
-        assertThat(Files.readString(resuming.log())).doesNotContain("rebuilding the key index");
-        assertThat(status(cluster)).isEmpty();
-        resuming.kill();
-        resuming.launch(Program.etcd("3.7"));
-        awaitKeys(cluster, resuming);
-        resuming.kill();
-        cluster.remove(resuming, leader);
+        assertThat(Files.readString(ceteraLearner.log())).doesNotContain("rebuilding the key index");
+        assertThat(activities(cluster)).isEmpty();
+        ceteraLearner.kill();
+        ceteraLearner.launch(Program.etcd("3.7"));
+        awaitKeys(cluster, ceteraLearner);
+        ceteraLearner.kill();
+        cluster.remove(ceteraLearner, leader);
 
-        var handedOver = interruptedLearner(cluster, "m3");
-        handedOver.launch(Program.etcd("3.7"));
-        awaitKeys(cluster, handedOver);
-        assertThat(partialFiles(handedOver)).isEmpty();
+        var goLearner = interruptedLearner(cluster, "m3");
+        goLearner.launch(Program.etcd("3.7"));
+        awaitKeys(cluster, goLearner);
+        assertThat(partialFiles(goLearner)).isEmpty();
     }
 
     private Cluster filledCluster() throws Exception {
         evidence.closing(network);
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, "--snapshot-count=10"));
         cluster.start(List.of(CETERA.withFlags("--initial-cluster-release=3.7", "--snapshot-catchup-entries=1")))
-                .introduce(network);
-        var connection = cluster.direct(cluster.member(0));
+                .registerIds(network);
+        var connection = cluster.connection(cluster.member(0));
         connection.putAll(
                 KEYS,
                 i -> PutRequest.newBuilder()
@@ -74,7 +74,7 @@ class ResumedTransferInteropTest {
                         .build());
         // A compaction writes the index to a file.
         var _ = connection
-                .kv(Cluster.PATIENCE)
+                .kv(Cluster.WAIT_TIMEOUT)
                 .compact(CompactionRequest.newBuilder()
                         .setRevision(KEYS)
                         .setPhysical(true)
@@ -84,11 +84,11 @@ class ResumedTransferInteropTest {
 
     private Member interruptedLearner(Cluster cluster, String name) throws Exception {
         var learner = cluster.addLearner(name, cluster.member(0), network);
-        network.set("m1", name, Conditions.FAIR.withRate(1_500_000));
+        network.set("m1", name, Conditions.HEALTHY.withRate(1_500_000));
         learner.launch(CETERA);
         cluster.eventually(
                 "the status shows the transfer",
-                () -> status(cluster).stream().anyMatch(line -> line.contains("is receiving a snapshot: ")));
+                () -> activities(cluster).stream().anyMatch(line -> line.contains("is receiving a snapshot: ")));
         cluster.eventually(
                 "a part is stored",
                 () -> partialFiles(learner).stream().anyMatch(file -> file.length() > PARTIAL_BYTES));
@@ -98,9 +98,9 @@ class ResumedTransferInteropTest {
         return learner;
     }
 
-    private static List<String> status(Cluster cluster) {
+    private static List<String> activities(Cluster cluster) {
         return ClusterStatusGrpc.newBlockingStub(
-                        cluster.direct(cluster.member(0)).channel())
+                        cluster.connection(cluster.member(0)).channel())
                 .get(ClusterStatusRequest.getDefaultInstance())
                 .getActivitiesList();
     }
@@ -114,7 +114,7 @@ class ResumedTransferInteropTest {
     }
 
     private static void awaitKeys(Cluster cluster, Member member) {
-        var all = RangeRequest.newBuilder()
+        var countRequest = RangeRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("key"))
                 .setRangeEnd(ByteString.copyFromUtf8("kez"))
                 .setSerializable(true)
@@ -122,6 +122,10 @@ class ResumedTransferInteropTest {
                 .build();
         cluster.eventually(
                 member.name() + " has all keys",
-                () -> cluster.direct(member).kv(Cluster.PATIENCE).range(all).getCount() == KEYS);
+                () -> cluster.connection(member)
+                                .kv(Cluster.WAIT_TIMEOUT)
+                                .range(countRequest)
+                                .getCount()
+                        == KEYS);
     }
 }

@@ -37,25 +37,25 @@ class RevertInteropTest {
     private Client client(Member member) {
         return evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
     }
 
     private static Map<String, String> contents(Client client) {
         var contents = new TreeMap<String, String>();
-        for (var each : client.kv().get(KeyRange.prefix("")).kvs()) {
-            contents.put(each.key().string(), each.value().string() + "@" + each.lease());
+        for (var keyValue : client.kv().get(KeyRange.prefix("")).kvs()) {
+            contents.put(keyValue.key().string(), keyValue.value().string() + "@" + keyValue.lease());
         }
         return contents;
     }
 
     /// Returns an input that runs the action when the command prompts, and then confirms.
-    private static InputStream confirmingAfter(Runnable meanwhile) {
+    private static InputStream confirmingAfter(Runnable action) {
         return new ByteArrayInputStream("y\n".getBytes(UTF_8)) {
             @Override
             public synchronized int read() {
                 if (pos == 0) {
-                    meanwhile.run();
+                    action.run();
                 }
                 return super.read();
             }
@@ -63,7 +63,7 @@ class RevertInteropTest {
             @Override
             public synchronized int read(byte[] bytes, int offset, int length) {
                 if (pos == 0) {
-                    meanwhile.run();
+                    action.run();
                 }
                 return super.read(bytes, offset, length);
             }
@@ -72,17 +72,17 @@ class RevertInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "etcd-3.7"})
-    void aPrefixReturnsAndNothingElseIsTouched(String program) throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "member"))
+    void revertRestoresThePrefixAndLeavesOtherKeysUnchanged(String program) throws Exception {
+        var member = evidence.closing(Member.create(evidence.directory(), "member"))
                 .start(Program.underTest(program), "--election-timeout=500", "--max-txn-ops=20");
         var client = client(member);
         var kv = client.kv();
-        long kept = client.lease().grant(Duration.ofMinutes(10)).id();
-        long ended = client.lease().grant(Duration.ofMinutes(10)).id();
-        long ending = client.lease().grant(Duration.ofMinutes(10)).id();
-        kv.put(Key.of("p/kept"), Value.of("1"), PutOption.DEFAULTS.withLease(kept));
-        kv.put(Key.of("p/ended"), Value.of("1"), PutOption.DEFAULTS.withLease(ended));
-        kv.put(Key.of("p/ending"), Value.of("1"), PutOption.DEFAULTS.withLease(ending));
+        long liveLease = client.lease().grant(Duration.ofMinutes(10)).id();
+        long revokedLease = client.lease().grant(Duration.ofMinutes(10)).id();
+        long lateRevokedLease = client.lease().grant(Duration.ofMinutes(10)).id();
+        kv.put(Key.of("p/kept"), Value.of("1"), PutOption.DEFAULTS.withLease(liveLease));
+        kv.put(Key.of("p/ended"), Value.of("1"), PutOption.DEFAULTS.withLease(revokedLease));
+        kv.put(Key.of("p/ending"), Value.of("1"), PutOption.DEFAULTS.withLease(lateRevokedLease));
         for (int i = 0; i < 40; i++) {
             kv.put("p/many/" + i, "1");
         }
@@ -90,7 +90,7 @@ class RevertInteropTest {
             kv.put(key, "1");
         }
         var expected = contents(client);
-        long before = kv.get("p").header().revision();
+        long targetRevision = kv.get("p").header().revision();
 
         kv.delete(KeyRange.prefix("p/many/"));
         for (var key : List.of("p/changed", "p/contested", "p/new", "p/new-contested", "p0", "p")) {
@@ -98,26 +98,26 @@ class RevertInteropTest {
         }
         kv.put("p/kept", "1");
         kv.delete(Key.of("p/ending"));
-        client.lease().revoke(ended);
-        var damaged = contents(client);
-        var lines = new CommandLines(member.endpoint(), evidence.directory());
-        var revert = "backup revert --prefix=p/ --to-revision=" + before;
+        client.lease().revoke(revokedLease);
+        var damagedContents = contents(client);
+        var cli = new CommandLines(member.endpoint(), evidence.directory());
+        var revert = "backup revert --prefix=p/ --to-revision=" + targetRevision;
 
-        var dry = lines.ceteractl(Line.of(revert + " --dry-run --yes"));
-        assertThat(dry.out())
+        var dryRun = cli.ceteractl(Line.of(revert + " --dry-run --yes"));
+        assertThat(dryRun.out())
                 .contains("create \"p/many/39\"\n", "change \"p/kept\"\n", "delete \"p/new\"\n")
-                .contains("skip \"p/ended\": lease " + Long.toHexString(ended) + " has ended")
+                .contains("skip \"p/ended\": lease " + Long.toHexString(revokedLease) + " has ended")
                 .doesNotContain("p/same")
                 .endsWith("41 to create, 3 to change, 2 to delete, 1 skipped.\n");
-        assertThat(lines.ceteractl(Line.of(revert)).err()).contains("not confirmed");
-        assertThat(contents(client)).isEqualTo(damaged);
+        assertThat(cli.ceteractl(Line.of(revert)).err()).contains("not confirmed");
+        assertThat(contents(client)).isEqualTo(damagedContents);
 
-        var result = lines.ceteractl(Map.of(), Line.of(revert), confirmingAfter(() -> {
+        var result = cli.ceteractl(Map.of(), Line.of(revert), confirmingAfter(() -> {
             for (var key : List.of("p/contested", "p/new-contested", "p/many/7")) {
                 kv.put(key, "3");
             }
             kv.put("p/many/8", "1");
-            client.lease().revoke(ending);
+            client.lease().revoke(lateRevokedLease);
         }));
         assertThat(result.out())
                 .contains("conflict \"p/contested\"", "conflict \"p/new-contested\"", "conflict \"p/many/7\"")
@@ -126,29 +126,29 @@ class RevertInteropTest {
         assertThat(result.code()).isEqualTo(1);
         expected.keySet().removeAll(Set.of("p/ended", "p/ending"));
         expected.putAll(Map.of("p", "2@0", "p0", "2@0"));
-        var contested = new TreeMap<>(expected);
-        contested.putAll(Map.of("p/contested", "3@0", "p/new-contested", "3@0", "p/many/7", "3@0"));
-        assertThat(contents(client)).isEqualTo(contested);
+        var withConflicts = new TreeMap<>(expected);
+        withConflicts.putAll(Map.of("p/contested", "3@0", "p/new-contested", "3@0", "p/many/7", "3@0"));
+        assertThat(contents(client)).isEqualTo(withConflicts);
 
-        assertThat(lines.ceteractl(Line.of(revert + " --yes")).out()).endsWith("Reverted 3 keys.\n");
+        assertThat(cli.ceteractl(Line.of(revert + " --yes")).out()).endsWith("Reverted 3 keys.\n");
         assertThat(contents(client)).isEqualTo(expected);
-        var skipping = lines.ceteractl(Line.of(revert));
-        assertThat(skipping.out()).endsWith("0 to change, 0 to delete, 2 skipped.\n");
-        assertThat(skipping.err()).contains("2 keys not reverted because of an ended lease");
-        assertThat(skipping.code()).isOne();
-        assertThat(lines.ceteractl(Line.of(revert + " --allow-skipped")).code()).isZero();
-        assertThat(lines.ceteractl(Line.of(revert.replace("p/", "typo/"))).err())
+        var skippedResult = cli.ceteractl(Line.of(revert));
+        assertThat(skippedResult.out()).endsWith("0 to change, 0 to delete, 2 skipped.\n");
+        assertThat(skippedResult.err()).contains("2 keys not reverted because of an ended lease");
+        assertThat(skippedResult.code()).isOne();
+        assertThat(cli.ceteractl(Line.of(revert + " --allow-skipped")).code()).isZero();
+        assertThat(cli.ceteractl(Line.of(revert.replace("p/", "typo/"))).err())
                 .startsWith("Warning: no key starts with");
 
-        assertThat(lines.ceteractl(Line.of("compaction " + (before + 1))).code())
+        assertThat(cli.ceteractl(Line.of("compaction " + (targetRevision + 1))).code())
                 .isZero();
-        assertThat(lines.ceteractl(Line.of(revert)).err()).contains("has compacted revision", "--from");
+        assertThat(cli.ceteractl(Line.of(revert)).err()).contains("has compacted revision", "--from");
     }
 
     @Test
-    void itWaitsForRatesButNotForAQuotaAndRestoresTheLargestValue() throws Exception {
+    void revertWaitsOnRateLimitsFailsOnQuotaAndRestoresLargeValues() throws Exception {
         var limits = Files.writeString(evidence.directory().resolve("limits.yaml"), "limits: []");
-        var member = evidence.closing(Member.in(evidence.directory(), "member"))
+        var member = evidence.closing(Member.create(evidence.directory(), "member"))
                 .start(
                         Program.underTest(),
                         "--election-timeout=500",
@@ -172,24 +172,24 @@ class RevertInteropTest {
                   - {prefix: zero/, writes-per-second: 0, read-bytes-per-second: 1GiB}
                   - {prefix: probe, read-bytes-per-second: 0}
                 """);
-        var lines = new CommandLines(member.endpoint(), evidence.directory());
+        var cli = new CommandLines(member.endpoint(), evidence.directory());
         Await.await(
                 "the limits apply",
-                Cluster.PATIENCE,
-                () -> lines.ceteractl(Line.of("get probe")).code() != 0);
+                Cluster.WAIT_TIMEOUT,
+                () -> cli.ceteractl(Line.of("get probe")).code() != 0);
 
-        assertThat(lines.ceteractl(Line.of(revert + "rate/")).out()).endsWith("Reverted 70 keys.\n");
-        assertThat(lines.ceteractl(Line.of(revert + "large/")).out()).endsWith("Reverted 1 key.\n");
+        assertThat(cli.ceteractl(Line.of(revert + "rate/")).out()).endsWith("Reverted 70 keys.\n");
+        assertThat(cli.ceteractl(Line.of(revert + "large/")).out()).endsWith("Reverted 1 key.\n");
         for (var prefix : List.of("quota/", "zero/")) {
-            var refused = lines.ceteractl(Line.of(revert + prefix));
-            assertThat(refused.err()).contains("limit exceeded");
-            assertThat(refused.code()).isOne();
+            var result = cli.ceteractl(Line.of(revert + prefix));
+            assertThat(result.err()).contains("limit exceeded");
+            assertThat(result.code()).isOne();
         }
         Files.writeString(limits, "limits: []");
         Await.await(
                 "the limits end",
-                Cluster.PATIENCE,
-                () -> lines.ceteractl(Line.of("get probe")).code() == 0);
+                Cluster.WAIT_TIMEOUT,
+                () -> cli.ceteractl(Line.of("get probe")).code() == 0);
         assertThat(contents(client)).isEqualTo(expected);
     }
 }

@@ -19,28 +19,28 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// A cluster under constant writes whose processes are replaced one by one, as etcd's upgrade guide has it:
-/// Cetera by the etcd 3.4 on the PATH, and every etcd 3.2 or 3.3 among [Program#moreEtcds] by Cetera.
+/// Cetera by the etcd 3.4 on the PATH, and every etcd 3.2 or 3.3 among [Program#otherEtcdVersions] by Cetera.
 @Tag("interop")
 class RollingUpgradeInteropTest {
     /// Generous enough for a busy machine. The leadership transfer is checked in the logs instead.
-    private static final long LONGEST_GAP_NANOS = 10_000_000_000L;
+    private static final long MAX_GAP_NANOS = 10_000_000_000L;
 
-    private static final int SOME = 30;
+    private static final int WRITES_PER_STEP = 30;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     /// One upgrade, with the versions that the programs report: x.y.z for servers, x.y for clusters.
-    record Way(Program from, Program to, String fromVersion, String toVersion) {
-        static Way of(Program from, Program to) {
-            return new Way(from, to, from.version(), to.version());
+    record Upgrade(Program from, Program to, String fromVersion, String toVersion) {
+        static Upgrade of(Program from, Program to) {
+            return new Upgrade(from, to, from.version(), to.version());
         }
 
-        String before() {
+        String oldClusterVersion() {
             return minor(fromVersion);
         }
 
-        String after() {
+        String newClusterVersion() {
             return minor(toVersion);
         }
 
@@ -54,117 +54,121 @@ class RollingUpgradeInteropTest {
         }
     }
 
-    static Stream<Way> ways() {
-        Program ours = Program.underTest();
+    static Stream<Upgrade> upgrades() {
+        Program cetera = Program.underTest();
         return Stream.concat(
-                Stream.of(Way.of(ours, Program.etcd())),
-                Program.moreEtcds().stream()
-                        .map(etcd -> Way.of(etcd, ours))
-                        .filter(way ->
-                                way.before().equals("3.2") || way.before().equals("3.3")));
+                Stream.of(Upgrade.of(cetera, Program.etcd())),
+                Program.otherEtcdVersions().stream()
+                        .map(etcd -> Upgrade.of(etcd, cetera))
+                        .filter(upgrade -> upgrade.oldClusterVersion().equals("3.2")
+                                || upgrade.oldClusterVersion().equals("3.3")));
     }
 
     @ParameterizedTest
-    @MethodSource("ways")
-    void membersAreReplacedOneByOneUnderConstantWrites(Way way) throws Exception {
+    @MethodSource("upgrades")
+    void membersAreReplacedOneByOneUnderConstantWrites(Upgrade upgrade) throws Exception {
         Cluster cluster =
-                evidence.closing(Cluster.of(evidence.directory(), 3)).start(Collections.nCopies(3, way.from()));
+                evidence.closing(Cluster.of(evidence.directory(), 3)).start(Collections.nCopies(3, upgrade.from()));
         Writers writers = evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 4));
         VerifyingWatcher verifyingWatcher = evidence.closing(VerifyingWatcher.start(cluster.members(), 2));
-        awaitClusterVersion(cluster, way.before());
-        long begin = System.nanoTime();
+        awaitClusterVersion(cluster, upgrade.oldClusterVersion());
+        long startNanos = System.nanoTime();
 
         Member leader = cluster.leader();
         List<Member> followers = cluster.others(leader);
-        replace(cluster, followers.getFirst(), way, way.to(), writers);
-        assertTheOldLeaderSaysWhoIsNewer(cluster, leader, followers.getFirst(), way);
-        replace(cluster, followers.getLast(), way, way.to(), writers);
-        replace(cluster, followers.getLast(), way, way.from(), writers);
-        replace(cluster, followers.getLast(), way, way.to(), writers);
+        replace(cluster, followers.getFirst(), upgrade, upgrade.to(), writers);
+        assertOldLeaderLogsNewerMember(cluster, leader, followers.getFirst(), upgrade);
+        replace(cluster, followers.getLast(), upgrade, upgrade.to(), writers);
+        replace(cluster, followers.getLast(), upgrade, upgrade.from(), writers);
+        replace(cluster, followers.getLast(), upgrade, upgrade.to(), writers);
         cluster.moveLeader(leader);
         List<Long> logLengths = new ArrayList<>();
         for (Member follower : followers) {
             logLengths.add(follower.logLength());
         }
-        replace(cluster, leader, way, way.to(), writers);
-        assertOneOfThemWasHandedLeadership(followers, logLengths, cluster.idOf(leader, followers.getFirst()));
+        replace(cluster, leader, upgrade, upgrade.to(), writers);
+        assertLeadershipTransferred(followers, logLengths, cluster.idOf(leader, followers.getFirst()));
 
-        awaitClusterVersion(cluster, way.after());
-        writers.awaitMore(SOME);
+        awaitClusterVersion(cluster, upgrade.newClusterVersion());
+        writers.awaitMore(WRITES_PER_STEP);
         for (Member member : cluster.members()) {
-            assertSaysThatTheVersionRose(member, way);
+            assertLogsClusterVersionUpdate(member, upgrade);
         }
         writers.stop();
-        cluster.awaitSame();
+        cluster.awaitConvergence();
         for (Member member : cluster.members()) {
             writers.verify(member);
         }
-        verifyingWatcher.verify(leader, writers.timeline().newestRevision());
-        assertThat(writers.timeline().longestGapNanos(begin))
-                .as("longest time without an acknowledged write, ns; %s", writers.timeline())
-                .isLessThan(LONGEST_GAP_NANOS);
+        verifyingWatcher.verify(leader, writers.writeLog().newestRevision());
+        assertThat(writers.writeLog().longestGapNanos(startNanos))
+                .as("longest time without an acknowledged write, ns; %s", writers.writeLog())
+                .isLessThan(MAX_GAP_NANOS);
     }
 
     /// Steps 2 to 4 of the guide.
-    private static void replace(Cluster cluster, Member member, Way way, Program next, Writers writers)
+    private static void replace(Cluster cluster, Member member, Upgrade upgrade, Program nextProgram, Writers writers)
             throws Exception {
-        Member witness = cluster.others(member).getFirst();
-        long id = cluster.idOf(member, witness);
-        long witnessed = witness.logLength();
+        Member peer = cluster.others(member).getFirst();
+        long id = cluster.idOf(member, peer);
+        long peerLogOffset = peer.logLength();
         member.terminate();
         cluster.eventually(
-                witness.name() + " logs that it lost a peer",
-                () -> witness.logFrom(witnessed).contains("peer " + Long.toHexString(id) + " became inactive"));
-        long logged = member.logLength();
-        member.start(next);
-        writers.awaitMore(SOME);
+                peer.name() + " logs that it lost a peer",
+                () -> peer.logFrom(peerLogOffset).contains("peer " + Long.toHexString(id) + " became inactive"));
+        long logOffset = member.logLength();
+        member.start(nextProgram);
+        writers.awaitMore(WRITES_PER_STEP);
         String published = "published {Name:" + member.name() + " ClientURLs:[" + member.endpoint() + "]} to cluster "
                 + Long.toHexString(cluster.status(member).getHeader().getClusterId());
         cluster.eventually(
-                "the log has: " + published, () -> member.logFrom(logged).contains(published));
-        boolean finished =
-                cluster.members().stream().allMatch(one -> one.program().equals(way.to()));
-        if (!finished) {
-            for (Member one : cluster.members()) {
-                String server = one.program().equals(way.to()) ? way.toVersion() : way.fromVersion();
-                assertThat(one.get("/version").body())
-                        .as(one.name())
-                        .isEqualTo("{\"etcdserver\":\"" + server + "\",\"etcdcluster\":\"" + way.before() + ".0\"}");
+                "the log has: " + published, () -> member.logFrom(logOffset).contains(published));
+        boolean isFinished =
+                cluster.members().stream().allMatch(current -> current.program().equals(upgrade.to()));
+        if (!isFinished) {
+            for (Member current : cluster.members()) {
+                String serverVersion =
+                        current.program().equals(upgrade.to()) ? upgrade.toVersion() : upgrade.fromVersion();
+                assertThat(current.get("/version").body())
+                        .as(current.name())
+                        .isEqualTo("{\"etcdserver\":\"" + serverVersion + "\",\"etcdcluster\":\""
+                                + upgrade.oldClusterVersion() + ".0\"}");
             }
         }
     }
 
-    private static void assertTheOldLeaderSaysWhoIsNewer(Cluster cluster, Member leader, Member newer, Way way) {
-        if (way.before().equals(way.after())) {
+    private static void assertOldLeaderLogsNewerMember(
+            Cluster cluster, Member leader, Member upgradedMember, Upgrade upgrade) {
+        if (upgrade.oldClusterVersion().equals(upgrade.newClusterVersion())) {
             return;
         }
-        String id = Long.toHexString(cluster.idOf(newer, leader));
+        String id = Long.toHexString(cluster.idOf(upgradedMember, leader));
         cluster.eventually("the old leader logs the higher version", () -> {
             String log = leader.logFrom(0);
-            return log.contains("the local etcd version " + way.fromVersion() + " is not up-to-date")
-                    && log.contains("member " + id + " has a higher version " + way.toVersion());
+            return log.contains("the local etcd version " + upgrade.fromVersion() + " is not up-to-date")
+                    && log.contains("member " + id + " has a higher version " + upgrade.toVersion());
         });
     }
 
-    private static void assertOneOfThemWasHandedLeadership(List<Member> members, List<Long> logLengths, long old)
+    private static void assertLeadershipTransferred(List<Member> members, List<Long> logLengths, long oldLeaderId)
             throws Exception {
-        var since = new StringBuilder();
+        var logs = new StringBuilder();
         for (int i = 0; i < members.size(); i++) {
-            since.append(members.get(i).logFrom(logLengths.get(i)));
+            logs.append(members.get(i).logFrom(logLengths.get(i)));
         }
-        assertThat(since)
-                .containsPattern("\\[term \\d+\\] received MsgTimeoutNow from " + Long.toHexString(old)
+        assertThat(logs)
+                .containsPattern("\\[term \\d+\\] received MsgTimeoutNow from " + Long.toHexString(oldLeaderId)
                         + " and starts an election to get leadership\\.")
                 .containsPattern("became candidate at term \\d+")
                 .containsPattern("became leader at term \\d+")
                 .containsPattern("raft.node: ([0-9a-f]+) elected leader \\1 at term \\d+");
     }
 
-    private static void assertSaysThatTheVersionRose(Member member, Way way) throws Exception {
-        assertThat(member.logFrom(0)).contains("enabled capabilities for version " + way.after());
-        if (!way.before().equals(way.after())) {
+    private static void assertLogsClusterVersionUpdate(Member member, Upgrade upgrade) throws Exception {
+        assertThat(member.logFrom(0)).contains("enabled capabilities for version " + upgrade.newClusterVersion());
+        if (!upgrade.oldClusterVersion().equals(upgrade.newClusterVersion())) {
             assertThat(member.logFrom(0))
-                    .contains("updated the cluster version from " + way.before() + " to " + way.after());
+                    .contains("updated the cluster version from " + upgrade.oldClusterVersion() + " to "
+                            + upgrade.newClusterVersion());
         }
     }
 

@@ -59,36 +59,36 @@ class S3BackupInteropTest {
     private static final int FAULTS = Integer.getInteger("cetera.backup.faults", FIXED_FAULTS);
 
     /// Long enough for a standby that was superseded twice.
-    private static final Duration TAKEOVER = Duration.ofMinutes(3);
+    private static final Duration TAKEOVER_TIMEOUT = Duration.ofMinutes(3);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     /// A member, MinIO and a key, all running.
-    private final class Site {
+    private final class Fixture {
         final Path dir = evidence.directory();
         final Minio minio = evidence.closing(new Minio(dir)).start();
         final AgeKeyFile key = AgeKeyFile.create(dir.resolve("key.txt"));
-        final Member member = evidence.closing(Member.in(dir, "source"));
+        final Member member = evidence.closing(Member.create(dir, "source"));
         final Client client;
 
-        Site(Program program) throws IOException, InterruptedException {
+        Fixture(Program program) throws IOException, InterruptedException {
             client = client(member.start(program));
         }
 
-        BackupProcess recorder(String spool, String... flags) throws IOException {
+        BackupProcess startRecorder(String spool, String... flags) throws IOException {
             var command = BackupProcess.command(BACKUP, List.of(member), flags);
             command.command().addAll(List.of("--encrypt-to=" + key.recipient(), "--spool-dir=" + spool));
             var source = "--from=" + BACKUP + " --identity=" + key.file();
             return evidence.closing(new BackupProcess(dir, command, minio.environment(), source));
         }
 
-        Result ceteractl(String words) {
-            return new CommandLines(member.endpoint(), dir).ceteractl(minio.environment(), Line.of(words));
+        Result ceteractl(String arguments) {
+            return new CommandLines(member.endpoint(), dir).ceteractl(minio.environment(), Line.of(arguments));
         }
 
         ObjectStore store() throws IOException {
-            return evidence.closing(ObjectStore.at(BACKUP, minio.environment()));
+            return evidence.closing(ObjectStore.forLocation(BACKUP, minio.environment()));
         }
 
         long revision() {
@@ -99,7 +99,7 @@ class S3BackupInteropTest {
     private Client client(Member member) {
         return evidence.closing(Client.builder()
                 .endpoints(member.endpoint())
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .connect());
     }
 
@@ -113,67 +113,67 @@ class S3BackupInteropTest {
 
     @ParameterizedTest
     @MethodSource("servers")
-    void recordersAndTheStoreAreKilledAtRandomAndEveryRevisionRestores(String name) throws Exception {
-        var site = new Site(program(name));
+    void everyRevisionRestoresAfterRandomRecorderAndS3Crashes(String name) throws Exception {
+        var fixture = new Fixture(program(name));
         var random = new Random(Seeds.of(1)[0] + name.length());
         String[] flags = {"--snapshot-interval=4s", "--hash-interval=3s"};
-        var recorders = new ArrayList<>(List.of(site.recorder("spool-0", flags)));
+        var recorders = new ArrayList<>(List.of(fixture.startRecorder("spool-0", flags)));
         recorders.getFirst().awaitRestorable(1, 1);
-        recorders.add(site.recorder("spool-1", flags));
+        recorders.add(fixture.startRecorder("spool-1", flags));
         var spools = new ArrayList<>(List.of("spool-0", "spool-1"));
         for (int fault = 0; fault < FAULTS; fault++) {
             for (int i = random.nextInt(150); i >= 0; i--) {
-                write(site.client, random);
+                write(fixture.client, random);
             }
             // The first ones restart the active recorder, with the store down and up.
             // A lost spool leads to a takeover, which takes 15 s.
-            int kind = fault < FIXED_FAULTS ? fault % 2 * 3 : random.nextInt(8);
-            int which = fault < FIXED_FAULTS ? 0 : random.nextInt(2);
-            if (kind >= 3) {
-                recorders.get(which).close();
-                spools.set(which, kind == 7 ? "spool-after-" + fault : spools.get(which));
-                recorders.set(which, site.recorder(spools.get(which), flags));
-            } else if (site.minio.isRunning()) {
-                site.minio.close();
+            int faultKind = fault < FIXED_FAULTS ? fault % 2 * 3 : random.nextInt(8);
+            int recorderIndex = fault < FIXED_FAULTS ? 0 : random.nextInt(2);
+            if (faultKind >= 3) {
+                recorders.get(recorderIndex).close();
+                spools.set(recorderIndex, faultKind == 7 ? "spool-after-" + fault : spools.get(recorderIndex));
+                recorders.set(recorderIndex, fixture.startRecorder(spools.get(recorderIndex), flags));
+            } else if (fixture.minio.isRunning()) {
+                fixture.minio.close();
             } else {
-                site.minio.start();
+                fixture.minio.start();
             }
-            restartExited(site, recorders, spools, flags);
+            restartExited(fixture, recorders, spools, flags);
         }
-        if (!site.minio.isRunning()) {
-            site.minio.start();
+        if (!fixture.minio.isRunning()) {
+            fixture.minio.start();
         }
-        long last = site.revision();
-        Await.await("the backup has revision " + last + "; see " + site.dir, TAKEOVER, () -> {
-            restartExited(site, recorders, spools, flags);
-            return recorders.getFirst().ok("list").contains(", 1, " + last + ", ");
+        long lastRevision = fixture.revision();
+        Await.await("the backup has revision " + lastRevision + "; see " + fixture.dir, TAKEOVER_TIMEOUT, () -> {
+            restartExited(fixture, recorders, spools, flags);
+            return recorders.getFirst().runOk("list").contains(", 1, " + lastRevision + ", ");
         });
         recorders.forEach(BackupProcess::close);
 
         var backup = recorders.getFirst();
-        assertThat(backup.ok("list").lines()).hasSize(1);
-        assertThat(backup.ok("verify")).contains("chain 1: ok");
-        assertEveryRevisionIsExact(site, last);
-        assertNothingIsReadable(site.store());
-        long target = 2 + random.nextLong(last - 1);
-        var restored = evidence.closing(Member.in(site.dir, "restored"));
-        backup.restore(List.of(restored), "--to-revision=" + target);
+        assertThat(backup.runOk("list").lines()).hasSize(1);
+        assertThat(backup.runOk("verify")).contains("chain 1: ok");
+        assertEveryRevisionIsExact(fixture, lastRevision);
+        assertAllObjectsEncrypted(fixture.store());
+        long targetRevision = 2 + random.nextLong(lastRevision - 1);
+        var restored = evidence.closing(Member.create(fixture.dir, "restored"));
+        backup.restore(List.of(restored), "--to-revision=" + targetRevision);
         assertThat(client(restored.start(program(name)))
                         .kv()
                         .get(KeyRange.prefix(""))
                         .kvs())
-                .isEqualTo(keysAt(site.client, target));
+                .isEqualTo(keysAt(fixture.client, targetRevision));
         System.out.println(
-                name + ": " + FAULTS + " faults; " + backup.ok("list").strip());
+                name + ": " + FAULTS + " faults; " + backup.runOk("list").strip());
     }
 
     /// Acts as the supervisor. A recorder exits if it starts without a spool while the store is down.
-    private static void restartExited(Site site, List<BackupProcess> recorders, List<String> spools, String... flags)
-            throws IOException {
+    private static void restartExited(
+            Fixture fixture, List<BackupProcess> recorders, List<String> spools, String... flags) throws IOException {
         for (int i = 0; i < recorders.size(); i++) {
-            if (!recorders.get(i).isAlive() && site.minio.isRunning()) {
+            if (!recorders.get(i).isAlive() && fixture.minio.isRunning()) {
                 assertThat(recorders.get(i).log()).contains("Error: " + BACKUP);
-                recorders.set(i, site.recorder(spools.get(i), flags));
+                recorders.set(i, fixture.startRecorder(spools.get(i), flags));
             }
         }
     }
@@ -196,32 +196,33 @@ class S3BackupInteropTest {
     }
 
     /// Replays each revision as `restore` does, and compares it with the member's own history.
-    private static void assertEveryRevisionIsExact(Site site, long last) throws IOException {
-        var store = site.store();
+    private static void assertEveryRevisionIsExact(Fixture fixture, long lastRevision) throws IOException {
+        var store = fixture.store();
         var chains = ArchiveCatalog.read(store).restorable();
-        try (var cache = new ObjectCache(Disk.real(), store, Decryption.with(List.of(site.key.file())), site.dir)) {
-            for (long revision = 1; revision <= last; revision++) {
+        try (var cache =
+                new ObjectCache(Disk.real(), store, Decryption.with(List.of(fixture.key.file())), fixture.dir)) {
+            for (long revision = 1; revision <= lastRevision; revision++) {
                 var keys = new ArrayList<KeyValue>();
                 var warnings = new ArrayList<String>();
-                Replay.keys(cache, RestorePoint.atRevision(chains, revision), site.dir, warnings::add, row -> {
-                    var each = dev.cetera.schema.KeyValue.of(row);
+                Replay.forEachKey(cache, RestorePoint.atRevision(chains, revision), fixture.dir, warnings::add, row -> {
+                    var keyValue = dev.cetera.schema.KeyValue.of(row);
                     keys.add(new KeyValue(
-                            Key.of(each.key()),
-                            Value.of(each.value()),
-                            each.createRevision(),
-                            each.modRevision(),
-                            each.version(),
-                            each.lease()));
+                            Key.of(keyValue.key()),
+                            Value.of(keyValue.value()),
+                            keyValue.createRevision(),
+                            keyValue.modRevision(),
+                            keyValue.version(),
+                            keyValue.lease()));
                 });
                 keys.sort(Comparator.comparing(KeyValue::key));
-                assertThat(keys).as("revision %d", revision).isEqualTo(keysAt(site.client, revision));
+                assertThat(keys).as("revision %d", revision).isEqualTo(keysAt(fixture.client, revision));
                 assertThat(warnings).isEmpty();
             }
         }
     }
 
     /// The log is compressed, so a search alone would not find unencrypted keys in it.
-    private static void assertNothingIsReadable(ObjectStore store) throws IOException {
+    private static void assertAllObjectsEncrypted(ObjectStore store) throws IOException {
         for (var name : store.list("", "backup.format")) {
             try (var in = store.read(name)) {
                 var text = new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
@@ -234,70 +235,71 @@ class S3BackupInteropTest {
     }
 
     @Test
-    void aStandbyTakesOverAndAFullSpoolCatchesUp() throws Exception {
-        var site = new Site(program("cetera"));
-        var first = site.recorder("first");
+    void standbyRecorderTakesOverAndRecoversFromAFullSpool() throws Exception {
+        var fixture = new Fixture(program("cetera"));
+        var first = fixture.startRecorder("first");
         first.awaitRestorable(1, 1);
-        var second = site.recorder("second", "--spool-limit=1048576");
+        var second = fixture.startRecorder("second", "--spool-limit=1048576");
         second.awaitLog("standing by");
         first.close();
-        site.client.kv().put("key", "1");
+        fixture.client.kv().put("key", "1");
         second.awaitRestorable(1, 2);
 
-        site.minio.close();
+        fixture.minio.close();
         var random = new Random(1);
         var value = new byte[600_000];
         for (int i = 0; i < 3; i++) {
             random.nextBytes(value);
-            site.client.kv().put(Key.of("large"), Value.of(value));
+            fixture.client.kv().put(Key.of("large"), Value.of(value));
         }
         second.awaitLog("the spool is full");
-        site.client.kv().put("key", "2");
-        site.minio.start();
-        second.awaitRestorable(1, site.revision());
+        fixture.client.kv().put("key", "2");
+        fixture.minio.start();
+        second.awaitRestorable(1, fixture.revision());
 
         assertThat(second.terminate()).as(second.log()).isZero();
-        var third = site.recorder("third");
+        var third = fixture.startRecorder("third");
         third.awaitLog("recording chain 1");
         assertThat(third.log()).doesNotContain("standing by");
-        assertThat(site.ceteractl("backup revert --yes --prefix=key --to-revision=2 --from=" + BACKUP + " --identity="
-                                + site.key.file())
+        assertThat(fixture.ceteractl("backup revert --yes --prefix=key --to-revision=2 --from=" + BACKUP
+                                + " --identity=" + fixture.key.file())
                         .out())
                 .endsWith("Reverted 1 key.\n");
     }
 
     @Test
-    void aSnapshotOfSeveralPartsIsRestoredByCeteractlAndByAgeAndEtcdutl() throws Exception {
-        var site = new Site(program("etcd-3.7"));
+    void multipartSnapshotRestoresWithCeteractlOrAgeAndEtcdutl() throws Exception {
+        var fixture = new Fixture(program("etcd-3.7"));
         for (int i = 0; i < 9; i++) {
-            site.client.kv().put("secret-key/" + i, "v".repeat(1_000_000));
+            fixture.client.kv().put("secret-key/" + i, "v".repeat(1_000_000));
         }
         var url = BACKUP + "/one.db.age";
-        var other = AgeKeyFile.create(site.dir.resolve("other.txt"));
-        assertThat(site.ceteractl("snapshot save " + url + " --encrypt-to=" + site.key.recipient())
+        var otherKey = AgeKeyFile.create(fixture.dir.resolve("other.txt"));
+        assertThat(fixture.ceteractl("snapshot save " + url + " --encrypt-to=" + fixture.key.recipient())
                         .out())
                 .startsWith("Snapshot saved at " + url);
-        var identity = " --identity=" + site.key.file();
-        assertThat(site.ceteractl("snapshot status " + url + identity).out()).contains(", 10, ");
-        var restore = "snapshot restore " + url + " --data-dir=" + site.dir.resolve("data");
-        assertThat(site.ceteractl(restore + " --identity=" + other.file()).err())
-                .isEqualTo("Error: wrong key: no identity in " + other.file() + " decrypts one.db.age\n");
-        assertThat(site.ceteractl(restore + identity).code()).isZero();
-        assertThat(site.ceteractl("snapshot status " + url + "x").err()).contains(url + "x: no such file");
+        var identity = " --identity=" + fixture.key.file();
+        assertThat(fixture.ceteractl("snapshot status " + url + identity).out()).contains(", 10, ");
+        var restore = "snapshot restore " + url + " --data-dir=" + fixture.dir.resolve("data");
+        assertThat(fixture.ceteractl(restore + " --identity=" + otherKey.file()).err())
+                .isEqualTo("Error: wrong key: no identity in " + otherKey.file() + " decrypts one.db.age\n");
+        assertThat(fixture.ceteractl(restore + identity).code()).isZero();
+        assertThat(fixture.ceteractl("snapshot status " + url + "x").err()).contains(url + "x: no such file");
 
-        var file = site.dir.resolve("one.db.age");
-        try (var in = site.store().read("one.db.age")) {
+        var file = fixture.dir.resolve("one.db.age");
+        try (var in = fixture.store().read("one.db.age")) {
             Files.copy(in, file);
         }
-        var tools = new CommandLines("", site.dir);
-        var plain = site.dir.resolve("one.db");
+        var tools = new CommandLines("", fixture.dir);
+        var decrypted = fixture.dir.resolve("one.db");
         var age = List.of(ReferencePrograms.path("age", "age").toString());
-        assertThat(tools.process(age, Map.of(), Line.of("-d -i " + site.key.file() + " -o " + plain + " " + file))
+        assertThat(tools.runProcess(
+                                age, Map.of(), Line.of("-d -i " + fixture.key.file() + " -o " + decrypted + " " + file))
                         .code())
                 .isZero();
         var etcdutl = List.of(ReferencePrograms.path("etcdctl-3.7", "etcdutl").toString());
-        var line = Line.of("snapshot restore " + plain + " --data-dir=" + site.dir.resolve("go"));
-        assertThat(tools.process(etcdutl, Map.of(), line).code()).isZero();
+        var line = Line.of("snapshot restore " + decrypted + " --data-dir=" + fixture.dir.resolve("go"));
+        assertThat(tools.runProcess(etcdutl, Map.of(), line).code()).isZero();
     }
 
     /// The SDK reads a web identity from the process's own environment. One mock plays both STS and the store.
@@ -353,46 +355,50 @@ class S3BackupInteropTest {
     }
 
     @Test
-    void theReasonOfARefusedLargeUploadAndTheFormsOfAgeAreUnderstood() throws Exception {
-        var site = new Site(program("cetera"));
+    void s3UploadErrorsAreReportedAndArmoredAgeFilesAreRead() throws Exception {
+        var fixture = new Fixture(program("cetera"));
         for (int i = 0; i < 3; i++) {
-            site.client.kv().put("key/" + i, "v".repeat(1_000_000));
+            fixture.client.kv().put("key/" + i, "v".repeat(1_000_000));
         }
-        var lines = new CommandLines(site.member.endpoint(), site.dir);
-        var wrongSecret = new HashMap<>(site.minio.environment());
+        var cli = new CommandLines(fixture.member.endpoint(), fixture.dir);
+        var wrongSecret = new HashMap<>(fixture.minio.environment());
         wrongSecret.put("AWS_SECRET_ACCESS_KEY", "wrong");
-        assertThat(lines.ceteractl(wrongSecret, Line.of("snapshot save " + BACKUP + "/a.db"))
+        assertThat(cli.ceteractl(wrongSecret, Line.of("snapshot save " + BACKUP + "/a.db"))
                         .err())
                 .contains("(403 SignatureDoesNotMatch)");
-        assertThat(site.ceteractl("snapshot save s3://missing/a.db").err()).contains("(404 NoSuchBucket)");
+        assertThat(fixture.ceteractl("snapshot save s3://missing/a.db").err()).contains("(404 NoSuchBucket)");
 
-        var binary = site.dir.resolve("binary.age");
-        var recipients = AgeKeyFile.create(site.dir.resolve("other.txt")).recipient() + "\n" + site.key.recipient();
-        assertThat(lines.ceteractl(Line.of("snapshot save " + binary + " --encrypt-to=" + recipients))
+        var binary = fixture.dir.resolve("binary.age");
+        var recipients =
+                AgeKeyFile.create(fixture.dir.resolve("other.txt")).recipient() + "\n" + fixture.key.recipient();
+        assertThat(cli.ceteractl(Line.of("snapshot save " + binary + " --encrypt-to=" + recipients))
                         .code())
                 .isZero();
         var age = List.of(ReferencePrograms.path("age", "age").toString());
-        var tools = new CommandLines("", site.dir);
-        var plain = site.dir.resolve("plain.db");
-        var armored = site.dir.resolve("armored.age");
-        tools.process(age, Map.of(), Line.of("-d -i " + site.key.file() + " -o " + plain + " " + binary));
-        tools.process(age, Map.of(), Line.of("-a -r " + site.key.recipient() + " -o " + armored + " " + plain));
-        var quantum = site.dir.resolve("quantum.txt");
-        tools.process(
+        var tools = new CommandLines("", fixture.dir);
+        var decrypted = fixture.dir.resolve("plain.db");
+        var armored = fixture.dir.resolve("armored.age");
+        tools.runProcess(age, Map.of(), Line.of("-d -i " + fixture.key.file() + " -o " + decrypted + " " + binary));
+        tools.runProcess(
+                age, Map.of(), Line.of("-a -r " + fixture.key.recipient() + " -o " + armored + " " + decrypted));
+        var postQuantumKey = fixture.dir.resolve("quantum.txt");
+        tools.runProcess(
                 List.of(ReferencePrograms.path("age", "age-keygen").toString()),
                 Map.of(),
-                Line.of("-pq -o " + quantum));
-        var both = (Files.readString(quantum) + Files.readString(site.key.file())).getBytes(StandardCharsets.UTF_8);
+                Line.of("-pq -o " + postQuantumKey));
+        var identities = (Files.readString(postQuantumKey) + Files.readString(fixture.key.file()))
+                .getBytes(StandardCharsets.UTF_8);
         var status = "snapshot status " + armored + " --identity=";
-        assertThat(lines.ceteractl(Map.of(), Line.of(status + "-"), new ByteArrayInputStream(both))
+        assertThat(cli.ceteractl(Map.of(), Line.of(status + "-"), new ByteArrayInputStream(identities))
                         .out())
                 .contains(", 4, ")
-                .isEqualTo(lines.ceteractl(Line.of("snapshot status " + plain)).out());
-        assertThat(lines.ceteractl(Line.of(status + quantum)).err()).contains("has no X25519 key");
+                .isEqualTo(
+                        cli.ceteractl(Line.of("snapshot status " + decrypted)).out());
+        assertThat(cli.ceteractl(Line.of(status + postQuantumKey)).err()).contains("has no X25519 key");
     }
 
     @Test
-    void aSingleSignOnProfileIsNamedAsTheCause() throws Exception {
+    void awsSsoProfileFailsWithAnExplanation() throws Exception {
         var dir = evidence.directory();
         var config = Files.writeString(dir.resolve("config"), """
                 [profile dev]

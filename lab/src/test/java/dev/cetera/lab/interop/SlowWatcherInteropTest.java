@@ -53,70 +53,71 @@ class SlowWatcherInteropTest {
 
     @BeforeEach
     void start() throws IOException, InterruptedException {
-        member = evidence.closing(Member.in(evidence.directory(), "solo"));
+        member = evidence.closing(Member.create(evidence.directory(), "solo"));
         // With a small heap, a server that buffers unread events fails instead of growing.
-        member.start(Program.underLoad().with(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
+        member.start(Program.underLoad().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx512m")));
         rawConnection = evidence.closing(new RawConnection(member));
     }
 
     @Test
     void aWatcherFarBehindCatchesUpWithoutDelayingPuts() throws Exception {
-        int behind = 200_000;
-        rawConnection.putAll(behind, i -> put("w/" + i % 1000, "%08d".formatted(i)));
-        Histogram alone = putsOneByOne(500);
+        int backlog = 200_000;
+        rawConnection.putAll(backlog, i -> put("w/" + i % 1000, "%08d".formatted(i)));
+        Histogram baseline = measureSequentialPuts(500);
 
-        var watcher = new CatchingUp(rawConnection);
-        Histogram beside = new Histogram(3);
+        var watcher = new CatchUpWatcher(rawConnection);
+        Histogram withWatchers = new Histogram(3);
         do {
-            beside.add(putsOneByOne(100));
+            withWatchers.add(measureSequentialPuts(100));
             watcher.check();
-        } while (watcher.seen() < behind);
-        Await.await("the watcher has caught up", Duration.ofSeconds(60), () -> watcher.seen() >= behind + 500);
+        } while (watcher.eventCount() < backlog);
+        Await.await("the watcher has caught up", Duration.ofSeconds(60), () -> watcher.eventCount() >= backlog + 500);
         watcher.check();
-        assertThat(beside.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
-        assertThat(beside.getValueAtPercentile(50))
+        assertThat(withWatchers.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
+        assertThat(withWatchers.getValueAtPercentile(50))
                 .as("median put, ns")
-                .isLessThan(10 * alone.getValueAtPercentile(50) + 20_000_000);
+                .isLessThan(10 * baseline.getValueAtPercentile(50) + 20_000_000);
         assertThat(residentBytes()).as("resident memory").isLessThan(MAX_RESIDENT_BYTES);
     }
 
     @Test
-    void watchersThatNeverReadCostNeitherTimeNorMemory() throws Exception {
-        Histogram alone = putsOneByOne(500);
-        List<ClientCall<WatchRequest, WatchResponse>> deaf = new ArrayList<>();
+    void stalledWatchersNeitherDelayPutsNorGrowMemory() throws Exception {
+        Histogram baseline = measureSequentialPuts(500);
+        List<ClientCall<WatchRequest, WatchResponse>> stalledWatchers = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            deaf.add(deafWatcher());
+            stalledWatchers.add(startStalledWatcher());
         }
         // 160 MB of events for each of them, 3.2 GB together.
-        ByteString big = ByteString.copyFrom(new byte[8192]);
+        ByteString largeValue = ByteString.copyFrom(new byte[8192]);
         rawConnection.putAll(
                 20_000,
                 i -> PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("w/" + i % 100))
-                        .setValue(big)
+                        .setValue(largeValue)
                         .build());
-        Histogram beside = putsOneByOne(500);
-        assertThat(beside.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
-        assertThat(beside.getValueAtPercentile(50))
+        Histogram withWatchers = measureSequentialPuts(500);
+        assertThat(withWatchers.getMaxValue()).as("slowest put, ns").isLessThan(MAX_PUT_NANOS);
+        assertThat(withWatchers.getValueAtPercentile(50))
                 .as("median put, ns")
-                .isLessThan(10 * alone.getValueAtPercentile(50) + 20_000_000);
+                .isLessThan(10 * baseline.getValueAtPercentile(50) + 20_000_000);
         assertThat(residentBytes()).as("resident memory").isLessThan(MAX_RESIDENT_BYTES);
         assertThat(member.get("/health").body()).contains("true");
         // A new watcher that reads gets every event, in order.
-        var late = new CatchingUp(rawConnection);
-        Await.await("a new watcher is served beside them", Duration.ofSeconds(60), () -> late.seen() >= 21_000);
-        late.check();
-        deaf.forEach(call -> call.cancel("the test is over", null));
+        var newWatcher = new CatchUpWatcher(rawConnection);
+        Await.await(
+                "a new watcher is served beside them", Duration.ofSeconds(60), () -> newWatcher.eventCount() >= 21_000);
+        newWatcher.check();
+        stalledWatchers.forEach(call -> call.cancel("the test is over", null));
     }
 
     /// Latencies of puts by one client, one after the other.
-    private Histogram putsOneByOne(int count) {
+    private Histogram measureSequentialPuts(int count) {
         var kv = KVGrpc.newBlockingStub(rawConnection.channel());
         var latency = new Histogram(3);
         for (int i = 0; i < count; i++) {
-            long start = System.nanoTime();
+            long startNanos = System.nanoTime();
             long revision = kv.put(put("w/one", "value " + i)).getHeader().getRevision();
-            latency.recordValue(System.nanoTime() - start);
+            latency.recordValue(System.nanoTime() - startNanos);
             assertThat(revision).isPositive();
         }
         return latency;
@@ -130,7 +131,7 @@ class SlowWatcherInteropTest {
     }
 
     /// Opens a watch stream that reads the create response and nothing more.
-    private ClientCall<WatchRequest, WatchResponse> deafWatcher() {
+    private ClientCall<WatchRequest, WatchResponse> startStalledWatcher() {
         var call = rawConnection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         var created = new AtomicLong();
         call.start(
@@ -142,12 +143,12 @@ class SlowWatcherInteropTest {
                 },
                 new Metadata());
         call.request(1);
-        call.sendMessage(everythingFrom(0));
+        call.sendMessage(watchRequestFrom(0));
         Await.await("the watcher is created", Duration.ofSeconds(30), () -> created.get() == 1);
         return call;
     }
 
-    private static WatchRequest everythingFrom(long revision) {
+    private static WatchRequest watchRequestFrom(long revision) {
         return WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("w/"))
@@ -159,7 +160,7 @@ class SlowWatcherInteropTest {
     private long residentBytes() throws IOException {
         String status = Files.readString(Path.of("/proc", Long.toString(member.pid()), "status"));
         String line = status.lines()
-                .filter(found -> found.startsWith("VmRSS:"))
+                .filter(candidate -> candidate.startsWith("VmRSS:"))
                 .findFirst()
                 .orElseThrow();
         return Long.parseLong(line.replaceAll("\\D+", "")) * 1024;
@@ -167,45 +168,46 @@ class SlowWatcherInteropTest {
 
     /// Reads everything since the first put, and looks whether any revision is missing, repeated or out of
     /// order.
-    private static final class CatchingUp extends ClientCall.Listener<WatchResponse> {
+    private static final class CatchUpWatcher extends ClientCall.Listener<WatchResponse> {
         private final ClientCall<WatchRequest, WatchResponse> call;
-        private final AtomicLong seen = new AtomicLong();
-        private final AtomicReference<@Nullable String> wrong = new AtomicReference<>();
+        private final AtomicLong eventCount = new AtomicLong();
+        private final AtomicReference<@Nullable String> violation = new AtomicReference<>();
 
-        CatchingUp(RawConnection rawConnection) {
+        CatchUpWatcher(RawConnection rawConnection) {
             this.call = rawConnection.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
             call.start(this, new Metadata());
             call.request(1);
-            call.sendMessage(everythingFrom(1));
+            call.sendMessage(watchRequestFrom(1));
         }
 
         /// Revision of the last event less one: the first put makes revision 2.
-        long seen() {
-            return seen.get();
+        long eventCount() {
+            return eventCount.get();
         }
 
         void check() {
-            assertThat(wrong.get()).isNull();
+            assertThat(violation.get()).isNull();
         }
 
         @Override
         public void onMessage(WatchResponse response) {
             for (Event event : response.getEventsList()) {
-                long due = seen.get() + 2;
-                if (event.getKv().getModRevision() != due) {
-                    wrong.compareAndSet(null, "revision " + event.getKv().getModRevision() + " instead of " + due);
+                long expectedRevision = eventCount.get() + 2;
+                if (event.getKv().getModRevision() != expectedRevision) {
+                    violation.compareAndSet(
+                            null, "revision " + event.getKv().getModRevision() + " instead of " + expectedRevision);
                 }
-                seen.incrementAndGet();
+                eventCount.incrementAndGet();
             }
             if (response.getCanceled()) {
-                wrong.compareAndSet(null, "cancelled: " + response.getCancelReason());
+                violation.compareAndSet(null, "cancelled: " + response.getCancelReason());
             }
             call.request(1);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
-            wrong.compareAndSet(null, "ended: " + status);
+            violation.compareAndSet(null, "ended: " + status);
         }
     }
 }

@@ -24,17 +24,20 @@ class SmokeTest {
         var throughEtcd = new Etcdctl(etcd, evidence.directory());
 
         cluster.moveLeader(cetera);
-        throughEtcd.ok("put", "a", "1");
-        assertThat(throughCetera.ok("get", "a", "--print-value-only").strip()).isEqualTo("1");
+        throughEtcd.runOk("put", "a", "1");
+        assertThat(throughCetera.runOk("get", "a", "--print-value-only").strip())
+                .isEqualTo("1");
 
         cluster.moveLeader(etcd);
-        throughCetera.ok("put", "b", "2");
+        throughCetera.runOk("put", "b", "2");
         cetera.kill();
-        throughEtcd.ok("put", "c", "3");
+        throughEtcd.runOk("put", "c", "3");
         cetera.start(cetera.program());
 
-        assertThat(throughCetera.ok("get", "", "--prefix", "--print-value-only").lines())
+        assertThat(throughCetera
+                        .runOk("get", "", "--prefix", "--print-value-only")
+                        .lines())
                 .containsExactly("1", "2", "3");
-        cluster.awaitSame();
+        cluster.awaitConvergence();
     }
 }

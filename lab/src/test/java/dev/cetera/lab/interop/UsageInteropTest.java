@@ -11,8 +11,8 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Member;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -32,16 +32,16 @@ class UsageInteropTest {
     private final AtomicInteger sequence = new AtomicInteger();
 
     @Test
-    void aFloodOfKubernetesEventsIsNamedAndThenRefused() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "etcd-ca");
-        var signed = authority.sign("member", Wish.of("kube-apiserver-etcd-client", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
+    void topReportsAKubernetesEventFloodAndALimitRejectsIt() throws Exception {
+        var ca = new TestCa(evidence.directory(), "etcd-ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("kube-apiserver-etcd-client", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
         var limits = Files.writeString(evidence.directory().resolve("limits.yml"), "limits: []");
-        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1))
+        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1))
                 .start(List.of(
                         Program.underTest().withFlags("--initial-cluster-release=latest", "--limits-file=" + limits)));
-        var ctl = Ceteractl.at(cluster.member(0))
-                .with("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key());
+        var ctl = Ceteractl.forMember(cluster.member(0))
+                .withFlags("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key());
         var api = evidence.closing(
                 new ApiServer(evidence.directory(), tls, cluster.member(0).endpoint()));
         api.awaitReady();
@@ -52,15 +52,15 @@ class UsageInteropTest {
         }
 
         var top = top(ctl, "");
-        assertThat(first(top, "prefixes").get("name").getAsString()).isEqualTo("/registry/events/");
-        assertThat(first(top, "clients").toString()).contains("\"certificate\"", "\"kube-apiserver-etcd-client\"");
-        assertThat(first(top, "stored").get("prefix").getAsString()).isEqualTo("/registry/events/");
-        assertThat(first(top, "stored").get("keys").getAsInt()).isGreaterThanOrEqualTo(500);
+        assertThat(firstRow(top, "prefixes").get("name").getAsString()).isEqualTo("/registry/events/");
+        assertThat(firstRow(top, "clients").toString()).contains("\"certificate\"", "\"kube-apiserver-etcd-client\"");
+        assertThat(firstRow(top, "stored").get("prefix").getAsString()).isEqualTo("/registry/events/");
+        assertThat(firstRow(top, "stored").get("keys").getAsInt()).isGreaterThanOrEqualTo(500);
 
         Files.writeString(limits, "limits: [{prefix: /registry/events/, max-bytes: 100KiB}]");
         cluster.eventually("events are refused", () -> createEvent(api) >= 400);
         assertThat(createConfigMap(api)).isEqualTo(201);
-        ctl.ok("del --prefix /registry/events/");
+        ctl.runOk("del --prefix /registry/events/");
         assertThat(createEvent(api)).isEqualTo(201);
     }
 
@@ -76,48 +76,51 @@ class UsageInteropTest {
     }
 
     @Test
-    void besideAnEtcdLeaderWithAuthAndAMemberDown() throws Exception {
+    void topAndLimitsWorkWithAGoLeaderAuthAndAMemberDown() throws Exception {
         var limits =
                 Files.writeString(evidence.directory().resolve("limits.yml"), "limits: [{prefix: /q/, max-keys: 1}]");
-        var ours = Program.underTest().withFlags("--initial-cluster-release=3.7", "--limits-file=" + limits);
-        var cluster =
-                evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(Program.etcd("3.7"), ours, ours));
+        var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7", "--limits-file=" + limits);
+        var cluster = evidence.closing(Cluster.of(evidence.directory(), 3))
+                .start(List.of(Program.etcd("3.7"), cetera, cetera));
         var etcd = cluster.member(0);
         cluster.moveLeader(etcd);
         for (var command :
                 List.of("user add root:secret", "user grant-role root root", "user add guest:secret", "auth enable")) {
-            Ceteractl.at(etcd).ok(command);
+            Ceteractl.forMember(etcd).runOk(command);
         }
 
-        asRoot(etcd).ok("put /q/a 1");
-        asRoot(etcd).ok("put /q/b 2"); // an etcd member enforces no limit
-        asRoot(cluster.member(1)).ok("get /q/b");
+        asRoot(etcd).runOk("put /q/a 1");
+        asRoot(etcd).runOk("put /q/b 2"); // an etcd member enforces no limit
+        asRoot(cluster.member(1)).runOk("get /q/b");
         assertThat(asRoot(cluster.member(1)).run("put /q/c 3").err())
                 .contains("etcdserver: limit exceeded: max-keys 1 for prefix \"/q/\"");
-        asRoot(cluster.member(2)).ok("put /other/key value");
+        asRoot(cluster.member(2)).runOk("put /other/key value");
 
         var top = top(asRoot(etcd), " --sort=written");
         assertThat(top.getAsJsonArray("members")).map(JsonElement::getAsString).containsExactlyInAnyOrder("m2", "m3");
-        assertThat(first(top, "prefixes").get("name").getAsString()).isEqualTo("/other/");
-        assertThat(first(top, "clients").toString()).contains("\"user\"", "\"root\"");
-        assertThat(Ceteractl.at(etcd).with("--user=guest:secret").run("top").err())
+        assertThat(firstRow(top, "prefixes").get("name").getAsString()).isEqualTo("/other/");
+        assertThat(firstRow(top, "clients").toString()).contains("\"user\"", "\"root\"");
+        assertThat(Ceteractl.forMember(etcd)
+                        .withFlags("--user=guest:secret")
+                        .run("top")
+                        .err())
                 .contains("permission denied");
 
         cluster.member(2).kill();
-        assertThat(asRoot(cluster.member(1)).ok("top"))
+        assertThat(asRoot(cluster.member(1)).runOk("top"))
                 .contains("on m2; without", "m1 (does not report usage)", "m3 (unreachable)", "user root")
                 .containsPattern("/q/ \\| +2 \\| +10 B");
     }
 
     private static Ceteractl asRoot(Member member) {
-        return Ceteractl.at(member).with("--user=root:secret");
+        return Ceteractl.forMember(member).withFlags("--user=root:secret");
     }
 
     private static JsonObject top(Ceteractl ctl, String flags) {
-        return JsonParser.parseString(ctl.ok("top -w json" + flags)).getAsJsonObject();
+        return JsonParser.parseString(ctl.runOk("top -w json" + flags)).getAsJsonObject();
     }
 
-    private static JsonObject first(JsonObject top, String list) {
+    private static JsonObject firstRow(JsonObject top, String list) {
         return top.getAsJsonArray(list).get(0).getAsJsonObject();
     }
 }

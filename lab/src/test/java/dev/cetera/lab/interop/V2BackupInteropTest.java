@@ -17,11 +17,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Backs up v2 data with `backup` and restores it with `--force-new-cluster`, as the upgrade guide of 3.3 prescribes.
+/// Backs up v2 data with `backupCommand` and restores it with `--force-new-cluster`, as the upgrade guide of 3.3
+/// prescribes.
 @Tag("interop")
 class V2BackupInteropTest {
-    private static final Map<String, String> V2 = Map.of("ETCDCTL_API", "2");
-    private static final String EVERYTHING = "-o json ls -r --sort /";
+    private static final Map<String, String> V2_ENVIRONMENT = Map.of("ETCDCTL_API", "2");
+    private static final String LIST_ALL = "-o json ls -r --sort /";
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -30,14 +31,14 @@ class V2BackupInteropTest {
         return name.equals("cetera") ? Program.underTest() : Program.etcd("3.3");
     }
 
-    private String ctl(Member member, String words) {
+    private String ctl(Member member, String arguments) {
         var result = new CommandLines(member.endpoint(), evidence.directory())
-                .ceteractl(V2, Line.of("--timeout=1m --total-timeout=1m " + words));
-        assertThat(result.code()).as("%s: %s", words, result).isZero();
+                .ceteractl(V2_ENVIRONMENT, Line.of("--timeout=1m --total-timeout=1m " + arguments));
+        assertThat(result.code()).as("%s: %s", arguments, result).isZero();
         return result.out();
     }
 
-    private static String backup(Member source, Member restored) {
+    private static String backupCommand(Member source, Member restored) {
         return "backup --data-dir " + source.dataDir() + " --backup-dir " + restored.dataDir();
     }
 
@@ -48,10 +49,11 @@ class V2BackupInteropTest {
         "etcd, cetera, 4, true",
         "cetera, etcd, 100000, true"
     })
-    void aBackupKeepsKeysAndIndexes(String from, String to, int snapshotCount, boolean withV3) throws Exception {
-        try (var source = Member.in(evidence.directory(), "source");
-                var restored = Member.in(evidence.directory(), "restored")) {
-            source.start(program(from), "--snapshot-count=" + snapshotCount);
+    void v2BackupPreservesKeysAndIndexes(String sourceProgram, String targetProgram, int snapshotCount, boolean withV3)
+            throws Exception {
+        try (var source = Member.create(evidence.directory(), "source");
+                var restored = Member.create(evidence.directory(), "restored")) {
+            source.start(program(sourceProgram), "--snapshot-count=" + snapshotCount);
             ctl(source, "mkdir /empty");
             ctl(
                     source,
@@ -63,57 +65,60 @@ class V2BackupInteropTest {
                 client.kv().put("v3", "value");
             }
             ctl(source, "set /last acknowledged");
-            var expected = ctl(source, EVERYTHING);
+            var expected = ctl(source, LIST_ALL);
             if (withV3) {
                 source.kill();
             }
-            ctl(source, backup(source, restored) + (withV3 ? " --with-v3" : ""));
+            ctl(source, backupCommand(source, restored) + (withV3 ? " --with-v3" : ""));
             if (!withV3) {
                 source.kill();
             }
 
-            restored.start(program(to), "--force-new-cluster");
-            assertThat(ctl(restored, EVERYTHING)).isEqualTo(expected);
+            restored.start(program(targetProgram), "--force-new-cluster");
+            assertThat(ctl(restored, LIST_ALL)).isEqualTo(expected);
             try (var client = Client.connect(restored.endpoint())) {
                 assertThat(client.kv().get("v3").count()).isEqualTo(withV3 ? 1 : 0);
                 assertThat(client.kv().put("more", "value").header().revision()).isEqualTo(withV3 ? 3 : 2);
             }
-            assertWritableAndAlone(restored, program(to));
+            assertWritableSingleMember(restored, program(targetProgram));
         }
     }
 
     @Test
     void ceteraRestoresABackupOfEtcdctl() throws Exception {
-        try (var source = Member.in(evidence.directory(), "source").start(program("etcd"));
-                var restored = Member.in(evidence.directory(), "restored")) {
+        try (var source = Member.create(evidence.directory(), "source").start(program("etcd"));
+                var restored = Member.create(evidence.directory(), "restored")) {
             ctl(source, "set /key value");
             var etcdctl = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
             assertThat(new CommandLines(source.endpoint(), evidence.directory())
-                            .process(etcdctl, V2, Line.of(backup(source, restored))))
+                            .runProcess(etcdctl, V2_ENVIRONMENT, Line.of(backupCommand(source, restored))))
                     .extracting(Result::code)
                     .isEqualTo(0);
             source.kill();
 
             restored.start(program("cetera"), "--force-new-cluster");
             assertThat(ctl(restored, "get /key")).isEqualTo("value\n");
-            assertWritableAndAlone(restored, program("cetera"));
+            assertWritableSingleMember(restored, program("cetera"));
         }
     }
 
     @ParameterizedTest(name = "killed first: {0}")
     @CsvSource({"false", "true"})
-    void etcdsOwnToolsFindTheLastAcknowledgedWrite(boolean killed) throws Exception {
-        try (var source = Member.in(evidence.directory(), "source").start(program("cetera"));
-                var restored = Member.in(evidence.directory(), "restored")) {
+    void etcdctlBackupOfACeteraDirHasTheLastAcknowledgedWrite(boolean killFirst) throws Exception {
+        try (var source = Member.create(evidence.directory(), "source").start(program("cetera"));
+                var restored = Member.create(evidence.directory(), "restored")) {
             var etcdctl = List.of(ReferencePrograms.path("etcd-3.3", "etcdctl").toString());
-            var lines = new CommandLines(source.endpoint(), evidence.directory());
-            assertThat(lines.process(etcdctl, V2, Line.of("--timeout=1m --total-timeout=1m set /last acknowledged"))
+            var cli = new CommandLines(source.endpoint(), evidence.directory());
+            assertThat(cli.runProcess(
+                                    etcdctl,
+                                    V2_ENVIRONMENT,
+                                    Line.of("--timeout=1m --total-timeout=1m set /last acknowledged"))
                             .code())
                     .isZero();
-            if (killed) {
+            if (killFirst) {
                 source.kill();
             }
-            assertThat(lines.process(etcdctl, V2, Line.of(backup(source, restored)))
+            assertThat(cli.runProcess(etcdctl, V2_ENVIRONMENT, Line.of(backupCommand(source, restored)))
                             .code())
                     .isZero();
             restored.start(program("etcd"), "--force-new-cluster");
@@ -122,7 +127,7 @@ class V2BackupInteropTest {
     }
 
     /// The remaining steps of a restore: set the peer URL, and restart without the flag.
-    private void assertWritableAndAlone(Member restored, Program program) throws Exception {
+    private void assertWritableSingleMember(Member restored, Program program) throws Exception {
         var id = ctl(restored, "member list").replaceFirst("(?s):.*", "");
         ctl(restored, "member update " + id + " " + restored.peerUrl());
         ctl(restored, "set /after restore");

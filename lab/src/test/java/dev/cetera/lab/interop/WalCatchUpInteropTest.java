@@ -21,8 +21,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("interop")
 class WalCatchUpInteropTest {
     private static final Program ETCD = Program.etcd("3.7");
-    private static final Program CETERA =
-            Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx128m")).withFlags("--initial-cluster-release=3.7");
+    private static final Program CETERA = Program.underTest()
+            .withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"))
+            .withFlags("--initial-cluster-release=3.7");
 
     private static final ByteString MEGABYTE = ByteString.copyFrom(new byte[1_000_000]);
     private static final String INSTALLS_SNAPSHOT = "applying snapshot";
@@ -30,13 +31,13 @@ class WalCatchUpInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private static void write(Cluster cluster, Member through, int megabytes) {
+    private static void write(Cluster cluster, Member member, int megabytes) {
         for (int i = 0; i < megabytes; i++) {
             var put = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("key" + i % 3))
                     .setValue(MEGABYTE)
                     .build();
-            var _ = cluster.direct(through).kv(Duration.ofSeconds(30)).put(put);
+            var _ = cluster.connection(member).kv(Duration.ofSeconds(30)).put(put);
         }
     }
 
@@ -47,7 +48,7 @@ class WalCatchUpInteropTest {
         var second = cluster.member(1);
         var etcd = cluster.member(2);
         cluster.moveLeader(first);
-        cluster.awaitSame();
+        cluster.awaitConvergence();
         etcd.kill();
         write(cluster, first, 70);
         first.kill();
@@ -56,16 +57,16 @@ class WalCatchUpInteropTest {
 
         etcd.start(ETCD);
 
-        cluster.awaitSame();
+        cluster.awaitConvergence();
         assertThat(first.logFrom(0)).contains("sending entries from the WAL");
         assertThat(etcd.logFrom(0)).doesNotContain(INSTALLS_SNAPSHOT);
         first.kill();
         first.start(ETCD);
-        cluster.awaitSame();
+        cluster.awaitConvergence();
     }
 
     @Test
-    void aMemberTakesTheEntriesOfEtcdWhileItInstallsASnapshot() throws Exception {
+    void memberAcceptsAppendsFromGoLeaderDuringSnapshotInstall() throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1));
         cluster.start(List.of(ETCD.withFlags("--snapshot-count=100", "--snapshot-catchup-entries=10")));
         var leader = cluster.member(0);
@@ -76,15 +77,15 @@ class WalCatchUpInteropTest {
                 txn.addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder().setKey(key)));
             }
-            var _ = cluster.direct(leader).kv(Duration.ofSeconds(30)).txn(txn.build());
+            var _ = cluster.connection(leader).kv(Duration.ofSeconds(30)).txn(txn.build());
         }
         var learner = cluster.addLearner("learner", leader);
         learner.launch(CETERA);
         cluster.eventually("the installation begins", () -> learner.logFrom(0).contains(INSTALLS_SNAPSHOT));
         // The entries then arrive all at once, while the member builds its key index.
-        learner.freeze();
+        learner.suspend();
         write(cluster, leader, 50);
-        learner.thaw();
+        learner.resume();
 
         long revision = cluster.status(leader).getHeader().getRevision();
         cluster.eventually(

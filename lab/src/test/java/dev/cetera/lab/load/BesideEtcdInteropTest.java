@@ -28,8 +28,8 @@ class BesideEtcdInteropTest {
                 "--warm-up=3",
                 "--duration=1",
                 "--csv=" + csv));
-        var told = Commands.run(new Bench(Commands.contenders()), arguments.toArray(String[]::new));
-        assertThat(told.code()).as(told.out() + told.err()).isZero();
+        var result = Commands.run(new Bench(Commands.serverOptions()), arguments.toArray(String[]::new));
+        assertThat(result.code()).as(result.out() + result.err()).isZero();
 
         List<String[]> rows = Files.readAllLines(csv).stream()
                 .skip(1)
@@ -39,8 +39,9 @@ class BesideEtcdInteropTest {
         assertThat(rows.stream().map(row -> row[0])).hasSize(6).containsAll(WORKLOADS);
         assertThat(rows).allSatisfy(row -> assertThat(Long.parseLong(row[2])).isPositive());
         assertThat(WORKLOADS)
-                .allSatisfy(workload -> assertThat(Commands.figures(told.out()).get(workload + ": per second"))
-                        .as("both servers and their ratio")
-                        .hasSize(3));
+                .allSatisfy(
+                        workload -> assertThat(Commands.figures(result.out()).get(workload + ": per second"))
+                                .as("both servers and their ratio")
+                                .hasSize(3));
     }
 }

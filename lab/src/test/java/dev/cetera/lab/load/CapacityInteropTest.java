@@ -12,25 +12,26 @@ class CapacityInteropTest {
     @TempDir
     Path dir;
 
-    private Commands.Told run(String options) {
-        var told = Commands.run(new Capacity(Commands.contenders()), ("--dir=" + dir + " " + options).split(" ", -1));
+    private Commands.Output run(String options) {
+        var result =
+                Commands.run(new Capacity(Commands.serverOptions()), ("--dir=" + dir + " " + options).split(" ", -1));
         assertThat(dir).isEmptyDirectory();
-        return told;
+        return result;
     }
 
     @Test
     void loadsOfAFixedSizeAreServed() {
-        var told = run("--rows=lease-keys,watchers,connections --size=200 --watch --heap=256m");
-        assertThat(told.code()).as(told.out()).isZero();
-        assertThat(told.out().lines().skip(1))
+        var result = run("--rows=lease-keys,watchers,connections --size=200 --watch --heap=256m");
+        assertThat(result.code()).as(result.out()).isZero();
+        assertThat(result.out().lines().skip(1))
                 .hasSize(3)
                 .allMatch(line -> line.matches("\\S+ +cetera +200 .*  served(; same term)?"));
     }
 
     @Test
     void aServerThatExceedsTheBoundFailsTheCommand() {
-        var told = run("--server=etcd-3.7 --rows=watchers --size=1000000 --memory=48");
-        assertThat(told.code()).isOne();
-        assertThat(told.out()).contains("NOT SERVED: out of memory");
+        var result = run("--server=etcd-3.7 --rows=watchers --size=1000000 --memory=48");
+        assertThat(result.code()).isOne();
+        assertThat(result.out()).contains("NOT SERVED: out of memory");
     }
 }

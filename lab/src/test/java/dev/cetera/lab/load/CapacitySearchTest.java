@@ -11,7 +11,7 @@ class CapacitySearchTest {
 
     @ParameterizedTest
     @CsvSource({"262144, 1400", "262144, 50", "262144, 100000", "16, 20000000", "16, 2000000000"})
-    void itEndsJustAboveTheLimitAfterFewTrials(int firstSize, long unitBytes) {
+    void searchConvergesJustAboveTheLimitInFewTrials(int firstSize, long unitBytes) {
         var search = new CapacitySearch(firstSize, BOUND_BYTES);
         for (int trials = 1; !search.isDone(); trials++) {
             assertThat(trials).isLessThanOrEqualTo(10);
@@ -20,6 +20,6 @@ class CapacitySearchTest {
             search.add(new CapacityRun.Outcome(size, peak > BOUND_BYTES ? "out of memory" : null, peak, 1, null));
         }
         long limit = (BOUND_BYTES - IDLE_BYTES) / unitBytes;
-        assertThat((long) search.failed().size()).isBetween(limit + 1, limit + limit / 10 + 1);
+        assertThat((long) search.smallestFailed().size()).isBetween(limit + 1, limit + limit / 10 + 1);
     }
 }

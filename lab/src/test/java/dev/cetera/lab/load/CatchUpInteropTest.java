@@ -14,8 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 class CatchUpInteropTest {
     @Test
     void allPhasesReportBothServersAndKeepOnlyTheFilledStore(@TempDir Path dir) throws IOException {
-        var told = Commands.run(
-                new CatchUp(Commands.contenders()),
+        var result = Commands.run(
+                new CatchUp(Commands.serverOptions()),
                 "--against=etcd-3.7",
                 "--dir=" + dir,
                 "--filled=" + dir.resolve("filled"),
@@ -23,15 +23,15 @@ class CatchUpInteropTest {
                 "--write-rate=100000",
                 "--warm-up=0",
                 "--absence=0");
-        assertThat(told.code()).as(told.err()).isZero();
-        var figures = Commands.figures(told.out());
+        assertThat(result.code()).as(result.err()).isZero();
+        var figures = Commands.figures(result.out());
         for (var title : List.of("join, s", "return, s", "first start on etcd's directory, s")) {
             assertThat(figures.get(title)).as(title).hasSize(3).allMatch(seconds -> seconds > 0);
         }
         assertThat(figures.get("return: snapshots")).containsExactly(0.0, 0.0);
         assertThat(figures).containsKey("first start with kills, s");
-        try (var kept = Files.list(dir)) {
-            assertThat(kept).containsExactly(dir.resolve("filled"));
+        try (var remainingFiles = Files.list(dir)) {
+            assertThat(remainingFiles).containsExactly(dir.resolve("filled"));
         }
     }
 }

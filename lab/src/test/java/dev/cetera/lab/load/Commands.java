@@ -15,23 +15,23 @@ final class Commands {
     private static final Pattern NUMBER = Pattern.compile("-?[\\d,]*\\d(\\.\\d+)?");
 
     /// @param code as the process would exit with
-    record Told(int code, String out, String err) {}
+    record Output(int code, String out, String err) {}
 
     private Commands() {}
 
     /// "cetera" is what the tests try.
-    static ServerOptions contenders() {
+    static ServerOptions serverOptions() {
         return new ServerOptions(name -> name.equals("cetera") ? Program.underLoad() : Program.named(name));
     }
 
-    static Told run(Object command, String... arguments) {
+    static Output run(Object command, String... arguments) {
         var out = new StringWriter();
         var err = new StringWriter();
         int code = new CommandLine(command)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(arguments);
-        return new Told(code, out.toString(), err.toString());
+        return new Output(code, out.toString(), err.toString());
     }
 
     /// Parses a table of figures into the numbers of each row, by the figure's name.

@@ -61,11 +61,11 @@ class FootprintInteropTest {
     /// Runs the command, checks that each figure is plausible and that the data is deleted, and returns the figures.
     private static Map<String, Double> figures(Path dir, String... options) {
         var arguments = Stream.concat(Stream.of("--dir=" + dir, "--keys=500", "--settle=0"), Stream.of(options));
-        var told = Commands.run(new Footprint(Commands.contenders()), arguments.toArray(String[]::new));
-        assertThat(told.code()).as(told.err()).isZero();
+        var result = Commands.run(new Footprint(Commands.serverOptions()), arguments.toArray(String[]::new));
+        assertThat(result.code()).as(result.err()).isZero();
         assertThat(dir).isEmptyDirectory();
         var figures = new LinkedHashMap<String, Double>();
-        Commands.figures(told.out()).forEach((title, row) -> figures.put(title, row.getFirst()));
+        Commands.figures(result.out()).forEach((title, row) -> figures.put(title, row.getFirst()));
         figures.forEach((title, value) -> {
             if (title.contains("start") && title.endsWith(", s")) {
                 assertThat(value).as(title).isBetween(0.001, 60.0);

@@ -18,7 +18,7 @@ class LoadInteropTest {
     @Test
     void everyWorkloadIsServedWithoutErrors(@TempDir Path dir) throws Exception {
         Path csv = dir.resolve("results.csv");
-        try (Member member = Member.in(dir, "m1")) {
+        try (Member member = Member.create(dir, "m1")) {
             member.start(Program.underLoad());
             int code = new CommandLine(new Bench())
                     .execute(
@@ -43,10 +43,10 @@ class LoadInteropTest {
     }
 
     @Test
-    void aColdRunWithTlsSendsExactlyTheTotal(@TempDir Path dir) throws Exception {
+    void coldTlsRunSendsExactlyTheTotalNumberOfRequests(@TempDir Path dir) throws Exception {
         Path csv = dir.resolve("results.csv");
-        var told = Commands.run(
-                new Bench(Commands.contenders()),
+        var result = Commands.run(
+                new Bench(Commands.serverOptions()),
                 "put@8",
                 "--tls",
                 "--cold",
@@ -54,7 +54,7 @@ class LoadInteropTest {
                 "--dir=" + dir,
                 "--csv=" + csv);
 
-        assertThat(told.code()).isZero();
+        assertThat(result.code()).isZero();
         assertThat(Files.readAllLines(csv).getLast()).startsWith("put@8,cetera,200,");
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("interop")
 class PausesInteropTest {
-    private static final List<String> WORKS = List.of(
+    private static final List<String> ACTIVITIES = List.of(
             "nothing",
             "watcher catches up",
             "snapshot",
@@ -28,9 +28,9 @@ class PausesInteropTest {
             "10 slow clients");
 
     @Test
-    void everyWorkHasARowWithWhatProbesMetMeanwhile(@TempDir Path dir) {
-        var told = Commands.run(
-                new Pauses(Commands.contenders()),
+    void everyBackgroundActivityHasARowOfProbeLatencies(@TempDir Path dir) {
+        var result = Commands.run(
+                new Pauses(Commands.serverOptions()),
                 "--dir=" + dir,
                 "--keys=300",
                 "--history=2000",
@@ -42,30 +42,30 @@ class PausesInteropTest {
                 "--watchers=30",
                 "--sockets=20",
                 "--slow=10");
-        assertThat(told.code()).isZero();
-        var figures = figuresByWork(told.out());
-        assertThat(figures.keySet()).containsExactlyElementsOf(WORKS);
+        assertThat(result.code()).isZero();
+        var figures = figuresByWork(result.out());
+        assertThat(figures.keySet()).containsExactlyElementsOf(ACTIVITIES);
         assertThat(figures.values()).allSatisfy(cells -> {
             assertThat(cells).hasSize(11);
-            assertRisesWithinAMinute(cells.subList(1, 5));
-            assertRisesWithinAMinute(cells.subList(5, 9));
+            assertSortedAndBelowAMinute(cells.subList(1, 5));
+            assertSortedAndBelowAMinute(cells.subList(5, 9));
             assertThat(cells.get(9)).as("peak MB").isBetween(20.0, 20_000.0);
             assertThat(cells.get(10)).as("file MB").isBetween(0.0, 200.0);
         });
     }
 
     @Test
-    void aFollowerThatCatchesUpHasARow(@TempDir Path dir) {
-        var told = Commands.run(
-                new Pauses(Commands.contenders()),
+    void followerOptionAddsACatchUpRow(@TempDir Path dir) {
+        var result = Commands.run(
+                new Pauses(Commands.serverOptions()),
                 "--dir=" + dir,
                 "--keys=300",
                 "--history=500",
                 "--least=0.2",
                 "--warm-up=0",
                 "--follower");
-        assertThat(told.code()).isZero();
-        assertThat(figuresByWork(told.out()).keySet()).containsExactly("nothing", "follower catches up");
+        assertThat(result.code()).isZero();
+        assertThat(figuresByWork(result.out()).keySet()).containsExactly("nothing", "follower catches up");
     }
 
     private static Map<String, List<Double>> figuresByWork(String table) {
@@ -77,7 +77,7 @@ class PausesInteropTest {
     }
 
     /// Percentiles of what probes met, in milliseconds, and the longest: there were some.
-    private static void assertRisesWithinAMinute(List<Double> percentiles) {
+    private static void assertSortedAndBelowAMinute(List<Double> percentiles) {
         assertThat(percentiles).isSorted();
         assertThat(percentiles.getFirst()).isPositive();
         assertThat(percentiles.getLast()).isLessThan(60_000);

@@ -11,7 +11,7 @@ import picocli.CommandLine;
 
 class SettingsTest {
     @Test
-    void aBadValueIsRefusedWithItsOptionAndWhatWasExpected() {
+    void invalidValueErrorNamesTheOptionAndTheExpectedRange() {
         assertThatThrownBy(() -> settings(0, 8, 100, 10)).hasMessage("--clients 0: expected at least 1");
         assertThatThrownBy(() -> settings(1, 3, 100, 10)).hasMessage("--key-size 3: expected at least 4");
         assertThatThrownBy(() -> settings(1, 4, 100_000, 10))
@@ -20,16 +20,17 @@ class SettingsTest {
     }
 
     @Test
-    void theCommandSaysWhatIsWrongBeforeItStartsAnything() {
-        assertThat(refusal("--clients", "0")).startsWith("--clients 0: expected at least 1");
-        assertThat(refusal("nonsense")).startsWith("workload nonsense: expected one of those that --help lists");
-        assertThat(refusal("put@many")).startsWith("workload put@many: expected a number of clients after the at sign");
-        assertThat(refusal("put@0")).startsWith("--clients 0: expected at least 1");
-        assertThat(refusal("--endpoints", "nowhere")).startsWith("endpoint nowhere: expected host:port");
-        assertThat(refusal("--server", "etcd", "--against", "etcd")).startsWith("--against etcd: expected another");
+    void benchReportsUsageErrorsBeforeStartingAServer() {
+        assertThat(usageError("--clients", "0")).startsWith("--clients 0: expected at least 1");
+        assertThat(usageError("nonsense")).startsWith("workload nonsense: expected one of those that --help lists");
+        assertThat(usageError("put@many"))
+                .startsWith("workload put@many: expected a number of clients after the at sign");
+        assertThat(usageError("put@0")).startsWith("--clients 0: expected at least 1");
+        assertThat(usageError("--endpoints", "nowhere")).startsWith("endpoint nowhere: expected host:port");
+        assertThat(usageError("--server", "etcd", "--against", "etcd")).startsWith("--against etcd: expected another");
     }
 
-    private static String refusal(String... arguments) {
+    private static String usageError(String... arguments) {
         var err = new StringWriter();
         int code = new CommandLine(new Bench()).setErr(new PrintWriter(err)).execute(arguments);
         assertThat(code).isEqualTo(CommandLine.ExitCode.USAGE);

@@ -19,23 +19,23 @@ class TemplateTest {
             int count = 1 + random.nextInt(200);
             var template = Template.of(
                     RangeRequest.newBuilder()
-                            .setKey(Template.first(keySize))
-                            .setRangeEnd(Template.end(keySize))
+                            .setKey(Template.startPlaceholder(keySize))
+                            .setRangeEnd(Template.endPlaceholder(keySize))
                             .setLimit(7)
                             .build()
                             .toByteArray(),
                     keySize);
             byte[] expected = RangeRequest.newBuilder()
-                    .setKey(obviousKey(key, keySize))
-                    .setRangeEnd(obviousKey(key + count, keySize))
+                    .setKey(referenceKey(key, keySize))
+                    .setRangeEnd(referenceKey(key + count, keySize))
                     .setLimit(7)
                     .build()
                     .toByteArray();
-            assertThat(template.with(key, count)).isEqualTo(expected);
+            assertThat(template.forKeys(key, count)).isEqualTo(expected);
         });
     }
 
-    private static ByteString obviousKey(int key, int keySize) {
+    private static ByteString referenceKey(int key, int keySize) {
         return ByteString.copyFrom(("%0" + keySize + "x").formatted(key).getBytes(US_ASCII));
     }
 }

@@ -13,7 +13,7 @@ class MicroCommandTest {
     private final StringWriter err = new StringWriter();
 
     @Test
-    void everyHotClassHasABench() {
+    void listShowsEveryBenchmarkClass() {
         assertThat(run("--list")).isZero();
         var classes = out.toString().lines().map(name -> name.substring(0, name.lastIndexOf('.')));
         assertThat(classes.distinct())
@@ -29,7 +29,7 @@ class MicroCommandTest {
 
     /// Runs the benchmarks whose setup is quick. Their results are not checked, because the machine may be busy.
     @Test
-    void aBenchThatRunsHasARowWithWhatItTookAndAllocated() {
+    void benchmarkRowReportsTimeAndAllocation() {
         assertThat(run(
                         "--forks=0",
                         "--warm-up=0",
@@ -49,7 +49,7 @@ class MicroCommandTest {
     }
 
     @Test
-    void whatNoBenchIsCalledIsRefused() {
+    void unknownBenchmarkNameIsAUsageError() {
         assertThat(run("Nonsense")).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(err.toString()).startsWith("Nonsense: matches no benchmark; see --list");
         assertThat(run("[")).isEqualTo(CommandLine.ExitCode.USAGE);

@@ -21,8 +21,8 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.mvccpb.Event;
 import dev.cetera.api.mvccpb.KeyValue;
-import dev.cetera.mvcc.Outcome.Done;
 import dev.cetera.mvcc.Outcome.Refused;
+import dev.cetera.mvcc.Outcome.Success;
 import dev.cetera.testkit.Seeds;
 import java.util.List;
 import java.util.Random;
@@ -46,40 +46,40 @@ class StateTest {
         return DeleteRangeRequest.newBuilder().setKey(bytes(key)).build();
     }
 
-    private static RangeRequest.Builder everything() {
+    private static RangeRequest.Builder rangeAll() {
         return RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO);
     }
 
-    private Message does(Message request) {
+    private Message applyOk(Message request) {
         var step = state.apply(request);
         state = step.after();
-        if (step.outcome() instanceof Done(var response)) {
+        if (step.outcome() instanceof Success(var response)) {
             return response;
         }
         throw new AssertionError(step.outcome());
     }
 
-    private Refusal refuses(Message request) {
+    private Refusal applyExpectingError(Message request) {
         var step = state.apply(request);
         assertThat(step.after()).isSameAs(state);
-        if (step.outcome() instanceof Refused(var why)) {
-            return why;
+        if (step.outcome() instanceof Refused(var error)) {
+            return error;
         }
         throw new AssertionError(step.outcome());
     }
 
     private List<String> keys(RangeRequest.Builder request) {
-        return ((RangeResponse) does(request.build()))
+        return ((RangeResponse) applyOk(request.build()))
                 .getKvsList().stream().map(kv -> kv.getKey().toStringUtf8()).toList();
     }
 
     @Test
-    void aKeyThatWasDeletedBeginsAnew() {
-        does(put("a", "1"));
-        does(put("a", "2"));
+    void recreatedKeyRestartsItsVersionAndCreateRevision() {
+        applyOk(put("a", "1"));
+        applyOk(put("a", "2"));
         assertThat(state.keysAt(3).getFirst().getVersion()).isEqualTo(2);
-        does(delete("a"));
-        does(put("a", "3"));
+        applyOk(delete("a"));
+        applyOk(put("a", "3"));
         assertThat(state.get(bytes("a")))
                 .isEqualTo(KeyValue.newBuilder()
                         .setKey(bytes("a"))
@@ -91,34 +91,35 @@ class StateTest {
     }
 
     @Test
-    void whatChangesNothingMakesNoRevision() {
-        does(delete("a"));
-        does(TxnRequest.getDefaultInstance());
+    void noOpRequestDoesNotIncrementTheRevision() {
+        applyOk(delete("a"));
+        applyOk(TxnRequest.getDefaultInstance());
         assertThat(state.revision()).isEqualTo(1);
     }
 
     @Test
-    void everyRevisionCanBeRead() {
-        does(put("a", "1"));
-        does(put("a", "2"));
-        does(delete("a"));
+    void pastRevisionsAreReadableUntilCompacted() {
+        applyOk(put("a", "1"));
+        applyOk(put("a", "2"));
+        applyOk(delete("a"));
         assertThat(state.keysAt(2)).hasSize(1);
         assertThat(state.keysAt(4)).isEmpty();
-        assertThat(keys(everything().setRevision(3))).containsExactly("a");
-        assertThat(refuses(everything().setRevision(5).build())).isEqualTo(Refusal.FUTURE_REVISION);
-        does(CompactionRequest.newBuilder().setRevision(3).build());
-        assertThat(keys(everything().setRevision(3))).containsExactly("a");
-        assertThat(refuses(everything().setRevision(2).build())).isEqualTo(Refusal.COMPACTED);
-        assertThat(refuses(CompactionRequest.newBuilder().setRevision(3).build()))
+        assertThat(keys(rangeAll().setRevision(3))).containsExactly("a");
+        assertThat(applyExpectingError(rangeAll().setRevision(5).build())).isEqualTo(Refusal.FUTURE_REVISION);
+        applyOk(CompactionRequest.newBuilder().setRevision(3).build());
+        assertThat(keys(rangeAll().setRevision(3))).containsExactly("a");
+        assertThat(applyExpectingError(rangeAll().setRevision(2).build())).isEqualTo(Refusal.COMPACTED);
+        assertThat(applyExpectingError(
+                        CompactionRequest.newBuilder().setRevision(3).build()))
                 .isEqualTo(Refusal.COMPACTED);
     }
 
     @Test
-    void aTargetWithoutAnOrderSortsOnlyWhatTheLimitLetsThrough() {
-        does(put("a", "9"));
-        does(put("b", "8"));
-        does(put("c", "1"));
-        var byValue = everything().setSortTarget(SortTarget.VALUE);
+    void sortTargetWithoutOrderSortsOnlyKeysFetchedForTheLimit() {
+        applyOk(put("a", "9"));
+        applyOk(put("b", "8"));
+        applyOk(put("c", "1"));
+        var byValue = rangeAll().setSortTarget(SortTarget.VALUE);
         assertThat(keys(byValue.clone())).containsExactly("c", "b", "a");
         assertThat(keys(byValue.clone().setLimit(1))).containsExactly("b");
         assertThat(keys(byValue.clone().setLimit(1).setSortOrder(SortOrder.ASCEND)))
@@ -128,12 +129,12 @@ class StateTest {
     }
 
     @Test
-    void filtersComeBeforeTheLimitAndAfterTheCount() {
-        does(put("a", "1"));
-        does(put("b", "1"));
-        does(put("c", "1"));
-        var response = (RangeResponse) does(
-                everything().setMinModRevision(3).setLimit(1).setKeysOnly(true).build());
+    void revisionFiltersApplyBeforeTheLimitButNotToTheCount() {
+        applyOk(put("a", "1"));
+        applyOk(put("b", "1"));
+        applyOk(put("c", "1"));
+        var response = (RangeResponse) applyOk(
+                rangeAll().setMinModRevision(3).setLimit(1).setKeysOnly(true).build());
         assertThat(response.getCount()).isEqualTo(3);
         assertThat(response.getMore()).isTrue();
         assertThat(response.getKvs(0).getKey()).isEqualTo(bytes("b"));
@@ -142,7 +143,7 @@ class StateTest {
 
     @Test
     void allComparisonsSeeTheStateBeforeTheTransaction() {
-        does(put("a", "1"));
+        applyOk(put("a", "1"));
         var nested = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
                         .setKey(bytes("a"))
@@ -150,7 +151,7 @@ class StateTest {
                         .setValue(bytes("1")))
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(bytes("a"))));
-        var response = (TxnResponse) does(TxnRequest.newBuilder()
+        var response = (TxnResponse) applyOk(TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "2")))
                 .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
                 .build());
@@ -162,7 +163,7 @@ class StateTest {
     }
 
     @Test
-    void aKeyThatIsMissingHasZerosAndNoValue() {
+    void missingKeyComparesAsZeroAndFailsValueCompares() {
         var compare = Compare.newBuilder().setKey(bytes("a"));
         assertThat(succeeds(compare.clone().setTarget(CompareTarget.VERSION))).isTrue();
         assertThat(succeeds(compare.clone().setTarget(CompareTarget.LEASE))).isTrue();
@@ -171,12 +172,14 @@ class StateTest {
     }
 
     private boolean succeeds(Compare.Builder compare) {
-        return ((TxnResponse) does(TxnRequest.newBuilder().addCompare(compare).build())).getSucceeded();
+        return ((TxnResponse)
+                        applyOk(TxnRequest.newBuilder().addCompare(compare).build()))
+                .getSucceeded();
     }
 
     @Test
     void aTransactionThatIsRefusedChangesNothing() {
-        assertThat(refuses(TxnRequest.newBuilder()
+        assertThat(applyExpectingError(TxnRequest.newBuilder()
                         .addSuccess(RequestOp.newBuilder().setRequestPut(put("a", "1")))
                         .addSuccess(RequestOp.newBuilder()
                                 .setRequestRange(RangeRequest.newBuilder()
@@ -187,12 +190,12 @@ class StateTest {
     }
 
     @Test
-    void theEndOfALeaseTakesItsKeysInOneRevision() {
-        does(LeaseGrantRequest.newBuilder().setID(7).setTTL(5).build());
-        does(put("b", "1").toBuilder().setLease(7).build());
-        does(put("a", "1").toBuilder().setLease(7).build());
-        does(put("c", "1").toBuilder().setLease(7).build());
-        does(put("c", "2"));
+    void leaseExpiryDeletesItsKeysInOneRevision() {
+        applyOk(LeaseGrantRequest.newBuilder().setID(7).setTTL(5).build());
+        applyOk(put("b", "1").toBuilder().setLease(7).build());
+        applyOk(put("a", "1").toBuilder().setLease(7).build());
+        applyOk(put("c", "1").toBuilder().setLease(7).build());
+        applyOk(put("c", "2"));
         state = state.endLease(7);
         assertThat(state.revision()).isEqualTo(6);
         assertThat(state.eventsOf(6))
@@ -200,21 +203,22 @@ class StateTest {
                 .extracting(kv -> kv.getKey().toStringUtf8())
                 .containsExactly("a", "b");
         assertThat(state.hasLease(7)).isFalse();
-        assertThat(refuses(put("a", "2").toBuilder().setLease(7).build())).isEqualTo(Refusal.LEASE_NOT_FOUND);
+        assertThat(applyExpectingError(put("a", "2").toBuilder().setLease(7).build()))
+                .isEqualTo(Refusal.LEASE_NOT_FOUND);
     }
 
     @Test
-    void statesThatWereMadeInTheSameWayHaveTheSamePrint() {
-        does(put("a", "1"));
-        var one = state;
-        does(put("a", "2"));
-        assertThat(state.print()).isNotEqualTo(one.print());
-        assertThat(one.apply(put("a", "2")).after().print()).isEqualTo(state.print());
-        assertThat(one.apply(put("a", "3")).after().print()).isNotEqualTo(state.print());
+    void equalHistoriesGiveEqualStateFingerprints() {
+        applyOk(put("a", "1"));
+        var earlier = state;
+        applyOk(put("a", "2"));
+        assertThat(state.fingerprint()).isNotEqualTo(earlier.fingerprint());
+        assertThat(earlier.apply(put("a", "2")).after().fingerprint()).isEqualTo(state.fingerprint());
+        assertThat(earlier.apply(put("a", "3")).after().fingerprint()).isNotEqualTo(state.fingerprint());
     }
 
     @Test
-    void theTreeAgreesWithAMap() {
+    void sortedTreeMatchesTreeMap() {
         for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
             var tree = SortedTree.<Integer, Integer>empty(Integer::compare);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
-import dev.cetera.lab.OwnPool;
+import dev.cetera.lab.DedicatedPool;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Files;
@@ -26,25 +26,25 @@ import org.junit.jupiter.api.Timeout;
 @Order(6)
 class MutationsTest {
     @BeforeAll
-    static void silence() {
+    static void disableLogging() {
         Logger.getLogger("").setLevel(Level.OFF);
     }
 
     @Test
     void everyMutationFitsTheSource() {
         for (var mutation : Mutations.all()) {
-            assertThat(Mutant.edited(mutation.edits())).as(mutation.name()).isNotEmpty();
+            assertThat(Mutant.applyEdits(mutation.edits())).as(mutation.name()).isNotEmpty();
         }
     }
 
     @Test
-    void everyMutationHasItsOwnNameAndAStory() {
+    void everyMutationHasAUniqueNameAndADescription() {
         assertThat(Mutations.all()).extracting(Mutation::name).doesNotHaveDuplicates();
-        assertThat(Mutations.all()).extracting(Mutation::story).doesNotContain("");
+        assertThat(Mutations.all()).extracting(Mutation::description).doesNotContain("");
     }
 
     @Test
-    void everyFileOfDiffsIsRead() throws IOException {
+    void everyDiffsFileIsLoaded() throws IOException {
         var names = Mutations.all().stream().map(Mutation::name).toList();
         try (var files = Files.list(Path.of("src/main/resources/dev/cetera/lab/mutation"))) {
             var areas = files.map(file -> file.getFileName().toString().replace(".diffs", ""))
@@ -52,23 +52,24 @@ class MutationsTest {
             assertThat(areas).contains(Mutations.HISTORIC);
             for (var area : areas) {
                 assertThat(names)
-                        .containsAll(
-                                Mutations.in(area).stream().map(Mutation::name).toList());
+                        .containsAll(Mutations.inArea(area).stream()
+                                .map(Mutation::name)
+                                .toList());
             }
         }
     }
 
     @Test
     @Tag("long")
-    void nothingIsNoticedWhereNothingIsBroken() throws InterruptedException {
-        assertThat(Trial.unchanged(1, 20).complaint()).isNull();
-        assertThat(Trial.unchanged(3, 3).complaint()).isNull();
+    void unmutatedCodeCausesNoViolation() throws InterruptedException {
+        assertThat(Trial.baseline(1, 20).failureMessage()).isNull();
+        assertThat(Trial.baseline(3, 3).failureMessage()).isNull();
     }
 
     @Test
     @Tag("long")
     void everyMutationCompiles() {
-        var failures = OwnPool.call(() -> Mutations.all().parallelStream()
+        var failures = DedicatedPool.call(() -> Mutations.all().parallelStream()
                 .flatMap(mutation -> Stream.ofNullable(catchThrowable(() -> Mutant.of(mutation.edits())))
                         .map(failure -> mutation.name() + ": " + failure.getMessage()))
                 .toList());
@@ -78,41 +79,43 @@ class MutationsTest {
     /// The whole list takes longer: `bin/lab mutations`.
     @TestFactory
     @Tag("long")
-    Stream<DynamicTest> whatOnceWasWrongWithEtcdIsNoticed() {
-        return Mutations.in(Mutations.HISTORIC).stream()
+    Stream<DynamicTest> historicEtcdBugsAreDetected() {
+        return Mutations.inArea(Mutations.HISTORIC).stream()
                 .map(mutation -> dynamicTest(mutation.name(), () -> {
-                    var result = Trial.of(mutation, mutation.seeds());
-                    assertThat(result.isNoticed())
-                            .as("%s in %s seeds; other violation: %s", mutation, mutation.seeds(), result.complaint())
+                    var result = Trial.of(mutation, mutation.maxSeeds());
+                    assertThat(result.isDetected())
+                            .as(
+                                    "%s in %s seeds; other violation: %s",
+                                    mutation, mutation.maxSeeds(), result.failureMessage())
                             .isTrue();
                 }));
     }
 
     @Test
     @Timeout(60)
-    void whatEndsWithAnErrorIsNoticedToo() throws InterruptedException {
+    void mutationThatThrowsAnErrorIsDetected() throws InterruptedException {
         var edit = new Mutation.Edit(
                 "lab/src/main/java/dev/cetera/lab/sim/Simulation.java",
                 "    private static final int MAX_IN_FLIGHT = 8;\n",
                 "    private static final int MAX_IN_FLIGHT = Integer.parseInt(\"many\");\n");
         var mutation = new Mutation("", "", "", 1, 1, Pattern.compile("InInitializerError"), List.of(edit));
-        assertThat(Trial.of(mutation, 1).isNoticed()).isTrue();
+        assertThat(Trial.of(mutation, 1).isDetected()).isTrue();
     }
 
     @Test
     @Tag("long")
-    void aBrokenProductGoesAwayWithWhoMadeIt() {
-        var broken = new WeakReference<>(Mutant.of(List.of()));
-        var product = broken.get();
-        if (product != null) {
-            product.simulate(0, 1);
-            product.simulate(0, 3);
+    void mutantIsGarbageCollectedAfterUse() {
+        var mutantRef = new WeakReference<>(Mutant.of(List.of()));
+        var mutant = mutantRef.get();
+        if (mutant != null) {
+            mutant.simulate(0, 1);
+            mutant.simulate(0, 3);
         }
-        product = null;
-        for (int i = 0; i < 10 && broken.get() != null; i++) {
+        mutant = null;
+        for (int i = 0; i < 10 && mutantRef.get() != null; i++) {
             System.gc();
         }
-        assertThat(broken.get()).isNull();
+        assertThat(mutantRef.get()).isNull();
     }
 
     @Test
@@ -138,7 +141,7 @@ class MutationsTest {
     }
 
     @Test
-    void aDiffIsReadWithItsPlaces() {
+    void diffWithSeveralHunksAndFilesIsParsed() {
         var mutations = Mutations.parse("x", """
                 # two-places
                 What goes wrong,
@@ -159,10 +162,10 @@ class MutationsTest {
         var mutation = mutations.getFirst();
         assertThat(mutation.name()).isEqualTo("two-places");
         assertThat(mutation.area()).isEqualTo("x");
-        assertThat(mutation.story()).isEqualTo("What goes wrong, and why.");
+        assertThat(mutation.description()).isEqualTo("What goes wrong, and why.");
         assertThat(mutation.members()).isEqualTo(3);
-        assertThat(mutation.seeds()).isEqualTo(40);
-        assertThat(mutation.noticedBy().matcher("so that is it").find()).isTrue();
+        assertThat(mutation.maxSeeds()).isEqualTo(40);
+        assertThat(mutation.expectedFailure().matcher("so that is it").find()).isTrue();
         assertThat(mutation.edits())
                 .containsExactly(
                         new Mutation.Edit("a/A.java", "stays\ngoes\n", "stays\ncomes\n"),
@@ -171,7 +174,7 @@ class MutationsTest {
     }
 
     @Test
-    void aDiffThatMakesNoSenseSaysWhere() {
+    void malformedDiffErrorNamesTheLocation() {
         assertThatThrownBy(() -> Mutations.parse("x", "# a\n\nstory\nmembers 3, seeds 1, noticed by: x\n--- F\n?\n"))
                 .isInstanceOf(MutationException.class)
                 .hasMessage("x.diffs, line 6: a line of a diff begins with '-', '+' or ' '");

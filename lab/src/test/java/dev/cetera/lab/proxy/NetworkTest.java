@@ -19,10 +19,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Two sides of real sockets with a proxy between them.
 class NetworkTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /// How long a test waits to see that nothing arrives. A shorter wait may miss a bug, but never fails falsely.
-    private static final int A_MOMENT_MILLIS = 60;
+    private static final int SILENCE_MILLIS = 60;
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -30,46 +30,46 @@ class NetworkTest {
     private final Network network = evidence.closing(new Network());
 
     /// A server called "b", behind a proxy.
-    private final class Ends {
+    private final class ProxiedServer {
         private final ServerSocket server = listen();
         private final Proxy proxy;
 
-        Ends(String from) throws IOException {
-            proxy = from.equals(Network.UNKNOWN)
-                    ? network.peers("b", listen(), server.getLocalPort())
-                    : network.clients(from, "b", listen(), server.getLocalPort());
+        ProxiedServer(String clientName) throws IOException {
+            proxy = clientName.equals(Network.UNKNOWN)
+                    ? network.startPeerProxy("b", listen(), server.getLocalPort())
+                    : network.startClientProxy(clientName, "b", listen(), server.getLocalPort());
         }
 
         private static ServerSocket listen() throws IOException {
             return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         }
 
-        Socket call() throws IOException {
-            var socket = evidence.closing(new Socket(InetAddress.getLoopbackAddress(), proxy.entrance()));
-            socket.setSoTimeout((int) SOON.toMillis());
+        Socket connect() throws IOException {
+            var socket = evidence.closing(new Socket(InetAddress.getLoopbackAddress(), proxy.listenPort()));
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             return socket;
         }
 
         Socket accept() throws IOException {
-            server.setSoTimeout((int) SOON.toMillis());
+            server.setSoTimeout((int) TIMEOUT.toMillis());
             var socket = evidence.closing(server.accept());
-            socket.setSoTimeout((int) SOON.toMillis());
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             return socket;
         }
     }
 
-    private static void say(Socket socket, String text) throws IOException {
+    private static void send(Socket socket, String text) throws IOException {
         socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    private static String hear(Socket socket, int length) throws IOException {
+    private static String receive(Socket socket, int length) throws IOException {
         return new String(socket.getInputStream().readNBytes(length), StandardCharsets.ISO_8859_1);
     }
 
     private static void assertSilence(Socket socket) throws IOException {
-        socket.setSoTimeout(A_MOMENT_MILLIS);
+        socket.setSoTimeout(SILENCE_MILLIS);
         assertThatThrownBy(() -> socket.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
-        socket.setSoTimeout((int) SOON.toMillis());
+        socket.setSoTimeout((int) TIMEOUT.toMillis());
     }
 
     private static void assertReset(Socket socket) {
@@ -82,172 +82,172 @@ class NetworkTest {
     }
 
     @Test
-    void bytesPassInBothDirectionsUntilBothSidesHaveEnded() throws Exception {
-        var ends = new Ends("a");
-        Socket caller = ends.call();
-        Socket callee = ends.accept();
-        say(caller, "question");
-        assertThat(hear(callee, 8)).isEqualTo("question");
-        caller.shutdownOutput();
-        assertThat(callee.getInputStream().read()).isEqualTo(-1);
-        say(callee, "answer");
-        assertThat(hear(caller, 6)).isEqualTo("answer");
-        callee.close();
-        assertThat(caller.getInputStream().read()).isEqualTo(-1);
+    void proxyForwardsBothDirectionsAndHalfClose() throws Exception {
+        var proxied = new ProxiedServer("a");
+        Socket clientSide = proxied.connect();
+        Socket serverSide = proxied.accept();
+        send(clientSide, "question");
+        assertThat(receive(serverSide, 8)).isEqualTo("question");
+        clientSide.shutdownOutput();
+        assertThat(serverSide.getInputStream().read()).isEqualTo(-1);
+        send(serverSide, "answer");
+        assertThat(receive(clientSide, 6)).isEqualTo("answer");
+        serverSide.close();
+        assertThat(clientSide.getInputStream().read()).isEqualTo(-1);
     }
 
     @Test
-    void silenceInOneDirectionHoldsBackWhatIsSaidAndOnlyThat() throws Exception {
-        var ends = new Ends("a");
-        Socket caller = ends.call();
-        Socket callee = ends.accept();
+    void oneWayPartitionBuffersOnlyThatDirectionUntilHealed() throws Exception {
+        var proxied = new ProxiedServer("a");
+        Socket clientSide = proxied.connect();
+        Socket serverSide = proxied.accept();
         network.set("b", "a", Conditions.SILENT);
-        say(caller, "question");
-        assertThat(hear(callee, 8)).isEqualTo("question");
-        say(callee, "answer");
-        assertSilence(caller);
+        send(clientSide, "question");
+        assertThat(receive(serverSide, 8)).isEqualTo("question");
+        send(serverSide, "answer");
+        assertSilence(clientSide);
         network.heal();
-        assertThat(hear(caller, 6)).isEqualTo("answer");
+        assertThat(receive(clientSide, 6)).isEqualTo("answer");
     }
 
     @Test
-    void anAnswerThatIsHeldBackIsLostWhenTheConnectionIsReset() throws Exception {
-        var ends = new Ends("a");
-        Socket caller = ends.call();
-        Socket callee = ends.accept();
+    void bufferedResponseIsLostWhenTheConnectionIsReset() throws Exception {
+        var proxied = new ProxiedServer("a");
+        Socket clientSide = proxied.connect();
+        Socket serverSide = proxied.accept();
         network.set("b", "a", Conditions.SILENT);
-        say(caller, "q");
-        assertThat(hear(callee, 1)).isEqualTo("q");
-        say(callee, "answer");
+        send(clientSide, "q");
+        assertThat(receive(serverSide, 1)).isEqualTo("q");
+        send(serverSide, "answer");
         network.reset("a", "b");
-        assertReset(caller);
-        assertReset(callee);
+        assertReset(clientSide);
+        assertReset(serverSide);
         network.heal();
-        say(ends.call(), "again");
-        assertThat(hear(ends.accept(), 5)).isEqualTo("again");
+        send(proxied.connect(), "again");
+        assertThat(receive(proxied.accept(), 5)).isEqualTo("again");
     }
 
     @Test
-    void refusedConnectionsAreResetThoseThatThereAreAndThoseToCome() throws Exception {
-        var ends = new Ends("a");
-        Socket before = ends.call();
-        Socket callee = ends.accept();
-        say(before, "1");
-        assertThat(hear(callee, 1)).isEqualTo("1");
+    void refusedLinkResetsExistingAndNewConnections() throws Exception {
+        var proxied = new ProxiedServer("a");
+        Socket existing = proxied.connect();
+        Socket serverSide = proxied.accept();
+        send(existing, "1");
+        assertThat(receive(serverSide, 1)).isEqualTo("1");
         network.set("a", "b", Conditions.REFUSED);
-        assertReset(before);
-        assertReset(ends.call());
+        assertReset(existing);
+        assertReset(proxied.connect());
     }
 
     @Test
     void aServerThatIsDownShowsAsAReset() throws Exception {
-        var ends = new Ends("a");
-        ends.server.close();
-        assertReset(ends.call());
+        var proxied = new ProxiedServer("a");
+        proxied.server.close();
+        assertReset(proxied.connect());
     }
 
     @Test
     void aServerThatWasDownIsReachedAgain() throws Exception {
-        var ends = new Ends("a");
-        int port = ends.server.getLocalPort();
-        say(ends.call(), "before");
-        Socket first = ends.accept();
-        assertThat(hear(first, 6)).isEqualTo("before");
-        ends.server.close();
+        var proxied = new ProxiedServer("a");
+        int port = proxied.server.getLocalPort();
+        send(proxied.connect(), "before");
+        Socket first = proxied.accept();
+        assertThat(receive(first, 6)).isEqualTo("before");
+        proxied.server.close();
         first.close();
         for (int i = 0; i < 50; i++) {
-            assertReset(ends.call());
+            assertReset(proxied.connect());
         }
-        try (var again = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-            say(ends.call(), "after");
-            assertThat(hear(evidence.closing(again.accept()), 5)).isEqualTo("after");
+        try (var restarted = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
+            send(proxied.connect(), "after");
+            assertThat(receive(evidence.closing(restarted.accept()), 5)).isEqualTo("after");
         }
     }
 
     @Test
-    void aPeerIsKnownByTheHeaderOfItsRequestsInPiecesToo() throws Exception {
-        network.know("1f", "a");
-        network.know("2e", "c");
+    void peerIsIdentifiedByAFragmentedServerFromHeader() throws Exception {
+        network.register("1f", "a");
+        network.register("2e", "c");
         network.set("a", "b", Conditions.SILENT);
-        var ends = new Ends(Network.UNKNOWN);
-        Socket fromA = ends.call();
-        Socket atA = ends.accept();
+        var proxied = new ProxiedServer(Network.UNKNOWN);
+        Socket fromA = proxied.connect();
+        Socket acceptedFromA = proxied.accept();
         // The first request does not identify its sender.
-        say(fromA, "GET /version HTTP/1.1\r\nHost: b\r\n\r\n");
-        assertThat(hear(atA, 34)).endsWith("\r\n\r\n");
-        say(fromA, "POST /raft HTTP/1.1\r\nx-server-f");
-        assertThat(hear(atA, 31)).endsWith("x-server-f");
-        say(fromA, "rom: 1F\r\n\r\n");
-        assertSilence(atA);
-        Socket fromC = ends.call();
-        Socket atC = ends.accept();
-        say(fromC, "POST /raft HTTP/1.1\r\nX-Server-From: 2e\r\n\r\n");
-        assertThat(hear(atC, 42)).endsWith("2e\r\n\r\n");
+        send(fromA, "GET /version HTTP/1.1\r\nHost: b\r\n\r\n");
+        assertThat(receive(acceptedFromA, 34)).endsWith("\r\n\r\n");
+        send(fromA, "POST /raft HTTP/1.1\r\nx-server-f");
+        assertThat(receive(acceptedFromA, 31)).endsWith("x-server-f");
+        send(fromA, "rom: 1F\r\n\r\n");
+        assertSilence(acceptedFromA);
+        Socket fromC = proxied.connect();
+        Socket acceptedFromC = proxied.accept();
+        send(fromC, "POST /raft HTTP/1.1\r\nX-Server-From: 2e\r\n\r\n");
+        assertThat(receive(acceptedFromC, 42)).endsWith("2e\r\n\r\n");
     }
 
     @Test
-    void aPeerThatIsCutOffIsResetOnceItIsKnown() throws Exception {
-        network.know("1f", "a");
+    void partitionedPeerIsResetOnceIdentified() throws Exception {
+        network.register("1f", "a");
         network.setBetween("a", "b", Conditions.REFUSED);
-        var ends = new Ends(Network.UNKNOWN);
-        Socket fromA = ends.call();
-        say(fromA, "POST /raft HTTP/1.1\r\nX-Server-From: 1f\r\n\r\n");
+        var proxied = new ProxiedServer(Network.UNKNOWN);
+        Socket fromA = proxied.connect();
+        send(fromA, "POST /raft HTTP/1.1\r\nX-Server-From: 1f\r\n\r\n");
         assertReset(fromA);
     }
 
     @Test
-    void bytesAreDelayedInOrderAndTogether() throws Exception {
-        var ends = new Ends("a");
-        Socket caller = ends.call();
-        Socket callee = ends.accept();
-        network.set("a", "b", Conditions.FAIR.withDelay(TimeUnit.MILLISECONDS.toNanos(50), 5_000_000));
-        long begin = System.nanoTime();
+    void delayedBytesArriveLateAndInOrder() throws Exception {
+        var proxied = new ProxiedServer("a");
+        Socket clientSide = proxied.connect();
+        Socket serverSide = proxied.accept();
+        network.set("a", "b", Conditions.HEALTHY.withDelay(TimeUnit.MILLISECONDS.toNanos(50), 5_000_000));
+        long startNanos = System.nanoTime();
         for (int i = 0; i < 10; i++) {
-            say(caller, Integer.toString(i));
+            send(clientSide, Integer.toString(i));
         }
-        assertThat(hear(callee, 10)).isEqualTo("0123456789");
-        assertThat(System.nanoTime() - begin).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(50));
+        assertThat(receive(serverSide, 10)).isEqualTo("0123456789");
+        assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(TimeUnit.MILLISECONDS.toNanos(50));
     }
 
     @Test
-    void aThrottledWayTakesItsTime() throws Exception {
-        var ends = new Ends("a");
-        Socket caller = ends.call();
-        Socket callee = ends.accept();
-        network.set("a", "b", Conditions.FAIR.withRate(200_000));
-        long begin = System.nanoTime();
-        say(caller, "x".repeat(40_000));
-        assertThat(hear(callee, 40_000)).hasSize(40_000);
+    void throttledLinkLimitsTheTransferRate() throws Exception {
+        var proxied = new ProxiedServer("a");
+        Socket clientSide = proxied.connect();
+        Socket serverSide = proxied.accept();
+        network.set("a", "b", Conditions.HEALTHY.withRate(200_000));
+        long startNanos = System.nanoTime();
+        send(clientSide, "x".repeat(40_000));
+        assertThat(receive(serverSide, 40_000)).hasSize(40_000);
         // The last piece of at most 16 KiB is not waited for.
-        assertThat(System.nanoTime() - begin).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(110));
+        assertThat(System.nanoTime() - startNanos).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(110));
     }
 
     @Test
-    void aSnapshotIsBrokenInItsMiddle() throws Exception {
-        network.know("1f", "a");
-        network.set("a", "b", Conditions.FAIR.withSnapshotsBrokenAfter(20_000));
-        var ends = new Ends(Network.UNKNOWN);
-        Socket caller = ends.call();
-        Socket callee = ends.accept();
-        say(caller, "POST /raft/snapshot HTTP/1.1\r\nX-Server-From: 1f\r\n\r\n");
-        assertThat(hear(callee, 51)).endsWith("\r\n\r\n");
-        assertThat(network.awaitSnapshot("b", 0, SOON.toNanos())).isTrue();
+    void snapshotTransferIsResetAfterTheConfiguredBytes() throws Exception {
+        network.register("1f", "a");
+        network.set("a", "b", Conditions.HEALTHY.withSnapshotsAbortedAfter(20_000));
+        var proxied = new ProxiedServer(Network.UNKNOWN);
+        Socket clientSide = proxied.connect();
+        Socket serverSide = proxied.accept();
+        send(clientSide, "POST /raft/snapshot HTTP/1.1\r\nX-Server-From: 1f\r\n\r\n");
+        assertThat(receive(serverSide, 51)).endsWith("\r\n\r\n");
+        assertThat(network.awaitSnapshot("b", 0, TIMEOUT.toNanos())).isTrue();
         byte[] page = new byte[4096];
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 10_000; i++) {
-                        caller.getOutputStream().write(page);
+                        clientSide.getOutputStream().write(page);
                     }
                 })
                 .isInstanceOf(IOException.class);
-        Await.await("it is counted", SOON, () -> network.snapshotsBroken() == 1);
+        Await.await("it is counted", TIMEOUT, () -> network.abortedSnapshotCount() == 1);
         assertThat(network.awaitSnapshot("b", 1, 1)).isFalse();
     }
 
     @Test
-    void conditionsThatCannotBeAreRefused() {
-        assertThatThrownBy(() -> Conditions.FAIR.withRate(0))
+    void zeroRateIsRejected() {
+        assertThatThrownBy(() -> Conditions.HEALTHY.withRate(0))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("rate");
-        assertThat(Conditions.SILENT.passage()).isEqualTo(LinkState.SILENT);
+        assertThat(Conditions.SILENT.state()).isEqualTo(LinkState.SILENT);
     }
 }

@@ -24,12 +24,12 @@ class CommandLinesTest {
     }
 
     @Test
-    void serverSettingsAreIntact() throws Exception {
+    void releasedServerFlagsKeepTheirNamesTypesAndDefaults() throws Exception {
         Baselines.assertStillPresent("server-settings.txt", serverSettings());
     }
 
     @Test
-    void ceteractlCommandsAreIntact() throws Exception {
+    void releasedCeteractlCommandsAndFlagsAreUnchanged() throws Exception {
         Baselines.assertStillPresent("ceteractl.txt", commands("ceteractl", Commands.ROOT));
     }
 
@@ -37,7 +37,7 @@ class CommandLinesTest {
         var lines = new ArrayList<>(List.of(path));
         for (var flag : command.ownFlags()) {
             var prefix = path + " --" + flag.name();
-            lines.add(prefix + " " + flag.kind() + " '" + flag.initial() + "'");
+            lines.add(prefix + " " + flag.kind() + " '" + flag.defaultValue() + "'");
             if (!flag.shorthand().isEmpty()) {
                 lines.add(prefix + " -" + flag.shorthand());
             }
@@ -51,14 +51,14 @@ class CommandLinesTest {
         for (var flag : (List<?>) call(Class.forName("dev.cetera.config.ServerFlags"), "all")) {
             var name = call(flag, "name").toString();
             var kind = call(flag, "kind").toString();
-            var fallback = call(flag, "fallback").toString();
+            var defaultValue = call(flag, "defaultValue").toString();
             var choices = (List<?>) call(flag, "choices");
             // Lists and feature gates are strings on the command line.
-            lines.add("flag --" + name + " " + kind.replaceAll("^(LIST|GATES)$", "STRING") + " '" + fallback + "'");
+            lines.add("flag --" + name + " " + kind.replaceAll("^(LIST|GATES)$", "STRING") + " '" + defaultValue + "'");
             choices.forEach(choice -> lines.add("flag --" + name + " accepts " + choice));
 
             var value = switch (kind) {
-                case "BOOL" -> String.valueOf(!Boolean.parseBoolean(fallback));
+                case "BOOL" -> String.valueOf(!Boolean.parseBoolean(defaultValue));
                 case "DURATION" -> "7s";
                 case "URLS" -> "http://127.0.0.1:7";
                 case "CHOICE" -> choices.getLast().toString();

@@ -100,7 +100,7 @@ class DataFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "6b7a59f8/"})
-    void theDataDirectoryOfAKilledMemberOpensWhole(String fixtures) throws Exception {
+    void releasedDataDirOfAKilledMemberOpensWithAllContents(String fixtures) throws Exception {
         unzip(new GZIPInputStream(Baselines.open(fixtures + "data-dir.zip.gz")), directory);
 
         assertContents(directory, fixtures + "data-dir.txt");
@@ -108,7 +108,7 @@ class DataFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "6b7a59f8/"})
-    void theBackupRestoresAndOpensWhole(String fixtures) throws Exception {
+    void releasedSnapshotRestoresWithAllContents(String fixtures) throws Exception {
         var backup = directory.resolve("backup.db");
         try (var in = new GZIPInputStream(Baselines.open(fixtures + "backup.db.gz"))) {
             Files.copy(in, backup);
@@ -121,7 +121,7 @@ class DataFilesTest {
     }
 
     @Test
-    void theContinuousBackupVerifiesRestoresAndOpensWhole() throws Exception {
+    void releasedContinuousBackupVerifiesAndRestoresWithAllContents() throws Exception {
         var backup = directory.resolve("continuous");
         unzip(Baselines.open("6b7a59f8/continuous.zip"), Files.createDirectory(backup));
         var data = directory.resolve("data");
@@ -152,9 +152,9 @@ class DataFilesTest {
         var terminal =
                 new Terminal(InputStream.nullInputStream(), out, out, Map.of(), Optional::empty, _ -> {}, () -> 80);
 
-        int exit = new Ctl(terminal).run(List.of(arguments));
+        int exitCode = new Ctl(terminal).run(List.of(arguments));
 
-        assertThat(exit).as("%s", output.toString(UTF_8)).isZero();
+        assertThat(exitCode).as("%s", output.toString(UTF_8)).isZero();
     }
 
     private static void assertContents(Path data, String expected) throws Exception {
@@ -165,7 +165,7 @@ class DataFilesTest {
                 "--listen-peer-urls=http://127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
-        try (var member = Cetera.start(config, why -> System.err.println("the member stopped: " + why))) {
+        try (var member = Cetera.start(config, cause -> System.err.println("the member stopped: " + cause))) {
             member.awaitServing(30_000);
             assertThat(dump(member.clientAddresses().getFirst().getPort()))
                     .containsExactlyElementsOf(Baselines.read(expected));
@@ -199,14 +199,14 @@ class DataFilesTest {
     /// Lists all keys at every revision, including the errors below the compaction point.
     private static void dumpKeys(Channel root, List<String> lines) {
         var zero = ByteString.copyFrom(new byte[1]);
-        var all = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero);
+        var rangeAll = RangeRequest.newBuilder().setKey(zero).setRangeEnd(zero);
         long revision =
-                KVGrpc.newBlockingStub(root).range(all.build()).getHeader().getRevision();
+                KVGrpc.newBlockingStub(root).range(rangeAll.build()).getHeader().getRevision();
         var hash = MaintenanceGrpc.newBlockingStub(root).hashKV(HashKVRequest.getDefaultInstance());
         lines.add("revision " + revision + ", compacted at " + hash.getCompactRevision() + ", HashKV "
                 + Integer.toUnsignedString(hash.getHash()));
-        for (long at = 1; at <= revision; at++) {
-            range(root, all.setRevision(at).build(), "at " + at, lines);
+        for (long readRevision = 1; readRevision <= revision; readRevision++) {
+            range(root, rangeAll.setRevision(readRevision).build(), "at " + readRevision, lines);
         }
     }
 
@@ -227,15 +227,15 @@ class DataFilesTest {
     private static void dumpUsersAndRoles(Channel root, List<String> lines) {
         var auth = AuthGrpc.newBlockingStub(root);
         for (var user : auth.userList(AuthUserListRequest.getDefaultInstance()).getUsersList()) {
-            var found =
+            var response =
                     auth.userGet(AuthUserGetRequest.newBuilder().setName(user).build());
-            lines.add("user " + user + ": " + found.getRolesList());
+            lines.add("user " + user + ": " + response.getRolesList());
         }
         for (var role : auth.roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList()) {
-            var found =
+            var response =
                     auth.roleGet(AuthRoleGetRequest.newBuilder().setRole(role).build());
             lines.add("role " + role + ": "
-                    + found.getPermList().stream().map(DataFilesTest::text).toList());
+                    + response.getPermList().stream().map(DataFilesTest::text).toList());
         }
     }
 
@@ -245,8 +245,8 @@ class DataFilesTest {
                     .range(request)
                     .getKvsList()
                     .forEach(kv -> lines.add(label + ": " + text(kv)));
-        } catch (StatusRuntimeException refused) {
-            lines.add(label + ": " + refused.getMessage());
+        } catch (StatusRuntimeException e) {
+            lines.add(label + ": " + e.getMessage());
         }
     }
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// malformed on purpose, because it only matters whether a request reaches a handler.
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EndpointsTest {
-    private static final MethodDescriptor.Marshaller<InputStream> RAW = new MethodDescriptor.Marshaller<>() {
+    private static final MethodDescriptor.Marshaller<InputStream> RAW_MARSHALLER = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(InputStream value) {
             return value;
@@ -55,23 +55,24 @@ class EndpointsTest {
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
-        int peer;
-        int metrics;
+        int peerPort;
+        int metricsPort;
         try (var first = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 var second = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            peer = first.getLocalPort();
-            metrics = second.getLocalPort();
+            peerPort = first.getLocalPort();
+            metricsPort = second.getLocalPort();
         }
         var config = Config.ofFlags(
                 "--data-dir=" + directory.resolve("data"),
                 "--enable-pprof",
-                "--listen-peer-urls=http://127.0.0.1:" + peer,
-                "--listen-metrics-urls=http://127.0.0.1:" + metrics,
+                "--listen-peer-urls=http://127.0.0.1:" + peerPort,
+                "--listen-metrics-urls=http://127.0.0.1:" + metricsPort,
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0");
-        member = Cetera.start(config, why -> System.err.println("the member stopped: " + why));
+        member = Cetera.start(config, cause -> System.err.println("the member stopped: " + cause));
         member.awaitServing(30_000);
-        ports = Map.of("client", member.clientAddresses().getFirst().getPort(), "peer", peer, "metrics", metrics);
+        ports = Map.of(
+                "client", member.clientAddresses().getFirst().getPort(), "peer", peerPort, "metrics", metricsPort);
     }
 
     @AfterAll
@@ -117,32 +118,32 @@ class EndpointsTest {
 
     /// Requests a route, given as listener, method and path.
     private int status(HttpClient http, String route) throws IOException, InterruptedException {
-        var words = route.split(" ", -1);
-        var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port(words[0]) + words[2]))
-                .method(words[1], words[1].equals("GET") ? BodyPublishers.noBody() : BodyPublishers.ofString("!"))
+        var parts = route.split(" ", -1);
+        var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port(parts[0]) + parts[2]))
+                .method(parts[1], parts[1].equals("GET") ? BodyPublishers.noBody() : BodyPublishers.ofString("!"))
                 .timeout(Duration.ofSeconds(30))
                 .build();
         return http.send(request, BodyHandlers.discarding()).statusCode();
     }
 
     private static Status.Code status(Channel channel, String name) throws Exception {
-        var method = MethodDescriptor.newBuilder(RAW, RAW)
+        var method = MethodDescriptor.newBuilder(RAW_MARSHALLER, RAW_MARSHALLER)
                 .setType(MethodDescriptor.MethodType.UNKNOWN)
                 .setFullMethodName(name)
                 .build();
-        var closed = new CompletableFuture<Status.Code>();
+        var statusFuture = new CompletableFuture<Status.Code>();
         var call = channel.newCall(method, CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        closed.complete(status.getCode());
+                        statusFuture.complete(status.getCode());
                     }
                 },
                 new Metadata());
         call.request(Integer.MAX_VALUE);
         call.sendMessage(new ByteArrayInputStream(new byte[] {-1}));
         call.halfClose();
-        return closed.get(30, TimeUnit.SECONDS);
+        return statusFuture.get(30, TimeUnit.SECONDS);
     }
 }

@@ -28,15 +28,16 @@ class JavaApiTest {
         var current = listing();
         Baselines.writeListing(BASELINE, current);
 
-        assertThat(Signatures.breaks(Baselines.read(baseline), current)).isEmpty();
+        assertThat(Signatures.breakingChanges(Baselines.read(baseline), current))
+                .isEmpty();
     }
 
     private static List<String> listing() throws Exception {
         var lines = new ArrayList<String>();
         var roots = new ArrayList<>(
                 List.of("dev.cetera.embed.Cetera", "dev.cetera.config.Config", "dev.cetera.node.RemovedException"));
-        for (var member : List.of(Refusal.class, Client.class)) {
-            var location = member.getProtectionDomain().getCodeSource().getLocation();
+        for (var apiClass : List.of(Refusal.class, Client.class)) {
+            var location = apiClass.getProtectionDomain().getCodeSource().getLocation();
             var module = ModuleFinder.of(Path.of(location.toURI()))
                     .findAll()
                     .iterator()

@@ -65,7 +65,7 @@ class SignaturesTest {
 
         try (var loader = new URLClassLoader(new URL[] {directory.toUri().toURL()})) {
             for (int i = 0; i < cases.size(); i++) {
-                var breaks = Signatures.breaks(listing("before" + i, loader), listing("after" + i, loader));
+                var breaks = Signatures.breakingChanges(listing("before" + i, loader), listing("after" + i, loader));
                 assertThat(breaks.isEmpty() ? "passes" : "breaks")
                         .as("%s: %s", List.of(cases.get(i)), breaks)
                         .isEqualTo(cases.get(i)[0]);

@@ -2,7 +2,7 @@ package dev.cetera.lab.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.lab.OwnPool;
+import dev.cetera.lab.DedicatedPool;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -11,16 +11,16 @@ class AutopilotSimulationTest {
     private static final int SEEDS = 45;
 
     @BeforeAll
-    static void silence() {
-        SimCommand.silence();
+    static void disableLogging() {
+        SimCommand.disableLogging();
     }
 
     @Test
     void clustersRepairThemselvesSafely() {
-        var sum = OwnPool.call(() -> LongStream.range(0, SEEDS)
+        var sum = DedicatedPool.call(() -> LongStream.range(0, SEEDS)
                 .parallel()
                 .mapToObj(seed -> AutopilotSimulation.run(seed, 1 + 2 * (int) (seed % 3)))
-                .reduce(Report.NOTHING, Report::plus));
+                .reduce(Report.EMPTY, Report::plus));
 
         var events = """
                 WIPE BIT_FLIP WAL_LOST SET_ASIDE JOIN MEMBER_ADD MEMBER_REPLACE MEMBER_UPDATE MEMBER_PROMOTE MOVE_EMPTY
@@ -28,12 +28,12 @@ class AutopilotSimulationTest {
                 NO_CREDENTIAL
                 """;
         for (var event : events.strip().split("\\s+", -1)) {
-            assertThat(sum.of("autopilot", event)).as(event).isPositive();
+            assertThat(sum.count("autopilot", event)).as(event).isPositive();
         }
-        assertThat(sum.of("autopilot", "recovered"))
+        assertThat(sum.count("autopilot", "recovered"))
                 .as("runs that recover without --force-new-cluster")
                 .isGreaterThan(SEEDS / 2);
-        assertThat(sum.of("autopilot", "writes")).isGreaterThan(30L * SEEDS);
+        assertThat(sum.count("autopilot", "writes")).isGreaterThan(30L * SEEDS);
     }
 
     @Test

@@ -5,29 +5,29 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class SeedWatchdogTest {
-    private final SeedWatchdog seeds = new SeedWatchdog();
+    private final SeedWatchdog watchdog = new SeedWatchdog();
 
     @Test
-    void aSeedThatDoesNotEndIsNamedWithItsPlace() {
-        look();
-        seeds.begin(7, 3);
-        look();
-        assertThat(seeds.stuck())
+    void stuckSeedIsReportedWithItsStackTrace() {
+        pollExpectingNoneStuck();
+        watchdog.register(7, 3);
+        pollExpectingNoneStuck();
+        assertThat(watchdog.pollForStuckSeed())
                 .startsWith("seed 7 does not end; replay it with 'bin/lab sim --members 3 --seed 7 --seeds 1'")
                 .contains(SeedWatchdogTest.class.getName());
     }
 
     @Test
-    void aSeedThatEndsIsNotLookedFor() {
-        seeds.begin(7, 3);
-        look();
-        seeds.end();
-        look();
+    void finishedSeedIsNotReportedAsStuck() {
+        watchdog.register(7, 3);
+        pollExpectingNoneStuck();
+        watchdog.unregister();
+        pollExpectingNoneStuck();
     }
 
-    private void look() {
-        for (int i = 0; i < SeedWatchdog.PATIENCE; i++) {
-            assertThat(seeds.stuck()).isNull();
+    private void pollExpectingNoneStuck() {
+        for (int i = 0; i < SeedWatchdog.MAX_POLLS; i++) {
+            assertThat(watchdog.pollForStuckSeed()).isNull();
         }
     }
 }

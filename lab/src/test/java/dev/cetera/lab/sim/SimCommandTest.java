@@ -7,12 +7,12 @@ import picocli.CommandLine;
 
 class SimCommandTest {
     @Test
-    void whoKeepsAllPromisesPasses() {
+    void exitsWithZeroWhenNoInvariantIsViolated() {
         assertThat(run("--members=1", "--seed=0", "--seeds=2")).isZero();
     }
 
     @Test
-    void withoutASeedNothingIsShown() {
+    void zeroSeedsIsAUsageError() {
         assertThat(run("--seeds=0")).isEqualTo(CommandLine.ExitCode.USAGE);
     }
 

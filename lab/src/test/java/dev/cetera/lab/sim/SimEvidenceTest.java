@@ -17,77 +17,78 @@ class SimEvidenceTest {
     final Evidence evidence = new Evidence();
 
     @BeforeAll
-    static void silence() {
-        SimCommand.silence();
+    static void disableLogging() {
+        SimCommand.disableLogging();
     }
 
     @Test
-    void aFailureLeavesAllThatOneNeedsToSeeItAgain() throws IOException {
+    void failureSavesTheReplayCommandTraceHistoryAndDisks() throws IOException {
         var failure = LongStream.range(0, 40)
-                .mapToObj(SimEvidenceTest::failure)
+                .mapToObj(SimEvidenceTest::clusterFailure)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElseThrow();
         var directory = SimEvidence.write(failure, evidence.directory());
         SimEvidence.replay(failure, directory);
-        var complaint = Files.readString(directory.resolve(SimEvidence.COMPLAINT));
-        assertThat(complaint)
+        var failureReport = Files.readString(directory.resolve(SimEvidence.FAILURE_FILE));
+        assertThat(failureReport)
                 .contains(String.valueOf(
                         Objects.requireNonNull(failure.getCause()).getMessage()))
                 .contains("bin/lab sim --members 3 --seed " + failure.seed() + " --seeds 1")
-                .contains("trace %016x".formatted(failure.remains().traceHash()))
+                .contains("trace %016x".formatted(failure.artifacts().traceHash()))
                 .contains("a replay reproduced the failure");
-        assertThat(directory.resolve(SimEvidence.TRACE)).isNotEmptyFile();
-        assertThat(Files.readString(directory.resolve(SimEvidence.TRACE)))
+        assertThat(directory.resolve(SimEvidence.TRACE_FILE)).isNotEmptyFile();
+        assertThat(Files.readString(directory.resolve(SimEvidence.TRACE_FILE)))
                 .as("all of the trace, up to the end")
                 .contains(" m1 starts")
-                .endsWith(failure.remains().lastLines());
-        assertThat(directory.resolve(SimEvidence.HISTORY)).isNotEmptyFile();
+                .endsWith(failure.artifacts().lastLines());
+        assertThat(directory.resolve(SimEvidence.HISTORY_FILE)).isNotEmptyFile();
         for (var member : new String[] {"m1", "m2", "m3"}) {
-            assertThat(directory.resolve(SimEvidence.DISKS).resolve(member).resolve("data/member/snap/db"))
+            assertThat(directory.resolve(SimEvidence.DISKS_DIR).resolve(member).resolve("data/member/snap/db"))
                     .isNotEmptyFile();
         }
     }
 
     @Test
-    void aMemberAloneLeavesItsDiskAndNothingOfAnEarlierFailureStays() throws IOException {
+    void singleMemberFailureSavesItsDiskAndReplacesOldEvidence() throws IOException {
         var failure = LongStream.range(0, 400)
-                .mapToObj(SimEvidenceTest::failureAlone)
+                .mapToObj(SimEvidenceTest::singleMemberFailure)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElseThrow();
         var directory = SimEvidence.write(failure, evidence.directory());
-        var old = Files.createFile(directory.resolve(SimEvidence.DISKS).resolve("old"));
+        var staleFile =
+                Files.createFile(directory.resolve(SimEvidence.DISKS_DIR).resolve("old"));
         assertThat(SimEvidence.write(failure, evidence.directory())).isEqualTo(directory);
-        assertThat(old).doesNotExist();
-        assertThat(directory.resolve(SimEvidence.DISKS).resolve("alone")).isNotEmptyDirectory();
-        var complaint = directory.resolve(SimEvidence.COMPLAINT);
-        assertThat(complaint)
+        assertThat(staleFile).doesNotExist();
+        assertThat(directory.resolve(SimEvidence.DISKS_DIR).resolve("alone")).isNotEmptyDirectory();
+        var failureReport = directory.resolve(SimEvidence.FAILURE_FILE);
+        assertThat(failureReport)
                 .content()
                 .contains("bin/lab sim --members 1 --seed " + failure.seed() + " --seeds 1")
                 .doesNotContain("a replay");
         SimEvidence.replay(failure, directory);
-        assertThat(complaint).content().endsWith("a replay reproduced the failure\n");
+        assertThat(failureReport).content().endsWith("a replay reproduced the failure\n");
     }
 
-    private static @Nullable SimulationFailure failureAlone(long seed) {
+    private static @Nullable SimulationFailure singleMemberFailure(long seed) {
         try {
             var _ = Simulation.run(seed, disk -> {
                 disk.skipSyncs(path -> path.toString().endsWith(".wal"));
                 return disk;
             });
             return null;
-        } catch (SimulationFailure failed) {
-            return failed;
+        } catch (SimulationFailure e) {
+            return e;
         }
     }
 
-    private static @Nullable SimulationFailure failure(long seed) {
+    private static @Nullable SimulationFailure clusterFailure(long seed) {
         try {
-            ClusterSimulation.run(seed, 3, InjectedBug.ENTRIES_NOT_PERSISTED, Trace.Reader.NOBODY);
+            ClusterSimulation.run(seed, 3, InjectedBug.ENTRIES_NOT_PERSISTED, Trace.Reader.NONE);
             return null;
-        } catch (SimulationFailure failed) {
-            return failed;
+        } catch (SimulationFailure e) {
+            return e;
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.cetera.lab.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.disk.FakeDisk;
-import dev.cetera.lab.OwnPool;
+import dev.cetera.lab.DedicatedPool;
 import dev.cetera.testkit.Seeds;
 import java.nio.file.Path;
 import java.util.function.Predicate;
@@ -15,17 +15,17 @@ import org.junit.jupiter.api.Test;
 
 class SimulationTest {
     private static final int SEEDS = Integer.getInteger("cetera.seeds", 4_000);
-    private static final int FILES = 60;
-    private static final int SEEDS_TO_NOTICE = 400;
+    private static final int FILE_SEEDS = 60;
+    private static final int SEEDS_TO_DETECT = 400;
 
     @BeforeAll
-    static void silence() {
-        SimCommand.silence();
+    static void disableLogging() {
+        SimCommand.disableLogging();
     }
 
     @Test
     void everythingAcknowledgedSurvivesEveryCrash() {
-        var reports = OwnPool.call(() -> LongStream.of(Seeds.range(0, SEEDS))
+        var reports = DedicatedPool.call(() -> LongStream.of(Seeds.range(0, SEEDS))
                 .parallel()
                 .mapToObj(Simulation::run)
                 .toList());
@@ -42,57 +42,57 @@ class SimulationTest {
     }
 
     @Test
-    void aFileHoldsWhatWasCommittedAndNotMuchMore() {
-        OwnPool.call(() -> {
-            LongStream.of(Seeds.range(0, FILES)).parallel().forEach(FileSimulation::run);
-            return FILES;
+    void backendFileKeepsCommittedDataAndStaysCompact() {
+        DedicatedPool.call(() -> {
+            LongStream.of(Seeds.range(0, FILE_SEEDS)).parallel().forEach(FileSimulation::run);
+            return FILE_SEEDS;
         });
     }
 
     @Test
-    void oneSeedIsTheSameEachTime() {
+    void sameSeedGivesTheSameReport() {
         assertThat(Simulation.run(7)).isEqualTo(Simulation.run(7));
     }
 
     @Test
-    void aLogThatIsNotSyncedIsNoticed() {
-        assertThat(isNoticedWithout(syncsOf(".wal"))).isTrue();
+    void skippedWalFsyncIsDetected() {
+        assertThat(detectsSkippedSyncs(pathsEndingWith(".wal"))).isTrue();
     }
 
     @Test
-    void aBackendThatIsNotSyncedIsNoticed() {
-        assertThat(isNoticedWithout(syncsOf("db"))).isTrue();
+    void skippedBackendFsyncIsDetected() {
+        assertThat(detectsSkippedSyncs(pathsEndingWith("db"))).isTrue();
     }
 
     @Test
-    void aSnapshotThatIsNotSyncedIsNoticed() {
-        assertThat(isNoticedWithout(syncsOf(".snap"))).isTrue();
+    void skippedSnapshotFsyncIsDetected() {
+        assertThat(detectsSkippedSyncs(pathsEndingWith(".snap"))).isTrue();
     }
 
     @Test
-    void directoriesThatAreNotSyncedAreNoticed() {
-        assertThat(isNoticedWithout(path -> path.endsWith("member") || path.endsWith("data")))
+    void skippedDirectoryFsyncIsDetected() {
+        assertThat(detectsSkippedSyncs(path -> path.endsWith("member") || path.endsWith("data")))
                 .isTrue();
     }
 
-    private static Predicate<Path> syncsOf(String ending) {
-        return path -> path.toString().endsWith(ending);
+    private static Predicate<Path> pathsEndingWith(String suffix) {
+        return path -> path.toString().endsWith(suffix);
     }
 
-    private static boolean isNoticedWithout(Predicate<Path> syncs) {
-        UnaryOperator<FakeDisk> sabotage = disk -> {
-            disk.skipSyncs(syncs);
+    private static boolean detectsSkippedSyncs(Predicate<Path> skippedPaths) {
+        UnaryOperator<FakeDisk> faultInjector = disk -> {
+            disk.skipSyncs(skippedPaths);
             return disk;
         };
-        return OwnPool.call(
-                () -> LongStream.range(0, SEEDS_TO_NOTICE).parallel().anyMatch(seed -> breaks(seed, sabotage)));
+        return DedicatedPool.call(() ->
+                LongStream.range(0, SEEDS_TO_DETECT).parallel().anyMatch(seed -> failsSimulation(seed, faultInjector)));
     }
 
-    private static boolean breaks(long seed, UnaryOperator<FakeDisk> sabotage) {
+    private static boolean failsSimulation(long seed, UnaryOperator<FakeDisk> faultInjector) {
         try {
-            Simulation.run(seed, sabotage);
+            Simulation.run(seed, faultInjector);
             return false;
-        } catch (AssertionError noticed) {
+        } catch (AssertionError e) {
             return true;
         }
     }

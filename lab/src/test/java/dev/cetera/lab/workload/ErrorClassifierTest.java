@@ -22,52 +22,54 @@ import org.junit.jupiter.api.Test;
 class ErrorClassifierTest {
     private static final Message PUT = PutRequest.getDefaultInstance();
 
-    private static void assertOpen(Message request, Status status) {
+    private static void assertUnknown(Message request, Status status) {
         assertThat(ErrorClassifier.of(request, status)).isInstanceOf(Outcome.Unknown.class);
     }
 
-    private static void assertRefused(Message request, Refusal why) {
-        assertThat(ErrorClassifier.of(request, why.status())).isEqualTo(new Outcome.Refused(why.code(), why.text()));
+    private static void assertRefused(Message request, Refusal error) {
+        assertThat(ErrorClassifier.of(request, error.status()))
+                .isEqualTo(new Outcome.Rejected(error.code(), error.text()));
     }
 
     @Test
-    void whatMayStillBeDoneIsOpen() {
-        for (var why : List.of(
+    void timeoutsAndLeaderChangesHaveAnUnknownOutcome() {
+        for (var error : List.of(
                 Refusal.TIMED_OUT,
                 Refusal.TIMED_OUT_LEADER_FAILED,
                 Refusal.TIMED_OUT_CONNECTION_LOST,
                 Refusal.TIMED_OUT_TRANSFER,
                 Refusal.LEADER_CHANGED,
                 Refusal.STOPPED)) {
-            assertOpen(PUT, why.status());
+            assertUnknown(PUT, error.status());
         }
     }
 
     @Test
-    void whatTheTransportSaysLeavesItOpen() {
-        assertOpen(PUT, Status.UNAVAILABLE);
-        assertOpen(PUT, Status.UNAVAILABLE.withDescription("io exception"));
-        assertOpen(PUT, Status.CANCELLED.withDescription("context canceled"));
-        assertOpen(PUT, Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"));
-        assertOpen(PUT, Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max (3 vs. 2)"));
+    void transportErrorsHaveAnUnknownOutcome() {
+        assertUnknown(PUT, Status.UNAVAILABLE);
+        assertUnknown(PUT, Status.UNAVAILABLE.withDescription("io exception"));
+        assertUnknown(PUT, Status.CANCELLED.withDescription("context canceled"));
+        assertUnknown(PUT, Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded"));
+        assertUnknown(
+                PUT, Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max (3 vs. 2)"));
     }
 
     @Test
-    void withoutAConnectionNothingWasSent() {
+    void connectFailureMeansTheRequestWasNeverSent() {
         var status = Status.UNAVAILABLE.withDescription("io exception");
-        assertOpen(PUT, status.withCause(new IOException("Connection reset by peer")));
+        assertUnknown(PUT, status.withCause(new IOException("Connection reset by peer")));
         assertThat(ErrorClassifier.of(PUT, status.withCause(new ConnectException("Connection refused"))))
-                .isEqualTo(new Outcome.Refused(Status.Code.UNAVAILABLE, "never sent: Connection refused"));
+                .isEqualTo(new Outcome.Rejected(Status.Code.UNAVAILABLE, "never sent: Connection refused"));
     }
 
     @Test
-    void aTextThatNobodyKnowsLeavesItOpenWhateverTheCode() {
-        assertOpen(PUT, Status.INVALID_ARGUMENT.withDescription("etcdserver: key not found, or so"));
-        assertOpen(PUT, Status.NOT_FOUND);
+    void unrecognizedErrorTextHasAnUnknownOutcome() {
+        assertUnknown(PUT, Status.INVALID_ARGUMENT.withDescription("etcdserver: key not found, or so"));
+        assertUnknown(PUT, Status.NOT_FOUND);
     }
 
     @Test
-    void whatIsNeverDoneIsRefused() {
+    void errorsThatRuleOutAnEffectAreClassifiedAsRefused() {
         assertRefused(PUT, Refusal.LEASE_NOT_FOUND);
         assertRefused(PUT, Refusal.KEY_NOT_FOUND);
         assertRefused(PUT, Refusal.TOO_MANY_REQUESTS);
@@ -81,28 +83,28 @@ class ErrorClassifierTest {
     }
 
     @Test
-    void etcd33HasNoCodeForTooManyRequestsAndIsUnderstoodByTheText() {
+    void tooManyRequestsFromEtcd33IsRecognizedByItsText() {
         assertThat(ErrorClassifier.of(PUT, Status.UNKNOWN.withDescription("etcdserver: too many requests")))
-                .isInstanceOf(Outcome.Refused.class);
+                .isInstanceOf(Outcome.Rejected.class);
     }
 
     @Test
-    void aPutForWhichThereIsNoSpaceAnyMoreMayBeDoneAllTheSame() {
-        assertOpen(PUT, Refusal.NO_SPACE.status());
-        assertOpen(TxnRequest.getDefaultInstance(), Refusal.NO_SPACE.status());
-        assertOpen(LeaseGrantRequest.getDefaultInstance(), Refusal.NO_SPACE.status());
+    void noSpaceHasAnUnknownOutcomeExceptForDeletes() {
+        assertUnknown(PUT, Refusal.NO_SPACE.status());
+        assertUnknown(TxnRequest.getDefaultInstance(), Refusal.NO_SPACE.status());
+        assertUnknown(LeaseGrantRequest.getDefaultInstance(), Refusal.NO_SPACE.status());
         assertRefused(DeleteRangeRequest.getDefaultInstance(), Refusal.NO_SPACE);
     }
 
     @Test
-    void aRenewalThatWasPassedOnIsOpenWhenTheLeaderIsLost() {
-        assertOpen(LeaseKeepAliveRequest.getDefaultInstance(), Refusal.NO_LEADER.status());
+    void keepAliveWithNoLeaderErrorHasAnUnknownOutcome() {
+        assertUnknown(LeaseKeepAliveRequest.getDefaultInstance(), Refusal.NO_LEADER.status());
     }
 
     @Test
-    void everyRefusalThatIsNotInTheTableLeavesItOpen() {
-        var open = EnumSet.allOf(Refusal.class);
-        open.removeAll(ErrorClassifier.nothingDone().keySet());
-        open.forEach(refusal -> assertOpen(PUT, refusal.status()));
+    void unlistedEtcdErrorsHaveAnUnknownOutcome() {
+        var unlisted = EnumSet.allOf(Refusal.class);
+        unlisted.removeAll(ErrorClassifier.noEffectErrors().keySet());
+        unlisted.forEach(refusal -> assertUnknown(PUT, refusal.status()));
     }
 }

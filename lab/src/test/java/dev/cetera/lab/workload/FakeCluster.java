@@ -6,31 +6,32 @@ import java.util.Random;
 
 /// Two fake members that share one store, and a workload that calls them.
 final class FakeCluster {
-    final FakeScheduler stage = new FakeScheduler();
+    final FakeScheduler scheduler = new FakeScheduler();
     final FakeStore store = new FakeStore();
-    final FakeMember one = new FakeMember(stage, store, "one", 101);
-    final FakeMember two = new FakeMember(stage, store, "two", 102);
-    final List<FakeMember> members = List.of(one, two);
+    final FakeMember member1 = new FakeMember(scheduler, store, "one", 101);
+    final FakeMember member2 = new FakeMember(scheduler, store, "two", 102);
+    final List<FakeMember> members = List.of(member1, member2);
     final Workload workload;
 
     FakeCluster(Profile profile, long seed) {
-        workload = new Workload(stage, random -> members.get(random.nextInt(2)).door(), profile, new Random(seed));
+        workload =
+                new Workload(scheduler, random -> members.get(random.nextInt(2)).endpoint(), profile, new Random(seed));
     }
 
-    static Profile usual(long seed) {
-        return Profile.usual(new Random(seed));
+    static Profile defaultProfile(long seed) {
+        return Profile.randomMix(new Random(seed));
     }
 
     FakeCluster run(long seconds) {
-        workload.begin();
-        stage.pass(seconds * FakeScheduler.SECOND);
+        workload.start();
+        scheduler.advance(seconds * FakeScheduler.SECOND);
         return this;
     }
 
     FakeCluster end() {
-        workload.end();
+        workload.stopAndDisableAuth();
         for (int i = 0; i < 200 && !workload.isSettled(); i++) {
-            stage.pass(FakeScheduler.SECOND / 5);
+            scheduler.advance(FakeScheduler.SECOND / 5);
         }
         return this;
     }

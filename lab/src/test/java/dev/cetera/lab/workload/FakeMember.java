@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A fake member and its channel. It responds from a [FakeStore] after a delay.
 final class FakeMember extends Channel {
-    private static final long ON_THE_WAY = FakeScheduler.MILLISECOND;
-    private static final long WATCH_ROUND = 5 * FakeScheduler.MILLISECOND;
+    private static final long LATENCY_NANOS = FakeScheduler.MILLISECOND;
+    private static final long WATCH_INTERVAL_NANOS = 5 * FakeScheduler.MILLISECOND;
 
-    private final FakeScheduler stage;
+    private final FakeScheduler scheduler;
     private final FakeStore store;
     private final String name;
     private final long id;
@@ -36,22 +36,22 @@ final class FakeMember extends Channel {
     Status failure;
 
     /// Whether it applies requests without responding.
-    boolean silent;
+    boolean dropsResponses;
 
     /// Whether it sends each watch's create response twice.
-    boolean stutters;
+    boolean duplicatesCreateResponse;
 
     /// The most events in one fragment, for watches that accept fragments.
-    int part = Integer.MAX_VALUE;
+    int maxFragmentEvents = Integer.MAX_VALUE;
 
-    FakeMember(FakeScheduler stage, FakeStore store, String name, long id) {
-        this.stage = stage;
+    FakeMember(FakeScheduler scheduler, FakeStore store, String name, long id) {
+        this.scheduler = scheduler;
         this.store = store;
         this.name = name;
         this.id = id;
     }
 
-    Endpoint door() {
+    Endpoint endpoint() {
         return new Endpoint(name, this);
     }
 
@@ -75,17 +75,17 @@ final class FakeMember extends Channel {
         private final Deque<Message> responses = new ArrayDeque<>();
         private final Map<Long, Watch> watches = new TreeMap<>();
         private ClientCall.@Nullable Listener<A> listener;
-        private long wanted;
-        private long ids;
-        private boolean last;
+        private long requestedMessages;
+        private long nextWatchId;
+        private boolean closeAfterResponses;
 
         Call(MethodDescriptor<Q, A> method) {
             this.method = method;
         }
 
         @Override
-        public void start(Listener<A> to, Metadata headers) {
-            listener = to;
+        public void start(Listener<A> responseListener, Metadata headers) {
+            listener = responseListener;
             calls.add(this);
             if (failure != null) {
                 end(failure);
@@ -94,13 +94,13 @@ final class FakeMember extends Channel {
 
         @Override
         public void request(int messages) {
-            wanted += messages;
-            stage.in(0, this::flush);
+            requestedMessages += messages;
+            scheduler.schedule(0, this::flush);
         }
 
         @Override
         public void sendMessage(Q message) {
-            stage.in(ON_THE_WAY, () -> arrived((Message) message));
+            scheduler.schedule(LATENCY_NANOS, () -> handleRequest((Message) message));
         }
 
         @Override
@@ -111,62 +111,62 @@ final class FakeMember extends Channel {
             end(Status.CANCELLED);
         }
 
-        private void arrived(Message message) {
+        private void handleRequest(Message message) {
             if (listener == null) {
                 return;
             }
             try {
                 if (message instanceof WatchRequest request) {
-                    watch(request);
+                    handleWatchRequest(request);
                 } else {
-                    responses.addAll(store.answer(id, message));
-                    last = method.getType() != MethodDescriptor.MethodType.BIDI_STREAMING;
+                    responses.addAll(store.respond(id, message));
+                    closeAfterResponses = method.getType() != MethodDescriptor.MethodType.BIDI_STREAMING;
                 }
-            } catch (StatusRuntimeException refusal) {
-                if (!silent) {
-                    stage.in(ON_THE_WAY, () -> end(refusal.getStatus()));
+            } catch (StatusRuntimeException e) {
+                if (!dropsResponses) {
+                    scheduler.schedule(LATENCY_NANOS, () -> end(e.getStatus()));
                 }
                 return;
             }
-            stage.in(ON_THE_WAY, this::flush);
+            scheduler.schedule(LATENCY_NANOS, this::flush);
         }
 
         private void flush() {
-            while (!silent && listener != null && wanted > 0 && !responses.isEmpty()) {
-                wanted--;
-                listener.onMessage(parsed(responses.remove()));
+            while (!dropsResponses && listener != null && requestedMessages > 0 && !responses.isEmpty()) {
+                requestedMessages--;
+                listener.onMessage(parseResponse(responses.remove()));
             }
-            if (!silent && last && responses.isEmpty()) {
+            if (!dropsResponses && closeAfterResponses && responses.isEmpty()) {
                 end(Status.OK);
             }
         }
 
-        private A parsed(Message message) {
+        private A parseResponse(Message message) {
             return method.getResponseMarshaller().parse(message.toByteString().newInput());
         }
 
         private void end(Status status) {
             calls.remove(this);
-            var told = listener;
+            var closedListener = listener;
             listener = null;
-            if (told != null) {
-                told.onClose(status, new Metadata());
+            if (closedListener != null) {
+                closedListener.onClose(status, new Metadata());
             }
         }
 
         // Watches
 
-        private void watch(WatchRequest request) {
+        private void handleWatchRequest(WatchRequest request) {
             switch (request.getRequestUnionCase()) {
                 case CREATE_REQUEST -> create(request.getCreateRequest());
                 case CANCEL_REQUEST -> {
-                    long watch = request.getCancelRequest().getWatchId();
-                    if (watches.remove(watch) != null) {
-                        responses.add(response(watch).setCanceled(true).build());
+                    long watchId = request.getCancelRequest().getWatchId();
+                    if (watches.remove(watchId) != null) {
+                        responses.add(response(watchId).setCanceled(true).build());
                     }
                 }
                 case PROGRESS_REQUEST -> {
-                    watches.forEach((watch, state) -> feed(watch, state));
+                    watches.forEach((watchId, state) -> enqueueEvents(watchId, state));
                     responses.add(response(-1).build());
                 }
                 case REQUESTUNION_NOT_SET -> {}
@@ -180,72 +180,72 @@ final class FakeMember extends Channel {
                 responses.add(response(-1).setCreated(true).setCanceled(true).build());
                 return;
             }
-            long watch = ids++;
-            responses.add(response(watch).setCreated(true).build());
-            if (stutters) {
-                responses.add(response(watch).setCreated(true).build());
+            long watchId = nextWatchId++;
+            responses.add(response(watchId).setCreated(true).build());
+            if (duplicatesCreateResponse) {
+                responses.add(response(watchId).setCreated(true).build());
             }
             long start = request.getStartRevision();
-            if (start != 0 && start < store.compacted()) {
+            if (start != 0 && start < store.compactedRevision()) {
                 responses.add(WatchResponse.newBuilder()
-                        .setWatchId(watch)
+                        .setWatchId(watchId)
                         .setCanceled(true)
-                        .setCompactRevision(store.compacted())
+                        .setCompactRevision(store.compactedRevision())
                         .build());
                 return;
             }
             if (watches.isEmpty()) {
-                stage.in(WATCH_ROUND, this::round);
+                scheduler.schedule(WATCH_INTERVAL_NANOS, this::pollWatches);
             }
-            watches.put(watch, new Watch(request, start == 0 ? store.revision() + 1 : start));
+            watches.put(watchId, new Watch(request, start == 0 ? store.revision() + 1 : start));
         }
 
-        private void round() {
+        private void pollWatches() {
             if (listener != null) {
-                watches.forEach(this::feed);
+                watches.forEach(this::enqueueEvents);
                 flush();
-                stage.in(WATCH_ROUND, this::round);
+                scheduler.schedule(WATCH_INTERVAL_NANOS, this::pollWatches);
             }
         }
 
-        private void feed(long watch, Watch state) {
+        private void enqueueEvents(long watchId, Watch state) {
             var events = new ArrayList<Event>();
-            for (; state.seen < store.events().size(); state.seen++) {
-                var event = store.events().get(state.seen);
-                if (event.getKv().getModRevision() >= state.next && state.shows(event)) {
+            for (; state.eventIndex < store.events().size(); state.eventIndex++) {
+                var event = store.events().get(state.eventIndex);
+                if (event.getKv().getModRevision() >= state.nextRevision && state.matches(event)) {
                     events.add(event);
                 }
             }
-            state.next = Math.max(state.next, store.revision() + 1);
+            state.nextRevision = Math.max(state.nextRevision, store.revision() + 1);
             while (!events.isEmpty()) {
-                int size = state.request.getFragment() ? Math.min(part, events.size()) : events.size();
-                var some = events.subList(0, size);
-                responses.add(response(watch)
-                        .addAllEvents(some)
+                int size = state.request.getFragment() ? Math.min(maxFragmentEvents, events.size()) : events.size();
+                var fragment = events.subList(0, size);
+                responses.add(response(watchId)
+                        .addAllEvents(fragment)
                         .setFragment(size < events.size())
                         .build());
-                some.clear();
+                fragment.clear();
             }
         }
 
-        private WatchResponse.Builder response(long watch) {
-            return WatchResponse.newBuilder().setHeader(store.header(id)).setWatchId(watch);
+        private WatchResponse.Builder response(long watchId) {
+            return WatchResponse.newBuilder().setHeader(store.header(id)).setWatchId(watchId);
         }
     }
 
     private static final class Watch {
         final WatchCreateRequest request;
-        long next;
+        long nextRevision;
 
         /// The index of the next event of the store to examine.
-        int seen;
+        int eventIndex;
 
-        Watch(WatchCreateRequest request, long next) {
+        Watch(WatchCreateRequest request, long nextRevision) {
             this.request = request;
-            this.next = next;
+            this.nextRevision = nextRevision;
         }
 
-        boolean shows(Event event) {
+        boolean matches(Event event) {
             boolean filtered = request.getFiltersList().stream().anyMatch(filter -> switch (filter) {
                 case NOPUT -> event.getType() == Event.EventType.PUT;
                 case NODELETE -> event.getType() == Event.EventType.DELETE;

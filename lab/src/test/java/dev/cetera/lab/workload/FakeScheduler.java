@@ -8,12 +8,12 @@ final class FakeScheduler implements Scheduler {
     static final long MILLISECOND = 1_000_000;
     static final long SECOND = 1_000_000_000;
 
-    private record Event(long nanos, long order, Runnable what) {}
+    private record Event(long nanos, long sequence, Runnable task) {}
 
     private final PriorityQueue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::order));
+            new PriorityQueue<>(Comparator.comparingLong(Event::nanos).thenComparingLong(Event::sequence));
     private long now;
-    private long count;
+    private long nextSequence;
 
     @Override
     public long now() {
@@ -21,17 +21,17 @@ final class FakeScheduler implements Scheduler {
     }
 
     @Override
-    public void in(long delayNanos, Runnable what) {
-        events.add(new Event(now + delayNanos, count++, what));
+    public void schedule(long delayNanos, Runnable task) {
+        events.add(new Event(now + delayNanos, nextSequence++, task));
     }
 
-    void pass(long nanos) {
-        long until = now + nanos;
-        for (var next = events.peek(); next != null && next.nanos() <= until; next = events.peek()) {
+    void advance(long nanos) {
+        long endNanos = now + nanos;
+        for (var next = events.peek(); next != null && next.nanos() <= endNanos; next = events.peek()) {
             events.remove();
             now = next.nanos();
-            next.what().run();
+            next.task().run();
         }
-        now = until;
+        now = endNanos;
     }
 }

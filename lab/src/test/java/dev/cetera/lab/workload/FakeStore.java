@@ -57,14 +57,14 @@ final class FakeStore {
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());
     private final Map<Long, Long> ttls = new TreeMap<>();
     private long revision = 1;
-    private long compacted;
+    private long compactedRevision;
 
     long revision() {
         return revision;
     }
 
-    long compacted() {
-        return compacted;
+    long compactedRevision() {
+        return compactedRevision;
     }
 
     /// Returns the events of all revisions, in order.
@@ -72,9 +72,9 @@ final class FakeStore {
         return events;
     }
 
-    ResponseHeader header(long member) {
+    ResponseHeader header(long memberId) {
         return ResponseHeader.newBuilder()
-                .setMemberId(member)
+                .setMemberId(memberId)
                 .setRevision(revision)
                 .build();
     }
@@ -82,93 +82,96 @@ final class FakeStore {
     /// The responses of a member.
     ///
     /// @throws StatusRuntimeException when it refuses
-    List<Message> answer(long member, Message request) {
+    List<Message> respond(long memberId, Message request) {
         return switch (request) {
             case PutRequest put -> {
                 check(put);
                 revision++;
                 put(put);
-                yield List.of(PutResponse.newBuilder().setHeader(header(member)).build());
+                yield List.of(
+                        PutResponse.newBuilder().setHeader(header(memberId)).build());
             }
             case DeleteRangeRequest delete -> {
-                long main = revision + 1;
-                int deleted = delete(delete, main);
-                revision = deleted == 0 ? revision : main;
+                long mainRevision = revision + 1;
+                int deleted = delete(delete, mainRevision);
+                revision = deleted == 0 ? revision : mainRevision;
                 yield List.of(DeleteRangeResponse.newBuilder()
-                        .setHeader(header(member))
+                        .setHeader(header(memberId))
                         .setDeleted(deleted)
                         .build());
             }
-            case TxnRequest txn -> List.of(txn(member, txn));
-            case RangeRequest range -> List.of(range(member, range));
+            case TxnRequest txn -> List.of(txn(memberId, txn));
+            case RangeRequest range -> List.of(range(memberId, range));
             case CompactionRequest compaction -> {
-                refuseIf(Refusal.COMPACTED, compaction.getRevision() <= compacted);
+                refuseIf(Refusal.COMPACTED, compaction.getRevision() <= compactedRevision);
                 refuseIf(Refusal.FUTURE_REVISION, compaction.getRevision() > revision);
-                compacted = compaction.getRevision();
+                compactedRevision = compaction.getRevision();
                 yield List.of(CompactionResponse.newBuilder()
-                        .setHeader(header(member))
+                        .setHeader(header(memberId))
                         .build());
             }
             case StatusRequest _ ->
-                List.of(StatusResponse.newBuilder().setHeader(header(member)).build());
+                List.of(StatusResponse.newBuilder().setHeader(header(memberId)).build());
             case HashKVRequest hash -> {
-                refuseIf(Refusal.COMPACTED, hash.getRevision() > 0 && hash.getRevision() <= compacted);
+                refuseIf(Refusal.COMPACTED, hash.getRevision() > 0 && hash.getRevision() <= compactedRevision);
                 yield List.of(
-                        HashKVResponse.newBuilder().setHeader(header(member)).build());
+                        HashKVResponse.newBuilder().setHeader(header(memberId)).build());
             }
             case AlarmRequest _ -> List.of(AlarmResponse.getDefaultInstance());
             case DefragmentRequest _ -> List.of(DefragmentResponse.getDefaultInstance());
-            case MoveLeaderRequest _ -> throw refusal(Refusal.NOT_LEADER);
-            case SnapshotRequest _ -> List.of(piece("data"), piece("base"), piece("checksum"));
+            case MoveLeaderRequest _ -> throw toException(Refusal.NOT_LEADER);
+            case SnapshotRequest _ -> List.of(snapshotChunk("data"), snapshotChunk("base"), snapshotChunk("checksum"));
             case MemberListRequest _ ->
                 List.of(MemberListResponse.newBuilder()
-                        .setHeader(header(member))
+                        .setHeader(header(memberId))
                         .build());
-            default -> List.of(lease(member, request));
+            default -> List.of(lease(memberId, request));
         };
     }
 
-    private static SnapshotResponse piece(String text) {
+    private static SnapshotResponse snapshotChunk(String text) {
         return SnapshotResponse.newBuilder()
                 .setBlob(ByteString.copyFromUtf8(text))
                 .build();
     }
 
-    private Message lease(long member, Message request) {
+    private Message lease(long memberId, Message request) {
         return switch (request) {
             case LeaseGrantRequest grant -> {
                 long id = grant.getID() == 0 ? 1000 + ttls.size() + revision : grant.getID();
                 refuseIf(Refusal.LEASE_EXISTS, ttls.putIfAbsent(id, grant.getTTL()) != null);
                 yield LeaseGrantResponse.newBuilder()
-                        .setHeader(header(member))
+                        .setHeader(header(memberId))
                         .setID(id)
                         .setTTL(grant.getTTL())
                         .build();
             }
             case LeaseKeepAliveRequest renewal ->
                 LeaseKeepAliveResponse.newBuilder()
-                        .setHeader(header(member))
+                        .setHeader(header(memberId))
                         .setID(renewal.getID())
                         .setTTL(ttls.getOrDefault(renewal.getID(), 0L))
                         .build();
-            case LeaseTimeToLiveRequest question ->
+            case LeaseTimeToLiveRequest timeToLive ->
                 LeaseTimeToLiveResponse.newBuilder()
-                        .setHeader(header(member))
-                        .setID(question.getID())
-                        .setTTL(ttls.getOrDefault(question.getID(), -1L))
+                        .setHeader(header(memberId))
+                        .setID(timeToLive.getID())
+                        .setTTL(ttls.getOrDefault(timeToLive.getID(), -1L))
                         .build();
             case LeaseLeasesRequest _ ->
-                LeaseLeasesResponse.newBuilder().setHeader(header(member)).build();
+                LeaseLeasesResponse.newBuilder().setHeader(header(memberId)).build();
             case LeaseRevokeRequest revocation -> {
                 refuseIf(Refusal.LEASE_NOT_FOUND, ttls.remove(revocation.getID()) == null);
-                long main = revision + 1;
-                var keys = at(revision).values().stream()
+                long mainRevision = revision + 1;
+                var keys = keysAt(revision).values().stream()
                         .filter(kv -> kv.getLease() == revocation.getID())
                         .map(KeyValue::getKey)
                         .toList();
-                keys.forEach(key -> removed(key, main));
-                revision = keys.isEmpty() ? revision : main;
-                yield LeaseRevokeResponse.newBuilder().setHeader(header(member)).build();
+                keys.forEach(key -> addDeleteEvent(key, mainRevision));
+                revision = keys.isEmpty() ? revision : mainRevision;
+                yield LeaseRevokeResponse.newBuilder()
+                        .setHeader(header(memberId))
+                        .build();
             }
             default -> throw new IllegalArgumentException("not a request: " + request);
         };
@@ -176,21 +179,21 @@ final class FakeStore {
 
     // Keys
 
-    Map<ByteString, KeyValue> at(long asked) {
-        if (asked >= revision) {
+    Map<ByteString, KeyValue> keysAt(long atRevision) {
+        if (atRevision >= revision) {
             return current;
         }
         var keys = new TreeMap<ByteString, KeyValue>(ByteString.unsignedLexicographicalComparator());
         for (var event : events) {
-            if (event.getKv().getModRevision() > asked) {
+            if (event.getKv().getModRevision() > atRevision) {
                 break;
             }
-            change(keys, event);
+            applyEvent(keys, event);
         }
         return keys;
     }
 
-    private static void change(Map<ByteString, KeyValue> keys, Event event) {
+    private static void applyEvent(Map<ByteString, KeyValue> keys, Event event) {
         if (event.getType() == Event.EventType.PUT) {
             keys.put(event.getKv().getKey(), event.getKv());
         } else {
@@ -200,70 +203,71 @@ final class FakeStore {
 
     private void add(Event.Builder event) {
         events.add(event.build());
-        change(current, events.getLast());
+        applyEvent(current, events.getLast());
     }
 
     private void check(PutRequest put) {
         refuseIf(Refusal.LEASE_NOT_FOUND, put.getLease() != 0 && !ttls.containsKey(put.getLease()));
         refuseIf(
                 Refusal.KEY_NOT_FOUND,
-                (put.getIgnoreValue() || put.getIgnoreLease()) && !at(revision).containsKey(put.getKey()));
+                (put.getIgnoreValue() || put.getIgnoreLease())
+                        && !keysAt(revision).containsKey(put.getKey()));
     }
 
     private void put(PutRequest put) {
-        var before = at(revision).getOrDefault(put.getKey(), KeyValue.getDefaultInstance());
+        var previous = keysAt(revision).getOrDefault(put.getKey(), KeyValue.getDefaultInstance());
         add(Event.newBuilder()
                 .setKv(KeyValue.newBuilder()
                         .setKey(put.getKey())
-                        .setValue(put.getIgnoreValue() ? before.getValue() : put.getValue())
-                        .setLease(put.getIgnoreLease() ? before.getLease() : put.getLease())
-                        .setCreateRevision(before.getVersion() == 0 ? revision : before.getCreateRevision())
+                        .setValue(put.getIgnoreValue() ? previous.getValue() : put.getValue())
+                        .setLease(put.getIgnoreLease() ? previous.getLease() : put.getLease())
+                        .setCreateRevision(previous.getVersion() == 0 ? revision : previous.getCreateRevision())
                         .setModRevision(revision)
-                        .setVersion(before.getVersion() + 1)));
+                        .setVersion(previous.getVersion() + 1)));
     }
 
-    private int delete(DeleteRangeRequest delete, long main) {
+    private int delete(DeleteRangeRequest delete, long mainRevision) {
         var range = new Keyspace.Range(delete.getKey(), delete.getRangeEnd());
-        var keys = at(main).keySet().stream().filter(range::covers).toList();
-        keys.forEach(key -> removed(key, main));
+        var keys = keysAt(mainRevision).keySet().stream().filter(range::covers).toList();
+        keys.forEach(key -> addDeleteEvent(key, mainRevision));
         return keys.size();
     }
 
-    private void removed(ByteString key, long main) {
+    private void addDeleteEvent(ByteString key, long mainRevision) {
         add(Event.newBuilder()
                 .setType(Event.EventType.DELETE)
-                .setKv(KeyValue.newBuilder().setKey(key).setModRevision(main)));
+                .setKv(KeyValue.newBuilder().setKey(key).setModRevision(mainRevision)));
     }
 
-    private RangeResponse range(long member, RangeRequest request) {
+    private RangeResponse range(long memberId, RangeRequest request) {
         refuseIf(Refusal.FUTURE_REVISION, request.getRevision() > revision);
-        refuseIf(Refusal.COMPACTED, request.getRevision() > 0 && request.getRevision() < compacted);
+        refuseIf(Refusal.COMPACTED, request.getRevision() > 0 && request.getRevision() < compactedRevision);
         var range = new Keyspace.Range(request.getKey(), request.getRangeEnd());
-        var found = at(request.getRevision() > 0 ? request.getRevision() : revision).values().stream()
+        var matches = keysAt(request.getRevision() > 0 ? request.getRevision() : revision).values().stream()
                 .filter(kv -> range.covers(kv.getKey()))
                 .toList();
         return RangeResponse.newBuilder()
-                .setHeader(header(member))
-                .addAllKvs(found)
-                .setCount(found.size())
+                .setHeader(header(memberId))
+                .addAllKvs(matches)
+                .setCount(matches.size())
                 .build();
     }
 
     // Transactions
 
-    private TxnResponse txn(long member, TxnRequest txn) {
-        boolean succeeded = holds(txn);
+    private TxnResponse txn(long memberId, TxnRequest txn) {
+        boolean succeeded = comparesSucceed(txn);
         var ops = succeeded ? txn.getSuccessList() : txn.getFailureList();
         ops.forEach(this::check);
-        long before = events.size();
+        long eventsBefore = events.size();
         revision++;
         var responses = new ArrayList<ResponseOp>();
-        ops.forEach(op -> responses.add(run(member, op)));
-        if (before == events.size()) {
+        ops.forEach(op -> responses.add(run(memberId, op)));
+        if (eventsBefore == events.size()) {
             revision--;
         }
         return TxnResponse.newBuilder()
-                .setHeader(header(member))
+                .setHeader(header(memberId))
                 .setSucceeded(succeeded)
                 .addAllResponses(responses)
                 .build();
@@ -278,7 +282,7 @@ final class FakeStore {
         }
     }
 
-    private ResponseOp run(long member, RequestOp op) {
+    private ResponseOp run(long memberId, RequestOp op) {
         return switch (op.getRequestCase()) {
             case REQUEST_PUT -> {
                 put(op.getRequestPut());
@@ -300,31 +304,31 @@ final class FakeStore {
             case REQUEST_RANGE ->
                 ResponseOp.newBuilder()
                         .setResponseRange(range(
-                                member,
+                                memberId,
                                 op.getRequestRange().toBuilder().setRevision(0).build()))
                         .build();
-            case REQUEST_NOT_SET -> throw refusal(Refusal.KEY_NOT_FOUND);
+            case REQUEST_NOT_SET -> throw toException(Refusal.KEY_NOT_FOUND);
         };
     }
 
     /// Only what counters need is compared; everything else holds.
-    private boolean holds(TxnRequest txn) {
+    private boolean comparesSucceed(TxnRequest txn) {
         return txn.getCompareList().stream()
                 .filter(compare -> compare.getTarget() == Compare.CompareTarget.MOD
                         && compare.getResult() == Compare.CompareResult.EQUAL)
-                .allMatch(compare -> at(revision)
+                .allMatch(compare -> keysAt(revision)
                                 .getOrDefault(compare.getKey(), KeyValue.getDefaultInstance())
                                 .getModRevision()
                         == compare.getModRevision());
     }
 
-    private static void refuseIf(Refusal why, boolean refused) {
-        if (refused) {
-            throw refusal(why);
+    private static void refuseIf(Refusal error, boolean condition) {
+        if (condition) {
+            throw toException(error);
         }
     }
 
-    private static StatusRuntimeException refusal(Refusal why) {
-        return why.status().asRuntimeException();
+    private static StatusRuntimeException toException(Refusal error) {
+        return error.status().asRuntimeException();
     }
 }

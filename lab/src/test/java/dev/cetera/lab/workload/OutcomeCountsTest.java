@@ -7,12 +7,12 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class OutcomeCountsTest {
-    private static final OutcomeCounts SOME = new OutcomeCounts(
+    private static final OutcomeCounts SAMPLE = new OutcomeCounts(
             Map.of(OperationKind.PUT, new Row(1200, 3, 40), OperationKind.RANGE, new Row(7, 0, 0)), 5, 12, 345);
 
     @Test
-    void itsTextIsATable() {
-        assertThat(SOME.toString().lines().map(String::stripTrailing))
+    void toStringPrintsATable() {
+        assertThat(SAMPLE.toString().lines().map(String::stripTrailing))
                 .containsExactly(
                         "               answered   refused   unknown",
                         "PUT                1200         3        40",
@@ -22,8 +22,8 @@ class OutcomeCountsTest {
     }
 
     @Test
-    void talliesAddUp() {
-        var sum = SOME.plus(new OutcomeCounts(
+    void plusSumsTheCountsPerOperation() {
+        var sum = SAMPLE.plus(new OutcomeCounts(
                 Map.of(OperationKind.PUT, new Row(1, 1, 1), OperationKind.TXN, new Row(2, 0, 0)), 1, 1, 1));
 
         assertThat(sum.row(OperationKind.PUT)).isEqualTo(new Row(1201, 4, 41));

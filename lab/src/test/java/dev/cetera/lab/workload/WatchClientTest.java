@@ -18,95 +18,104 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class WatchClientTest {
-    private static FakeCluster clusterWithTroubles(long seed) {
-        return clusterWithTroubles(seed, FakeCluster.usual(seed));
+    private static FakeCluster runWithStreamFailures(long seed) {
+        return runWithStreamFailures(seed, FakeCluster.defaultProfile(seed));
     }
 
-    private static FakeCluster clusterWithTroubles(long seed, Profile profile) {
+    private static FakeCluster runWithStreamFailures(long seed, Profile profile) {
         var cluster = new FakeCluster(profile, seed);
-        cluster.members.forEach(member -> member.part = 2);
+        cluster.members.forEach(member -> member.maxFragmentEvents = 2);
         var random = new Random(seed);
         for (int i = 0; i < 30; i++) {
             var victim = cluster.members.get(random.nextInt(2));
-            cluster.stage.in(random.nextLong(30 * FakeScheduler.SECOND), () -> victim.fail(Status.UNAVAILABLE));
+            cluster.scheduler.schedule(
+                    random.nextLong(30 * FakeScheduler.SECOND), () -> victim.fail(Status.UNAVAILABLE));
         }
         return cluster.run(30).end();
     }
 
     @Test
-    void aWatchIsToldOfEachEventOnceWhateverBreaks() {
-        int broken = 0;
+    void watchReceivesEachEventOnceDespiteStreamFailures() {
+        int reconnects = 0;
         for (long seed : Seeds.range(0, 8)) {
-            var cluster = clusterWithTroubles(seed);
+            var cluster = runWithStreamFailures(seed);
             assertThat(cluster.workload.isSettled()).isTrue();
             for (var watch : cluster.history().watches()) {
-                broken += watch.legs().size() - 1;
-                long from = start(watch);
-                if (from > 0) {
-                    var whole = watch.legs().getLast().end() == End.HISTORY
+                reconnects += watch.streams().size() - 1;
+                long fromRevision = startRevision(watch);
+                if (fromRevision > 0) {
+                    var expectedEvents = watch.streams().getLast().end() == End.STILL_OPEN
                             ? events(watch)
-                            : expected(cluster.store, watch, from)
+                            : expectedEventsFrom(cluster.store, watch, fromRevision)
                                     .subList(0, events(watch).size());
-                    assertThat(events(watch)).isEqualTo(whole);
-                    if (watch.legs().getLast().end() == End.HISTORY) {
-                        assertThat(whole).isEqualTo(expected(cluster.store, watch, from));
+                    assertThat(events(watch)).isEqualTo(expectedEvents);
+                    if (watch.streams().getLast().end() == End.STILL_OPEN) {
+                        assertThat(expectedEvents).isEqualTo(expectedEventsFrom(cluster.store, watch, fromRevision));
                     }
                 }
             }
         }
-        assertThat(broken).isGreaterThan(40);
+        assertThat(reconnects).isGreaterThan(40);
     }
 
     /// Returns the first revision that the watch must receive, or 0 if it was never created.
-    private static long start(Watch watch) {
-        for (var watchStream : watch.legs()) {
+    private static long startRevision(Watch watch) {
+        for (var watchStream : watch.streams()) {
             if (watchStream.request().getStartRevision() > 0) {
                 return watchStream.request().getStartRevision();
             }
-            if (!watchStream.told().isEmpty()) {
-                return watchStream.told().getFirst().response().getCanceled()
+            if (!watchStream.responses().isEmpty()) {
+                return watchStream.responses().getFirst().response().getCanceled()
                         ? 0
-                        : watchStream.told().getFirst().response().getHeader().getRevision() + 1;
+                        : watchStream
+                                        .responses()
+                                        .getFirst()
+                                        .response()
+                                        .getHeader()
+                                        .getRevision()
+                                + 1;
             }
         }
         return 0;
     }
 
     private static List<Event> events(Watch watch) {
-        return watch.legs().stream()
-                .flatMap(watchStream -> watchStream.told().stream())
+        return watch.streams().stream()
+                .flatMap(watchStream -> watchStream.responses().stream())
                 .flatMap(timedResponse -> timedResponse.response().getEventsList().stream())
                 .toList();
     }
 
-    private static List<Event> expected(FakeStore store, Watch watch, long from) {
-        var request = watch.legs().getFirst().request();
+    private static List<Event> expectedEventsFrom(FakeStore store, Watch watch, long fromRevision) {
+        var request = watch.streams().getFirst().request();
         var range = new Keyspace.Range(request.getKey(), request.getRangeEnd());
         return store.events().stream()
-                .filter(event -> event.getKv().getModRevision() >= from
+                .filter(event -> event.getKv().getModRevision() >= fromRevision
                         && range.covers(event.getKv().getKey())
-                        && !filtered(request, event))
+                        && !isFiltered(request, event))
                 .toList();
     }
 
-    private static boolean filtered(WatchCreateRequest request, Event event) {
+    private static boolean isFiltered(WatchCreateRequest request, Event event) {
         return request.getFiltersList()
                 .contains(event.getType() == Event.EventType.PUT ? FilterType.NOPUT : FilterType.NODELETE);
     }
 
     @Test
-    void aNewStreamBeginsBehindTheLastRevisionThatIsKnown() {
-        for (var watch : clusterWithTroubles(21).history().watches()) {
-            long next = watch.legs().getFirst().request().getStartRevision();
-            for (var watchStream : watch.legs()) {
-                assertThat(watchStream.request().getStartRevision()).isEqualTo(next);
-                for (var timedResponse : watchStream.told()) {
+    void resumedWatchStartsAfterTheLastKnownRevision() {
+        for (var watch : runWithStreamFailures(21).history().watches()) {
+            long nextRevision = watch.streams().getFirst().request().getStartRevision();
+            for (var watchStream : watch.streams()) {
+                assertThat(watchStream.request().getStartRevision()).isEqualTo(nextRevision);
+                for (var timedResponse : watchStream.responses()) {
                     var response = timedResponse.response();
                     if (response.getEventsCount() > 0) {
-                        next = Math.max(
-                                next, response.getEventsList().getLast().getKv().getModRevision() + 1);
-                    } else if (!response.getCanceled() && (!response.getCreated() || next == 0)) {
-                        next = Math.max(next, response.getHeader().getRevision() + 1);
+                        nextRevision = Math.max(
+                                nextRevision,
+                                response.getEventsList().getLast().getKv().getModRevision() + 1);
+                    } else if (!response.getCanceled() && (!response.getCreated() || nextRevision == 0)) {
+                        nextRevision =
+                                Math.max(nextRevision, response.getHeader().getRevision() + 1);
                     }
                 }
             }
@@ -114,11 +123,11 @@ class WatchClientTest {
     }
 
     @Test
-    void halfOfAResponseIsNone() {
-        for (var watch : clusterWithTroubles(22).history().watches()) {
-            for (var watchStream : watch.legs()) {
-                if (!watchStream.told().isEmpty()) {
-                    assertThat(watchStream.told().getLast().response().getFragment())
+    void incompleteFragmentedResponseIsDiscarded() {
+        for (var watch : runWithStreamFailures(22).history().watches()) {
+            for (var watchStream : watch.streams()) {
+                if (!watchStream.responses().isEmpty()) {
+                    assertThat(watchStream.responses().getLast().response().getFragment())
                             .isFalse();
                 }
             }
@@ -126,18 +135,19 @@ class WatchClientTest {
     }
 
     @Test
-    void watchesEndInEveryWayAndBeginAtEveryPlace() {
+    void watchesCoverEveryOptionAndEveryEndReason() {
         var watches = new ArrayList<Watch>();
         for (long seed = 30; seed < 36; seed++) {
-            watches.addAll(new FakeCluster(FakeCluster.usual(seed).with(OperationKind.COMPACT, 3), seed)
+            watches.addAll(new FakeCluster(FakeCluster.defaultProfile(seed).with(OperationKind.COMPACT, 3), seed)
                     .run(30)
                     .history()
                     .watches());
         }
-        var legs = watches.stream().flatMap(watch -> watch.legs().stream()).toList();
-        var requests = legs.stream().map(Watch.WatchStream::request).toList();
+        var streams =
+                watches.stream().flatMap(watch -> watch.streams().stream()).toList();
+        var requests = streams.stream().map(Watch.WatchStream::request).toList();
 
-        assertThat(legs.stream().map(Watch.WatchStream::end).collect(Collectors.toSet()))
+        assertThat(streams.stream().map(Watch.WatchStream::end).collect(Collectors.toSet()))
                 .containsExactlyInAnyOrder(End.values());
         assertThat(requests).anyMatch(request -> request.getStartRevision() == 0);
         assertThat(requests).anyMatch(request -> request.getStartRevision() > 0);
@@ -156,51 +166,54 @@ class WatchClientTest {
     }
 
     @Test
-    void oneWatchIsOfEverythingThatEverHappened() {
-        var cluster = clusterWithTroubles(50, FakeCluster.usual(50).with(OperationKind.COMPACT, 0));
-        var witness = cluster.history().watches().getFirst();
+    void firstWatchReceivesEveryEventOfTheStore() {
+        var cluster = runWithStreamFailures(50, FakeCluster.defaultProfile(50).with(OperationKind.COMPACT, 0));
+        var fullWatch = cluster.history().watches().getFirst();
 
-        assertThat(events(witness)).as("events").hasSameSizeAs(cluster.store.events());
-        assertThat(events(witness).equals(cluster.store.events())).isTrue();
-        assertThat(witness.legs().getLast().end()).isEqualTo(End.HISTORY);
+        assertThat(events(fullWatch)).as("events").hasSameSizeAs(cluster.store.events());
+        assertThat(events(fullWatch).equals(cluster.store.events())).isTrue();
+        assertThat(fullWatch.streams().getLast().end()).isEqualTo(End.STILL_OPEN);
     }
 
     @Test
-    void aMemberThatSaysNothingInTheEndIsNamed() {
-        var silent = new ArrayList<String>();
+    void unresponsiveMemberIsReportedAtTheEnd() {
+        var unresponsive = new ArrayList<String>();
         for (long seed = 60; seed < 66; seed++) {
-            var cluster = new FakeCluster(FakeCluster.usual(seed), seed);
-            cluster.workload.onSilence(silent::add);
+            var cluster = new FakeCluster(FakeCluster.defaultProfile(seed), seed);
+            cluster.workload.onProgressTimeout(unresponsive::add);
             cluster.run(10);
-            cluster.one.silent = true;
-            cluster.stage.pass(5 * FakeScheduler.SECOND);
+            cluster.member1.dropsResponses = true;
+            cluster.scheduler.advance(5 * FakeScheduler.SECOND);
             cluster.end();
         }
-        assertThat(silent).isNotEmpty().containsOnly("one");
+        assertThat(unresponsive).isNotEmpty().containsOnly("one");
     }
 
     @Test
-    void anAnswerThatNobodyAskedForIsToldInTheEndAndHidesNothing() {
-        var cluster = new FakeCluster(FakeCluster.usual(70), 70);
-        cluster.members.forEach(member -> member.stutters = true);
+    void unsolicitedWatchResponseFailsTheRunButKeepsTheHistory() {
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(70), 70);
+        cluster.members.forEach(member -> member.duplicatesCreateResponse = true);
         cluster.run(10);
         assertThatThrownBy(cluster::end).hasMessageContaining("responses that belong to no watch");
         assertThat(cluster.history().operations()).isNotEmpty();
     }
 
     @Test
-    void aRumourIsNoBookmark() {
-        var usual = FakeCluster.usual(40);
-        var history =
-                new FakeCluster(usual.with(Profile.Progress.RUMOUR), 40).run(30).history();
-        assertThat(progress(history)).isZero();
-        assertThat(progress(new FakeCluster(usual, 40).run(30).history())).isPositive();
+    void unreliableProgressNotificationsAreNotRecorded() {
+        var profile = FakeCluster.defaultProfile(40);
+        var history = new FakeCluster(profile.with(Profile.Progress.INFORMATIONAL), 40)
+                .run(30)
+                .history();
+        assertThat(countProgressNotifications(history)).isZero();
+        assertThat(countProgressNotifications(
+                        new FakeCluster(profile, 40).run(30).history()))
+                .isPositive();
     }
 
-    private static long progress(History history) {
+    private static long countProgressNotifications(History history) {
         return history.watches().stream()
-                .flatMap(watch -> watch.legs().stream())
-                .flatMap(watchStream -> watchStream.told().stream())
+                .flatMap(watch -> watch.streams().stream())
+                .flatMap(watchStream -> watchStream.responses().stream())
                 .filter(timedResponse -> timedResponse.response().getWatchId() == -1
                         && !timedResponse.response().getCanceled())
                 .count();

@@ -27,10 +27,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// (except the deliberately invalid transactions), respond to all of them, and keep their guarantees.
 @Tag("interop")
 class WorkloadInteropTest {
-    private static final Duration LENGTH = Duration.ofSeconds(5);
+    private static final Duration RUN_DURATION = Duration.ofSeconds(5);
 
     /// Generous, because an overloaded machine can stall for a second.
-    private static final double CLOCK_RATE = 0.05;
+    private static final double CLOCK_TOLERANCE = 0.05;
 
     private static final Duration OVERDUE = Duration.ofSeconds(30);
 
@@ -38,50 +38,53 @@ class WorkloadInteropTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void oursTakesEveryRequest() throws Exception {
-        var profile = Profile.usual(new Random(1)).withOperators();
-        assertSensible(run(Program.underTest(), 1, profile));
+    void workloadAgainstCeteraIsWellFormedAndLinearizable() throws Exception {
+        var profile = Profile.randomMix(new Random(1)).withAdminOperations();
+        assertValidHistory(run(Program.underTest(), 1, profile));
     }
 
     @Test
-    void etcdTakesEveryRequest() throws Exception {
-        var profile = Profile.usual(new Random(2)).withOperators().forEtcd();
-        assertSensible(run(Program.etcd(), 2, profile));
+    void workloadAgainstGoEtcdIsWellFormedAndLinearizable() throws Exception {
+        var profile = Profile.randomMix(new Random(2)).withAdminOperations().forEtcd();
+        assertValidHistory(run(Program.etcd(), 2, profile));
     }
 
     private History run(Program program, long seed, Profile profile) throws Exception {
-        Member member = evidence.closing(Member.in(evidence.directory(), "solo"));
+        Member member = evidence.closing(Member.create(evidence.directory(), "solo"));
         member.start(program);
-        try (var stage = new LiveScheduler()) {
+        try (var scheduler = new LiveScheduler()) {
             URI endpoint = URI.create(member.endpoint());
             ManagedChannel channel = NettyChannelBuilder.forAddress(endpoint.getHost(), endpoint.getPort())
                     .usePlaintext()
-                    .executor(stage.executor())
+                    .executor(scheduler.executor())
                     .build();
             try {
-                var door = new Endpoint(member.name(), channel);
-                var workload = new Workload(stage, _ -> door, profile, new Random(seed));
-                stage.in(0, workload::begin);
-                stage.in(LENGTH.toNanos(), workload::end);
+                var workloadEndpoint = new Endpoint(member.name(), channel);
+                var workload = new Workload(scheduler, _ -> workloadEndpoint, profile, new Random(seed));
+                scheduler.schedule(0, workload::start);
+                scheduler.schedule(RUN_DURATION.toNanos(), workload::stopAndDisableAuth);
                 Await.await(
-                        "every call has ended", LENGTH.plus(Cluster.PATIENCE), () -> stage.call(workload::isSettled));
-                stage.in(0, workload::readAll);
-                Await.await("everything is read", Cluster.PATIENCE, () -> stage.call(workload::isSettled));
+                        "every call has ended",
+                        RUN_DURATION.plus(Cluster.WAIT_TIMEOUT),
+                        () -> scheduler.call(workload::isSettled));
+                scheduler.schedule(0, workload::readAll);
+                Await.await("everything is read", Cluster.WAIT_TIMEOUT, () -> scheduler.call(workload::isSettled));
                 // Without reliable progress notifications, watches cannot be checked for completeness.
-                boolean settled = profile.progress() == Profile.Progress.BOOKMARK;
-                return stage.call(() -> workload.history(settled, 1));
+                boolean isSettled = profile.progress() == Profile.Progress.BOOKMARK;
+                return scheduler.call(() -> workload.history(isSettled, 1));
             } finally {
                 channel.shutdownNow();
             }
         }
     }
 
-    private static void assertSensible(History history) {
-        long calm = history.operations().getFirst().called();
-        var linearization = Checks.check(history, TimeTolerance.calmSince(calm, CLOCK_RATE, OVERDUE.toNanos()));
+    private static void assertValidHistory(History history) {
+        long faultFreeSince = history.operations().getFirst().startNanos();
+        var linearization =
+                Checks.check(history, TimeTolerance.stableSince(faultFreeSince, CLOCK_TOLERANCE, OVERDUE.toNanos()));
         assertThat(linearization.undecided()).isNull();
         assertThat(history.operations()).hasSizeGreaterThan(50);
-        assertThat(history.operations()).anyMatch(operation -> operation.outcome() instanceof Outcome.Answered);
+        assertThat(history.operations()).anyMatch(operation -> operation.outcome() instanceof Outcome.Succeeded);
         var malformed = List.of(
                 Refusal.EMPTY_KEY.text(),
                 Refusal.DUPLICATE_KEY.text(),
@@ -92,10 +95,10 @@ class WorkloadInteropTest {
         // Transactions are malformed on purpose now and then.
         assertThat(history.operations())
                 .noneMatch(operation -> !(operation.request() instanceof TxnRequest)
-                        && operation.outcome() instanceof Outcome.Refused refused
+                        && operation.outcome() instanceof Outcome.Rejected refused
                         && malformed.contains(refused.text()));
         assertThat(history.operations())
                 .noneMatch(operation -> operation.outcome() instanceof Outcome.Unknown unknown
-                        && !unknown.why().equals("given up"));
+                        && !unknown.reason().equals("given up"));
     }
 }

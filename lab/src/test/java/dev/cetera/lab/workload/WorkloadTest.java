@@ -26,81 +26,86 @@ class WorkloadTest {
     @Test
     void everyKindOfRequestOccurs() {
         var cluster = new FakeCluster(
-                        FakeCluster.usual(1).with(OperationKind.COMPACT, 1).withOperators(), 1)
+                        FakeCluster.defaultProfile(1)
+                                .with(OperationKind.COMPACT, 1)
+                                .withAdminOperations(),
+                        1)
                 .run(40);
 
-        var outcomeCounts = cluster.workload.tally();
+        var outcomeCounts = cluster.workload.outcomeCounts();
         for (var kind : OperationKind.values()) {
             if (kind == OperationKind.COUNT) {
                 assertThat(cluster.workload.counts()).isNotEmpty();
             } else if (kind == OperationKind.ACCOUNT) {
-                assertThat(outcomeCounts.row(kind).answered())
+                assertThat(outcomeCounts.row(kind).succeeded())
                         .as("without users")
                         .isZero();
             } else if (kind == OperationKind.MOVE_LEADER) {
-                assertThat(outcomeCounts.row(kind).refused()).isPositive();
+                assertThat(outcomeCounts.row(kind).rejected()).isPositive();
             } else {
-                assertThat(outcomeCounts.row(kind).answered())
+                assertThat(outcomeCounts.row(kind).succeeded())
                         .as(kind.toString())
                         .isPositive();
             }
         }
         assertThat(outcomeCounts.events()).isPositive();
-        assertThat(outcomeCounts.legs()).isGreaterThan(outcomeCounts.watches());
+        assertThat(outcomeCounts.streams()).isGreaterThan(outcomeCounts.watches());
     }
 
     @Test
-    void transactionsCompareEverythingAndNestTwoDeep() {
-        var history = new FakeCluster(FakeCluster.usual(2), 2).run(20).history();
+    void txnsUseEveryCompareKindAndNestTwoDeep() {
+        var history = new FakeCluster(FakeCluster.defaultProfile(2), 2).run(20).history();
         var targets = EnumSet.noneOf(Compare.CompareTarget.class);
         var results = EnumSet.noneOf(Compare.CompareResult.class);
         var ops = EnumSet.noneOf(RequestOp.RequestCase.class);
-        int deepest = 0;
-        int ranges = 0;
+        int maxDepth = 0;
+        int rangeCompares = 0;
         for (var operation : history.operations()) {
             if (operation.request() instanceof TxnRequest txn) {
-                deepest = Math.max(deepest, depth(txn));
+                maxDepth = Math.max(maxDepth, depth(txn));
                 for (var compare : txn.getCompareList()) {
                     targets.add(compare.getTarget());
                     results.add(compare.getResult());
-                    ranges += compare.getRangeEnd().isEmpty() ? 0 : 1;
+                    rangeCompares += compare.getRangeEnd().isEmpty() ? 0 : 1;
                 }
                 txn.getSuccessList().forEach(op -> ops.add(op.getRequestCase()));
             }
         }
         assertThat(targets).hasSize(5);
         assertThat(results).hasSize(4);
-        assertThat(ranges).isPositive();
-        assertThat(deepest).isEqualTo(2);
+        assertThat(rangeCompares).isPositive();
+        assertThat(maxDepth).isEqualTo(2);
         assertThat(ops).hasSize(4);
     }
 
     private static int depth(TxnRequest txn) {
-        int deepest = 0;
+        int maxDepth = 0;
         for (var op : concat(txn.getSuccessList(), txn.getFailureList())) {
-            deepest = Math.max(deepest, op.hasRequestTxn() ? 1 + depth(op.getRequestTxn()) : 0);
+            maxDepth = Math.max(maxDepth, op.hasRequestTxn() ? 1 + depth(op.getRequestTxn()) : 0);
         }
-        return deepest;
+        return maxDepth;
     }
 
-    private static List<RequestOp> concat(List<RequestOp> some, List<RequestOp> others) {
-        var all = new ArrayList<>(some);
-        all.addAll(others);
-        return all;
+    private static List<RequestOp> concat(List<RequestOp> first, List<RequestOp> second) {
+        var combined = new ArrayList<>(first);
+        combined.addAll(second);
+        return combined;
     }
 
     @Test
-    void forEtcdNoTransactionThatMayWriteReadsThePast() {
-        var usual = FakeCluster.usual(15);
-        assertThat(pastReads(new FakeCluster(usual, 15).run(20).history())).isPositive();
-        assertThat(pastReads(new FakeCluster(usual.forEtcd(), 15).run(20).history()))
+    void etcdProfileHasNoHistoricalReadsInWriteTxns() {
+        var profile = FakeCluster.defaultProfile(15);
+        assertThat(countHistoricalReads(new FakeCluster(profile, 15).run(20).history()))
+                .isPositive();
+        assertThat(countHistoricalReads(
+                        new FakeCluster(profile.forEtcd(), 15).run(20).history()))
                 .isZero();
     }
 
-    private static long pastReads(History history) {
+    private static long countHistoricalReads(History history) {
         return history.operations().stream()
                 .filter(operation -> operation.request() instanceof TxnRequest txn && !isReadOnly(txn))
-                .filter(operation -> readsPast((TxnRequest) operation.request()))
+                .filter(operation -> hasHistoricalRead((TxnRequest) operation.request()))
                 .count();
     }
 
@@ -108,20 +113,22 @@ class WorkloadTest {
         return concat(txn.getSuccessList(), txn.getFailureList()).stream().allMatch(RequestOp::hasRequestRange);
     }
 
-    private static boolean readsPast(TxnRequest txn) {
+    private static boolean hasHistoricalRead(TxnRequest txn) {
         return concat(txn.getSuccessList(), txn.getFailureList()).stream()
-                .anyMatch(op -> op.getRequestRange().getRevision() != 0 || readsPast(op.getRequestTxn()));
+                .anyMatch(op -> op.getRequestRange().getRevision() != 0 || hasHistoricalRead(op.getRequestTxn()));
     }
 
     @Test
-    void forEtcdNoTransactionOnlyCompares() {
-        var usual = FakeCluster.usual(15);
-        assertThat(comparisons(new FakeCluster(usual, 15).run(20).history())).isPositive();
-        assertThat(comparisons(new FakeCluster(usual.forEtcd(), 15).run(20).history()))
+    void etcdProfileHasNoCompareOnlyTxns() {
+        var profile = FakeCluster.defaultProfile(15);
+        assertThat(countCompareOnlyTxns(new FakeCluster(profile, 15).run(20).history()))
+                .isPositive();
+        assertThat(countCompareOnlyTxns(
+                        new FakeCluster(profile.forEtcd(), 15).run(20).history()))
                 .isZero();
     }
 
-    private static long comparisons(History history) {
+    private static long countCompareOnlyTxns(History history) {
         return history.operations().stream()
                 .filter(operation -> operation.request() instanceof TxnRequest txn
                         && concat(txn.getSuccessList(), txn.getFailureList()).isEmpty())
@@ -130,7 +137,7 @@ class WorkloadTest {
 
     @Test
     void theSameSeedMakesTheSameHistory() {
-        var profile = FakeCluster.usual(3).withOperators();
+        var profile = FakeCluster.defaultProfile(3).withAdminOperations();
         var first = new FakeCluster(profile, 3).run(20).history();
 
         assertThat(new FakeCluster(profile, 3).run(20).history()).isEqualTo(first);
@@ -138,24 +145,25 @@ class WorkloadTest {
     }
 
     @Test
-    void aClientMakesOneCallAfterTheOther() {
-        var history = new FakeCluster(FakeCluster.usual(5), 5).run(30).history();
-        var free = new TreeMap<Integer, Long>();
-        long before = 0;
+    void callsOfOneClientDoNotOverlap() {
+        var history = new FakeCluster(FakeCluster.defaultProfile(5), 5).run(30).history();
+        var lastEndByClient = new TreeMap<Integer, Long>();
+        long previousCallNanos = 0;
         for (var operation : history.operations()) {
-            assertThat(operation.called()).isGreaterThanOrEqualTo(before);
-            assertThat(operation.called()).isGreaterThanOrEqualTo(free.getOrDefault(operation.client(), 0L));
-            before = operation.called();
+            assertThat(operation.startNanos()).isGreaterThanOrEqualTo(previousCallNanos);
+            assertThat(operation.startNanos())
+                    .isGreaterThanOrEqualTo(lastEndByClient.getOrDefault(operation.client(), 0L));
+            previousCallNanos = operation.startNanos();
             if (!(operation.outcome() instanceof Outcome.Unknown)) {
-                free.put(operation.client(), operation.ended());
+                lastEndByClient.put(operation.client(), operation.endNanos());
             }
         }
     }
 
     @Test
-    void whatIsNotAnsweredIsUnknownAndTheClientGoesElsewhere() {
-        var cluster = new FakeCluster(FakeCluster.usual(6), 6);
-        cluster.one.silent = true;
+    void callWithoutResponseIsUnknownAndTheClientFailsOver() {
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(6), 6);
+        cluster.member1.dropsResponses = true;
         var history = cluster.run(20).end().history();
 
         assertThat(cluster.workload.isIdle()).isTrue();
@@ -164,19 +172,19 @@ class WorkloadTest {
         for (var operation : history.operations()) {
             if (operation.member().equals("one")) {
                 assertThat(operation.outcome()).isInstanceOf(Outcome.Unknown.class);
-                assertThat(operation.ended()).isEqualTo(Operation.NEVER);
+                assertThat(operation.endNanos()).isEqualTo(Operation.NEVER);
             }
         }
         assertThat(history.operations())
-                .anyMatch(operation -> operation.outcome() instanceof Outcome.Answered
+                .anyMatch(operation -> operation.outcome() instanceof Outcome.Succeeded
                         && operation.request() instanceof LeaseKeepAliveRequest);
     }
 
     @Test
-    void aBrokenTransportLeavesItOpen() {
-        var cluster = new FakeCluster(FakeCluster.usual(7), 7);
-        cluster.one.failure = Status.UNAVAILABLE.withDescription("io exception");
-        cluster.two.failure = Status.UNAVAILABLE.withDescription("io exception");
+    void transportFailureGivesAnUnknownOutcome() {
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(7), 7);
+        cluster.member1.failure = Status.UNAVAILABLE.withDescription("io exception");
+        cluster.member2.failure = Status.UNAVAILABLE.withDescription("io exception");
         var history = cluster.run(10).history();
 
         assertThat(history.operations())
@@ -185,13 +193,14 @@ class WorkloadTest {
     }
 
     @Test
-    void aRefusalIsOne() {
-        var history =
-                new FakeCluster(FakeCluster.usual(8).withOperators(), 8).run(40).history();
+    void etcdErrorsAreRecordedAsRefused() {
+        var history = new FakeCluster(FakeCluster.defaultProfile(8).withAdminOperations(), 8)
+                .run(40)
+                .history();
         var texts = history.operations().stream()
                 .map(Operation::outcome)
-                .filter(Outcome.Refused.class::isInstance)
-                .map(outcome -> ((Outcome.Refused) outcome).text())
+                .filter(Outcome.Rejected.class::isInstance)
+                .map(outcome -> ((Outcome.Rejected) outcome).text())
                 .toList();
 
         assertThat(texts)
@@ -199,18 +208,18 @@ class WorkloadTest {
     }
 
     @Test
-    void noValueIsWrittenTwiceButTheEmptyOne() {
-        var history = new FakeCluster(FakeCluster.usual(9).with(OperationKind.COUNT, 0), 9)
+    void nonEmptyValuesAreUnique() {
+        var history = new FakeCluster(FakeCluster.defaultProfile(9).with(OperationKind.COUNT, 0), 9)
                 .run(20)
                 .history();
         var values = new ArrayList<ByteString>();
-        history.operations().forEach(operation -> gather(operation.request(), values));
+        history.operations().forEach(operation -> collectValues(operation.request(), values));
         values.removeIf(ByteString::isEmpty);
 
         assertThat(values).hasSizeGreaterThan(100).doesNotHaveDuplicates();
     }
 
-    private static void gather(Message request, List<ByteString> values) {
+    private static void collectValues(Message request, List<ByteString> values) {
         switch (request) {
             case PutRequest put -> {
                 if (!put.getIgnoreValue()) {
@@ -219,29 +228,29 @@ class WorkloadTest {
             }
             case TxnRequest txn ->
                 concat(txn.getSuccessList(), txn.getFailureList()).forEach(op -> {
-                    gather(op.getRequestPut(), values);
-                    gather(op.getRequestTxn(), values);
+                    collectValues(op.getRequestPut(), values);
+                    collectValues(op.getRequestTxn(), values);
                 });
             default -> {}
         }
     }
 
     @Test
-    void countersAreWhatClientsMadeOfThem() {
-        var cluster = new FakeCluster(FakeCluster.usual(10).with(OperationKind.COUNT, 40), 10);
-        cluster.one.silent = true;
+    void counterValueLiesBetweenAcknowledgedAndAttemptedIncrements() {
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(10).with(OperationKind.COUNT, 40), 10);
+        cluster.member1.dropsResponses = true;
         cluster.run(20).end();
 
         assertThat(cluster.workload.counts()).isNotEmpty().allSatisfy((counter, count) -> {
-            var kv = cluster.store.at(Long.MAX_VALUE).get(counter);
+            var kv = cluster.store.keysAt(Long.MAX_VALUE).get(counter);
             long value = kv == null ? 0 : Long.parseLong(kv.getValue().toStringUtf8());
-            assertThat(value).isBetween(count.acknowledged(), count.acknowledged() + count.open());
+            assertThat(value).isBetween(count.acknowledged(), count.acknowledged() + count.unknown());
         });
     }
 
     @Test
-    void leasesAreKeptAliveForAWhile() {
-        var history = new FakeCluster(FakeCluster.usual(11).with(OperationKind.KEEP_ALIVE, 20), 11)
+    void workloadRenewsLeasesWithKeepAlive() {
+        var history = new FakeCluster(FakeCluster.defaultProfile(11).with(OperationKind.KEEP_ALIVE, 20), 11)
                 .run(20)
                 .history();
         var renewals = history.operations().stream()
@@ -250,64 +259,66 @@ class WorkloadTest {
 
         assertThat(renewals).hasSizeGreaterThan(10);
         assertThat(renewals)
-                .anyMatch(renewal -> renewal.outcome() instanceof Outcome.Answered(Message response)
-                        && response instanceof LeaseKeepAliveResponse told
-                        && told.getTTL() > 0
-                        && told.getID() == ((LeaseKeepAliveRequest) renewal.request()).getID());
+                .anyMatch(renewal -> renewal.outcome() instanceof Outcome.Succeeded(Message response)
+                        && response instanceof LeaseKeepAliveResponse keepAlive
+                        && keepAlive.getTTL() > 0
+                        && keepAlive.getID() == ((LeaseKeepAliveRequest) renewal.request()).getID());
     }
 
     @Test
-    void aSnapshotIsHandedOverWhole() {
-        var saved = new ArrayList<String>();
-        var cluster = new FakeCluster(FakeCluster.usual(12).with(OperationKind.SNAPSHOT, 10), 12);
-        cluster.workload.onSnapshot((member, snapshot) -> saved.add(member + " " + snapshot.toStringUtf8()));
+    void snapshotListenerGetsAllChunksConcatenated() {
+        var snapshots = new ArrayList<String>();
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(12).with(OperationKind.SNAPSHOT, 10), 12);
+        cluster.workload.onSnapshot((member, snapshot) -> snapshots.add(member + " " + snapshot.toStringUtf8()));
         cluster.run(20);
 
-        assertThat(saved).contains("one databasechecksum", "two databasechecksum");
+        assertThat(snapshots).contains("one databasechecksum", "two databasechecksum");
     }
 
     @Test
-    void atTheEndEverythingIsReadUntilSomebodyAnswers() {
-        var cluster = new FakeCluster(FakeCluster.usual(14), 14).run(5).end();
-        cluster.one.failure = Status.UNAVAILABLE;
-        cluster.two.failure = Status.UNAVAILABLE;
+    void finalReadIsRetriedUntilAMemberResponds() {
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(14), 14).run(5).end();
+        cluster.member1.failure = Status.UNAVAILABLE;
+        cluster.member2.failure = Status.UNAVAILABLE;
         cluster.workload.readAll();
-        cluster.stage.pass(5 * FakeScheduler.SECOND);
+        cluster.scheduler.advance(5 * FakeScheduler.SECOND);
         assertThat(cluster.workload.isIdle()).isFalse();
 
-        cluster.one.failure = null;
-        cluster.stage.pass(5 * FakeScheduler.SECOND);
+        cluster.member1.failure = null;
+        cluster.scheduler.advance(5 * FakeScheduler.SECOND);
         assertThat(cluster.workload.isIdle()).isTrue();
         assertThat(cluster.history().operations().getLast().outcome())
                 .isInstanceOfSatisfying(
-                        Outcome.Answered.class,
-                        answer -> assertThat(((RangeResponse) answer.response()).getKvsList())
+                        Outcome.Succeeded.class,
+                        outcome -> assertThat(((RangeResponse) outcome.response()).getKvsList())
                                 .isEqualTo(List.copyOf(
-                                        cluster.store.at(Long.MAX_VALUE).values())));
+                                        cluster.store.keysAt(Long.MAX_VALUE).values())));
     }
 
     @Test
-    void inPeaceNobodyMovesLeadersOrGivesUpACall() {
-        var profile = FakeCluster.usual(16).with(OperationKind.MOVE_LEADER, 100).with(OperationKind.DEFRAGMENT, 100);
+    void faultFreePhaseHasNoMoveLeaderDefragmentOrTimeout() {
+        var profile = FakeCluster.defaultProfile(16)
+                .with(OperationKind.MOVE_LEADER, 100)
+                .with(OperationKind.DEFRAGMENT, 100);
         var cluster = new FakeCluster(profile, 16).run(5);
-        cluster.workload.goOnInPeace();
-        int before = cluster.history().operations().size();
-        cluster.stage.pass(5 * FakeScheduler.SECOND);
-        cluster.one.silent = true;
-        cluster.two.silent = true;
-        cluster.stage.pass(20 * FakeScheduler.SECOND);
+        cluster.workload.disableDisruptions();
+        int operationsBefore = cluster.history().operations().size();
+        cluster.scheduler.advance(5 * FakeScheduler.SECOND);
+        cluster.member1.dropsResponses = true;
+        cluster.member2.dropsResponses = true;
+        cluster.scheduler.advance(20 * FakeScheduler.SECOND);
 
         assertThat(cluster.end().workload.isIdle()).isFalse();
         var operations = cluster.history().operations();
-        assertThat(operations.subList(before, operations.size()))
+        assertThat(operations.subList(operationsBefore, operations.size()))
                 .isNotEmpty()
                 .extracting(operation -> OperationKind.of(operation.request()))
                 .doesNotContain(OperationKind.MOVE_LEADER, OperationKind.DEFRAGMENT);
     }
 
     @Test
-    void someKeysAndValuesHaveBytesThatLookNegative() {
-        var puts = new FakeCluster(FakeCluster.usual(17), 17)
+    void someKeysAndValuesHaveBytesAbove127() {
+        var puts = new FakeCluster(FakeCluster.defaultProfile(17), 17)
                 .run(20).history().operations().stream()
                         .map(Operation::request)
                         .filter(PutRequest.class::isInstance)
@@ -319,12 +330,12 @@ class WorkloadTest {
     }
 
     @Test
-    void afterTheEndNothingBegins() {
-        var cluster = new FakeCluster(FakeCluster.usual(13).withOperators(), 13)
+    void noCallOrWatchStartsAfterTheWorkloadEnds() {
+        var cluster = new FakeCluster(FakeCluster.defaultProfile(13).withAdminOperations(), 13)
                 .run(10)
                 .end();
         var history = cluster.history();
-        cluster.stage.pass(20 * FakeScheduler.SECOND);
+        cluster.scheduler.advance(20 * FakeScheduler.SECOND);
 
         assertThat(cluster.workload.isSettled()).isTrue();
         assertThat(cluster.history().operations()).isEqualTo(history.operations());

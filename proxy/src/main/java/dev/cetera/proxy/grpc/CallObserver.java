@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Counts the calls of one method and optionally logs their status. Messages are never logged, because they contain
 /// passwords and values. Thread-safe.
-record CallObserver<Q, A>(ServerCallHandler<Q, A> handler, GrpcMetrics.Method counters, boolean logged)
+record CallObserver<Q, A>(ServerCallHandler<Q, A> handler, GrpcMetrics.Method counters, boolean isLoggingEnabled)
         implements ServerCallHandler<Q, A> {
     private static final Log LOG = Log.of("proxy/grpcproxy");
 
@@ -21,7 +21,7 @@ record CallObserver<Q, A>(ServerCallHandler<Q, A> handler, GrpcMetrics.Method co
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         counters.started.increment();
         var ended = new AtomicBoolean();
-        var observed = new SimpleForwardingServerCall<>(call) {
+        var observedCall = new SimpleForwardingServerCall<>(call) {
             @Override
             public void sendMessage(A message) {
                 counters.sent.increment();
@@ -34,7 +34,7 @@ record CallObserver<Q, A>(ServerCallHandler<Q, A> handler, GrpcMetrics.Method co
                 super.close(status, trailers);
             }
         };
-        return new SimpleForwardingServerCallListener<>(handler.startCall(observed, headers)) {
+        return new SimpleForwardingServerCallListener<>(handler.startCall(observedCall, headers)) {
             @Override
             public void onMessage(Q message) {
                 counters.received.increment();
@@ -51,8 +51,8 @@ record CallObserver<Q, A>(ServerCallHandler<Q, A> handler, GrpcMetrics.Method co
 
     private void finish(ServerCall<Q, A> call, AtomicBoolean ended, Status.Code code) {
         if (ended.compareAndSet(false, true)) {
-            counters.handled(code, 0);
-            if (logged) {
+            counters.recordHandled(code, 0);
+            if (isLoggingEnabled) {
                 LOG.info("finished call " + call.getMethodDescriptor().getFullMethodName() + " from "
                         + call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) + " with code " + code);
             }

@@ -44,40 +44,40 @@ public final class GrpcProxy implements AutoCloseable {
     private static final int CLIENT_SEND_BYTES = 2 << 20;
 
     /// The shutdown steps, run in reverse order of startup.
-    private final Deque<Runnable> shutdown = new ArrayDeque<>();
+    private final Deque<Runnable> shutdownSteps = new ArrayDeque<>();
 
     private final InetSocketAddress address;
 
     /// Starts the proxy.
     ///
     /// @param flags the flags of `cetera grpc-proxy start`
-    /// @param fatal called if the proxy cannot continue
+    /// @param onFatalError called if the proxy cannot continue
     public GrpcProxy(
             EventLoops eventLoops,
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             List<String> endpoints,
             Settings flags,
-            Consumer<Throwable> fatal)
+            Consumer<Throwable> onFatalError)
             throws IOException {
-        this(eventLoops, listen, endpoints, flags, WatchLimits.ofHeap(maxRequestBytes(flags)), fatal);
+        this(eventLoops, listenAddress, endpoints, flags, WatchLimits.ofHeap(maxRequestBytes(flags)), onFatalError);
     }
 
     GrpcProxy(
             EventLoops eventLoops,
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             List<String> endpoints,
             Settings flags,
             WatchLimits watchLimits,
-            Consumer<Throwable> fatal)
+            Consumer<Throwable> onFatalError)
             throws IOException {
         try {
             var metrics = new GrpcProxyMetrics();
-            var security = security(flags, listen);
+            var security = security(flags, listenAddress);
             var members = new MemberConnections(flags, endpoints, maxSendBytes(flags));
-            shutdown.push(members::close);
+            shutdownSteps.push(members::close);
             var namespace = new Namespace(ByteString.copyFromUtf8(flags.get(ProxySetting.NAMESPACE)));
-            var advertised = flags.get(ProxySetting.ADVERTISE_CLIENT_URL);
-            var registration = advertised.isEmpty()
+            var advertisedUrl = flags.get(ProxySetting.ADVERTISE_CLIENT_URL);
+            var registration = advertisedUrl.isEmpty()
                     ? null
                     : new Registration(
                             new ResolverLogin(
@@ -85,7 +85,7 @@ public final class GrpcProxy implements AutoCloseable {
                                     flags.get(ProxySetting.RESOLVER_USER),
                                     flags.get(ProxySetting.RESOLVER_PASSWORD_FILE)),
                             namespace,
-                            advertised,
+                            advertisedUrl,
                             flags.get(ProxySetting.RESOLVER_PREFIX),
                             flags.get(ProxySetting.RESOLVER_TTL));
             var options = new ProxyServices.Options(
@@ -94,14 +94,14 @@ public final class GrpcProxy implements AutoCloseable {
                     watchLimits,
                     flags.get(ProxySetting.EXPERIMENTAL_SERIALIZABLE_ORDERING),
                     flags.get(ProxySetting.EXPERIMENTAL_ENABLE_GRPC_LOGGING));
-            var services = new ProxyServices(members.upstream, options, registration, metrics, fatal);
-            shutdown.push(services::close);
+            var services = new ProxyServices(members.upstream, options, registration, metrics, onFatalError);
+            shutdownSteps.push(services::close);
 
             var memberMetrics = new MemberMetricsEndpoint(eventLoops, flags, members::firstUrl);
-            shutdown.push(memberMetrics::close);
+            shutdownSteps.push(memberMetrics::close);
             var routes = routes(members, memberMetrics, metrics);
-            var listener = bind(eventLoops, listen, security, flags, metrics);
-            shutdown.push(listener::close);
+            var listener = bind(eventLoops, listenAddress, security, flags, metrics);
+            shutdownSteps.push(listener::close);
             for (var url : flags.get(ProxySetting.METRICS_ADDR)) {
                 serveMetrics(eventLoops, url, security, routes);
             }
@@ -109,11 +109,11 @@ public final class GrpcProxy implements AutoCloseable {
             address = listener.addresses().getFirst();
             if (registration != null) {
                 registration.start();
-                shutdown.push(registration::close);
+                shutdownSteps.push(registration::close);
             }
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
         LOG.info("listening for grpc-proxy client requests on " + NetUtil.toSocketAddressString(address));
         LOG.info("started gRPC proxy");
@@ -128,36 +128,36 @@ public final class GrpcProxy implements AutoCloseable {
         return new RpcLimits(0, maxSendBytes(flags)).maxMessageBytes();
     }
 
-    private static ListenerSecurity security(Settings flags, InetSocketAddress listen) throws IOException {
-        var trusted = flags.get(ProxySetting.TRUSTED_CA_FILE);
+    private static ListenerSecurity security(Settings flags, InetSocketAddress listenAddress) throws IOException {
+        var trustedCaFile = flags.get(ProxySetting.TRUSTED_CA_FILE);
         var policy = TlsPolicy.of(
                 flags.get(ProxySetting.LISTEN_CIPHER_SUITES),
                 flags.get(ProxySetting.TLS_MIN_VERSION),
                 flags.get(ProxySetting.TLS_MAX_VERSION));
-        var side = new Config.Tls(
+        var tlsConfig = new Config.Tls(
                 flags.get(ProxySetting.CERT_FILE),
                 flags.get(ProxySetting.KEY_FILE),
                 "",
-                trusted,
+                trustedCaFile,
                 flags.get(ProxySetting.CLIENT_CRL_FILE),
-                !trusted.isEmpty(),
+                !trustedCaFile.isEmpty(),
                 false);
-        if (side.isEmpty() && flags.get(ProxySetting.AUTO_TLS)) {
-            side = SelfSigned.in(
+        if (tlsConfig.isEmpty() && flags.get(ProxySetting.AUTO_TLS)) {
+            tlsConfig = SelfSigned.loadOrGenerate(
                     Path.of(flags.get(ProxySetting.DATA_DIR), "fixtures", "proxy"),
-                    List.of(listen.getHostString()),
+                    List.of(listenAddress.getHostString()),
                     flags.get(ProxySetting.SELF_SIGNED_CERT_VALIDITY));
         }
-        return side.isEmpty()
+        return tlsConfig.isEmpty()
                 ? ListenerSecurity.NONE
                 : new ListenerSecurity(
-                        ServerTls.open(side, policy, ServerTls.Rules.NONE), ListenerSecurity.Clear.REFUSED);
+                        ServerTls.open(tlsConfig, policy, ServerTls.Rules.NONE), ListenerSecurity.Cleartext.REFUSED);
     }
 
     private static HttpRouter routes(
             MemberConnections members, MemberMetricsEndpoint memberMetrics, GrpcProxyMetrics metrics) {
-        HttpRouter.Handler health = (_, reply) -> {
-            var _ = members.health().thenAccept(reply);
+        HttpRouter.Handler health = (_, responder) -> {
+            var _ = members.health().thenAccept(responder);
         };
         var prometheus = OpsRoutes.prometheus(metrics.registry);
         return new HttpRouter(Map.of(
@@ -166,19 +166,19 @@ public final class GrpcProxy implements AutoCloseable {
 
     private static MuxListener bind(
             EventLoops eventLoops,
-            InetSocketAddress listen,
+            InetSocketAddress listenAddress,
             ListenerSecurity security,
             Settings flags,
             GrpcProxyMetrics metrics)
             throws IOException {
         long maxStreams = flags.get(ProxySetting.MAX_CONCURRENT_STREAMS);
         var options = new ListenOptions(
-                ListenOptions.Serves.BOTH,
+                ListenOptions.ServedProtocols.BOTH,
                 false,
                 maxStreams <= 0 ? Integer.MAX_VALUE : Math.clamp(maxStreams, 1, Integer.MAX_VALUE));
         return MuxListener.forClients(
                 eventLoops,
-                List.of(new MuxListener.Address(listen, flags.get(ProxySetting.LISTEN_ADDR), security, options)),
+                List.of(new MuxListener.Address(listenAddress, flags.get(ProxySetting.LISTEN_ADDR), security, options)),
                 maxRequestBytes(flags),
                 new Config.KeepAlive(
                         flags.get(ProxySetting.GRPC_KEEPALIVE_MIN_TIME).toNanos(),
@@ -195,13 +195,13 @@ public final class GrpcProxy implements AutoCloseable {
             throw new IOException("--metrics-addr=" + url + " requires --cert-file and --key-file, or --auto-tls");
         }
         var socket = url.isSocketFile()
-                ? eventLoops.file(url.address())
+                ? eventLoops.unixAddress(url.address())
                 : new InetSocketAddress(url.host(), Integer.parseInt(url.port()));
         var listener = HttpListener.bind(
                 eventLoops,
                 new MuxListener.Address(socket, url.address(), url.isSecure() ? security : ListenerSecurity.NONE),
                 ConnectionTimeouts.DEFAULT);
-        shutdown.push(listener::close);
+        shutdownSteps.push(listener::close);
         listener.serve(routes);
         LOG.info("grpc-proxy: listening for metrics on " + url);
     }
@@ -213,8 +213,8 @@ public final class GrpcProxy implements AutoCloseable {
     /// Removes the registration and disconnects all clients.
     @Override
     public synchronized void close() {
-        while (!shutdown.isEmpty()) {
-            shutdown.pop().run();
+        while (!shutdownSteps.isEmpty()) {
+            shutdownSteps.pop().run();
         }
     }
 }

@@ -29,17 +29,17 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Serves `LeaseKeepAlive` over one upstream stream for each set of credentials. The requests for a lease that arrive
-/// during a renewal, or within [#PAUSE] after it, share the next one.
+/// during a renewal, or within [#COALESCE_DELAY] after it, share the next one.
 ///
 /// Invariant: a request is answered only by a renewal that was sent after it arrived, and no renewal is sent without a
 /// request. A client therefore never overestimates its lease, and a lease expires when its clients stop.
 ///
 /// Confined to its thread, except for [#startCall] and the listener methods, which only submit tasks.
 final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteString> {
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration COALESCE_DELAY = Duration.ofMillis(100);
 
     /// The maximum number of outstanding requests per client stream.
-    private static final int WINDOW = 64;
+    private static final int MAX_OUTSTANDING_REQUESTS = 64;
 
     private final Upstream upstream;
     private final ProxyThread thread;
@@ -60,7 +60,7 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         call.sendHeaders(new Metadata());
         thread.execute(() ->
                 sessions.computeIfAbsent(client.caller, Session::new).clients.add(client));
-        call.request(WINDOW);
+        call.request(MAX_OUTSTANDING_REQUESTS);
         return client;
     }
 
@@ -73,26 +73,26 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         private final SequencedMap<Long, List<ClientStream>> inFlight = new LinkedHashMap<>();
 
         /// The requests queued for the next renewal, for each lease whose renewal is in flight or was just completed.
-        private final Map<Long, List<ClientStream>> waiting = new HashMap<>();
+        private final Map<Long, List<ClientStream>> queuedRequests = new HashMap<>();
 
         private @Nullable StreamCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream;
-        private boolean open;
+        private boolean isStreamOpen;
 
         Session(Credentials caller) {
             this.caller = caller;
         }
 
         void request(long lease, ClientStream client) {
-            var next = waiting.get(lease);
-            if (next != null) {
-                next.add(client);
+            var queued = queuedRequests.get(lease);
+            if (queued != null) {
+                queued.add(client);
             } else {
                 renew(lease, new ArrayList<>(List.of(client)));
             }
         }
 
         private void renew(long lease, List<ClientStream> requests) {
-            waiting.put(lease, new ArrayList<>());
+            queuedRequests.put(lease, new ArrayList<>());
             inFlight.put(lease, requests);
             if (stream == null) {
                 connect();
@@ -105,7 +105,7 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         }
 
         private void send(long lease) {
-            if (open && stream != null) {
+            if (isStreamOpen && stream != null) {
                 renewals.increment();
                 stream.send(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
                 stream.request(1);
@@ -113,23 +113,23 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         }
 
         @Override
-        public void opened() {
-            open = true;
+        public void onOpen() {
+            isStreamOpen = true;
             inFlight.keySet().forEach(this::send);
         }
 
         @Override
-        public void message(LeaseKeepAliveResponse response) {
+        public void onMessage(LeaseKeepAliveResponse response) {
             var requests = inFlight.remove(response.getID());
             if (requests != null) {
                 var encoded = response.toByteString();
                 requests.forEach(client -> client.respond(response.getID(), encoded));
-                thread.schedule(() -> renewIfRequested(response.getID()), PAUSE);
+                thread.schedule(() -> renewIfRequested(response.getID()), COALESCE_DELAY);
             }
         }
 
         private void renewIfRequested(long lease) {
-            var requests = waiting.remove(lease);
+            var requests = queuedRequests.remove(lease);
             if (requests != null && !requests.isEmpty()) {
                 renew(lease, requests);
             }
@@ -137,31 +137,34 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
 
         /// Members process renewals in order, so a rejection applies to the oldest request and closes only its clients.
         @Override
-        public void closed(Status status) {
+        public void onClose(Status status) {
             stream = null;
-            open = false;
+            isStreamOpen = false;
             if (status.getCode() == Status.Code.UNAVAILABLE || Upstream.isConnectionLoss(status)) {
                 var unavailable = Status.UNAVAILABLE.withDescription(status.getDescription());
                 List.copyOf(clients).forEach(client -> client.close(unavailable));
             } else if (!inFlight.isEmpty()) {
-                var refused = inFlight.pollFirstEntry();
-                refused.getValue().forEach(client -> client.close(status));
-                renewIfRequested(refused.getKey());
+                var rejected = inFlight.pollFirstEntry();
+                rejected.getValue().forEach(client -> client.close(status));
+                renewIfRequested(rejected.getKey());
                 if (stream == null && !inFlight.isEmpty() && !clients.isEmpty()) {
                     connect();
                 }
             }
         }
 
-        void leave(ClientStream client) {
+        void removeClient(ClientStream client) {
             clients.remove(client);
-            for (long lease : client.unanswered) {
-                var next = waiting.get(lease);
-                if (next != null) {
-                    next.remove(client);
+            for (long lease : client.pendingLeases) {
+                var queued = queuedRequests.get(lease);
+                if (queued != null) {
+                    queued.remove(client);
                 }
-                var current = inFlight.get(lease);
-                if (!open && current != null && current.remove(client) && current.isEmpty()) {
+                var inFlightClients = inFlight.get(lease);
+                if (!isStreamOpen
+                        && inFlightClients != null
+                        && inFlightClients.remove(client)
+                        && inFlightClients.isEmpty()) {
                     inFlight.remove(lease); // not sent yet, and a lease must not be renewed for a disconnected client
                     renewIfRequested(lease);
                 }
@@ -179,10 +182,10 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
     private final class ClientStream extends ServerCall.Listener<InputStream> {
         private final ServerCall<InputStream, ByteString> call;
         private final Credentials caller;
-        private final List<Long> unanswered = new ArrayList<>();
+        private final List<Long> pendingLeases = new ArrayList<>();
 
         /// Completed requests whose flow-control credit has not been returned yet, because the client is not reading.
-        private int answered;
+        private int unreturnedCredit;
 
         private boolean halfClosed;
         private boolean closed;
@@ -199,12 +202,12 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
                         .getID();
                 thread.execute(() -> {
                     if (!closed) {
-                        unanswered.add(lease);
+                        pendingLeases.add(lease);
                         session().request(lease, this);
                     }
                 });
-            } catch (StatusException malformed) {
-                thread.execute(() -> close(malformed.getStatus()));
+            } catch (StatusException e) {
+                thread.execute(() -> close(e.getStatus()));
             }
         }
 
@@ -212,13 +215,13 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
         public void onHalfClose() {
             thread.execute(() -> {
                 halfClosed = true;
-                proceed();
+                closeOrRequestMore();
             });
         }
 
         @Override
         public void onReady() {
-            thread.execute(this::proceed);
+            thread.execute(this::closeOrRequestMore);
         }
 
         @Override
@@ -232,26 +235,26 @@ final class KeepAliveCoalescer implements ServerCallHandler<InputStream, ByteStr
 
         void respond(Long lease, ByteString response) {
             if (!closed) {
-                unanswered.remove(lease);
-                answered++;
+                pendingLeases.remove(lease);
+                unreturnedCredit++;
                 call.sendMessage(response);
-                proceed();
+                closeOrRequestMore();
             }
         }
 
-        private void proceed() {
-            if (halfClosed && unanswered.isEmpty()) {
+        private void closeOrRequestMore() {
+            if (halfClosed && pendingLeases.isEmpty()) {
                 close(Status.OK);
-            } else if (!closed && answered > 0 && call.isReady()) {
-                call.request(answered);
-                answered = 0;
+            } else if (!closed && unreturnedCredit > 0 && call.isReady()) {
+                call.request(unreturnedCredit);
+                unreturnedCredit = 0;
             }
         }
 
         void close(Status status) {
             if (!closed) {
                 closed = true;
-                session().leave(this);
+                session().removeClient(this);
                 if (!call.isCancelled()) {
                     call.close(status, new Metadata());
                 }

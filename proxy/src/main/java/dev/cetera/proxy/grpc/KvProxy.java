@@ -46,7 +46,9 @@ final class KvProxy {
     private final AtomicLong highestRevision = new AtomicLong();
 
     private record Route<Q>(
-            MethodDescriptor<Q, Payload> method, UnaryOperator<Q> requests, UnaryOperator<Payload> responses) {}
+            MethodDescriptor<Q, Payload> method,
+            UnaryOperator<Q> requestMapper,
+            UnaryOperator<Payload> responseMapper) {}
 
     /// @param ordered whether a range must not have a lower revision than an earlier response
     KvProxy(Upstream upstream, Namespace namespace, RangeCache cache, boolean ordered, GrpcProxyMetrics metrics) {
@@ -55,40 +57,47 @@ final class KvProxy {
         this.cache = cache;
         this.ordered = ordered;
         this.metrics = metrics;
-        ranges = route(KVGrpc.getRangeMethod(), namespace::add, RangeResponse.parser(), namespace::remove);
-        puts = route(KVGrpc.getPutMethod(), namespace::add, PutResponse.parser(), namespace::remove);
-        deletes = route(KVGrpc.getDeleteRangeMethod(), namespace::add, DeleteRangeResponse.parser(), namespace::remove);
-        txns = route(KVGrpc.getTxnMethod(), namespace::add, TxnResponse.parser(), namespace::remove);
-        metrics.cacheKeys.follow(cache::size);
+        ranges = route(KVGrpc.getRangeMethod(), namespace::addPrefix, RangeResponse.parser(), namespace::removePrefix);
+        puts = route(KVGrpc.getPutMethod(), namespace::addPrefix, PutResponse.parser(), namespace::removePrefix);
+        deletes = route(
+                KVGrpc.getDeleteRangeMethod(),
+                namespace::addPrefix,
+                DeleteRangeResponse.parser(),
+                namespace::removePrefix);
+        txns = route(KVGrpc.getTxnMethod(), namespace::addPrefix, TxnResponse.parser(), namespace::removePrefix);
+        metrics.cacheKeys.bind(cache::size);
     }
 
     private <Q, A extends Message> Route<Q> route(
-            MethodDescriptor<Q, A> method, UnaryOperator<Q> add, Parser<A> parser, UnaryOperator<A> remove) {
+            MethodDescriptor<Q, A> method,
+            UnaryOperator<Q> addPrefix,
+            Parser<A> parser,
+            UnaryOperator<A> removePrefix) {
         return namespace.isEmpty()
-                ? new Route<>(Encoded.responses(method), UnaryOperator.identity(), UnaryOperator.identity())
-                : new Route<>(Encoded.responses(method), add, Encoded.changing(parser, remove));
+                ? new Route<>(Encoded.withRawResponses(method), UnaryOperator.identity(), UnaryOperator.identity())
+                : new Route<>(Encoded.withRawResponses(method), addPrefix, Encoded.transformer(parser, removePrefix));
     }
 
     CompletableFuture<Payload> range(Credentials caller, RangeRequest request) {
         if (!request.getSerializable()) {
             return send(ranges, caller, request);
         }
-        long floor = highestRevision.get();
+        long minRevision = highestRevision.get();
         var cached = cache.get(caller, request);
-        if (cached != null && isAtLeast(cached, floor)) {
+        if (cached != null && isAtLeast(cached, minRevision)) {
             metrics.cacheHits.increment();
             return CompletableFuture.completedFuture(cached);
         }
         metrics.cacheMisses.increment();
         var entry = cache.reserve(caller, request);
-        var first = send(ranges, caller, request);
-        var result = first.thenCompose(response -> isAtLeast(response, floor)
+        var firstAttempt = send(ranges, caller, request);
+        var result = firstAttempt.thenCompose(response -> isAtLeast(response, minRevision)
                 ? CompletableFuture.completedFuture(response)
                 : send(
                         ranges,
                         caller,
                         request.toBuilder().setSerializable(false).build()));
-        return UnaryRelay.cancelling(first, result.whenComplete((response, _) -> {
+        return UnaryRelay.propagateCancel(firstAttempt, result.whenComplete((response, _) -> {
             if (entry != null) {
                 cache.fill(entry, response == null || response.isSpooled() ? null : response);
             }
@@ -96,15 +105,16 @@ final class KvProxy {
     }
 
     CompletableFuture<Payload> put(Credentials caller, PutRequest request) {
-        return then(send(puts, caller, request), () -> cache.invalidate(request.getKey(), ByteString.EMPTY));
+        return invalidateAfter(send(puts, caller, request), () -> cache.invalidate(request.getKey(), ByteString.EMPTY));
     }
 
     CompletableFuture<Payload> deleteRange(Credentials caller, DeleteRangeRequest request) {
-        return then(send(deletes, caller, request), () -> cache.invalidate(request.getKey(), request.getRangeEnd()));
+        return invalidateAfter(
+                send(deletes, caller, request), () -> cache.invalidate(request.getKey(), request.getRangeEnd()));
     }
 
     CompletableFuture<Payload> txn(Credentials caller, TxnRequest request) {
-        return then(send(txns, caller, request), () -> invalidate(request));
+        return invalidateAfter(send(txns, caller, request), () -> invalidate(request));
     }
 
     /// Also invalidates the compared keys: after a failed comparison a client usually rereads the key, and must not
@@ -127,7 +137,7 @@ final class KvProxy {
     }
 
     /// Runs `invalidation` when the call completes, successfully or not, before its result is propagated.
-    static CompletableFuture<Payload> then(CompletableFuture<Payload> call, Runnable invalidation) {
+    static CompletableFuture<Payload> invalidateAfter(CompletableFuture<Payload> call, Runnable invalidation) {
         var result = new CompletableFuture<Payload>();
         var _ = call.whenComplete((response, failure) -> {
             invalidation.run();
@@ -137,16 +147,16 @@ final class KvProxy {
                 result.completeExceptionally(failure);
             }
         });
-        return UnaryRelay.cancelling(call, result);
+        return UnaryRelay.propagateCancel(call, result);
     }
 
     private <Q> CompletableFuture<Payload> send(Route<Q> route, Credentials caller, Q request) {
-        var call = upstream.call(route.method(), route.requests().apply(request), caller.settings());
-        return UnaryRelay.cancelling(call, call.thenApply(response -> {
+        var call = upstream.call(route.method(), route.requestMapper().apply(request), caller.settings());
+        return UnaryRelay.propagateCancel(call, call.thenApply(response -> {
             if (ordered) {
                 highestRevision.accumulateAndGet(revision(response), Math::max);
             }
-            return route.responses().apply(response);
+            return route.responseMapper().apply(response);
         }));
     }
 

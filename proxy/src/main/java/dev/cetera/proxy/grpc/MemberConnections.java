@@ -39,8 +39,8 @@ final class MemberConnections implements AutoCloseable {
     private static final Log LOG = Log.of("proxy/grpcproxy");
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(5);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
-    private static final CallSettings SYNC = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
-    private static final CallSettings HEALTH =
+    private static final CallSettings SYNC_SETTINGS = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
+    private static final CallSettings HEALTH_SETTINGS =
             CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(1)).withMetadata("hasleader", "true");
     private static final RangeRequest HEALTH_READ = RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("a"))
@@ -49,7 +49,7 @@ final class MemberConnections implements AutoCloseable {
 
     /// Errors that count as healthy: a member that has a leader and rejects the proxy's own identity still serves
     /// clients that present a token.
-    private static final Set<String> HEALTHY_REFUSALS =
+    private static final Set<String> HEALTHY_ERRORS =
             Set.of(Refusal.PERMISSION_DENIED.text(), Refusal.USER_EMPTY.text());
 
     final Upstream upstream;
@@ -58,7 +58,7 @@ final class MemberConnections implements AutoCloseable {
     private final boolean encrypted;
 
     /// Runs the transport's callbacks, none of which blocks.
-    private final ForkJoinPool callbacks = new ForkJoinPool(
+    private final ForkJoinPool callbackPool = new ForkJoinPool(
             Runtime.getRuntime().availableProcessors(), ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, true);
 
     /// @throws IllegalArgumentException if an endpoint or a TLS file is invalid
@@ -70,7 +70,7 @@ final class MemberConnections implements AutoCloseable {
         var tls = tls(flags);
         encrypted = tls != null
                 || endpoints.stream()
-                        .allMatch(each -> EndpointAddress.parse(each).secure());
+                        .allMatch(endpoint -> EndpointAddress.parse(endpoint).secure());
         client = new RawClient(
                 new TransportConfig(
                         endpoints.stream().map(EndpointAddress::parse).toList(),
@@ -87,14 +87,14 @@ final class MemberConnections implements AutoCloseable {
                                 : TransportConfig.Probing.WITH_OPEN_CALLS,
                         maxSendBytes,
                         (int) Math.min(maxReceiveBytes, HeapPlan.CURRENT.bytes(Budget.PROXY_RESPONSE)),
-                        callbacks,
+                        callbackPool,
                         Map::of,
                         (_, _, _, _, _) -> {}),
                 new Spool(maxReceiveBytes));
         upstream = new Upstream(client);
         var syncInterval = flags.get(ProxySetting.ENDPOINTS_AUTO_SYNC_INTERVAL);
         if (syncInterval.isPositive()) {
-            client.every(syncInterval, this::sync);
+            client.schedulePeriodic(syncInterval, this::syncEndpoints);
         }
     }
 
@@ -104,8 +104,8 @@ final class MemberConnections implements AutoCloseable {
         String name;
         try {
             name = CommonName.ofFile(file);
-        } catch (TlsException unreadable) {
-            throw new IllegalArgumentException(unreadable.getMessage(), unreadable);
+        } catch (TlsException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
         }
         if (!name.isEmpty()) {
             throw new IllegalArgumentException("cert has non empty Common Name (" + name + "): " + file);
@@ -113,26 +113,26 @@ final class MemberConnections implements AutoCloseable {
     }
 
     private static @Nullable SSLContext tls(Settings flags) {
-        var authorities = path(flags.get(ProxySetting.CACERT));
+        var caFile = path(flags.get(ProxySetting.CACERT));
         var certificate = path(flags.get(ProxySetting.CERT));
-        boolean unverified = flags.get(ProxySetting.INSECURE_SKIP_TLS_VERIFY);
-        if (authorities == null && certificate == null && !unverified) {
+        boolean skipVerify = flags.get(ProxySetting.INSECURE_SKIP_TLS_VERIFY);
+        if (caFile == null && certificate == null && !skipVerify) {
             return null;
         }
         if (certificate != null) {
             requireNoCommonName(certificate.toString());
         }
-        var checks = unverified ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL;
-        return TlsContexts.context(authorities, certificate, path(flags.get(ProxySetting.KEY)), checks);
+        var checks = skipVerify ? TlsContexts.Checks.NONE : TlsContexts.Checks.ALL;
+        return TlsContexts.context(caFile, certificate, path(flags.get(ProxySetting.KEY)), checks);
     }
 
     private static @Nullable Path path(String text) {
         return text.isEmpty() ? null : Path.of(text);
     }
 
-    private void sync() {
-        var _ = upstream.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance(), SYNC)
-                .thenAccept(this::useMembers)
+    private void syncEndpoints() {
+        var _ = upstream.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance(), SYNC_SETTINGS)
+                .thenAccept(this::updateEndpoints)
                 .exceptionally(failure -> {
                     LOG.warning("failed to synchronize endpoints: " + failure.getCause());
                     return null;
@@ -140,8 +140,8 @@ final class MemberConnections implements AutoCloseable {
     }
 
     /// Updates the endpoints from the member list. A proxy that uses TLS never switches to a member's cleartext URL.
-    private void useMembers(MemberListResponse list) {
-        var urls = list.getMembersList().stream()
+    private void updateEndpoints(MemberListResponse response) {
+        var urls = response.getMembersList().stream()
                 .filter(member -> !member.getIsLearner())
                 .flatMap(member -> member.getClientURLsList().stream())
                 .filter(url -> !encrypted || !EndpointAddress.parse(url).cleartext())
@@ -163,17 +163,18 @@ final class MemberConnections implements AutoCloseable {
 
     /// Returns the response of `/health`: whether a linearizable read succeeds within a second.
     CompletableFuture<Response> health() {
-        return upstream.call(KVGrpc.getRangeMethod(), HEALTH_READ, HEALTH).handle((_, failure) -> {
-            var reason = failure == null
-                    ? ""
-                    : String.valueOf(Status.fromThrowable(failure).getDescription());
-            return failure == null || HEALTHY_REFUSALS.contains(reason)
-                    ? Response.json("{\"health\":\"true\"}")
-                    : Response.of(
-                            503,
-                            Response.JSON,
-                            "{\"health\":\"false\",\"reason\":" + GoJson.quote("GET ERROR:" + reason) + "}");
-        });
+        return upstream.call(KVGrpc.getRangeMethod(), HEALTH_READ, HEALTH_SETTINGS)
+                .handle((_, failure) -> {
+                    var reason = failure == null
+                            ? ""
+                            : String.valueOf(Status.fromThrowable(failure).getDescription());
+                    return failure == null || HEALTHY_ERRORS.contains(reason)
+                            ? Response.json("{\"health\":\"true\"}")
+                            : Response.of(
+                                    503,
+                                    Response.JSON,
+                                    "{\"health\":\"false\",\"reason\":" + GoJson.quote("GET ERROR:" + reason) + "}");
+                });
     }
 
     /// Closes the transport but not the callback pool, which the transport needs while closing. Idle pool threads

@@ -31,14 +31,14 @@ final class MemberMetricsEndpoint implements HttpRouter.Handler, AutoCloseable {
     private static final int MAX_BYTES = 8 << 20;
 
     private final PeerHttpClient http;
-    private final Supplier<String> member;
+    private final Supplier<String> memberUrl;
 
     @GuardedBy("this")
-    private @Nullable CompletableFuture<Response> scrape;
+    private @Nullable CompletableFuture<Response> currentScrape;
 
-    /// @param member supplies the member's URL
-    MemberMetricsEndpoint(EventLoops eventLoops, Settings flags, Supplier<String> member) throws IOException {
-        var side = new Config.Tls(
+    /// @param memberUrl supplies the member's URL
+    MemberMetricsEndpoint(EventLoops eventLoops, Settings flags, Supplier<String> memberUrl) throws IOException {
+        var tlsConfig = new Config.Tls(
                 flags.get(ProxySetting.CERT),
                 flags.get(ProxySetting.KEY),
                 "",
@@ -46,29 +46,30 @@ final class MemberMetricsEndpoint implements HttpRouter.Handler, AutoCloseable {
                 "",
                 /* demand= */ false,
                 /* auto= */ flags.get(ProxySetting.INSECURE_SKIP_TLS_VERIFY));
-        var tls = ClientTls.open(side, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
+        var tls = ClientTls.open(tlsConfig, TlsPolicy.DEFAULT, AllowedNames.ANY, "");
         var dialer = Dialer.withSystemResolver(eventLoops, tls, TIMEOUT);
-        this.http = new PeerHttpClient(dialer, eventLoops.members().next(), IDLE_TIMEOUT.toNanos());
-        this.member = member;
+        this.http = new PeerHttpClient(dialer, eventLoops.peerLoops().next(), IDLE_TIMEOUT.toNanos());
+        this.memberUrl = memberUrl;
     }
 
     @Override
-    public void serve(Request request, Consumer<Response> reply) {
-        var _ = scrape().thenAccept(reply);
+    public void serve(Request request, Consumer<Response> responder) {
+        var _ = scrape().thenAccept(responder);
     }
 
     private synchronized CompletableFuture<Response> scrape() {
-        if (scrape == null || scrape.isDone()) {
-            scrape = http.get(member.get(), "/metrics", MAX_BYTES, TIMEOUT).handle((response, failure) -> {
-                if (failure != null) {
-                    LOG.warning("failed to fetch the member's metrics: " + failure.getMessage());
-                    return Response.error(500, "Internal server error");
-                }
-                var type = response.headers().get("Content-Type", "text/plain; version=0.0.4");
-                return new Response(response.status(), type, response.body(), Map.of());
-            });
+        if (currentScrape == null || currentScrape.isDone()) {
+            currentScrape = http.get(memberUrl.get(), "/metrics", MAX_BYTES, TIMEOUT)
+                    .handle((response, failure) -> {
+                        if (failure != null) {
+                            LOG.warning("failed to fetch the member's metrics: " + failure.getMessage());
+                            return Response.error(500, "Internal server error");
+                        }
+                        var type = response.headers().get("Content-Type", "text/plain; version=0.0.4");
+                        return new Response(response.status(), type, response.body(), Map.of());
+                    });
         }
-        return scrape;
+        return currentScrape;
     }
 
     @Override

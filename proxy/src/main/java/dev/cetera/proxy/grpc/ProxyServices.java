@@ -60,7 +60,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
 
     /// Methods that clear the whole cache, because they change keys, history or permissions that cannot be derived
     /// from the request.
-    private static final Set<MethodDescriptor<?, ?>> CLEAR_CACHE = Set.of(
+    private static final Set<MethodDescriptor<?, ?>> CACHE_CLEARING_METHODS = Set.of(
             KVGrpc.getCompactMethod(),
             LeaseGrpc.getLeaseRevokeMethod(),
             LockGrpc.getLockMethod(),
@@ -81,21 +81,25 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     private final Upstream upstream;
     private final GrpcProxyMetrics metrics;
     private final int maxRequestBytes;
-    private final boolean logged;
+    private final boolean isLoggingEnabled;
     private final RangeCache cache = new RangeCache(HeapPlan.CURRENT.bytes(Budget.PROXY_CACHE), System::nanoTime);
     private final WatchCoalescer watches;
 
     /// Separate from the relay thread, so that a snapshot transfer cannot delay a lease renewal.
-    private final ProxyThread leases;
+    private final ProxyThread leaseThread;
 
-    private final ProxyThread relays;
+    private final ProxyThread relayThread;
 
     /// The service options, derived from the flags. Immutable.
     ///
     /// @param ordered see `--experimental-serializable-ordering`
-    /// @param logged whether every call is logged
+    /// @param isLoggingEnabled whether every call is logged
     record Options(
-            Namespace namespace, int maxRequestBytes, WatchLimits watchLimits, boolean ordered, boolean logged) {}
+            Namespace namespace,
+            int maxRequestBytes,
+            WatchLimits watchLimits,
+            boolean ordered,
+            boolean isLoggingEnabled) {}
 
     /// @param registration null to list the real members
     ProxyServices(
@@ -103,67 +107,70 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
             Options options,
             @Nullable Registration registration,
             GrpcProxyMetrics metrics,
-            Consumer<Throwable> fatal) {
+            Consumer<Throwable> onFatalError) {
         this.upstream = upstream;
         this.metrics = metrics;
         this.maxRequestBytes = options.maxRequestBytes();
-        this.logged = options.logged();
+        this.isLoggingEnabled = options.isLoggingEnabled();
         var namespace = options.namespace();
-        watches = new WatchCoalescer(upstream, namespace, options.watchLimits(), maxRequestBytes, metrics, fatal);
-        leases = new ProxyThread("proxy-lease", fatal);
-        relays = new ProxyThread("proxy-relay", fatal);
+        watches =
+                new WatchCoalescer(upstream, namespace, options.watchLimits(), maxRequestBytes, metrics, onFatalError);
+        leaseThread = new ProxyThread("proxy-lease", onFatalError);
+        relayThread = new ProxyThread("proxy-relay", onFatalError);
         for (var service : SERVICES) {
             MethodTraits.registerMetrics(service, metrics.grpc);
-            service.getMethods().forEach(this::relay);
+            service.getMethods().forEach(this::addRelay);
         }
 
         var kv = new KvProxy(upstream, namespace, cache, options.ordered(), metrics);
-        unary(KVGrpc.getRangeMethod(), kv::range);
-        unary(KVGrpc.getPutMethod(), kv::put);
-        unary(KVGrpc.getDeleteRangeMethod(), kv::deleteRange);
-        unary(KVGrpc.getTxnMethod(), kv::txn);
+        addUnary(KVGrpc.getRangeMethod(), kv::range);
+        addUnary(KVGrpc.getPutMethod(), kv::put);
+        addUnary(KVGrpc.getDeleteRangeMethod(), kv::deleteRange);
+        addUnary(KVGrpc.getTxnMethod(), kv::txn);
         add(WatchGrpc.getWatchMethod(), watches);
         add(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
-                new KeepAliveCoalescer(upstream, leases, maxRequestBytes, metrics.upstreamRenewals));
+                new KeepAliveCoalescer(upstream, leaseThread, maxRequestBytes, metrics.upstreamRenewals));
         if (registration != null) {
-            unary(ClusterGrpc.getMemberListMethod(), (_, _) -> registration.memberList());
+            addUnary(ClusterGrpc.getMemberListMethod(), (_, _) -> registration.memberList());
         }
         if (!namespace.isEmpty()) {
-            stream(
+            addStream(
                     KVGrpc.getRangeStreamMethod(),
-                    namespace::add,
-                    Encoded.changing(RangeStreamResponse.parser(), namespace::remove));
-            var timeToLive = Encoded.responses(LeaseGrpc.getLeaseTimeToLiveMethod());
-            var removal = Encoded.changing(LeaseTimeToLiveResponse.parser(), namespace::remove);
-            unary(timeToLive, (caller, request) -> {
+                    namespace::addPrefix,
+                    Encoded.transformer(RangeStreamResponse.parser(), namespace::removePrefix));
+            var timeToLive = Encoded.withRawResponses(LeaseGrpc.getLeaseTimeToLiveMethod());
+            var removePrefix = Encoded.transformer(LeaseTimeToLiveResponse.parser(), namespace::removePrefix);
+            addUnary(timeToLive, (caller, request) -> {
                 var call = upstream.call(timeToLive, request, caller.settings());
-                return UnaryRelay.cancelling(call, call.thenApply(removal));
+                return UnaryRelay.propagateCancel(call, call.thenApply(removePrefix));
             });
         }
     }
 
     @SuppressWarnings("unchecked") // all services are generated from protobuf
-    private void relay(MethodDescriptor<?, ?> generated) {
-        var method = Encoded.responses((MethodDescriptor<Message, ?>) generated);
+    private void addRelay(MethodDescriptor<?, ?> generated) {
+        var method = Encoded.withRawResponses((MethodDescriptor<Message, ?>) generated);
         if (method.getType() == MethodDescriptor.MethodType.SERVER_STREAMING) {
-            stream(method, UnaryOperator.identity(), UnaryOperator.identity());
-        } else if (CLEAR_CACHE.contains(generated)) {
-            unary(
+            addStream(method, UnaryOperator.identity(), UnaryOperator.identity());
+        } else if (CACHE_CLEARING_METHODS.contains(generated)) {
+            addUnary(
                     method,
-                    (caller, request) -> KvProxy.then(upstream.call(method, request, caller.settings()), cache::clear));
+                    (caller, request) ->
+                            KvProxy.invalidateAfter(upstream.call(method, request, caller.settings()), cache::clear));
         } else if (method.getType() == MethodDescriptor.MethodType.UNARY) {
-            unary(method, (caller, request) -> upstream.call(method, request, caller.settings()));
+            addUnary(method, (caller, request) -> upstream.call(method, request, caller.settings()));
         }
     }
 
-    private <Q extends Message> void unary(MethodDescriptor<Q, ?> method, UnaryRelay.Operation<Q> operation) {
+    private <Q extends Message> void addUnary(MethodDescriptor<Q, ?> method, UnaryRelay.Operation<Q> operation) {
         add(method, UnaryRelay.handler(parser(method), maxRequestBytes, operation));
     }
 
-    private <Q extends Message> void stream(
-            MethodDescriptor<Q, ?> method, UnaryOperator<Q> requests, UnaryOperator<Payload> responses) {
-        var route = new StreamRelay.Route<>(upstream, relays, Encoded.responses(method), requests, responses);
+    private <Q extends Message> void addStream(
+            MethodDescriptor<Q, ?> method, UnaryOperator<Q> requestMapper, UnaryOperator<Payload> responseMapper) {
+        var route = new StreamRelay.Route<>(
+                upstream, relayThread, Encoded.withRawResponses(method), requestMapper, responseMapper);
         var parser = parser(method);
         add(method, (call, headers) -> new StreamRelay<>(call, headers, parser, maxRequestBytes, route));
     }
@@ -179,7 +186,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
                         method.toBuilder(RequestParser.BYTES, Encoded.MARSHALLER)
                                 .setType(type)
                                 .build(),
-                        new CallObserver<>(handler, metrics.grpc.of(method), logged)));
+                        new CallObserver<>(handler, metrics.grpc.of(method), isLoggingEnabled)));
     }
 
     @SuppressWarnings("unchecked") // a message's parser returns messages of the same type
@@ -197,7 +204,7 @@ final class ProxyServices extends HandlerRegistry implements AutoCloseable {
     @Override
     public void close() {
         watches.close();
-        leases.close();
-        relays.close();
+        leaseThread.close();
+        relayThread.close();
     }
 }

@@ -42,16 +42,16 @@ final class RangeCache {
     }
 
     private final long maxBytes;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoTime;
 
     /// Oldest first.
     private final SequencedMap<Key, Entry> entries = new LinkedHashMap<>();
 
     private long bytes;
 
-    RangeCache(long maxBytes, LongSupplier nanos) {
+    RangeCache(long maxBytes, LongSupplier nanoTime) {
         this.maxBytes = maxBytes;
-        this.nanos = nanos;
+        this.nanoTime = nanoTime;
     }
 
     synchronized @Nullable Payload get(Credentials caller, RangeRequest request) {
@@ -63,7 +63,7 @@ final class RangeCache {
     /// Returns the entry to [#fill] with the response to a request that is about to be sent, or null if an earlier
     /// request has reserved it.
     synchronized @Nullable Entry reserve(Credentials caller, RangeRequest request) {
-        var entry = new Entry(new Key(caller, request), nanos.getAsLong());
+        var entry = new Entry(new Key(caller, request), nanoTime.getAsLong());
         if (entries.putIfAbsent(entry.key, entry) != null) {
             return null;
         }
@@ -86,14 +86,14 @@ final class RangeCache {
         }
     }
 
-    private void grow(Entry entry, long more) {
-        entry.bytes += more;
-        bytes += more;
+    private void grow(Entry entry, long extraBytes) {
+        entry.bytes += extraBytes;
+        bytes += extraBytes;
         evict();
     }
 
     private void evict() {
-        long now = nanos.getAsLong();
+        long now = nanoTime.getAsLong();
         while (!entries.isEmpty()
                 && (entries.size() > MAX_ENTRIES
                         || bytes > maxBytes
@@ -118,13 +118,13 @@ final class RangeCache {
         drop(_ -> true);
     }
 
-    private void drop(Predicate<RangeRequest> affected) {
+    private void drop(Predicate<RangeRequest> isAffected) {
         evict();
-        for (var each = entries.values().iterator(); each.hasNext(); ) {
-            var entry = each.next();
-            if (affected.test(entry.key.request())) {
+        for (var iterator = entries.values().iterator(); iterator.hasNext(); ) {
+            var entry = iterator.next();
+            if (isAffected.test(entry.key.request())) {
                 bytes -= entry.bytes;
-                each.remove();
+                iterator.remove();
             }
         }
     }

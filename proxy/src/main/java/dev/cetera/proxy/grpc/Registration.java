@@ -36,20 +36,20 @@ final class Registration implements AutoCloseable {
     private static final Log LOG = Log.of("proxy/grpcproxy");
     private static final Gson GSON = new Gson();
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
-    private static final CallSettings CALL = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
-    private static final CallSettings SHORT_CALL = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(1));
+    private static final CallSettings CALL_SETTINGS = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
+    private static final CallSettings SHORT_CALL_SETTINGS = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(1));
 
     private final ResolverLogin login;
     private final Member self;
     private final long ttlSeconds;
 
     /// The prefix of all registrations, with the namespace; null if proxies do not register.
-    private final @Nullable ByteString directory;
+    private final @Nullable ByteString keyPrefix;
 
     private volatile @Nullable Thread thread;
 
     /// The lease ID of the registration, or 0 if there is none.
-    private volatile long lease;
+    private volatile long leaseId;
 
     /// @param prefix empty if proxies do not register
     Registration(ResolverLogin login, Namespace namespace, String address, String prefix, long ttlSeconds) {
@@ -57,48 +57,48 @@ final class Registration implements AutoCloseable {
         this.ttlSeconds = ttlSeconds;
         this.self =
                 Member.newBuilder().setName(hostName()).addClientURLs(address).build();
-        this.directory = prefix.isEmpty() ? null : namespace.prefix().concat(ByteString.copyFromUtf8(prefix + "/"));
+        this.keyPrefix = prefix.isEmpty() ? null : namespace.prefix().concat(ByteString.copyFromUtf8(prefix + "/"));
     }
 
     private static String hostName() {
         try {
             return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException unresolved) {
+        } catch (UnknownHostException e) {
             return System.getenv().getOrDefault("HOSTNAME", "");
         }
     }
 
     /// Registers in the background, and again whenever the lease is lost.
     void start() {
-        var registry = directory;
-        if (registry != null) {
-            thread = Thread.ofVirtual().name("proxy-register").start(() -> maintain(registry));
+        var registryPrefix = keyPrefix;
+        if (registryPrefix != null) {
+            thread = Thread.ofVirtual().name("proxy-register").start(() -> keepRegistered(registryPrefix));
         }
     }
 
-    private void maintain(ByteString registry) {
+    private void keepRegistered(ByteString registryPrefix) {
         boolean registered = false;
         try {
             while (true) {
                 var delay = Duration.ofSeconds(ttlSeconds).dividedBy(3);
                 try {
-                    if (lease != 0 && !renew()) {
+                    if (leaseId != 0 && !renew()) {
                         LOG.warning("session expired; possible network partition or server restart");
-                        lease = 0;
+                        leaseId = 0;
                         registered = false;
                     }
                     if (!registered) {
-                        register(registry);
+                        register(registryPrefix);
                         registered = true;
                     }
-                } catch (ExecutionException failed) {
-                    LOG.warning("failed to register " + GoJson.quote(self.getClientURLs(0)) + ": " + failed.getCause()
-                            + login.hint(failed));
+                } catch (ExecutionException e) {
+                    LOG.warning("failed to register " + GoJson.quote(self.getClientURLs(0)) + ": " + e.getCause()
+                            + login.hint(e));
                     delay = RETRY_DELAY;
                 }
                 Thread.sleep(delay);
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -106,50 +106,55 @@ final class Registration implements AutoCloseable {
     /// Renews the lease and returns whether it still exists. On the wire, a stream with a single request equals a
     /// unary call.
     private boolean renew() throws ExecutionException, InterruptedException {
-        var once = LeaseGrpc.getLeaseKeepAliveMethod().toBuilder()
+        var unaryKeepAlive = LeaseGrpc.getLeaseKeepAliveMethod().toBuilder()
                 .setType(MethodDescriptor.MethodType.UNARY)
                 .build();
-        return login.call(once, LeaseKeepAliveRequest.newBuilder().setID(lease).build(), CALL)
+        return login.call(
+                                unaryKeepAlive,
+                                LeaseKeepAliveRequest.newBuilder()
+                                        .setID(leaseId)
+                                        .build(),
+                                CALL_SETTINGS)
                         .get()
                         .getTTL()
                 > 0;
     }
 
-    private void register(ByteString registry) throws ExecutionException, InterruptedException {
-        if (lease == 0) {
+    private void register(ByteString registryPrefix) throws ExecutionException, InterruptedException {
+        if (leaseId == 0) {
             var grant = LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
-            lease = login.call(LeaseGrpc.getLeaseGrantMethod(), grant, CALL)
+            leaseId = login.call(LeaseGrpc.getLeaseGrantMethod(), grant, CALL_SETTINGS)
                     .get()
                     .getID();
         }
         var address = self.getClientURLs(0);
         var metadata = "{\"name\":" + GoJson.quote(self.getName()) + "}";
         var put = PutRequest.newBuilder()
-                .setKey(registry.concat(ByteString.copyFromUtf8(address)))
+                .setKey(registryPrefix.concat(ByteString.copyFromUtf8(address)))
                 .setValue(ByteString.copyFromUtf8("{\"Op\":0,\"Addr\":" + GoJson.quote(address) + ",\"Metadata\":"
                         + GoJson.quote(metadata) + "}"))
-                .setLease(lease)
+                .setLease(leaseId)
                 .build();
-        var _ = login.call(KVGrpc.getPutMethod(), put, CALL).get();
+        var _ = login.call(KVGrpc.getPutMethod(), put, CALL_SETTINGS).get();
         LOG.info("registered " + GoJson.quote(address) + " with " + ttlSeconds + "-second lease");
     }
 
     /// Returns the registered proxies, or this one if there are none or they cannot be read.
     CompletableFuture<Payload> memberList() {
-        if (directory == null) {
+        if (keyPrefix == null) {
             return CompletableFuture.completedFuture(encode(List.of()));
         }
         var range = RangeRequest.newBuilder()
-                .setKey(directory)
-                .setRangeEnd(Namespace.prefixEnd(directory))
+                .setKey(keyPrefix)
+                .setRangeEnd(Namespace.prefixEnd(keyPrefix))
                 .setSerializable(true)
                 .build();
-        return login.call(KVGrpc.getRangeMethod(), range, SHORT_CALL)
+        return login.call(KVGrpc.getRangeMethod(), range, SHORT_CALL_SETTINGS)
                 .handle((response, _) -> encode(response == null ? List.of() : response.getKvsList()));
     }
 
     private Payload encode(List<KeyValue> registrations) {
-        var members = registrations.stream().flatMap(Registration::member).toList();
+        var members = registrations.stream().flatMap(Registration::parseMember).toList();
         return Payload.of(MemberListResponse.newBuilder()
                 .addAllMembers(members.isEmpty() ? List.of(self) : members)
                 .build()
@@ -157,7 +162,7 @@ final class Registration implements AutoCloseable {
     }
 
     /// Parses a registration. Returns an empty stream if the value is not a proxy registration.
-    private static Stream<Member> member(KeyValue registration) {
+    private static Stream<Member> parseMember(KeyValue registration) {
         try {
             var entry = GSON.fromJson(registration.getValue().toStringUtf8(), Entry.class);
             if (entry == null || entry.address() == null) {
@@ -169,7 +174,7 @@ final class Registration implements AutoCloseable {
                     .setName(name)
                     .addClientURLs(entry.address())
                     .build());
-        } catch (JsonParseException foreign) {
+        } catch (JsonParseException e) {
             return Stream.empty();
         }
     }
@@ -183,13 +188,13 @@ final class Registration implements AutoCloseable {
     /// Revokes the lease if a member responds in time; otherwise it expires.
     @Override
     public void close() {
-        var running = thread;
-        if (running != null) {
-            running.interrupt();
+        var currentThread = thread;
+        if (currentThread != null) {
+            currentThread.interrupt();
         }
-        if (lease != 0) {
-            var revoke = LeaseRevokeRequest.newBuilder().setID(lease).build();
-            var _ = login.call(LeaseGrpc.getLeaseRevokeMethod(), revoke, SHORT_CALL)
+        if (leaseId != 0) {
+            var revoke = LeaseRevokeRequest.newBuilder().setID(leaseId).build();
+            var _ = login.call(LeaseGrpc.getLeaseRevokeMethod(), revoke, SHORT_CALL_SETTINGS)
                     .handle((_, _) -> true)
                     .join();
         }

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 /// Makes the calls of the [Registration] as `--resolver-user`. It logs in when a member asks for a new token, so
 /// authentication may be turned on and off at any time. No client's call gets this token. Thread-safe.
 final class ResolverLogin {
-    private static final CallSettings LOGIN = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
-    private static final Set<String> NEEDS_LOGIN = Set.of(
+    private static final CallSettings LOGIN_SETTINGS = CallSettings.DEFAULTS.withTimeout(Duration.ofSeconds(5));
+    private static final Set<String> LOGIN_REQUIRED_ERRORS = Set.of(
             Refusal.USER_EMPTY.text(),
             Refusal.INVALID_TOKEN.text(),
             Refusal.RAW_INVALID_TOKEN.text(),
@@ -41,21 +41,20 @@ final class ResolverLogin {
         this.user = user;
         this.passwordFile = passwordFile;
         if (!user.isEmpty()) {
-            var _ = credentials();
+            var _ = readCredentials();
         }
     }
 
     /// Reads the file anew, so that the password can be changed. A line break at its end is dropped.
-    private AuthenticateRequest credentials() throws IOException {
+    private AuthenticateRequest readCredentials() throws IOException {
         try {
             var password = Files.readString(Path.of(passwordFile)).replaceFirst("\\r?\\n\\z", "");
             return AuthenticateRequest.newBuilder()
                     .setName(user)
                     .setPassword(password)
                     .build();
-        } catch (IOException failed) {
-            throw new IOException(
-                    "--resolver-password-file " + passwordFile + ": cannot read it (" + failed + ")", failed);
+        } catch (IOException e) {
+            throw new IOException("--resolver-password-file " + passwordFile + ": cannot read it (" + e + ")", e);
         }
     }
 
@@ -76,25 +75,26 @@ final class ResolverLogin {
     }
 
     private <Q, A> CompletableFuture<A> send(MethodDescriptor<Q, A> method, Q request, CallSettings settings) {
-        var current = token;
+        var currentToken = token;
         return upstream.call(
                 method,
                 request,
-                current.isEmpty() ? settings : settings.withMetadata(MetadataKeys.TOKEN.name(), current));
+                currentToken.isEmpty() ? settings : settings.withMetadata(MetadataKeys.TOKEN.name(), currentToken));
     }
 
     /// Drops the old token first, so that the next call has none if authentication is now off.
     private CompletableFuture<Void> logIn() {
         token = "";
         try {
-            return upstream.call(AuthGrpc.getAuthenticateMethod(), credentials(), LOGIN)
+            return upstream.call(AuthGrpc.getAuthenticateMethod(), readCredentials(), LOGIN_SETTINGS)
                     .thenAccept(response -> token = response.getToken());
-        } catch (IOException unreadable) {
-            return CompletableFuture.failedFuture(unreadable);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
         }
     }
 
     private static boolean needsLogin(Throwable failure) {
-        return NEEDS_LOGIN.contains(String.valueOf(Status.fromThrowable(failure).getDescription()));
+        return LOGIN_REQUIRED_ERRORS.contains(
+                String.valueOf(Status.fromThrowable(failure).getDescription()));
     }
 }

@@ -29,8 +29,8 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
             Upstream upstream,
             Executor thread,
             MethodDescriptor<Q, Payload> method,
-            UnaryOperator<Q> requests,
-            UnaryOperator<Payload> responses) {}
+            UnaryOperator<Q> requestMapper,
+            UnaryOperator<Payload> responseMapper) {}
 
     private final Route<Q> route;
     private final Credentials caller;
@@ -55,7 +55,7 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         route.thread().execute(() -> {
             if (!ended) {
                 call.sendHeaders(new Metadata());
-                var observer = new Responses(route.requests().apply(request));
+                var observer = new ResponseObserver(route.requestMapper().apply(request));
                 stream = route.upstream().open(route.method(), caller.settings(), null, route.thread(), observer);
             }
         });
@@ -91,37 +91,37 @@ final class StreamRelay<Q extends Message> extends SingleRequestListener<Q, Byte
         }
     }
 
-    private final class Responses implements Upstream.StreamObserver<Payload> {
+    private final class ResponseObserver implements Upstream.StreamObserver<Payload> {
         private final Q request;
 
-        Responses(Q request) {
+        ResponseObserver(Q request) {
             this.request = request;
         }
 
         @Override
-        public void opened() {
-            var open = Objects.requireNonNull(stream);
-            open.send(request);
-            open.halfClose();
-            open.request(1);
+        public void onOpen() {
+            var openStream = Objects.requireNonNull(stream);
+            openStream.send(request);
+            openStream.halfClose();
+            openStream.request(1);
         }
 
         @Override
-        public void message(Payload message) {
+        public void onMessage(Payload message) {
             if (ended) {
                 return;
             }
             try {
-                call.sendMessage(route.responses().apply(message).toByteString());
+                call.sendMessage(route.responseMapper().apply(message).toByteString());
                 awaitsClient = true;
                 requestNext();
-            } catch (StatusRuntimeException malformed) {
-                end(malformed.getStatus());
+            } catch (StatusRuntimeException e) {
+                end(e.getStatus());
             }
         }
 
         @Override
-        public void closed(Status status) {
+        public void onClose(Status status) {
             end(status);
         }
     }

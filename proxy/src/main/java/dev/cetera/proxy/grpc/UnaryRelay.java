@@ -31,7 +31,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
     private final Credentials caller;
     private final Operation<Q> operation;
     private final @Nullable ChunkedResponseSink connection;
-    private final int stream;
+    private final int streamId;
     private @Nullable CompletableFuture<Payload> pending;
     private boolean cancelled;
 
@@ -45,7 +45,7 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         this.caller = caller;
         this.operation = operation;
         this.connection = ChunkedResponseSink.of(call);
-        this.stream = ChunkedResponseSink.stream(call);
+        this.streamId = ChunkedResponseSink.streamId(call);
     }
 
     static <Q extends Message> ServerCallHandler<InputStream, ByteString> handler(
@@ -57,9 +57,9 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
     }
 
     /// Returns the dependent future, after arranging that canceling it also cancels `source`.
-    static <T> CompletableFuture<T> cancelling(CompletableFuture<?> source, CompletableFuture<T> next) {
-        var _ = next.whenComplete((_, _) -> source.cancel(false));
-        return next;
+    static <T> CompletableFuture<T> propagateCancel(CompletableFuture<?> source, CompletableFuture<T> dependent) {
+        var _ = dependent.whenComplete((_, _) -> source.cancel(false));
+        return dependent;
     }
 
     @Override
@@ -74,13 +74,13 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
         }
         if (response == null) {
             call.close(Status.fromThrowable(failure), new Metadata());
-        } else if (response.isSpooled() && connection != null && stream != 0) {
+        } else if (response.isSpooled() && connection != null && streamId != 0) {
             call.sendHeaders(new Metadata());
-            connection.send(stream, response.size(), new Chunks(response));
-        } else if (response.size() > LEAST_BYTES && connection != null && connection.isOverloaded()) {
+            connection.send(streamId, response.size(), new ChunkSource(response));
+        } else if (response.size() > MIN_BUFFER_BYTES && connection != null && connection.isOverloaded()) {
             call.close(OVERLOADED, new Metadata());
         } else {
-            unsent(Math.max(LEAST_BYTES, response.size()));
+            setUnsentBytes(Math.max(MIN_BUFFER_BYTES, response.size()));
             call.sendHeaders(new Metadata());
             call.sendMessage(response.toByteString());
             call.close(Status.OK, new Metadata());
@@ -99,26 +99,26 @@ final class UnaryRelay<Q extends Message> extends SingleRequestListener<Q, ByteS
     }
 
     /// Sends a spooled response as the client reads it.
-    private final class Chunks implements ChunkedResponseSink.Source {
-        private Payload rest;
+    private final class ChunkSource implements ChunkedResponseSink.Source {
+        private Payload remaining;
 
-        Chunks(Payload response) {
-            rest = response;
+        ChunkSource(Payload response) {
+            remaining = response;
         }
 
         @Override
-        public void next(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
-            var chunk = rest.slice(0, Math.min(bytes, rest.size())).toByteArray();
-            rest = rest.slice(chunk.length);
-            chunkConsumer.piece(chunk, chunk.length, rest.isEmpty());
+        public void dependent(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
+            var chunk = remaining.slice(0, Math.min(bytes, remaining.size())).toByteArray();
+            remaining = remaining.slice(chunk.length);
+            chunkConsumer.onChunk(chunk, chunk.length, remaining.isEmpty());
         }
 
         @Override
-        public void sent() {
+        public void onSent() {
             call.close(Status.OK, new Metadata());
         }
 
         @Override
-        public void dropped() {}
+        public void onDropped() {}
     }
 }

@@ -20,62 +20,67 @@ final class EndpointSelector {
 
     private final List<Endpoint> endpoints;
     private final long retryDelayNanos;
-    private final LongSupplier nanos;
+    private final LongSupplier nanoTime;
     private final RandomGenerator random;
-    private final Map<PeerUrl, Long> failedAt = new HashMap<>();
-    private long turn;
+    private final Map<PeerUrl, Long> failedAtNanos = new HashMap<>();
+    private long roundRobinIndex;
 
-    EndpointSelector(List<Endpoint> endpoints, Duration retryDelay, LongSupplier nanos, RandomGenerator random) {
+    EndpointSelector(List<Endpoint> endpoints, Duration retryDelay, LongSupplier nanoTime, RandomGenerator random) {
         this.endpoints = List.copyOf(endpoints);
         this.retryDelayNanos = retryDelay.toNanos();
-        this.nanos = nanos;
+        this.nanoTime = nanoTime;
         this.random = random;
     }
 
     /// Returns an endpoint that is not among `tried`, or null if there is none.
     synchronized @Nullable PeerUrl next(Collection<PeerUrl> tried) {
-        var untried =
-                endpoints.stream().filter(each -> !tried.contains(each.url())).toList();
+        var untried = endpoints.stream()
+                .filter(endpoint -> !tried.contains(endpoint.url()))
+                .toList();
         if (untried.isEmpty()) {
             return null;
         }
-        var active = untried.stream().filter(each -> isActive(each.url())).toList();
+        var active =
+                untried.stream().filter(endpoint -> isActive(endpoint.url())).toList();
         var usable = active.isEmpty() ? untried : active;
         int priority = usable.stream().mapToInt(Endpoint::priority).min().orElseThrow();
-        var candidates =
-                usable.stream().filter(each -> each.priority() == priority).toList();
-        if (candidates.stream().allMatch(each -> each.weight() == 0)) {
-            return candidates.get(Math.floorMod(turn++, candidates.size())).url();
+        var candidates = usable.stream()
+                .filter(endpoint -> endpoint.priority() == priority)
+                .toList();
+        if (candidates.stream().allMatch(endpoint -> endpoint.weight() == 0)) {
+            return candidates
+                    .get(Math.floorMod(roundRobinIndex++, candidates.size()))
+                    .url();
         }
-        long point = random.nextLong(
-                candidates.stream().mapToLong(EndpointSelector::share).sum());
+        long randomWeight = random.nextLong(
+                candidates.stream().mapToLong(EndpointSelector::scaledWeight).sum());
         int index = 0;
-        while (point >= share(candidates.get(index))) {
-            point -= share(candidates.get(index++));
+        while (randomWeight >= scaledWeight(candidates.get(index))) {
+            randomWeight -= scaledWeight(candidates.get(index++));
         }
         return candidates.get(index).url();
     }
 
-    private static long share(Endpoint endpoint) {
+    private static long scaledWeight(Endpoint endpoint) {
         return Math.max(1, WEIGHT_SCALE * endpoint.weight());
     }
 
     private boolean isActive(PeerUrl url) {
-        var failed = failedAt.get(url);
-        return failed == null || nanos.getAsLong() - failed >= retryDelayNanos;
+        var failureNanos = failedAtNanos.get(url);
+        return failureNanos == null || nanoTime.getAsLong() - failureNanos >= retryDelayNanos;
     }
 
     /// Records a failed dial. Returns whether the endpoint was active.
     synchronized boolean deactivate(PeerUrl url) {
         boolean wasActive = isActive(url);
         if (wasActive) {
-            failedAt.put(url, nanos.getAsLong());
+            failedAtNanos.put(url, nanoTime.getAsLong());
         }
         return wasActive;
     }
 
     /// Records a successful dial. Returns whether the previous one had failed.
     synchronized boolean activate(PeerUrl url) {
-        return failedAt.remove(url) != null;
+        return failedAtNanos.remove(url) != null;
     }
 }

@@ -10,40 +10,40 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 /// Copies the bytes of one connection to another, and closes the target when the source closes. It stops reading while
 /// the target is not writable. Confined to the event loop that both connections share.
 final class Relay extends ChannelInboundHandlerAdapter {
-    private final Channel other;
-    private boolean used;
+    private final Channel target;
+    private boolean hasRead;
 
-    Relay(Channel other) {
-        this.other = other;
+    Relay(Channel target) {
+        this.target = target;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object bytes) {
-        if (!used) {
-            used = true;
-            ConnectionLimit.asked(ctx.channel());
+        if (!hasRead) {
+            hasRead = true;
+            ConnectionLimit.markActive(ctx.channel());
         }
-        var _ = other.write(bytes);
-        if (!other.isWritable()) {
+        var _ = target.write(bytes);
+        if (!target.isWritable()) {
             ctx.channel().config().setAutoRead(false);
         }
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        other.flush();
+        target.flush();
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (ctx.channel().isWritable()) {
-            other.config().setAutoRead(true);
+            target.config().setAutoRead(true);
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        closeAfterWrites(other);
+        closeAfterWrites(target);
     }
 
     static void closeAfterWrites(Channel channel) {

@@ -32,7 +32,7 @@ import java.util.stream.Collectors;
 public final class TcpProxy implements AutoCloseable {
     private static final Log LOG = Log.of("proxy/tcpproxy");
     private static final Duration DIAL_TIMEOUT = Duration.ofSeconds(5);
-    private static final int PROBE_SECONDS = 30;
+    private static final int KEEPALIVE_SECONDS = 30;
 
     /// A client that sends more before the member's first byte stays with that member.
     private static final int MAX_REPLAY_BYTES = 8 << 10;
@@ -42,7 +42,7 @@ public final class TcpProxy implements AutoCloseable {
     private final Duration retryDelay;
     private final Dialer dialer;
     private final ChannelGroup clients = Connections.newGroup();
-    private final Channel listening;
+    private final Channel serverChannel;
 
     /// A member's client address.
     ///
@@ -59,7 +59,7 @@ public final class TcpProxy implements AutoCloseable {
         selector = new EndpointSelector(endpoints, retryDelay, System::nanoTime, new Random());
         dialer = Dialer.withSystemResolver(eventLoops, ClientTls.withoutFiles(), DIAL_TIMEOUT);
         var bootstrap = new ServerBootstrap()
-                .group(eventLoops.acceptors(), eventLoops.workers())
+                .group(eventLoops.acceptors(), eventLoops.clientLoops())
                 .channel(eventLoops.channelType(address))
                 .handler(eventLoops.limit())
                 .option(ChannelOption.SO_REUSEADDR, true)
@@ -69,44 +69,46 @@ public final class TcpProxy implements AutoCloseable {
                     @Override
                     protected void initChannel(Channel client) {
                         clients.add(client);
-                        client.pipeline().addLast(new Connecting(client));
+                        client.pipeline().addLast(new ConnectHandler(client));
                     }
                 });
-        EventLoops.probing().forEach(option -> bootstrap.childOption(option, PROBE_SECONDS));
-        var binding = bootstrap.bind(address).awaitUninterruptibly();
-        if (!binding.isSuccess()) {
-            throw new BindFailure("tcp", NetUtil.toSocketAddressString(address), binding.cause());
+        EventLoops.keepAliveOptions().forEach(option -> bootstrap.childOption(option, KEEPALIVE_SECONDS));
+        var bindFuture = bootstrap.bind(address).awaitUninterruptibly();
+        if (!bindFuture.isSuccess()) {
+            throw new BindFailure("tcp", NetUtil.toSocketAddressString(address), bindFuture.cause());
         }
-        listening = binding.channel();
+        serverChannel = bindFuture.channel();
         LOG.info("ready to proxy client requests to "
-                + endpoints.stream().map(each -> each.url().address()).collect(Collectors.joining(" ", "[", "]")));
+                + endpoints.stream()
+                        .map(endpoint -> endpoint.url().address())
+                        .collect(Collectors.joining(" ", "[", "]")));
     }
 
     public InetSocketAddress address() {
-        return (InetSocketAddress) listening.localAddress();
+        return (InetSocketAddress) serverChannel.localAddress();
     }
 
     @Override
     public void close() {
-        listening.close().awaitUninterruptibly();
+        serverChannel.close().awaitUninterruptibly();
         clients.close().awaitUninterruptibly();
     }
 
     /// Dials endpoints for one client until one accepts, and adds a [Relay]. It keeps the client's bytes until the
     /// member responds, to send them to the next endpoint if that member is still starting. Confined to the event
     /// loop.
-    private final class Connecting extends ChannelInboundHandlerAdapter {
+    private final class ConnectHandler extends ChannelInboundHandlerAdapter {
         private final Channel client;
-        private final List<PeerUrl> tried = new ArrayList<>();
+        private final List<PeerUrl> triedUrls = new ArrayList<>();
 
         /// What the client has sent. Without a relay, the receive buffer bounds it: epoll reads a socket closed by its
         /// peer even with auto-read off.
-        private ByteString sent = ByteString.EMPTY;
+        private ByteString replayBuffer = ByteString.EMPTY;
 
         private boolean relaying;
         private boolean replayable = true;
 
-        Connecting(Channel client) {
+        ConnectHandler(Channel client) {
             this.client = client;
         }
 
@@ -118,9 +120,9 @@ public final class TcpProxy implements AutoCloseable {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             var bytes = (ByteBuf) message;
-            replayable &= !relaying || sent.size() + bytes.readableBytes() <= MAX_REPLAY_BYTES;
+            replayable &= !relaying || replayBuffer.size() + bytes.readableBytes() <= MAX_REPLAY_BYTES;
             if (replayable) {
-                sent = sent.concat(ByteString.copyFrom(bytes.nioBuffer()));
+                replayBuffer = replayBuffer.concat(ByteString.copyFrom(bytes.nioBuffer()));
             }
             ctx.fireChannelRead(bytes); // released at the end of the pipeline if there is no relay
         }
@@ -131,16 +133,16 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         private void dialNext() {
-            var url = selector.next(tried);
+            var url = selector.next(triedUrls);
             if (url == null || client.eventLoop().isShuttingDown()) {
                 var _ = client.close();
                 return;
             }
-            tried.add(url);
+            triedUrls.add(url);
             var dial = dialer.dial(
                     client.eventLoop(),
                     url,
-                    member -> member.pipeline().addLast(new FirstResponse(), new Relay(client)));
+                    member -> member.pipeline().addLast(new FirstResponseHandler(), new Relay(client)));
             var _ = dial.addListener(_ -> {
                 if (dial.isSuccess()) {
                     if (selector.activate(url)) {
@@ -150,7 +152,7 @@ public final class TcpProxy implements AutoCloseable {
                 } else {
                     if (selector.deactivate(url)) {
                         LOG.warning("deactivated endpoint [" + url.address() + "] due to "
-                                + dial.cause().getMessage() + " for " + GoDuration.text(retryDelay));
+                                + dial.cause().getMessage() + " for " + GoDuration.format(retryDelay));
                     }
                     dialNext();
                 }
@@ -158,7 +160,7 @@ public final class TcpProxy implements AutoCloseable {
         }
 
         private void relayTo(Channel member) {
-            var _ = member.writeAndFlush(Unpooled.wrappedBuffer(sent.asReadOnlyByteBuffer()));
+            var _ = member.writeAndFlush(Unpooled.wrappedBuffer(replayBuffer.asReadOnlyByteBuffer()));
             if (client.isActive()) {
                 relaying = true;
                 client.pipeline().addLast(new Relay(member));
@@ -170,7 +172,7 @@ public final class TcpProxy implements AutoCloseable {
 
         /// Moves the client to the next endpoint. Returns false if that is not possible.
         private boolean failOver(Channel member) {
-            if (!relaying || !replayable || !client.isActive() || tried.size() >= endpointCount) {
+            if (!relaying || !replayable || !client.isActive() || triedUrls.size() >= endpointCount) {
                 return false;
             }
             relaying = false;
@@ -184,15 +186,15 @@ public final class TcpProxy implements AutoCloseable {
 
         /// Recognizes a starting member, which has processed nothing: it sends the [StartupResponse], or closes the
         /// connection instead of responding to a TLS handshake or the HTTP/2 preface.
-        private final class FirstResponse extends ChannelInboundHandlerAdapter {
+        private final class FirstResponseHandler extends ChannelInboundHandlerAdapter {
             @Override
             public void channelRead(ChannelHandlerContext ctx, Object message) {
                 var bytes = (ByteBuf) message;
-                if (StartupResponse.begins(bytes.nioBuffer()) && failOver(ctx.channel())) {
+                if (StartupResponse.matchesPrefix(bytes.nioBuffer()) && failOver(ctx.channel())) {
                     bytes.release();
                 } else {
-                    if (client.pipeline().context(Connecting.this) != null) {
-                        client.pipeline().remove(Connecting.this);
+                    if (client.pipeline().context(ConnectHandler.this) != null) {
+                        client.pipeline().remove(ConnectHandler.this);
                     }
                     ctx.fireChannelRead(bytes);
                 }
@@ -201,8 +203,9 @@ public final class TcpProxy implements AutoCloseable {
 
             @Override
             public void channelInactive(ChannelHandlerContext ctx) {
-                var start = sent.substring(0, Math.min(sent.size(), StartupResponse.REQUEST_BYTES));
-                if (!StartupResponse.isOmittedFor(start.toByteArray()) || !failOver(ctx.channel())) {
+                var requestPrefix =
+                        replayBuffer.substring(0, Math.min(replayBuffer.size(), StartupResponse.REQUEST_BYTES));
+                if (!StartupResponse.isOmittedFor(requestPrefix.toByteArray()) || !failOver(ctx.channel())) {
                     ctx.fireChannelInactive();
                 }
             }

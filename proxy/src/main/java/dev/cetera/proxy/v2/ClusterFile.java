@@ -44,13 +44,13 @@ public final class ClusterFile {
             if (urls != null && !urls.contains(null) && PeerUrl.parseAll(urls) != null) {
                 return List.copyOf(urls);
             }
-            throw damaged(null);
-        } catch (JsonParseException malformed) {
-            throw damaged(malformed);
+            throw corruptFileError(null);
+        } catch (JsonParseException e) {
+            throw corruptFileError(e);
         }
     }
 
-    private IOException damaged(@Nullable Throwable cause) {
+    private IOException corruptFileError(@Nullable Throwable cause) {
         return new IOException(path + " holds no list of peer URLs; delete it to use the flags again", cause);
     }
 

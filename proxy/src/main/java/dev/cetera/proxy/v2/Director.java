@@ -23,27 +23,27 @@ final class Director implements Runnable {
     private static final Log LOG = Log.of("proxy/httpproxy");
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    private final Function<String, CompletableFuture<List<Member>>> membersAt;
+    private final Function<String, CompletableFuture<List<Member>>> memberFetcher;
     private final ClusterFile file;
     private final Duration failureWait;
     private final Duration refreshInterval;
-    private final Map<PeerUrl, Long> failedAt = new ConcurrentHashMap<>();
+    private final Map<PeerUrl, Long> failedAtNanos = new ConcurrentHashMap<>();
 
     /// In random order, so that the proxies of a cluster prefer different members.
     private volatile List<PeerUrl> endpoints = List.of();
 
     // State confined to the refresh thread
     private List<String> peerUrls;
-    private List<String> stored = List.of();
+    private List<String> storedPeerUrls = List.of();
 
-    /// @param membersAt fetches the members from a peer URL
+    /// @param memberFetcher fetches the members from a peer URL
     Director(
-            Function<String, CompletableFuture<List<Member>>> membersAt,
+            Function<String, CompletableFuture<List<Member>>> memberFetcher,
             List<String> peerUrls,
             ClusterFile file,
             Duration failureWait,
             Duration refreshInterval) {
-        this.membersAt = membersAt;
+        this.memberFetcher = memberFetcher;
         this.peerUrls = peerUrls;
         this.file = file;
         this.failureWait = failureWait;
@@ -57,20 +57,21 @@ final class Director implements Runnable {
     /// Returns the endpoints in the order in which to try them: those that failed recently come last.
     List<PeerUrl> candidates() {
         var available = new ArrayList<PeerUrl>();
-        var failed = new ArrayList<PeerUrl>();
-        endpoints.forEach(endpoint -> (isAvailable(endpoint) ? available : failed).add(endpoint));
-        available.addAll(failed);
+        var unavailable = new ArrayList<PeerUrl>();
+        endpoints.forEach(endpoint -> (isAvailable(endpoint) ? available : unavailable).add(endpoint));
+        available.addAll(unavailable);
         return available;
     }
 
     private boolean isAvailable(PeerUrl endpoint) {
-        var failed = failedAt.get(endpoint);
-        return failed == null || Duration.ofNanos(System.nanoTime() - failed).compareTo(failureWait) >= 0;
+        var failureNanos = failedAtNanos.get(endpoint);
+        return failureNanos == null
+                || Duration.ofNanos(System.nanoTime() - failureNanos).compareTo(failureWait) >= 0;
     }
 
-    void failed(PeerUrl endpoint, String reason) {
+    void markFailed(PeerUrl endpoint, String reason) {
         if (isAvailable(endpoint)) {
-            failedAt.put(endpoint, System.nanoTime());
+            failedAtNanos.put(endpoint, System.nanoTime());
             LOG.warning("marked endpoint " + endpoint + " unavailable: " + reason);
         }
     }
@@ -84,7 +85,7 @@ final class Director implements Runnable {
                 Thread.sleep(
                         endpoints.isEmpty() ? Collections.min(List.of(RETRY_DELAY, refreshInterval)) : refreshInterval);
             }
-        } catch (InterruptedException closed) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
@@ -92,14 +93,14 @@ final class Director implements Runnable {
     private void refresh() throws InterruptedException {
         for (var url : peerUrls) {
             try {
-                var members = membersAt.apply(url).get();
+                var members = memberFetcher.apply(url).get();
                 if (!members.isEmpty()) {
                     update(members);
                     return;
                 }
-            } catch (ExecutionException failed) {
+            } catch (ExecutionException e) {
                 LOG.warning(String.valueOf(
-                        Objects.requireNonNullElse(failed.getCause(), failed).getMessage()));
+                        Objects.requireNonNullElse(e.getCause(), e).getMessage()));
             }
         }
     }
@@ -109,31 +110,31 @@ final class Director implements Runnable {
                 .flatMap(member -> member.peerUrls().stream())
                 .sorted()
                 .toList();
-        if (!peerUrls.equals(stored)) {
+        if (!peerUrls.equals(storedPeerUrls)) {
             try {
                 file.write(peerUrls);
-                stored = peerUrls;
-            } catch (IOException failed) {
-                LOG.warning("error on writing urls to " + file.path() + ": " + failed);
+                storedPeerUrls = peerUrls;
+            } catch (IOException e) {
+                LOG.warning("error on writing urls to " + file.path() + ": " + e);
             }
         }
-        var found = new ArrayList<PeerUrl>();
+        var clientUrls = new ArrayList<PeerUrl>();
         members.stream()
                 .filter(member -> !member.learner())
                 .flatMap(member -> member.clientUrls().stream())
                 .map(PeerUrl::parse)
                 .filter(Objects::nonNull)
                 .distinct()
-                .forEach(found::add);
-        if (!Set.copyOf(found).equals(Set.copyOf(endpoints))) {
-            Collections.shuffle(found);
-            endpoints = List.copyOf(found);
-            failedAt.keySet().retainAll(found);
-            var shown = found.stream()
+                .forEach(clientUrls::add);
+        if (!Set.copyOf(clientUrls).equals(Set.copyOf(endpoints))) {
+            Collections.shuffle(clientUrls);
+            endpoints = List.copyOf(clientUrls);
+            failedAtNanos.keySet().retainAll(clientUrls);
+            var quotedUrls = clientUrls.stream()
                     .map(url -> GoJson.quote(url.toString()))
                     .sorted()
                     .toList();
-            LOG.info("endpoints found [" + String.join(" ", shown) + "]");
+            LOG.info("endpoints found [" + String.join(" ", quotedUrls) + "]");
         }
     }
 }

@@ -57,14 +57,14 @@ final class Forwarder {
     private static final int MAX_UNSENT_BYTES = 64 << 10;
 
     /// The heap overhead of one relayed chunk, excluding its content.
-    private static final int PART_BYTES = 128;
+    private static final int CHUNK_OVERHEAD_BYTES = 128;
 
     /// Well below a member's idle timeout, so that a write cannot race with the member closing the connection.
     private static final long MAX_IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ProxyContext proxy;
     private final ChannelHandlerContext client;
-    private final Runnable bodyReleased;
+    private final Runnable onBodyReleased;
 
     /// Null between requests.
     private @Nullable Exchange exchange;
@@ -77,8 +77,8 @@ final class Forwarder {
     /// One request and the state of its response.
     private static final class Exchange {
         final HttpRequest head;
-        final Queue<PeerUrl> untried;
-        final int endpoints;
+        final Queue<PeerUrl> untriedUrls;
+        final int endpointCount;
         final long startNanos = System.nanoTime();
         ByteBuf body;
         boolean keepAlive;
@@ -87,8 +87,8 @@ final class Forwarder {
         Exchange(HttpRequest head, ByteBuf body, List<PeerUrl> candidates) {
             this.head = head;
             this.body = body;
-            this.untried = new ArrayDeque<>(candidates);
-            this.endpoints = candidates.size();
+            this.untriedUrls = new ArrayDeque<>(candidates);
+            this.endpointCount = candidates.size();
             this.keepAlive = HttpUtil.isKeepAlive(head);
         }
 
@@ -101,11 +101,11 @@ final class Forwarder {
         }
     }
 
-    /// @param bodyReleased called when the current request's body has been released
-    Forwarder(ProxyContext proxy, ChannelHandlerContext client, Runnable bodyReleased) {
+    /// @param onBodyReleased called when the current request's body has been released
+    Forwarder(ProxyContext proxy, ChannelHandlerContext client, Runnable onBodyReleased) {
         this.proxy = proxy;
         this.client = client;
-        this.bodyReleased = bodyReleased;
+        this.onBodyReleased = onBodyReleased;
     }
 
     /// @param body an unpooled heap buffer
@@ -116,11 +116,11 @@ final class Forwarder {
             fail(current, HttpResponseStatus.NOT_IMPLEMENTED, "");
             return;
         }
-        proxy.metrics().received(current.method());
+        proxy.metrics().recordReceived(current.method());
         if (head.headers().containsValue("Via", proxy.via(), false)) {
             fail(current, LOOP_DETECTED, "httpproxy: a member's client URL leads back to this proxy");
-        } else if (current.endpoints == 0) {
-            proxy.metrics().dropped(current.method(), "zero_endpoints");
+        } else if (current.endpointCount == 0) {
+            proxy.metrics().recordDropped(current.method(), "zero_endpoints");
             fail(current, HttpResponseStatus.SERVICE_UNAVAILABLE, "httpproxy: zero endpoints currently available");
         } else {
             tryNext(current);
@@ -128,16 +128,16 @@ final class Forwarder {
     }
 
     private void tryNext(Exchange current) {
-        var url = current.untried.poll();
+        var url = current.untriedUrls.poll();
         if (url == null) {
-            proxy.metrics().dropped(current.method(), "failed_getting_response");
+            proxy.metrics().recordDropped(current.method(), "failed_getting_response");
             fail(
                     current,
                     HttpResponseStatus.BAD_GATEWAY,
-                    "httpproxy: unable to get response from " + current.endpoints + " endpoint(s)");
+                    "httpproxy: unable to get response from " + current.endpointCount + " endpoint(s)");
             return;
         }
-        if (member != null && member.url.equals(url) && System.nanoTime() - member.idleSince < MAX_IDLE_NANOS) {
+        if (member != null && member.url.equals(url) && System.nanoTime() - member.idleSinceNanos < MAX_IDLE_NANOS) {
             member.send(current);
             return;
         }
@@ -152,8 +152,8 @@ final class Forwarder {
                 member = new MemberConnection(url, dial.getNow());
                 member.send(current);
             } else {
-                proxy.metrics().dropped(current.method(), "failed_sending_request");
-                proxy.director().failed(url, String.valueOf(dial.cause().getMessage()));
+                proxy.metrics().recordDropped(current.method(), "failed_sending_request");
+                proxy.director().markFailed(url, String.valueOf(dial.cause().getMessage()));
                 tryNext(current);
             }
         });
@@ -161,7 +161,7 @@ final class Forwarder {
 
     private void fail(Exchange current, HttpResponseStatus status, String message) {
         exchange = null;
-        bodyReleased.run();
+        onBodyReleased.run();
         respond(client, status, message, current.keepAlive);
     }
 
@@ -177,22 +177,22 @@ final class Forwarder {
         }
         response.headers().setInt("Content-Length", response.content().readableBytes());
         HttpUtil.setKeepAlive(response, keepAlive);
-        var written = client.writeAndFlush(response);
+        var writeFuture = client.writeAndFlush(response);
         if (!keepAlive) {
-            var _ = written.addListener(ChannelFutureListener.CLOSE);
+            var _ = writeFuture.addListener(ChannelFutureListener.CLOSE);
         }
     }
 
-    private static void copyEndToEnd(HttpHeaders from, HttpHeaders to) {
+    private static void copyEndToEndHeaders(HttpHeaders from, HttpHeaders to) {
         to.add(from);
         HOP_BY_HOP.forEach(to::remove);
     }
 
     private void disconnect() {
-        var old = member;
+        var previous = member;
         member = null;
-        if (old != null) {
-            var _ = old.channel.close();
+        if (previous != null) {
+            var _ = previous.channel.close();
         }
     }
 
@@ -206,9 +206,9 @@ final class Forwarder {
     private final class MemberConnection extends SimpleChannelInboundHandler<HttpObject> {
         private final PeerUrl url;
         private final Channel channel;
-        private long idleSince;
+        private long idleSinceNanos;
         private boolean reusable;
-        private boolean interim;
+        private boolean isInformational;
 
         MemberConnection(PeerUrl url, Channel channel) {
             this.url = url;
@@ -224,7 +224,7 @@ final class Forwarder {
             var request = new DefaultFullHttpRequest(
                     HttpVersion.HTTP_1_1, current.head.method(), current.head.uri(), current.body.retainedDuplicate());
             var headers = request.headers();
-            copyEndToEnd(current.head.headers(), headers);
+            copyEndToEndHeaders(current.head.headers(), headers);
             headers.set("Host", url.address()).setInt("Content-Length", current.body.readableBytes());
             headers.add("Via", proxy.via());
             if (client.channel().remoteAddress() instanceof InetSocketAddress remote) {
@@ -232,9 +232,9 @@ final class Forwarder {
                 hops.add(remote.getAddress().getHostAddress());
                 headers.set("X-Forwarded-For", String.join(", ", hops));
             }
-            var _ = channel.writeAndFlush(request).addListener(written -> {
-                if (!written.isSuccess()) {
-                    lost("cannot send the request");
+            var _ = channel.writeAndFlush(request).addListener(writeFuture -> {
+                if (!writeFuture.isSuccess()) {
+                    onConnectionLost("cannot send the request");
                 }
             });
         }
@@ -246,21 +246,21 @@ final class Forwarder {
                 return;
             }
             if (current == null || part.decoderResult().isFailure()) {
-                lost("malformed response");
+                onConnectionLost("malformed response");
             } else if (part instanceof HttpResponse head) {
-                interim = head.status().codeClass() == HttpStatusClass.INFORMATIONAL;
+                isInformational = head.status().codeClass() == HttpStatusClass.INFORMATIONAL;
                 if (head.status().code() == LOOP_DETECTED.code()) {
                     disconnect();
-                    proxy.director().failed(url, "it leads back to this proxy");
+                    proxy.director().markFailed(url, "it leads back to this proxy");
                     tryNext(current);
                 } else if (head.headers().contains(StartupResponse.HEADER)) {
                     disconnect();
-                    proxy.director().failed(url, StartupResponse.REASON);
+                    proxy.director().markFailed(url, StartupResponse.REASON);
                     tryNext(current);
-                } else if (!interim) {
+                } else if (!isInformational) {
                     relayHead(current, head);
                 }
-            } else if (!interim && part instanceof HttpContent content) {
+            } else if (!isInformational && part instanceof HttpContent content) {
                 relay(current, content);
             }
         }
@@ -268,11 +268,12 @@ final class Forwarder {
         private void relayHead(Exchange current, HttpResponse head) {
             current.responding = true;
             current.body = Unpooled.EMPTY_BUFFER;
-            bodyReleased.run();
+            onBodyReleased.run();
             reusable = HttpUtil.isKeepAlive(head);
-            proxy.metrics().handled(current.method(), head.status().code(), System.nanoTime() - current.startNanos);
+            proxy.metrics()
+                    .recordHandled(current.method(), head.status().code(), System.nanoTime() - current.startNanos);
             var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, head.status());
-            copyEndToEnd(head.headers(), response.headers());
+            copyEndToEndHeaders(head.headers(), response.headers());
             boolean hasBody = !current.head.method().equals(HttpMethod.HEAD)
                     && !head.status().equals(HttpResponseStatus.NO_CONTENT)
                     && !head.status().equals(HttpResponseStatus.NOT_MODIFIED);
@@ -286,26 +287,26 @@ final class Forwarder {
         }
 
         private void relay(Exchange current, HttpContent content) {
-            long bytes = PART_BYTES + (long) content.content().readableBytes();
-            boolean last = content instanceof LastHttpContent;
+            long bytes = CHUNK_OVERHEAD_BYTES + (long) content.content().readableBytes();
+            boolean isLast = content instanceof LastHttpContent;
             unsentBytes += bytes;
             channel.config().setAutoRead(unsentBytes < MAX_UNSENT_BYTES);
-            if (last) {
+            if (isLast) {
                 exchange = null;
-                idleSince = System.nanoTime();
+                idleSinceNanos = System.nanoTime();
                 if (!reusable) {
                     disconnect();
                 }
             }
-            var _ = client.write(content.retain()).addListener(written -> {
+            var _ = client.write(content.retain()).addListener(writeFuture -> {
                 unsentBytes -= bytes;
-                if (!written.isSuccess() || (last && !current.keepAlive)) {
+                if (!writeFuture.isSuccess() || (isLast && !current.keepAlive)) {
                     var _ = client.close();
                 } else if (unsentBytes < MAX_UNSENT_BYTES) {
                     channel.config().setAutoRead(true);
                 }
             });
-            if (last) {
+            if (isLast) {
                 client.flush();
             }
         }
@@ -318,21 +319,21 @@ final class Forwarder {
         @Override
         public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
             if (event instanceof IdleStateEvent && channel.config().isAutoRead()) {
-                lost("i/o timeout");
+                onConnectionLost("i/o timeout");
             }
         }
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
-            lost("connection closed");
+            onConnectionLost("connection closed");
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            lost(cause.toString());
+            onConnectionLost(cause.toString());
         }
 
-        private void lost(String reason) {
+        private void onConnectionLost(String reason) {
             if (member != this) {
                 return;
             }
@@ -346,9 +347,9 @@ final class Forwarder {
                 var _ = client.close(); // the client must not mistake a truncated response for a complete one
                 return;
             }
-            proxy.director().failed(url, reason);
+            proxy.director().markFailed(url, reason);
             if (!current.isRead()) {
-                current.untried.clear();
+                current.untriedUrls.clear();
             }
             tryNext(current);
         }

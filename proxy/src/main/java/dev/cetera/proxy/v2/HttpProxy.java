@@ -46,7 +46,7 @@ public final class HttpProxy implements AutoCloseable {
     ///
     /// @param peers for the members' peer URLs
     /// @param clients for the members' client URLs
-    public record Outgoing(ClientTls peers, ClientTls clients) {}
+    public record OutgoingTls(ClientTls peers, ClientTls clients) {}
 
     /// Starts the proxy. It returns status 503 until a member has responded.
     ///
@@ -55,7 +55,7 @@ public final class HttpProxy implements AutoCloseable {
             EventLoops eventLoops,
             Config config,
             List<MuxListener.Address> addresses,
-            Outgoing tls,
+            OutgoingTls tls,
             List<String> peerUrls)
             throws IOException {
         var file = new ClusterFile(Path.of(config.dataDir()));
@@ -85,7 +85,7 @@ public final class HttpProxy implements AutoCloseable {
                 config.keepAlive(),
                 new MuxListener.Traffic(new Counter(), new Counter()),
                 () -> {
-                    var handlers = new ArrayList<>(CorsAndHostFilter.guards(config.web()));
+                    var handlers = new ArrayList<>(CorsAndHostFilter.handlers(config.web()));
                     handlers.add(new RequestHandler(context, routes.keySet()));
                     handlers.add(new BodyAdmissionHandler(eventLoops.clientMemory()));
                     return handlers;
@@ -94,9 +94,9 @@ public final class HttpProxy implements AutoCloseable {
         try {
             file.createDirectory(); // only after binding, because it makes every later start a proxy start
             listener.serve(DirectServices.NONE.services(), new HttpRouter(routes));
-        } catch (IOException failed) {
+        } catch (IOException e) {
             listener.close();
-            throw failed;
+            throw e;
         }
         refresher = Thread.ofPlatform().name("proxy-refresh").daemon().start(director);
     }
@@ -108,21 +108,21 @@ public final class HttpProxy implements AutoCloseable {
 
     private static MuxListener.Address httpOnly(MuxListener.Address address) {
         var options = new ListenOptions(
-                ListenOptions.Serves.HTTP,
+                ListenOptions.ServedProtocols.HTTP,
                 address.options().reusePort(),
                 address.options().maxStreams());
-        return new MuxListener.Address(address.socket(), address.shown(), address.guard(), options);
+        return new MuxListener.Address(address.socket(), address.displayAddress(), address.security(), options);
     }
 
     private static Map<String, HttpRouter.Handler> routes(ProxyContext context) {
-        HttpRouter.Handler endpoints = (request, reply) -> {
+        HttpRouter.Handler endpoints = (request, responder) -> {
             var urls = context.director().endpoints().stream()
                     .map(PeerUrl::toString)
                     .toList();
-            reply.accept(
+            responder.accept(
                     request.method().equals("GET")
                             ? Response.json(GoJson.quoteAll(new StringBuilder("{\"endpoints\":"), urls) + "}\n")
-                            : Response.notAllowed("GET"));
+                            : Response.methodNotAllowed("GET"));
         };
         return Map.of(
                 "/v2/config/local/proxy", endpoints, "/metrics", OpsRoutes.prometheus(context.metrics().registry));

@@ -10,7 +10,7 @@ import java.time.Duration;
 /// @param via this process's entry in the `Via` header, used to detect loops
 /// @param readTimeout how long a member connection may be idle during a request; zero for no limit
 /// @param writeTimeout the time limit for sending a request; zero for no limit
-/// @param bodies the memory budget for request bodies
+/// @param bodyBudget the memory budget for request bodies
 record ProxyContext(
         Director director,
         Dialer dialer,
@@ -18,5 +18,5 @@ record ProxyContext(
         String via,
         Duration readTimeout,
         Duration writeTimeout,
-        MemoryBudget bodies,
+        MemoryBudget bodyBudget,
         HttpProxyMetrics metrics) {}

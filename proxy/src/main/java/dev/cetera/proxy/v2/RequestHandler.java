@@ -50,7 +50,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (!closing && message instanceof HttpRequest request && isForMembers(request)) {
-            begin(ctx, request);
+            beginRequest(ctx, request);
         }
         var request = head;
         if (request == null && !closing) {
@@ -71,11 +71,11 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
                 && !ownPaths.contains(path);
     }
 
-    private void begin(ChannelHandlerContext ctx, HttpRequest request) {
+    private void beginRequest(ChannelHandlerContext ctx, HttpRequest request) {
         head = request;
         deadline.start(ctx);
         if (HttpUtil.getContentLength(request, 0L) > MAX_BODY_BYTES) {
-            refuse(ctx, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
+            reject(ctx, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
         } else if (HttpUtil.is100ContinueExpected(request)) {
             var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
         }
@@ -84,33 +84,33 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     private void append(ChannelHandlerContext ctx, HttpRequest request, HttpContent part) {
         int length = part.content().readableBytes();
         if (part.decoderResult().isFailure()) {
-            refuse(ctx, HttpResponseStatus.BAD_REQUEST);
+            reject(ctx, HttpResponseStatus.BAD_REQUEST);
         } else if (body.readableBytes() + length > MAX_BODY_BYTES) {
-            refuse(ctx, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
+            reject(ctx, HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
         } else if (length > 0 && !store(ctx, part.content())) {
-            refuse(ctx, HttpResponseStatus.TOO_MANY_REQUESTS);
+            reject(ctx, HttpResponseStatus.TOO_MANY_REQUESTS);
         } else if (part instanceof LastHttpContent) {
-            complete(ctx, request);
+            completeRequest(ctx, request);
         }
     }
 
     private boolean store(ChannelHandlerContext ctx, ByteBuf content) {
         if (account == null) {
-            account = proxy.bodies().open();
+            account = proxy.bodyBudget().open();
         }
         if (reservation == null) {
             reservation = account.reserve(
-                    () -> ctx.executor().execute(() -> refuse(ctx, HttpResponseStatus.TOO_MANY_REQUESTS)));
+                    () -> ctx.executor().execute(() -> reject(ctx, HttpResponseStatus.TOO_MANY_REQUESTS)));
             body = Unpooled.buffer(content.readableBytes());
         }
-        reservation.received(content.readableBytes());
+        reservation.onBytesReceived(content.readableBytes());
         body.writeBytes(content);
         return reservation.growTo(ClientMemory.CALL_BYTES + body.capacity());
     }
 
-    private void complete(ChannelHandlerContext ctx, HttpRequest request) {
+    private void completeRequest(ChannelHandlerContext ctx, HttpRequest request) {
         if (reservation != null && !reservation.pin()) {
-            refuse(ctx, HttpResponseStatus.TOO_MANY_REQUESTS);
+            reject(ctx, HttpResponseStatus.TOO_MANY_REQUESTS);
             return;
         }
         var content = body;
@@ -124,7 +124,7 @@ final class RequestHandler extends ChannelInboundHandlerAdapter {
     }
 
     /// Rejects the request and closes the connection, because the rest of the request is not read.
-    private void refuse(ChannelHandlerContext ctx, HttpResponseStatus status) {
+    private void reject(ChannelHandlerContext ctx, HttpResponseStatus status) {
         if (head != null) {
             head = null;
             closing = true;

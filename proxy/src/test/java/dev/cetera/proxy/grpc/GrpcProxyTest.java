@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The services of a proxy, other than Watch, in front of a real member.
 class GrpcProxyTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
     private static RunningMember member;
@@ -116,7 +116,7 @@ class GrpcProxyTest {
     @Test
     void serializableRangesAreCachedAndLinearizableOnesNever() throws Exception {
         put(member.channel(), "cached", "1");
-        await("a cache hit", DEADLINE, () -> {
+        await("a cache hit", TIMEOUT, () -> {
             assertThat(get(proxy.channel(), range("cached").setSerializable(true)))
                     .containsExactly("cached=1");
             return proxy.metric("etcd_grpc_proxy_cache_hits_total") > 0;
@@ -135,10 +135,10 @@ class GrpcProxyTest {
         assertThat(get(proxy.channel(), read)).containsExactly("w/a=1");
 
         long lease = grant();
-        var inner =
+        var nestedTxn =
                 TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(putRequest("w/b", "2", lease)));
         var _ = kv.txn(TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestTxn(inner))
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(nestedTxn))
                 .build());
         assertThat(get(proxy.channel(), read)).containsExactly("w/a=1", "w/b=2");
 
@@ -153,31 +153,32 @@ class GrpcProxyTest {
     }
 
     @Test
-    void withOrderingAStaleSerializableRangeIsRepeatedAsALinearizableOne() throws Exception {
-        var current = new AtomicLong(10);
-        var lagging = NettyServerBuilder.forAddress(RunningProxy.ANY_PORT)
+    void orderingRetriesStaleSerializableRangeAsLinearizable() throws Exception {
+        var currentRevision = new AtomicLong(10);
+        var laggingMember = NettyServerBuilder.forAddress(RunningProxy.ANY_PORT)
                 .addService(new KVGrpc.KVImplBase() {
                     @Override
-                    public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
-                        var header =
-                                ResponseHeader.newBuilder().setRevision(request.getSerializable() ? 5 : current.get());
-                        reply.onNext(
+                    public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+                        var header = ResponseHeader.newBuilder()
+                                .setRevision(request.getSerializable() ? 5 : currentRevision.get());
+                        responseObserver.onNext(
                                 RangeResponse.newBuilder().setHeader(header).build());
-                        reply.onCompleted();
+                        responseObserver.onCompleted();
                     }
                 })
                 .build()
                 .start();
-        try (var ordered = new RunningProxy(
-                (InetSocketAddress) lagging.getListenSockets().getFirst(), "--experimental-serializable-ordering")) {
-            var kv = KVGrpc.newBlockingStub(ordered.channel());
+        try (var orderedProxy = new RunningProxy(
+                (InetSocketAddress) laggingMember.getListenSockets().getFirst(),
+                "--experimental-serializable-ordering")) {
+            var kv = KVGrpc.newBlockingStub(orderedProxy.channel());
             var serializable = range("k").setSerializable(true).build();
             assertThat(kv.range(serializable).getHeader().getRevision()).isEqualTo(5);
             assertThat(kv.range(range("other").build()).getHeader().getRevision())
                     .isEqualTo(10);
             assertThat(kv.range(serializable).getHeader().getRevision()).isEqualTo(10);
         } finally {
-            lagging.shutdownNow();
+            laggingMember.shutdownNow();
         }
     }
 
@@ -185,11 +186,11 @@ class GrpcProxyTest {
     void aNamespaceIsAddedToRequestsAndRemovedFromResponses() throws Exception {
         long lease = grant();
         var _ = KVGrpc.newBlockingStub(member.channel()).put(putRequest("ns0", "outside", lease));
-        try (var scoped = new RunningProxy(member.address(), "--namespace=ns/");
-                var watch = WatchCoalescingTest.stream(scoped.channel())) {
-            var kv = KVGrpc.newBlockingStub(scoped.channel());
-            var all = RangeRequest.newBuilder().setKey(UNBOUNDED).setRangeEnd(UNBOUNDED);
-            put(scoped.channel(), "a", "1");
+        try (var namespacedProxy = new RunningProxy(member.address(), "--namespace=ns/");
+                var watch = WatchCoalescingTest.stream(namespacedProxy.channel())) {
+            var kv = KVGrpc.newBlockingStub(namespacedProxy.channel());
+            var allKeys = RangeRequest.newBuilder().setKey(UNBOUNDED).setRangeEnd(UNBOUNDED);
+            put(namespacedProxy.channel(), "a", "1");
             WatchCoalescingTest.subscribe(
                     watch, WatchCoalescingTest.key("").setRangeEnd(UNBOUNDED).setPrevKv(true));
             put(member.channel(), "nt", "outside");
@@ -198,18 +199,18 @@ class GrpcProxyTest {
             assertThat(List.of(event.getKv().getKey(), event.getPrevKv().getKey()))
                     .containsOnly(bytes("a"));
             assertThat(get(member.channel(), range("ns/a"))).containsExactly("ns/a=2");
-            assertThat(get(scoped.channel(), all)).containsExactly("a=2");
-            assertThat(pairs(kv.rangeStream(all.build()).next().getRangeResponse()))
+            assertThat(get(namespacedProxy.channel(), allKeys)).containsExactly("a=2");
+            assertThat(pairs(kv.rangeStream(allKeys.build()).next().getRangeResponse()))
                     .containsExactly("a=2");
 
-            var inner =
-                    TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(all));
+            var nestedTxn =
+                    TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(allKeys));
             var txn = kv.txn(TxnRequest.newBuilder()
                     .addCompare(Compare.newBuilder()
                             .setKey(bytes("a"))
                             .setTarget(Compare.CompareTarget.VALUE)
                             .setValue(bytes("2")))
-                    .addSuccess(RequestOp.newBuilder().setRequestTxn(inner))
+                    .addSuccess(RequestOp.newBuilder().setRequestTxn(nestedTxn))
                     .build());
             assertThat(pairs(
                             txn.getResponses(0).getResponseTxn().getResponses(0).getResponseRange()))
@@ -219,11 +220,12 @@ class GrpcProxyTest {
                     .setID(lease)
                     .setKeys(true)
                     .build();
-            assertThat(LeaseGrpc.newBlockingStub(scoped.channel())
+            assertThat(LeaseGrpc.newBlockingStub(namespacedProxy.channel())
                             .leaseTimeToLive(timeToLive)
                             .getKeysList())
                     .containsExactly(bytes("a"));
-            assertThatThrownBy(() -> put(scoped.channel(), "", "v")).hasMessageContaining("key is not provided");
+            assertThatThrownBy(() -> put(namespacedProxy.channel(), "", "v"))
+                    .hasMessageContaining("key is not provided");
 
             var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
                     .setKey(UNBOUNDED)
@@ -231,7 +233,7 @@ class GrpcProxyTest {
                     .setPrevKv(true)
                     .build());
             assertThat(deleted.getPrevKvsList())
-                    .extracting(each -> each.getKey())
+                    .extracting(keyValue -> keyValue.getKey())
                     .containsExactly(bytes("a"));
             assertThat(get(member.channel(), range("ns0"))).containsExactly("ns0=outside");
         }
@@ -248,26 +250,26 @@ class GrpcProxyTest {
         long lease = grant();
         try (var link = new Link(member.address())) {
             link.cut(); // so that all requests wait together
-            try (var waiting = new RunningProxy(link.address())) {
+            try (var linkedProxy = new RunningProxy(link.address())) {
                 var streams = new ArrayList<TestStream<LeaseKeepAliveRequest, LeaseKeepAliveResponse>>();
                 for (int i = 0; i < 200; i++) {
-                    streams.add(keepAlive(waiting.channel(), lease));
+                    streams.add(keepAlive(linkedProxy.channel(), lease));
                 }
-                var received = "grpc_server_msg_received_total{grpc_method=\"LeaseKeepAlive\","
+                var receivedMetric = "grpc_server_msg_received_total{grpc_method=\"LeaseKeepAlive\","
                         + "grpc_service=\"etcdserverpb.Lease\",grpc_type=\"bidi_stream\"}";
-                await("all requests", DEADLINE, () -> waiting.metric(received) == streams.size());
+                await("all requests", TIMEOUT, () -> linkedProxy.metric(receivedMetric) == streams.size());
                 link.restore();
                 for (var stream : streams) {
                     assertThat(stream.next()).extracting("ID", "TTL").containsExactly(lease, 600L);
                 }
-                assertThat(waiting.metric("cetera_grpc_proxy_upstream_renewals_total"))
+                assertThat(linkedProxy.metric("cetera_grpc_proxy_upstream_renewals_total"))
                         .isEqualTo(2);
 
                 revoke(member.channel(), lease);
-                try (var last = keepAlive(waiting.channel(), lease)) {
-                    last.halfClose();
-                    assertThat(last.next().getTTL()).isZero();
-                    assertThat(last.awaitEnd().isOk()).isTrue();
+                try (var lastStream = keepAlive(linkedProxy.channel(), lease)) {
+                    lastStream.halfClose();
+                    assertThat(lastStream.next().getTTL()).isZero();
+                    assertThat(lastStream.awaitEnd().isOk()).isTrue();
                 }
                 link.cut();
                 assertThat(streams.getFirst().awaitEnd().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
@@ -288,7 +290,7 @@ class GrpcProxyTest {
     }
 
     @Test
-    void aSnapshotArrivesWhole() throws Exception {
+    void snapshotIsRelayedWithValidChecksum() throws Exception {
         put(member.channel(), "snapshot", "x".repeat(1_000_000));
         var file = ByteString.EMPTY;
         for (var parts =
@@ -296,11 +298,11 @@ class GrpcProxyTest {
                 parts.hasNext(); ) {
             file = file.concat(parts.next().getBlob());
         }
-        int hashAt = file.size() - 32;
-        assertThat(hashAt).isGreaterThan(1_000_000);
+        int hashOffset = file.size() - 32;
+        assertThat(hashOffset).isGreaterThan(1_000_000);
         assertThat(MessageDigest.getInstance("SHA-256")
-                        .digest(file.substring(0, hashAt).toByteArray()))
-                .isEqualTo(file.substring(hashAt).toByteArray());
+                        .digest(file.substring(0, hashOffset).toByteArray()))
+                .isEqualTo(file.substring(hashOffset).toByteArray());
     }
 
     @Test
@@ -311,29 +313,29 @@ class GrpcProxyTest {
                 .setName(bytes("lock"))
                 .setLease(grant())
                 .build());
-        await("the holder", DEADLINE, () -> get(member.channel(), queue).size() == 1);
+        await("the holder", TIMEOUT, () -> get(member.channel(), queue).size() == 1);
         var waiter = locks.lock(LockRequest.newBuilder()
                 .setName(bytes("lock"))
                 .setLease(grant())
                 .build());
-        await("the waiter", DEADLINE, () -> get(member.channel(), queue).size() == 2);
+        await("the waiter", TIMEOUT, () -> get(member.channel(), queue).size() == 2);
         waiter.cancel(true);
         await(
                 "the waiter's key is deleted",
-                DEADLINE,
+                TIMEOUT,
                 () -> get(member.channel(), queue).size() == 1);
     }
 
-    private static List<String> listed(RunningProxy from) {
-        return ClusterGrpc.newBlockingStub(from.channel())
+    private static List<String> listClientUrls(RunningProxy targetProxy) {
+        return ClusterGrpc.newBlockingStub(targetProxy.channel())
                 .memberList(MemberListRequest.getDefaultInstance())
                 .getMembersList()
                 .stream()
-                .flatMap(each -> each.getClientURLsList().stream())
+                .flatMap(listedMember -> listedMember.getClientURLsList().stream())
                 .toList();
     }
 
-    private static RunningProxy registering(String address) throws Exception {
+    private static RunningProxy startRegisteredProxy(String address) throws Exception {
         return new RunningProxy(
                 member.address(), "--advertise-client-url=" + address, "--resolver-prefix=proxies", "--resolver-ttl=2");
     }
@@ -341,11 +343,11 @@ class GrpcProxyTest {
     @Test
     void proxiesRegisterAndListEachOther() throws Exception {
         put(member.channel(), "proxies/foreign", "no JSON");
-        try (var first = registering("one.test:1")) {
-            try (var _ = registering("two.test:2")) {
-                await("both proxies", DEADLINE, () -> listed(first).equals(List.of("one.test:1", "two.test:2")));
+        try (var first = startRegisteredProxy("one.test:1")) {
+            try (var _ = startRegisteredProxy("two.test:2")) {
+                await("both proxies", TIMEOUT, () -> listClientUrls(first).equals(List.of("one.test:1", "two.test:2")));
             }
-            await("the remaining proxy", DEADLINE, () -> listed(first).equals(List.of("one.test:1")));
+            await("the remaining proxy", TIMEOUT, () -> listClientUrls(first).equals(List.of("one.test:1")));
 
             var key = range("proxies/one.test:1");
             var registration =
@@ -355,22 +357,22 @@ class GrpcProxyTest {
             revoke(member.channel(), registration.getLease());
             await(
                     "a new registration",
-                    DEADLINE,
+                    TIMEOUT,
                     () -> !get(member.channel(), key).isEmpty());
         }
     }
 
     @Test
     void withoutAnAdvertisedUrlTheRealMembersAreListed() throws Exception {
-        assertThat(listed(proxy)).containsExactly("127.0.0.1:23790");
+        assertThat(listClientUrls(proxy)).containsExactly("127.0.0.1:23790");
         try (var transparent = new RunningProxy(member.address(), "--advertise-client-url=")) {
-            assertThat(listed(transparent)).containsExactly("http://127.0.0.1:0");
+            assertThat(listClientUrls(transparent)).containsExactly("http://127.0.0.1:0");
         }
     }
 
-    static int health(RunningProxy of) throws Exception {
+    static int healthStatusCode(RunningProxy targetProxy) throws Exception {
         var connection = (HttpURLConnection)
-                URI.create("http://127.0.0.1:" + of.address().getPort() + "/health")
+                URI.create("http://127.0.0.1:" + targetProxy.address().getPort() + "/health")
                         .toURL()
                         .openConnection();
         try {
@@ -381,25 +383,27 @@ class GrpcProxyTest {
     }
 
     @Test
-    void healthFollowsTheMembers() throws Exception {
+    void healthIs503WhileMembersAreUnreachable() throws Exception {
         try (var link = new Link(member.address());
-                var checked = new RunningProxy(link.address())) {
-            await("health", DEADLINE, () -> health(checked) == 200);
+                var linkedProxy = new RunningProxy(link.address())) {
+            await("health", TIMEOUT, () -> healthStatusCode(linkedProxy) == 200);
             link.cut();
-            await("no health", DEADLINE, () -> health(checked) == 503);
+            await("no health", TIMEOUT, () -> healthStatusCode(linkedProxy) == 503);
         }
     }
 
     @Test
-    void metricsAreTheMembersAndFailWhileItIsDown() throws Exception {
+    void metricsAreRelayedFromMemberAndFailWhileItIsDown() throws Exception {
         assertThat(RunningProxy.metric(proxy.address(), "etcd_server_has_leader"))
                 .isEqualTo(1);
-        try (var refusing = new Socket()) {
-            refusing.bind(RunningProxy.ANY_PORT);
-            try (var alone = new RunningProxy((InetSocketAddress) refusing.getLocalSocketAddress())) {
-                assertThatThrownBy(() -> RunningProxy.metric(alone.address(), "etcd_server_has_leader"))
+        try (var closedPortSocket = new Socket()) {
+            closedPortSocket.bind(RunningProxy.ANY_PORT);
+            try (var proxyWithoutMember =
+                    new RunningProxy((InetSocketAddress) closedPortSocket.getLocalSocketAddress())) {
+                assertThatThrownBy(() -> RunningProxy.metric(proxyWithoutMember.address(), "etcd_server_has_leader"))
                         .hasMessageContaining("response code: 500");
-                assertThat(alone.metric("etcd_grpc_proxy_cache_hits_total")).isZero();
+                assertThat(proxyWithoutMember.metric("etcd_grpc_proxy_cache_hits_total"))
+                        .isZero();
             }
         }
     }

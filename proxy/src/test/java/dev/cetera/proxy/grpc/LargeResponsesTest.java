@@ -34,11 +34,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Responses that the proxy spools to a file, from a real member.
 class LargeResponsesTest {
-    private static final int KEYS = 100;
+    private static final int KEY_COUNT = 100;
     private static final String VALUE = "v".repeat(100_000);
     private static final List<String> NAMES =
-            IntStream.range(0, KEYS).mapToObj("k%03d"::formatted).toList();
-    private static final RangeRequest ALL =
+            IntStream.range(0, KEY_COUNT).mapToObj("k%03d"::formatted).toList();
+    private static final RangeRequest ALL_KEYS =
             RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
 
     private static RunningMember member;
@@ -67,14 +67,14 @@ class LargeResponsesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "space/"})
-    void unaryResponsesArriveComplete(String namespace) throws Exception {
+    void spooledUnaryResponsesArriveComplete(String namespace) throws Exception {
         try (var proxy = filledProxy("--namespace=" + namespace, "--experimental-serializable-ordering")) {
             var kv = KVGrpc.newBlockingStub(proxy.channel());
-            var range = kv.range(ALL);
+            var range = kv.range(ALL_KEYS);
             assertAllKeys(range.getKvsList());
-            assertThat(range.getCount()).isEqualTo(KEYS);
+            assertThat(range.getCount()).isEqualTo(KEY_COUNT);
 
-            var read = RequestOp.newBuilder().setRequestRange(ALL);
+            var read = RequestOp.newBuilder().setRequestRange(ALL_KEYS);
             var nested =
                     RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(read));
             // A request of several frames takes the path through grpc-java.
@@ -98,7 +98,7 @@ class LargeResponsesTest {
     @Test
     void theReceiveLimitAppliesToSpooledResponses() throws Exception {
         try (var proxy = filledProxy("--max-recv-bytes=5000000")) {
-            assertThatThrownBy(() -> KVGrpc.newBlockingStub(proxy.channel()).range(ALL))
+            assertThatThrownBy(() -> KVGrpc.newBlockingStub(proxy.channel()).range(ALL_KEYS))
                     .hasMessageContaining("larger than max");
         }
     }
@@ -110,36 +110,37 @@ class LargeResponsesTest {
                 var stream = stream(proxy.channel())) {
             var watch = key("k").setRangeEnd(bytes("l")).setPrevKv(true);
             subscribe(stream, watch);
-            long fragmented = subscribe(stream, watch.setFragment(true)).getWatchId();
+            long fragmentedWatchId = subscribe(stream, watch.setFragment(true)).getWatchId();
             var _ = KVGrpc.newBlockingStub(proxy.channel())
                     .deleteRange(DeleteRangeRequest.newBuilder()
-                            .setKey(ALL.getKey())
-                            .setRangeEnd(ALL.getRangeEnd())
+                            .setKey(ALL_KEYS.getKey())
+                            .setRangeEnd(ALL_KEYS.getRangeEnd())
                             .build());
             for (int i = 0; i < 2; i++) {
-                var parts = nextWhole(stream);
+                var fragments = nextFragments(stream);
                 assertThat(i > 0 || Files.readString(Path.of("/proc/self/maps")).contains("cetera-proxy-"))
                         .as("spooled while a watcher needs it")
                         .isTrue();
-                assertThat(parts.size() > 1).isEqualTo(parts.getFirst().getWatchId() == fragmented);
-                assertAllKeys(parts.stream()
-                        .flatMap(part -> part.getEventsList().stream())
+                assertThat(fragments.size() > 1).isEqualTo(fragments.getFirst().getWatchId() == fragmentedWatchId);
+                assertAllKeys(fragments.stream()
+                        .flatMap(fragment -> fragment.getEventsList().stream())
                         .map(Event::getPrevKv)
                         .toList());
             }
 
-            long next = put(proxy.channel(), "k000", "v");
-            assertThat(stream.next().getEvents(0).getKv().getModRevision()).isEqualTo(next);
+            long nextRevision = put(proxy.channel(), "k000", "v");
+            assertThat(stream.next().getEvents(0).getKv().getModRevision()).isEqualTo(nextRevision);
         }
     }
 
-    private static List<WatchResponse> nextWhole(TestStream<WatchRequest, WatchResponse> stream)
+    private static List<WatchResponse> nextFragments(TestStream<WatchRequest, WatchResponse> stream)
             throws InterruptedException {
-        var parts = new ArrayList<WatchResponse>();
+        var fragments = new ArrayList<WatchResponse>();
         do {
-            parts.add(stream.next());
-            assertThat(parts.getLast().getWatchId()).isEqualTo(parts.getFirst().getWatchId());
-        } while (parts.getLast().getFragment());
-        return parts;
+            fragments.add(stream.next());
+            assertThat(fragments.getLast().getWatchId())
+                    .isEqualTo(fragments.getFirst().getWatchId());
+        } while (fragments.getLast().getFragment());
+        return fragments;
     }
 }

@@ -11,16 +11,16 @@ import java.util.List;
 /// A TCP path to a member that a test can cut.
 final class Link implements AutoCloseable {
     /// No outgoing connection takes a port of this address while the link is cut.
-    private static final String QUIET = "127.0.0.78";
+    private static final String UNUSED_LOOPBACK = "127.0.0.78";
 
     private final EventLoops eventLoops = EventLoops.forProxy();
-    private final List<TcpProxy.Endpoint> member;
+    private final List<TcpProxy.Endpoint> endpoints;
     private final InetSocketAddress address;
     private TcpProxy relay;
 
-    Link(InetSocketAddress to) throws IOException {
-        member = List.of(new TcpProxy.Endpoint(new PeerUrl("http", "127.0.0.1", to.getPort()), 0, 0));
-        relay = new TcpProxy(eventLoops, new InetSocketAddress(QUIET, 0), member, Duration.ZERO);
+    Link(InetSocketAddress memberAddress) throws IOException {
+        endpoints = List.of(new TcpProxy.Endpoint(new PeerUrl("http", "127.0.0.1", memberAddress.getPort()), 0, 0));
+        relay = new TcpProxy(eventLoops, new InetSocketAddress(UNUSED_LOOPBACK, 0), endpoints, Duration.ZERO);
         address = relay.address();
     }
 
@@ -33,7 +33,7 @@ final class Link implements AutoCloseable {
     }
 
     void restore() throws IOException {
-        relay = new TcpProxy(eventLoops, address, member, Duration.ZERO);
+        relay = new TcpProxy(eventLoops, address, endpoints, Duration.ZERO);
     }
 
     @Override

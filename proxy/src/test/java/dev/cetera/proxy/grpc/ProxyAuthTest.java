@@ -74,12 +74,14 @@ class ProxyAuthTest {
                 .build());
     }
 
-    private static Channel login(RunningProxy at, String name) {
+    private static Channel login(RunningProxy targetProxy, String name) {
         var request =
                 AuthenticateRequest.newBuilder().setName(name).setPassword("pw").build();
         return RunningProxy.withToken(
-                at.channel(),
-                AuthGrpc.newBlockingStub(at.channel()).authenticate(request).getToken());
+                targetProxy.channel(),
+                AuthGrpc.newBlockingStub(targetProxy.channel())
+                        .authenticate(request)
+                        .getToken());
     }
 
     private static void changePassword(String name) {
@@ -101,14 +103,14 @@ class ProxyAuthTest {
     }
 
     @Test
-    void aRevocationEndsCachedReadsAndWatches() throws Exception {
+    void revokingRoleEndsCachedReadsAndWatches() throws Exception {
         addUser(root, "revoked");
         var user = login(proxy, "revoked");
-        try (var ofRoot = stream(root);
-                var ofUser = stream(user)) {
-            subscribe(ofRoot, key("revoked"));
-            subscribe(ofUser, key("revoked"));
-            subscribe(ofUser, key("revoked"));
+        try (var rootStream = stream(root);
+                var userStream = stream(user)) {
+            subscribe(rootStream, key("revoked"));
+            subscribe(userStream, key("revoked"));
+            subscribe(userStream, key("revoked"));
             var read = range("revoked").setSerializable(true);
             assertThat(get(user, read)).isEmpty();
 
@@ -119,38 +121,38 @@ class ProxyAuthTest {
                             .build());
             assertThatThrownBy(() -> get(user, read)).hasMessageContaining("permission denied");
             put(root, "revoked", "v");
-            assertThat(ofRoot.next().getEventsCount()).isOne();
+            assertThat(rootStream.next().getEventsCount()).isOne();
             for (int i = 0; i < 2; i++) {
-                assertThat(ofUser.next().getCancelReason()).contains("permission denied");
+                assertThat(userStream.next().getCancelReason()).contains("permission denied");
             }
         }
     }
 
     @Test
-    void aWatchIsNotSharedWithACallerWithoutPermissionOrWithATokenThatHasEnded() throws Exception {
+    void watchIsNotSharedWithUnauthorizedCallerOrInvalidToken() throws Exception {
         addUser(root, "ended");
         var user = login(proxy, "ended");
-        try (var ofRoot = stream(root);
+        try (var rootStream = stream(root);
                 var anonymous = stream(proxy.channel());
-                var ofUser = stream(user)) {
-            subscribe(ofRoot, key("secret"));
+                var userStream = stream(user)) {
+            subscribe(rootStream, key("secret"));
             assertThat(subscribe(anonymous, key("secret")).getCancelReason()).contains("user name is empty");
-            assertThat(subscribe(ofUser, key("secret")).getCancelReason()).contains("permission denied");
+            assertThat(subscribe(userStream, key("secret")).getCancelReason()).contains("permission denied");
 
-            assertThat(subscribe(ofUser, key("ended")).getCanceled()).isFalse();
+            assertThat(subscribe(userStream, key("ended")).getCanceled()).isFalse();
             changePassword("ended");
-            var refusal = subscribe(ofUser, key("ended"));
-            assertThat(refusal.getWatchId()).isEqualTo(-1);
-            assertThat(refusal.getCancelReason()).contains("invalid auth token");
+            var rejection = subscribe(userStream, key("ended"));
+            assertThat(rejection.getWatchId()).isEqualTo(-1);
+            assertThat(rejection.getCancelReason()).contains("invalid auth token");
         }
     }
 
     @Test
-    void aWatchThatCannotResumeWithItsTokenEndsItsStreamSoThatTheClientLogsInAgain() throws Exception {
+    void resumeWithInvalidTokenEndsClientStreamAsUnavailable() throws Exception {
         addUser(root, "resumed");
         try (var link = new Link(member.address());
-                var distant = new RunningProxy(link.address());
-                var watch = stream(login(distant, "resumed"))) {
+                var linkedProxy = new RunningProxy(link.address());
+                var watch = stream(login(linkedProxy, "resumed"))) {
             subscribe(watch, key("resumed"));
             link.cut();
             changePassword("resumed");
@@ -161,11 +163,11 @@ class ProxyAuthTest {
 
     @Test
     void aProxyWithoutAnIdentityIsHealthy() {
-        await("health", Duration.ofSeconds(60), () -> GrpcProxyTest.health(proxy) == 200);
+        await("health", Duration.ofSeconds(60), () -> GrpcProxyTest.healthStatusCode(proxy) == 200);
     }
 
     @Test
-    void aProxyRegistersAsItsUserAndLendsItToNoClient(@TempDir Path dir) throws Exception {
+    void proxyRegistersAsResolverUserWithoutSharingItsToken(@TempDir Path dir) throws Exception {
         addUser(root, "registrar");
         var keys = Permission.newBuilder()
                 .setPermType(Permission.Type.READWRITE)
@@ -178,14 +180,14 @@ class ProxyAuthTest {
                         .build());
         put(root, "proxies/other.test:2", "{\"Addr\":\"other.test:2\"}");
 
-        try (var registered = new RunningProxy(
+        try (var registeredProxy = new RunningProxy(
                 member.address(),
                 "--advertise-client-url=one.test:1",
                 "--resolver-prefix=proxies",
                 "--resolver-ttl=60",
                 "--resolver-user=registrar",
                 "--resolver-password-file=" + Files.writeString(dir.resolve("password"), "pw\n"))) {
-            var cluster = ClusterGrpc.newBlockingStub(registered.channel());
+            var cluster = ClusterGrpc.newBlockingStub(registeredProxy.channel());
             BooleanSupplier listsBoth = () ->
                     cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersCount() == 2;
             Await.await("both proxies", Duration.ofSeconds(30), listsBoth::getAsBoolean);
@@ -193,7 +195,7 @@ class ProxyAuthTest {
             Files.writeString(dir.resolve("password"), "new");
             Await.await("a new token", Duration.ofSeconds(30), listsBoth::getAsBoolean);
 
-            assertThatThrownBy(() -> put(registered.channel(), "proxies/x", ""))
+            assertThatThrownBy(() -> put(registeredProxy.channel(), "proxies/x", ""))
                     .hasMessageContaining("user name is empty");
         }
     }

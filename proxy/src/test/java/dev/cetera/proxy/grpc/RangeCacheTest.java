@@ -13,8 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class RangeCacheTest {
-    private long nanos;
-    private final RangeCache cache = new RangeCache(100_000, () -> nanos);
+    private long clockNanos;
+    private final RangeCache cache = new RangeCache(100_000, () -> clockNanos);
 
     private static RangeRequest range(String key, String end) {
         return RangeRequest.newBuilder()
@@ -27,7 +27,7 @@ class RangeCacheTest {
         return Objects.requireNonNull(cache.reserve(Credentials.NONE, request));
     }
 
-    private boolean has(RangeRequest request) {
+    private boolean isCached(RangeRequest request) {
         return cache.get(Credentials.NONE, request) != null;
     }
 
@@ -53,35 +53,35 @@ class RangeCacheTest {
         var request = range(key, end.replace('*', '\0'));
         cache.fill(reserve(request), Payload.of(new byte[1]));
         cache.invalidate(bytes(writtenKey), bytes(writtenEnd.replace('*', '\0')));
-        assertThat(has(request)).isNotEqualTo(overlaps);
+        assertThat(isCached(request)).isNotEqualTo(overlaps);
     }
 
     @Test
-    void anEntryBelongsToItsCaller() {
+    void entryIsNotServedToOtherCredentials() {
         cache.fill(reserve(range("k", "")), Payload.of(new byte[1]));
         assertThat(cache.get(new Credentials(Map.of("token", "t")), range("k", "")))
                 .isNull();
     }
 
     @Test
-    void aResponseThatAWriteOvertookIsNotStored() {
+    void responseInvalidatedWhileInFlightIsNotCached() {
         var request = range("k", "");
         var stale = reserve(request);
         cache.invalidate(bytes("k"), bytes(""));
         var _ = reserve(request);
         cache.fill(stale, Payload.of(new byte[1]));
-        assertThat(has(request)).isFalse();
+        assertThat(isCached(request)).isFalse();
     }
 
     @Test
-    void theAgeCountsFromTheRequest() {
+    void entryAgeCountsFromWhenRequestWasSent() {
         var request = range("k", "");
         var entry = reserve(request);
-        nanos += RangeCache.MAX_AGE.toNanos() - 1;
+        clockNanos += RangeCache.MAX_AGE.toNanos() - 1;
         cache.fill(entry, Payload.of(new byte[1]));
-        assertThat(has(request)).isTrue();
-        nanos++;
-        assertThat(has(request)).isFalse();
+        assertThat(isCached(request)).isTrue();
+        clockNanos++;
+        assertThat(isCached(request)).isFalse();
     }
 
     @Test

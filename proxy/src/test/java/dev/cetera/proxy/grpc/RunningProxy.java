@@ -72,10 +72,10 @@ final class RunningProxy implements AutoCloseable {
     }
 
     private static double metric(InetSocketAddress server, String path, String name) throws IOException {
-        try (var page = URI.create("http://127.0.0.1:" + server.getPort() + path)
+        try (var body = URI.create("http://127.0.0.1:" + server.getPort() + path)
                 .toURL()
                 .openStream()) {
-            return new String(page.readAllBytes(), StandardCharsets.UTF_8)
+            return new String(body.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
                     .filter(line -> line.startsWith(name + " "))
                     .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))

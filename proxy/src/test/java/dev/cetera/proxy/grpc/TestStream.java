@@ -15,11 +15,11 @@ import java.util.concurrent.TimeUnit;
 
 /// A client's stream that reads a response only when the test asks for it. Confined to one thread.
 final class TestStream<Q, A> implements AutoCloseable {
-    private static final long DEADLINE_SECONDS = 60;
+    private static final long TIMEOUT_SECONDS = 60;
 
     private final ClientCall<Q, A> call;
     private final BlockingQueue<A> responses = new LinkedBlockingQueue<>();
-    private final CompletableFuture<Status> end = new CompletableFuture<>();
+    private final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
 
     TestStream(Channel channel, MethodDescriptor<Q, A> method) {
         call = channel.newCall(method, CallOptions.DEFAULT);
@@ -32,7 +32,7 @@ final class TestStream<Q, A> implements AutoCloseable {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        end.complete(status);
+                        closeStatus.complete(status);
                     }
                 },
                 new Metadata());
@@ -47,7 +47,7 @@ final class TestStream<Q, A> implements AutoCloseable {
     }
 
     /// Reads all responses from now on.
-    void readFreely() {
+    void requestUnbounded() {
         call.request(Integer.MAX_VALUE);
     }
 
@@ -55,14 +55,16 @@ final class TestStream<Q, A> implements AutoCloseable {
         if (responses.isEmpty()) {
             call.request(1);
         }
-        var response = responses.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
-        assertThat(response).as("a response; the stream's end is %s", end).isNotNull();
+        var response = responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertThat(response)
+                .as("a response; the stream's end is %s", closeStatus)
+                .isNotNull();
         return response;
     }
 
     Status awaitEnd() throws Exception {
-        readFreely();
-        return end.get(DEADLINE_SECONDS, TimeUnit.SECONDS);
+        requestUnbounded();
+        return closeStatus.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override

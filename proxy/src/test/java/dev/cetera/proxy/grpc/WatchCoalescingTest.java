@@ -43,14 +43,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Watches through a proxy in front of a real member.
 class WatchCoalescingTest {
-    static final WatchRequest PROGRESS = WatchRequest.newBuilder()
+    static final WatchRequest PROGRESS_REQUEST = WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build();
 
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String UPSTREAM_WATCHES = "cetera_grpc_proxy_upstream_watches";
     private static final String MEMBER_WATCHERS = "etcd_debugging_mvcc_watcher_total";
-    private static final String LARGE = "x".repeat(40_000);
+    private static final String LARGE_VALUE = "x".repeat(40_000);
 
     private static RunningMember member;
 
@@ -84,10 +84,10 @@ class WatchCoalescingTest {
         return response;
     }
 
-    private static List<Long> revisions(TestStream<WatchRequest, WatchResponse> stream, int events)
+    private static List<Long> readRevisions(TestStream<WatchRequest, WatchResponse> stream, int eventCount)
             throws InterruptedException {
         var revisions = new ArrayList<Long>();
-        while (revisions.size() < events) {
+        while (revisions.size() < eventCount) {
             var response = stream.next();
             assertThat(response.getEventsList()).isNotEmpty();
             response.getEventsList()
@@ -96,8 +96,9 @@ class WatchCoalescingTest {
         return revisions;
     }
 
-    private static RunningProxy proxy(InetSocketAddress to, long watchBufferBytes, long budgetBytes) throws Exception {
-        return new RunningProxy(to, new WatchLimits(watchBufferBytes, budgetBytes, 100_000));
+    private static RunningProxy proxy(InetSocketAddress memberAddress, long watchBufferBytes, long budgetBytes)
+            throws Exception {
+        return new RunningProxy(memberAddress, new WatchLimits(watchBufferBytes, budgetBytes, 100_000));
     }
 
     private static void compact(long revision) {
@@ -108,7 +109,7 @@ class WatchCoalescingTest {
     private static void awaitMemberWatchers(int count) {
         await(
                 count + " watchers at the member",
-                DEADLINE,
+                TIMEOUT,
                 () -> RunningProxy.metric(member.address(), MEMBER_WATCHERS) == count);
     }
 
@@ -120,7 +121,7 @@ class WatchCoalescingTest {
             for (int i = 0; i < 100; i++) {
                 var stream = stream(proxy.channel());
                 streams.add(stream);
-                stream.readFreely();
+                stream.requestUnbounded();
                 for (int j = 0; j < perStream; j++) {
                     stream.send(create(key("many")));
                 }
@@ -138,13 +139,13 @@ class WatchCoalescingTest {
 
             long revision = put(member.channel(), "many", "v");
             for (var stream : streams) {
-                var notified = new HashSet<Long>();
+                var notifiedWatchIds = new HashSet<Long>();
                 for (int i = 0; i < perStream; i++) {
                     var response = stream.next();
                     assertThat(response.getEvents(0).getKv().getModRevision()).isEqualTo(revision);
-                    notified.add(response.getWatchId());
+                    notifiedWatchIds.add(response.getWatchId());
                 }
-                assertThat(notified).hasSize(perStream);
+                assertThat(notifiedWatchIds).hasSize(perStream);
             }
             assertThat(proxy.metric("etcd_grpc_proxy_events_coalescing_total")).isEqualTo(9_999);
 
@@ -154,52 +155,59 @@ class WatchCoalescingTest {
     }
 
     @Test
-    void aWatcherInThePastCatchesUpAndThenSharesTheLiveWatch() throws Exception {
-        long first = put(member.channel(), "past", "1");
+    void watcherAtOldRevisionCatchesUpThenSharesLiveWatch() throws Exception {
+        long firstRevision = put(member.channel(), "past", "1");
         try (var proxy = new RunningProxy(member.address());
-                var live = stream(proxy.channel());
-                var late = stream(proxy.channel());
-                var newcomer = stream(proxy.channel())) {
-            subscribe(live, key("past"));
-            subscribe(late, key("past").setStartRevision(first));
-            assertThat(revisions(late, 1)).containsExactly(first);
+                var liveStream = stream(proxy.channel());
+                var lateStream = stream(proxy.channel());
+                var newStream = stream(proxy.channel())) {
+            subscribe(liveStream, key("past"));
+            subscribe(lateStream, key("past").setStartRevision(firstRevision));
+            assertThat(readRevisions(lateStream, 1)).containsExactly(firstRevision);
 
-            long second = put(member.channel(), "past", "2");
-            assertThat(revisions(live, 1)).containsExactly(second);
-            assertThat(revisions(late, 1)).containsExactly(second);
+            long secondRevision = put(member.channel(), "past", "2");
+            assertThat(readRevisions(liveStream, 1)).containsExactly(secondRevision);
+            assertThat(readRevisions(lateStream, 1)).containsExactly(secondRevision);
             awaitMemberWatchers(1);
 
-            assertThat(subscribe(newcomer, key("past")).getHeader().getRevision())
-                    .isEqualTo(second);
-            long third = put(member.channel(), "past", "3");
-            for (var stream : List.of(live, late, newcomer)) {
-                assertThat(revisions(stream, 1)).containsExactly(third);
+            assertThat(subscribe(newStream, key("past")).getHeader().getRevision())
+                    .isEqualTo(secondRevision);
+            long thirdRevision = put(member.channel(), "past", "3");
+            for (var stream : List.of(liveStream, lateStream, newStream)) {
+                assertThat(readRevisions(stream, 1)).containsExactly(thirdRevision);
             }
         }
     }
 
     @Test
     void respondsLikeTheMemberToOptionsAndBadRequests() throws Exception {
-        long old = put(member.channel(), "like", "1");
-        long current = put(member.channel(), "like", "2");
+        long oldRevision = put(member.channel(), "like", "1");
+        long currentRevision = put(member.channel(), "like", "2");
         var _ = KVGrpc.newBlockingStub(member.channel())
                 .deleteRange(
                         DeleteRangeRequest.newBuilder().setKey(bytes("like")).build());
-        compact(current);
+        compact(currentRevision);
         try (var proxy = new RunningProxy(member.address());
                 var proxied = stream(proxy.channel());
                 var direct = stream(member.channel())) {
             var script = new LinkedHashMap<WatchRequest, Integer>(); // with the number of responses
-            script.put(create(key("like").setStartRevision(current)), 2);
+            script.put(create(key("like").setStartRevision(currentRevision)), 2);
             script.put(
-                    create(key("like").setStartRevision(current).setPrevKv(true).setWatchId(2)), 2);
+                    create(key("like")
+                            .setStartRevision(currentRevision)
+                            .setPrevKv(true)
+                            .setWatchId(2)),
+                    2);
             script.put(
-                    create(key("like").setStartRevision(current).addFilters(WatchCreateRequest.FilterType.NOPUT)), 2);
+                    create(key("like")
+                            .setStartRevision(currentRevision)
+                            .addFilters(WatchCreateRequest.FilterType.NOPUT)),
+                    2);
             script.put(create(key("like").setWatchId(2)), 1);
             script.put(create(key("z").setRangeEnd(bytes("a"))), 1);
-            script.put(create(key("like").setStartRevision(old)), 2);
+            script.put(create(key("like").setStartRevision(oldRevision)), 2);
             script.put(create(key("")), 1);
-            script.put(PROGRESS, 1);
+            script.put(PROGRESS_REQUEST, 1);
             script.put(cancel(77), 0);
             script.put(cancel(2), 1);
             for (var step : script.entrySet()) {
@@ -223,16 +231,18 @@ class WatchCoalescingTest {
     @Test
     void aCompactedRevisionIsRefusedAlthoughItsEventsAreBuffered() throws Exception {
         try (var proxy = new RunningProxy(member.address());
-                var live = stream(proxy.channel());
-                var late = stream(proxy.channel())) {
-            subscribe(live, key("buffered"));
-            long first = put(member.channel(), "buffered", "1");
-            long second = put(member.channel(), "buffered", "2");
-            assertThat(revisions(live, 2)).containsExactly(first, second);
-            compact(second);
+                var liveStream = stream(proxy.channel());
+                var lateStream = stream(proxy.channel())) {
+            subscribe(liveStream, key("buffered"));
+            long firstRevision = put(member.channel(), "buffered", "1");
+            long secondRevision = put(member.channel(), "buffered", "2");
+            assertThat(readRevisions(liveStream, 2)).containsExactly(firstRevision, secondRevision);
+            compact(secondRevision);
 
-            subscribe(late, key("buffered").setStartRevision(first));
-            assertThat(late.next()).extracting("canceled", "compactRevision").containsExactly(true, second);
+            subscribe(lateStream, key("buffered").setStartRevision(firstRevision));
+            assertThat(lateStream.next())
+                    .extracting("canceled", "compactRevision")
+                    .containsExactly(true, secondRevision);
         }
     }
 
@@ -243,32 +253,32 @@ class WatchCoalescingTest {
                 var fast = stream(proxy.channel())) {
             subscribe(slow, key("slow"));
             subscribe(fast, key("slow"));
-            var written = new ArrayList<Long>();
+            var writtenRevisions = new ArrayList<Long>();
             for (int i = 0; i < 100; i++) {
-                written.add(put(member.channel(), "slow", LARGE));
-                assertThat(revisions(fast, 1)).containsExactly(written.getLast());
+                writtenRevisions.add(put(member.channel(), "slow", LARGE_VALUE));
+                assertThat(readRevisions(fast, 1)).containsExactly(writtenRevisions.getLast());
             }
             assertThat(proxy.metric("cetera_grpc_proxy_watch_buffer_bytes")).isLessThan(200_000);
             assertThat(proxy.metric("etcd_network_client_grpc_sent_bytes_total"))
-                    .isLessThan(110.0 * LARGE.length());
+                    .isLessThan(110.0 * LARGE_VALUE.length());
 
-            assertThat(revisions(slow, written.size())).isEqualTo(written);
-            long last = put(member.channel(), "slow", "v");
-            assertThat(revisions(slow, 1)).containsExactly(last);
+            assertThat(readRevisions(slow, writtenRevisions.size())).isEqualTo(writtenRevisions);
+            long lastRevision = put(member.channel(), "slow", "v");
+            assertThat(readRevisions(slow, 1)).containsExactly(lastRevision);
         }
     }
 
     @Test
-    void aClientThatFallsBehindACompactionIsToldSoAfterAGaplessPrefix() throws Exception {
+    void slowClientGetsGaplessEventsThenCompactedError() throws Exception {
         try (var proxy = proxy(member.address(), 100_000, 64 << 20);
                 var slow = stream(proxy.channel())) {
             long expected = subscribe(slow, key("behind")).getHeader().getRevision() + 1;
-            long last = 0;
+            long lastRevision = 0;
             for (int i = 0; i < 30; i++) {
-                last = put(member.channel(), "behind", LARGE);
+                lastRevision = put(member.channel(), "behind", LARGE_VALUE);
             }
-            await("the watcher is detached", DEADLINE, () -> proxy.metric(UPSTREAM_WATCHES) == 0);
-            compact(last);
+            await("the watcher is detached", TIMEOUT, () -> proxy.metric(UPSTREAM_WATCHES) == 0);
+            compact(lastRevision);
 
             var response = slow.next();
             for (; !response.getCanceled(); response = slow.next()) {
@@ -276,7 +286,7 @@ class WatchCoalescingTest {
                     assertThat(event.getKv().getModRevision()).isEqualTo(expected++);
                 }
             }
-            assertThat(response.getCompactRevision()).isEqualTo(last);
+            assertThat(response.getCompactRevision()).isEqualTo(lastRevision);
         }
     }
 
@@ -284,15 +294,15 @@ class WatchCoalescingTest {
     void stalledStreamsAreResetWhenUnsentResponsesFillTheirBudget() throws Exception {
         try (var proxy = proxy(member.address(), 200_000, 100_000);
                 var stalled = stream(proxy.channel());
-                var reading = stream(proxy.channel())) {
+                var readingStream = stream(proxy.channel())) {
             subscribe(stalled, key("stalled"));
-            subscribe(reading, key("stalled"));
-            reading.readFreely();
-            var written = new ArrayList<Long>();
+            subscribe(readingStream, key("stalled"));
+            readingStream.requestUnbounded();
+            var writtenRevisions = new ArrayList<Long>();
             for (int i = 0; i < 10; i++) {
-                written.add(put(member.channel(), "stalled", LARGE));
+                writtenRevisions.add(put(member.channel(), "stalled", LARGE_VALUE));
             }
-            assertThat(revisions(reading, written.size())).isEqualTo(written);
+            assertThat(readRevisions(readingStream, writtenRevisions.size())).isEqualTo(writtenRevisions);
             assertThat(stalled.awaitEnd().getCode()).isIn(Status.Code.UNAVAILABLE, Status.Code.INTERNAL);
         }
     }
@@ -310,15 +320,15 @@ class WatchCoalescingTest {
     @Test
     void aLargeRevisionIsFragmentedOnlyForWatchersThatAskForIt() throws Exception {
         try (var proxy = proxy(member.address(), 1 << 20, 64 << 20);
-                var whole = stream(proxy.channel());
-                var pieces = stream(proxy.channel())) {
-            subscribe(whole, key("f/").setRangeEnd(bytes("f0")));
-            subscribe(pieces, key("f/").setRangeEnd(bytes("f0")).setFragment(true));
-            var _ = putAll(List.of("f/1", "f/2", "f/3", "f/4", "f/5"), LARGE);
+                var unfragmentedStream = stream(proxy.channel());
+                var fragmentedStream = stream(proxy.channel())) {
+            subscribe(unfragmentedStream, key("f/").setRangeEnd(bytes("f0")));
+            subscribe(fragmentedStream, key("f/").setRangeEnd(bytes("f0")).setFragment(true));
+            var _ = putAll(List.of("f/1", "f/2", "f/3", "f/4", "f/5"), LARGE_VALUE);
 
-            var expected = whole.next();
+            var expected = unfragmentedStream.next();
             assertThat(expected.getFragment()).isFalse();
-            var fragments = List.of(pieces.next(), pieces.next(), pieces.next());
+            var fragments = List.of(fragmentedStream.next(), fragmentedStream.next(), fragmentedStream.next());
             assertThat(fragments).extracting(WatchResponse::getFragment).containsExactly(true, true, false);
             assertThat(fragments)
                     .flatMap(WatchResponse::getEventsList)
@@ -341,16 +351,16 @@ class WatchCoalescingTest {
     void periodicProgressReachesOnlyStartedWatchersThatAskedForIt() throws Exception {
         try (var proxy = new RunningProxy(member.address());
                 var stream = stream(proxy.channel())) {
-            long now = subscribe(stream, key("idle")).getHeader().getRevision();
-            subscribe(stream, key("idle").setStartRevision(now + 1000).setProgressNotify(true));
+            long startRevision = subscribe(stream, key("idle")).getHeader().getRevision();
+            subscribe(stream, key("idle").setStartRevision(startRevision + 1000).setProgressNotify(true));
             long id = subscribe(stream, key("idle").setProgressNotify(true)).getWatchId();
-            long later = put(member.channel(), "unrelated", "v");
+            long laterRevision = put(member.channel(), "unrelated", "v");
 
-            for (int current = 0; current < 2; ) {
+            for (int upToDateCount = 0; upToDateCount < 2; ) {
                 var progress = stream.next();
                 assertThat(progress.getWatchId()).isEqualTo(id);
-                assertThat(progress.getHeader().getRevision()).isIn(now, later);
-                current += progress.getHeader().getRevision() == later ? 1 : 0;
+                assertThat(progress.getHeader().getRevision()).isIn(startRevision, laterRevision);
+                upToDateCount += progress.getHeader().getRevision() == laterRevision ? 1 : 0;
             }
         }
     }
@@ -359,10 +369,10 @@ class WatchCoalescingTest {
     private static final class CheckedStream {
         private final TestStream<WatchRequest, WatchResponse> stream;
         private final NavigableMap<Long, List<String>> writes;
-        private final Map<Long, WatchCreateRequest> requested = new HashMap<>();
+        private final Map<Long, WatchCreateRequest> createRequests = new HashMap<>();
 
         /// For each created watch, the revision up to which it has everything.
-        private final Map<Long, Long> complete = new HashMap<>();
+        private final Map<Long, Long> completeRevisions = new HashMap<>();
 
         CheckedStream(Channel channel, NavigableMap<Long, List<String>> writes) {
             this.stream = stream(channel);
@@ -370,18 +380,18 @@ class WatchCoalescingTest {
         }
 
         void watch(WatchCreateRequest.Builder request) {
-            long id = requested.size() + 1L;
-            requested.put(id, request.setWatchId(id).build());
+            long id = createRequests.size() + 1L;
+            createRequests.put(id, request.setWatchId(id).build());
             stream.send(create(request));
         }
 
         /// Reads until every watch has confirmed `revision`. Each round reads at least one response.
         void catchUp(long revision) throws InterruptedException {
-            while (complete.size() < requested.size()) {
+            while (completeRevisions.size() < createRequests.size()) {
                 check(stream.next());
             }
-            while (complete.values().stream().anyMatch(reached -> reached < revision)) {
-                stream.send(PROGRESS);
+            while (completeRevisions.values().stream().anyMatch(completeRevision -> completeRevision < revision)) {
+                stream.send(PROGRESS_REQUEST);
                 WatchResponse response;
                 do {
                     response = stream.next();
@@ -395,33 +405,33 @@ class WatchCoalescingTest {
             long revision = response.getHeader().getRevision();
             assertThat(response.getCanceled()).isFalse();
             if (response.getCreated()) {
-                long start = Objects.requireNonNull(requested.get(id)).getStartRevision();
-                complete.put(id, start == 0 ? revision : start - 1);
+                long start = Objects.requireNonNull(createRequests.get(id)).getStartRevision();
+                completeRevisions.put(id, start == 0 ? revision : start - 1);
             } else if (response.getEventsCount() > 0) {
                 advance(id, response.getEventsList().getLast().getKv().getModRevision(), response.getEventsList());
             } else {
-                (id < 0 ? List.copyOf(complete.keySet()) : List.of(id))
-                        .forEach(each -> advance(each, revision, List.of()));
+                (id < 0 ? List.copyOf(completeRevisions.keySet()) : List.of(id))
+                        .forEach(watchId -> advance(watchId, revision, List.of()));
             }
         }
 
         private void advance(long id, long revision, List<Event> events) {
-            var watch = Objects.requireNonNull(requested.get(id));
+            var watch = Objects.requireNonNull(createRequests.get(id));
             assertThat(revision)
                     .as("revision of watch %d", id)
-                    .isGreaterThanOrEqualTo(Objects.requireNonNull(complete.get(id)));
+                    .isGreaterThanOrEqualTo(Objects.requireNonNull(completeRevisions.get(id)));
             var expected = new ArrayList<String>();
-            writes.subMap(Objects.requireNonNull(complete.get(id)), false, revision, true)
-                    .forEach((at, keys) -> keys.stream()
+            writes.subMap(Objects.requireNonNull(completeRevisions.get(id)), false, revision, true)
+                    .forEach((writeRevision, keys) -> keys.stream()
                             .filter(key ->
                                     !watch.getRangeEnd().isEmpty() || bytes(key).equals(watch.getKey()))
-                            .forEach(key -> expected.add(key + "@" + at)));
+                            .forEach(key -> expected.add(key + "@" + writeRevision)));
             assertThat(events)
                     .extracting(event -> event.getKv().getKey().toStringUtf8() + "@"
                             + event.getKv().getModRevision())
                     .as("events of watch %d up to revision %d", id, revision)
                     .isEqualTo(expected);
-            complete.put(id, revision);
+            completeRevisions.put(id, revision);
         }
     }
 
@@ -432,8 +442,8 @@ class WatchCoalescingTest {
 
     private static void checkRandomHistory(Random random) throws Exception {
         var writes = new TreeMap<Long, List<String>>();
-        long first = put(member.channel(), "unrelated", "v");
-        long last = first;
+        long firstRevision = put(member.channel(), "unrelated", "v");
+        long lastRevision = firstRevision;
         try (var link = new Link(member.address());
                 var proxy = proxy(link.address(), 100_000, 64 << 20)) {
             var streams = new ArrayList<CheckedStream>();
@@ -445,29 +455,30 @@ class WatchCoalescingTest {
                 int action = random.nextInt(20);
                 if (step % 100 == 0) {
                     link.cut();
-                    last = putAll(List.of("r/0"), "during the outage");
-                    writes.put(last, List.of("r/0"));
+                    lastRevision = putAll(List.of("r/0"), "during the outage");
+                    writes.put(lastRevision, List.of("r/0"));
                     link.restore();
                 } else if (action < 2) {
                     var watch =
                             random.nextBoolean() ? key("r/").setRangeEnd(bytes("r0")) : key("r/" + random.nextInt(2));
                     stream.watch(watch.setProgressNotify(random.nextBoolean())
-                            .setStartRevision(random.nextBoolean() ? 0 : random.nextLong(first, last + 2)));
+                            .setStartRevision(
+                                    random.nextBoolean() ? 0 : random.nextLong(firstRevision, lastRevision + 2)));
                 } else if (action < 4) {
-                    stream.catchUp(last);
+                    stream.catchUp(lastRevision);
                 } else if (action < 6) {
-                    stream.stream.send(PROGRESS);
+                    stream.stream.send(PROGRESS_REQUEST);
                 } else if (action < 8) {
-                    last = put(member.channel(), "unrelated", "v");
+                    lastRevision = put(member.channel(), "unrelated", "v");
                 } else {
                     var keys = List.of("r/0", "r/1", "r/2").subList(random.nextInt(3), 3);
-                    last = putAll(keys, LARGE.substring(0, random.nextInt(10_000)));
-                    writes.put(last, keys);
+                    lastRevision = putAll(keys, LARGE_VALUE.substring(0, random.nextInt(10_000)));
+                    writes.put(lastRevision, keys);
                 }
             }
             for (var stream : streams) {
-                stream.catchUp(last);
-                assertThat(stream.complete).isNotEmpty();
+                stream.catchUp(lastRevision);
+                assertThat(stream.completeRevisions).isNotEmpty();
             }
         }
     }

@@ -17,39 +17,39 @@ class EndpointSelectorTest {
     private static final PeerUrl B = new PeerUrl("http", "b.test", 1);
     private static final PeerUrl C = new PeerUrl("http", "c.test", 1);
 
-    private long nanos;
+    private long clockNanos;
 
     private EndpointSelector selector(Endpoint... endpoints) {
-        return new EndpointSelector(List.of(endpoints), Duration.ofNanos(100), () -> nanos, new Random(1));
+        return new EndpointSelector(List.of(endpoints), Duration.ofNanos(100), () -> clockNanos, new Random(1));
     }
 
-    private static List<PeerUrl> draw(EndpointSelector selector, int count) {
+    private static List<PeerUrl> select(EndpointSelector selector, int count) {
         return Stream.generate(() -> Objects.requireNonNull(selector.next(List.of())))
                 .limit(count)
                 .toList();
     }
 
     @Test
-    void takesTurnsAndAvoidsAFailedEndpointForTheRetryDelay() {
+    void roundRobinSkipsFailedEndpointUntilRetryDelayPasses() {
         var selector = selector(new Endpoint(A, 0, 0), new Endpoint(B, 0, 0));
-        assertThat(draw(selector, 4)).containsExactly(A, B, A, B);
+        assertThat(select(selector, 4)).containsExactly(A, B, A, B);
         selector.deactivate(A);
-        nanos = 99;
-        assertThat(draw(selector, 2)).containsOnly(B);
+        clockNanos = 99;
+        assertThat(select(selector, 2)).containsOnly(B);
         assertThat(selector.next(List.of(B))).as("the last resort").isEqualTo(A);
         assertThat(selector.next(List.of(A, B))).isNull();
-        nanos = 100;
-        assertThat(draw(selector, 2)).containsExactlyInAnyOrder(A, B);
+        clockNanos = 100;
+        assertThat(select(selector, 2)).containsExactlyInAnyOrder(A, B);
     }
 
     @Test
     void prefersTheLowestPriorityAndSharesItByWeight() {
         var selector = selector(new Endpoint(C, 2, 1000), new Endpoint(A, 1, 30), new Endpoint(B, 1, 10));
-        var drawn = draw(selector, 1000);
-        assertThat(drawn).containsOnly(A, B);
-        assertThat(Collections.frequency(drawn, A)).isBetween(700, 800);
+        var selected = select(selector, 1000);
+        assertThat(selected).containsOnly(A, B);
+        assertThat(Collections.frequency(selected, A)).isBetween(700, 800);
         selector.deactivate(A);
         selector.deactivate(B);
-        assertThat(draw(selector, 2)).containsOnly(C);
+        assertThat(select(selector, 2)).containsOnly(C);
     }
 }

@@ -43,7 +43,7 @@ class TcpProxyTest {
     }
 
     /// Holds a port on which connections are refused.
-    private static Socket refusing() throws IOException {
+    private static Socket reserveClosedPort() throws IOException {
         var socket = new Socket();
         socket.bind(new InetSocketAddress(LOOPBACK, 0));
         return socket;
@@ -56,16 +56,16 @@ class TcpProxyTest {
     }
 
     @Test
-    void everyByteArrivesBeforeTheEndAlthoughTheFirstEndpointIsDown() throws Exception {
+    void skipsDownEndpointAndRelaysAllBytesBeforeClosing() throws Exception {
         var data = new byte[20 << 20];
         new Random(1).nextBytes(data);
-        try (var down = refusing();
+        try (var closedPortSocket = reserveClosedPort();
                 var member = listen();
-                var gateway = gateway(down.getLocalPort(), member.getLocalPort());
+                var gateway = gateway(closedPortSocket.getLocalPort(), member.getLocalPort());
                 var client = connect(gateway);
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             client.getOutputStream().write(7);
-            var served = threads.submit(() -> {
+            var receivedByte = threads.submit(() -> {
                 try (var accepted = member.accept()) {
                     int request = accepted.getInputStream().read();
                     accepted.getOutputStream().write(data);
@@ -73,7 +73,7 @@ class TcpProxyTest {
                 }
             });
             assertThat(client.getInputStream().readAllBytes()).isEqualTo(data);
-            assertThat(served.get()).isEqualTo(7);
+            assertThat(receivedByte.get()).isEqualTo(7);
         }
     }
 
@@ -92,12 +92,12 @@ class TcpProxyTest {
 
     @Test
     void aRestartedSingleMemberIsReachableBeforeTheRetryDelayHasPassed() throws Exception {
-        var down = refusing();
-        int port = down.getLocalPort();
+        var closedPortSocket = reserveClosedPort();
+        int port = closedPortSocket.getLocalPort();
         try (var gateway = gateway(port)) {
-            try (down;
-                    var refused = connect(gateway)) {
-                assertThat(refused.getInputStream().read()).isEqualTo(-1);
+            try (closedPortSocket;
+                    var refusedClient = connect(gateway)) {
+                assertThat(refusedClient.getInputStream().read()).isEqualTo(-1);
             }
             try (var member = new ServerSocket(port, 10, LOOPBACK);
                     var client = connect(gateway);
@@ -112,20 +112,21 @@ class TcpProxyTest {
     @ParameterizedTest
     @ValueSource(strings = {"GET ", "PRI ", "\026\003\001\001"})
     void aConnectionToAStartingMemberMovesToTheNextEndpoint(String text) throws Exception {
-        var start = text.getBytes(StandardCharsets.US_ASCII);
-        try (var starting = listen();
+        var requestPrefix = text.getBytes(StandardCharsets.US_ASCII);
+        try (var startingMember = listen();
                 var member = listen();
-                var gateway = gateway(starting.getLocalPort(), member.getLocalPort());
+                var gateway = gateway(startingMember.getLocalPort(), member.getLocalPort());
                 var client = connect(gateway)) {
-            client.getOutputStream().write(start);
-            try (var accepted = starting.accept()) {
-                assertThat(accepted.getInputStream().readNBytes(start.length)).isEqualTo(start);
+            client.getOutputStream().write(requestPrefix);
+            try (var accepted = startingMember.accept()) {
+                assertThat(accepted.getInputStream().readNBytes(requestPrefix.length))
+                        .isEqualTo(requestPrefix);
                 accepted.getOutputStream().write(text.equals("GET ") ? StartupResponse.encode(true) : new byte[0]);
             }
             try (var accepted = member.accept()) {
                 client.getOutputStream().write(2);
-                assertThat(accepted.getInputStream().readNBytes(start.length + 1))
-                        .startsWith(start)
+                assertThat(accepted.getInputStream().readNBytes(requestPrefix.length + 1))
+                        .startsWith(requestPrefix)
                         .endsWith(2);
                 accepted.getOutputStream().write(5);
             }
@@ -135,12 +136,12 @@ class TcpProxyTest {
 
     @Test
     void aRequestThatMayHaveTakenEffectIsNotSentAgain() throws Exception {
-        try (var failing = listen();
-                var other = listen();
-                var gateway = gateway(failing.getLocalPort(), other.getLocalPort());
+        try (var failingMember = listen();
+                var otherMember = listen();
+                var gateway = gateway(failingMember.getLocalPort(), otherMember.getLocalPort());
                 var client = connect(gateway)) {
             client.getOutputStream().write('P');
-            try (var accepted = failing.accept()) {
+            try (var accepted = failingMember.accept()) {
                 assertThat(accepted.getInputStream().read()).isEqualTo('P');
             }
             assertThat(client.getInputStream().read()).isEqualTo(-1);

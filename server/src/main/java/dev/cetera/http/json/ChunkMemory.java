@@ -17,20 +17,20 @@ final class ChunkMemory {
     private final MemoryBudget.Account account;
     private final Reservation reservation;
     private final ScheduledExecutorService loop;
-    private final Runnable refuse;
+    private final Runnable onRejected;
 
     /// The heap of the latest chunk; 0 if it is small.
     private long latestBytes;
 
     private boolean admitted;
 
-    /// @param refuse fails the call, on the event loop
-    ChunkMemory(MemoryBudget budget, ScheduledExecutorService loop, Runnable refuse) {
+    /// @param onRejected fails the call, on the event loop
+    ChunkMemory(MemoryBudget budget, ScheduledExecutorService loop, Runnable onRejected) {
         this.budget = budget;
         this.account = budget.open();
-        this.reservation = account.reserve(() -> loop.execute(refuse));
+        this.reservation = account.reserve(() -> loop.execute(onRejected));
         this.loop = loop;
-        this.refuse = refuse;
+        this.onRejected = onRejected;
     }
 
     /// Runs `produce` once there is memory for the next chunk.
@@ -40,7 +40,7 @@ final class ChunkMemory {
         if (!reservation.pin()) {
             return; // evicted, which fails the call
         }
-        if (admitted || remainingBytes <= ResponseMemoryBudget.FREE_BYTES) {
+        if (admitted || remainingBytes <= ResponseMemoryBudget.UNRESERVED_BYTES) {
             produce.run();
             return;
         }
@@ -49,14 +49,14 @@ final class ChunkMemory {
         if (reservation.admit(bytes)) {
             produce.run();
         } else {
-            reservation.await(bytes, loop, granted -> (granted ? produce : refuse).run());
+            reservation.await(bytes, loop, granted -> (granted ? produce : onRejected).run());
         }
     }
 
     /// Accounts for a chunk that has arrived. Returns false if the call must be refused.
-    boolean received(int length) {
+    boolean onChunkReceived(int length) {
         long previousBytes = latestBytes;
-        latestBytes = length > ResponseMemoryBudget.FREE_BYTES ? HeapSize.ofArray(length) : 0;
+        latestBytes = length > ResponseMemoryBudget.UNRESERVED_BYTES ? HeapSize.ofArray(length) : 0;
         if (previousBytes + latestBytes == 0) {
             reservation.shrinkTo(0);
             admitted = false;

@@ -40,9 +40,9 @@ enum Dialect {
     }
 
     /// Returns the body of an error response.
-    String error(Status status) {
-        var error = member("error", text(status));
-        var message = member("message", text(status));
+    String errorBody(Status status) {
+        var error = jsonMember("error", description(status));
+        var message = jsonMember("message", description(status));
         var code = "\"code\":" + status.getCode().value();
         var members = switch (this) {
             case V3_3 -> Stream.of(error, code);
@@ -54,17 +54,17 @@ enum Dialect {
     }
 
     /// Returns the last message of a failed stream.
-    String streamError(Status status) {
+    String streamErrorBody(Status status) {
         if (this == V3_6) {
-            return "{\"error\":" + error(status) + "}\n";
+            return "{\"error\":" + errorBody(status) + "}\n";
         }
-        int http = httpStatus(status.getCode());
+        int httpCode = httpStatus(status.getCode());
         var text = this == V3_3
-                ? "rpc error: code = " + goName(status.getCode()) + " desc = " + text(status)
-                : text(status);
-        return "{\"error\":{\"grpc_code\":" + status.getCode().value() + ",\"http_code\":" + http + ",\"message\":"
+                ? "rpc error: code = " + goName(status.getCode()) + " desc = " + description(status)
+                : description(status);
+        return "{\"error\":{\"grpc_code\":" + status.getCode().value() + ",\"http_code\":" + httpCode + ",\"message\":"
                 + GoJson.quote(text) + ",\"http_status\":"
-                + GoJson.quote(HttpResponseStatus.valueOf(http).reasonPhrase()) + "}}";
+                + GoJson.quote(HttpResponseStatus.valueOf(httpCode).reasonPhrase()) + "}}";
     }
 
     private static int defaultHttpStatus(Status.Code code) {
@@ -81,12 +81,12 @@ enum Dialect {
         };
     }
 
-    private static String text(Status status) {
+    private static String description(Status status) {
         var text = status.getDescription();
         return text == null ? "" : text;
     }
 
-    private static String member(String name, String value) {
+    private static String jsonMember(String name, String value) {
         return value.isEmpty() ? "" : "\"" + name + "\":" + GoJson.quote(value);
     }
 

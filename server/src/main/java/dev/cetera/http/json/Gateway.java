@@ -15,59 +15,59 @@ import java.util.function.Supplier;
 public final class Gateway {
     /// The JSON bytes allowed per protobuf byte. Base64 expands data by a third, and field names and whitespace add
     /// to that.
-    private static final int TEXT_PER_BYTE = 2;
+    private static final int JSON_BYTES_PER_PROTO_BYTE = 2;
 
-    private static final int TEXT_OVERHEAD_BYTES = 64 << 10;
+    private static final int JSON_OVERHEAD_BYTES = 64 << 10;
 
     private final CallContext callContext;
     private final Supplier<Version> release;
 
     /// The dependencies and limits that all gateway calls share. Thread-safe.
     ///
-    /// @param calls the channel to the services; each call is authenticated by its own metadata
-    /// @param maxTextBytes the maximum size of the JSON of one message
-    /// @param patienceMillis the timeout for receiving the body of a single-request call, and for a client that
+    /// @param channel the channel to the services; each call is authenticated by its own metadata
+    /// @param maxJsonBytes the maximum size of the JSON of one message
+    /// @param ioTimeoutMillis the timeout for receiving the body of a single-request call, and for a client that
     ///     reads nothing
     /// @param memory the budgets for requests and open streams
-    /// @param answers the memory budget for responses that are buffered until they are written
+    /// @param responseMemory the memory budget for responses that are buffered until they are written
     record CallContext(
-            InProcessChannel calls,
-            int maxTextBytes,
-            long patienceMillis,
+            InProcessChannel channel,
+            int maxJsonBytes,
+            long ioTimeoutMillis,
             ClientMemory memory,
-            ResponseMemoryBudget answers) {}
+            ResponseMemoryBudget responseMemory) {}
 
     /// Creates a gateway with its own memory budgets.
     ///
-    /// @param calls the channel to the member's services
+    /// @param channel the channel to the member's services
     /// @param maxMessageBytes the maximum size of a gRPC request
-    /// @param patienceMillis the timeout for receiving the body of a single-request call, and for a client that
+    /// @param ioTimeoutMillis the timeout for receiving the body of a single-request call, and for a client that
     ///     reads nothing
-    public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis) {
-        this(calls, maxMessageBytes, patienceMillis, ClientMemory.ofHeap());
+    public Gateway(InProcessChannel channel, int maxMessageBytes, long ioTimeoutMillis) {
+        this(channel, maxMessageBytes, ioTimeoutMillis, ClientMemory.ofHeap());
     }
 
     /// Creates a gateway that shares its request and stream budgets with gRPC.
-    public Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ClientMemory memory) {
-        this(calls, maxMessageBytes, patienceMillis, memory, responseBudget());
+    public Gateway(InProcessChannel channel, int maxMessageBytes, long ioTimeoutMillis, ClientMemory memory) {
+        this(channel, maxMessageBytes, ioTimeoutMillis, memory, responseBudget());
     }
 
     /// Creates a gateway with the given response budget.
     ///
-    /// @param answers the memory budget for responses that are buffered until they are written
-    Gateway(InProcessChannel calls, int maxMessageBytes, long patienceMillis, ResponseMemoryBudget answers) {
-        this(calls, maxMessageBytes, patienceMillis, ClientMemory.ofHeap(), answers);
+    /// @param responseMemory the memory budget for responses that are buffered until they are written
+    Gateway(InProcessChannel channel, int maxMessageBytes, long ioTimeoutMillis, ResponseMemoryBudget responseMemory) {
+        this(channel, maxMessageBytes, ioTimeoutMillis, ClientMemory.ofHeap(), responseMemory);
     }
 
     private Gateway(
-            InProcessChannel calls,
+            InProcessChannel channel,
             int maxMessageBytes,
-            long patienceMillis,
+            long ioTimeoutMillis,
             ClientMemory memory,
-            ResponseMemoryBudget answers) {
-        int maxText =
-                (int) Math.min(Integer.MAX_VALUE - 8L, (long) TEXT_PER_BYTE * maxMessageBytes + TEXT_OVERHEAD_BYTES);
-        callContext = new CallContext(calls, maxText, patienceMillis, memory, answers);
+            ResponseMemoryBudget responseMemory) {
+        int maxJsonBytes = (int) Math.min(
+                Integer.MAX_VALUE - 8L, (long) JSON_BYTES_PER_PROTO_BYTE * maxMessageBytes + JSON_OVERHEAD_BYTES);
+        callContext = new CallContext(channel, maxJsonBytes, ioTimeoutMillis, memory, responseMemory);
         release = () -> Releases.DEFAULT;
     }
 
@@ -78,18 +78,18 @@ public final class Gateway {
 
     private static ResponseMemoryBudget responseBudget() {
         var share = HeapPlan.CURRENT.newShare(Budget.GATEWAY_RESPONSES);
-        return new ResponseMemoryBudget(share, ResponseMemoryBudget.FREE_BYTES);
+        return new ResponseMemoryBudget(share, ResponseMemoryBudget.UNRESERVED_BYTES);
     }
 
     /// Makes the budget for buffered responses borrow from a pool.
-    public void join(HeapPool pool) {
-        callContext.answers().join(pool);
+    public void attach(HeapPool pool) {
+        callContext.responseMemory().attach(pool);
     }
 
     /// Returns a copy of this gateway that parses requests and formats errors like the presented release instead of
     /// 3.3.
-    public Gateway presenting(Supplier<Version> presented) {
-        return new Gateway(callContext, presented);
+    public Gateway withRelease(Supplier<Version> presentedRelease) {
+        return new Gateway(callContext, presentedRelease);
     }
 
     /// Returns a handler for one connection, to install between the HTTP codec and the router. It expects one

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// @param <Q> the request type
 final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         implements InProcessChannel.PartListener {
-    private static final Status DEADLINE = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+    private static final Status DEADLINE_EXCEEDED =
+            Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
     private final ChannelHandlerContext ctx;
     private final Gateway.CallContext callContext;
@@ -64,13 +65,13 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         this.ctx = ctx;
         this.callContext = callContext;
         this.route = route;
-        this.splitter = new JsonSplitter(callContext.maxTextBytes());
+        this.splitter = new JsonSplitter(callContext.maxJsonBytes());
         this.memory = new GatewayMemory(
-                callContext.memory(), route, () -> ctx.executor().execute(this::refuseForMemory));
-        this.parts = new MessageParts(callContext.answers());
+                callContext.memory(), route, () -> ctx.executor().execute(this::rejectForMemory));
+        this.parts = new MessageParts(callContext.responseMemory());
         this.reader = new RequestReader(route.dialect());
         this.jsonResponse = new JsonResponse(
-                ctx, route, responseSink, this::requestNext, this::finish, callContext.patienceMillis());
+                ctx, route, responseSink, this::requestNext, this::finish, callContext.ioTimeoutMillis());
     }
 
     /// Admits the call and starts its timers.
@@ -78,21 +79,21 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     /// @param contentLength the declared length of the body; 0 if unknown
     /// @param resume runs when the call no longer [waits][#isWaiting]; null if the caller cannot hold back the body
     void begin(HttpHeaders headers, long contentLength, @Nullable Runnable resume) {
-        if (!memory.open(headers, contentLength, ctx.executor(), resume == null ? null : waited(resume))) {
-            refuseForMemory();
+        if (!memory.open(headers, contentLength, ctx.executor(), resume == null ? null : waitListener(resume))) {
+            rejectForMemory();
             return;
         }
         try {
             var timeout = CallHeaders.timeoutNanos(headers);
             if (timeout != null && timeout < 0) {
-                refuse(DEADLINE);
+                reject(DEADLINE_EXCEEDED);
                 return;
             }
             if (timeout != null) {
-                deadline = ctx.executor().schedule(() -> refuse(DEADLINE), timeout, TimeUnit.NANOSECONDS);
+                deadline = ctx.executor().schedule(() -> reject(DEADLINE_EXCEEDED), timeout, TimeUnit.NANOSECONDS);
             }
-        } catch (MalformedRequestException malformed) {
-            refuse(Status.INVALID_ARGUMENT.withDescription(malformed.getMessage()));
+        } catch (MalformedRequestException e) {
+            reject(Status.INVALID_ARGUMENT.withDescription(e.getMessage()));
             return;
         }
         metadata = CallHeaders.metadata(headers);
@@ -102,15 +103,15 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
                             () -> {
                                 var _ = ctx.close();
                             },
-                            callContext.patienceMillis(),
+                            callContext.ioTimeoutMillis(),
                             TimeUnit.MILLISECONDS);
         }
     }
 
-    private Reservation.WaitListener waited(Runnable resume) {
+    private Reservation.WaitListener waitListener(Runnable resume) {
         return admitted -> {
             if (!admitted && !inputClosed) {
-                refuseForMemory();
+                rejectForMemory();
             }
             resume.run();
         };
@@ -122,13 +123,13 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     }
 
     /// Returns whether the call still accepts request content.
-    boolean wantsMore() {
+    boolean acceptsContent() {
         return !inputClosed;
     }
 
     // Request
 
-    void content(ByteBuf bytes, boolean last) {
+    void onContent(ByteBuf bytes, boolean isLast) {
         memory.received(bytes.readableBytes());
         for (var value = splitter.next(bytes); value != null; value = inputClosed ? null : splitter.next(bytes)) {
             handleValue(value);
@@ -138,25 +139,25 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
             return;
         }
         if (splitter.exceedsLimit()) {
-            refuse(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max ("
-                    + splitter.length() + " vs. " + callContext.maxTextBytes() + ")"));
-        } else if (!memory.hold(splitter.capacity() + queuedBytes)) {
-            refuseForMemory();
-        } else if (last) {
-            end();
+            reject(Status.RESOURCE_EXHAUSTED.withDescription("grpc: received message larger than max ("
+                    + splitter.length() + " vs. " + callContext.maxJsonBytes() + ")"));
+        } else if (!memory.reserveBuffered(splitter.capacity() + queuedBytes)) {
+            rejectForMemory();
+        } else if (isLast) {
+            onRequestEnd();
         }
     }
 
-    private void refuseForMemory() {
+    private void rejectForMemory() {
         if (!finished) {
-            refuse(Refusal.TOO_MANY_REQUESTS.status());
+            reject(Refusal.TOO_MANY_REQUESTS.status());
         }
     }
 
-    private void end() {
-        var rest = splitter.rest();
-        if (rest != null) {
-            handleValue(rest);
+    private void onRequestEnd() {
+        var remainder = splitter.remainder();
+        if (remainder != null) {
+            handleValue(remainder);
         }
         if (inputClosed) {
             return;
@@ -165,22 +166,22 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
             inputClosed = true;
             ensureStarted().halfClose();
         } else if (route.dialect() == Dialect.V3_3) {
-            refuse(Status.INVALID_ARGUMENT.withDescription("EOF"));
+            reject(Status.INVALID_ARGUMENT.withDescription("EOF"));
         } else {
             send(route.request());
         }
     }
 
     private void handleValue(byte[] text) {
-        if (!memory.hold(text.length + queuedBytes + ClientMemory.MESSAGE_BYTES * countObjects(text))) {
-            refuseForMemory();
+        if (!memory.reserveBuffered(text.length + queuedBytes + ClientMemory.MESSAGE_BYTES * countObjects(text))) {
+            rejectForMemory();
             return;
         }
         Q message;
         try {
             message = reader.read(text, route.request());
-        } catch (MalformedRequestException malformed) {
-            handleMalformed(malformed);
+        } catch (MalformedRequestException e) {
+            handleMalformed(e);
             return;
         }
         send(message);
@@ -192,8 +193,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     /// Returns an upper bound for the number of messages that parsing creates.
     private static long countObjects(byte[] json) {
         long count = 0;
-        for (byte each : json) {
-            count += each == '{' ? 1 : 0;
+        for (byte b : json) {
+            count += b == '{' ? 1 : 0;
         }
         return count;
     }
@@ -206,22 +207,22 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
             call.halfClose();
         } else {
             var code = route.isClientStreaming() ? Status.UNKNOWN : Status.INVALID_ARGUMENT;
-            refuse(code.withDescription(cause.getMessage()));
+            reject(code.withDescription(cause.getMessage()));
         }
     }
 
     private void send(Q message) {
         if (!route.isClientStreaming() && !memory.complete(message.getSerializedSize())) {
-            refuseForMemory();
+            rejectForMemory();
             return;
         }
-        var target = ensureStarted();
-        target.sendMessage(message);
+        var clientCall = ensureStarted();
+        clientCall.sendMessage(message);
         if (!route.isClientStreaming()) {
             inputClosed = true;
             cancelTimer(bodyDeadline);
-            target.halfClose();
-        } else if (!target.isReady()) {
+            clientCall.halfClose();
+        } else if (!clientCall.isReady()) {
             paused = true;
             ctx.channel().config().setAutoRead(false);
         }
@@ -234,7 +235,10 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
             var attributes = Attributes.newBuilder()
                     .set(ClientConnection.KEY, connection)
                     .build();
-            clientCall = callContext.calls().as(new Metadata(), attributes).newCall(route.method(), memory.options());
+            clientCall = callContext
+                    .channel()
+                    .onBehalfOf(new Metadata(), attributes)
+                    .newCall(route.method(), memory.options());
             call = clientCall;
             clientCall.start(this, metadata);
             clientCall.request(1);
@@ -243,14 +247,14 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     }
 
     /// Fails the request, and cancels the gRPC call if it has started.
-    private void refuse(Status cause) {
+    private void reject(Status cause) {
         inputClosed = true;
         splitter.discard();
         memory.close();
         if (call == null) {
-            jsonResponse.refuse(cause);
+            jsonResponse.reject(cause);
         } else {
-            jsonResponse.endWith(cause);
+            jsonResponse.overrideStatus(cause);
             call.cancel(cause.getDescription(), null);
         }
     }
@@ -258,8 +262,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     // Connection events
 
     /// Resumes writing the response, if any of it is pending.
-    void pump() {
-        jsonResponse.pump();
+    void resumeWriting() {
+        jsonResponse.writePending();
     }
 
     /// Cancels the call after the client has disconnected.
@@ -288,13 +292,13 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
     }
 
     private void releaseResponseMemory() {
-        callContext.answers().giveBack(reservedBytes + previousReservedBytes);
+        callContext.responseMemory().release(reservedBytes + previousReservedBytes);
         reservedBytes = 0;
         previousReservedBytes = 0;
     }
 
     private void requestNext() {
-        callContext.answers().giveBack(previousReservedBytes); // that chunk has been written
+        callContext.responseMemory().release(previousReservedBytes); // that chunk has been written
         previousReservedBytes = 0;
         if (route.isServerStreaming()) {
             releaseResponseMemory(); // the last message is written, and the next may not come for a long time
@@ -314,7 +318,8 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
         if (paused) {
             paused = false;
             queuedBytes = 0;
-            boolean _ = memory.hold(splitter.capacity()); // cannot fail, because the reservation only shrinks
+            boolean _ =
+                    memory.reserveBuffered(splitter.capacity()); // cannot fail, because the reservation only shrinks
             ctx.channel().config().setAutoRead(true);
         }
     }
@@ -328,7 +333,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
 
     @Override
     public void onHeaders(Metadata headers) {
-        ctx.executor().execute(jsonResponse::answered);
+        ctx.executor().execute(jsonResponse::onHeaders);
     }
 
     @Override
@@ -349,7 +354,7 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
                 return;
             }
             if (chunks == null) {
-                chunks = new ChunkMemory(callContext.memory().chunks(), ctx.executor(), this::refuseResponse);
+                chunks = new ChunkMemory(callContext.memory().chunks(), ctx.executor(), this::rejectResponse);
             }
             chunks.beforeChunk(remainingBytes, produce);
         });
@@ -357,43 +362,43 @@ final class GatewayCall<Q extends Message> extends ClientCall.Listener<byte[]>
 
     private void receive(byte[] message, boolean isLast) {
         // Reserve before the handoff, or the event loop's queue could hold an unbounded number of messages.
-        long bytes = !chunked && message.length > ResponseMemoryBudget.FREE_BYTES ? message.length : 0;
-        var budget = callContext.answers();
-        if (budget.tryTake(bytes)) {
+        long bytes = !chunked && message.length > ResponseMemoryBudget.UNRESERVED_BYTES ? message.length : 0;
+        var budget = callContext.responseMemory();
+        if (budget.tryReserve(bytes)) {
             ctx.executor().execute(() -> deliver(message, bytes, isLast));
         } else {
-            callContext.memory().unsentRefusals().refused(budget.taken(), budget.limitBytes());
-            ctx.executor().execute(this::refuseResponse);
+            callContext.memory().unsentRefusals().recordRefusal(budget.reservedBytes(), budget.limitBytes());
+            ctx.executor().execute(this::rejectResponse);
         }
     }
 
     private void deliver(byte[] message, long bytes, boolean isLast) {
         if (finished) {
-            callContext.answers().giveBack(bytes);
+            callContext.responseMemory().release(bytes);
             return;
         }
-        if (chunks != null && !chunks.received(message.length)) {
-            refuseResponse();
+        if (chunks != null && !chunks.onChunkReceived(message.length)) {
+            rejectResponse();
             return;
         }
         previousReservedBytes += reservedBytes;
         reservedBytes = bytes;
-        if (!isLast && parts.hold(message)) {
+        if (!isLast && parts.tryBuffer(message)) {
             requestNext();
             return;
         }
-        reservedBytes += parts.heldBytes();
+        reservedBytes += parts.bufferedBytes();
         var joined = parts.take(message, isLast);
         if (isLast) {
-            jsonResponse.message(joined);
+            jsonResponse.onMessage(joined);
         } else {
-            jsonResponse.part(joined);
+            jsonResponse.onPart(joined);
         }
     }
 
-    private void refuseResponse() {
+    private void rejectResponse() {
         if (!finished && call != null) {
-            jsonResponse.endWith(Refusal.ANSWER_TOO_LARGE.status());
+            jsonResponse.overrideStatus(Refusal.ANSWER_TOO_LARGE.status());
             call.cancel("cannot buffer the response", null);
             if (chunks != null) {
                 jsonResponse.discard();

@@ -35,7 +35,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     private boolean forwarding;
 
     /// What had already been read when the current call began to wait for memory; null unless it waits.
-    private @Nullable List<Object> held;
+    private @Nullable List<Object> deferredMessages;
 
     /// The number of body bytes of the current request that have been discarded.
     private long discardedBytes;
@@ -47,8 +47,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-        if (held != null) {
-            held.add(message);
+        if (deferredMessages != null) {
+            deferredMessages.add(message);
             ctx.channel().config().setAutoRead(false);
             return;
         }
@@ -61,7 +61,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         }
         try {
             if (message instanceof HttpContent content) {
-                content(ctx, content);
+                onContent(ctx, content);
             }
         } finally {
             ReferenceCountUtil.release(message);
@@ -70,8 +70,8 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
 
     private boolean begin(ChannelHandlerContext ctx, HttpRequest request) {
         var path = path(request);
-        var moved = Routes.moved(path);
-        if (request.decoderResult().isFailure() || (moved == null && !Routes.covers(path))) {
+        var redirectTarget = Routes.redirectTarget(path);
+        if (request.decoderResult().isFailure() || (redirectTarget == null && !Routes.isGatewayPath(path))) {
             return false;
         }
         gatewayCall = null;
@@ -79,49 +79,49 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         var newSink = new HttpResponseSink(ctx, request);
         responseSink = newSink;
         var dialect = Dialect.of(release.get());
-        var route = dialect == null ? Routes.at(path) : Routes.at(path, dialect);
-        if (moved != null) {
-            redirect(newSink, request, path.startsWith("//") ? request.uri().substring(1) : moved);
+        var route = dialect == null ? Routes.lookup(path) : Routes.lookup(path, dialect);
+        if (redirectTarget != null) {
+            redirect(newSink, request, path.startsWith("//") ? request.uri().substring(1) : redirectTarget);
         } else if (route == null) {
-            noRoute(newSink, dialect, 404, Status.NOT_FOUND, "Not Found");
+            sendRoutingError(newSink, dialect, 404, Status.NOT_FOUND, "Not Found");
         } else if (WebSocketHandler.isUpgradeRequest(request)) {
             upgradeToWebSocket(ctx, request, route, newSink);
         } else if (!request.method().name().equals("POST")) {
-            noRoute(newSink, dialect, 405, Status.UNIMPLEMENTED, "Method Not Allowed");
+            sendRoutingError(newSink, dialect, 405, Status.UNIMPLEMENTED, "Method Not Allowed");
         } else {
             var newCall = new GatewayCall<>(ctx, callContext, route, newSink);
             gatewayCall = newCall;
             newCall.begin(request.headers(), HttpUtil.getContentLength(request, 0L), () -> resume(ctx));
             if (newCall.isWaiting()) {
-                held = new ArrayList<>();
+                deferredMessages = new ArrayList<>();
                 ctx.channel().config().setAutoRead(false);
             }
-            if (newCall.wantsMore() && HttpUtil.is100ContinueExpected(request)) {
-                newSink.goOn();
+            if (newCall.acceptsContent() && HttpUtil.is100ContinueExpected(request)) {
+                newSink.sendContinue();
             }
         }
         return true;
     }
 
     private void resume(ChannelHandlerContext ctx) {
-        var messages = held;
+        var messages = deferredMessages;
         if (messages != null) {
-            held = null;
+            deferredMessages = null;
             messages.forEach(message -> channelRead(ctx, message));
             ctx.channel().config().setAutoRead(true);
         }
     }
 
     /// Before 3.6 a routing error is plain text with an HTTP status; from then on it is a gRPC status in JSON.
-    private static void noRoute(
-            HttpResponseSink sink, @Nullable Dialect dialect, int http, Status status, String text) {
+    private static void sendRoutingError(
+            HttpResponseSink sink, @Nullable Dialect dialect, int httpStatus, Status status, String text) {
         if (dialect == Dialect.V3_6) {
-            sink.all(
+            sink.sendFull(
                     dialect.httpStatus(status.getCode()),
                     Map.of("Content-Type", "application/json"),
-                    dialect.error(status.withDescription(text)));
+                    dialect.errorBody(status.withDescription(text)));
         } else {
-            sink.text(http, text);
+            sink.sendText(httpStatus, text);
         }
     }
 
@@ -130,13 +130,13 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         if (WebSocketHandler.canUpgrade(ctx, request)) {
             ctx.pipeline().replace(this, null, new WebSocketHandler(callContext, route, request));
         } else {
-            responseSink.text(400, "Bad Request");
+            responseSink.sendText(400, "Bad Request");
         }
     }
 
     private static String path(HttpRequest request) {
-        int query = request.uri().indexOf('?');
-        return query < 0 ? request.uri() : request.uri().substring(0, query);
+        int queryStart = request.uri().indexOf('?');
+        return queryStart < 0 ? request.uri() : request.uri().substring(0, queryStart);
     }
 
     private void redirect(HttpResponseSink sink, HttpRequest request, String location) {
@@ -145,23 +145,23 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
         if (!response.contentType().isEmpty()) {
             headers.put("Content-Type", response.contentType());
         }
-        sink.all(response.status(), headers, response.body().toStringUtf8());
+        sink.sendFull(response.status(), headers, response.body().toStringUtf8());
     }
 
     /// Passes body content to the call, or discards it if the call no longer needs it. Discarding is limited in
     /// size here, and in time by the idle timeout.
-    private void content(ChannelHandlerContext ctx, HttpContent content) {
-        boolean last = content instanceof LastHttpContent;
+    private void onContent(ChannelHandlerContext ctx, HttpContent content) {
+        boolean isLast = content instanceof LastHttpContent;
         if (content.decoderResult().isFailure()) {
             var _ = ctx.close(); // malformed HTTP; the rest of the stream cannot be parsed
             return;
         }
-        if (gatewayCall != null && gatewayCall.wantsMore()) {
-            gatewayCall.content(content.content(), last);
+        if (gatewayCall != null && gatewayCall.acceptsContent()) {
+            gatewayCall.onContent(content.content(), isLast);
         } else {
             discard(ctx, content.content().readableBytes());
         }
-        if (last && responseSink != null) {
+        if (isLast && responseSink != null) {
             responseSink.requestEnded();
         }
     }
@@ -186,7 +186,7 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (gatewayCall != null) {
-            gatewayCall.pump();
+            gatewayCall.resumeWriting();
         }
         ctx.fireChannelWritabilityChanged();
     }
@@ -203,9 +203,9 @@ final class GatewayHandler extends ChannelInboundHandlerAdapter {
     }
 
     private void abort() {
-        if (held != null) {
-            held.forEach(ReferenceCountUtil::release);
-            held = null;
+        if (deferredMessages != null) {
+            deferredMessages.forEach(ReferenceCountUtil::release);
+            deferredMessages = null;
         }
         var current = gatewayCall;
         gatewayCall = null;

@@ -21,15 +21,15 @@ final class GatewayMemory {
 
     private final CallKind kind;
     private final MemoryBudget budget;
-    private final MemoryBudget waiting;
-    private final MemoryBudget.Account requests;
-    private final MemoryBudget.Account streams;
+    private final MemoryBudget waitingBudget;
+    private final MemoryBudget.Account requestAccount;
+    private final MemoryBudget.Account streamAccount;
 
     /// Covers the call itself, and its request if it has a single one.
     private final Reservation callReservation;
 
     /// Covers the buffered JSON; the same as `callReservation` unless the call is streaming.
-    private final Reservation messages;
+    private final Reservation messageReservation;
 
     private long baseBytes;
 
@@ -42,11 +42,11 @@ final class GatewayMemory {
     GatewayMemory(ClientMemory memory, Route<?> route, Runnable onEviction) {
         kind = MethodTraits.of(route.method()).kind();
         budget = kind == CallKind.SHORT ? memory.requests() : memory.streams();
-        waiting = memory.waiting();
-        requests = memory.requests().open();
-        streams = memory.streams().open();
-        callReservation = (kind == CallKind.SHORT ? requests : streams).reserve(onEviction);
-        messages = kind == CallKind.STREAMING ? requests.reserve(onEviction) : callReservation;
+        waitingBudget = memory.waiting();
+        requestAccount = memory.requests().open();
+        streamAccount = memory.streams().open();
+        callReservation = (kind == CallKind.SHORT ? requestAccount : streamAccount).reserve(onEviction);
+        messageReservation = kind == CallKind.STREAMING ? requestAccount.reserve(onEviction) : callReservation;
     }
 
     /// Accounts for the call and for a body of the announced length. Returns false if the call must be refused.
@@ -67,26 +67,26 @@ final class GatewayMemory {
             return callReservation.pin() && callReservation.growTo(baseBytes);
         }
         // The buffer grows by doubling.
-        long buffer = 2 * Long.highestOneBit(Math.min(contentLength, Integer.MAX_VALUE));
-        long needed = baseBytes + budget.advance(HeapSize.ofArray(buffer));
+        long bufferBytes = 2 * Long.highestOneBit(Math.min(contentLength, Integer.MAX_VALUE));
+        long neededBytes = baseBytes + budget.upfrontBytes(HeapSize.ofArray(bufferBytes));
         if (kind != CallKind.SHORT || listener == null) {
-            return callReservation.growTo(needed);
+            return callReservation.growTo(neededBytes);
         }
-        if (callReservation.admit(needed)) {
+        if (callReservation.admit(neededBytes)) {
             return true;
         }
-        Reservation held;
-        try (var account = waiting.open()) {
-            held = account.reserve(() -> {});
+        Reservation reservation;
+        try (var account = waitingBudget.open()) {
+            reservation = account.reserve(() -> {});
         }
-        if (!held.pin() || !held.growTo(baseBytes + Math.min(buffer, ClientMemory.WINDOW_BYTES))) {
-            return callReservation.growTo(needed); // it cannot wait, so stalled calls give way at once
+        if (!reservation.pin() || !reservation.growTo(baseBytes + Math.min(bufferBytes, ClientMemory.WINDOW_BYTES))) {
+            return callReservation.growTo(neededBytes); // it cannot wait, so stalled calls give way at once
         }
-        waitingReservation = held;
-        callReservation.await(needed, loop, admitted -> {
+        waitingReservation = reservation;
+        callReservation.await(neededBytes, loop, admitted -> {
             waitingReservation = null;
-            held.release();
-            listener.done(admitted);
+            reservation.release();
+            listener.onWaitEnded(admitted);
         });
         return true;
     }
@@ -97,17 +97,17 @@ final class GatewayMemory {
     }
 
     void received(int bytes) {
-        messages.received(bytes);
+        messageReservation.onBytesReceived(bytes);
     }
 
     /// Accounts for the bytes that are buffered now. Returns false if the call must be refused.
-    boolean hold(long bytes) {
+    boolean reserveBuffered(long bytes) {
         if (kind != CallKind.STREAMING) {
             return callReservation.growTo(baseBytes + HeapSize.ofArray(bytes));
         }
-        long needed = Math.max(0, HeapSize.ofArray(bytes) - FREE_STREAM_BYTES);
-        messages.shrinkTo(needed);
-        return messages.growTo(needed);
+        long neededBytes = Math.max(0, HeapSize.ofArray(bytes) - FREE_STREAM_BYTES);
+        messageReservation.shrinkTo(neededBytes);
+        return messageReservation.growTo(neededBytes);
     }
 
     /// Replaces the JSON of a single request by the parsed message. Returns false if the call was evicted.
@@ -125,8 +125,8 @@ final class GatewayMemory {
     /// Releases all reservations. Idempotent.
     void close() {
         callReservation.close();
-        messages.close();
-        requests.close();
-        streams.close();
+        messageReservation.close();
+        requestAccount.close();
+        streamAccount.close();
     }
 }

@@ -26,12 +26,12 @@ import java.util.TreeMap;
 /// framing headers. Confined to the event loop.
 public final class HttpResponseSink implements ResponseSink {
     /// The header that shows that the service sent response headers for the call.
-    static final String ANSWERED = "Grpc-Metadata-Content-Type";
+    static final String CONTENT_TYPE_METADATA = "Grpc-Metadata-Content-Type";
 
     static final String TRAILER = "Grpc-Trailer-Content-Type";
-    static final String GRPC = "application/grpc";
+    static final String GRPC_CONTENT_TYPE = "application/grpc";
 
-    private static final DateTimeFormatter DATE = DateTimeFormatter.ofPattern(
+    private static final DateTimeFormatter DATE_FORMAT = DateTimeFormatter.ofPattern(
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.US)
             .withZone(ZoneOffset.UTC);
 
@@ -39,7 +39,7 @@ public final class HttpResponseSink implements ResponseSink {
     private final boolean keepAlive;
     private final boolean chunked;
     private final boolean isHead;
-    private boolean begun;
+    private boolean started;
     private boolean ended;
     private boolean requestReceived;
 
@@ -51,23 +51,23 @@ public final class HttpResponseSink implements ResponseSink {
     }
 
     /// Sends `100 Continue` to a client that waits for it before sending the body.
-    public void goOn() {
+    public void sendContinue() {
         var _ = ctx.writeAndFlush(new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, ctx.alloc().buffer(0)));
     }
 
     @Override
-    public boolean isBegun() {
-        return begun;
+    public boolean isStarted() {
+        return started;
     }
 
     @Override
-    public boolean isOver() {
+    public boolean isEnded() {
         return ended;
     }
 
     @Override
-    public void all(int status, Map<String, String> headers, ByteBuf body) {
+    public void sendFull(int status, Map<String, String> headers, ByteBuf body) {
         var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), body);
         setHeaders(response, headers);
         if (status != 204) {
@@ -77,13 +77,13 @@ public final class HttpResponseSink implements ResponseSink {
             body.clear();
         }
         setConnectionHeader(response);
-        begun = true;
+        started = true;
         end(response);
     }
 
     /// Sends a one-line plain text response, with MIME sniffing disabled.
-    void text(int status, String line) {
-        all(
+    void sendText(int status, String line) {
+        sendFull(
                 status,
                 Map.of("Content-Type", "text/plain; charset=utf-8", "X-Content-Type-Options", "nosniff"),
                 line + "\n");
@@ -97,27 +97,27 @@ public final class HttpResponseSink implements ResponseSink {
         if (chunked) {
             response.headers().set("Transfer-Encoding", "chunked");
         }
-        begun = true;
+        started = true;
         var _ = ctx.write(response);
     }
 
     @Override
-    public void piece(ByteBuf bytes) {
+    public void writeChunk(ByteBuf bytes) {
         var _ = ctx.writeAndFlush(new DefaultHttpContent(bytes));
     }
 
     @Override
     public void end(Map<String, String> trailers) {
-        var last = new DefaultLastHttpContent(Unpooled.EMPTY_BUFFER);
-        trailers.forEach(last.trailingHeaders()::set);
-        end(last);
+        var lastContent = new DefaultLastHttpContent(Unpooled.EMPTY_BUFFER);
+        trailers.forEach(lastContent.trailingHeaders()::set);
+        end(lastContent);
     }
 
-    private void end(LastHttpContent last) {
+    private void end(LastHttpContent lastContent) {
         ended = true;
-        var written = ctx.writeAndFlush(last);
+        var writeFuture = ctx.writeAndFlush(lastContent);
         if (!keepAlive && requestReceived) {
-            written.addListener(ChannelFutureListener.CLOSE);
+            writeFuture.addListener(ChannelFutureListener.CLOSE);
         }
     }
 
@@ -132,7 +132,7 @@ public final class HttpResponseSink implements ResponseSink {
 
     private static void setHeaders(HttpResponse response, Map<String, String> headers) {
         new TreeMap<>(headers).forEach(response.headers()::set);
-        response.headers().set("Date", DATE.format(Instant.now()));
+        response.headers().set("Date", DATE_FORMAT.format(Instant.now()));
     }
 
     private void setConnectionHeader(HttpResponse response) {

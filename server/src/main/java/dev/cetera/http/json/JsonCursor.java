@@ -16,16 +16,16 @@ final class JsonCursor {
     }
 
     private final byte[] text;
-    private int at;
+    private int position;
 
-    JsonCursor(byte[] text, int from) {
+    JsonCursor(byte[] text, int start) {
         this.text = text;
-        this.at = from;
+        this.position = start;
     }
 
     private byte peek() {
-        at = JsonSyntax.afterBlanks(text, at, text.length);
-        return text[at];
+        position = JsonSyntax.skipWhitespace(text, position, text.length);
+        return text[position];
     }
 
     /// Returns the kind of the next value.
@@ -43,55 +43,55 @@ final class JsonCursor {
     /// Enters an object or an array.
     void enter() {
         peek();
-        at++;
+        position++;
     }
 
     /// Returns whether another member or element follows. If not, exits the object or array.
-    boolean more() {
+    boolean hasNext() {
         byte c = peek();
-        boolean ends = c == '}' || c == ']';
-        if (ends || c == ',') {
-            at++;
+        boolean isEnd = c == '}' || c == ']';
+        if (isEnd || c == ',') {
+            position++;
         }
-        return !ends;
+        return !isEnd;
     }
 
     /// Reads the name of an object member and advances to its value.
-    String name() {
-        var name = string();
+    String readName() {
+        var name = readString();
         peek();
-        at++;
+        position++;
         return name;
     }
 
-    boolean bool() {
+    boolean readBool() {
         boolean value = peek() == 't';
         skip();
         return value;
     }
 
     /// Reads a number, or the contents of a string without unescaping them.
-    String raw() {
-        int from = peek() == '"' ? at + 1 : at;
-        boolean quoted = from > at;
+    String readRaw() {
+        int start = peek() == '"' ? position + 1 : position;
+        boolean quoted = start > position;
         skip();
-        return JsonSyntax.utf8(text, from, quoted ? at - 1 : at);
+        return JsonSyntax.utf8(text, start, quoted ? position - 1 : position);
     }
 
-    String string() {
+    String readString() {
         peek();
-        int from = ++at;
-        while (text[at] != '"' && text[at] != '\\') {
-            at++;
+        int start = ++position;
+        while (text[position] != '"' && text[position] != '\\') {
+            position++;
         }
-        if (text[at] == '"') {
-            return JsonSyntax.utf8(text, from, at++);
+        if (text[position] == '"') {
+            return JsonSyntax.utf8(text, start, position++);
         }
-        var out = new ByteArrayOutputStream(at - from + 64);
-        out.write(text, from, at - from);
-        for (byte c = text[at++]; c != '"'; c = text[at++]) {
+        var out = new ByteArrayOutputStream(position - start + 64);
+        out.write(text, start, position - start);
+        for (byte c = text[position++]; c != '"'; c = text[position++]) {
             if (c == '\\') {
-                out.writeBytes(escape().getBytes(StandardCharsets.UTF_8));
+                out.writeBytes(readEscape().getBytes(StandardCharsets.UTF_8));
             } else {
                 out.write(c);
             }
@@ -99,31 +99,31 @@ final class JsonCursor {
         return out.toString(StandardCharsets.UTF_8);
     }
 
-    private String escape() {
-        byte c = text[at++];
-        int known = "bfnrt".indexOf(c);
-        if (known >= 0) {
-            return "\b\f\n\r\t".substring(known, known + 1);
+    private String readEscape() {
+        byte c = text[position++];
+        int escapeIndex = "bfnrt".indexOf(c);
+        if (escapeIndex >= 0) {
+            return "\b\f\n\r\t".substring(escapeIndex, escapeIndex + 1);
         }
         if (c != 'u') {
             return String.valueOf((char) c);
         }
-        char unit = unit();
-        if (Character.isHighSurrogate(unit) && text[at] == '\\' && text[at + 1] == 'u') {
-            int back = at;
-            at += 2;
-            char low = unit();
+        char unit = readCodeUnit();
+        if (Character.isHighSurrogate(unit) && text[position] == '\\' && text[position + 1] == 'u') {
+            int savedPosition = position;
+            position += 2;
+            char low = readCodeUnit();
             if (Character.isLowSurrogate(low)) {
                 return String.valueOf(new char[] {unit, low});
             }
-            at = back;
+            position = savedPosition;
         }
         return Character.isSurrogate(unit) ? "\ufffd" : String.valueOf(unit);
     }
 
-    private char unit() {
-        char unit = (char) Integer.parseInt(JsonSyntax.utf8(text, at, at + 4), 16);
-        at += 4;
+    private char readCodeUnit() {
+        char unit = (char) Integer.parseInt(JsonSyntax.utf8(text, position, position + 4), 16);
+        position += 4;
         return unit;
     }
 
@@ -132,7 +132,7 @@ final class JsonCursor {
         int depth = 0;
         do {
             byte c = peek();
-            at++;
+            position++;
             switch (c) {
                 case '{', '[' -> depth++;
                 case '}', ']' -> depth--;
@@ -144,15 +144,15 @@ final class JsonCursor {
     }
 
     private void skipString() {
-        while (text[at] != '"') {
-            at += text[at] == '\\' ? 2 : 1;
+        while (text[position] != '"') {
+            position += text[position] == '\\' ? 2 : 1;
         }
-        at++;
+        position++;
     }
 
     private void skipLiteral() {
-        while (at < text.length && "+-.0123456789abcdefghijklmnopqrstuvwxyzE".indexOf(text[at]) >= 0) {
-            at++;
+        while (position < text.length && "+-.0123456789abcdefghijklmnopqrstuvwxyzE".indexOf(text[position]) >= 0) {
+            position++;
         }
     }
 }

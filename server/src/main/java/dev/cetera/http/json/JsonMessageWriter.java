@@ -26,7 +26,7 @@ final class JsonMessageWriter {
     private record OpenMessage(Fields fields, long end) {}
 
     /// The innermost first.
-    private final ArrayDeque<OpenMessage> open = new ArrayDeque<>();
+    private final ArrayDeque<OpenMessage> openMessages = new ArrayDeque<>();
 
     private CodedInputStream in;
     private int chunkBytes;
@@ -35,17 +35,18 @@ final class JsonMessageWriter {
     private long chunkStart;
 
     private boolean complete;
-    private boolean begun;
+    private boolean started;
     private boolean finished;
 
     /// Creates a writer for one message.
     ///
-    /// @param first the first chunk of the message, encoded as the services do: fields in order, without duplicates
-    ///     or default values
-    JsonMessageWriter(Descriptor type, byte[] first) {
-        open.push(new OpenMessage(new Fields(type), Long.MAX_VALUE));
-        chunkBytes = first.length;
-        in = newInput(first);
+    /// @param firstChunk the first chunk of the message, encoded as the services do: fields in order, without
+    ///     duplicates
+            ///     or default values
+            JsonMessageWriter(Descriptor type, byte[] firstChunk) {
+        openMessages.push(new OpenMessage(new Fields(type), Long.MAX_VALUE));
+        chunkBytes = firstChunk.length;
+        in = newInput(firstChunk);
     }
 
     private static CodedInputStream newInput(byte[] part) {
@@ -54,9 +55,9 @@ final class JsonMessageWriter {
         return in;
     }
 
-    /// Supplies the next chunk. Allowed only while [#isWaiting] is true.
+    /// Supplies the next chunk. Allowed only while [#needsInput] is true.
     void add(byte[] part) {
-        if (!isWaiting()) {
+        if (!needsInput()) {
             throw new IllegalStateException("the previous chunk has not been written yet");
         }
         chunkStart += chunkBytes;
@@ -70,38 +71,38 @@ final class JsonMessageWriter {
     }
 
     /// Returns whether the writer needs another chunk to continue.
-    boolean isWaiting() {
+    boolean needsInput() {
         try {
             return !complete && in.isAtEnd();
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("cannot read from an in-memory buffer", impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read from an in-memory buffer", e);
         }
     }
 
-    boolean isBegun() {
-        return begun;
+    boolean isStarted() {
+        return started;
     }
 
-    boolean isOver() {
+    boolean isFinished() {
         return finished;
     }
 
     /// Writes the next field, or the closing brace if no field is left.
     void writeNext(ByteBuf out) {
-        begun = true;
+        started = true;
         try {
-            var message = open.element();
+            var message = openMessages.element();
             var field = position() == message.end ? null : message.fields.beginField(in, out);
             if (field == null) {
-                open.pop().fields.end(out);
-                finished = open.isEmpty();
+                openMessages.pop().fields.end(out);
+                finished = openMessages.isEmpty();
             } else if (field.getType() == FieldDescriptor.Type.MESSAGE) {
                 beginMessage(field.getMessageType(), in.readRawVarint32(), out);
             } else {
-                value(field, in, out);
+                writeValue(field, in, out);
             }
-        } catch (IOException broken) {
-            throw new UncheckedIOException("cannot parse the service's response", broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot parse the service's response", e);
         }
     }
 
@@ -111,17 +112,17 @@ final class JsonMessageWriter {
 
     private void beginMessage(Descriptor type, int length, ByteBuf out) throws IOException {
         if (length <= Math.min(WHOLE_MESSAGE_BYTES, chunkBytes - in.getTotalBytesRead())) {
-            message(type, length, in, out);
+            writeMessage(type, length, in, out);
         } else {
-            open.push(new OpenMessage(new Fields(type), position() + length));
+            openMessages.push(new OpenMessage(new Fields(type), position() + length));
         }
     }
 
     /// Writes the fields of one JSON object. Confined to one thread.
     private static final class Fields {
         private final Descriptor type;
-        private boolean begun;
-        private @Nullable FieldDescriptor array;
+        private boolean started;
+        private @Nullable FieldDescriptor openArrayField;
 
         Fields(Descriptor type) {
             this.type = type;
@@ -138,46 +139,46 @@ final class JsonMessageWriter {
             if (field == null) {
                 throw new IOException("no such field in " + type.getFullName() + ": " + tag);
             }
-            if (field.equals(array)) {
+            if (field.equals(openArrayField)) {
                 out.writeByte(',');
             } else {
-                name(field, out);
+                writeName(field, out);
             }
             return field;
         }
 
         void end(ByteBuf out) {
-            if (array != null) {
+            if (openArrayField != null) {
                 out.writeByte(']');
             }
-            ByteBufUtil.writeAscii(out, begun ? "}" : "{}");
+            ByteBufUtil.writeAscii(out, started ? "}" : "{}");
         }
 
-        private void name(FieldDescriptor field, ByteBuf out) {
-            if (array != null) {
+        private void writeName(FieldDescriptor field, ByteBuf out) {
+            if (openArrayField != null) {
                 out.writeByte(']');
             }
-            ByteBufUtil.writeAscii(out, begun ? ",\"" : "{\"");
+            ByteBufUtil.writeAscii(out, started ? ",\"" : "{\"");
             ByteBufUtil.writeAscii(out, field.getName());
             ByteBufUtil.writeAscii(out, field.isRepeated() ? "\":[" : "\":");
-            array = field.isRepeated() ? field : null;
-            begun = true;
+            openArrayField = field.isRepeated() ? field : null;
+            started = true;
         }
     }
 
-    private static void message(Descriptor type, int length, CodedInputStream in, ByteBuf out) throws IOException {
+    private static void writeMessage(Descriptor type, int length, CodedInputStream in, ByteBuf out) throws IOException {
         int limit = in.pushLimit(length);
         var fields = new Fields(type);
         for (var field = fields.beginField(in, out); field != null; field = fields.beginField(in, out)) {
-            value(field, in, out);
+            writeValue(field, in, out);
         }
         fields.end(out);
         in.popLimit(limit);
     }
 
-    private static void value(FieldDescriptor field, CodedInputStream in, ByteBuf out) throws IOException {
+    private static void writeValue(FieldDescriptor field, CodedInputStream in, ByteBuf out) throws IOException {
         switch (field.getType()) {
-            case MESSAGE -> message(field.getMessageType(), in.readRawVarint32(), in, out);
+            case MESSAGE -> writeMessage(field.getMessageType(), in.readRawVarint32(), in, out);
             case BYTES -> {
                 out.writeByte('"');
                 out.writeBytes(Base64.getEncoder().encode(in.readByteBuffer()));
@@ -191,8 +192,9 @@ final class JsonMessageWriter {
             case BOOL -> ByteBufUtil.writeAscii(out, Boolean.toString(in.readBool()));
             case ENUM -> {
                 int number = in.readEnum();
-                var known = field.getEnumType().findValueByNumber(number);
-                ByteBufUtil.writeAscii(out, known == null ? Integer.toString(number) : "\"" + known.getName() + "\"");
+                var enumValue = field.getEnumType().findValueByNumber(number);
+                ByteBufUtil.writeAscii(
+                        out, enumValue == null ? Integer.toString(number) : "\"" + enumValue.getName() + "\"");
             }
             default -> throw new IOException("unsupported field in a response: " + field.getFullName());
         }

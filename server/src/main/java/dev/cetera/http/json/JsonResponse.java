@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// part of the heap. Confined to the event loop.
 final class JsonResponse {
     /// The largest response that Go's server buffers in full and sends with a `Content-Length`.
-    private static final int MAX_WITH_LENGTH = 2048;
+    private static final int MAX_UNCHUNKED_BYTES = 2048;
 
     private static final int CHUNK_BYTES = 32 << 10;
 
@@ -38,11 +38,11 @@ final class JsonResponse {
     private final Runnable onFinished;
     private final long writeTimeoutMillis;
 
-    /// Whether [#pump] is running. Its writes may call it reentrantly.
-    private boolean pumping;
+    /// Whether [#writePending] is running. Its writes may call it reentrantly.
+    private boolean isWriting;
 
     /// The message that is being written.
-    private @Nullable JsonMessageWriter writing;
+    private @Nullable JsonMessageWriter writer;
 
     /// The latest chunk of a unary response. It is held back until another chunk follows or the call succeeds.
     private byte @Nullable [] heldChunk;
@@ -52,11 +52,11 @@ final class JsonResponse {
     /// The time allowed for reading the latest chunk, in addition to the write timeout.
     private long chunkMillis;
 
-    private @Nullable Status end;
+    private @Nullable Status finalStatus;
     /// A status set by the gateway, which overrides the service's.
     private @Nullable Status statusOverride;
     /// Whether the service has sent its response headers.
-    private boolean answered;
+    private boolean headersReceived;
 
     /// Creates the response of one call.
     ///
@@ -79,26 +79,26 @@ final class JsonResponse {
     }
 
     /// Sends an error response that does not come from the service.
-    void refuse(Status error) {
-        if (!responseSink.isOver()) {
-            responseSink.all(
+    void reject(Status error) {
+        if (!responseSink.isEnded()) {
+            responseSink.sendFull(
                     route.dialect().httpStatus(error.getCode()),
                     Map.of("Content-Type", "application/json"),
-                    route.dialect().error(error));
+                    route.dialect().errorBody(error));
             onFinished.run();
         }
     }
 
     /// Overrides the status with which the call will end.
-    void endWith(Status error) {
+    void overrideStatus(Status error) {
         statusOverride = error;
     }
 
-    void answered() {
-        answered = true;
+    void onHeaders() {
+        headersReceived = true;
     }
 
-    void message(byte[] message) {
+    void onMessage(byte[] message) {
         if (route.isServerStreaming()) {
             write(message);
             complete();
@@ -109,56 +109,56 @@ final class JsonResponse {
             write(heldChunk);
             heldChunk = message;
         }
-        pump();
+        writePending();
     }
 
-    /// Writes a part of a stream's message. The last part is passed to [#message].
-    void part(byte[] part) {
+    /// Writes a part of a stream's message. The last part is passed to [#onMessage].
+    void onPart(byte[] part) {
         write(part);
-        pump();
+        writePending();
     }
 
     private void write(byte[] part) {
-        if (writing == null) {
-            writing = new JsonMessageWriter(route.answer(), part);
+        if (writer == null) {
+            writer = new JsonMessageWriter(route.responseType(), part);
         } else {
-            writing.add(part);
+            writer.add(part);
         }
     }
 
     private void complete() {
-        if (writing != null) {
-            writing.complete();
+        if (writer != null) {
+            writer.complete();
         }
     }
 
     void close(Status status) {
-        end = statusOverride == null ? status : statusOverride;
-        pump();
+        finalStatus = statusOverride == null ? status : statusOverride;
+        writePending();
     }
 
     /// Writes for as long as the connection is writable. Reentrant calls are ignored: Netty reports writability
     /// changes from within a write, and a nested write would interleave with it. No event is lost, because the loop
     /// checks again after each chunk.
-    void pump() {
-        if (pumping) {
+    void writePending() {
+        if (isWriting) {
             return;
         }
-        pumping = true;
+        isWriting = true;
         try {
             while (prepareWrite()
-                    && !responseSink.isOver()
-                    && (ctx.channel().isWritable() || !responseSink.isBegun())) {
-                write(Objects.requireNonNull(writing));
+                    && !responseSink.isEnded()
+                    && (ctx.channel().isWritable() || !responseSink.isStarted())) {
+                write(Objects.requireNonNull(writer));
             }
-            if (!prepareWrite() && end != null && !responseSink.isOver()) {
-                finish(end);
+            if (!prepareWrite() && finalStatus != null && !responseSink.isEnded()) {
+                finish(finalStatus);
             }
         } finally {
-            pumping = false;
+            isWriting = false;
         }
         cancelTimer(writeTimeout);
-        if (prepareWrite() && !responseSink.isOver()) {
+        if (prepareWrite() && !responseSink.isEnded()) {
             writeTimeout =
                     ctx.executor().schedule(this::disconnect, writeTimeoutMillis + chunkMillis, TimeUnit.MILLISECONDS);
         }
@@ -166,22 +166,22 @@ final class JsonResponse {
 
     /// Returns whether there is data to write. The held-back chunk becomes writable once the call has succeeded.
     private boolean prepareWrite() {
-        if (writing != null && !writing.isWaiting()) {
+        if (writer != null && !writer.needsInput()) {
             return true;
         }
-        var rest = heldChunk;
-        if (rest == null || end == null || !end.isOk()) {
+        var lastChunk = heldChunk;
+        if (lastChunk == null || finalStatus == null || !finalStatus.isOk()) {
             return false;
         }
         heldChunk = null;
-        write(rest);
+        write(lastChunk);
         complete();
         return true;
     }
 
     /// Releases the buffered response after the client has disconnected.
     void drop() {
-        writing = null;
+        writer = null;
         heldChunk = null;
         cancelTimer(writeTimeout);
     }
@@ -189,13 +189,13 @@ final class JsonResponse {
     /// Gives up the chunks of a unary response that have not been written, because their memory is no longer reserved.
     void discard() {
         heldChunk = null;
-        if (responseSink.isBegun()) {
+        if (responseSink.isStarted()) {
             disconnect();
         }
     }
 
     private void disconnect() {
-        if (!responseSink.isOver()) {
+        if (!responseSink.isEnded()) {
             var _ = ctx.close();
         }
     }
@@ -209,30 +209,30 @@ final class JsonResponse {
     /// Writes the next chunk of a message. A streamed message stays current until the connection is writable again,
     /// because it occupies memory until then; only then is the next message requested.
     private void write(JsonMessageWriter message) {
-        if (message.isOver()) {
-            writing = null;
-            if (end == null) {
+        if (message.isFinished()) {
+            writer = null;
+            if (finalStatus == null) {
                 requestNext.run();
             }
             return;
         }
         var out = ctx.alloc().buffer();
         int chunkLimit = route.isServerStreaming() ? STREAM_CHUNK_BYTES : CHUNK_BYTES;
-        if (!message.isBegun() && route.isServerStreaming()) {
+        if (!message.isStarted() && route.isServerStreaming()) {
             ByteBufUtil.writeAscii(out, "{\"result\":");
         }
         try {
-            while (!message.isOver() && !message.isWaiting() && out.readableBytes() < chunkLimit) {
+            while (!message.isFinished() && !message.needsInput() && out.readableBytes() < chunkLimit) {
                 message.writeNext(out);
             }
-        } catch (RuntimeException | Error broken) {
+        } catch (RuntimeException | Error e) {
             out.release();
             var _ = ctx.close(); // a field is half written, so the response cannot continue
-            throw broken;
+            throw e;
         }
-        if (!message.isOver()) {
+        if (!message.isFinished()) {
             send(out);
-            if (message.isWaiting() && end == null) {
+            if (message.needsInput() && finalStatus == null) {
                 requestNext.run();
             }
             return;
@@ -242,67 +242,67 @@ final class JsonResponse {
             send(out);
             return;
         }
-        writing = null;
-        if (!responseSink.isBegun() && out.readableBytes() <= MAX_WITH_LENGTH) {
-            responseSink.all(200, headers(), out);
+        writer = null;
+        if (!responseSink.isStarted() && out.readableBytes() <= MAX_UNCHUNKED_BYTES) {
+            responseSink.sendFull(200, headers(), out);
             onFinished.run();
         } else {
             send(out);
         }
     }
 
-    private void send(ByteBuf piece) {
-        if (!responseSink.isBegun()) {
+    private void send(ByteBuf chunk) {
+        if (!responseSink.isStarted()) {
             responseSink.begin(200, headers());
         }
-        chunkMillis = piece.readableBytes() / MIN_BYTES_PER_MILLI;
-        responseSink.piece(piece);
+        chunkMillis = chunk.readableBytes() / MIN_BYTES_PER_MILLI;
+        responseSink.writeChunk(chunk);
     }
 
     private Map<String, String> headers() {
         var headers = new HashMap<String, String>();
         headers.put("Content-Type", "application/json");
-        if (answered) {
-            headers.put(HttpResponseSink.ANSWERED, HttpResponseSink.GRPC);
+        if (headersReceived) {
+            headers.put(HttpResponseSink.CONTENT_TYPE_METADATA, HttpResponseSink.GRPC_CONTENT_TYPE);
         }
         return headers;
     }
 
     private void finish(Status status) {
         if (status.isOk()) {
-            if (!responseSink.isBegun()) {
+            if (!responseSink.isStarted()) {
                 responseSink.begin(200, headers());
             }
             responseSink.end(Map.of());
-        } else if (route.isServerStreaming() && writing == null) {
+        } else if (route.isServerStreaming() && writer == null) {
             failInStream(status);
-        } else if (responseSink.isBegun()) {
+        } else if (responseSink.isStarted()) {
             disconnect(); // in mid-object, only a disconnect shows that the response is incomplete
         } else if (statusOverride != null) {
-            refuse(status);
+            reject(status);
             return;
         } else {
             var headers = headers();
             headers.put("Trailer", HttpResponseSink.TRAILER);
             responseSink.begin(route.dialect().httpStatus(status.getCode()), headers);
-            text(route.dialect().error(status));
-            responseSink.end(Map.of(HttpResponseSink.TRAILER, HttpResponseSink.GRPC));
+            writeText(route.dialect().errorBody(status));
+            responseSink.end(Map.of(HttpResponseSink.TRAILER, HttpResponseSink.GRPC_CONTENT_TYPE));
         }
         onFinished.run();
     }
 
     private void failInStream(Status status) {
-        int http = route.dialect().httpStatus(status.getCode());
-        if (!responseSink.isBegun()) {
-            responseSink.begin(http, headers());
+        int httpStatus = route.dialect().httpStatus(status.getCode());
+        if (!responseSink.isStarted()) {
+            responseSink.begin(httpStatus, headers());
         }
-        text(route.dialect().streamError(status));
+        writeText(route.dialect().streamErrorBody(status));
         responseSink.end(Map.of());
     }
 
-    private void text(String text) {
+    private void writeText(String text) {
         var out = ctx.alloc().buffer();
         out.writeCharSequence(text, StandardCharsets.UTF_8);
-        responseSink.piece(out);
+        responseSink.writeChunk(out);
     }
 }

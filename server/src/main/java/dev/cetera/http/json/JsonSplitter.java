@@ -15,7 +15,7 @@ final class JsonSplitter {
     private int depth;
     private boolean inString;
     private boolean escaped;
-    private boolean scalar;
+    private boolean inScalar;
 
     /// Creates a splitter.
     ///
@@ -51,16 +51,16 @@ final class JsonSplitter {
     byte @Nullable [] next(ByteBuf in) {
         while (in.isReadable() && !exceedsLimit()) {
             byte c = in.readByte();
-            if (size == 0 && JsonSyntax.isBlank(c)) {
+            if (size == 0 && JsonSyntax.isWhitespace(c)) {
                 leadingWhitespace++;
                 continue;
             }
-            if (scalar && (JsonSyntax.isBlank(c) || c == '{' || c == '[' || c == '"')) {
+            if (inScalar && (JsonSyntax.isWhitespace(c) || c == '{' || c == '[' || c == '"')) {
                 in.readerIndex(in.readerIndex() - 1);
                 return takeValue();
             }
             add(c);
-            if (ends(c)) {
+            if (endsValue(c)) {
                 return takeValue();
             }
         }
@@ -68,7 +68,7 @@ final class JsonSplitter {
     }
 
     /// Returns the partial value at the end of the input, or null if there is none.
-    byte @Nullable [] rest() {
+    byte @Nullable [] remainder() {
         return size == 0 ? null : takeValue();
     }
 
@@ -80,7 +80,7 @@ final class JsonSplitter {
     }
 
     /// Updates the scanner state with a byte, and returns whether that byte ends the value.
-    private boolean ends(byte c) {
+    private boolean endsValue(byte c) {
         if (inString) {
             inString = escaped || c != '"';
             escaped = !escaped && c == '\\';
@@ -92,8 +92,8 @@ final class JsonSplitter {
             case '}', ']' -> depth--;
             default -> {
                 if (size == 1) {
-                    scalar = c == '-' || (c >= '0' && c <= '9') || c == 't' || c == 'f' || c == 'n';
-                    return !scalar;
+                    inScalar = c == '-' || (c >= '0' && c <= '9') || c == 't' || c == 'f' || c == 'n';
+                    return !inScalar;
                 }
                 return false;
             }
@@ -102,14 +102,14 @@ final class JsonSplitter {
     }
 
     private byte[] takeValue() {
-        var taken = Arrays.copyOf(value, size);
+        var result = Arrays.copyOf(value, size);
         value = new byte[0];
         size = 0;
         leadingWhitespace = 0;
         depth = 0;
         inString = false;
         escaped = false;
-        scalar = false;
-        return taken;
+        inScalar = false;
+        return result;
     }
 }

@@ -14,13 +14,13 @@ public final class JsonSyntax {
     private final byte[] text;
     private final int end;
     private final String eofMessage;
-    private final BitSet objects = new BitSet();
+    private final BitSet isObjectAtDepth = new BitSet();
     private int depth;
-    private int at;
+    private int position;
 
-    private JsonSyntax(byte[] text, int from, int end, String eofMessage) {
+    private JsonSyntax(byte[] text, int start, int end, String eofMessage) {
         this.text = text;
-        this.at = from;
+        this.position = start;
         this.end = end;
         this.eofMessage = eofMessage;
     }
@@ -29,14 +29,14 @@ public final class JsonSyntax {
     public static @Nullable String error(byte[] text) {
         try {
             var syntax = new JsonSyntax(text, 0, text.length, "unexpected end of JSON input");
-            syntax.value();
-            int rest = afterBlanks(text, syntax.at, text.length);
-            if (rest < text.length) {
-                throw wrong(text[rest], "after top-level value");
+            syntax.scanValue();
+            int trailingOffset = skipWhitespace(text, syntax.position, text.length);
+            if (trailingOffset < text.length) {
+                throw invalidCharacter(text[trailingOffset], "after top-level value");
             }
             return null;
-        } catch (MalformedRequestException malformed) {
-            return malformed.getMessage();
+        } catch (MalformedRequestException e) {
+            return e.getMessage();
         }
     }
 
@@ -44,26 +44,26 @@ public final class JsonSyntax {
     ///
     /// @param eofMessage the error message for input that ends within the value
     /// @return the offset after the value
-    static int pass(byte[] text, int from, int end, String eofMessage) throws MalformedRequestException {
-        var syntax = new JsonSyntax(text, from, end, eofMessage);
-        syntax.value();
-        return syntax.at;
+    static int validateValue(byte[] text, int start, int end, String eofMessage) throws MalformedRequestException {
+        var syntax = new JsonSyntax(text, start, end, eofMessage);
+        syntax.scanValue();
+        return syntax.position;
     }
 
     /// Returns the offset of the next non-whitespace byte.
-    static int afterBlanks(byte[] text, int from, int end) {
-        int at = from;
-        while (at < end && isBlank(text[at])) {
-            at++;
+    static int skipWhitespace(byte[] text, int start, int end) {
+        int position = start;
+        while (position < end && isWhitespace(text[position])) {
+            position++;
         }
-        return at;
+        return position;
     }
 
-    static boolean isBlank(byte c) {
+    static boolean isWhitespace(byte c) {
         return c == ' ' || c == '\n' || c == '\r' || c == '\t';
     }
 
-    private void value() throws MalformedRequestException {
+    private void scanValue() throws MalformedRequestException {
         do {
             beginValue();
         } while (depth > 0 && advanceToNextValue());
@@ -76,28 +76,28 @@ public final class JsonSyntax {
                 case '{' -> {
                     push(true);
                     if (peek() != '}') {
-                        name();
+                        scanName();
                         continue;
                     }
-                    close();
+                    pop();
                 }
                 case '[' -> {
                     push(false);
                     if (peek() != ']') {
                         continue;
                     }
-                    close();
+                    pop();
                 }
-                case '"' -> string();
-                case 't' -> literal("true");
-                case 'f' -> literal("false");
-                case 'n' -> literal("null");
+                case '"' -> scanString();
+                case 't' -> scanLiteral("true");
+                case 'f' -> scanLiteral("false");
+                case 'n' -> scanLiteral("null");
                 case '-' -> {
-                    at++;
-                    number();
+                    position++;
+                    scanNumber();
                 }
-                case '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> number();
-                default -> throw wrong("looking for beginning of value");
+                case '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> scanNumber();
+                default -> throw invalidCharacter("looking for beginning of value");
             }
             return;
         }
@@ -107,113 +107,113 @@ public final class JsonSyntax {
     private boolean advanceToNextValue() throws MalformedRequestException {
         while (depth > 0) {
             byte c = next();
-            boolean object = objects.get(depth - 1);
+            boolean isObject = isObjectAtDepth.get(depth - 1);
             if (c == ',') {
-                at++;
-                if (object) {
-                    name();
+                position++;
+                if (isObject) {
+                    scanName();
                 }
                 return true;
             }
-            if (c != (object ? '}' : ']')) {
-                throw wrong(object ? "after object key:value pair" : "after array element");
+            if (c != (isObject ? '}' : ']')) {
+                throw invalidCharacter(isObject ? "after object key:value pair" : "after array element");
             }
-            close();
+            pop();
         }
         return false;
     }
 
-    private void push(boolean object) throws MalformedRequestException {
+    private void push(boolean isObject) throws MalformedRequestException {
         if (depth == MAX_DEPTH) {
             throw new MalformedRequestException("exceeded max depth");
         }
-        objects.set(depth++, object);
-        at++;
+        isObjectAtDepth.set(depth++, isObject);
+        position++;
     }
 
-    private void close() {
+    private void pop() {
         depth--;
-        at++;
+        position++;
     }
 
-    private void name() throws MalformedRequestException {
+    private void scanName() throws MalformedRequestException {
         if (next() != '"') {
-            throw wrong("looking for beginning of object key string");
+            throw invalidCharacter("looking for beginning of object key string");
         }
-        string();
+        scanString();
         if (next() != ':') {
-            throw wrong("after object key");
+            throw invalidCharacter("after object key");
         }
-        at++;
+        position++;
     }
 
-    private void string() throws MalformedRequestException {
-        at++;
+    private void scanString() throws MalformedRequestException {
+        position++;
         while (true) {
             byte c = current();
             if (c == '"') {
-                at++;
+                position++;
                 return;
             }
             if (c == '\\') {
-                at++;
-                escape();
+                position++;
+                scanEscape();
             } else if (c >= 0 && c < ' ') {
-                throw wrong("in string literal");
+                throw invalidCharacter("in string literal");
             } else {
-                at++;
+                position++;
             }
         }
     }
 
-    private void escape() throws MalformedRequestException {
+    private void scanEscape() throws MalformedRequestException {
         byte c = current();
         if ("bfnrt\\/\"u".indexOf(c) < 0) {
-            throw wrong("in string escape code");
+            throw invalidCharacter("in string escape code");
         }
-        at++;
+        position++;
         for (int i = 0; c == 'u' && i < 4; i++) {
             if (Character.digit(current(), 16) < 0) {
-                throw wrong("in \\u hexadecimal character escape");
+                throw invalidCharacter("in \\u hexadecimal character escape");
             }
-            at++;
+            position++;
         }
     }
 
-    private void literal(String word) throws MalformedRequestException {
+    private void scanLiteral(String word) throws MalformedRequestException {
         for (int i = 0; i < word.length(); i++) {
             if (current() != word.charAt(i)) {
-                throw wrong("in literal " + word + " (expecting '" + word.charAt(i) + "')");
+                throw invalidCharacter("in literal " + word + " (expecting '" + word.charAt(i) + "')");
             }
-            at++;
+            position++;
         }
     }
 
-    private void number() throws MalformedRequestException {
+    private void scanNumber() throws MalformedRequestException {
         if (current() == '0') {
-            at++;
+            position++;
         } else {
-            digits("in numeric literal");
+            scanDigits("in numeric literal");
         }
-        if (at < end && text[at] == '.') {
-            at++;
-            digits("after decimal point in numeric literal");
+        if (position < end && text[position] == '.') {
+            position++;
+            scanDigits("after decimal point in numeric literal");
         }
-        if (at < end && (text[at] == 'e' || text[at] == 'E')) {
-            at++;
+        if (position < end && (text[position] == 'e' || text[position] == 'E')) {
+            position++;
             if (current() == '+' || current() == '-') {
-                at++;
+                position++;
             }
-            digits("in exponent of numeric literal");
+            scanDigits("in exponent of numeric literal");
         }
     }
 
-    private void digits(String where) throws MalformedRequestException {
+    private void scanDigits(String context) throws MalformedRequestException {
         if (!isDigit(current())) {
-            throw wrong(where);
+            throw invalidCharacter(context);
         }
-        while (at < end && isDigit(text[at])) {
-            at++;
+        while (position < end && isDigit(text[position])) {
+            position++;
         }
     }
 
@@ -223,32 +223,32 @@ public final class JsonSyntax {
 
     /// Skips whitespace and returns the next byte.
     private byte next() throws MalformedRequestException {
-        at = afterBlanks(text, at, end);
+        position = skipWhitespace(text, position, end);
         return current();
     }
 
     /// Skips whitespace and returns the next byte, or -1 at the end of the input.
     private int peek() {
-        at = afterBlanks(text, at, end);
-        return at < end ? text[at] : -1;
+        position = skipWhitespace(text, position, end);
+        return position < end ? text[position] : -1;
     }
 
     private byte current() throws MalformedRequestException {
-        if (at >= end) {
+        if (position >= end) {
             throw new MalformedRequestException(eofMessage);
         }
-        return text[at];
+        return text[position];
     }
 
-    private MalformedRequestException wrong(String where) {
-        return wrong(text[at], where);
+    private MalformedRequestException invalidCharacter(String context) {
+        return invalidCharacter(text[position], context);
     }
 
-    static MalformedRequestException wrong(byte c, String where) {
-        return new MalformedRequestException("invalid character " + quoted(c) + " " + where);
+    static MalformedRequestException invalidCharacter(byte c, String context) {
+        return new MalformedRequestException("invalid character " + quoteChar(c) + " " + context);
     }
 
-    private static String quoted(byte c) {
+    private static String quoteChar(byte c) {
         return switch (c) {
             case '\'' -> "'\\''";
             case '"' -> "'\"'";
@@ -259,7 +259,7 @@ public final class JsonSyntax {
         };
     }
 
-    static String utf8(byte[] text, int from, int end) {
-        return new String(text, from, end - from, StandardCharsets.UTF_8);
+    static String utf8(byte[] text, int start, int end) {
+        return new String(text, start, end - start, StandardCharsets.UTF_8);
     }
 }

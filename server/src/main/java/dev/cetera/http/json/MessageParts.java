@@ -9,11 +9,11 @@ import java.util.List;
 /// one message. Confined to the event loop.
 final class MessageParts {
     /// As JSON, this is more than [JsonResponse] writes in one chunk.
-    private static final int MAX_HELD_BYTES = 6 << 20;
+    private static final int MAX_BUFFERED_BYTES = 6 << 20;
 
     private final ResponseMemoryBudget budget;
-    private final List<byte[]> held = new ArrayList<>();
-    private int heldBytes;
+    private final List<byte[]> bufferedParts = new ArrayList<>();
+    private int bufferedBytes;
     /// Whether a part of the current message has been passed on, after which joining has no use.
     private boolean split;
 
@@ -22,36 +22,36 @@ final class MessageParts {
     }
 
     /// Keeps a part that is not the last, and returns whether it did.
-    boolean hold(byte[] part) {
-        if (split || heldBytes + part.length > MAX_HELD_BYTES || !budget.tryTake(part.length)) {
+    boolean tryBuffer(byte[] part) {
+        if (split || bufferedBytes + part.length > MAX_BUFFERED_BYTES || !budget.tryReserve(part.length)) {
             return false;
         }
-        held.add(part);
-        heldBytes += part.length;
+        bufferedParts.add(part);
+        bufferedBytes += part.length;
         return true;
     }
 
     /// Returns the bytes reserved from the budget. [#take] passes the reservation to its caller.
-    long heldBytes() {
-        return heldBytes;
+    long bufferedBytes() {
+        return bufferedBytes;
     }
 
     /// Returns the parts that are held, followed by the given one.
     byte[] take(byte[] part, boolean isLast) {
         split = !isLast;
-        if (held.isEmpty()) {
+        if (bufferedParts.isEmpty()) {
             return part;
         }
-        var joined = ByteBuffer.allocate(heldBytes + part.length);
-        held.forEach(joined::put);
-        held.clear();
-        heldBytes = 0;
+        var joined = ByteBuffer.allocate(bufferedBytes + part.length);
+        bufferedParts.forEach(joined::put);
+        bufferedParts.clear();
+        bufferedBytes = 0;
         return joined.put(part).array();
     }
 
     void drop() {
-        budget.giveBack(heldBytes);
-        held.clear();
-        heldBytes = 0;
+        budget.release(bufferedBytes);
+        bufferedParts.clear();
+        bufferedBytes = 0;
     }
 }

@@ -42,17 +42,17 @@ final class RequestReader {
         this.dialect = dialect;
     }
 
-    /// Parses a single JSON value into a message of the same type as `empty`.
-    <M extends Message> M read(byte[] text, M empty) throws MalformedRequestException {
-        JsonSyntax.pass(text, 0, text.length, "unexpected EOF");
-        var builder = empty.newBuilderForType();
-        message(new JsonCursor(text, 0), builder, 0);
+    /// Parses a single JSON value into a message of the same type as `prototype`.
+    <M extends Message> M read(byte[] text, M prototype) throws MalformedRequestException {
+        JsonSyntax.validateValue(text, 0, text.length, "unexpected EOF");
+        var builder = prototype.newBuilderForType();
+        readMessage(new JsonCursor(text, 0), builder, 0);
         @SuppressWarnings("unchecked") // a message's builder builds the same type
-        var read = (M) builder.build();
-        return read;
+        var message = (M) builder.build();
+        return message;
     }
 
-    private void message(JsonCursor in, Message.Builder to, int depth) throws MalformedRequestException {
+    private void readMessage(JsonCursor in, Message.Builder builder, int depth) throws MalformedRequestException {
         switch (in.kind()) {
             case OBJECT -> {}
             case NULL -> {
@@ -64,25 +64,25 @@ final class RequestReader {
         if (depth == MAX_DEPTH) {
             throw new MalformedRequestException("exceeded max depth");
         }
-        var fields = FIELDS.computeIfAbsent(to.getDescriptorForType(), RequestReader::byName);
+        var fields = FIELDS.computeIfAbsent(builder.getDescriptorForType(), RequestReader::fieldsByName);
         in.enter();
-        while (in.more()) {
-            var field = fields.get(in.name());
+        while (in.hasNext()) {
+            var field = fields.get(in.readName());
             if (field == null) {
                 in.skip();
             } else if (field.isRepeated()) {
-                elements(in, to, field, depth);
+                readElements(in, builder, field, depth);
             } else if (in.kind() == Kind.NULL && field.getJavaType() == JavaType.MESSAGE) {
                 in.skip();
-                to.clearField(field);
+                builder.clearField(field);
             } else {
-                var value = value(in, to, field, depth);
-                to.setField(field, value == null ? field.getDefaultValue() : value);
+                var value = readValue(in, builder, field, depth);
+                builder.setField(field, value == null ? field.getDefaultValue() : value);
             }
         }
     }
 
-    private static Map<String, FieldDescriptor> byName(Descriptor type) {
+    private static Map<String, FieldDescriptor> fieldsByName(Descriptor type) {
         var fields = new ConcurrentHashMap<String, FieldDescriptor>();
         for (var field : type.getFields()) {
             fields.put(field.getName(), field);
@@ -91,11 +91,11 @@ final class RequestReader {
         return fields;
     }
 
-    private void elements(JsonCursor in, Message.Builder to, FieldDescriptor field, int depth)
+    private void readElements(JsonCursor in, Message.Builder builder, FieldDescriptor field, int depth)
             throws MalformedRequestException {
-        to.clearField(field);
+        builder.clearField(field);
         if (in.kind() == Kind.STRING && field.getJavaType() == JavaType.ENUM) {
-            enumValue(in, field.getEnumType());
+            readEnum(in, field.getEnumType());
             throw new MalformedRequestException("invalid target \"slice\" for enum " + goName(field.getEnumType()));
         }
         switch (in.kind()) {
@@ -107,19 +107,19 @@ final class RequestReader {
             default -> throw typeError(in.kind(), "[]json.RawMessage");
         }
         in.enter();
-        while (in.more()) {
+        while (in.hasNext()) {
             if (in.kind() == Kind.NULL && field.getJavaType() == JavaType.MESSAGE) {
                 throw typeError(Kind.NULL, goName(field.getMessageType()));
             }
-            boolean isName = field.getJavaType() == JavaType.ENUM && in.kind() == Kind.STRING;
-            var value = value(in, to, field, depth);
-            if (value != null || !isName) { // an unknown enum name is skipped
-                to.addRepeatedField(field, value == null ? zero(field) : value);
+            boolean isEnumName = field.getJavaType() == JavaType.ENUM && in.kind() == Kind.STRING;
+            var value = readValue(in, builder, field, depth);
+            if (value != null || !isEnumName) { // an unknown enum name is skipped
+                builder.addRepeatedField(field, value == null ? zeroValue(field) : value);
             }
         }
     }
 
-    private static Object zero(FieldDescriptor field) {
+    private static Object zeroValue(FieldDescriptor field) {
         return switch (field.getJavaType()) {
             case INT -> 0;
             case LONG -> 0L;
@@ -132,25 +132,25 @@ final class RequestReader {
     }
 
     /// Reads a field value. Returns null for JSON null.
-    private @Nullable Object value(JsonCursor in, Message.Builder to, FieldDescriptor field, int depth)
+    private @Nullable Object readValue(JsonCursor in, Message.Builder builder, FieldDescriptor field, int depth)
             throws MalformedRequestException {
         return switch (field.getType()) {
             case MESSAGE -> {
-                var nested = to.newBuilderForField(field);
-                message(in, nested, depth + 1);
+                var nested = builder.newBuilderForField(field);
+                readMessage(in, nested, depth + 1);
                 yield nested.build();
             }
-            case ENUM -> enumValue(in, field.getEnumType());
-            case INT64 -> number(in, "int64", field.getType());
-            case UINT64 -> number(in, "uint64", field.getType());
-            case INT32 -> number(in, "int32", field.getType());
-            case UINT32 -> number(in, "uint32", field.getType());
-            case BOOL -> bool(in);
-            case STRING -> string(in);
+            case ENUM -> readEnum(in, field.getEnumType());
+            case INT64 -> readNumber(in, "int64", field.getType());
+            case UINT64 -> readNumber(in, "uint64", field.getType());
+            case INT32 -> readNumber(in, "int32", field.getType());
+            case UINT32 -> readNumber(in, "uint32", field.getType());
+            case BOOL -> readBool(in);
+            case STRING -> readString(in);
             case BYTES ->
                 dialect == Dialect.V3_3 && STRING_FIELDS_IN_3_3.contains(field.getFullName())
-                        ? utf8(string(in))
-                        : bytes(in);
+                        ? utf8(readString(in))
+                        : readBytes(in);
             default -> throw new IllegalStateException("unsupported field type in a request: " + field);
         };
     }
@@ -159,32 +159,32 @@ final class RequestReader {
         return text == null ? null : ByteString.copyFromUtf8(text);
     }
 
-    private static @Nullable Boolean bool(JsonCursor in) throws MalformedRequestException {
+    private static @Nullable Boolean readBool(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.BOOL) {
-            return in.bool();
+            return in.readBool();
         }
         requireNull(in, kind, "bool");
         return null;
     }
 
-    private static @Nullable String string(JsonCursor in) throws MalformedRequestException {
+    private static @Nullable String readString(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.STRING) {
-            return in.string();
+            return in.readString();
         }
         requireNull(in, kind, "string");
         return null;
     }
 
-    private @Nullable ByteString bytes(JsonCursor in) throws MalformedRequestException {
+    private @Nullable ByteString readBytes(JsonCursor in) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.STRING) {
-            var text = in.string();
+            var text = in.readString();
             try {
                 return ByteString.copyFrom(GoBase64.decode(dialect == Dialect.V3_6 ? standardBase64(text) : text));
-            } catch (IllegalArgumentException invalid) {
-                throw new MalformedRequestException(String.valueOf(invalid.getMessage()));
+            } catch (IllegalArgumentException e) {
+                throw new MalformedRequestException(String.valueOf(e.getMessage()));
             }
         }
         if (kind != Kind.ARRAY) {
@@ -193,13 +193,13 @@ final class RequestReader {
         }
         var out = new ByteArrayOutputStream();
         in.enter();
-        while (in.more()) {
+        while (in.hasNext()) {
             var element = in.kind();
             if (element == Kind.NULL) {
                 in.skip();
                 out.write(0);
             } else if (element == Kind.NUMBER) {
-                out.write(integer(in.raw(), "uint8", 0, 255).intValue());
+                out.write(parseInteger(in.readRaw(), "uint8", 0, 255).intValue());
             } else {
                 throw typeError(element, "uint8");
             }
@@ -215,7 +215,7 @@ final class RequestReader {
         in.skip();
     }
 
-    private @Nullable Object number(JsonCursor in, String type, FieldDescriptor.Type wanted)
+    private @Nullable Object readNumber(JsonCursor in, String type, FieldDescriptor.Type fieldType)
             throws MalformedRequestException {
         var text = numberText(in, type);
         if (text == null) {
@@ -224,12 +224,13 @@ final class RequestReader {
         if (dialect == Dialect.V3_6) {
             text = plainInteger(text, type);
         }
-        return switch (wanted) {
-            case INT64 -> integer(text, type, Long.MIN_VALUE, Long.MAX_VALUE).longValue();
-            case UINT64 -> unsigned(text, type);
+        return switch (fieldType) {
+            case INT64 ->
+                parseInteger(text, type, Long.MIN_VALUE, Long.MAX_VALUE).longValue();
+            case UINT64 -> parseUnsigned(text, type);
             case INT32 ->
-                integer(text, type, Integer.MIN_VALUE, Integer.MAX_VALUE).intValue();
-            default -> integer(text, type, 0, 0xffff_ffffL).intValue();
+                parseInteger(text, type, Integer.MIN_VALUE, Integer.MAX_VALUE).intValue();
+            default -> parseInteger(text, type, 0, 0xffff_ffffL).intValue();
         };
     }
 
@@ -242,7 +243,7 @@ final class RequestReader {
             var number = new BigDecimal(text).stripTrailingZeros();
             boolean fits = number.scale() <= 0 && number.scale() > -MAX_NUMBER_CHARS;
             return fits ? number.toPlainString() : text;
-        } catch (NumberFormatException | ArithmeticException hugeExponent) {
+        } catch (NumberFormatException | ArithmeticException e) {
             throw typeError(text, type);
         }
     }
@@ -253,11 +254,11 @@ final class RequestReader {
         if (in.kind() != Kind.STRING) {
             return bareNumberText(in, type);
         }
-        var quoted = in.raw().getBytes(StandardCharsets.UTF_8);
-        int end = JsonSyntax.pass(quoted, 0, quoted.length, "unexpected end of JSON input");
-        int trailing = JsonSyntax.afterBlanks(quoted, end, quoted.length);
+        var quoted = in.readRaw().getBytes(StandardCharsets.UTF_8);
+        int end = JsonSyntax.validateValue(quoted, 0, quoted.length, "unexpected end of JSON input");
+        int trailing = JsonSyntax.skipWhitespace(quoted, end, quoted.length);
         if (trailing < quoted.length) {
-            throw JsonSyntax.wrong(quoted[trailing], "after top-level value");
+            throw JsonSyntax.invalidCharacter(quoted[trailing], "after top-level value");
         }
         return bareNumberText(new JsonCursor(quoted, 0), type);
     }
@@ -265,27 +266,27 @@ final class RequestReader {
     private static @Nullable String bareNumberText(JsonCursor in, String type) throws MalformedRequestException {
         var kind = in.kind();
         if (kind == Kind.NUMBER) {
-            return in.raw();
+            return in.readRaw();
         }
         requireNull(in, kind, type);
         return null;
     }
 
-    private static Long unsigned(String text, String type) throws MalformedRequestException {
+    private static Long parseUnsigned(String text, String type) throws MalformedRequestException {
         try {
             return Long.parseUnsignedLong(checkLength(text, type));
-        } catch (NumberFormatException outOfRange) {
+        } catch (NumberFormatException e) {
             throw typeError(text, type);
         }
     }
 
-    private static Long integer(String text, String type, long min, long max) throws MalformedRequestException {
+    private static Long parseInteger(String text, String type, long min, long max) throws MalformedRequestException {
         try {
             long value = Long.parseLong(checkLength(text, type));
             if (value >= min && value <= max) {
                 return value;
             }
-        } catch (NumberFormatException outOfRange) {
+        } catch (NumberFormatException e) {
             throw typeError(text, type);
         }
         throw typeError(text, type);
@@ -305,33 +306,33 @@ final class RequestReader {
     }
 
     /// Reads an enum value. Returns null for JSON null and, from release 3.6, for an unknown name.
-    private @Nullable EnumValueDescriptor enumValue(JsonCursor in, EnumDescriptor type)
+    private @Nullable EnumValueDescriptor readEnum(JsonCursor in, EnumDescriptor type)
             throws MalformedRequestException {
         var name = goName(type);
         if (in.kind() == Kind.STRING) {
-            var wanted = in.raw();
-            var value = type.findValueByName(wanted);
+            var valueName = in.readRaw();
+            var value = type.findValueByName(valueName);
             if (value == null && dialect != Dialect.V3_6) {
                 throw new MalformedRequestException(
                         dialect == Dialect.V3_5
-                                ? "unknown value " + GoStrconv.quote('"' + wanted + '"') + " for enum "
+                                ? "unknown value " + GoStrconv.quote('"' + valueName + '"') + " for enum "
                                         + type.getFullName()
-                                : "unknown value " + GoStrconv.quote(wanted) + " for enum " + name);
+                                : "unknown value " + GoStrconv.quote(valueName) + " for enum " + name);
             }
             return value;
         }
         var text = numberText(in, name);
         return text == null
                 ? null
-                : type.findValueByNumberCreatingIfUnknown(integer(text, name, Integer.MIN_VALUE, Integer.MAX_VALUE)
+                : type.findValueByNumberCreatingIfUnknown(parseInteger(text, name, Integer.MIN_VALUE, Integer.MAX_VALUE)
                         .intValue());
     }
 
     /// Returns the Go name of a type, such as `etcdserverpb.RangeRequest_SortOrder`.
     private static String goName(GenericDescriptor type) {
-        var inPackage = type.getFile().getPackage();
+        var packageName = type.getFile().getPackage();
         var fullName = type.getFullName();
-        return inPackage + "." + fullName.substring(inPackage.length() + 1).replace('.', '_');
+        return packageName + "." + fullName.substring(packageName.length() + 1).replace('.', '_');
     }
 
     private static MalformedRequestException typeError(String number, String type) {

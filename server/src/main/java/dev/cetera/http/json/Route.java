@@ -12,29 +12,30 @@ import java.util.Objects;
 ///
 /// @param method the method, with its responses left in encoded form
 /// @param request an empty request
-/// @param answer the type of the responses
+/// @param responseType the type of the responses
 /// @param <Q> the request type
-record Route<Q extends Message>(MethodDescriptor<Q, byte[]> method, Q request, Descriptor answer, Dialect dialect) {
+record Route<Q extends Message>(
+        MethodDescriptor<Q, byte[]> method, Q request, Descriptor responseType, Dialect dialect) {
 
     /// Returns the route to a gRPC method.
     ///
     /// @param generated the method's descriptor from the generated stubs
-    static <Q extends Message, A extends Message> Route<Q> to(MethodDescriptor<Q, A> generated, Dialect dialect) {
+    static <Q extends Message, A extends Message> Route<Q> of(MethodDescriptor<Q, A> generated, Dialect dialect) {
         var method = generated.toBuilder(generated.getRequestMarshaller(), InProcessChannel.BYTES)
                 .build();
         var request = Objects.requireNonNull(
-                generated.getRequestMarshaller() instanceof PrototypeMarshaller<Q> known
-                        ? known.getMessagePrototype()
+                generated.getRequestMarshaller() instanceof PrototypeMarshaller<Q> marshaller
+                        ? marshaller.getMessagePrototype()
                         : null);
-        var answer = Objects.requireNonNull(
-                generated.getResponseMarshaller() instanceof PrototypeMarshaller<A> known
-                        ? known.getMessagePrototype()
+        var responsePrototype = Objects.requireNonNull(
+                generated.getResponseMarshaller() instanceof PrototypeMarshaller<A> marshaller
+                        ? marshaller.getMessagePrototype()
                         : null);
-        return new Route<>(method, request, answer.getDescriptorForType(), dialect);
+        return new Route<>(method, request, responsePrototype.getDescriptorForType(), dialect);
     }
 
-    Route<Q> in(Dialect other) {
-        return new Route<>(method, request, answer, other);
+    Route<Q> withDialect(Dialect newDialect) {
+        return new Route<>(method, request, responseType, newDialect);
     }
 
     boolean isClientStreaming() {

@@ -25,27 +25,27 @@ final class Routes {
     private Routes() {}
 
     /// Returns whether a path is under a gateway prefix, even if it maps to no method.
-    static boolean covers(String path) {
+    static boolean isGatewayPath(String path) {
         return path.startsWith(BETA) || path.startsWith(ALPHA) || path.startsWith(V3);
     }
 
     /// Returns the redirect target for a gateway prefix without its trailing slash, or for a gateway path that is
     /// marked as not clean by a double slash. Returns null for any other path.
-    static @Nullable String moved(String path) {
-        if (path.startsWith("//") && covers(path.substring(1))) {
+    static @Nullable String redirectTarget(String path) {
+        if (path.startsWith("//") && isGatewayPath(path.substring(1))) {
             return path.substring(1); // the router would reject a large body instead
         }
         return path.equals("/v3beta") || path.equals("/v3") ? path + "/" : null;
     }
 
-    static @Nullable Route<?> at(String path) {
+    static @Nullable Route<?> lookup(String path) {
         return ALL.get(path.startsWith(ALPHA) ? BETA + path.substring(ALPHA.length()) : path);
     }
 
     /// Returns the route of a path at a release that treats the older prefixes as aliases of `/v3`.
-    static @Nullable Route<?> at(String path, Dialect dialect) {
+    static @Nullable Route<?> lookup(String path, Dialect dialect) {
         var route = ALL.get(V3 + path.substring(path.indexOf('/', 1) + 1));
-        return route == null ? null : route.in(dialect);
+        return route == null ? null : route.withDialect(dialect);
     }
 
     static Map<String, Route<?>> all() {
@@ -65,12 +65,12 @@ final class Routes {
         }
 
         private <Q extends Message, A extends Message> void addToBetaAndV3(String path, MethodDescriptor<Q, A> method) {
-            routes.put(BETA + path, Route.to(method, Dialect.V3_3));
+            routes.put(BETA + path, Route.of(method, Dialect.V3_3));
             addToV3(path, method);
         }
 
         private <Q extends Message, A extends Message> void addToV3(String path, MethodDescriptor<Q, A> method) {
-            routes.put(V3 + path, Route.to(method, Dialect.V3_4));
+            routes.put(V3 + path, Route.of(method, Dialect.V3_4));
         }
 
         private void kv() {

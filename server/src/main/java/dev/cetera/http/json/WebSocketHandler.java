@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// connection. Confined to the event loop.
 final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     /// The maximum frame size, because a frame is buffered in full. A message may span any number of frames.
-    private static final int MAX_FRAME = 64 << 10;
+    private static final int MAX_FRAME_BYTES = 64 << 10;
 
     private static final String VERSION = "13";
     private static final String BEARER = "Bearer";
@@ -42,7 +42,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     private @Nullable GatewayCall<?> gatewayCall;
 
     /// The latest ping, kept until the connection is writable for its pong.
-    private @Nullable PingWebSocketFrame ping;
+    private @Nullable PingWebSocketFrame pendingPing;
 
     /// Creates the handler for an upgrade request.
     ///
@@ -70,7 +70,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         var config = WebSocketDecoderConfig.newBuilder()
-                .maxFramePayloadLength(MAX_FRAME)
+                .maxFramePayloadLength(MAX_FRAME_BYTES)
                 .allowExtensions(false)
                 .build();
         var head = new DefaultFullHttpRequest(
@@ -118,15 +118,15 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
             switch (message) {
                 case CloseWebSocketFrame close ->
                     ctx.writeAndFlush(close.retain()).addListener(ChannelFutureListener.CLOSE);
-                case PingWebSocketFrame last -> {
-                    ReferenceCountUtil.release(ping);
-                    ping = last.retain();
-                    pong(ctx);
+                case PingWebSocketFrame latestPing -> {
+                    ReferenceCountUtil.release(pendingPing);
+                    pendingPing = latestPing.retain();
+                    sendPong(ctx);
                 }
                 case PongWebSocketFrame _ -> {}
-                case WebSocketFrame frame -> payload(frame);
-                case HttpObject ahead
-                when ahead.decoderResult().isFailure() -> {
+                case WebSocketFrame frame -> onDataFrame(frame);
+                case HttpObject httpObject
+                when httpObject.decoderResult().isFailure() -> {
                     var _ = ctx.close(); // the client sent frames before the handshake response
                 }
                 default -> {} // the end of the upgrade request
@@ -137,16 +137,16 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
     }
 
     /// Replies to the latest ping if the connection is writable. Earlier pending pings need no pong (RFC 6455, 5.5.3).
-    private void pong(ChannelHandlerContext ctx) {
-        var last = ping;
-        if (last != null && ctx.channel().isWritable()) {
-            ping = null;
-            var _ = ctx.writeAndFlush(new PongWebSocketFrame(last.content()));
+    private void sendPong(ChannelHandlerContext ctx) {
+        var latestPing = pendingPing;
+        if (latestPing != null && ctx.channel().isWritable()) {
+            pendingPing = null;
+            var _ = ctx.writeAndFlush(new PongWebSocketFrame(latestPing.content()));
         }
     }
 
     /// Passes a data frame to the call. A single-request call ignores everything after its first message.
-    private void payload(WebSocketFrame frame) {
+    private void onDataFrame(WebSocketFrame frame) {
         forward(frame.content());
         if (frame.isFinalFragment()) {
             forward(Unpooled.wrappedBuffer(new byte[] {'\n'}));
@@ -155,16 +155,16 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
 
     private void forward(ByteBuf bytes) {
         var current = gatewayCall;
-        if (current != null && current.wantsMore()) {
-            current.content(bytes, false);
+        if (current != null && current.acceptsContent()) {
+            current.onContent(bytes, false);
         }
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
-        pong(ctx);
+        sendPong(ctx);
         if (gatewayCall != null) {
-            gatewayCall.pump();
+            gatewayCall.resumeWriting();
         }
     }
 
@@ -185,7 +185,7 @@ final class WebSocketHandler extends ChannelInboundHandlerAdapter {
         if (current != null) {
             current.abort();
         }
-        ReferenceCountUtil.release(ping);
-        ping = null;
+        ReferenceCountUtil.release(pendingPing);
+        pendingPing = null;
     }
 }

@@ -13,7 +13,7 @@ import java.util.Map;
 /// response ends. Confined to the event loop.
 final class WebSocketResponseSink implements ResponseSink {
     private final ChannelHandlerContext ctx;
-    private boolean begun;
+    private boolean started;
     private boolean ended;
 
     /// Whether part of a line has been sent, so that the next frame is a continuation.
@@ -24,38 +24,38 @@ final class WebSocketResponseSink implements ResponseSink {
     }
 
     @Override
-    public boolean isBegun() {
-        return begun;
+    public boolean isStarted() {
+        return started;
     }
 
     @Override
-    public boolean isOver() {
+    public boolean isEnded() {
         return ended;
     }
 
     @Override
-    public void all(int status, Map<String, String> headers, ByteBuf body) {
+    public void sendFull(int status, Map<String, String> headers, ByteBuf body) {
         begin(status, headers);
-        piece(body);
+        writeChunk(body);
         end(Map.of());
     }
 
     @Override
     public void begin(int status, Map<String, String> headers) {
-        begun = true;
+        started = true;
     }
 
     @Override
-    public void piece(ByteBuf bytes) {
+    public void writeChunk(ByteBuf bytes) {
         int end = bytes.writerIndex();
         boolean isLast = end > bytes.readerIndex() && bytes.getByte(end - 1) == '\n';
         if (isLast) {
             bytes.writerIndex(end - 1);
         }
-        fragment(bytes, isLast);
+        sendFragment(bytes, isLast);
     }
 
-    private void fragment(ByteBuf bytes, boolean isLast) {
+    private void sendFragment(ByteBuf bytes, boolean isLast) {
         var frame =
                 inLine ? new ContinuationWebSocketFrame(isLast, 0, bytes) : new TextWebSocketFrame(isLast, 0, bytes);
         inLine = !isLast;
@@ -66,7 +66,7 @@ final class WebSocketResponseSink implements ResponseSink {
     public void end(Map<String, String> trailers) {
         ended = true;
         if (inLine) {
-            fragment(ctx.alloc().buffer(0), true);
+            sendFragment(ctx.alloc().buffer(0), true);
         }
         ctx.writeAndFlush(new CloseWebSocketFrame(WebSocketCloseStatus.NORMAL_CLOSURE))
                 .addListener(ChannelFutureListener.CLOSE);

@@ -16,28 +16,28 @@ import java.util.function.Consumer;
 
 /// Serves `/debug/vars`: the variables of Go's `expvar` that have an equivalent here. Thread-safe.
 record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
-    private static final Gson PLAIN = new GsonBuilder().disableHtmlEscaping().create();
+    private static final Gson GSON = new GsonBuilder().disableHtmlEscaping().create();
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
         if (!request.method().equals("GET")) {
-            reply.accept(Response.notAllowed("GET"));
+            reply.accept(Response.methodNotAllowed("GET"));
             return;
         }
         node.status(new Callback<>() {
             @Override
-            public void done(StatusResponse status) {
-                reply.accept(reply(status));
+            public void onSuccess(StatusResponse status) {
+                reply.accept(toResponse(status));
             }
 
             @Override
-            public void refused(Refusal why) {
-                reply.accept(Response.error(503, why.text()));
+            public void onError(Refusal error) {
+                reply.accept(Response.error(503, error.text()));
             }
         });
     }
 
-    private Response reply(StatusResponse status) {
+    private Response toResponse(StatusResponse status) {
         var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         var memory = Map.of("Alloc", heap.getUsed(), "HeapAlloc", heap.getUsed(), "Sys", heap.getCommitted());
         var raft = Map.of(
@@ -51,7 +51,7 @@ record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
                 status.getRaftAppliedIndex(),
                 "raftState",
                 node.isLeader() ? "StateLeader" : "StateFollower");
-        var limit = ManagementFactory.getOperatingSystemMXBean()
+        var fdLimit = ManagementFactory.getOperatingSystemMXBean()
                         instanceof com.sun.management.UnixOperatingSystemMXBean unix
                 ? unix.getMaxFileDescriptorCount()
                 : 0;
@@ -59,11 +59,11 @@ record DebugVarsEndpoint(Node node) implements HttpRouter.Handler {
                 "cmdline",
                 PprofEndpoint.commandLine(),
                 "file_descriptor_limit",
-                limit,
+                fdLimit,
                 "memstats",
                 memory,
                 "raft.status",
                 raft));
-        return Response.of(200, "application/json; charset=utf-8", PLAIN.toJson(vars) + "\n");
+        return Response.of(200, "application/json; charset=utf-8", GSON.toJson(vars) + "\n");
     }
 }

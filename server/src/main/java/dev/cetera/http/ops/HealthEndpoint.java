@@ -38,7 +38,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
     @Override
     public void serve(Request request, Consumer<Response> reply) {
         if (!request.isRead()) {
-            reply.accept(Response.notAllowed("GET"));
+            reply.accept(Response.methodNotAllowed("GET"));
             return;
         }
         var excluded = request.parameters("exclude");
@@ -59,7 +59,7 @@ final class HealthEndpoint implements HttpRouter.Handler {
             LOG.warning("/health error; no leader (status code 503)");
             reply.accept(unhealthy("RAFT NO LEADER"));
         } else {
-            var check = new Check(reply);
+            var check = new ReadCheck(reply);
             if (!Feature.HEALTH_REASON.in(node.release())) {
                 CompletableFuture.delayedExecutor(DEADLINE_MILLIS, TimeUnit.MILLISECONDS)
                         .execute(check::timedOut);
@@ -89,31 +89,31 @@ final class HealthEndpoint implements HttpRouter.Handler {
     }
 
     /// A linearizable read that races with the timeout. The first to finish sends the response.
-    private final class Check implements Callback<Long> {
+    private final class ReadCheck implements Callback<Long> {
         private final Consumer<Response> reply;
         private final AtomicBoolean replied = new AtomicBoolean();
 
-        Check(Consumer<Response> reply) {
+        ReadCheck(Consumer<Response> reply) {
             this.reply = reply;
         }
 
         @Override
-        public void done(Long revision) {
+        public void onSuccess(Long revision) {
             if (replied.compareAndSet(false, true)) {
                 reply.accept(warmingUp.getAsBoolean() ? unhealthy("WARMING UP") : healthy());
             }
         }
 
         @Override
-        public void refused(Refusal why) {
+        public void onError(Refusal error) {
             if (replied.compareAndSet(false, true)) {
-                LOG.warning("/health error; QGET failed " + why.text() + " (status code 503)");
-                reply.accept(unhealthy("RANGE ERROR:" + why.text()));
+                LOG.warning("/health error; QGET failed " + error.text() + " (status code 503)");
+                reply.accept(unhealthy("RANGE ERROR:" + error.text()));
             }
         }
 
         void timedOut() {
-            refused(Refusal.TIMED_OUT);
+            onError(Refusal.TIMED_OUT);
         }
     }
 }

@@ -18,31 +18,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Serves `/config/local/log`, which changes the log level at run time. Thread-safe.
-record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
+record LogLevelEndpoint(Consumer<LogLevel> onLevelChange) implements HttpRouter.Handler {
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        reply.accept(set(request));
+        reply.accept(setLevel(request));
     }
 
-    private Response set(Request request) {
+    private Response setLevel(Request request) {
         if (!request.method().equals("PUT")) {
-            return Response.notAllowed("PUT");
+            return Response.methodNotAllowed("PUT");
         }
-        var name = level(request.body().toStringUtf8());
+        var name = parseLevelName(request.body().toStringUtf8());
         if (name == null) {
-            return message("Invalid json body");
+            return badRequest("Invalid json body");
         }
         var level = LogLevel.parse(name);
         if (level == null) {
-            return message("Invalid log level " + name);
+            return badRequest("Invalid log level " + name);
         }
-        told.accept(level);
+        onLevelChange.accept(level);
         return Response.of(204, Response.JSON, "");
     }
 
     /// Returns the `Level` field of the first JSON value, matching the name case-insensitively as Go does. Returns
     /// "" if the field is absent, and null if the JSON is malformed or has the wrong type.
-    private static @Nullable String level(String json) {
+    private static @Nullable String parseLevelName(String json) {
         if (json.isBlank()) {
             return null;
         }
@@ -51,7 +51,7 @@ record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
         JsonElement parsed;
         try {
             parsed = JsonParser.parseReader(reader);
-        } catch (JsonParseException malformed) {
+        } catch (JsonParseException e) {
             return null;
         }
         if (!(parsed instanceof JsonObject object)) {
@@ -69,7 +69,7 @@ record LogLevelEndpoint(Consumer<LogLevel> told) implements HttpRouter.Handler {
         return level;
     }
 
-    private static Response message(String text) {
+    private static Response badRequest(String text) {
         return Response.of(400, Response.JSON, new Gson().toJson(Map.of("message", text)));
     }
 }

@@ -27,7 +27,7 @@ public final class OpsRoutes {
     }
 
     /// Returns the routes of the client port, which include those of [#metrics].
-    public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> logLevel) {
+    public static HttpRouter client(Node node, Metrics metrics, Consumer<LogLevel> onLogLevelChange) {
         return metrics(node, metrics, () -> false)
                 .with(Map.of(
                         "/version",
@@ -35,7 +35,7 @@ public final class OpsRoutes {
                         "/debug/vars",
                         new DebugVarsEndpoint(node),
                         "/config/local/log",
-                        new LogLevelEndpoint(logLevel)));
+                        new LogLevelEndpoint(onLogLevelChange)));
     }
 
     /// Adds the routes of `--enable-pprof`.

@@ -55,13 +55,13 @@ final class PprofEndpoint implements Handler {
                 case "" -> Response.of(200, "text/html; charset=utf-8", INDEX);
                 case "cmdline" -> Response.text(200, String.join("\0", commandLine()));
                 case "goroutine" -> Response.text(200, runDiagnosticCommand("threadPrint", "-l"));
-                case "heap", "allocs" -> Response.text(200, heap(request));
+                case "heap", "allocs" -> Response.text(200, heapHistogram(request));
                 case "profile" -> profile(request);
-                default -> Response.error(404, "Unknown profile").with("X-Go-Pprof", "1");
+                default -> Response.error(404, "Unknown profile").withHeader("X-Go-Pprof", "1");
             };
-        } catch (IOException | JMException | ParseException failed) {
-            return Response.error(500, "Could not create the profile: " + failed.getMessage());
-        } catch (InterruptedException stopped) {
+        } catch (IOException | JMException | ParseException e) {
+            return Response.error(500, "Could not create the profile: " + e.getMessage());
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Response.error(503, "The member is stopping");
         }
@@ -70,36 +70,36 @@ final class PprofEndpoint implements Handler {
     /// Returns the program and its arguments, without passwords: the debug endpoints need no authentication.
     static List<String> commandLine() {
         var process = ProcessHandle.current().info();
-        var words = new ArrayList<String>();
-        process.command().ifPresent(words::add);
-        process.arguments().ifPresent(arguments -> words.addAll(List.of(arguments)));
-        return withoutPasswords(words);
+        var args = new ArrayList<String>();
+        process.command().ifPresent(args::add);
+        process.arguments().ifPresent(arguments -> args.addAll(List.of(arguments)));
+        return withoutPasswords(args);
     }
 
-    static List<String> withoutPasswords(List<String> words) {
-        var shown = new ArrayList<String>();
+    static List<String> withoutPasswords(List<String> args) {
+        var masked = new ArrayList<String>();
         boolean isPassword = false;
-        for (var word : words) {
-            var flag = PASSWORD_FLAG.matcher(word);
+        for (var arg : args) {
+            var flag = PASSWORD_FLAG.matcher(arg);
             boolean isFlag = flag.matches();
             if (isPassword) {
-                shown.add(HIDDEN);
+                masked.add(HIDDEN);
             } else {
-                shown.add(isFlag && flag.group(2) != null ? flag.group(1) + "=" + HIDDEN : word);
+                masked.add(isFlag && flag.group(2) != null ? flag.group(1) + "=" + HIDDEN : arg);
             }
             isPassword = !isPassword && isFlag && flag.group(2) == null;
         }
-        return shown;
+        return masked;
     }
 
-    private static String parameter(Request request, String name, String fallback) {
-        var given = request.parameters(name);
-        return given.isEmpty() ? fallback : given.getFirst();
+    private static String parameter(Request request, String name, String defaultValue) {
+        var values = request.parameters(name);
+        return values.isEmpty() ? defaultValue : values.getFirst();
     }
 
-    private static String heap(Request request) throws JMException {
-        boolean collect = !parameter(request, "gc", "0").equals("0");
-        return collect ? runDiagnosticCommand("gcClassHistogram") : runDiagnosticCommand("gcClassHistogram", "-all");
+    private static String heapHistogram(Request request) throws JMException {
+        boolean runGc = !parameter(request, "gc", "0").equals("0");
+        return runGc ? runDiagnosticCommand("gcClassHistogram") : runDiagnosticCommand("gcClassHistogram", "-all");
     }
 
     /// Runs a JVM diagnostic command, as `jcmd` does.
@@ -123,11 +123,11 @@ final class PprofEndpoint implements Handler {
             return Response.error(500, "Could not create the profile: another one is in progress");
         }
         var file = Files.createTempFile("cetera-profile", ".jfr");
-        try (var running = new Recording(Configuration.getConfiguration("profile"))) {
-            running.start();
+        try (var jfrRecording = new Recording(Configuration.getConfiguration("profile"))) {
+            jfrRecording.start();
             Thread.sleep(Duration.ofSeconds(seconds));
-            running.stop();
-            running.dump(file);
+            jfrRecording.stop();
+            jfrRecording.dump(file);
             return new Response(
                     200,
                     "application/octet-stream",

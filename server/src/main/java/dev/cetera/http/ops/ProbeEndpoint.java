@@ -44,16 +44,21 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     private final List<Check> checks;
 
     /// Whether this endpoint serves a single check, which runs regardless of `exclude` and of the release.
-    private final boolean single;
+    private final boolean isSingleCheck;
 
     private ProbeEndpoint(
-            Node node, Metrics metrics, BooleanSupplier warmingUp, String type, List<Check> checks, boolean single) {
+            Node node,
+            Metrics metrics,
+            BooleanSupplier warmingUp,
+            String type,
+            List<Check> checks,
+            boolean isSingleCheck) {
         this.warmingUp = warmingUp;
         this.node = node;
         this.metrics = metrics;
         this.type = type;
         this.checks = checks;
-        this.single = single;
+        this.isSingleCheck = isSingleCheck;
     }
 
     /// Returns the routes of both probes and of each of their checks. `/livez` does not depend on other members,
@@ -75,30 +80,30 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     @Override
     public void serve(Request request, Consumer<Response> reply) {
         if (!request.isRead()) {
-            reply.accept(Response.notAllowed("GET"));
+            reply.accept(Response.methodNotAllowed("GET"));
             return;
         }
         var excluded = request.parameters("exclude");
         var selected = checks.stream()
-                .filter(check -> single || !excluded.contains(check.toString()))
-                .filter(check -> single
+                .filter(check -> isSingleCheck || !excluded.contains(check.toString()))
+                .filter(check -> isSingleCheck
                         || check != Check.NON_LEARNER
                         || Feature.NON_LEARNER_CHECK.in(node.release())
                         || node.report().getAutopilot())
                 .toList();
         if (!selected.contains(Check.LINEARIZABLE_READ)) {
-            reply.accept(reply(request, selected, null));
+            reply.accept(evaluate(request, selected, null));
             return;
         }
         node.linearize(new Callback<>() {
             @Override
-            public void done(Long revision) {
-                reply.accept(reply(request, selected, null));
+            public void onSuccess(Long revision) {
+                reply.accept(evaluate(request, selected, null));
             }
 
             @Override
-            public void refused(Refusal why) {
-                reply.accept(reply(request, selected, why));
+            public void onError(Refusal error) {
+                reply.accept(evaluate(request, selected, error));
             }
         });
     }
@@ -106,13 +111,13 @@ final class ProbeEndpoint implements HttpRouter.Handler {
     /// Evaluates the checks and returns the response.
     ///
     /// @param readError the error of the linearizable read, or null if it succeeded or was not attempted
-    private Response reply(Request request, List<Check> selected, @Nullable Refusal readError) {
+    private Response evaluate(Request request, List<Check> selected, @Nullable Refusal readError) {
         var lines = new ArrayList<String>();
         boolean passed = true;
         for (var check : selected) {
             var failure = failureOf(check, readError);
             passed &= failure == null;
-            metrics.probes.checked(type, check.toString(), failure == null);
+            metrics.probes.recordCheck(type, check.toString(), failure == null);
             lines.add(failure == null ? "[+]" + check + " ok" : "[-]" + check + " failed: " + failure);
         }
         if (!passed) {
@@ -123,7 +128,7 @@ final class ProbeEndpoint implements HttpRouter.Handler {
             lines.clear();
         }
         lines.add("ok\n");
-        return Response.text(200, String.join("\n", lines)).with("X-Content-Type-Options", "nosniff");
+        return Response.text(200, String.join("\n", lines)).withHeader("X-Content-Type-Options", "nosniff");
     }
 
     private @Nullable String failureOf(Check check, @Nullable Refusal readError) {

@@ -47,10 +47,10 @@ public final class VersionEndpoint implements HttpRouter.Handler {
     }
 
     /// Identifies a Cetera member to its peers, which may then propose entries that etcd cannot read.
-    private static String peerFields(@Nullable Version ready, @Nullable Version etcd) {
+    private static String peerFields(@Nullable Version readyVersion, @Nullable Version lowestEtcdRelease) {
         return PROGRAM + ",\"newest\":\"" + Releases.NEWEST.text() + "\",\"ready\":\""
-                + (ready == null ? "" : ready.text()) + "\""
-                + field("peersEtcd", etcd);
+                + (readyVersion == null ? "" : readyVersion.text()) + "\""
+                + field("peersEtcd", lowestEtcdRelease);
     }
 
     private static String field(String name, @Nullable Version value) {
@@ -64,7 +64,7 @@ public final class VersionEndpoint implements HttpRouter.Handler {
 
     @Override
     public void serve(Request request, Consumer<Response> reply) {
-        reply.accept(request.isRead() ? Response.json(body()) : Response.notAllowed("GET"));
+        reply.accept(request.isRead() ? Response.json(body()) : Response.methodNotAllowed("GET"));
     }
 
     private String body() {

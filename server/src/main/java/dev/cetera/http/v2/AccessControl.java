@@ -44,12 +44,12 @@ final class AccessControl {
     /// @param key the path after `/v2/keys`, as it was sent
     CompletableFuture<Void> requireKey(V2Call call, String key, boolean recursive) {
         if (!keys.isEnabled()) {
-            return isClosed() ? closed(keyError(CLOSED)) : CompletableFuture.completedFuture(null);
+            return isClosed() ? rejectAsClosed(keyError(CLOSED)) : CompletableFuture.completedFuture(null);
         }
         Predicate<Role> allows =
                 role -> role.equals(Role.ROOT) || role.permissions().allows(key, call.isRead(), recursive);
-        return roles(call, List.of(Role.GUEST.name())).thenAccept(names -> {
-            if (names.stream().map(keys::role).filter(Objects::nonNull).noneMatch(allows)) {
+        return roles(call, List.of(Role.GUEST.name())).thenAccept(roleNames -> {
+            if (roleNames.stream().map(keys::role).filter(Objects::nonNull).noneMatch(allows)) {
                 throw new V2Exception(keyError(DENIED));
             }
         });
@@ -67,27 +67,27 @@ final class AccessControl {
     /// Requires permission to manage users and roles, or to enable and disable auth. A closed store rejects these
     /// requests too, or any client could open it by enabling v2 auth.
     CompletableFuture<Void> requireAdministrator(V2Call call) {
-        return isClosed() && !keys.isEnabled() ? closed(Reply.message(401, CLOSED)) : requireRoot(call);
+        return isClosed() && !keys.isEnabled() ? rejectAsClosed(Reply.message(401, CLOSED)) : requireRoot(call);
     }
 
     CompletableFuture<Void> requireRoot(V2Call call) {
         if (!keys.isEnabled()) {
             return CompletableFuture.completedFuture(null);
         }
-        return roles(call, List.of()).thenAccept(names -> {
-            if (!names.contains(Role.ROOT.name())) {
+        return roles(call, List.of()).thenAccept(roleNames -> {
+            if (!roleNames.contains(Role.ROOT.name())) {
                 throw new V2Exception(401, DENIED);
             }
         });
     }
 
     private boolean isClosed() {
-        return !explicitlyEnabled && node.asksWho();
+        return !explicitlyEnabled && node.isAuthEnabled();
     }
 
     /// Rejects a request to the closed store. With several members the status is 503: clients fail over only after
     /// a 5xx, and an etcd member of the cluster would serve them.
-    private CompletableFuture<Void> closed(Reply reply) {
+    private CompletableFuture<Void> rejectAsClosed(Reply reply) {
         if (warned.compareAndSet(false, true)) {
             LOG.warning("refused a v2 request: " + CLOSED);
         }
@@ -97,12 +97,12 @@ final class AccessControl {
 
     /// Returns the caller's roles, which are none if its credentials are wrong.
     ///
-    /// @param anonymous the roles of a caller without credentials
-    private CompletableFuture<List<String>> roles(V2Call call, List<String> anonymous) {
+    /// @param anonymousRoles the roles of a caller without credentials
+    private CompletableFuture<List<String>> roles(V2Call call, List<String> anonymousRoles) {
         var header = call.header("Authorization");
         if (header.isEmpty()) {
             var user = call.commonName() == null ? null : keys.user(call.commonName());
-            return CompletableFuture.completedFuture(user == null ? anonymous : user.roleNames());
+            return CompletableFuture.completedFuture(user == null ? anonymousRoles : user.roleNames());
         }
         var credentials = basicCredentials(header);
         int colon = credentials.indexOf(':');

@@ -48,18 +48,18 @@ final class AuthEndpoint {
         }
     }
 
-    CompletableFuture<Reply> serveSwitch(V2Call call) {
+    CompletableFuture<Reply> serveEnable(V2Call call) {
         if (call.isRead()) {
             return CompletableFuture.completedFuture(Reply.json(200, "{\"enabled\":" + keys.isEnabled() + "}\n"));
         }
         boolean enable = call.method().equals("PUT");
-        var changed = keys.linearize().thenCompose(_ -> {
+        var change = keys.linearize().thenCompose(_ -> {
             if (keys.isEnabled() == enable) {
                 throw new V2Exception(409, enable ? "auth: already enabled" : "auth: already disabled");
             }
             return enable ? enable() : keys.setEnabled(false);
         });
-        return logChange(call, changed.thenApply(_ -> Reply.json(200, "")));
+        return logChange(call, change.thenApply(_ -> Reply.json(200, "")));
     }
 
     private CompletableFuture<Void> enable() {

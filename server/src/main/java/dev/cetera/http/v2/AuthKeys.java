@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// Reads and writes the keys in which etcd stores v2 auth: `/2/enabled`, `/2/users/NAME` and `/2/roles/NAME`. Reads are
 /// local. Thread-safe; no method blocks.
 final class AuthKeys {
-    static final String ENABLED = V2Store.AUTH + "/enabled";
-    static final String USERS = V2Store.AUTH + "/users/";
-    static final String ROLES = V2Store.AUTH + "/roles/";
+    static final String ENABLED = V2Store.AUTH_PREFIX + "/enabled";
+    static final String USERS = V2Store.AUTH_PREFIX + "/users/";
+    static final String ROLES = V2Store.AUTH_PREFIX + "/roles/";
 
     /// The maximum number of attempts for an update that conflicts with concurrent ones.
     private static final int MAX_ATTEMPTS = 16;
@@ -34,13 +34,13 @@ final class AuthKeys {
     }
 
     boolean isEnabled() {
-        var enabled = file(ENABLED);
+        var enabled = readFile(ENABLED);
         return enabled != null && "true".equals(enabled.value());
     }
 
     @Nullable
     User user(String name) {
-        var file = isName(name) ? file(USERS + name) : null;
+        var file = isValidName(name) ? readFile(USERS + name) : null;
         return file == null ? null : User.of(fields(file)).withImpliedRole();
     }
 
@@ -49,13 +49,13 @@ final class AuthKeys {
         if (name.equals(Role.ROOT.name())) {
             return Role.ROOT;
         }
-        var file = isName(name) ? file(ROLES + name) : null;
+        var file = isValidName(name) ? readFile(ROLES + name) : null;
         return file == null ? null : Role.of(fields(file));
     }
 
     /// Returns whether a name has no slash. Names also come from headers, certificates and JSON, and must not
     /// address any other key.
-    private static boolean isName(String name) {
+    private static boolean isValidName(String name) {
         return name.indexOf('/') < 0;
     }
 
@@ -76,7 +76,7 @@ final class AuthKeys {
                 : null;
     }
 
-    private @Nullable V2Node file(String path) {
+    private @Nullable V2Node readFile(String path) {
         var listing = read(path);
         return listing == null || listing.node().dir() ? null : listing.node();
     }
@@ -92,21 +92,22 @@ final class AuthKeys {
 
     /// Creates a key.
     ///
-    /// @param exists the error if the key exists
-    CompletableFuture<Void> create(String path, String json, V2Exception exists) {
-        return write(put(path, json).setPrevExist(false)).thenAccept(outcome -> require(outcome, exists));
+    /// @param existsError the error if the key exists
+    CompletableFuture<Void> create(String path, String json, V2Exception existsError) {
+        return write(put(path, json).setPrevExist(false)).thenAccept(outcome -> requireSuccess(outcome, existsError));
     }
 
     /// Deletes a key.
     ///
-    /// @param missing the error if the key does not exist
-    CompletableFuture<Void> delete(String path, V2Exception missing) {
-        return write(request("DELETE", path).setPrevExist(true)).thenAccept(outcome -> require(outcome, missing));
+    /// @param missingError the error if the key does not exist
+    CompletableFuture<Void> delete(String path, V2Exception missingError) {
+        return write(request("DELETE", path).setPrevExist(true))
+                .thenAccept(outcome -> requireSuccess(outcome, missingError));
     }
 
     CompletableFuture<Void> setEnabled(boolean enabled) {
         return write(put(ENABLED, Boolean.toString(enabled)).setPrevExist(true))
-                .thenAccept(outcome -> require(outcome, new V2Exception(500, V2Api.INTERNAL_ERROR)));
+                .thenAccept(outcome -> requireSuccess(outcome, new V2Exception(500, V2Api.INTERNAL_ERROR)));
     }
 
     /// The stored encoding of a user or role.
@@ -115,35 +116,35 @@ final class AuthKeys {
     /// Changes a user or role by compare-and-swap, so that concurrent grants and revocations all take effect.
     ///
     /// @param change may run more than once
-    /// @param missing the error if the key does not exist
-    <T> CompletableFuture<T> update(String path, Codec<T> codec, UnaryOperator<T> change, V2Exception missing) {
-        return update(path, codec, change, missing, MAX_ATTEMPTS);
+    /// @param missingError the error if the key does not exist
+    <T> CompletableFuture<T> update(String path, Codec<T> codec, UnaryOperator<T> change, V2Exception missingError) {
+        return update(path, codec, change, missingError, MAX_ATTEMPTS);
     }
 
     private <T> CompletableFuture<T> update(
-            String path, Codec<T> codec, UnaryOperator<T> change, V2Exception missing, int attempts) {
+            String path, Codec<T> codec, UnaryOperator<T> change, V2Exception missingError, int remainingAttempts) {
         return linearize().thenCompose(_ -> {
-            var file = file(path);
+            var file = readFile(path);
             if (file == null) {
-                throw missing;
+                throw missingError;
             }
-            var changed = change.apply(codec.decode.apply(fields(file)));
-            return write(put(path, codec.encode.apply(changed)).setPrevIndex(file.modifiedIndex()))
+            var updated = change.apply(codec.decode.apply(fields(file)));
+            return write(put(path, codec.encode.apply(updated)).setPrevIndex(file.modifiedIndex()))
                     .thenCompose(outcome -> {
-                        if (!(outcome instanceof V2Outcome.Refused(var why))) {
-                            return CompletableFuture.completedFuture(changed);
+                        if (!(outcome instanceof V2Outcome.Refused(var error))) {
+                            return CompletableFuture.completedFuture(updated);
                         }
-                        if (why.code() == V2Error.Code.COMPARE_FAILED && attempts == 1) {
+                        if (error.code() == V2Error.Code.COMPARE_FAILED && remainingAttempts == 1) {
                             throw new V2Exception(409, "auth: Too many concurrent changes.");
                         }
-                        return update(path, codec, change, missing, Math.max(1, attempts - 1));
+                        return update(path, codec, change, missingError, Math.max(1, remainingAttempts - 1));
                     });
         });
     }
 
-    private static void require(V2Outcome outcome, V2Exception otherwise) {
+    private static void requireSuccess(V2Outcome outcome, V2Exception error) {
         if (outcome instanceof V2Outcome.Refused) {
-            throw otherwise;
+            throw error;
         }
     }
 
@@ -153,7 +154,7 @@ final class AuthKeys {
         if (initialized) {
             return propose(request);
         }
-        return createDirectory(V2Store.AUTH)
+        return createDirectory(V2Store.AUTH_PREFIX)
                 .thenCompose(_ -> createDirectory(USERS))
                 .thenCompose(_ -> createDirectory(ROLES))
                 .thenCompose(_ -> propose(put(ENABLED, "false").setPrevExist(false)))

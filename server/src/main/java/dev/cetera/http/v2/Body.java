@@ -17,21 +17,21 @@ final class Body {
 
     private final Deque<Part> parts = new ArrayDeque<>();
 
-    Body raw(String text) {
+    Body appendRaw(String text) {
         parts.add(new Text(text, 0, false));
         return this;
     }
 
     /// Appends a JSON string.
-    Body string(String text) {
-        raw("\"").parts.add(new Text(text, 0, true));
-        return raw("\"");
+    Body appendString(String text) {
+        appendRaw("\"").parts.add(new Text(text, 0, true));
+        return appendRaw("\"");
     }
 
     /// Appends a JSON array, whose elements are requested when they are written.
-    Body array(Iterator<Body> elements) {
-        raw("[").parts.add(new Elements(elements, true));
-        return raw("]");
+    Body appendArray(Iterator<Body> elements) {
+        appendRaw("[").parts.add(new Elements(elements, true));
+        return appendRaw("]");
     }
 
     Body append(Body other) {
@@ -43,9 +43,9 @@ final class Body {
         return parts.isEmpty();
     }
 
-    /// Removes about `chars` characters, counted before escaping, and appends them to `out`.
-    void drainTo(StringBuilder out, int chars) {
-        int limit = out.length() + chars;
+    /// Removes about `maxChars` characters, counted before escaping, and appends them to `out`.
+    void drainTo(StringBuilder out, int maxChars) {
+        int limit = out.length() + maxChars;
         while (!parts.isEmpty() && out.length() < limit) {
             switch (parts.pop()) {
                 case Text text -> write(text, out, limit - out.length());
@@ -60,9 +60,9 @@ final class Body {
         }
     }
 
-    private void write(Text part, StringBuilder out, int chars) {
+    private void write(Text part, StringBuilder out, int maxChars) {
         var text = part.text;
-        int end = part.start + Math.min(chars, text.length() - part.start);
+        int end = part.start + Math.min(maxChars, text.length() - part.start);
         if (end < text.length() && Character.isHighSurrogate(text.charAt(end - 1))) {
             end++;
         }

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
 /// URL-encoded parameters, parsed as etcd 3.3 does: `&` and `;` both separate them, and the first value of a name
 /// counts. Only expected names are kept, so a form of many parameters takes no memory. Confined to one thread.
 final class Form {
-    private final Set<String> names;
+    private final Set<String> expectedNames;
     private final Map<String, ByteString> values = new HashMap<>();
 
-    Form(Set<String> names) {
-        this.names = names;
+    Form(Set<String> expectedNames) {
+        this.expectedNames = expectedNames;
     }
 
     /// Parses encoded parameters and adds them to the form.
@@ -24,19 +24,19 @@ final class Form {
     void parse(ByteString encoded) {
         var bytes = encoded.iterator();
         int start = 0;
-        int equals = -1;
-        for (int at = 0; at <= encoded.size(); at++) {
-            byte next = bytes.hasNext() ? bytes.nextByte() : (byte) '&';
-            if (next == '=' && equals < 0) {
-                equals = at;
-            } else if (next == '&' || next == ';') {
-                if (equals >= 0) {
-                    add(encoded.substring(start, equals), encoded.substring(equals + 1, at));
-                } else if (at > start) {
-                    add(encoded.substring(start, at), ByteString.EMPTY);
+        int equalsIndex = -1;
+        for (int index = 0; index <= encoded.size(); index++) {
+            byte b = bytes.hasNext() ? bytes.nextByte() : (byte) '&';
+            if (b == '=' && equalsIndex < 0) {
+                equalsIndex = index;
+            } else if (b == '&' || b == ';') {
+                if (equalsIndex >= 0) {
+                    add(encoded.substring(start, equalsIndex), encoded.substring(equalsIndex + 1, index));
+                } else if (index > start) {
+                    add(encoded.substring(start, index), ByteString.EMPTY);
                 }
-                start = at + 1;
-                equals = -1;
+                start = index + 1;
+                equalsIndex = -1;
             }
         }
     }
@@ -44,7 +44,7 @@ final class Form {
     private void add(ByteString encodedName, ByteString encodedValue) {
         var name = PercentEncoding.decode(encodedName, true).toString(StandardCharsets.ISO_8859_1);
         var value = PercentEncoding.decode(encodedValue, true);
-        if (names.contains(name)) {
+        if (expectedNames.contains(name)) {
             values.putIfAbsent(name, value);
         }
     }

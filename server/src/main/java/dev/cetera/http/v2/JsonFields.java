@@ -21,7 +21,7 @@ final class JsonFields {
     private final JsonObject object;
 
     private JsonFields(JsonElement value, String target) {
-        require(value, JsonElement::isJsonObject, target);
+        requireType(value, JsonElement::isJsonObject, target);
         object = value.isJsonNull() ? new JsonObject() : value.getAsJsonObject();
     }
 
@@ -35,8 +35,8 @@ final class JsonFields {
         }
         try {
             return new JsonFields(JsonParser.parseString(json.toStringUtf8()), "value of type " + type);
-        } catch (JsonParseException tooDeep) {
-            throw new IllegalArgumentException("exceeded max depth", tooDeep);
+        } catch (JsonParseException e) {
+            throw new IllegalArgumentException("exceeded max depth", e);
         }
     }
 
@@ -46,7 +46,7 @@ final class JsonFields {
     }
 
     private static String string(JsonElement value, String name) {
-        require(value, it -> kind(it).equals("string"), "struct field ." + name + " of type string");
+        requireType(value, element -> kind(element).equals("string"), "struct field ." + name + " of type string");
         return value.isJsonNull() ? "" : value.getAsString();
     }
 
@@ -54,7 +54,7 @@ final class JsonFields {
     @Nullable
     List<String> strings(String name) {
         var value = field(name);
-        require(value, JsonElement::isJsonArray, "struct field ." + name + " of type []string");
+        requireType(value, JsonElement::isJsonArray, "struct field ." + name + " of type []string");
         if (value.isJsonNull()) {
             return null;
         }
@@ -78,17 +78,17 @@ final class JsonFields {
     }
 
     private JsonElement field(String name) {
-        JsonElement found = JsonNull.INSTANCE;
+        JsonElement match = JsonNull.INSTANCE;
         for (var entry : object.entrySet()) {
             if (entry.getKey().equalsIgnoreCase(name)) {
-                found = entry.getValue();
+                match = entry.getValue();
             }
         }
-        return found;
+        return match;
     }
 
-    private static void require(JsonElement value, Predicate<JsonElement> fits, String target) {
-        if (!value.isJsonNull() && !fits.test(value)) {
+    private static void requireType(JsonElement value, Predicate<JsonElement> hasExpectedType, String target) {
+        if (!value.isJsonNull() && !hasExpectedType.test(value)) {
             throw new IllegalArgumentException("json: cannot unmarshal " + kind(value) + " into Go " + target);
         }
     }

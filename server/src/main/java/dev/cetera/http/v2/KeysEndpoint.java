@@ -39,37 +39,37 @@ final class KeysEndpoint {
         var key = call.path().substring(KeysRequest.PREFIX.length());
         return access.requireKey(call, key, parsed.request().getRecursive())
                 .thenCompose(_ -> serveAuthorized(call, parsed, startNanos))
-                .exceptionally(KeysEndpoint::failure);
+                .exceptionally(KeysEndpoint::errorReply);
     }
 
     private CompletableFuture<Reply> serveAuthorized(V2Call call, KeysRequest parsed, long startNanos) {
         var request = parsed.request();
         boolean quorum = request.getQuorum() && call.method().equals("GET");
         boolean isWatch = request.getWait() && !quorum;
-        var observed = V3Equivalent.of(access.client(call), request, isWatch);
-        var refusal = interceptor.admitV2(observed);
+        var v3Request = V3Equivalent.of(access.client(call), request, isWatch);
+        var refusal = interceptor.admitV2(v3Request);
         if (refusal != null || isWatch) {
-            interceptor.v2KeyCompleted(observed, time.nanos() - startNanos, null);
+            interceptor.v2KeyCompleted(v3Request, time.nanos() - startNanos, null);
             return CompletableFuture.completedFuture(
-                    refusal == null ? watch(request, observed.client()) : limited(refusal));
+                    refusal == null ? watch(request, v3Request.client()) : limitExceededReply(refusal));
         }
         var method = quorum ? "QGET" : call.method();
-        metrics.received(method);
+        metrics.recordReceived(method);
         return execute(request, call.isRead(), quorum)
                 .whenComplete((outcome, _) -> interceptor.v2KeyCompleted(
-                        observed,
+                        v3Request,
                         time.nanos() - startNanos,
-                        outcome instanceof V2Outcome.Done(var event) ? event : null))
-                .thenApply(outcome -> reply(outcome, parsed.noValueOnSuccess(), observed.client()))
-                .exceptionally(KeysEndpoint::failure)
+                        outcome instanceof V2Outcome.Success(var event) ? event : null))
+                .thenApply(outcome -> toReply(outcome, parsed.noValueOnSuccess(), v3Request.client()))
+                .exceptionally(KeysEndpoint::errorReply)
                 .thenApply(reply -> {
-                    metrics.completed(method, reply.status(), time.nanos() - startNanos);
+                    metrics.recordCompleted(method, reply.status(), time.nanos() - startNanos);
                     return reply;
                 });
     }
 
     /// The status is no 5xx, after which clients would evade the limit through another member.
-    private static Reply limited(Status refusal) {
+    private static Reply limitExceededReply(Status refusal) {
         var error = new V2Error(V2Error.Code.RAFT_INTERNAL, String.valueOf(refusal.getDescription()), 0);
         return Reply.error(error).withStatus(429);
     }
@@ -101,45 +101,46 @@ final class KeysEndpoint {
             return withIndexes(
                     Reply.watch(new Reply.Watch(watcher, event -> interceptor.v2EventSent(client, event))),
                     watcher.startIndex());
-        } catch (V2Watcher.HistoryClearedException cleared) {
-            return Reply.error(cleared.error());
+        } catch (V2Watcher.HistoryClearedException e) {
+            return Reply.error(e.error());
         }
     }
 
-    private Reply reply(V2Outcome outcome, boolean noValueOnSuccess, Client client) {
+    private Reply toReply(V2Outcome outcome, boolean noValueOnSuccess, Client client) {
         return switch (outcome) {
             case V2Outcome.Listed(var listing, long index) ->
                 withIndexes(
-                        Reply.json(200, KeysJson.listing(listing, sent -> interceptor.v2NodeSent(client, sent))),
+                        Reply.json(
+                                200, KeysJson.listing(listing, sentNode -> interceptor.v2NodeSent(client, sentNode))),
                         index);
-            case V2Outcome.Done(var event) -> {
+            case V2Outcome.Success(var event) -> {
                 boolean deleted = event.action() == V2Action.DELETE || event.action() == V2Action.COMPARE_AND_DELETE;
                 var body = noValueOnSuccess && !deleted ? KeysJson.actionOnly(event.action()) : KeysJson.event(event);
-                yield withIndexes(Reply.json(event.created() ? 201 : 200, body), event.index());
+                yield withIndexes(Reply.json(event.isCreated() ? 201 : 200, body), event.index());
             }
-            case V2Outcome.Refused(var why) -> Reply.error(why);
-            case V2Outcome.Silent _, V2Outcome.UnknownMethod _ ->
+            case V2Outcome.Refused(var error) -> Reply.error(error);
+            case V2Outcome.NoResponse _, V2Outcome.UnknownMethod _ ->
                 throw new IllegalStateException("a write to a key had the outcome " + outcome);
         };
     }
 
     private Reply withIndexes(Reply reply, long index) {
-        return reply.with("X-Etcd-Index", Long.toUnsignedString(index))
-                .with("X-Raft-Index", Long.toUnsignedString(node.v2().appliedIndex()))
-                .with("X-Raft-Term", Long.toUnsignedString(node.term()));
+        return reply.withHeader("X-Etcd-Index", Long.toUnsignedString(index))
+                .withHeader("X-Raft-Index", Long.toUnsignedString(node.v2().appliedIndex()))
+                .withHeader("X-Raft-Term", Long.toUnsignedString(node.term()));
     }
 
-    private static Reply failure(Throwable failure) {
-        var refusal = RefusedException.of(failure);
-        return refusal == null ? V2Api.failure(failure) : refused(refusal);
+    private static Reply errorReply(Throwable failure) {
+        var refusal = RefusedException.refusalOf(failure);
+        return refusal == null ? V2Api.errorReply(failure) : refusalReply(refusal);
     }
 
     /// Returns the error response for a refusal. An oversized request gets a 400, because clients retry a 5xx on
     /// another member, which cannot help.
-    static Reply refused(Refusal why) {
+    static Reply refusalReply(Refusal error) {
         return Reply.error(
-                why == Refusal.REQUEST_TOO_LARGE
+                error == Refusal.REQUEST_TOO_LARGE
                         ? new V2Error(V2Error.Code.INVALID_FORM, "http: POST too large", 0)
-                        : new V2Error(V2Error.Code.RAFT_INTERNAL, why.text(), 0));
+                        : new V2Error(V2Error.Code.RAFT_INTERNAL, error.text(), 0));
     }
 }

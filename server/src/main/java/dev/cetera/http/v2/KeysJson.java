@@ -16,72 +16,72 @@ final class KeysJson {
     private KeysJson() {}
 
     static Body event(V2Event event) {
-        var body = action(event.action()).raw(",\"node\":").append(node(event.node()));
+        var body = action(event.action()).appendRaw(",\"node\":").append(node(event.node()));
         if (event.previous() != null) {
-            body.raw(",\"prevNode\":").append(node(event.previous()));
+            body.appendRaw(",\"prevNode\":").append(node(event.previous()));
         }
-        return body.raw("}\n");
+        return body.appendRaw("}\n");
     }
 
     static Body actionOnly(V2Action action) {
-        return action(action).raw("}\n");
+        return action(action).appendRaw("}\n");
     }
 
     /// Returns the JSON of a read.
     ///
-    /// @param sent receives each node when its turn to be written comes
-    static Body listing(V2Listing listing, Consumer<V2Node> sent) {
+    /// @param onNodeSent receives each node when its turn to be written comes
+    static Body listing(V2Listing listing, Consumer<V2Node> onNodeSent) {
         return action(V2Action.GET)
-                .raw(",\"node\":")
-                .append(node(listing, sent))
-                .raw("}\n");
+                .appendRaw(",\"node\":")
+                .append(node(listing, onNodeSent))
+                .appendRaw("}\n");
     }
 
     static Body error(V2Error error) {
         var body = new Body()
-                .raw("{\"errorCode\":" + error.code().number() + ",\"message\":")
-                .string(error.code().message());
+                .appendRaw("{\"errorCode\":" + error.code().number() + ",\"message\":")
+                .appendString(error.code().message());
         var cause = withoutNamespace(error.detail());
         if (!cause.isEmpty()) {
-            body.raw(",\"cause\":").string(cause);
+            body.appendRaw(",\"cause\":").appendString(cause);
         }
-        return body.raw(",\"index\":" + Long.toUnsignedString(error.index()) + "}\n");
+        return body.appendRaw(",\"index\":" + Long.toUnsignedString(error.index()) + "}\n");
     }
 
     private static Body action(V2Action action) {
-        return new Body().raw("{\"action\":\"" + action.text() + "\"");
+        return new Body().appendRaw("{\"action\":\"" + action.text() + "\"");
     }
 
-    private static Body node(V2Listing listing, Consumer<V2Node> sent) {
+    private static Body node(V2Listing listing, Consumer<V2Node> onNodeSent) {
         var node = listing.node();
-        sent.accept(node);
-        return node(node, listing.children(), sent);
+        onNodeSent.accept(node);
+        return node(node, listing.children(), onNodeSent);
     }
 
     private static Body node(V2Node node) {
         return node(node, Collections.emptyIterator(), _ -> {});
     }
 
-    private static Body node(V2Node node, Iterator<V2Listing> children, Consumer<V2Node> sent) {
-        var body = new Body().raw("{");
+    private static Body node(V2Node node, Iterator<V2Listing> children, Consumer<V2Node> onNodeSent) {
+        var body = new Body().appendRaw("{");
         var key = withoutNamespace(node.key());
         if (!key.isEmpty()) {
-            body.raw("\"key\":").string(key);
+            body.appendRaw("\"key\":").appendString(key);
         }
         if (node.value() != null) {
-            body.raw(",\"value\":").string(node.value());
+            body.appendRaw(",\"value\":").appendString(node.value());
         }
         if (node.dir()) {
-            body.raw(key.isEmpty() ? "\"dir\":true" : ",\"dir\":true");
+            body.appendRaw(key.isEmpty() ? "\"dir\":true" : ",\"dir\":true");
         }
         if (node.expiration() != null) {
-            body.raw(",\"expiration\":\"" + GoTime.text(node.expiration()) + "\"");
+            body.appendRaw(",\"expiration\":\"" + GoTime.format(node.expiration()) + "\"");
         }
         if (node.ttlSeconds() != 0) {
-            body.raw(",\"ttl\":" + node.ttlSeconds());
+            body.appendRaw(",\"ttl\":" + node.ttlSeconds());
         }
         if (children.hasNext()) {
-            body.raw(",\"nodes\":").array(new Iterator<>() {
+            body.appendRaw(",\"nodes\":").appendArray(new Iterator<>() {
                 @Override
                 public boolean hasNext() {
                     return children.hasNext();
@@ -89,19 +89,19 @@ final class KeysJson {
 
                 @Override
                 public Body next() {
-                    return node(children.next(), sent);
+                    return node(children.next(), onNodeSent);
                 }
             });
         }
-        return body.raw(
-                index("modifiedIndex", node.modifiedIndex()) + index("createdIndex", node.createdIndex()) + "}");
+        return body.appendRaw(indexField("modifiedIndex", node.modifiedIndex())
+                + indexField("createdIndex", node.createdIndex()) + "}");
     }
 
-    private static String index(String name, long index) {
+    private static String indexField(String name, long index) {
         return index == 0 ? "" : ",\"" + name + "\":" + Long.toUnsignedString(index);
     }
 
     private static String withoutNamespace(String path) {
-        return path.startsWith(V2Store.KEYS) ? path.substring(V2Store.KEYS.length()) : path;
+        return path.startsWith(V2Store.KEYS_PREFIX) ? path.substring(V2Store.KEYS_PREFIX.length()) : path;
     }
 }

@@ -22,7 +22,7 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
 
     private static final String FORM_TYPE = "application/x-www-form-urlencoded";
     private static final long NANOS_PER_SECOND = 1_000_000_000;
-    private static final Set<String> NAMES = Set.of(
+    private static final Set<String> PARAMETER_NAMES = Set.of(
             "value",
             "ttl",
             "dir",
@@ -39,14 +39,14 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
             "noValueOnSuccess");
 
     /// etcd up to 3.5 treats a set of any key that contains this pattern as a member attributes update, and may panic.
-    private static final Pattern ATTRIBUTES = Pattern.compile("/0/members/\\p{XDigit}{1,16}/attributes");
+    private static final Pattern MEMBER_ATTRIBUTES_PATH = Pattern.compile("/0/members/\\p{XDigit}{1,16}/attributes");
 
     /// Checks the parameters in etcd's order, whether or not the method uses them.
     ///
     /// @throws V2Exception at the first invalid one
     static KeysRequest parse(V2Call call, long nowUnixNanos) {
-        var form = form(call);
-        var path = V2Store.KEYS + call.path().substring(PREFIX.length());
+        var form = parseForm(call);
+        var path = V2Store.KEYS_PREFIX + call.path().substring(PREFIX.length());
         if (path.endsWith("/")) {
             path = path.substring(0, path.length() - 1);
         }
@@ -54,31 +54,31 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
                 .setPathBytes(RawText.bytes(path))
                 .setValBytes(form.getOrEmpty("value"))
                 .setPrevValueBytes(form.getOrEmpty("prevValue"))
-                .setPrevIndex(number(form, "prevIndex", Code.INDEX_NOT_A_NUMBER))
-                .setSince(number(form, "waitIndex", Code.INDEX_NOT_A_NUMBER))
-                .setRecursive(bool(form, "recursive"))
-                .setSorted(bool(form, "sorted"))
-                .setWait(bool(form, "wait"))
-                .setDir(bool(form, "dir"))
-                .setQuorum(bool(form, "quorum"))
-                .setStream(bool(form, "stream"));
+                .setPrevIndex(parseNumber(form, "prevIndex", Code.INDEX_NOT_A_NUMBER))
+                .setSince(parseNumber(form, "waitIndex", Code.INDEX_NOT_A_NUMBER))
+                .setRecursive(parseBool(form, "recursive"))
+                .setSorted(parseBool(form, "sorted"))
+                .setWait(parseBool(form, "wait"))
+                .setDir(parseBool(form, "dir"))
+                .setQuorum(parseBool(form, "quorum"))
+                .setStream(parseBool(form, "stream"));
         if (request.getWait() && !call.method().equals("GET")) {
             throw new V2Exception(Code.INVALID_FIELD, "\"wait\" can only be used with GET requests");
         }
         if (ByteString.EMPTY.equals(form.get("prevValue"))) {
             throw new V2Exception(Code.PREV_VALUE_REQUIRED, "\"prevValue\" cannot be empty");
         }
-        boolean noValueOnSuccess = bool(form, "noValueOnSuccess");
+        boolean noValueOnSuccess = parseBool(form, "noValueOnSuccess");
         boolean hasTtl = !form.getOrEmpty("ttl").isEmpty();
         if (hasTtl) {
             // Overflows as in etcd.
-            request.setExpiration(nowUnixNanos + number(form, "ttl", Code.TTL_NOT_A_NUMBER) * NANOS_PER_SECOND);
+            request.setExpiration(nowUnixNanos + parseNumber(form, "ttl", Code.TTL_NOT_A_NUMBER) * NANOS_PER_SECOND);
         }
         if (form.get("prevExist") != null) {
-            request.setPrevExist(bool(form, "prevExist", "prevExist"));
+            request.setPrevExist(parseBool(form, "prevExist", "prevExist"));
         }
         if (form.get("refresh") != null) {
-            request.setRefresh(bool(form, "refresh", "refresh"));
+            request.setRefresh(parseBool(form, "refresh", "refresh"));
         }
         if (request.getRefresh() && !request.getValBytes().isEmpty()) {
             throw new V2Exception(Code.REFRESH_WITH_VALUE, "A value was provided on a refresh");
@@ -97,22 +97,22 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
     }
 
     /// Parses the form parameters. The body takes precedence over the query.
-    private static Form form(V2Call call) {
+    private static Form parseForm(V2Call call) {
         var type = call.header("Content-Type").split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
-        var form = new Form(NAMES);
+        var form = new Form(PARAMETER_NAMES);
         try {
             if (hasBody(call) && type.equals(FORM_TYPE)) {
                 form.parse(call.body());
             }
             form.parse(call.query());
-        } catch (IllegalArgumentException invalid) {
-            throw new V2Exception(Code.INVALID_FORM, String.valueOf(invalid.getMessage()));
+        } catch (IllegalArgumentException e) {
+            throw new V2Exception(Code.INVALID_FORM, String.valueOf(e.getMessage()));
         }
         return form;
     }
 
     private static void requireSafeForEtcd(String path) {
-        if (ATTRIBUTES.matcher(path).find()) {
+        if (MEMBER_ATTRIBUTES_PATH.matcher(path).find()) {
             throw new V2Exception(Code.INVALID_FIELD, "a key must not contain /0/members/<id>/attributes");
         }
         if (path.chars().filter(c -> c == '/').count() - 1 > MAX_DEPTH) {
@@ -120,7 +120,7 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
         }
     }
 
-    private static long number(Form form, String name, Code code) {
+    private static long parseNumber(Form form, String name, Code code) {
         var value = form.get(name);
         try {
             return value == null ? 0 : GoStrconv.parseUint(value.toStringUtf8(), 10);
@@ -129,11 +129,11 @@ record KeysRequest(Request request, boolean noValueOnSuccess) {
         }
     }
 
-    private static boolean bool(Form form, String name) {
-        return bool(form, name, "\"" + name + "\"");
+    private static boolean parseBool(Form form, String name) {
+        return parseBool(form, name, "\"" + name + "\"");
     }
 
-    private static boolean bool(Form form, String name, String displayName) {
+    private static boolean parseBool(Form form, String name, String displayName) {
         var value = form.get(name);
         try {
             return value != null && GoStrconv.parseBool(value.toStringUtf8());

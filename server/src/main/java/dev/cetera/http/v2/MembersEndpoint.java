@@ -27,7 +27,7 @@ final class MembersEndpoint {
     private final Node node;
 
     MembersEndpoint(Node node) {
-        this.node = node.as(new Caller.Anonymous());
+        this.node = node.asCaller(new Caller.Anonymous());
     }
 
     Reply machines() {
@@ -40,8 +40,8 @@ final class MembersEndpoint {
         return switch (call.method()) {
             case "GET" -> CompletableFuture.completedFuture(get(name));
             case "POST" -> add(peerUrls(call));
-            case "PUT" -> update(id(name), peerUrls(call));
-            default -> remove(id(name));
+            case "PUT" -> update(parseId(name), peerUrls(call));
+            default -> remove(parseId(name));
         };
     }
 
@@ -60,26 +60,26 @@ final class MembersEndpoint {
     private CompletableFuture<Reply> add(List<String> urls) {
         var request = MemberAddRequest.newBuilder().addAllPeerURLs(urls).build();
         return RefusedException.<MemberAddResponse>future(callback -> node.memberAdd(request, callback))
-                .thenApply(added -> new Member(added.getMember().getID(), urls, "", List.of(), false))
+                .thenApply(response -> new Member(response.getMember().getID(), urls, "", List.of(), false))
                 .thenApply(member -> Reply.json(201, json(member) + "\n"))
-                .exceptionally(failure -> failure(failure, 0));
+                .exceptionally(failure -> errorReply(failure, 0));
     }
 
     private CompletableFuture<Reply> update(long id, List<String> urls) {
         var request =
                 MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(urls).build();
         return RefusedException.<MemberUpdateResponse>future(callback -> node.memberUpdate(request, callback))
-                .handle((_, failure) -> failure == null ? Reply.empty(204) : failure(failure, id));
+                .handle((_, failure) -> failure == null ? Reply.empty(204) : errorReply(failure, id));
     }
 
     private CompletableFuture<Reply> remove(long id) {
         var request = MemberRemoveRequest.newBuilder().setID(id).build();
         return RefusedException.<MemberRemoveResponse>future(callback -> node.memberRemove(request, callback))
-                .handle((_, failure) -> failure == null ? Reply.empty(204) : failure(failure, id));
+                .handle((_, failure) -> failure == null ? Reply.empty(204) : errorReply(failure, id));
     }
 
-    private Reply failure(Throwable failure, long id) {
-        var refusal = RefusedException.of(failure);
+    private Reply errorReply(Throwable failure, long id) {
+        var refusal = RefusedException.refusalOf(failure);
         if (refusal == Refusal.MEMBER_NOT_FOUND) {
             return node.v2().membership().isRemoved(id)
                     ? Reply.message(410, "Member permanently removed: " + MemberId.text(id))
@@ -88,10 +88,12 @@ final class MembersEndpoint {
         if (refusal == Refusal.PEER_URL_EXISTS) {
             return Reply.message(409, "membership: peerURL exists");
         }
-        return refusal == Refusal.MEMBER_EXISTS ? Reply.message(409, "membership: ID exists") : V2Api.failure(failure);
+        return refusal == Refusal.MEMBER_EXISTS
+                ? Reply.message(409, "membership: ID exists")
+                : V2Api.errorReply(failure);
     }
 
-    private static long id(String text) {
+    private static long parseId(String text) {
         if (text.isEmpty()) {
             throw new V2Exception(Reply.methodNotAllowed());
         }
@@ -110,8 +112,8 @@ final class MembersEndpoint {
         try {
             var fields = JsonFields.parse(call.body(), "struct { PeerURLs []string \"json:\\\"peerURLs\\\"\" }");
             return PeerUrls.parse(fields.stringsOrEmpty("peerURLs"));
-        } catch (IllegalArgumentException | BadClusterException invalid) {
-            throw new V2Exception(400, String.valueOf(invalid.getMessage()));
+        } catch (IllegalArgumentException | BadClusterException e) {
+            throw new V2Exception(400, String.valueOf(e.getMessage()));
         }
     }
 

@@ -30,10 +30,10 @@ final class Passwords {
     private static final int MAX_RUNNING = 32;
 
     private final Node node;
-    private final Semaphore running = new Semaphore(MAX_RUNNING);
+    private final Semaphore permits = new Semaphore(MAX_RUNNING);
 
     @GuardedBy("this")
-    private final SequencedMap<ByteString, CompletableFuture<Boolean>> checks = new LinkedHashMap<>(16, 0.75f, true);
+    private final SequencedMap<ByteString, CompletableFuture<Boolean>> cache = new LinkedHashMap<>(16, 0.75f, true);
 
     /// Created on first use, because most members never check a v2 password.
     private static final class Salt {
@@ -51,21 +51,22 @@ final class Passwords {
     }
 
     CompletableFuture<String> hash(String password) {
-        return this.<ByteString>limited(callback -> node.v2().hashPassword(password, callback))
+        return this.<ByteString>runWithPermit(callback -> node.v2().hashPassword(password, callback))
                 .thenApply(ByteString::toStringUtf8);
     }
 
     synchronized CompletableFuture<Boolean> matches(String hash, ByteString password) {
-        var stored = ByteString.copyFromUtf8(hash);
-        var key = digest(stored, password);
-        var cached = checks.get(key);
+        var storedHash = ByteString.copyFromUtf8(hash);
+        var key = digest(storedHash, password);
+        var cached = cache.get(key);
         if (cached != null) {
             return cached;
         }
-        var check = this.<Boolean>limited(callback -> node.v2().checkPassword(stored, GoString.of(password), callback));
-        checks.put(key, check);
-        if (checks.size() > MAX_CACHED) {
-            var _ = checks.pollFirstEntry();
+        var check = this.<Boolean>runWithPermit(
+                callback -> node.v2().checkPassword(storedHash, GoString.of(password), callback));
+        cache.put(key, check);
+        if (cache.size() > MAX_CACHED) {
+            var _ = cache.pollFirstEntry();
         }
         var _ = check.whenComplete((matched, _) -> {
             if (!Boolean.TRUE.equals(matched)) {
@@ -76,14 +77,14 @@ final class Passwords {
     }
 
     private synchronized void evict(ByteString key) {
-        checks.remove(key);
+        cache.remove(key);
     }
 
-    private <T> CompletableFuture<T> limited(Consumer<Callback<T>> operation) {
-        if (!running.tryAcquire()) {
+    private <T> CompletableFuture<T> runWithPermit(Consumer<Callback<T>> operation) {
+        if (!permits.tryAcquire()) {
             return CompletableFuture.failedFuture(new RefusedException(Refusal.TOO_MANY_REQUESTS));
         }
-        return RefusedException.future(operation).whenComplete((_, _) -> running.release());
+        return RefusedException.future(operation).whenComplete((_, _) -> permits.release());
     }
 
     private static ByteString digest(ByteString hash, ByteString password) {
@@ -93,8 +94,8 @@ final class Passwords {
             digest.update(hash.toByteArray());
             digest.update((byte) 0);
             return ByteString.copyFrom(digest.digest(password.toByteArray()));
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new AssertionError("every JDK has SHA-256", impossible);
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
         }
     }
 }

@@ -38,9 +38,9 @@ record Permissions(@Nullable List<String> read, @Nullable List<String> write) {
     }
 
     private static List<String> change(
-            @Nullable List<String> held, @Nullable List<String> grant, @Nullable List<String> revoke, String kind) {
+            @Nullable List<String> current, @Nullable List<String> grant, @Nullable List<String> revoke, String kind) {
         var patterns = new TreeSet<>(RawText::compare);
-        patterns.addAll(orEmpty(held));
+        patterns.addAll(orEmpty(current));
         for (var pattern : orEmpty(grant)) {
             if (!patterns.add(pattern)) {
                 throw new V2Exception(409, "auth: Granting duplicate " + kind + " permission " + pattern);

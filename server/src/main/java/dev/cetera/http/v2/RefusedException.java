@@ -24,13 +24,13 @@ final class RefusedException extends RuntimeException {
         var result = new CompletableFuture<T>();
         operation.accept(new Callback<>() {
             @Override
-            public void done(T value) {
+            public void onSuccess(T value) {
                 result.complete(value);
             }
 
             @Override
-            public void refused(Refusal why) {
-                result.completeExceptionally(new RefusedException(why));
+            public void onError(Refusal error) {
+                result.completeExceptionally(new RefusedException(error));
             }
         });
         return result;
@@ -41,7 +41,7 @@ final class RefusedException extends RuntimeException {
     }
 
     /// Returns the refusal with which a future failed; null for any other failure.
-    static @Nullable Refusal of(Throwable failure) {
-        return unwrap(failure) instanceof RefusedException refused ? refused.refusal : null;
+    static @Nullable Refusal refusalOf(Throwable failure) {
+        return unwrap(failure) instanceof RefusedException exception ? exception.refusal : null;
     }
 }

@@ -19,7 +19,7 @@ record Reply(
         Body body,
         @Nullable Watch watch) {
     /// A watcher, and the observer of the events that are sent from it.
-    record Watch(V2Watcher watcher, Consumer<V2Event> sent) {}
+    record Watch(V2Watcher watcher, Consumer<V2Event> onEventSent) {}
 
     private static final Map<String, String> JSON = Map.of("Content-Type", Response.JSON);
 
@@ -28,7 +28,7 @@ record Reply(
     }
 
     static Reply json(int status, String json) {
-        return json(status, new Body().raw(json));
+        return json(status, new Body().appendRaw(json));
     }
 
     static Reply json(int status, Body body) {
@@ -40,11 +40,11 @@ record Reply(
     }
 
     static Reply text(int status, String text) {
-        return new Reply(status, Map.of("Content-Type", "text/plain; charset=utf-8"), new Body().raw(text), null);
+        return new Reply(status, Map.of("Content-Type", "text/plain; charset=utf-8"), new Body().appendRaw(text), null);
     }
 
     static Reply methodNotAllowed() {
-        return text(405, "Method Not Allowed\n").with("X-Content-Type-Options", "nosniff");
+        return text(405, "Method Not Allowed\n").withHeader("X-Content-Type-Options", "nosniff");
     }
 
     /// Returns an error in the format of the members, stats and auth endpoints.
@@ -62,16 +62,16 @@ record Reply(
             case RAFT_INTERNAL -> 500;
             default -> 400;
         };
-        return json(status, KeysJson.error(error)).with("X-Etcd-Index", Long.toUnsignedString(error.index()));
+        return json(status, KeysJson.error(error)).withHeader("X-Etcd-Index", Long.toUnsignedString(error.index()));
     }
 
-    Reply with(String header, String value) {
-        var more = new HashMap<>(headers);
-        more.put(header, value);
-        return new Reply(status, more, body, watch);
+    Reply withHeader(String header, String value) {
+        var newHeaders = new HashMap<>(headers);
+        newHeaders.put(header, value);
+        return new Reply(status, newHeaders, body, watch);
     }
 
-    Reply withStatus(int other) {
-        return new Reply(other, headers, body, watch);
+    Reply withStatus(int newStatus) {
+        return new Reply(newStatus, headers, body, watch);
     }
 }

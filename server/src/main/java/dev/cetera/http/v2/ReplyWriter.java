@@ -28,12 +28,12 @@ final class ReplyWriter {
     private final ChannelHandlerContext ctx;
     private final HttpResponseSink sink;
     private final boolean isHead;
-    private final MemoryBudget streams;
+    private final MemoryBudget streamBudget;
     private final long headBytes;
     private final ConnectionDeadline stallDeadline;
     private @Nullable Body body;
     private @Nullable V2Watcher watcher;
-    private Consumer<V2Event> sent = _ -> {};
+    private Consumer<V2Event> onEventSent = _ -> {};
     private @Nullable Reservation reservation;
     private boolean blocked;
     private boolean scheduled;
@@ -41,21 +41,25 @@ final class ReplyWriter {
 
     /// Creates the writer for one request.
     ///
-    /// @param streams the budget for watches
+    /// @param streamBudget the budget for watches
     /// @param headBytes the memory used by the request line and headers
-    /// @param stallMillis the timeout for a client that reads nothing of a pending response
+    /// @param stallTimeoutMillis the timeout for a client that reads nothing of a pending response
     ReplyWriter(
-            ChannelHandlerContext ctx, HttpRequest request, MemoryBudget streams, long headBytes, long stallMillis) {
+            ChannelHandlerContext ctx,
+            HttpRequest request,
+            MemoryBudget streamBudget,
+            long headBytes,
+            long stallTimeoutMillis) {
         this.ctx = ctx;
         this.sink = new HttpResponseSink(ctx, request);
         this.isHead = request.method().equals(HttpMethod.HEAD);
-        this.streams = streams;
+        this.streamBudget = streamBudget;
         this.headBytes = headBytes;
-        this.stallDeadline = new ConnectionDeadline(stallMillis);
+        this.stallDeadline = new ConnectionDeadline(stallTimeoutMillis);
     }
 
     void sendContinue() {
-        sink.goOn();
+        sink.sendContinue();
     }
 
     void requestEnded() {
@@ -64,12 +68,12 @@ final class ReplyWriter {
 
     /// Starts writing a reply.
     ///
-    /// @param overloaded supplies the reply to send instead of a watch that does not fit into the budget
-    void write(Reply reply, Supplier<Reply> overloaded) {
+    /// @param overloadReply supplies the reply to send instead of a watch that does not fit into the budget
+    void write(Reply reply, Supplier<Reply> overloadReply) {
         var watch = reply.watch();
         if (watch != null) {
             watcher = watch.watcher();
-            sent = watch.sent();
+            onEventSent = watch.onEventSent();
         }
         if (closed) {
             close();
@@ -83,7 +87,7 @@ final class ReplyWriter {
             resume();
         } else {
             closeWatcher();
-            writeBody(overloaded.get());
+            writeBody(overloadReply.get());
         }
     }
 
@@ -91,7 +95,7 @@ final class ReplyWriter {
         var text = new StringBuilder();
         reply.body().drainTo(text, CHUNK_CHARS);
         if (reply.body().isEmpty()) {
-            sink.all(reply.status(), reply.headers(), encode(text));
+            sink.sendFull(reply.status(), reply.headers(), encode(text));
             return;
         }
         sink.begin(reply.status(), reply.headers());
@@ -100,12 +104,12 @@ final class ReplyWriter {
             return;
         }
         body = reply.body();
-        sink.piece(encode(text));
+        sink.writeChunk(encode(text));
         resume();
     }
 
     private boolean reserve() {
-        try (var account = streams.open()) {
+        try (var account = streamBudget.open()) {
             reservation = account.reserve(() -> {});
             return reservation.pin() && reservation.growTo(ClientMemory.STREAM_BYTES + headBytes);
         }
@@ -131,20 +135,20 @@ final class ReplyWriter {
 
     private void writeChunk() {
         scheduled = false;
-        var pending = body;
-        if (pending == null || isBlocked()) {
+        var pendingBody = body;
+        if (pendingBody == null || isBlocked()) {
             return;
         }
         // Streaming clients parse each chunk separately, so a chunk never spans two events.
-        var event = pending.isEmpty() && watcher != null ? watcher.poll() : null;
+        var event = pendingBody.isEmpty() && watcher != null ? watcher.poll() : null;
         if (event != null) {
-            sent.accept(event);
-            pending.append(KeysJson.event(event));
+            onEventSent.accept(event);
+            pendingBody.append(KeysJson.event(event));
         }
-        if (!pending.isEmpty()) {
+        if (!pendingBody.isEmpty()) {
             var text = new StringBuilder();
-            pending.drainTo(text, CHUNK_CHARS);
-            sink.piece(encode(text));
+            pendingBody.drainTo(text, CHUNK_CHARS);
+            sink.writeChunk(encode(text));
             resume();
         } else if (watcher == null || watcher.isFinished()) {
             close();

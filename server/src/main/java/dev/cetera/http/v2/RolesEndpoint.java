@@ -30,27 +30,27 @@ final class RolesEndpoint implements AuthEndpoint.Collection {
     public String get(String name) {
         var role = keys.role(name);
         if (role == null) {
-            throw missing(name);
+            throw notFound(name);
         }
         return role.json();
     }
 
     @Override
     public CompletableFuture<Reply> put(String name, JsonFields body) {
-        var given = Role.of(body);
+        var requestedRole = Role.of(body);
         var grant = Permissions.of(body.object("grant"));
         var revoke = Permissions.of(body.object("revoke"));
-        if (!given.name().equals(name)) {
+        if (!requestedRole.name().equals(name)) {
             throw new V2Exception(400, "Role JSON name does not match the name in the URL");
         }
         if (grant.isEmpty() && revoke.isEmpty()) {
-            return create(given).thenApply(_ -> Reply.json(201, given.json() + "\n"));
+            return create(requestedRole).thenApply(_ -> Reply.json(201, requestedRole.json() + "\n"));
         }
-        if (!given.permissions().isEmpty()) {
+        if (!requestedRole.permissions().isEmpty()) {
             throw new V2Exception(400, "Role JSON contains both permissions and grant/revoke");
         }
         requireNotRoot(name);
-        return keys.update(AuthKeys.ROLES + name, CODEC, old -> changed(old, grant, revoke), missing(name))
+        return keys.update(AuthKeys.ROLES + name, CODEC, oldRole -> applyChange(oldRole, grant, revoke), notFound(name))
                 .thenApply(role -> Reply.json(200, role.json() + "\n"));
     }
 
@@ -62,12 +62,12 @@ final class RolesEndpoint implements AuthEndpoint.Collection {
                 new V2Exception(409, "auth: Role " + role.name() + " already exists."));
     }
 
-    private static Role changed(Role old, Permissions grant, Permissions revoke) {
-        var changed = new Role(old.name(), old.permissions().change(grant, revoke));
-        if (changed.equals(old)) {
+    private static Role applyChange(Role oldRole, Permissions grant, Permissions revoke) {
+        var newRole = new Role(oldRole.name(), oldRole.permissions().change(grant, revoke));
+        if (newRole.equals(oldRole)) {
             throw new V2Exception(400, "auth: Role not updated. Use grant/revoke to update the role.");
         }
-        return changed;
+        return newRole;
     }
 
     @Override
@@ -82,7 +82,7 @@ final class RolesEndpoint implements AuthEndpoint.Collection {
         }
     }
 
-    static V2Exception missing(String name) {
+    static V2Exception notFound(String name) {
         return new V2Exception(404, "auth: Role " + name + " does not exist.");
     }
 }

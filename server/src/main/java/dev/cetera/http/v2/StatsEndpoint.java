@@ -39,20 +39,20 @@ final class StatsEndpoint {
                 "{\"name\":" + GoJson.quote(self == null ? "" : self.name())
                         + ",\"id\":\"" + MemberId.text(node.memberId())
                         + "\",\"state\":\"" + (node.isLeader() ? "StateLeader" : "StateFollower")
-                        + "\",\"startTime\":\"" + GoTime.text(appends.startTime())
+                        + "\",\"startTime\":\"" + GoTime.format(appends.startTime())
                         + "\",\"leaderInfo\":{\"leader\":\"" + (leader == 0 ? "" : MemberId.text(leader))
-                        + "\",\"uptime\":\"" + GoDuration.text(Duration.between(leaderSince, Instant.now()))
-                        + "\",\"startTime\":\"" + GoTime.text(leaderSince) + "\"}"
-                        + traffic("recv", appends.received()) + traffic("send", appends.sent()) + "}");
+                        + "\",\"uptime\":\"" + GoDuration.format(Duration.between(leaderSince, Instant.now()))
+                        + "\",\"startTime\":\"" + GoTime.format(leaderSince) + "\"}"
+                        + trafficFields("recv", appends.received()) + trafficFields("send", appends.sent()) + "}");
     }
 
-    private static String traffic(String direction, AppendStats.Traffic traffic) {
+    private static String trafficFields(String direction, AppendStats.Traffic traffic) {
         var prefix = ",\"" + direction;
         var count = prefix + "AppendRequestCnt\":" + traffic.count();
         return traffic.perSecond() == 0
                 ? count
-                : count + prefix + "PkgRate\":" + number(traffic.perSecond()) + prefix + "BandwidthRate\":"
-                        + number(traffic.bytesPerSecond());
+                : count + prefix + "PkgRate\":" + formatNumber(traffic.perSecond()) + prefix + "BandwidthRate\":"
+                        + formatNumber(traffic.bytesPerSecond());
     }
 
     Reply leader() {
@@ -62,21 +62,22 @@ final class StatsEndpoint {
         var followers = node.members().stream()
                 .map(Member::id)
                 .filter(id -> id != node.memberId())
-                .map(id -> "\"" + MemberId.text(id) + "\":" + follower(appends.follower(id)))
+                .map(id -> "\"" + MemberId.text(id) + "\":" + followerJson(appends.follower(id)))
                 .sorted()
                 .collect(Collectors.joining(","));
         return Reply.json(
                 200, "{\"leader\":\"" + MemberId.text(node.memberId()) + "\",\"followers\":{" + followers + "}}");
     }
 
-    private static String follower(AppendStats.Follower stats) {
-        return "{\"latency\":{\"current\":" + number(stats.current()) + ",\"average\":" + number(stats.average())
-                + ",\"standardDeviation\":" + number(stats.standardDeviation())
-                + ",\"minimum\":" + number(stats.minimum()) + ",\"maximum\":" + number(stats.maximum())
+    private static String followerJson(AppendStats.Follower stats) {
+        return "{\"latency\":{\"current\":" + formatNumber(stats.current()) + ",\"average\":"
+                + formatNumber(stats.average())
+                + ",\"standardDeviation\":" + formatNumber(stats.standardDeviation())
+                + ",\"minimum\":" + formatNumber(stats.minimum()) + ",\"maximum\":" + formatNumber(stats.maximum())
                 + "},\"counts\":{\"fail\":" + stats.failures() + ",\"success\":" + stats.successes() + "}}";
     }
 
-    private static String number(double value) {
+    private static String formatNumber(double value) {
         return BigDecimal.valueOf(value).stripTrailingZeros().toPlainString();
     }
 }

@@ -36,27 +36,27 @@ record User(String name, String password, @Nullable List<String> roles) {
                 : this;
     }
 
-    User withPassword(String other) {
-        return new User(name, other, roles);
+    User withPassword(String newPassword) {
+        return new User(name, newPassword, roles);
     }
 
     /// Returns this user with the roles granted and revoked.
     ///
     /// @throws V2Exception if a granted role is already held, or a revoked one is not
     User change(List<String> grant, List<String> revoke) {
-        var held = new TreeSet<>(RawText::compare);
-        held.addAll(roleNames());
+        var newRoles = new TreeSet<>(RawText::compare);
+        newRoles.addAll(roleNames());
         for (var role : grant) {
-            if (!held.add(role)) {
+            if (!newRoles.add(role)) {
                 throw new V2Exception(409, "auth: Granting duplicate role " + role + " for user " + name);
             }
         }
         for (var role : revoke) {
-            if (!held.remove(role)) {
+            if (!newRoles.remove(role)) {
                 throw new V2Exception(409, "auth: Revoking ungranted role " + role + " for user " + name);
             }
         }
-        return new User(name, password, List.copyOf(held));
+        return new User(name, password, List.copyOf(newRoles));
     }
 
     String json() {

@@ -24,7 +24,7 @@ final class UsersEndpoint implements AuthEndpoint.Collection {
         var users = keys.names(AuthKeys.USERS).stream()
                 .map(keys::user)
                 .filter(Objects::nonNull)
-                .map(this::withRoles)
+                .map(this::jsonWithRoles)
                 .collect(Collectors.joining(","));
         return "{\"users\":" + (users.isEmpty() ? "null" : "[" + users + "]") + "}";
     }
@@ -33,17 +33,17 @@ final class UsersEndpoint implements AuthEndpoint.Collection {
     public String get(String name) {
         var user = keys.user(name);
         if (user == null) {
-            throw missing(name);
+            throw notFound(name);
         }
         for (var role : user.roleNames()) {
             if (keys.role(role) == null) {
-                throw RolesEndpoint.missing(role);
+                throw RolesEndpoint.notFound(role);
             }
         }
-        return withRoles(user);
+        return jsonWithRoles(user);
     }
 
-    private String withRoles(User user) {
+    private String jsonWithRoles(User user) {
         var roles = user.roleNames().stream()
                 .distinct()
                 .map(keys::role)
@@ -55,34 +55,35 @@ final class UsersEndpoint implements AuthEndpoint.Collection {
 
     @Override
     public CompletableFuture<Reply> put(String name, JsonFields body) {
-        var given = User.of(body);
+        var requestedUser = User.of(body);
         var grant = body.stringsOrEmpty("grant");
         var revoke = body.stringsOrEmpty("revoke");
-        if (!given.name().equals(name)) {
+        if (!requestedUser.name().equals(name)) {
             throw new V2Exception(400, "User JSON name does not match the name in the URL");
         }
-        boolean hasRoles = !given.roleNames().isEmpty();
+        boolean hasRoles = !requestedUser.roleNames().isEmpty();
         if (!grant.isEmpty() || !revoke.isEmpty()) {
             if (hasRoles) {
                 throw new V2Exception(400, "User JSON contains both roles and grant/revoke");
             }
-            return update(given, grant, revoke);
+            return update(requestedUser, grant, revoke);
         }
         if (hasRoles) {
-            return create(given, 200);
+            return create(requestedUser, 200);
         }
         return keys.linearize()
-                .thenCompose(_ -> keys.user(name) == null ? create(given, 201) : update(given, grant, revoke));
+                .thenCompose(_ ->
+                        keys.user(name) == null ? create(requestedUser, 201) : update(requestedUser, grant, revoke));
     }
 
-    private CompletableFuture<Reply> create(User given, int status) {
-        var name = given.name();
-        if (given.password().isEmpty()) {
+    private CompletableFuture<Reply> create(User requestedUser, int status) {
+        var name = requestedUser.name();
+        if (requestedUser.password().isEmpty()) {
             throw new V2Exception(400, "auth: Cannot create user " + name + " with an empty password");
         }
-        var user = given.withImpliedRole();
+        var user = requestedUser.withImpliedRole();
         return passwords
-                .hash(given.password())
+                .hash(requestedUser.password())
                 .thenCompose(hash -> keys.create(
                         AuthKeys.USERS + name,
                         user.withPassword(hash).json(),
@@ -90,23 +91,25 @@ final class UsersEndpoint implements AuthEndpoint.Collection {
                 .thenApply(_ -> reply(status, user));
     }
 
-    private CompletableFuture<Reply> update(User given, List<String> grant, List<String> revoke) {
-        var hashed =
-                given.password().isEmpty() ? CompletableFuture.completedFuture("") : passwords.hash(given.password());
-        return hashed.thenCompose(hash -> keys.update(
-                        AuthKeys.USERS + given.name(),
+    private CompletableFuture<Reply> update(User requestedUser, List<String> grant, List<String> revoke) {
+        var hashFuture = requestedUser.password().isEmpty()
+                ? CompletableFuture.completedFuture("")
+                : passwords.hash(requestedUser.password());
+        return hashFuture
+                .thenCompose(hash -> keys.update(
+                        AuthKeys.USERS + requestedUser.name(),
                         CODEC,
-                        old -> changed(old, hash, grant, revoke),
-                        missing(given.name())))
+                        oldUser -> applyChange(oldUser, hash, grant, revoke),
+                        notFound(requestedUser.name())))
                 .thenApply(user -> reply(200, user));
     }
 
-    private static User changed(User old, String hash, List<String> grant, List<String> revoke) {
-        var changed = old.change(grant, revoke).withPassword(hash.isEmpty() ? old.password() : hash);
-        if (changed.equals(old)) {
+    private static User applyChange(User oldUser, String hash, List<String> grant, List<String> revoke) {
+        var newUser = oldUser.change(grant, revoke).withPassword(hash.isEmpty() ? oldUser.password() : hash);
+        if (newUser.equals(oldUser)) {
             throw new V2Exception(400, "auth: User not updated. Use grant/revoke/password to update the user.");
         }
-        return changed;
+        return newUser;
     }
 
     private static Reply reply(int status, User user) {
@@ -121,7 +124,7 @@ final class UsersEndpoint implements AuthEndpoint.Collection {
         return keys.delete(AuthKeys.USERS + name, new V2Exception(404, "auth: User " + name + " does not exist"));
     }
 
-    private static V2Exception missing(String name) {
+    private static V2Exception notFound(String name) {
         return new V2Exception(404, "auth: User " + name + " does not exist.");
     }
 }

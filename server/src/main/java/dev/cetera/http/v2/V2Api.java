@@ -43,20 +43,20 @@ public final class V2Api {
     private final Node node;
     private final RequestInterceptor interceptor;
     private final boolean enabled;
-    private final boolean explicit;
-    private final boolean certificatesNameUsers;
+    private final boolean explicitlyEnabled;
+    private final boolean clientCertAuth;
     private final AccessControl access;
-    private final Map<String, Route> exact;
-    private final Map<String, Route> subtrees;
+    private final Map<String, Route> exactRoutes;
+    private final Map<String, Route> prefixRoutes;
     private final AtomicLong inFlight = new AtomicLong();
 
     /// Creates the API of a member.
     ///
-    /// @param certificatesNameUsers whether `--client-cert-auth` is set
+    /// @param clientCertAuth whether `--client-cert-auth` is set
     public V2Api(
             Node node,
             Settings settings,
-            boolean certificatesNameUsers,
+            boolean clientCertAuth,
             V2Metrics metrics,
             TimeSource time,
             RequestInterceptor interceptor) {
@@ -64,32 +64,32 @@ public final class V2Api {
         this.node = node;
         this.enabled = settings.get(MemberSetting.ENABLE_V2)
                 && settings.get(MemberSetting.V2_DEPRECATION).equals("not-yet");
-        this.explicit = settings.isSet(MemberSetting.ENABLE_V2);
-        this.certificatesNameUsers = certificatesNameUsers;
+        this.explicitlyEnabled = settings.isSet(MemberSetting.ENABLE_V2);
+        this.clientCertAuth = clientCertAuth;
         var authKeys = new AuthKeys(node);
         var passwords = new Passwords(node);
-        this.access = new AccessControl(node, authKeys, passwords, explicit);
+        this.access = new AccessControl(node, authKeys, passwords, explicitlyEnabled);
         var keys = new KeysEndpoint(node, access, time, metrics, interceptor);
         var members = new MembersEndpoint(node);
         var stats = new StatsEndpoint(node, metrics.appends);
         var users = new UsersEndpoint(authKeys, passwords);
         var roles = new RolesEndpoint(authKeys);
         var auth = new AuthEndpoint(authKeys, roles);
-        this.exact = Map.of(
-                "/v2/machines", read(members::machines, "GET", "HEAD"),
-                "/v2/stats/self", read(stats::self, "GET"),
-                "/v2/stats/leader", read(stats::leader, "GET"),
-                "/v2/stats/store", read(stats::store, "GET"),
-                "/v2/auth/enable", new Route(false, call -> authSwitch(call, auth)));
-        this.subtrees = Map.of(
+        this.exactRoutes = Map.of(
+                "/v2/machines", readRoute(members::machines, "GET", "HEAD"),
+                "/v2/stats/self", readRoute(stats::self, "GET"),
+                "/v2/stats/leader", readRoute(stats::leader, "GET"),
+                "/v2/stats/store", readRoute(stats::store, "GET"),
+                "/v2/auth/enable", new Route(false, call -> serveAuthEnable(call, auth)));
+        this.prefixRoutes = Map.of(
                 KeysRequest.PREFIX,
-                new Route(true, call -> keys(call, keys)),
+                new Route(true, call -> serveKeys(call, keys)),
                 MembersEndpoint.PREFIX,
-                new Route(false, call -> members(call, members)),
+                new Route(false, call -> serveMembers(call, members)),
                 USERS,
-                new Route(false, call -> collection(call, USERS, users)),
+                new Route(false, call -> serveCollection(call, USERS, users)),
                 ROLES,
-                new Route(false, call -> collection(call, ROLES, roles)));
+                new Route(false, call -> serveCollection(call, ROLES, roles)));
     }
 
     /// Returns the number of requests whose response has not started, for a graceful stop.
@@ -97,22 +97,22 @@ public final class V2Api {
         return inFlight.get();
     }
 
-    boolean certificatesNameUsers() {
-        return certificatesNameUsers;
+    boolean clientCertAuth() {
+        return clientCertAuth;
     }
 
     /// Returns null if the path is unknown or the API is not served.
     @Nullable
     Route route(String path) {
-        if (!enabled || !(explicit ? Feature.V2_API : Feature.V2_API_BY_DEFAULT).in(node.release())) {
+        if (!enabled || !(explicitlyEnabled ? Feature.V2_API : Feature.V2_API_BY_DEFAULT).in(node.release())) {
             return null;
         }
-        for (var subtree : subtrees.entrySet()) {
+        for (var subtree : prefixRoutes.entrySet()) {
             if (path.equals(subtree.getKey()) || path.startsWith(subtree.getKey() + "/")) {
                 return subtree.getValue();
             }
         }
-        return exact.get(path);
+        return exactRoutes.get(path);
     }
 
     /// Serves a request. The returned future never fails.
@@ -121,7 +121,7 @@ public final class V2Api {
             return CompletableFuture.completedFuture(Reply.message(503, Refusal.DIVERGED.text()));
         }
         inFlight.incrementAndGet();
-        return attempt(() -> route.handler.apply(call)).whenComplete((_, _) -> inFlight.decrementAndGet());
+        return withErrorReplies(() -> route.handler.apply(call)).whenComplete((_, _) -> inFlight.decrementAndGet());
     }
 
     /// Reports a served request to the interceptor.
@@ -131,41 +131,41 @@ public final class V2Api {
     }
 
     /// Returns the response to a request that is refused before its body has arrived.
-    Reply refuse(Route route, Refusal why) {
+    Reply rejectionReply(Route route, Refusal error) {
         if (route.isKeys) {
-            return withClusterId(KeysEndpoint.refused(why));
+            return withClusterId(KeysEndpoint.refusalReply(error));
         }
-        return Reply.message(why == Refusal.REQUEST_TOO_LARGE ? 413 : 429, why.text());
+        return Reply.message(error == Refusal.REQUEST_TOO_LARGE ? 413 : 429, error.text());
     }
 
-    private static Route read(Supplier<Reply> reply, String... methods) {
+    private static Route readRoute(Supplier<Reply> reply, String... methods) {
         return new Route(false, call -> {
             call.requireMethod(methods);
             return CompletableFuture.completedFuture(reply.get());
         });
     }
 
-    private CompletableFuture<Reply> keys(V2Call call, KeysEndpoint keys) {
+    private CompletableFuture<Reply> serveKeys(V2Call call, KeysEndpoint keys) {
         call.requireMethod("HEAD", "GET", "PUT", "POST", "DELETE");
         return serveWithClusterId(() -> keys.serve(call));
     }
 
-    private CompletableFuture<Reply> members(V2Call call, MembersEndpoint members) {
+    private CompletableFuture<Reply> serveMembers(V2Call call, MembersEndpoint members) {
         call.requireMethod("GET", "POST", "DELETE", "PUT");
         return call.isRead()
                 ? serveWithClusterId(() -> members.serve(call))
                 : access.requireRoot(call).thenCompose(_ -> serveWithClusterId(() -> members.serve(call)));
     }
 
-    private CompletableFuture<Reply> authSwitch(V2Call call, AuthEndpoint auth) {
+    private CompletableFuture<Reply> serveAuthEnable(V2Call call, AuthEndpoint auth) {
         call.requireMethod("GET", "PUT", "DELETE");
         return call.isRead()
-                ? serveWithClusterId(() -> auth.serveSwitch(call))
-                : access.requireAdministrator(call).thenCompose(_ -> serveWithClusterId(() -> auth.serveSwitch(call)));
+                ? serveWithClusterId(() -> auth.serveEnable(call))
+                : access.requireAdministrator(call).thenCompose(_ -> serveWithClusterId(() -> auth.serveEnable(call)));
     }
 
     /// Serves users or roles on a virtual thread, because listing them may parse every user and role.
-    private CompletableFuture<Reply> collection(V2Call call, String prefix, AuthEndpoint.Collection collection) {
+    private CompletableFuture<Reply> serveCollection(V2Call call, String prefix, AuthEndpoint.Collection collection) {
         var name = call.path().substring(prefix.length()).replaceAll("^/|/$", "");
         if (name.contains("/")) {
             throw new V2Exception(400, "Invalid path");
@@ -182,26 +182,26 @@ public final class V2Api {
     }
 
     private CompletableFuture<Reply> serveWithClusterId(Supplier<CompletableFuture<Reply>> endpoint) {
-        return attempt(endpoint).thenApply(this::withClusterId);
+        return withErrorReplies(endpoint).thenApply(this::withClusterId);
     }
 
     private Reply withClusterId(Reply reply) {
-        return reply.with("X-Etcd-Cluster-Id", MemberId.text(node.clusterId()));
+        return reply.withHeader("X-Etcd-Cluster-Id", MemberId.text(node.clusterId()));
     }
 
-    private static CompletableFuture<Reply> attempt(Supplier<CompletableFuture<Reply>> endpoint) {
+    private static CompletableFuture<Reply> withErrorReplies(Supplier<CompletableFuture<Reply>> endpoint) {
         try {
-            return endpoint.get().exceptionally(V2Api::failure);
-        } catch (RuntimeException failed) {
-            return CompletableFuture.completedFuture(failure(failed));
+            return endpoint.get().exceptionally(V2Api::errorReply);
+        } catch (RuntimeException e) {
+            return CompletableFuture.completedFuture(errorReply(e));
         }
     }
 
     /// Converts a failure to a response. As in etcd, the cause of a 500 is only logged.
-    static Reply failure(Throwable failure) {
+    static Reply errorReply(Throwable failure) {
         var cause = RefusedException.unwrap(failure);
-        if (cause instanceof V2Exception expected) {
-            return expected.reply();
+        if (cause instanceof V2Exception v2Exception) {
+            return v2Exception.reply();
         }
         LOG.warning("got unexpected response error (" + (cause instanceof RefusedException ? cause.getMessage() : cause)
                 + ")");

@@ -33,7 +33,7 @@ record V2Call(
     /// @throws V2Exception with status 405 if the method is not one of `allowed`
     void requireMethod(String... allowed) {
         if (!List.of(allowed).contains(method)) {
-            throw new V2Exception(Reply.methodNotAllowed().with("Allow", String.join(",", allowed)));
+            throw new V2Exception(Reply.methodNotAllowed().withHeader("Allow", String.join(",", allowed)));
         }
     }
 }

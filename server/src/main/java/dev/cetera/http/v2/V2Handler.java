@@ -60,7 +60,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         }
         if (exchange != null && message instanceof HttpContent content) {
             try {
-                exchange.content(content);
+                exchange.onContent(content);
             } finally {
                 content.release();
             }
@@ -127,7 +127,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         private final Reservation reservation;
         private final long headBytes;
         private ByteString body = ByteString.EMPTY;
-        private long discarded;
+        private long discardedBytes;
         private boolean receiving = true;
 
         Exchange(
@@ -151,15 +151,15 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
             }
             this.headBytes = bytes;
             this.writer = new ReplyWriter(ctx, head, memory.streams(), headBytes, timeoutMillis);
-            this.reservation = account.reserve(() -> ctx.executor().execute(() -> refuse(Refusal.TOO_MANY_REQUESTS)));
+            this.reservation = account.reserve(() -> ctx.executor().execute(() -> reject(Refusal.TOO_MANY_REQUESTS)));
         }
 
         void begin() {
             bodyDeadline.start(ctx);
             if (HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
-                refuse(Refusal.REQUEST_TOO_LARGE);
+                reject(Refusal.REQUEST_TOO_LARGE);
             } else if (!reserve(0)) {
-                refuse(Refusal.TOO_MANY_REQUESTS);
+                reject(Refusal.TOO_MANY_REQUESTS);
             } else if (HttpUtil.is100ContinueExpected(head)) {
                 writer.sendContinue();
             }
@@ -169,9 +169,9 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
             return reservation.growTo(ClientMemory.CALL_BYTES + headBytes + BODY_COPIES * bodyBytes);
         }
 
-        void content(HttpContent content) {
-            discarded += receiving ? 0 : content.content().readableBytes();
-            if (content.decoderResult().isFailure() || discarded > MAX_DISCARDED_BYTES) {
+        void onContent(HttpContent content) {
+            discardedBytes += receiving ? 0 : content.content().readableBytes();
+            if (content.decoderResult().isFailure() || discardedBytes > MAX_DISCARDED_BYTES) {
                 release();
                 var _ = ctx.close();
                 return;
@@ -190,11 +190,11 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
 
         private void append(ByteBuf part) {
             long size = (long) body.size() + part.readableBytes();
-            reservation.received(part.readableBytes());
+            reservation.onBytesReceived(part.readableBytes());
             if (size > route.maxBodyBytes()) {
-                refuse(Refusal.REQUEST_TOO_LARGE);
+                reject(Refusal.REQUEST_TOO_LARGE);
             } else if (!reserve(size)) {
-                refuse(Refusal.TOO_MANY_REQUESTS);
+                reject(Refusal.TOO_MANY_REQUESTS);
             } else {
                 body = body.concat(ByteString.copyFrom(part.nioBuffer()));
             }
@@ -204,7 +204,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         /// not cancel it.
         private void dispatch() {
             if (!reservation.detach()) {
-                refuse(Refusal.TOO_MANY_REQUESTS);
+                reject(Refusal.TOO_MANY_REQUESTS);
                 return;
             }
             var connection = ClientConnection.of(ctx.channel().remoteAddress(), TlsState.session(ctx.channel()));
@@ -222,13 +222,13 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         }
 
         private void write(Reply reply) {
-            writer.write(reply, () -> v2Api.refuse(route, Refusal.TOO_MANY_REQUESTS));
+            writer.write(reply, () -> v2Api.rejectionReply(route, Refusal.TOO_MANY_REQUESTS));
         }
 
-        private void refuse(Refusal why) {
+        private void reject(Refusal error) {
             if (receiving) {
                 stopReceiving();
-                write(v2Api.refuse(route, why));
+                write(v2Api.rejectionReply(route, error));
             }
         }
 
@@ -247,7 +247,7 @@ public final class V2Handler extends ChannelInboundHandlerAdapter {
         /// Returns the common name of the client's leaf certificate. etcd also tries the issuers, which lets
         /// every certificate of a CA act as a user with the CA's name.
         private @Nullable String commonName() {
-            var session = v2Api.certificatesNameUsers() ? TlsState.session(ctx.channel()) : null;
+            var session = v2Api.clientCertAuth() ? TlsState.session(ctx.channel()) : null;
             try {
                 return session != null && session.getPeerCertificates()[0] instanceof X509Certificate leaf
                         ? CommonName.of(leaf)

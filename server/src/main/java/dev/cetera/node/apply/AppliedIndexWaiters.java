@@ -15,65 +15,65 @@ public final class AppliedIndexWaiters {
     /// The maximum wait, which matches etcd's limit for a request from a peer.
     private static final long TIMEOUT_NANOS = 1_000_000_000;
 
-    private record Waiter(long index, long deadlineNanos, Callback<Long> answer) {}
+    private record Waiter(long index, long deadlineNanos, Callback<Long> callback) {}
 
-    private final int most;
+    private final int maxWaiters;
 
     // Guarded by this
-    private final PriorityQueue<Waiter> waiting = new PriorityQueue<>(Comparator.comparingLong(Waiter::index));
-    private long applied;
+    private final PriorityQueue<Waiter> waiters = new PriorityQueue<>(Comparator.comparingLong(Waiter::index));
+    private long appliedIndex;
     private boolean stopping;
 
     /// Creates an empty wait list.
     ///
-    /// @param most the maximum number of concurrent waiters
-    public AppliedIndexWaiters(int most) {
-        this.most = most;
+    /// @param maxWaiters the maximum number of concurrent waiters
+    public AppliedIndexWaiters(int maxWaiters) {
+        this.maxWaiters = maxWaiters;
     }
 
     /// Waits until `index` is applied. If it already is, completes immediately even when the wait list is full.
     ///
     /// @param callback receives the applied index; fails with `TIMED_OUT` after one second
     public void await(long index, long nowNanos, Callback<Long> callback) {
-        long reached;
+        long currentIndex;
         Refusal refusal;
         synchronized (this) {
-            reached = applied;
-            boolean full = reached < index && waiting.size() >= most;
+            currentIndex = appliedIndex;
+            boolean full = currentIndex < index && waiters.size() >= maxWaiters;
             refusal = stopping ? Refusal.STOPPED : full ? Refusal.TOO_MANY_REQUESTS : null;
-            if (reached < index && refusal == null) {
-                waiting.add(new Waiter(index, nowNanos + TIMEOUT_NANOS, callback));
+            if (currentIndex < index && refusal == null) {
+                waiters.add(new Waiter(index, nowNanos + TIMEOUT_NANOS, callback));
                 return;
             }
         }
         if (refusal != null) {
-            callback.refused(refusal);
+            callback.onError(refusal);
         } else {
-            callback.done(reached);
+            callback.onSuccess(currentIndex);
         }
     }
 
-    public void applied(long index) {
+    public void onApplied(long index) {
         List<Waiter> ready = List.of();
         synchronized (this) {
-            applied = index;
-            var first = waiting.peek();
+            appliedIndex = index;
+            var first = waiters.peek();
             if (first != null && first.index() <= index) {
                 ready = new ArrayList<>();
-                for (var next = first; next != null && next.index() <= index; next = waiting.peek()) {
-                    ready.add(waiting.remove());
+                for (var next = first; next != null && next.index() <= index; next = waiters.peek()) {
+                    ready.add(waiters.remove());
                 }
             }
         }
-        ready.forEach(waiter -> waiter.answer().done(index));
+        ready.forEach(waiter -> waiter.callback().onSuccess(index));
     }
 
     public void expire(long nowNanos) {
         var expired = new ArrayList<Waiter>();
         synchronized (this) {
-            waiting.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
+            waiters.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
         }
-        expired.forEach(waiter -> waiter.answer().refused(Refusal.TIMED_OUT));
+        expired.forEach(waiter -> waiter.callback().onError(Refusal.TIMED_OUT));
     }
 
     /// Fails all current and future waiters with `STOPPED`.
@@ -81,9 +81,9 @@ public final class AppliedIndexWaiters {
         List<Waiter> remaining;
         synchronized (this) {
             stopping = true;
-            remaining = List.copyOf(waiting);
-            waiting.clear();
+            remaining = List.copyOf(waiters);
+            waiters.clear();
         }
-        remaining.forEach(waiter -> waiter.answer().refused(Refusal.STOPPED));
+        remaining.forEach(waiter -> waiter.callback().onError(Refusal.STOPPED));
     }
 }

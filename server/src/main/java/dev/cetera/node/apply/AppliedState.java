@@ -20,7 +20,7 @@ public final class AppliedState {
         return new Progress(
                 machine.backend().consistentIndex(),
                 machine.store().view().revision(),
-                machine.accounts().now().revision());
+                machine.authStore().current().revision());
     }
 
     public long index() {

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// Applies committed entries to the state machine in order and completes the requests that wait for them.
 ///
 /// Confined to the "apply" loop. Other threads read its [AppliedState].
-public final class Applier implements Loop.Work<Applier.Task> {
+public final class Applier implements Loop.BatchHandler<Applier.Task> {
     public sealed interface Task {
         record Committed(List<Entry> entries) implements Task {}
 
@@ -79,45 +79,45 @@ public final class Applier implements Loop.Work<Applier.Task> {
         void confChanged(ConfChangeV2 change);
 
         /// Returns whether this member is the leader of `term`. Called when the first entry of that term is applied.
-        boolean leads(long term);
+        boolean isLeaderOfTerm(long term);
 
         /// Reports that this member leads a new term, has applied all entries of earlier terms, and now expires leases.
-        void newTerm(long term);
+        void leaderTermStarted(long term);
 
-        void compact(Compaction physicalHalf, Runnable whenDone);
+        void compact(Compaction physicalCompaction, Runnable onComplete);
 
         /// Requests a backend commit before the next commit interval, because many changes are pending or
         /// the key index is behind.
-        void commitSoon();
+        void requestCommit();
 
         /// Reports that changes which are now on disk no longer use memory.
         void memoryReleased();
 
-        void snapshot(Snapshot snapshot);
+        void saveSnapshot(Snapshot snapshot);
 
         /// Requests a backend image for a snapshot that is to be sent to a peer.
-        void depart(InstallSnapshot message);
+        void sendSnapshot(InstallSnapshot message);
 
         /// Reports that the snapshot requested for the given peer will not be sent.
-        void notDeparted(long member);
+        void snapshotSendAborted(long member);
 
-        /// Reports that a received snapshot is about to replace the state. [#installed] follows.
-        void installing();
+        /// Reports that a received snapshot is about to replace the state. [#snapshotInstalled] follows.
+        void snapshotInstallStarted();
 
         /// Reports that a received snapshot has replaced the state.
         ///
-        /// @param unfinished a compaction to resume, or null
-        void installed(SnapshotMeta meta, @Nullable Compaction unfinished);
+        /// @param unfinishedCompaction a compaction to resume, or null
+        void snapshotInstalled(SnapshotMeta meta, @Nullable Compaction unfinishedCompaction);
 
         /// Reports that an applied request exceeded the backend quota.
         ///
-        /// @param answer responds to the client; to be run once the alarm is raised
-        void overQuota(Runnable answer);
+        /// @param respond responds to the client; to be run once the alarm is raised
+        void quotaExceeded(Runnable respond);
 
         /// Reports that this member has stopped expiring leases.
         void demoted();
 
-        void revoked(long lease);
+        void leaseRevoked(long lease);
 
         /// Reports that a request may have changed member attributes, the cluster version or the downgrade state.
         void clusterChanged();
@@ -169,10 +169,10 @@ public final class Applier implements Loop.Work<Applier.Task> {
     private long deferredIndex;
 
     /// The request whose changes have spilled to disk in the current batch, or 0.
-    private long spilledRequest;
+    private long spilledRequestId;
 
     /// Raft's configuration at the last applied entry.
-    private ConfState conf;
+    private ConfState confState;
 
     private long snapshotIndex;
 
@@ -224,21 +224,21 @@ public final class Applier implements Loop.Work<Applier.Task> {
         this.snapshotIndex = snapshot.index();
         this.appliedTerm = snapshot.term();
         this.nextRefusalLogNanos = environment.time().nanos();
-        this.conf = snapshot.conf();
+        this.confState = snapshot.conf();
         this.releases = releases;
         this.hasDiverged = hasDiverged;
         this.backpressure = backpressure;
-        machine.respondTo(proposals::isWaiting);
-        machine.onSpill(this::spilling);
+        machine.setAwaitedPredicate(proposals::isWaiting);
+        machine.onSpill(this::onSpill);
     }
 
-    private void spilling(long requestId) {
-        spilledRequest = requestId;
+    private void onSpill(long requestId) {
+        spilledRequestId = requestId;
         proposals.setTimeout(requestId, SPILL_TIMEOUT_NANOS);
     }
 
     @Override
-    public void on(List<Task> batch) throws IOException {
+    public void handle(List<Task> batch) throws IOException {
         boolean releaseMemory = false;
         for (var task : batch) {
             switch (task) {
@@ -248,7 +248,7 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 }
                 case Task.Resume() -> drainBacklog();
                 case Task.Demoted() -> {
-                    machine.leases().demote();
+                    machine.lessor().demote();
                     effects.demoted();
                 }
 
@@ -256,13 +256,13 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 case Task.ReleaseMemory() -> releaseMemory = true;
                 case Task.RetrySnapshot() -> {
                     if (state.index >= machine.membershipIndex()) {
-                        snapshot();
+                        takeSnapshot();
                     }
                 }
             }
         }
         if (releaseMemory) {
-            machine.store().tidy();
+            machine.store().releaseObsolete();
             effects.memoryReleased();
             if (backpressure.isWaiting()) {
                 drainBacklog();
@@ -274,9 +274,9 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 || backend.pendingBytes() >= commitAtBytes
                 || machine.store().isIndexBehind()
                 || backpressure.isWaiting()
-                || spilledRequest != 0) {
-            spilledRequest = 0;
-            effects.commitSoon();
+                || spilledRequestId != 0) {
+            spilledRequestId = 0;
+            effects.requestCommit();
         }
     }
 
@@ -310,17 +310,17 @@ public final class Applier implements Loop.Work<Applier.Task> {
                 break;
             }
             var alarmsBefore = machine.alarms().list();
-            var membersBefore = machine.members().now();
+            var membersBefore = machine.members().current();
             long startNanos = time.nanos();
-            long growthsBefore = machine.growths();
-            var applied = machine.apply(entry, startNanos, time.unixNanos(), this::releaseFor);
-            if (applied instanceof ApplyResult.Deferred(var feature)) {
+            long growthsBefore = machine.growthCount();
+            var result = machine.apply(entry, startNanos, time.unixNanos(), this::releaseFor);
+            if (result instanceof ApplyResult.Deferred(var feature)) {
                 logDeferral(entry, feature);
                 break;
             }
-            if (applied instanceof ApplyResult.DiskFull(var cause)) {
+            if (result instanceof ApplyResult.DiskFull(var cause)) {
                 backpressure.onDiskFull(entry.index(), cause, time.nanos() - startNanos);
-                proposals.setTimeout(spilledRequest, requestTimeoutNanos);
+                proposals.setTimeout(spilledRequestId, requestTimeoutNanos);
                 break;
             }
             backpressure.onApplied();
@@ -329,51 +329,50 @@ public final class Applier implements Loop.Work<Applier.Task> {
             state.index = entry.index();
             appliedTerm = entry.term();
             bytesSinceSnapshot += entry.data().length;
-            long took = time.nanos() - startNanos;
+            long elapsedNanos = time.nanos() - startNanos;
             var operation = machine.lastOperation();
             if (operation != null) {
-                count(operation, SlowRequestLogger.outcome(applied), took);
+                count(operation, SlowRequestLogger.outcome(result), elapsedNanos);
             }
-            if (applied instanceof ApplyResult.Request request) {
-                proposals.applied(request.id(), entry.index(), startNanos, startNanos + took);
+            if (result instanceof ApplyResult.Request request) {
+                proposals.onApplied(request.id(), entry.index(), startNanos, startNanos + elapsedNanos);
             }
-            if (slowRequests.isSlow(took)) {
+            if (slowRequests.isSlow(elapsedNanos)) {
                 metrics.server.slowApply.increment();
-                slowRequests.tellOfSlowApply(took, entry, applied);
+                slowRequests.logSlowApply(elapsedNanos, entry, result);
             }
-            var refusal = SlowRequestLogger.refusal(applied);
+            var refusal = SlowRequestLogger.refusal(result);
             if (refusal != null && startNanos - nextRefusalLogNanos >= 0) {
                 nextRefusalLogNanos = startNanos + REFUSAL_LOG_INTERVAL_NANOS;
-                SlowRequestLogger.logFailedApply(took, entry, refusal);
+                SlowRequestLogger.logFailedApply(elapsedNanos, entry, refusal);
             }
-            if (applied instanceof ApplyResult.Compacting compacting) {
-                MVCC_LOG.info(
-                        "store.index: compact " + compacting.physicalHalf().revision());
-                metrics.mvcc.indexCompactionPause.observeNanos(took);
+            if (result instanceof ApplyResult.Compacting compacting) {
+                MVCC_LOG.info("store.index: compact " + compacting.compaction().revision());
+                metrics.mvcc.indexCompactionPause.observeNanos(elapsedNanos);
             }
             if (!machine.alarms().list().equals(alarmsBefore)) {
                 logAlarms(alarmsBefore, machine.alarms().list());
             }
-            if (applied instanceof ApplyResult.V2Applied
-                    || applied instanceof ApplyResult.ClusterRequest
-                    || applied instanceof ApplyResult.Configuration
-                    || applied instanceof ApplyResult.Reconfiguration) {
-                membershipLogger.changed(membersBefore, machine.members().now());
+            if (result instanceof ApplyResult.V2Applied
+                    || result instanceof ApplyResult.ClusterRequest
+                    || result instanceof ApplyResult.ConfChangeApplied
+                    || result instanceof ApplyResult.ConfChangeV2Applied) {
+                membershipLogger.logChanges(membersBefore, machine.members().current());
             }
-            handleResult(applied);
-            if (machine.growths() != growthsBefore) {
-                memoryAlarm.grew();
+            handleResult(result);
+            if (machine.growthCount() != growthsBefore) {
+                memoryAlarm.onGrowth();
             }
         }
         return count;
     }
 
     private void count(String operation, @Nullable Outcome<?> outcome, long nanos) {
-        metrics.requests.applied(operation, !(outcome instanceof Outcome.Refused), nanos);
-        if (outcome instanceof Outcome.Done<?>(LeaseGrantResponse granted)) {
+        metrics.requests.recordApply(operation, !(outcome instanceof Outcome.Refused), nanos);
+        if (outcome instanceof Outcome.Success<?>(LeaseGrantResponse granted)) {
             metrics.requests.leasesGranted.increment();
             metrics.requests.leaseTtl.observeNanos(TimeUnit.SECONDS.toNanos(granted.getTTL()));
-        } else if (outcome instanceof Outcome.Done<?>(LeaseRevokeResponse _)) {
+        } else if (outcome instanceof Outcome.Success<?>(LeaseRevokeResponse _)) {
             metrics.requests.leasesRevoked.increment();
         }
     }
@@ -401,21 +400,21 @@ public final class Applier implements Loop.Work<Applier.Task> {
         if (last.index() < machine.membershipIndex()) {
             return;
         }
-        var version = machine.members().now().version();
+        var version = machine.members().current().version();
         if (machine.needsSnapshot()) {
             LOG.info(
-                    machine.members().now().downgradeTarget() == null
+                    machine.members().current().downgradeTarget() == null
                             ? "the log has entries of another cluster version, forcing snapshot"
                             : "Cluster version downgrade detected, forcing snapshot");
             readiness.requireSnapshot(version, last.index());
-            snapshot();
+            takeSnapshot();
             effects.truncateLog(last.index());
             return;
         }
-        readiness.applied(version);
+        readiness.onApplied(version);
         if (Long.compareUnsigned(last.index() - snapshotIndex, snapshotCount) > 0
                 || bytesSinceSnapshot > snapshotBytes) {
-            snapshot();
+            takeSnapshot();
         }
     }
 
@@ -425,17 +424,17 @@ public final class Applier implements Loop.Work<Applier.Task> {
             throw new IllegalStateException(
                     "snapshot index [" + meta.index() + "] should > appliedi[" + state.index + "] + 1");
         }
-        effects.installing();
-        var unfinished = snapshotInstaller.install(snapshot, snapshotIndex);
+        effects.snapshotInstallStarted();
+        var unfinishedCompaction = snapshotInstaller.install(snapshot, snapshotIndex);
         snapshotIndex = meta.index();
         bytesSinceSnapshot = 0;
         appliedTerm = meta.term();
-        conf = meta.conf();
+        confState = meta.conf();
         state.progress = AppliedState.progressOf(machine);
         state.index = meta.index();
-        readiness.applied(machine.members().now().version());
-        effects.installed(meta, unfinished);
-        SnapshotInstaller.finished(meta.index());
+        readiness.onApplied(machine.members().current().version());
+        effects.snapshotInstalled(meta, unfinishedCompaction);
+        SnapshotInstaller.logFinished(meta.index());
     }
 
     /// Creates the next snapshot requested for a peer. Creates at most one between two batches, so that peers wait
@@ -445,93 +444,94 @@ public final class Applier implements Loop.Work<Applier.Task> {
             if (appliedTerm <= request.term()
                     && state.index >= machine.membershipIndex()
                     && !hasDiverged.getAsBoolean()) {
-                var meta = new SnapshotMeta(state.index, appliedTerm, conf);
-                effects.depart(new InstallSnapshot(
-                        request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveLegacy())));
+                var meta = new SnapshotMeta(state.index, appliedTerm, confState);
+                effects.sendSnapshot(new InstallSnapshot(
+                        request.to(), request.from(), request.term(), new Snapshot(meta, machine.saveV2Store())));
                 return;
             }
             // The state is from a later term than the request, or must not be replicated.
-            pendingSnapshots.made();
-            effects.notDeparted(request.to());
+            pendingSnapshots.creationFinished();
+            effects.snapshotSendAborted(request.to());
         }
     }
 
-    private void handleResult(ApplyResult applied) {
-        switch (applied) {
-            case ApplyResult.Nothing(), ApplyResult.Deferred _, ApplyResult.DiskFull _ -> {}
+    private void handleResult(ApplyResult result) {
+        switch (result) {
+            case ApplyResult.NoOp(), ApplyResult.Deferred _, ApplyResult.DiskFull _ -> {}
             case ApplyResult.NewTerm(long term) -> {
                 // Later empty entries of a term are probes that a leader appends before it steps down.
                 boolean isNewTerm = term != lastStartedTerm;
                 lastStartedTerm = term;
-                if (isNewTerm && effects.leads(term)) {
-                    boolean fromCheckpoints =
-                            Feature.LEASE_CHECKPOINTS.in(machine.members().now().version());
-                    machine.leases().promote(time.nanos(), leaseExtensionNanos, fromCheckpoints);
-                    effects.newTerm(term);
+                if (isNewTerm && effects.isLeaderOfTerm(term)) {
+                    boolean fromCheckpoints = Feature.LEASE_CHECKPOINTS.in(
+                            machine.members().current().version());
+                    machine.lessor().promote(time.nanos(), leaseExtensionNanos, fromCheckpoints);
+                    effects.leaderTermStarted(term);
                 }
             }
             case ApplyResult.Request(long id, var outcome, boolean overQuota) -> {
                 if (overQuota) {
-                    effects.overQuota(() -> respond(id, outcome));
+                    effects.quotaExceeded(() -> respond(id, outcome));
                 } else {
                     respond(id, outcome);
                 }
             }
-            case ApplyResult.Account(long id, var outcome, var request) -> {
-                AuthLogger.applied(request, outcome);
+            case ApplyResult.AuthRequest(long id, var outcome, var request) -> {
+                AuthLogger.logApplied(request, outcome);
                 respond(id, outcome);
             }
-            case ApplyResult.Compacting(long id, var outcome, var physicalHalf, boolean physical) -> {
+            case ApplyResult.Compacting(long id, var outcome, var physicalCompaction, boolean physical) -> {
                 var waiter = physical ? proposals.hold(id) : null;
                 if (waiter != null) {
-                    effects.compact(physicalHalf, () -> proposals.release(waiter, outcome));
+                    effects.compact(physicalCompaction, () -> proposals.release(waiter, outcome));
                 } else {
                     respond(id, outcome);
-                    effects.compact(physicalHalf, () -> {});
+                    effects.compact(physicalCompaction, () -> {});
                 }
             }
-            case ApplyResult.Revoked(long id, var outcome, long lease) -> {
+            case ApplyResult.LeaseRevoked(long id, var outcome, long lease) -> {
                 respond(id, outcome);
-                effects.revoked(lease);
+                effects.leaseRevoked(lease);
             }
             case ApplyResult.ClusterRequest(long id, var outcome) -> {
                 respond(id, outcome);
                 effects.clusterChanged();
             }
             case ApplyResult.V2Applied(long id, var outcome) -> {
-                var waiting = v2Proposals.take(id);
-                if (waiting != null) {
-                    waiting.done(outcome);
+                var callback = v2Proposals.take(id);
+                if (callback != null) {
+                    callback.onSuccess(outcome);
                 }
                 effects.clusterChanged();
             }
-            case ApplyResult.Configuration(var change, var refusal) -> {
-                conf = conf.with(change);
+            case ApplyResult.ConfChangeApplied(var change, var refusal) -> {
+                confState = confState.with(change);
                 effects.confChanged(change, refusal);
             }
-            case ApplyResult.Reconfiguration(var change) -> {
-                conf = conf.with(change);
+            case ApplyResult.ConfChangeV2Applied(var change) -> {
+                confState = confState.with(change);
                 effects.confChanged(change);
             }
         }
     }
 
     private void respond(long id, Outcome<?> outcome) {
-        var waiting = proposals.take(id);
-        if (waiting != null) {
-            waiting.done(outcome);
-        } else if (outcome instanceof Outcome.Done<?>(DeferredResponse unwanted)) {
-            unwanted.cursor().close();
+        var callback = proposals.take(id);
+        if (callback != null) {
+            callback.onSuccess(outcome);
+        } else if (outcome instanceof Outcome.Success<?>(DeferredResponse unclaimed)) {
+            unclaimed.cursor().close();
         }
     }
 
     /// Takes a snapshot at the applied index. The raft log up to that index can be discarded once the snapshot is
     /// on disk.
-    private void snapshot() {
+    private void takeSnapshot() {
         LOG.info("start to snapshot (applied: " + state.index + ", lastsnap: " + snapshotIndex + ")");
         snapshotIndex = state.index;
         bytesSinceSnapshot = 0;
-        effects.snapshot(new Snapshot(new SnapshotMeta(state.index, appliedTerm, conf), machine.takeSnapshot()));
+        effects.saveSnapshot(
+                new Snapshot(new SnapshotMeta(state.index, appliedTerm, confState), machine.takeSnapshot()));
     }
 
     private static void logAlarms(List<AlarmMember> before, List<AlarmMember> after) {

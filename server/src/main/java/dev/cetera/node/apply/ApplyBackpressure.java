@@ -31,11 +31,11 @@ public final class ApplyBackpressure {
 
     /// Returns whether the next entry must wait.
     boolean mustWait() {
-        boolean wait = isMemoryFull.getAsBoolean() || (diskFull && time.nanos() - retryNanos < 0);
-        if (wait != waiting) {
-            waiting = wait;
+        boolean shouldWait = isMemoryFull.getAsBoolean() || (diskFull && time.nanos() - retryNanos < 0);
+        if (shouldWait != waiting) {
+            waiting = shouldWait;
         }
-        return wait;
+        return shouldWait;
     }
 
     /// Records that an entry was rolled back. Each attempt fills the disk, so the pause is at least as long as it was.

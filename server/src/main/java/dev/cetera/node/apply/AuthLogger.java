@@ -11,14 +11,14 @@ final class AuthLogger {
 
     private AuthLogger() {}
 
-    static void applied(InternalRaftRequest request, Outcome<?> outcome) {
-        var line = outcome instanceof Outcome.Done ? line(request) : null;
+    static void logApplied(InternalRaftRequest request, Outcome<?> outcome) {
+        var line = outcome instanceof Outcome.Success ? describe(request) : null;
         if (line != null) {
             LOG.notice(line);
         }
     }
 
-    private static @Nullable String line(InternalRaftRequest request) {
+    private static @Nullable String describe(InternalRaftRequest request) {
         if (request.hasAuthEnable()) {
             return "Authentication enabled";
         }
@@ -26,39 +26,39 @@ final class AuthLogger {
             return "Authentication disabled";
         }
         if (request.hasAuthUserAdd()) {
-            return "added a new user: " + Log.shown(request.getAuthUserAdd().getName());
+            return "added a new user: " + Log.sanitize(request.getAuthUserAdd().getName());
         }
         if (request.hasAuthUserDelete()) {
-            return "deleted a user: " + Log.shown(request.getAuthUserDelete().getName());
+            return "deleted a user: " + Log.sanitize(request.getAuthUserDelete().getName());
         }
         if (request.hasAuthUserChangePassword()) {
             return "changed a password of a user: "
-                    + Log.shown(request.getAuthUserChangePassword().getName());
+                    + Log.sanitize(request.getAuthUserChangePassword().getName());
         }
         if (request.hasAuthUserGrantRole()) {
             var grant = request.getAuthUserGrantRole();
-            return "granted role " + Log.shown(grant.getRole()) + " to user " + Log.shown(grant.getUser());
+            return "granted role " + Log.sanitize(grant.getRole()) + " to user " + Log.sanitize(grant.getUser());
         }
         if (request.hasAuthUserRevokeRole()) {
             var revoke = request.getAuthUserRevokeRole();
-            return "revoked role " + Log.shown(revoke.getRole()) + " from user " + Log.shown(revoke.getName());
+            return "revoked role " + Log.sanitize(revoke.getRole()) + " from user " + Log.sanitize(revoke.getName());
         }
         if (request.hasAuthRoleAdd()) {
-            return "Role " + Log.shown(request.getAuthRoleAdd().getName()) + " is created";
+            return "Role " + Log.sanitize(request.getAuthRoleAdd().getName()) + " is created";
         }
         if (request.hasAuthRoleDelete()) {
-            return "deleted role " + Log.shown(request.getAuthRoleDelete().getRole());
+            return "deleted role " + Log.sanitize(request.getAuthRoleDelete().getRole());
         }
         if (request.hasAuthRoleGrantPermission()) {
             var grant = request.getAuthRoleGrantPermission();
-            return "role " + Log.shown(grant.getName()) + "'s permission of key "
-                    + Log.shown(grant.getPerm().getKey().toStringUtf8()) + " is updated as "
+            return "role " + Log.sanitize(grant.getName()) + "'s permission of key "
+                    + Log.sanitize(grant.getPerm().getKey().toStringUtf8()) + " is updated as "
                     + grant.getPerm().getPermType();
         }
         if (request.hasAuthRoleRevokePermission()) {
             var revoke = request.getAuthRoleRevokePermission();
-            return "revoked key " + Log.shown(revoke.getKey().toStringUtf8()) + " from role "
-                    + Log.shown(revoke.getRole());
+            return "revoked key " + Log.sanitize(revoke.getKey().toStringUtf8()) + " from role "
+                    + Log.sanitize(revoke.getRole());
         }
         return null;
     }

@@ -41,27 +41,27 @@ import java.util.function.Supplier;
 ///
 /// An error is thrown and is fatal to the member.
 ///
-/// Confined to the "bolt" loop, except [#waitsForRoom].
-public final class Committer implements Loop.Work<Committer.Task> {
+/// Confined to the "bolt" loop, except [#isDiskFull].
+public final class Committer implements Loop.BatchHandler<Committer.Task> {
     public sealed interface Task {
         /// Commits the pending changes, if any, and does one step of the background work.
         record Commit() implements Task {}
 
-        record Compact(Compaction physicalHalf, Runnable whenDone) implements Task {}
+        record Compact(Compaction physicalCompaction, Runnable onComplete) implements Task {}
 
         /// Runs the next step of the current compaction.
-        record Continue() implements Task {}
+        record CompactStep() implements Task {}
 
-        record Save(Snapshot snapshot) implements Task {}
+        record SaveSnapshot(Snapshot snapshot) implements Task {}
 
         /// Takes an image of the backend for a peer.
         ///
         /// @param message the complete snapshot message; the image contains at least the entries that its
         ///     snapshot covers
-        record Image(Message.InstallSnapshot message, BooleanSupplier sameMembers) implements Task {}
+        record CreateImage(Message.InstallSnapshot message, BooleanSupplier isMembershipUnchanged) implements Task {}
 
         /// Reports whether a received database is still needed.
-        record Settled(long index, ReceivedDatabases.Disposition fate) implements Task {}
+        record SettleReceivedDatabase(long index, ReceivedDatabases.Disposition disposition) implements Task {}
 
         /// Deletes snapshot and WAL files beyond the retention limits.
         record Purge() implements Task {}
@@ -74,23 +74,23 @@ public final class Committer implements Loop.Work<Committer.Task> {
         void committed();
 
         /// Reports that a snapshot is on disk. The WAL does not record it yet.
-        void snapshotted(SnapshotMeta meta);
+        void snapshotSaved(SnapshotMeta meta);
 
         /// Reports that a snapshot could not be saved because the disk is full.
-        void notSnapshotted();
+        void snapshotSaveFailed();
 
         /// Reports that a backend image is ready to send.
-        void imaged(OutgoingSnapshot snapshot);
+        void imageCreated(OutgoingSnapshot snapshot);
 
         /// Reports that a backend image could not be taken or must be postponed.
-        void notImaged(Message.InstallSnapshot message);
+        void imageFailed(Message.InstallSnapshot message);
 
         /// Reports that a backend image is unreadable, which is fatal to the member. Called on the thread that
         /// reads the image.
-        void unreadable(Throwable why);
+        void imageUnreadable(Throwable cause);
 
         /// Returns the snapshot from which a restart would replay the WAL.
-        Wal.SnapshotMark counted();
+        Wal.SnapshotMark recoverySnapshot();
     }
 
     private static final Log LOG = Log.of("etcdserver");
@@ -116,26 +116,27 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private final Store store;
     private final Scrubber scrubber;
     private final Snapshots snapshots;
-    private final ReceivedDatabases received;
+    private final ReceivedDatabases receivedDatabases;
     private final Wal wal;
     private final WalRetention walRetention;
     private final MemberConfig config;
-    private final long compactingNanos;
+    private final long maxImageDelayNanos;
     private final TimeSource time;
     private final Metrics metrics;
     private final Effects effects;
-    private final Runnable continueSoon;
+    private final Runnable scheduleCompactStep;
     private final Supplier<Version> release;
     /// The time of the last failed WAL preallocation, or 0 if the last attempt succeeded.
     private long preallocationFailedAt;
     /// The time at which the last commit found the disk full, or 0 if it succeeded.
-    private volatile long fullAt;
-    /// Like `fullAt`, but for the last compaction step. Commits and compactions back off independently, because a
+    private volatile long commitDiskFullAt;
+    /// Like `commitDiskFullAt`, but for the last compaction step. Commits and compactions back off independently,
+    /// because a
     /// compaction step may fit where a commit does not, and it frees space for the commit.
-    private long compactionFullAt;
+    private long compactionDiskFullAt;
 
-    /// Like `fullAt`, but for the last step of index maintenance.
-    private volatile long indexFullAt;
+    /// Like `commitDiskFullAt`, but for the last step of index maintenance.
+    private volatile long indexDiskFullAt;
     /// The time of the last log message about entries missing from the backend. Valid only while the disk is full.
     private long missingEntriesLoggedAt;
     /// The time before which an idle member does not shrink the backend again.
@@ -149,58 +150,60 @@ public final class Committer implements Loop.Work<Committer.Task> {
     private volatile boolean compacting;
     private volatile boolean busy;
     /// The time since which the compaction queue has been non-empty. Valid only while it is non-empty.
-    private long busySince;
+    private long compactionsQueuedSince;
 
     /// Creates a committer.
     ///
-    /// @param continueSoon enqueues a [Task.Continue] after a pause that leaves disk time for other I/O
+    /// @param scheduleCompactStep enqueues a [Task.CompactStep] after a pause that leaves disk time for other I/O
     public Committer(
             Bootstrap.Result opened,
             NodeEnvironment environment,
-            ReceivedDatabases received,
+            ReceivedDatabases receivedDatabases,
             WalRetention walRetention,
             MemberConfig config,
             Effects effects,
-            Runnable continueSoon) {
+            Runnable scheduleCompactStep) {
         this.backend = opened.machine().backend();
         this.store = opened.machine().store();
         this.scrubber = new Scrubber(store, backend, environment.time().nanos());
         this.snapshots = opened.snapshots();
-        this.received = received;
+        this.receivedDatabases = receivedDatabases;
         this.wal = opened.wal();
         this.walRetention = walRetention;
         this.config = config;
-        this.compactingNanos = environment.sizes().compactingNanos();
+        this.maxImageDelayNanos = environment.limits().maxCompactionWaitNanos();
         this.time = environment.time();
         this.metrics = environment.metrics();
         this.effects = effects;
-        this.continueSoon = continueSoon;
+        this.scheduleCompactStep = scheduleCompactStep;
         this.release = environment.release();
         this.nextShrinkNanos = environment.time().nanos();
     }
 
     @Override
-    public void on(List<Task> batch) throws IOException {
-        boolean commit = false;
+    public void handle(List<Task> batch) throws IOException {
+        boolean commitRequested = false;
         for (var task : batch) {
             switch (task) {
-                case Task.Commit() -> commit = true;
+                case Task.Commit() -> commitRequested = true;
                 case Task.Compact compact -> {
                     compactions.add(compact);
                     compacting = true;
                     if (compactions.size() == 1) {
-                        busySince = time.nanos();
-                        continueSoon.run();
+                        compactionsQueuedSince = time.nanos();
+                        scheduleCompactStep.run();
                     }
                 }
-                case Task.Continue() -> compactStep();
-                case Task.Save(var snapshot) -> save(snapshot);
-                case Task.Image(var message, var sameMembers) -> image(message, sameMembers);
-                case Task.Settled(long index, var disposition) -> received.settled(index, disposition);
+                case Task.CompactStep() -> compactStep();
+                case Task.SaveSnapshot(var snapshot) -> saveSnapshot(snapshot);
+                case Task.CreateImage(var message, var isMembershipUnchanged) ->
+                    createImage(message, isMembershipUnchanged);
+                case Task.SettleReceivedDatabase(long index, var disposition) ->
+                    receivedDatabases.recordDisposition(index, disposition);
                 case Task.Purge() -> purge();
             }
         }
-        if (commit) {
+        if (commitRequested) {
             busy = false;
             if (backend.consistentIndex() != backend.committedIndex()) {
                 busy = true;
@@ -208,7 +211,7 @@ public final class Committer implements Loop.Work<Committer.Task> {
             } else {
                 shrink();
             }
-            prepareNext();
+            preallocateWalSegment();
             maintainIndex();
             scrubber.run(time.nanos());
             if (walRetention.check()) {
@@ -219,32 +222,32 @@ public final class Committer implements Loop.Work<Committer.Task> {
 
     /// Commits the backend. Returns false if the disk is full or a recent attempt found it full.
     private boolean commit() throws IOException {
-        if (isBackingOff(fullAt)) {
+        if (isBackingOff(commitDiskFullAt)) {
             return false;
         }
         long startNanos = time.nanos();
         try {
             backend.commit();
-        } catch (IOException failed) {
+        } catch (IOException e) {
             // The backend is unchanged. Acknowledged writes are in the WAL and are committed once disk space is
             // available. If too many accumulate, new requests are rejected.
-            handleWriteFailure(failed);
+            handleWriteFailure(e);
             long now = time.nanos();
-            if (fullAt == 0 || now - missingEntriesLoggedAt >= MISSING_ENTRIES_LOG_INTERVAL_NANOS) {
-                tellWhatIsLacking(backend);
+            if (commitDiskFullAt == 0 || now - missingEntriesLoggedAt >= MISSING_ENTRIES_LOG_INTERVAL_NANOS) {
+                logUncommitted(backend);
                 missingEntriesLoggedAt = now;
             }
-            fullAt = now;
+            commitDiskFullAt = now;
             return false;
         }
-        fullAt = 0;
+        commitDiskFullAt = 0;
         metrics.disk.backendCommit.observeNanos(time.nanos() - startNanos);
         effects.committed();
         return true;
     }
 
     private void maintainIndex() throws IOException {
-        if (isBackingOff(indexFullAt)) {
+        if (isBackingOff(indexDiskFullAt)) {
             return;
         }
         try {
@@ -252,20 +255,20 @@ public final class Committer implements Loop.Work<Committer.Task> {
                 busy = true;
                 effects.committed();
             }
-            indexFullAt = 0;
-        } catch (IOException failed) {
+            indexDiskFullAt = 0;
+        } catch (IOException e) {
             // The entries stay in memory. If too many accumulate, new requests are rejected.
-            rethrowUnlessDiskFull(failed);
-            if (indexFullAt == 0) {
-                LOG.warning("failed to write the key index (" + failed.getMessage() + ")");
+            rethrowUnlessDiskFull(e);
+            if (indexDiskFullAt == 0) {
+                LOG.warning("failed to write the key index (" + e.getMessage() + ")");
             }
-            indexFullAt = time.nanos();
+            indexDiskFullAt = time.nanos();
             effects.committed();
         }
     }
 
     /// Logs which entries are missing from the backend after a commit found the disk full.
-    public static void tellWhatIsLacking(Backend backend) {
+    public static void logUncommitted(Backend backend) {
         LOG.error(backend.path() + " is out of disk space: it ends at index " + backend.committedIndex()
                 + ", and later entries up to index " + backend.consistentIndex()
                 + " are only in the WAL. Free disk space; a copy of this file lacks them");
@@ -277,19 +280,19 @@ public final class Committer implements Loop.Work<Committer.Task> {
     }
 
     /// Returns whether the last commit or index flush found the disk full.
-    public boolean waitsForRoom() {
-        return fullAt != 0 || indexFullAt != 0;
+    public boolean isDiskFull() {
+        return commitDiskFullAt != 0 || indexDiskFullAt != 0;
     }
 
-    private boolean isBackingOff(long since) {
-        return since != 0 && time.nanos() - since < DISK_FULL_BACKOFF_NANOS;
+    private boolean isBackingOff(long failedAtNanos) {
+        return failedAtNanos != 0 && time.nanos() - failedAtNanos < DISK_FULL_BACKOFF_NANOS;
     }
 
     /// Like [#rethrowUnlessDiskFull], but also logs the first of consecutive failures.
-    private void handleWriteFailure(IOException failed) throws IOException {
-        rethrowUnlessDiskFull(failed);
-        if (fullAt == 0 && compactionFullAt == 0) {
-            LOG.warning("failed to write " + backend.path() + " (" + failed.getMessage() + ")");
+    private void handleWriteFailure(IOException e) throws IOException {
+        rethrowUnlessDiskFull(e);
+        if (commitDiskFullAt == 0 && compactionDiskFullAt == 0) {
+            LOG.warning("failed to write " + backend.path() + " (" + e.getMessage() + ")");
         }
     }
 
@@ -303,36 +306,36 @@ public final class Committer implements Loop.Work<Committer.Task> {
         try {
             if (backend.shrink()) {
                 busy = true;
-                long took = time.nanos() - startNanos;
-                metrics.disk.backendCommit.observeNanos(took);
-                nextShrinkNanos = startNanos + took + took * SHRINK_PAUSE_FACTOR;
+                long elapsedNanos = time.nanos() - startNanos;
+                metrics.disk.backendCommit.observeNanos(elapsedNanos);
+                nextShrinkNanos = startNanos + elapsedNanos + elapsedNanos * SHRINK_PAUSE_FACTOR;
             }
-        } catch (IOException failed) {
-            rethrowUnlessDiskFull(failed);
+        } catch (IOException e) {
+            rethrowUnlessDiskFull(e);
             nextShrinkNanos = startNanos + DISK_FULL_BACKOFF_NANOS;
         }
     }
 
     /// Rethrows the failure, which is then fatal, unless the disk is full and the attempt left the backend unchanged.
-    private void rethrowUnlessDiskFull(IOException failed) throws IOException {
-        if (!(failed instanceof DiskFullException) || !backend.isWritable()) {
-            throw failed;
+    private void rethrowUnlessDiskFull(IOException e) throws IOException {
+        if (!(e instanceof DiskFullException) || !backend.isWritable()) {
+            throw e;
         }
     }
 
     /// Preallocates the next WAL segment. A failure leaves the WAL unchanged; the segment cut tries once more, and
     /// a failure there is fatal.
-    private void prepareNext() {
+    private void preallocateWalSegment() {
         long now = time.nanos();
         if (preallocationFailedAt != 0 && now - preallocationFailedAt < PREALLOCATION_BACKOFF_NANOS) {
             return;
         }
         try {
-            wal.prepareNext();
+            wal.prepareNextSegment();
             preallocationFailedAt = 0;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (preallocationFailedAt == 0) {
-                LOG.warning("failed to preallocate the next WAL segment (" + failed.getMessage() + ")");
+                LOG.warning("failed to preallocate the next WAL segment (" + e.getMessage() + ")");
             }
             preallocationFailedAt = now;
         }
@@ -348,68 +351,71 @@ public final class Committer implements Loop.Work<Committer.Task> {
         if (compact == null) {
             return;
         }
-        if (isBackingOff(compactionFullAt)) {
-            continueSoon.run();
+        if (isBackingOff(compactionDiskFullAt)) {
+            scheduleCompactStep.run();
             return;
         }
-        boolean more;
+        boolean hasMore;
         long startNanos = time.nanos();
         if (compactingSince == 0) {
             compactingSince = startNanos;
         }
         try {
-            more = compact.physicalHalf().step();
+            hasMore = compact.physicalCompaction().step();
             metrics.mvcc.compactionPause.observeNanos(time.nanos() - startNanos);
-        } catch (IOException failed) {
-            handleWriteFailure(failed);
-            compactionFullAt = time.nanos();
-            continueSoon.run();
+        } catch (IOException e) {
+            handleWriteFailure(e);
+            compactionDiskFullAt = time.nanos();
+            scheduleCompactStep.run();
             return;
         }
-        compactionFullAt = 0;
-        if (more && store.isIndexBehind()) {
+        compactionDiskFullAt = 0;
+        if (hasMore && store.isIndexBehind()) {
             effects.committed(); // the step may have flushed the index
         }
-        if (!more) {
+        if (!hasMore) {
             compactions.remove();
             compacting = !compactions.isEmpty();
-            long took = time.nanos() - compactingSince;
+            long elapsedNanos = time.nanos() - compactingSince;
             compactingSince = 0;
-            if (!compact.physicalHalf().isOverthrown()) {
+            if (!compact.physicalCompaction().isAborted()) {
                 MVCC_LOG.info(
                         "finished scheduled compaction at "
-                                + compact.physicalHalf().revision() + " (took " + GoDuration.text(took) + ")",
+                                + compact.physicalCompaction().revision() + " (took " + GoDuration.format(elapsedNanos)
+                                + ")",
                         LogEvent.of("finished scheduled compaction")
-                                .with("compact-revision", compact.physicalHalf().revision())
-                                .withDuration("took", took)
+                                .with(
+                                        "compact-revision",
+                                        compact.physicalCompaction().revision())
+                                .withDuration("took", elapsedNanos)
                                 .with("current-db-size-bytes", backend.size())
                                 .with("current-db-size-in-use-bytes", backend.sizeInUse()));
-                metrics.mvcc.compactedKeys.add(compact.physicalHalf().removed());
+                metrics.mvcc.compactedKeys.add(compact.physicalCompaction().removedRecords());
                 metrics.mvcc.lastCompaction.set((double) TimeUnit.NANOSECONDS.toSeconds(time.unixNanos()));
-                metrics.mvcc.compactionTotal.observeNanos(took);
+                metrics.mvcc.compactionTotal.observeNanos(elapsedNanos);
             }
             effects.committed();
-            compact.whenDone().run();
+            compact.onComplete().run();
         }
         if (!compactions.isEmpty()) {
-            continueSoon.run();
+            scheduleCompactStep.run();
         }
     }
 
     /// Deletes old snapshot and WAL files. After a failure, such as too many open files, they remain until the next
     /// purge.
     private void purge() {
-        var mark = effects.counted();
-        var kept = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), ConfState.NONE));
+        var mark = effects.recoverySnapshot();
+        var retainedFile = snapshots.file(new SnapshotMeta(mark.index(), mark.term(), ConfState.NONE));
         try {
-            var purged = new ArrayList<>(snapshots.purge(config.maxSnapshots(), kept));
+            var purged = new ArrayList<>(snapshots.purge(config.maxSnapshots(), retainedFile));
             purged.addAll(walRetention.purge());
             for (var name : purged) {
                 FILE_LOG.info("purged file " + name + " successfully");
             }
-            received.purge(backend.committedIndex());
-        } catch (IOException failed) {
-            FILE_LOG.warning("failed to purge files (" + failed.getMessage() + ")");
+            receivedDatabases.purge(backend.committedIndex());
+        } catch (IOException e) {
+            FILE_LOG.warning("failed to purge files (" + e.getMessage() + ")");
         }
     }
 
@@ -419,32 +425,37 @@ public final class Committer implements Loop.Work<Committer.Task> {
     /// etcd 3.2 and 3.3 members hang until restarted if they receive a backend in the middle of a compaction. The
     /// snapshot therefore fails during a compaction, and raft retries later. This delay is bounded, because
     /// compactions may run back to back or wait for disk space.
-    private void image(Message.InstallSnapshot message, BooleanSupplier sameMembers) throws IOException {
+    private void createImage(Message.InstallSnapshot message, BooleanSupplier isMembershipUnchanged)
+            throws IOException {
         if (!commit()) {
-            effects.notImaged(message);
+            effects.imageFailed(message);
             return;
         }
         var file = backend.snapshot();
-        if (file.isCompacting() && (compactions.isEmpty() || time.nanos() - busySince < compactingNanos)) {
+        if (file.isCompacting()
+                && (compactions.isEmpty() || time.nanos() - compactionsQueuedSince < maxImageDelayNanos)) {
             file.close();
-            effects.notImaged(message);
+            effects.imageFailed(message);
             return;
         }
-        var exact = new StoredCluster(file).raftSnapshot();
+        var backendRaftSnapshot = new StoredCluster(file).raftSnapshot();
         // Either the sender was deposed since, or etcd 3.7 would skip a membership change that the message lacks.
-        if (exact != null ? exact.meta().term() > message.term() : !sameMembers.getAsBoolean()) {
+        if (backendRaftSnapshot != null
+                ? backendRaftSnapshot.meta().term() > message.term()
+                : !isMembershipUnchanged.getAsBoolean()) {
             file.close();
-            effects.notImaged(message);
+            effects.imageFailed(message);
             return;
         }
-        var runs = store.outgoingRuns(file);
-        var image = runs == null
-                ? new BackendSnapshotSource(file, Committer::logImageSent, effects::unreadable)
-                : new IndexedSnapshotSource(file, runs, Committer::logImageSent, effects::unreadable);
-        effects.imaged(new OutgoingSnapshot(
-                exact == null
+        var indexRuns = store.outgoingRuns(file);
+        var image = indexRuns == null
+                ? new BackendSnapshotSource(file, Committer::logImageSent, effects::imageUnreadable)
+                : new IndexedSnapshotSource(file, indexRuns, Committer::logImageSent, effects::imageUnreadable);
+        effects.imageCreated(new OutgoingSnapshot(
+                backendRaftSnapshot == null
                         ? message
-                        : new Message.InstallSnapshot(message.to(), message.from(), message.term(), exact),
+                        : new Message.InstallSnapshot(
+                                message.to(), message.from(), message.term(), backendRaftSnapshot),
                 image));
     }
 
@@ -453,32 +464,32 @@ public final class Committer implements Loop.Work<Committer.Task> {
     }
 
     /// Saves a snapshot. Commits the backend first, because it must never be behind the newest snapshot.
-    private void save(Snapshot snapshot) throws IOException {
+    private void saveSnapshot(Snapshot snapshot) throws IOException {
         long startNanos = time.nanos();
         long encodingNanos;
         try {
             backend.commit();
-            long encoding = time.nanos();
+            long encodingStartNanos = time.nanos();
             var encoded = Snapshots.encode(snapshot);
-            encodingNanos = time.nanos() - encoding;
+            encodingNanos = time.nanos() - encodingStartNanos;
             snapshots.save(snapshot.meta(), encoded);
-        } catch (IOException failed) {
-            rethrowUnlessDiskFull(failed);
+        } catch (IOException e) {
+            rethrowUnlessDiskFull(e);
             // The raft log is retained until a later snapshot succeeds.
-            LOG.warning("failed to save a snapshot (" + failed.getMessage() + ")");
-            effects.notSnapshotted();
+            LOG.warning("failed to save a snapshot (" + e.getMessage() + ")");
+            effects.snapshotSaveFailed();
             return;
         }
-        received.supersede(snapshot.meta().index());
+        receivedDatabases.deleteOlderThan(snapshot.meta().index());
         walRetention.snapshotSaved(snapshot.meta().index());
-        long took = time.nanos() - startNanos;
+        long elapsedNanos = time.nanos() - startNanos;
         metrics.disk.snapshotMarshal.observeNanos(encodingNanos);
-        metrics.disk.snapshotSave.observeNanos(took);
-        metrics.disk.snapshotSync.observeNanos(took - encodingNanos);
-        var saved = Feature.SAVED_TO_DISK_MESSAGE.in(release.get()) ? "saved snapshot to disk" : "saved snapshot";
+        metrics.disk.snapshotSave.observeNanos(elapsedNanos);
+        metrics.disk.snapshotSync.observeNanos(elapsedNanos - encodingNanos);
+        var logMessage = Feature.SAVED_TO_DISK_MESSAGE.in(release.get()) ? "saved snapshot to disk" : "saved snapshot";
         LOG.info(
                 "saved snapshot at index " + snapshot.meta().index(),
-                LogEvent.of(saved).with("snapshot-index", snapshot.meta().index()));
-        effects.snapshotted(snapshot.meta());
+                LogEvent.of(logMessage).with("snapshot-index", snapshot.meta().index()));
+        effects.snapshotSaved(snapshot.meta());
     }
 }

@@ -22,7 +22,7 @@ public final class HandoverReadiness {
 
     /// Records the cluster version after a batch of entries that needs no new snapshot.
     @SuppressWarnings({"ReferenceEquality", "NonAtomicVolatileUpdate"}) // a cheap check; only the applier writes
-    void applied(@Nullable Version version) {
+    void onApplied(@Nullable Version version) {
         if (version != requirement.version()) {
             requirement = new Requirement(version, requirement.index());
         }
@@ -37,8 +37,8 @@ public final class HandoverReadiness {
     /// @param snapshotIndex the index of the newest snapshot that the WAL records
     /// @param firstIndex the first index of the raft log
     public @Nullable Version readyVersion(long snapshotIndex, long firstIndex) {
-        var now = requirement;
-        return snapshotIndex >= now.index() && firstIndex > now.index() ? now.version() : null;
+        var current = requirement;
+        return snapshotIndex >= current.index() && firstIndex > current.index() ? current.version() : null;
     }
 
     /// Returns the index of the last snapshot that was required, or 0.

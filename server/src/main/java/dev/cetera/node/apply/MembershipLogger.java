@@ -27,28 +27,28 @@ public final class MembershipLogger {
     }
 
     /// Logs the members and cluster version loaded from a snapshot.
-    public void loaded(Membership from) {
-        for (var member : from.members()) {
-            LOG.info(added(member) + " from store");
+    public void logLoaded(Membership membership) {
+        for (var member : membership.members()) {
+            LOG.info(addedMessage(member) + " from store");
         }
-        var version = from.version();
+        var version = membership.version();
         if (version != null) {
             LOG.info(
                     "set the cluster version to " + version.shortText() + " from store",
                     versionEvent("set cluster version from store", version));
-            enabled(version);
+            logCapabilities(version);
         }
     }
 
     /// Logs the changes made by one entry.
-    void changed(Membership before, Membership after) {
+    void logChanges(Membership before, Membership after) {
         for (var member : after.members()) {
-            var known = before.member(member.id());
-            if (known == null) {
-                LOG.info(added(member), event("added member").withId("added-peer-id", member.id()));
-            } else if (!known.peerUrls().equals(member.peerUrls())) {
-                LOG.notice("updated member " + MemberId.text(member.id()) + " " + urls(member) + " in cluster "
-                        + clusterId);
+            var previous = before.member(member.id());
+            if (previous == null) {
+                LOG.info(addedMessage(member), event("added member").withId("added-peer-id", member.id()));
+            } else if (!previous.peerUrls().equals(member.peerUrls())) {
+                LOG.notice("updated member " + MemberId.text(member.id()) + " " + formatPeerUrls(member)
+                        + " in cluster " + clusterId);
             }
         }
         for (var member : before.members()) {
@@ -58,7 +58,7 @@ public final class MembershipLogger {
                         event("removed member").withId("removed-remote-peer-id", member.id()));
             }
         }
-        versionChanged(before.version(), after.version());
+        logVersionChange(before.version(), after.version());
         var target = after.downgradeTarget();
         if (target != null && target.equals(after.version()) && !target.equals(before.version())) {
             LOG.info(
@@ -69,7 +69,7 @@ public final class MembershipLogger {
         }
     }
 
-    private void versionChanged(@Nullable Version before, @Nullable Version after) {
+    private void logVersionChange(@Nullable Version before, @Nullable Version after) {
         if (after == null || after.equals(before)) {
             return;
         }
@@ -86,7 +86,7 @@ public final class MembershipLogger {
                             .with("from", before.shortText())
                             .with("to", after.shortText()));
         }
-        enabled(after);
+        logCapabilities(after);
         if (Feature.JSON_LOG_BY_DEFAULT.in(release.get())) { // the text format of 3.3 has no such line
             LOG.info(
                     "cluster version is updated to " + after.shortText(),
@@ -94,7 +94,7 @@ public final class MembershipLogger {
         }
     }
 
-    private static void enabled(Version version) {
+    private static void logCapabilities(Version version) {
         API_LOG.info(
                 "enabled capabilities for version " + version.shortText(),
                 versionEvent("enabled capabilities for version", version));
@@ -108,11 +108,11 @@ public final class MembershipLogger {
         return LogEvent.of(message).with("cluster-id", clusterId).withId("local-member-id", memberId);
     }
 
-    private String added(Member member) {
-        return "added member " + MemberId.text(member.id()) + " " + urls(member) + " to cluster " + clusterId;
+    private String addedMessage(Member member) {
+        return "added member " + MemberId.text(member.id()) + " " + formatPeerUrls(member) + " to cluster " + clusterId;
     }
 
-    private static String urls(Member member) {
+    private static String formatPeerUrls(Member member) {
         return "[" + String.join(" ", member.peerUrls()) + "]";
     }
 }

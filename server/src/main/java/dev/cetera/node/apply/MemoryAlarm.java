@@ -16,27 +16,27 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class MemoryAlarm {
     private final StateMachine machine;
     private final Proposer proposer;
-    private final RefusalLog log;
+    private final RefusalLog refusalLog;
     private final AtomicBoolean raising = new AtomicBoolean();
 
     MemoryAlarm(StateMachine machine, Proposer proposer, TimeSource time) {
         this.machine = machine;
         this.proposer = proposer;
-        this.log = new RefusalLog(
+        this.refusalLog = new RefusalLog(
                 "leases and users written through other members",
                 "raising the NOSPACE alarm; delete some and disarm it",
                 time::nanos);
     }
 
     /// Called after each entry that added to the state.
-    void grew() {
+    void onGrowth() {
         long used = machine.memory().usedBytes();
         long limit = machine.memory().limitBytes();
         if (used - limit > limit / 4
-                && machine.members().now().members().size() > 1
-                && !machine.alarms().raised(AlarmType.NOSPACE)
+                && machine.members().current().members().size() > 1
+                && !machine.alarms().isActive(AlarmType.NOSPACE)
                 && raising.compareAndSet(false, true)) {
-            log.refused(used, limit);
+            refusalLog.recordRefusal(used, limit);
             proposer.raiseNoSpace(() -> raising.set(false));
         }
     }

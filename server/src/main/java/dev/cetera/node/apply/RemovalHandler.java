@@ -17,43 +17,43 @@ public final class RemovalHandler {
 
     private static final Log LOG = Log.of("etcdserver");
 
-    private record Applied(long nanos) {}
+    private record AppliedRemoval(long nanos) {}
 
-    private final Runnable removed;
+    private final Runnable onRemoved;
     private final AtomicBoolean notified = new AtomicBoolean();
-    private volatile @Nullable Applied applied;
+    private volatile @Nullable AppliedRemoval appliedRemoval;
 
     /// Creates a handler.
     ///
-    /// @param removed called once, when the member must stop
-    public RemovalHandler(Runnable removed) {
-        this.removed = removed;
+    /// @param onRemoved called once, when the member must stop
+    public RemovalHandler(Runnable onRemoved) {
+        this.onRemoved = onRemoved;
     }
 
     /// Records that this member has applied its own removal.
-    public void applied(long nowNanos) {
-        if (applied == null) {
-            applied = new Applied(nowNanos);
+    public void onRemovalApplied(long nowNanos) {
+        if (appliedRemoval == null) {
+            appliedRemoval = new AppliedRemoval(nowNanos);
         }
     }
 
     /// Stops the member immediately, as when a peer reports the removal.
-    public void learned() {
+    public void stopNow() {
         if (notified.compareAndSet(false, true)) {
             LOG.error("the member has been permanently removed from the cluster");
             LOG.info("the data-dir used by this member must be removed.");
-            removed.run();
+            onRemoved.run();
         }
     }
 
-    public void check(long nowNanos, boolean leads) {
-        var when = applied;
-        if (when == null) {
+    public void check(long nowNanos, boolean isLeader) {
+        var removal = appliedRemoval;
+        if (removal == null) {
             return;
         }
-        long linger = leads ? LINGER_LEADING_NANOS : LINGER_NANOS;
-        if (nowNanos - when.nanos() >= linger) {
-            learned();
+        long lingerNanos = isLeader ? LINGER_LEADING_NANOS : LINGER_NANOS;
+        if (nowNanos - removal.nanos() >= lingerNanos) {
+            stopNow();
         }
     }
 }

@@ -21,7 +21,7 @@ final class Scrubber {
 
     private final Store store;
     private final Backend backend;
-    private @Nullable Scrub pass;
+    private @Nullable Scrub scrub;
     private long passStartNanos;
     private long nextStepNanos;
 
@@ -36,14 +36,14 @@ final class Scrubber {
         if (nowNanos - nextStepNanos < 0) {
             return;
         }
-        if (pass == null) {
-            pass = new Scrub(store);
+        if (scrub == null) {
+            scrub = new Scrub(store);
             passStartNanos = nowNanos;
         }
-        if (pass.step(Math.max(MIN_STEP_BYTES, 2 * backend.size() / (INTERVAL_NANOS / STEP_NANOS)))) {
+        if (scrub.step(Math.max(MIN_STEP_BYTES, 2 * backend.size() / (INTERVAL_NANOS / STEP_NANOS)))) {
             nextStepNanos = nowNanos + STEP_NANOS;
         } else {
-            pass = null;
+            scrub = null;
             nextStepNanos = passStartNanos + INTERVAL_NANOS;
             LOG.info("verified the checksums of " + backend.path());
         }

@@ -39,112 +39,116 @@ public final class SlowRequestLogger {
     }
 
     /// Returns whether a request was slow enough to be logged.
-    public boolean isSlow(long tookNanos) {
-        return tookNanos > warnNanos;
+    public boolean isSlow(long elapsedNanos) {
+        return elapsedNanos > warnNanos;
     }
 
-    public void tellOfSlowApply(long tookNanos, Entry entry, ApplyResult applied) throws IOException {
+    public void logSlowApply(long elapsedNanos, Entry entry, ApplyResult applyResult) throws IOException {
         if (entry.type() != EntryType.NORMAL) {
             return;
         }
-        var outcome = outcome(applied);
+        var outcome = outcome(applyResult);
         if (outcome != null && EntryPayload.decode(entry.data()) instanceof EntryPayload.V3 payload) {
-            warn("", RequestFormatter.of(payload.request()), result(outcome), tookNanos);
+            warn("", RequestFormatter.of(payload.request()), formatResult(outcome), elapsedNanos);
         }
     }
 
-    static @Nullable Outcome<?> outcome(ApplyResult applied) {
-        return switch (applied) {
+    static @Nullable Outcome<?> outcome(ApplyResult applyResult) {
+        return switch (applyResult) {
             case ApplyResult.Request request -> request.outcome();
-            case ApplyResult.Account account -> account.outcome();
+            case ApplyResult.AuthRequest authResult -> authResult.outcome();
             case ApplyResult.Compacting compacting -> compacting.outcome();
-            case ApplyResult.Revoked revoked -> revoked.outcome();
-            case ApplyResult.Nothing _,
+            case ApplyResult.LeaseRevoked revoked -> revoked.outcome();
+            case ApplyResult.NoOp _,
                     ApplyResult.Deferred _,
                     ApplyResult.DiskFull _,
                     ApplyResult.NewTerm _,
                     ApplyResult.V2Applied _,
                     ApplyResult.ClusterRequest _,
-                    ApplyResult.Configuration _,
-                    ApplyResult.Reconfiguration _ -> null;
+                    ApplyResult.ConfChangeApplied _,
+                    ApplyResult.ConfChangeV2Applied _ -> null;
         };
     }
 
     /// Returns the error of a request that failed at apply time, or null if it did not fail.
-    static @Nullable Refusal refusal(ApplyResult applied) {
-        return outcome(applied) instanceof Outcome.Refused<?>(var why) ? why : null;
+    static @Nullable Refusal refusal(ApplyResult applyResult) {
+        return outcome(applyResult) instanceof Outcome.Refused<?>(var refusal) ? refusal : null;
     }
 
-    static void logFailedApply(long tookNanos, Entry entry, Refusal why) throws IOException {
+    static void logFailedApply(long elapsedNanos, Entry entry, Refusal refusal) throws IOException {
         if (EntryPayload.decode(entry.data()) instanceof EntryPayload.V3 payload) {
-            LOG.warning("failed to apply request,took " + GoDuration.text(tookNanos) + ",request "
-                    + RequestFormatter.cut(RequestFormatter.of(payload.request())) + ",resp ,err is " + why.text());
+            LOG.warning("failed to apply request,took " + GoDuration.format(elapsedNanos) + ",request "
+                    + RequestFormatter.truncate(RequestFormatter.of(payload.request())) + ",resp ,err is "
+                    + refusal.text());
         }
     }
 
-    public void tellOfSlowRange(long tookNanos, RangeRequest request, RawRangeResponse found) {
-        warn("read-only range ", RequestFormatter.of(request), result(found), tookNanos);
+    public void logSlowRange(long elapsedNanos, RangeRequest request, RawRangeResponse response) {
+        warn("read-only range ", RequestFormatter.of(request), formatResult(response), elapsedNanos);
     }
 
-    public void tellOfSlowRange(long tookNanos, RangeRequest request, Refusal why) {
-        warn("read-only range ", RequestFormatter.of(request), ERROR + why.text(), tookNanos);
+    public void logSlowRange(long elapsedNanos, RangeRequest request, Refusal refusal) {
+        warn("read-only range ", RequestFormatter.of(request), ERROR + refusal.text(), elapsedNanos);
     }
 
-    public void tellOfSlowTxn(long tookNanos, TxnRequest request, StreamedResponse<TxnResponse> response) {
-        var kvs = response.message().getResponsesList().stream()
-                .mapToLong(one -> one.getResponseRange().getKvsCount())
+    public void logSlowTxn(long elapsedNanos, TxnRequest request, StreamedResponse<TxnResponse> response) {
+        var kvCounts = response.message().getResponsesList().stream()
+                .mapToLong(op -> op.getResponseRange().getKvsCount())
                 .toArray();
         long size = response.message().getSerializedSize();
         for (var gap : response.outline().gaps()) {
-            kvs[gap.operation()] += gap.number();
+            kvCounts[gap.operation()] += gap.count();
             size += gap.bytes();
         }
-        var counts = Arrays.stream(kvs)
-                .mapToObj(number -> "range_response_count:" + number)
+        var counts = Arrays.stream(kvCounts)
+                .mapToObj(count -> "range_response_count:" + count)
                 .collect(Collectors.joining(" "));
         var result = "responses:<" + counts + "> size:" + size;
-        warn("read-only range ", RequestFormatter.of(request), result, tookNanos);
+        warn("read-only range ", RequestFormatter.of(request), result, elapsedNanos);
     }
 
-    private void warn(String kind, String request, String result, long tookNanos) {
+    private void warn(String prefix, String request, String result, long elapsedNanos) {
         var event = LogEvent.of("apply request took too long")
-                .withDuration("took", tookNanos)
+                .withDuration("took", elapsedNanos)
                 .withDuration("expected-duration", warnNanos)
-                .with("prefix", kind)
-                .with("request", RequestFormatter.cut(request));
+                .with("prefix", prefix)
+                .with("request", RequestFormatter.truncate(request));
         LOG.log(
                 LogLevel.WARNING,
-                kind + "request " + quoted(request) + " with result " + quoted(result) + " took too long ("
-                        + GoDuration.text(tookNanos) + ") to execute",
+                prefix + "request " + quoted(request) + " with result " + quoted(result) + " took too long ("
+                        + GoDuration.format(elapsedNanos) + ") to execute",
                 result.startsWith(ERROR)
                         ? event.with("response", "").with("error", result.substring(ERROR.length()))
                         : event.with("response", result));
     }
 
     private static String quoted(String text) {
-        return '"' + RequestFormatter.cut(text).replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+        return '"' + RequestFormatter.truncate(text).replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
     /// Formats a range result. As in etcd at this stage, the size counts a header that contains only the revision.
-    private static String result(RawRangeResponse found) {
-        var rest = found.rest();
-        long kvs = rest == null
-                ? found.kvs().stream().mapToLong(KeyValue::listedBytes).sum()
-                : rest.bytes();
-        var others = RangeResponse.newBuilder()
-                .setHeader(ResponseHeader.newBuilder().setRevision(found.revision()))
-                .setMore(found.more())
-                .setCount(found.count())
+    private static String formatResult(RawRangeResponse response) {
+        var stream = response.stream();
+        long kvBytes = stream == null
+                ? response.kvs().stream()
+                        .mapToLong(KeyValue::repeatedFieldBytes)
+                        .sum()
+                : stream.bytes();
+        var responseWithoutKvs = RangeResponse.newBuilder()
+                .setHeader(ResponseHeader.newBuilder().setRevision(response.revision()))
+                .setMore(response.more())
+                .setCount(response.count())
                 .build();
-        return "range_response_count:" + found.number() + " size:" + (kvs + others.getSerializedSize());
+        return "range_response_count:" + response.kvCount() + " size:"
+                + (kvBytes + responseWithoutKvs.getSerializedSize());
     }
 
-    private static String result(Outcome<?> outcome) {
+    private static String formatResult(Outcome<?> outcome) {
         return switch (outcome) {
-            case Outcome.Done<?>(DeferredResponse deferred) ->
+            case Outcome.Success<?>(DeferredResponse deferred) ->
                 "size:" + deferred.message().getSerializedSize();
-            case Outcome.Done<?>(var response) -> "size:" + ((Message) response).getSerializedSize();
-            case Outcome.Refused<?>(var why) -> ERROR + why.text();
+            case Outcome.Success<?>(var response) -> "size:" + ((Message) response).getSerializedSize();
+            case Outcome.Refused<?>(var refusal) -> ERROR + refusal.text();
         };
     }
 }

@@ -33,48 +33,49 @@ public final class SnapshotInstaller {
         this.membershipLogger = membershipLogger;
     }
 
-    /// Replaces the entire state. An error is fatal. The caller must call [#finished] afterwards.
+    /// Replaces the entire state. An error is fatal. The caller must call [#logFinished] afterwards.
     ///
-    /// @param before the index of the previous snapshot
+    /// @param previousIndex the index of the previous snapshot
     /// @return a compaction to resume, or null
     @Nullable
-    Compaction install(Snapshot snapshot, long before) throws IOException {
+    Compaction install(Snapshot snapshot, long previousIndex) throws IOException {
         long index = snapshot.meta().index();
         LOG.info(
-                "applying snapshot at index " + before + "...",
+                "applying snapshot at index " + previousIndex + "...",
                 LogEvent.of("applying snapshot")
-                        .with("current-snapshot-index", before)
+                        .with("current-snapshot-index", previousIndex)
                         .with("incoming-leader-snapshot-index", index));
         LOG.info("raft applied incoming snapshot at index " + index);
-        var received = snapshots.database(index);
-        if (!disk.exists(received)) {
+        var receivedPath = snapshots.database(index);
+        if (!disk.exists(receivedPath)) {
             throw new IOException("database snapshot file path error: snap: snapshot file doesn't exist");
         }
         logStep("recovering lessor");
         LOG.info("restoring mvcc store...");
-        Compaction unfinished;
-        try (var database = Replacement.open(disk, received, machine.backend().shrinking())) {
+        Compaction unfinishedCompaction;
+        try (var database =
+                Replacement.open(disk, receivedPath, machine.backend().shrinkPolicy())) {
             LOG.info("applySnapshot: opened snapshot backend");
-            unfinished = machine.install(database, snapshot);
+            unfinishedCompaction = machine.install(database, snapshot);
         }
         LOG.info("finished restoring mvcc store");
         logStep("recovering alarms");
         logStep("recovering auth store");
         logStep("recovering store v2");
         LOG.info("recovering cluster configuration...");
-        membershipLogger.loaded(machine.members().now());
+        membershipLogger.logLoaded(machine.members().current());
         LOG.info("finished recovering cluster configuration");
-        return unfinished;
+        return unfinishedCompaction;
     }
 
     /// Logs the start and end of an etcd step that has no separate counterpart here or takes no measurable time.
-    private static void logStep(String part) {
-        LOG.info(part + "...");
-        LOG.info("finished " + part);
+    private static void logStep(String step) {
+        LOG.info(step + "...");
+        LOG.info("finished " + step);
     }
 
     /// Logs the end of the installation, once the transport has been updated to the new membership.
-    static void finished(long index) {
+    static void logFinished(long index) {
         logStep("removing old peers from network");
         logStep("adding peers from new cluster configuration into network");
         LOG.info(

@@ -22,22 +22,22 @@ final class Announcer {
     private final MemberState state;
     private final PeerClient peerClient;
     private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
-    private long nextNanos;
+    private long nextRoundNanos;
 
     Announcer(MemberState state, TimeSource time, PeerClient peerClient) {
         this.state = state;
         this.peerClient = peerClient;
-        this.nextNanos = time.nanos();
+        this.nextRoundNanos = time.nanos();
     }
 
     void tick(long now, ClusterHistory history) {
-        if (now - nextNanos < 0) {
+        if (now - nextRoundNanos < 0) {
             return;
         }
-        nextNanos = now + state.config().electionNanos() / ROUNDS_PER_ELECTION;
-        for (var known : history.members()) {
-            var url = known.getPeerURL();
-            if (isFormer(known) && inFlight.add(url)) {
+        nextRoundNanos = now + state.config().electionNanos() / ROUNDS_PER_ELECTION;
+        for (var knownMember : history.members()) {
+            var url = knownMember.getPeerURL();
+            if (isFormerMember(knownMember) && inFlight.add(url)) {
                 var _ = peerClient
                         .report(url)
                         .thenCompose(report -> isRelated(report, url, history)
@@ -48,17 +48,17 @@ final class Announcer {
         }
     }
 
-    private boolean isFormer(KnownMember known) {
+    private boolean isFormerMember(KnownMember knownMember) {
         return state.membership().members().stream()
-                .noneMatch(member -> member.peerUrls().contains(known.getPeerURL()));
+                .noneMatch(member -> member.peerUrls().contains(knownMember.getPeerURL()));
     }
 
     /// Returns whether the process at a URL waits to start, and may be a member of this cluster.
     private static boolean isRelated(MemberReport report, String url, ClusterHistory history) {
         return report.getState() != MemberReport.State.RUNNING
-                && !history.contradicts(report.getTokenHashesList())
-                && (history.knowsOnlyAsJoinUrl(List.of(url))
-                        || history.knows(report.getName(), List.of(url))
+                && !history.hasDifferentToken(report.getTokenHashesList())
+                && (history.isOnlyJoinUrl(List.of(url))
+                        || history.hasMember(report.getName(), List.of(url))
                         || history.overlaps(ClusterHistory.ofInitialCluster(report.getInitialCluster())));
     }
 }

@@ -38,7 +38,7 @@ public final class Autopilot {
     private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
 
     /// How many election timeouts may pass without a quorum before the log explains it. Starts take less.
-    private static final int QUIET_ELECTIONS = 5;
+    private static final int NO_QUORUM_GRACE_ELECTIONS = 5;
 
     private static final Log LOG = Log.of("autopilot");
 
@@ -49,16 +49,16 @@ public final class Autopilot {
     private final Consumer<Throwable> fatal;
     private final Observer observer;
     private final JoinRequests joinRequests;
-    private final QuotaTask quota;
+    private final QuotaTask quotaTask;
     private final HashCheck hashCheck;
     private final HistoryRecorder recorder;
     private final Announcer announcer;
-    private final ClaimCollector claims;
+    private final ClaimCollector claimCollector;
     private final AtomicBoolean running = new AtomicBoolean();
     private final CompletableFuture<Void> promoted = new CompletableFuture<>();
 
     private volatile Plan lastPlan = Plan.NONE;
-    private volatile List<String> loggedWaits = List.of();
+    private volatile List<String> loggedWaitReasons = List.of();
     private volatile long pauseNanos = MIN_PAUSE_NANOS;
     private volatile long nextRoundNanos;
 
@@ -67,24 +67,28 @@ public final class Autopilot {
 
     /// Creates the autopilot of a member.
     ///
-    /// @param passwords checks passwords
-    /// @param maintenance runs a defragmentation, and writes the history
-    /// @param keyHashes computes hashes of all keys
+    /// @param passwordExecutor checks passwords
+    /// @param maintenanceExecutor runs a defragmentation, and writes the history
+    /// @param hashExecutor computes hashes of all keys
     public Autopilot(
-            Engine engine, BlockingExecutor passwords, BlockingExecutor maintenance, BlockingExecutor keyHashes) {
+            Engine engine,
+            BlockingExecutor passwordExecutor,
+            BlockingExecutor maintenanceExecutor,
+            BlockingExecutor hashExecutor) {
         var environment = engine.environment();
         this.state = engine.state();
         this.proposer = engine.proposer();
         this.time = environment.time();
         this.metrics = environment.metrics();
         this.fatal = engine.shutdown()::fail;
-        this.quota = new QuotaTask(state, proposer, engine::isCompacting, time, metrics, maintenance);
-        this.recorder = new HistoryRecorder(state, engine.disk(), environment.link(), time, maintenance);
+        this.quotaTask = new QuotaTask(state, proposer, engine::isCompacting, time, metrics, maintenanceExecutor);
+        this.recorder = new HistoryRecorder(state, engine.disk(), environment.transport(), time, maintenanceExecutor);
         this.announcer = new Announcer(state, time, environment.peers());
-        this.claims = new ClaimCollector(state, time, environment.peers(), recorder);
-        this.observer = Observer.of(engine, quota::activity, recorder::history);
-        this.joinRequests = new JoinRequests(state, engine.consensus(), environment.hashing(), time, passwords);
-        this.hashCheck = new HashCheck(state, environment.link(), environment.peers(), time, keyHashes);
+        this.claimCollector = new ClaimCollector(state, time, environment.peers(), recorder);
+        this.observer = Observer.of(engine, quotaTask::activity, recorder::history);
+        this.joinRequests =
+                new JoinRequests(state, engine.consensus(), environment.passwordHasher(), time, passwordExecutor);
+        this.hashCheck = new HashCheck(state, environment.transport(), environment.peers(), time, hashExecutor);
         this.nextRoundNanos = time.nanos();
         this.quorumSeenNanos = nextRoundNanos;
     }
@@ -114,16 +118,16 @@ public final class Autopilot {
     /// See [dev.cetera.node.PeerRequestHandler#join].
     public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
         if (state.status().leader() == 0) {
-            var waits = lastPlan.waits();
-            callback.done(JoinResponse.newBuilder()
+            var waits = lastPlan.waitReasons();
+            callback.onSuccess(JoinResponse.newBuilder()
                     .setReason(waits.isEmpty() ? "waiting for a leader" : waits.getFirst())
                     .build());
             return;
         }
-        joinRequests.add(request, credentials, Callback.onTheWayTo(callback, refusal -> {
+        joinRequests.add(request, credentials, Callback.andThen(callback, refusal -> {
             var response = lastPlan.responses().get(request.getID());
             if (!refusal.isEmpty()) {
-                LOG.warning("refused the join request of " + Log.shown(request.getName()) + ": " + refusal);
+                LOG.warning("refused the join request of " + Log.sanitize(request.getName()) + ": " + refusal);
                 response = JoinResponse.newBuilder()
                         .setRefused(true)
                         .setReason(refusal)
@@ -132,7 +136,7 @@ public final class Autopilot {
                 nextRoundNanos = time.nanos();
                 response = JoinResponse.getDefaultInstance();
             }
-            callback.done(response);
+            callback.onSuccess(response);
         }));
     }
 
@@ -141,10 +145,10 @@ public final class Autopilot {
         long now = time.nanos();
         checkPromoted();
         recorder.tick(now);
-        claims.tick(now);
+        claimCollector.tick(now);
         announcer.tick(now, recorder.history());
         if (state.status().leader() != 0) {
-            quota.tick();
+            quotaTask.tick();
             hashCheck.tick(now);
         }
         if (now - nextRoundNanos < 0 || !running.compareAndSet(false, true)) {
@@ -154,15 +158,15 @@ public final class Autopilot {
         if (candidates.isEmpty() && !mayHaveWork()) {
             quorumSeenNanos = now;
             lastPlan = Plan.NONE;
-            loggedWaits = List.of();
+            loggedWaitReasons = List.of();
             pauseNanos = MIN_PAUSE_NANOS;
             running.set(false);
             return;
         }
-        var _ = observer.observe(candidates).thenCompose(this::act).whenComplete((_, failed) -> {
-            if (failed != null) {
+        var _ = observer.observe(candidates).thenCompose(this::planAndExecute).whenComplete((_, error) -> {
+            if (error != null) {
                 LOG.warning("an autopilot step failed and will be planned again: "
-                        + CompletableFutures.cause(failed).getMessage());
+                        + CompletableFutures.unwrap(error).getMessage());
             }
             nextRoundNanos = time.nanos() + pauseNanos;
             running.set(false);
@@ -176,58 +180,60 @@ public final class Autopilot {
                 || state.membership().members().stream().anyMatch(Member::learner);
     }
 
-    private CompletableFuture<?> act(Observation cluster) {
+    private CompletableFuture<?> planAndExecute(Observation cluster) {
         long now = time.nanos();
         if (cluster.hasQuorum()) {
             quorumSeenNanos = now;
         }
-        boolean quiet = !cluster.hasQuorum()
-                && now - quorumSeenNanos < QUIET_ELECTIONS * state.config().electionNanos();
-        var plan = quiet ? Plan.NONE : Planner.plan(cluster);
+        boolean inGracePeriod = !cluster.hasQuorum()
+                && now - quorumSeenNanos
+                        < NO_QUORUM_GRACE_ELECTIONS * state.config().electionNanos();
+        var plan = inGracePeriod ? Plan.NONE : Planner.plan(cluster);
         pauseNanos = plan.equals(lastPlan) ? Math.min(pauseNanos * 3 / 2, MAX_PAUSE_NANOS) : MIN_PAUSE_NANOS;
         lastPlan = plan;
-        boolean coordinates = cluster.coordinator() == cluster.self();
-        if (coordinates || !cluster.hasQuorum() || state.divergence() != null) {
-            plan.waits().stream()
-                    .filter(wait -> !loggedWaits.contains(wait))
+        boolean isCoordinator = cluster.coordinator() == cluster.self();
+        if (isCoordinator || !cluster.hasQuorum() || state.divergence() != null) {
+            plan.waitReasons().stream()
+                    .filter(wait -> !loggedWaitReasons.contains(wait))
                     .forEach(wait -> LOG.warning("autopilot is " + wait));
-            loggedWaits = plan.waits();
+            loggedWaitReasons = plan.waitReasons();
         }
         var step = plan.step();
-        return step != null && (coordinates || step instanceof Plan.StopForRepair)
+        return step != null && (isCoordinator || step instanceof Plan.StopForRepair)
                 ? execute(step)
                 : CompletableFuture.completedFuture(null);
     }
 
     private CompletableFuture<?> execute(Plan.Step step) {
         return switch (step) {
-            case Plan.Remove(long member, var text) ->
-                reconfigure(AutopilotAction.REMOVE, text, request -> Members.remove(request, member));
-            case Plan.Add(var member, var text) ->
-                reconfigure(AutopilotAction.ADD, text, request -> Members.add(request, member));
-            case Plan.Promote(long learner, var text) ->
-                reconfigure(AutopilotAction.PROMOTE, text, request -> Members.promote(request, learner));
-            case Plan.Disarm(var alarm, var text) -> disarm(alarm, text);
-            case Plan.StopForRepair(var text) -> {
-                AutopilotAction.STOP_FOR_REPAIR.record(metrics, text);
+            case Plan.Remove(long member, var description) ->
+                reconfigure(AutopilotAction.REMOVE, description, request -> Members.remove(request, member));
+            case Plan.Add(var member, var description) ->
+                reconfigure(AutopilotAction.ADD, description, request -> Members.add(request, member));
+            case Plan.Promote(long learner, var description) ->
+                reconfigure(AutopilotAction.PROMOTE, description, request -> Members.promote(request, learner));
+            case Plan.Disarm(var alarm, var description) -> disarm(alarm, description);
+            case Plan.StopForRepair(var description) -> {
+                AutopilotAction.STOP_FOR_REPAIR.record(metrics, description);
                 fatal.accept(StartException.damaged("this member has diverged: " + state.divergence()));
                 yield CompletableFuture.completedFuture(null);
             }
         };
     }
 
-    private CompletableFuture<?> reconfigure(AutopilotAction action, String text, LongFunction<ConfChange> change) {
-        action.record(metrics, text);
+    private CompletableFuture<?> reconfigure(
+            AutopilotAction action, String description, LongFunction<ConfChange> change) {
+        action.record(metrics, description);
         return CompletableFutures.<ConfChangeResult>of(callback -> proposer.reconfigure(change, callback))
                 .thenAccept(result -> {
-                    if (result instanceof ConfChangeResult.Refused(var why)) {
-                        LOG.warning("the cluster rejected the step of autopilot: " + why);
+                    if (result instanceof ConfChangeResult.Rejected(var reason)) {
+                        LOG.warning("the cluster rejected the step of autopilot: " + reason);
                     }
                 });
     }
 
-    private CompletableFuture<?> disarm(AlarmMember alarm, String text) {
-        AutopilotAction.DISARM.record(metrics, text);
+    private CompletableFuture<?> disarm(AlarmMember alarm, String description) {
+        AutopilotAction.DISARM.record(metrics, description);
         var request = InternalRaftRequest.newBuilder()
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.DEACTIVATE)

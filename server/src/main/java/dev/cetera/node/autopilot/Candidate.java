@@ -8,20 +8,27 @@ import java.util.List;
 /// A process that has asked to join. Immutable.
 ///
 /// @param confirmed whether it has just responded with this ID at its first peer URL
-/// @param patient whether it has waited long enough for a restarting member of the same name to reappear
-/// @param identified whether its request or its flags name this cluster. Earlier builds ask any cluster that dials them
-record Candidate(long id, String name, List<String> peerUrls, boolean confirmed, boolean patient, boolean identified) {
+/// @param gracePeriodElapsed whether it has waited long enough for a restarting member of the same name to reappear
+/// @param clusterIdentified whether its request or its flags name this cluster. Earlier builds ask any cluster that
+/// dials them
+record Candidate(
+        long id,
+        String name,
+        List<String> peerUrls,
+        boolean confirmed,
+        boolean gracePeriodElapsed,
+        boolean clusterIdentified) {
     Candidate {
         peerUrls = List.copyOf(peerUrls);
     }
 
     Candidate withResponse(boolean namesThisCluster) {
-        return new Candidate(id, name, peerUrls, true, patient, identified || namesThisCluster);
+        return new Candidate(id, name, peerUrls, true, gracePeriodElapsed, clusterIdentified || namesThisCluster);
     }
 
     /// Returns whether it has the name or a peer URL of a member.
     boolean replaces(Member member) {
-        return (member.started() && member.name().equals(name)) || !Collections.disjoint(member.peerUrls(), peerUrls);
+        return (member.isStarted() && member.name().equals(name)) || !Collections.disjoint(member.peerUrls(), peerUrls);
     }
 
     /// Returns whether it has proved that a member no longer listens at one of that member's URLs.
@@ -31,6 +38,6 @@ record Candidate(long id, String name, List<String> peerUrls, boolean confirmed,
 
     @Override
     public String toString() {
-        return Log.shown(name) + " at " + Log.shown(peerUrls.getFirst());
+        return Log.sanitize(name) + " at " + Log.sanitize(peerUrls.getFirst());
     }
 }

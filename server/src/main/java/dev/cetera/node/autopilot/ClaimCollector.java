@@ -19,22 +19,22 @@ final class ClaimCollector {
     private final PeerClient peerClient;
     private final HistoryRecorder recorder;
     private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
-    private long nextNanos;
+    private long nextRoundNanos;
 
     ClaimCollector(MemberState state, TimeSource time, PeerClient peerClient, HistoryRecorder recorder) {
         this.state = state;
         this.peerClient = peerClient;
         this.recorder = recorder;
-        this.nextNanos = time.nanos();
+        this.nextRoundNanos = time.nanos();
     }
 
     void tick(long now) {
-        if (now - nextNanos < 0) {
+        if (now - nextRoundNanos < 0) {
             return;
         }
-        nextNanos = now + state.config().electionNanos() / ROUNDS_PER_ELECTION;
+        nextRoundNanos = now + state.config().electionNanos() / ROUNDS_PER_ELECTION;
         for (var member : state.membership().members()) {
-            if (!member.started() && !recorder.history().hasId(member.id()) && inFlight.add(member.id())) {
+            if (!member.isStarted() && !recorder.history().hasId(member.id()) && inFlight.add(member.id())) {
                 var _ = peerClient
                         .report(member.peerUrls().getFirst())
                         .thenAccept(report -> onReport(member, report))

@@ -39,54 +39,54 @@ final class HashCheck {
     private final RaftTransport transport;
     private final PeerClient peerClient;
     private final TimeSource time;
-    private final BlockingExecutor keyHashes;
+    private final BlockingExecutor hashExecutor;
 
     private volatile boolean running;
-    private long nextNanos;
+    private long nextCheckNanos;
     private long retryNanos = FIRST_DELAY_NANOS;
     private long revision;
     private boolean suspected;
-    private boolean alarmSeen;
+    private boolean wasAlarmActive;
 
     HashCheck(
             MemberState state,
             RaftTransport transport,
             PeerClient peerClient,
             TimeSource time,
-            BlockingExecutor keyHashes) {
+            BlockingExecutor hashExecutor) {
         this.state = state;
         this.transport = transport;
         this.peerClient = peerClient;
         this.time = time;
-        this.keyHashes = keyHashes;
-        this.nextNanos = time.nanos() + FIRST_DELAY_NANOS;
+        this.hashExecutor = hashExecutor;
+        this.nextCheckNanos = time.nanos() + FIRST_DELAY_NANOS;
     }
 
     void tick(long now) {
         if (running || state.divergence() != null) {
             return;
         }
-        boolean alarm = state.machine().alarms().raised(AlarmType.CORRUPT);
-        if (alarm && !alarmSeen) {
-            nextNanos = now;
+        boolean isAlarmActive = state.machine().alarms().isActive(AlarmType.CORRUPT);
+        if (isAlarmActive && !wasAlarmActive) {
+            nextCheckNanos = now;
         }
-        alarmSeen = alarm;
-        if (now - nextNanos < 0) {
+        wasAlarmActive = isAlarmActive;
+        if (now - nextCheckNanos < 0) {
             return;
         }
         if (revision == 0) {
             revision = state.machine().store().view().revision();
-            nextNanos = now + REVISION_AGE_NANOS;
+            nextCheckNanos = now + REVISION_AGE_NANOS;
             return;
         }
         running = true;
-        var _ = compare(revision).whenComplete((verdict, failed) -> {
-            conclude(failed == null ? verdict : Verdict.INCONCLUSIVE);
+        var _ = compare(revision).whenComplete((verdict, error) -> {
+            conclude(error == null ? verdict : Verdict.INCONCLUSIVE);
             running = false;
         });
     }
 
-    private CompletableFuture<Verdict> compare(long at) {
+    private CompletableFuture<Verdict> compare(long hashRevision) {
         var voters = state.membership().members().stream()
                 .filter(member -> !member.learner())
                 .toList();
@@ -97,23 +97,25 @@ final class HashCheck {
         if (peers.size() < Observation.quorum(voters.size())) {
             return CompletableFuture.completedFuture(Verdict.INCONCLUSIVE);
         }
-        return CompletableFutures.on(keyHashes, () -> state.machine().hashKv(at, state.usableVersion()))
-                .thenCompose(own -> PeerHashes.fetch(peerClient, peers, at)
-                        .thenApply(hashes -> verdict(state.memberId(), own, hashes, voters.size())));
+        return CompletableFutures.on(hashExecutor, () -> state.machine().hashKv(hashRevision, state.usableVersion()))
+                .thenCompose(localHash -> PeerHashes.fetch(peerClient, peers, hashRevision)
+                        .thenApply(hashes -> verdict(state.memberId(), localHash, hashes, voters.size())));
     }
 
-    static Verdict verdict(long self, KvHash own, PeerHashes peers, int voters) {
-        var majority = own.ambiguous() ? null : PeerHashes.majority(peers.membersByHash(self, own), voters);
-        return majority == null ? Verdict.INCONCLUSIVE : majority == own.hash() ? Verdict.AGREES : Verdict.MINORITY;
+    static Verdict verdict(long self, KvHash localHash, PeerHashes peers, int voters) {
+        var majority = localHash.ambiguous() ? null : PeerHashes.majority(peers.membersByHash(self, localHash), voters);
+        return majority == null
+                ? Verdict.INCONCLUSIVE
+                : majority == localHash.hash() ? Verdict.AGREES : Verdict.MINORITY;
     }
 
     private void conclude(Verdict verdict) {
-        long pause = switch (verdict) {
+        long delayNanos = switch (verdict) {
             case AGREES -> INTERVAL_NANOS;
             case MINORITY -> 0;
             case INCONCLUSIVE -> retryNanos;
         };
-        nextNanos = time.nanos() + pause;
+        nextCheckNanos = time.nanos() + delayNanos;
         retryNanos = verdict == Verdict.INCONCLUSIVE ? Math.min(2 * retryNanos, INTERVAL_NANOS) : FIRST_DELAY_NANOS;
         if (verdict == Verdict.MINORITY && suspected) {
             var difference = "the hash of its keys at revision " + revision + " differs from that of the majority";

@@ -28,37 +28,38 @@ final class HistoryRecorder {
     private final Disk disk;
     private final RaftTransport transport;
     private final TimeSource time;
-    private final BlockingExecutor files;
+    private final BlockingExecutor fileExecutor;
 
     /// The first claim to each member ID, until it is stored. A claim is reported only then.
     private final Map<Long, KnownMember> pendingClaims = new ConcurrentHashMap<>();
 
     private volatile ClusterHistory history;
-    private volatile ClusterHistory stored = ClusterHistory.NONE;
+    private volatile ClusterHistory storedHistory = ClusterHistory.NONE;
     private volatile boolean writing;
     private volatile long nextWriteNanos;
-    private List<Member> recorded = List.of();
+    private List<Member> recordedMembers = List.of();
 
-    HistoryRecorder(MemberState state, Disk disk, RaftTransport transport, TimeSource time, BlockingExecutor files) {
+    HistoryRecorder(
+            MemberState state, Disk disk, RaftTransport transport, TimeSource time, BlockingExecutor fileExecutor) {
         this.state = state;
         this.disk = disk;
         this.transport = transport;
         this.time = time;
-        this.files = files;
+        this.fileExecutor = fileExecutor;
         this.nextWriteNanos = time.nanos();
         var dir = state.config().memberDir();
-        var known = new ClusterHistory(state.clusterId(), List.of(), List.of());
+        var initialHistory = new ClusterHistory(state.clusterId(), List.of(), List.of());
         try {
-            stored = ClusterHistory.read(disk, dir);
-            known = stored.clusterId() != state.clusterId()
-                    ? known.with(AutopilotFile.read(disk, dir).members().stream()
-                            .filter(Member::started)
+            storedHistory = ClusterHistory.read(disk, dir);
+            initialHistory = storedHistory.clusterId() != state.clusterId()
+                    ? initialHistory.with(AutopilotFile.read(disk, dir).members().stream()
+                            .filter(Member::isStarted)
                             .toList())
-                    : stored;
-        } catch (IOException failed) {
-            LOG.warning("cannot read the former members (" + IoErrors.of(failed) + ")");
+                    : storedHistory;
+        } catch (IOException e) {
+            LOG.warning("cannot read the former members (" + IoErrors.describe(e) + ")");
         }
-        this.history = known.with(ClusterHistory.ofFlags(state.config()));
+        this.history = initialHistory.with(ClusterHistory.ofFlags(state.config()));
     }
 
     ClusterHistory history() {
@@ -80,21 +81,22 @@ final class HistoryRecorder {
         // A member without a name is recorded once it has connected, so that no other process takes its ID.
         var members = state.membership().members().stream()
                 .filter(member ->
-                        member.started() || transport.activeSince(member.id()).isPresent())
+                        member.isStarted() || transport.activeSince(member.id()).isPresent())
                 .toList();
-        if (!members.equals(recorded)) {
-            recorded = members;
+        if (!members.equals(recordedMembers)) {
+            recordedMembers = members;
             var merged = history.with(members);
-            history = merged.without(known -> known.getName().isEmpty()
-                            && (state.membership().isRemoved(known.getID())
+            history = merged.without(knownMember -> knownMember.getName().isEmpty()
+                            && (state.membership().isRemoved(knownMember.getID())
                                     || members.stream()
-                                            .anyMatch(member -> member.id() == known.getID() && member.started())))
+                                            .anyMatch(member ->
+                                                    member.id() == knownMember.getID() && member.isStarted())))
                     // The dropped entries may have replaced those of --join.
                     .with(ClusterHistory.ofFlags(state.config()));
         }
         if (!writing && now - nextWriteNanos >= 0) {
             var next = mergeClaims();
-            if (!next.equals(stored)) {
+            if (!next.equals(storedHistory)) {
                 write(next);
             }
         }
@@ -103,7 +105,7 @@ final class HistoryRecorder {
     /// Adds the stored claims to the history, and returns that with the others too.
     private ClusterHistory mergeClaims() {
         for (var claim : pendingClaims.values()) {
-            if (stored.members().contains(claim)) {
+            if (storedHistory.members().contains(claim)) {
                 history = history.withClaim(claim);
             }
         }
@@ -119,15 +121,15 @@ final class HistoryRecorder {
 
     private void write(ClusterHistory next) {
         writing = true;
-        var _ = CompletableFutures.<Boolean>of(callback -> files.later(callback, () -> {
+        var _ = CompletableFutures.<Boolean>of(callback -> fileExecutor.submit(callback, () -> {
                     try {
                         next.write(disk, state.config().memberDir());
-                        stored = next;
-                    } catch (IOException failed) {
-                        LOG.warning("cannot store the former members (" + IoErrors.of(failed) + ")");
+                        storedHistory = next;
+                    } catch (IOException e) {
+                        LOG.warning("cannot store the former members (" + IoErrors.describe(e) + ")");
                         nextWriteNanos = time.nanos() + RETRY_NANOS;
                     }
-                    callback.done(true);
+                    callback.onSuccess(true);
                 }))
                 .whenComplete((_, _) -> writing = false);
     }

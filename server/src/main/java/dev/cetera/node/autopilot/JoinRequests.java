@@ -28,16 +28,21 @@ final class JoinRequests {
     /// How long a request stays valid without being repeated, in election timeouts.
     private static final int EXPIRY_ELECTIONS = 5;
 
-    /// See [Candidate#patient].
-    private static final int PATIENCE_ELECTIONS = 10;
+    /// See [Candidate#gracePeriodElapsed].
+    private static final int GRACE_PERIOD_ELECTIONS = 10;
 
-    private record Pending(String name, List<String> peerUrls, boolean identified, long firstNanos, long lastNanos) {}
+    private record Pending(
+            String name,
+            List<String> peerUrls,
+            boolean clusterIdentified,
+            long firstRequestNanos,
+            long lastRequestNanos) {}
 
     private final MemberState state;
     private final Consensus consensus;
     private final PasswordHasher passwordHasher;
     private final TimeSource time;
-    private final BlockingExecutor passwords;
+    private final BlockingExecutor passwordExecutor;
 
     @GuardedBy("this")
     private final Map<Long, Pending> pending = new LinkedHashMap<>();
@@ -47,12 +52,12 @@ final class JoinRequests {
             Consensus consensus,
             PasswordHasher passwordHasher,
             TimeSource time,
-            BlockingExecutor passwords) {
+            BlockingExecutor passwordExecutor) {
         this.state = state;
         this.consensus = consensus;
         this.passwordHasher = passwordHasher;
         this.time = time;
-        this.passwords = passwords;
+        this.passwordExecutor = passwordExecutor;
     }
 
     /// Records a valid and authorized request.
@@ -62,63 +67,65 @@ final class JoinRequests {
         if (request.getID() == 0
                 || request.toBuilder().clearCertificates().build().getSerializedSize() > MAX_REQUEST_BYTES
                 || request.getCertificatesCount() > MAX_CERTIFICATES) {
-            callback.done("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes and "
+            callback.onSuccess("a join request needs an ID, and may have at most " + MAX_REQUEST_BYTES + " bytes and "
                     + MAX_CERTIFICATES + " certificates");
             return;
         }
         if (request.getClusterID() != 0 && request.getClusterID() != state.clusterId()) {
             // Not a permanent refusal: the address has changed hands since the caller's query.
-            callback.refused(Refusal.NOT_CAPABLE);
+            callback.onError(Refusal.NOT_CAPABLE);
             return;
         }
         List<String> urls;
         try {
             urls = PeerUrls.parse(request.getPeerURLsList());
-        } catch (BadClusterException bad) {
-            callback.done("invalid peer URLs: " + Log.shown(String.valueOf(bad.getMessage())));
+        } catch (BadClusterException e) {
+            callback.onSuccess("invalid peer URLs: " + Log.sanitize(String.valueOf(e.getMessage())));
             return;
         }
         Runnable accept = () -> {
             if (put(request, urls)) {
-                callback.done("");
+                callback.onSuccess("");
             } else {
-                callback.refused(Refusal.TOO_MANY_REQUESTS);
+                callback.onError(Refusal.TOO_MANY_REQUESTS);
             }
         };
-        if (credentials.peerCertificate()) {
+        if (credentials.hasPeerCertificate()) {
             accept.run();
         } else {
             // A member that lags may not know that authentication has been enabled.
-            consensus.linearize(Callback.onTheWayTo(callback, _ -> authorize(request, credentials, callback, accept)));
+            consensus.linearize(Callback.andThen(callback, _ -> authorize(request, credentials, callback, accept)));
         }
     }
 
     private void authorize(
             JoinRequest request, JoinCredentials credentials, Callback<String> callback, Runnable accept) {
-        var auth = state.machine().accounts().now();
-        if (!auth.enabled()) {
-            passwords.later(callback, () -> {
+        var auth = state.machine().authStore().current();
+        if (!auth.isEnabled()) {
+            passwordExecutor.submit(callback, () -> {
                 var rejection = credentials.clientRejection().get();
                 if (rejection.isEmpty()) {
                     accept.run();
                 } else {
-                    callback.done("the client port requires a certificate and the peer port does not verify any; set"
-                            + " --cert-file or --client-cert-file to one that the client port accepts, or use"
-                            + " 'member add' (" + rejection.replaceAll("\\p{Cc}", "?") + ")");
+                    callback.onSuccess(
+                            "the client port requires a certificate and the peer port does not verify any; set"
+                                    + " --cert-file or --client-cert-file to one that the client port accepts, or use"
+                                    + " 'member add' (" + rejection.replaceAll("\\p{Cc}", "?") + ")");
                 }
             });
         } else if (request.getUser().isEmpty()) {
-            callback.done("authentication is enabled and the peer port does not verify certificates; set --join-user"
-                    + " and --join-password to a user with the role root");
+            callback.onSuccess(
+                    "authentication is enabled and the peer port does not verify certificates; set --join-user"
+                            + " and --join-password to a user with the role root");
         } else {
-            passwords.later(callback, () -> {
+            passwordExecutor.submit(callback, () -> {
                 var hash = auth.passwordHash(request.getUser());
                 if (hash != null
                         && passwordHasher.matches(hash, request.getPassword())
                         && auth.isRoot(new AuthInfo(request.getUser(), auth.revision())) == null) {
                     accept.run();
                 } else {
-                    callback.done("--join-user and --join-password are not those of a user with the role root");
+                    callback.onSuccess("--join-user and --join-password are not those of a user with the role root");
                 }
             });
         }
@@ -126,20 +133,20 @@ final class JoinRequests {
 
     private synchronized boolean put(JoinRequest request, List<String> urls) {
         long now = time.nanos();
-        var earlier = pending.get(request.getID());
-        if (earlier == null && pending.size() >= MAX_CANDIDATES) {
+        var previous = pending.get(request.getID());
+        if (previous == null && pending.size() >= MAX_CANDIDATES) {
             return false;
         }
-        boolean same = earlier != null
-                && earlier.name().equals(request.getName())
-                && earlier.peerUrls().equals(urls);
+        boolean isRepeat = previous != null
+                && previous.name().equals(request.getName())
+                && previous.peerUrls().equals(urls);
         pending.put(
                 request.getID(),
                 new Pending(
                         request.getName(),
                         urls,
                         request.getClusterID() != 0,
-                        earlier != null && same ? earlier.firstNanos() : now,
+                        previous != null && isRepeat ? previous.firstRequestNanos() : now,
                         now));
         return true;
     }
@@ -147,9 +154,9 @@ final class JoinRequests {
     /// Returns the candidates that still wait, unconfirmed, in the order of their first requests.
     synchronized List<Candidate> candidates() {
         long now = time.nanos();
-        long election = state.config().electionNanos();
+        long electionNanos = state.config().electionNanos();
         pending.entrySet()
-                .removeIf(entry -> now - entry.getValue().lastNanos() > EXPIRY_ELECTIONS * election
+                .removeIf(entry -> now - entry.getValue().lastRequestNanos() > EXPIRY_ELECTIONS * electionNanos
                         || state.membership().member(entry.getKey()) != null);
         var candidates = new ArrayList<Candidate>();
         pending.forEach((id, request) -> candidates.add(new Candidate(
@@ -157,8 +164,8 @@ final class JoinRequests {
                 request.name(),
                 request.peerUrls(),
                 false,
-                now - request.firstNanos() >= PATIENCE_ELECTIONS * election,
-                request.identified())));
+                now - request.firstRequestNanos() >= GRACE_PERIOD_ELECTIONS * electionNanos,
+                request.clusterIdentified())));
         return candidates;
     }
 }

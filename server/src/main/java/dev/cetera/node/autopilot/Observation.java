@@ -29,16 +29,16 @@ record Observation(
         return voters / 2 + 1;
     }
 
-    List<ObservedMember> where(Predicate<ObservedMember> condition) {
+    List<ObservedMember> membersMatching(Predicate<ObservedMember> condition) {
         return members.stream().filter(condition).toList();
     }
 
     List<ObservedMember> voters() {
-        return where(ObservedMember::isVoter);
+        return membersMatching(ObservedMember::isVoter);
     }
 
     int healthyVoters() {
-        return where(member -> member.isVoter() && member.isHealthy()).size();
+        return membersMatching(member -> member.isVoter() && member.isHealthy()).size();
     }
 
     /// Returns how many healthy voters can fail without a loss of the quorum; negative if it is lost.
@@ -53,14 +53,14 @@ record Observation(
     /// Returns the member that acts on the plan, or 0 for none: the leader or, if that does not run autopilot, the
     /// first healthy voter that does.
     long coordinator() {
-        var leading = where(member -> member.id() == leader && member.report() != null);
-        if (leading.isEmpty()) {
+        var leaders = membersMatching(member -> member.id() == leader && member.report() != null);
+        if (leaders.isEmpty()) {
             return 0;
         }
-        if (leading.getFirst().hasAutopilot()) {
+        if (leaders.getFirst().hasAutopilot()) {
             return leader;
         }
-        var eligible = where(member -> member.isVoter() && member.isHealthy() && member.hasAutopilot());
+        var eligible = membersMatching(member -> member.isVoter() && member.isHealthy() && member.hasAutopilot());
         return eligible.isEmpty() ? 0 : eligible.getFirst().id();
     }
 }

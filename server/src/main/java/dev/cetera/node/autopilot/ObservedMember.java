@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param report null if it did not respond under its ID
 /// @param lag the number of committed entries that it has not applied, or -1 if that is unknown
-/// @param cutOff whether it knows no leader although the observer does
-record ObservedMember(Member member, @Nullable MemberReport report, long lag, boolean cutOff) {
+/// @param partitioned whether it knows no leader although the observer does
+record ObservedMember(Member member, @Nullable MemberReport report, long lag, boolean partitioned) {
     /// The lag above which a member does not count as healthy. It exceeds what a busy member applies per round trip.
     private static final long MAX_LAG = 20_000;
 
@@ -22,11 +22,11 @@ record ObservedMember(Member member, @Nullable MemberReport report, long lag, bo
     }
 
     ObservedMember withNameIfMissing(String name) {
-        if (member.started() || name.isEmpty()) {
+        if (member.isStarted() || name.isEmpty()) {
             return this;
         }
         var named = new Member(member.id(), member.peerUrls(), name, List.of(), member.learner());
-        return new ObservedMember(named, report, lag, cutOff);
+        return new ObservedMember(named, report, lag, partitioned);
     }
 
     long id() {
@@ -56,7 +56,7 @@ record ObservedMember(Member member, @Nullable MemberReport report, long lag, bo
         if (!hasPublished() || report.getStarting()) {
             return MemberStatus.Health.STARTING;
         }
-        if (cutOff) {
+        if (partitioned) {
             return MemberStatus.Health.UNREACHABLE;
         }
         return lag > MAX_LAG || report.getStalled() ? MemberStatus.Health.LAGGING : MemberStatus.Health.HEALTHY;
@@ -70,6 +70,6 @@ record ObservedMember(Member member, @Nullable MemberReport report, long lag, bo
     @Override
     public String toString() {
         return MemberId.text(id()) + " ("
-                + Log.shown(member.started() ? member.name() : String.join(",", member.peerUrls())) + ")";
+                + Log.sanitize(member.isStarted() ? member.name() : String.join(",", member.peerUrls())) + ")";
     }
 }

@@ -55,7 +55,7 @@ public final class Observer {
         this.isPublished = isPublished;
         this.isBehind = isBehind;
         this.peerClient = environment.peers();
-        this.transport = environment.link();
+        this.transport = environment.transport();
         this.history = history;
         this.activity = () -> {
             var catchUp = environment.catchUp().current();
@@ -66,7 +66,7 @@ public final class Observer {
     public MemberReport report() {
         var config = state.config();
         var memory = state.machine().memory();
-        var known = history.get();
+        var clusterHistory = history.get();
         var report = MemberReport.newBuilder();
         var clusterCa = peerClient.clusterCa();
         if (clusterCa.isPresent()) {
@@ -86,8 +86,8 @@ public final class Observer {
                 .setStarting(!isPublished.getAsBoolean())
                 .setStalled(isBehind.getAsBoolean())
                 .setClusterID(state.clusterId())
-                .addAllHistory(known.members())
-                .addAllTokenHashes(known.tokenHashes())
+                .addAllHistory(clusterHistory.members())
+                .addAllTokenHashes(clusterHistory.tokenHashes())
                 .build();
     }
 
@@ -98,22 +98,22 @@ public final class Observer {
 
     /// Queries the connected members and the candidates. The future never fails.
     CompletableFuture<Observation> observe(List<Candidate> candidates) {
-        long commit = state.status().commit();
+        long commitIndex = state.status().commit();
         var membership = state.membership();
         var members = membership.members().stream()
-                .map(member -> observe(member, commit))
+                .map(member -> observe(member, commitIndex))
                 .toList();
-        var confirmed = candidates.stream().map(this::confirm).toList();
+        var confirmations = candidates.stream().map(this::confirm).toList();
         return CompletableFutures.all(members)
                 .thenCombine(
-                        CompletableFutures.all(confirmed),
-                        (observed, waiting) -> new Observation(
+                        CompletableFutures.all(confirmations),
+                        (observed, confirmedCandidates) -> new Observation(
                                 state.memberId(),
                                 state.status().leader(),
                                 withNames(observed),
                                 membership.removed(),
                                 learnerLimit(),
-                                waiting,
+                                confirmedCandidates,
                                 state.machine().alarms().list()));
     }
 
@@ -122,16 +122,16 @@ public final class Observer {
     private static List<ObservedMember> withNames(List<ObservedMember> observed) {
         var names = new HashMap<Long, String>();
         observed.stream()
-                .flatMap(each -> Stream.ofNullable(each.report()))
+                .flatMap(member -> Stream.ofNullable(member.report()))
                 .flatMap(report -> report.getHistoryList().stream())
-                .filter(known -> !known.getName().isEmpty())
-                .forEach(known -> names.putIfAbsent(known.getID(), known.getName()));
+                .filter(knownMember -> !knownMember.getName().isEmpty())
+                .forEach(knownMember -> names.putIfAbsent(knownMember.getID(), knownMember.getName()));
         return observed.stream()
-                .map(each -> each.withNameIfMissing(names.getOrDefault(each.id(), "")))
+                .map(member -> member.withNameIfMissing(names.getOrDefault(member.id(), "")))
                 .toList();
     }
 
-    private CompletableFuture<ObservedMember> observe(Member member, long commit) {
+    private CompletableFuture<ObservedMember> observe(Member member, long commitIndex) {
         CompletableFuture<MemberReport> response;
         if (member.id() == state.memberId()) {
             response = CompletableFuture.completedFuture(report());
@@ -140,27 +140,29 @@ public final class Observer {
         } else {
             return CompletableFuture.completedFuture(new ObservedMember(member, null, -1));
         }
-        return response.handle((report, failed) -> {
-            if (failed != null || report.getState() != MemberReport.State.RUNNING || report.getID() != member.id()) {
+        return response.handle((report, error) -> {
+            if (error != null || report.getState() != MemberReport.State.RUNNING || report.getID() != member.id()) {
                 return new ObservedMember(member, null, -1);
             }
-            if (lacksLeader(report) && state.status().leader() != 0) {
+            if (hasNoLeader(report) && state.status().leader() != 0) {
                 return new ObservedMember(member, report, -1, true);
             }
-            boolean known = report.getAppliedIndex() > 0 || !report.getName().isEmpty();
-            return new ObservedMember(member, report, known ? Math.max(0, commit - report.getAppliedIndex()) : -1);
+            boolean isLagKnown =
+                    report.getAppliedIndex() > 0 || !report.getName().isEmpty();
+            return new ObservedMember(
+                    member, report, isLagKnown ? Math.max(0, commitIndex - report.getAppliedIndex()) : -1);
         });
     }
 
     /// The report of etcd has no name and no leader.
-    private static boolean lacksLeader(MemberReport report) {
+    private static boolean hasNoLeader(MemberReport report) {
         return report.getName().isEmpty() ? report.getEtcdWithoutLeader() : report.getLeader() == 0;
     }
 
     private CompletableFuture<Candidate> confirm(Candidate candidate) {
         return peerClient
                 .report(candidate.peerUrls().getFirst())
-                .handle((report, failed) -> failed == null && report.getID() == candidate.id()
+                .handle((report, error) -> error == null && report.getID() == candidate.id()
                         ? candidate.withResponse(namesThisCluster(report))
                         : candidate);
     }

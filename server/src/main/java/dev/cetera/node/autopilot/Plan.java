@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 /// The result of [Planner]. Immutable.
 ///
 /// @param step the one step to take now, or null
-/// @param waits what prevents other steps, each as a sentence that begins with "waiting"
+/// @param waitReasons what prevents other steps, each as a sentence that begins with "waiting"
 /// @param responses the response to each candidate, by its ID
-record Plan(@Nullable Step step, List<String> waits, Map<Long, JoinResponse> responses) {
+record Plan(@Nullable Step step, List<String> waitReasons, Map<Long, JoinResponse> responses) {
     static final Plan NONE = new Plan(null, List.of(), Map.of());
 
     Plan {
-        waits = List.copyOf(waits);
+        waitReasons = List.copyOf(waitReasons);
         responses = Map.copyOf(responses);
     }
 

@@ -26,7 +26,7 @@ final class Planner {
 
     private final Observation cluster;
     private final List<Plan.Step> steps = new ArrayList<>();
-    private final List<String> waits = new ArrayList<>();
+    private final List<String> waitReasons = new ArrayList<>();
     private final Map<Long, JoinResponse> responses = new HashMap<>();
 
     private Planner(Observation cluster) {
@@ -36,7 +36,8 @@ final class Planner {
     static Plan plan(Observation cluster) {
         var planner = new Planner(cluster);
         if (cluster.hasQuorum()) {
-            cluster.where(member -> !member.isVoter() && member.hasAutopilot()).forEach(planner::planPromotion);
+            cluster.membersMatching(member -> !member.isVoter() && member.hasAutopilot())
+                    .forEach(planner::planPromotion);
             cluster.candidates().forEach(planner::planAdmission);
             planner.planOwnRepair();
             cluster.alarms().forEach(planner::planDisarming);
@@ -45,18 +46,18 @@ final class Planner {
         }
         return new Plan(
                 planner.steps.isEmpty() ? null : planner.steps.getFirst(),
-                planner.waits.stream().distinct().toList(),
+                planner.waitReasons.stream().distinct().toList(),
                 planner.responses);
     }
 
     private void waitForQuorum() {
         int voters = cluster.voters().size();
         // Members that have restarted serve only after an election.
-        int running = cluster.where(member -> member.isVoter()
+        int runningVoters = cluster.membersMatching(member -> member.isVoter()
                         && member.report() != null
                         && !member.report().getDiverged())
                 .size();
-        var reason = voters == 0 || (cluster.leader() == 0 && running >= Observation.quorum(voters))
+        var reason = voters == 0 || (cluster.leader() == 0 && runningVoters >= Observation.quorum(voters))
                 ? "waiting for a leader"
                 : "waiting for a quorum of " + Observation.quorum(voters) + " of the " + voters + " voters; "
                         + cluster.voters().stream()
@@ -64,11 +65,11 @@ final class Planner {
                                 .map(voter ->
                                         voter + " is " + voter.health().name().toLowerCase(Locale.ROOT))
                                 .collect(Collectors.joining(", "))
-                        + (running >= Observation.quorum(voters)
+                        + (runningVoters >= Observation.quorum(voters)
                                 ? ""
                                 : ". Start them with their data. If that is lost, start one surviving member once"
                                         + " with --force-new-cluster; 'ceteractl cluster doctor --data-dir' chooses it");
-        waits.add(reason);
+        waitReasons.add(reason);
         cluster.candidates().forEach(candidate -> respond(candidate, reason));
     }
 
@@ -76,19 +77,19 @@ final class Planner {
         if (learner.isHealthy() && learner.lag() <= MAX_PROMOTION_LAG) {
             steps.add(new Plan.Promote(learner.id(), "promoting learner " + learner + ", which has caught up"));
         } else {
-            waits.add("waiting for learner " + learner + " to catch up");
+            waitReasons.add("waiting for learner " + learner + " to catch up");
         }
     }
 
     // Admission
 
     private void planAdmission(Candidate candidate) {
-        if (!cluster.where(member -> member.id() == candidate.id()).isEmpty()) {
+        if (!cluster.membersMatching(member -> member.id() == candidate.id()).isEmpty()) {
             respond(candidate, "the member has been added");
             return;
         }
-        var former = cluster.where(member -> candidate.replaces(member.member()));
-        var refusal = refusal(candidate, former);
+        var replacedMembers = cluster.membersMatching(member -> candidate.replaces(member.member()));
+        var refusal = rejectionReason(candidate, replacedMembers);
         if (refusal != null) {
             responses.put(
                     candidate.id(),
@@ -98,53 +99,53 @@ final class Planner {
                             .build());
             return;
         }
-        var obstacle = obstacle(candidate, former);
-        if (obstacle != null) {
-            waits.add(obstacle);
-            respond(candidate, obstacle);
+        var reason = waitReason(candidate, replacedMembers);
+        if (reason != null) {
+            waitReasons.add(reason);
+            respond(candidate, reason);
             return;
         }
-        var step = former.isEmpty() ? addition(candidate) : removal(former.getFirst(), candidate);
+        var step = replacedMembers.isEmpty() ? addStep(candidate) : removeStep(replacedMembers.getFirst(), candidate);
         steps.add(step);
         respond(candidate, step.description());
     }
 
-    private @Nullable String refusal(Candidate candidate, List<ObservedMember> former) {
+    private @Nullable String rejectionReason(Candidate candidate, List<ObservedMember> replacedMembers) {
         if (cluster.removed().contains(candidate.id())) {
             return "member " + MemberId.text(candidate.id()) + " was removed before it started";
         }
         if (candidate.confirmed()
-                && !candidate.identified()
-                && former.stream()
-                        .anyMatch(member -> member.member().started()
+                && !candidate.clusterIdentified()
+                && replacedMembers.stream()
+                        .anyMatch(member -> member.member().isStarted()
                                 && !member.member().name().equals(candidate.name()))) {
-            return "its --initial-cluster describes another cluster, but member " + former.getFirst()
+            return "its --initial-cluster describes another cluster, but member " + replacedMembers.getFirst()
                     + " of this one has its peer URL; remove that member, or use another peer URL";
         }
-        return former.stream()
+        return replacedMembers.stream()
                 .filter(member -> member.report() != null)
                 .findFirst()
-                .map(running -> "member " + running + " has this name or peer URL and is running at "
-                        + Log.shown(String.join(",", running.member().peerUrls()))
+                .map(runningMember -> "member " + runningMember + " has this name or peer URL and is running at "
+                        + Log.sanitize(String.join(",", runningMember.member().peerUrls()))
                         + "; stop it, or use another --name and peer URL")
                 .orElse(null);
     }
 
     /// Returns what a candidate must wait for, or null. Its former self is removed only if the addition can follow.
-    private @Nullable String obstacle(Candidate candidate, List<ObservedMember> former) {
+    private @Nullable String waitReason(Candidate candidate, List<ObservedMember> replacedMembers) {
         if (!candidate.confirmed()) {
             return "waiting for " + candidate + " to respond at that peer URL";
         }
-        for (var member : former) {
-            if (!candidate.patient() && !candidate.occupiesUrlOf(member.member())) {
+        for (var member : replacedMembers) {
+            if (!candidate.gracePeriodElapsed() && !candidate.occupiesUrlOf(member.member())) {
                 return "waiting to see whether member " + member + " returns, before " + candidate + " replaces it";
             }
         }
-        var others = cluster.where(member -> !former.contains(member));
-        return cluster.learnerLimit() > 0 ? learnerObstacle(candidate, others) : voterObstacle(candidate, others);
+        var others = cluster.membersMatching(member -> !replacedMembers.contains(member));
+        return cluster.learnerLimit() > 0 ? learnerWaitReason(candidate, others) : voterWaitReason(candidate, others);
     }
 
-    private @Nullable String learnerObstacle(Candidate candidate, List<ObservedMember> others) {
+    private @Nullable String learnerWaitReason(Candidate candidate, List<ObservedMember> others) {
         var learners = others.stream().filter(member -> !member.isVoter()).toList();
         if (learners.size() < cluster.learnerLimit()) {
             return null;
@@ -158,7 +159,7 @@ final class Planner {
     }
 
     /// A new voter counts towards the size of the quorum at once, but acknowledges nothing until it has caught up.
-    private @Nullable String voterObstacle(Candidate candidate, List<ObservedMember> others) {
+    private @Nullable String voterWaitReason(Candidate candidate, List<ObservedMember> others) {
         for (var member : others) {
             if (!member.hasPublished() && !isBeingReplaced(member)) {
                 return "waiting for member " + member + " to start before " + candidate + " joins";
@@ -182,18 +183,18 @@ final class Planner {
                                 candidate -> candidate.id() != member.id() && candidate.occupiesUrlOf(member.member()));
     }
 
-    private static Plan.Step removal(ObservedMember former, Candidate candidate) {
+    private static Plan.Step removeStep(ObservedMember replacedMember, Candidate candidate) {
         return new Plan.Remove(
-                former.id(),
-                "removing member " + former + ", because " + candidate + " has lost its data and replaces it");
+                replacedMember.id(),
+                "removing member " + replacedMember + ", because " + candidate + " has lost its data and replaces it");
     }
 
-    private Plan.Step addition(Candidate candidate) {
-        boolean learner = cluster.learnerLimit() > 0;
+    private Plan.Step addStep(Candidate candidate) {
+        boolean asLearner = cluster.learnerLimit() > 0;
         return new Plan.Add(
-                new Member(candidate.id(), candidate.peerUrls(), candidate.name(), List.of(), learner),
-                "adding " + (learner ? "learner " : "voter ") + MemberId.text(candidate.id()) + ", because " + candidate
-                        + " asked to join");
+                new Member(candidate.id(), candidate.peerUrls(), candidate.name(), List.of(), asLearner),
+                "adding " + (asLearner ? "learner " : "voter ") + MemberId.text(candidate.id()) + ", because "
+                        + candidate + " asked to join");
     }
 
     private void respond(Candidate candidate, String reason) {
@@ -205,24 +206,25 @@ final class Planner {
 
     /// A diverged member is not healthy, so the quorum that this plan requires consists of the others.
     private void planOwnRepair() {
-        var diverged =
-                cluster.where(member -> member.hasAutopilot() && member.health() == MemberStatus.Health.DIVERGED);
+        var diverged = cluster.membersMatching(
+                member -> member.hasAutopilot() && member.health() == MemberStatus.Health.DIVERGED);
         if (diverged.isEmpty()) {
             return;
         }
-        var next = diverged.getFirst();
-        boolean anotherJoins = !cluster.candidates().isEmpty()
-                || !cluster.where(member -> member.hasAutopilot()
-                                && member.id() != next.id()
+        var firstDiverged = diverged.getFirst();
+        boolean isAnotherJoining = !cluster.candidates().isEmpty()
+                || !cluster.membersMatching(member -> member.hasAutopilot()
+                                && member.id() != firstDiverged.id()
                                 && (!member.isVoter() || !member.hasPublished()))
                         .isEmpty();
-        if (anotherJoins || cluster.coordinator() == 0 || cluster.leader() == next.id()) {
-            waits.add("waiting for a healthy coordinator and for other joins to end before member " + next
-                    + ", which has diverged, is replaced");
-        } else if (next.id() == cluster.self()) {
+        if (isAnotherJoining || cluster.coordinator() == 0 || cluster.leader() == firstDiverged.id()) {
+            waitReasons.add("waiting for a healthy coordinator and for other joins to end before member "
+                    + firstDiverged + ", which has diverged, is replaced");
+        } else if (firstDiverged.id() == cluster.self()) {
             steps.add(new Plan.StopForRepair("stopping this member to replace it, because it has diverged"));
         } else {
-            waits.add("waiting for member " + next + ", which has diverged, to stop for its replacement");
+            waitReasons.add(
+                    "waiting for member " + firstDiverged + ", which has diverged, to stop for its replacement");
         }
     }
 
@@ -233,12 +235,13 @@ final class Planner {
         if (alarm.getAlarm() == AlarmType.CORRUPT && cluster.removed().contains(alarm.getMemberID())) {
             steps.add(new Plan.Disarm(alarm, "disarming the CORRUPT alarm of member " + owner + ", which was removed"));
         } else if (alarm.getAlarm() == AlarmType.NOSPACE) {
-            var lacking = cluster.where(member -> !hasSpace(member.report()));
-            if (lacking.isEmpty()) {
+            var withoutSpace = cluster.membersMatching(member -> !hasSpace(member.report()));
+            if (withoutSpace.isEmpty()) {
                 steps.add(new Plan.Disarm(
                         alarm, "disarming the NOSPACE alarm of member " + owner + ", because all members have space"));
             }
-            lacking.forEach(member -> waits.add("waiting for member " + member + " to report space below its quota"
+            withoutSpace.forEach(member -> waitReasons.add("waiting for member " + member
+                    + " to report space below its quota"
                     + (member.report() == null || member.hasAutopilot() ? "" : "; run 'ceteractl defrag' on it")));
         }
     }

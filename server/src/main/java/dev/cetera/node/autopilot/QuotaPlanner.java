@@ -10,7 +10,7 @@ final class QuotaPlanner {
     /// The state of a backend in which no compaction is running.
     ///
     /// @param lowestBytesInUse the minimum of `bytesInUse` since the last compaction
-    /// @param compacted the revision of the last compaction, or 0
+    /// @param compactRevision the revision of the last compaction, or 0
     /// @param defragmented whether autopilot has defragmented it since the last compaction
     record Usage(
             long quotaBytes,
@@ -18,10 +18,10 @@ final class QuotaPlanner {
             long bytesInUse,
             long lowestBytesInUse,
             long revision,
-            long compacted,
+            long compactRevision,
             boolean defragmented,
-            boolean alarm,
-            boolean leads) {}
+            boolean hasNoSpaceAlarm,
+            boolean isLeader) {}
 
     /// What to do about a backend.
     sealed interface Step {}
@@ -44,30 +44,32 @@ final class QuotaPlanner {
     static @Nullable Step plan(Usage usage) {
         long quota = usage.quotaBytes();
         boolean hasSpace = hasSpace(usage.fileBytes(), quota);
-        long history = usage.revision() - usage.compacted();
-        if (history > 0 && usage.bytesInUse() >= compactionThreshold(usage, usage.alarm() && !hasSpace)) {
-            return new Compact(usage.compacted() + (history + 1) / 2);
+        long historyRevisions = usage.revision() - usage.compactRevision();
+        if (historyRevisions > 0
+                && usage.bytesInUse() >= compactionThreshold(usage, usage.hasNoSpaceAlarm() && !hasSpace)) {
+            return new Compact(usage.compactRevision() + (historyRevisions + 1) / 2);
         }
         if (hasSpace) {
             return null;
         }
-        boolean mayShrink = usage.fileBytes() - usage.bytesInUse() >= quota / 20 || (usage.alarm() && history == 0);
+        boolean mayShrink = usage.fileBytes() - usage.bytesInUse() >= quota / 20
+                || (usage.hasNoSpaceAlarm() && historyRevisions == 0);
         if (mayShrink && !usage.defragmented()) {
             return new Defragment();
         }
-        return usage.alarm() ? new Full() : null;
+        return usage.hasNoSpaceAlarm() ? new Full() : null;
     }
 
     /// Returns the bytes in use at which history is compacted.
     ///
-    /// @param blocked whether writes are refused, in which case waiting for more of them is pointless
-    private static long compactionThreshold(Usage usage, boolean blocked) {
+    /// @param writesBlocked whether writes are refused, in which case waiting for more of them is pointless
+    private static long compactionThreshold(Usage usage, boolean writesBlocked) {
         long quota = usage.quotaBytes();
-        long first = quota - Math.max(quota / 4, Math.min(quota / 2, MIN_HEADROOM_BYTES));
-        if (blocked) {
-            return first;
+        long baseThreshold = quota - Math.max(quota / 4, Math.min(quota / 2, MIN_HEADROOM_BYTES));
+        if (writesBlocked) {
+            return baseThreshold;
         }
-        long threshold = Math.max(first, usage.lowestBytesInUse() + (quota - usage.lowestBytesInUse()) / 4);
-        return usage.leads() ? threshold : threshold + (quota - threshold) / 4;
+        long threshold = Math.max(baseThreshold, usage.lowestBytesInUse() + (quota - usage.lowestBytesInUse()) / 4);
+        return usage.isLeader() ? threshold : threshold + (quota - threshold) / 4;
     }
 }

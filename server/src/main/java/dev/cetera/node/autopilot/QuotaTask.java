@@ -28,8 +28,9 @@ final class QuotaTask {
     /// A defragmentation fails if the disk is full, and a second attempt fills it again.
     private static final long DEFRAGMENTATION_RETRY_NANOS = 60_000_000_000L;
 
-    private static final String FULL = "waiting for keys to be deleted or for a larger --quota-backend-bytes, because"
-            + " the live keys fill the quota";
+    private static final String QUOTA_FULL_ACTIVITY =
+            "waiting for keys to be deleted or for a larger --quota-backend-bytes, because"
+                    + " the live keys fill the quota";
 
     private static final Log LOG = Log.of("autopilot");
 
@@ -38,9 +39,9 @@ final class QuotaTask {
     private final BooleanSupplier isCompacting;
     private final TimeSource time;
     private final Metrics metrics;
-    private final BlockingExecutor maintenance;
+    private final BlockingExecutor maintenanceExecutor;
 
-    private long compacted = -1;
+    private long compactRevision = -1;
     private long lowestBytesInUse;
 
     private volatile boolean defragmented;
@@ -54,13 +55,13 @@ final class QuotaTask {
             BooleanSupplier isCompacting,
             TimeSource time,
             Metrics metrics,
-            BlockingExecutor maintenance) {
+            BlockingExecutor maintenanceExecutor) {
         this.state = state;
         this.proposer = proposer;
         this.isCompacting = isCompacting;
         this.time = time;
         this.metrics = metrics;
-        this.maintenance = maintenance;
+        this.maintenanceExecutor = maintenanceExecutor;
         this.notBeforeNanos = time.nanos();
     }
 
@@ -74,7 +75,7 @@ final class QuotaTask {
                 || isCompacting.getAsBoolean()
                 || state.machine().backend().isDefragmenting()
                 || time.nanos() - notBeforeNanos < 0
-                || !isCurrent()) {
+                || !isUpToDate()) {
             return;
         }
         var usage = usage();
@@ -83,16 +84,16 @@ final class QuotaTask {
             case QuotaPlanner.Compact(long revision) -> compact(revision, usage);
             case QuotaPlanner.Defragment() -> defragment(usage);
             case QuotaPlanner.Full() -> {
-                if (!activity.equals(FULL)) {
-                    activity = FULL;
-                    LOG.warning("autopilot is " + FULL);
+                if (!activity.equals(QUOTA_FULL_ACTIVITY)) {
+                    activity = QUOTA_FULL_ACTIVITY;
+                    LOG.warning("autopilot is " + QUOTA_FULL_ACTIVITY);
                 }
             }
         }
     }
 
     /// The backend of a member that has diverged or is still joining says nothing about the cluster's history.
-    private boolean isCurrent() {
+    private boolean isUpToDate() {
         var self = state.membership().member(state.memberId());
         return self != null && !self.clientUrls().isEmpty() && state.divergence() == null;
     }
@@ -101,10 +102,10 @@ final class QuotaTask {
         var backend = state.machine().backend();
         var view = state.machine().store().view();
         long inUse = backend.sizeInUse();
-        if (view.compactRevision() == compacted) {
+        if (view.compactRevision() == compactRevision) {
             lowestBytesInUse = Math.min(lowestBytesInUse, inUse);
         } else {
-            compacted = view.compactRevision();
+            compactRevision = view.compactRevision();
             lowestBytesInUse = inUse;
             defragmented = false;
         }
@@ -114,66 +115,66 @@ final class QuotaTask {
                 inUse,
                 lowestBytesInUse,
                 view.revision(),
-                Math.max(0, compacted),
+                Math.max(0, compactRevision),
                 defragmented,
-                state.machine().alarms().raised(AlarmType.NOSPACE),
+                state.machine().alarms().isActive(AlarmType.NOSPACE),
                 state.status().role() == Role.LEADER);
     }
 
     private void compact(long revision, QuotaPlanner.Usage usage) {
-        begin(
+        beginStep(
                 AutopilotAction.COMPACT,
                 "compacting the history up to revision " + revision + ", because " + usage.bytesInUse()
                         + " bytes of the quota of " + usage.quotaBytes() + " are in use");
         var request = InternalRaftRequest.newBuilder()
                 .setCompaction(
                         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
-        finish(
+        finishStep(
                 CompletableFutures.<Outcome<?>>of(callback -> proposer.propose(request, callback))
                         .thenAccept(outcome -> {
-                            if (outcome instanceof Outcome.Refused<?>(var why) && why != Refusal.COMPACTED) {
-                                throw new IllegalStateException(why.text());
+                            if (outcome instanceof Outcome.Refused<?>(var refusal) && refusal != Refusal.COMPACTED) {
+                                throw new IllegalStateException(refusal.text());
                             }
                         }),
                 RETRY_NANOS);
     }
 
     private void defragment(QuotaPlanner.Usage usage) {
-        begin(
+        beginStep(
                 AutopilotAction.DEFRAGMENT,
                 "defragmenting the backend, because its file has " + usage.fileBytes() + " bytes of the quota of "
                         + usage.quotaBytes() + ", and " + usage.bytesInUse() + " are in use");
-        var done = CompletableFutures.<Boolean>of(callback -> maintenance.later(callback, () -> {
+        var future = CompletableFutures.<Boolean>of(callback -> maintenanceExecutor.submit(callback, () -> {
             var backend = state.machine().backend();
-            long began = time.nanos();
+            long startNanos = time.nanos();
             try {
                 backend.defragment();
-                metrics.disk.backendDefrag.observeNanos(time.nanos() - began);
+                metrics.disk.backendDefrag.observeNanos(time.nanos() - startNanos);
                 defragmented = true;
-                callback.done(true);
+                callback.onSuccess(true);
             } catch (ClosedChannelException _) {
-                callback.refused(Refusal.STOPPED);
-            } catch (DiskFullException full) {
+                callback.onError(Refusal.STOPPED);
+            } catch (DiskFullException e) {
                 if (!backend.isWritable()) {
-                    throw full;
+                    throw e;
                 }
-                callback.refused(Refusal.NO_SPACE);
+                callback.onError(Refusal.NO_SPACE);
             }
         }));
-        finish(done, DEFRAGMENTATION_RETRY_NANOS);
+        finishStep(future, DEFRAGMENTATION_RETRY_NANOS);
     }
 
-    private void begin(AutopilotAction action, String description) {
+    private void beginStep(AutopilotAction action, String description) {
         running = true;
         activity = description;
         action.record(metrics, description);
     }
 
-    private void finish(CompletableFuture<?> step, long retryNanos) {
-        var _ = step.whenComplete((_, failed) -> {
-            if (failed != null) {
+    private void finishStep(CompletableFuture<?> step, long retryNanos) {
+        var _ = step.whenComplete((_, error) -> {
+            if (error != null) {
                 LOG.warning("autopilot failed at " + activity + ": "
-                        + CompletableFutures.cause(failed).getMessage());
+                        + CompletableFutures.unwrap(error).getMessage());
                 notBeforeNanos = time.nanos() + retryNanos;
             }
             running = false;

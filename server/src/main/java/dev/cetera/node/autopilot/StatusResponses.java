@@ -18,7 +18,7 @@ final class StatusResponses {
             if (step != null) {
                 response.addActivities(step.description());
             }
-            response.addAllActivities(plan.waits());
+            response.addAllActivities(plan.waitReasons());
         }
         for (var observed : cluster.members()) {
             response.addMembers(describe(observed, cluster.leader()));

@@ -50,9 +50,9 @@ public record AutopilotFile(long joinId, String damage, List<String> knownPeerUr
         var urls = new JsonArray();
         knownPeerUrls.forEach(urls::add);
         json.add("knownPeerURLs", urls);
-        var list = new JsonArray();
-        members.forEach(member -> list.add(JsonParser.parseString(member.json())));
-        json.add("members", list);
+        var memberArray = new JsonArray();
+        members.forEach(member -> memberArray.add(JsonParser.parseString(member.json())));
+        json.add("members", memberArray);
         new JsonFile(disk, memberDir, NAME).write(json);
     }
 }

@@ -28,7 +28,7 @@ import java.util.Set;
 final class BackendMembership {
     private static final Log LOG = Log.of("etcdserver/membership");
 
-    private final ConfState snapshot;
+    private final ConfState snapshotConf;
     private final Set<Long> addedVoters = new HashSet<>();
     private final Set<Long> addedLearners = new HashSet<>();
     private final Set<Long> promoted = new HashSet<>();
@@ -36,21 +36,21 @@ final class BackendMembership {
 
     private final Path file;
 
-    private BackendMembership(ConfState snapshot, Path file) {
+    private BackendMembership(ConfState snapshotConf, Path file) {
         this.file = file;
-        this.snapshot = snapshot;
+        this.snapshotConf = snapshotConf;
     }
 
     /// Returns the membership to start from.
     ///
     /// @param stored the member buckets, as of `index`
     /// @throws StartException if the records disagree
-    static Membership verify(Membership stored, long index, RecoveredState log, Path file) throws IOException {
-        if (log.lastIndex() < index) {
+    static Membership verify(Membership stored, long index, RecoveredState recovered, Path file) throws IOException {
+        if (recovered.lastIndex() < index) {
             return stored; // the WAL lacks entries that may explain any difference
         }
-        var check = new BackendMembership(log.snapshot().conf(), file);
-        for (var entry : log.confChanges()) {
+        var check = new BackendMembership(recovered.snapshot().conf(), file);
+        for (var entry : recovered.confChanges()) {
             if (entry.index() <= index && entry.type() == EntryType.CONF_CHANGE) {
                 check.recordChange(entry);
             }
@@ -64,8 +64,8 @@ final class BackendMembership {
         ConfChange change;
         try {
             change = RaftCodec.decodeConfChange(entry.data());
-        } catch (MalformedException damaged) {
-            throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), damaged);
+        } catch (MalformedException e) {
+            throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), e);
         }
         switch (change.type()) {
             case ADD_NODE -> {
@@ -81,7 +81,7 @@ final class BackendMembership {
     }
 
     private boolean isLearnerSoFar(long id) {
-        return snapshot.learners().contains(id) || addedLearners.contains(id);
+        return snapshotConf.learners().contains(id) || addedLearners.contains(id);
     }
 
     private Membership resolve(Membership stored) throws StartException {
@@ -89,9 +89,9 @@ final class BackendMembership {
         for (var member : stored.members()) {
             members.add(resolve(member, stored));
         }
-        var known = new ArrayList<>(snapshot.voters());
-        known.addAll(snapshot.learners());
-        for (long id : known) {
+        var raftMemberIds = new ArrayList<>(snapshotConf.voters());
+        raftMemberIds.addAll(snapshotConf.learners());
+        for (long id : raftMemberIds) {
             if (stored.member(id) == null && !removed.contains(id)) {
                 throw mismatch(id, "is in the raft configuration but not in the backend");
             }
@@ -104,9 +104,9 @@ final class BackendMembership {
         if (stored.isRemoved(id)) {
             throw mismatch(id, "is both a member and a removed member in the backend");
         }
-        boolean mayVote = snapshot.voters().contains(id) || addedVoters.contains(id);
+        boolean mayVote = snapshotConf.voters().contains(id) || addedVoters.contains(id);
         if (member.learner()
-                && (snapshot.voters().contains(id) || promoted.contains(id) || (mayVote && !isLearnerSoFar(id)))) {
+                && (snapshotConf.voters().contains(id) || promoted.contains(id) || (mayVote && !isLearnerSoFar(id)))) {
             LOG.warning("member " + MemberId.text(id)
                     + " is a voter, but the backend marks it as a learner; repairing the backend");
             return member.asVoter();
@@ -120,9 +120,9 @@ final class BackendMembership {
         return member;
     }
 
-    private StartException mismatch(long id, String how) {
+    private StartException mismatch(long id, String detail) {
         return new StartException(
-                "the membership records disagree: member " + MemberId.text(id) + " " + how + " (" + file + ")"
+                "the membership records disagree: member " + MemberId.text(id) + " " + detail + " (" + file + ")"
                         + "; remove that member from the cluster with etcd, or replace this member with an empty one");
     }
 }

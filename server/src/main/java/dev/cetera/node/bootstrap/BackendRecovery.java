@@ -25,16 +25,16 @@ final class BackendRecovery {
 
     private final Disk disk;
     private final Path backendFile;
-    private final ShrinkPolicy shrinking;
+    private final ShrinkPolicy shrinkPolicy;
     private final Snapshots snapshots;
 
     /// Creates a recovery for one backend file.
     ///
     /// @param backendFile the path of the member's backend
-    BackendRecovery(Disk disk, Path backendFile, ShrinkPolicy shrinking, Snapshots snapshots) {
+    BackendRecovery(Disk disk, Path backendFile, ShrinkPolicy shrinkPolicy, Snapshots snapshots) {
         this.disk = disk;
         this.backendFile = backendFile;
-        this.shrinking = shrinking;
+        this.shrinkPolicy = shrinkPolicy;
         this.snapshots = snapshots;
     }
 
@@ -43,51 +43,51 @@ final class BackendRecovery {
     /// @throws StartException if there is none, in which case the directory is unchanged
     Backend open(@Nullable Snapshot snapshot) throws IOException {
         if (snapshot == null) {
-            return Backend.open(disk, backendFile, shrinking);
+            return Backend.open(disk, backendFile, shrinkPolicy);
         }
         long index = snapshot.meta().index();
         if (!disk.exists(backendFile)) {
             // Opening would create an empty file and hide that the backend was missing.
             return installReceived(index, "is missing");
         }
-        var old = Backend.open(disk, backendFile, shrinking);
-        if (old.consistentIndex() >= index) {
-            return old;
+        var existing = Backend.open(disk, backendFile, shrinkPolicy);
+        if (existing.consistentIndex() >= index) {
+            return existing;
         }
         // Close the old backend last, so that its lock excludes other processes until the new one is locked.
-        try (old) {
-            return installReceived(index, "holds entries up to index " + old.consistentIndex());
+        try (existing) {
+            return installReceived(index, "holds entries up to index " + existing.consistentIndex());
         }
     }
 
     /// Replaces the backend with the database received with the snapshot at `index`.
     ///
-    /// @param state what is wrong with the current backend, for the error message
-    private Backend installReceived(long index, String state) throws IOException {
-        var received = snapshots.database(index);
+    /// @param problem what is wrong with the current backend, for the error message
+    private Backend installReceived(long index, String problem) throws IOException {
+        var receivedFile = snapshots.database(index);
         LOG.info(
-                "Recovering from snapshot backend, because " + backendFile + " " + state,
+                "Recovering from snapshot backend, because " + backendFile + " " + problem,
                 LogEvent.of("Recovering from snapshot backend").with("snapshot-index", index));
-        if (!disk.exists(received)) {
+        if (!disk.exists(receivedFile)) {
             LOG.error("failed to find database snapshot file (snap: snapshot file doesn't exist)");
             throw StartException.damaged(
-                    NO_BACKEND + " (" + backendFile + " " + state + ", and the snapshot is of index " + index + ")");
+                    NO_BACKEND + " (" + backendFile + " " + problem + ", and the snapshot is of index " + index + ")");
         }
-        requireAtLeast(index, received);
-        disk.rename(received, backendFile);
+        requireConsistentIndex(index, receivedFile);
+        disk.rename(receivedFile, backendFile);
         disk.syncDirectory(backendFile.resolveSibling(""));
-        return Backend.open(disk, backendFile, shrinking);
+        return Backend.open(disk, backendFile, shrinkPolicy);
     }
 
-    private void requireAtLeast(long index, Path received) throws IOException {
-        long found;
-        try (var file = dev.cetera.schema.Snapshot.of(disk, received)) {
-            found = file.has(Bucket.META) ? file.consistentIndex() : 0;
+    private void requireConsistentIndex(long index, Path receivedFile) throws IOException {
+        long consistentIndex;
+        try (var file = dev.cetera.schema.Snapshot.of(disk, receivedFile)) {
+            consistentIndex = file.has(Bucket.META) ? file.consistentIndex() : 0;
         }
-        if (found == 0) {
+        if (consistentIndex == 0) {
             LOG.warning("consistent index never saved (snapshot index=" + index + ")");
-        } else if (found < index) {
-            throw StartException.damaged("database file (" + received + " index " + found
+        } else if (consistentIndex < index) {
+            throw StartException.damaged("database file (" + receivedFile + " index " + consistentIndex
                     + ") does not match with snapshot (index " + index + ").");
         }
     }

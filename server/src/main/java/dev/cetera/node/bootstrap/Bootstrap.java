@@ -59,7 +59,7 @@ public final class Bootstrap {
 
     /// The state of a member that is ready to start.
     ///
-    /// @param unfinished a compaction that the last shutdown interrupted
+    /// @param unfinishedCompaction a compaction that the last shutdown interrupted
     /// @param recovered the state from which raft starts
     /// @param remotes members that are not yet in this member's log
     /// @param forced whether `--force-new-cluster` took effect
@@ -67,7 +67,7 @@ public final class Bootstrap {
             long memberId,
             long clusterId,
             StateMachine machine,
-            @Nullable Compaction unfinished,
+            @Nullable Compaction unfinishedCompaction,
             RecoveredState recovered,
             Wal wal,
             Disk disk,
@@ -95,19 +95,19 @@ public final class Bootstrap {
     private final CredentialProviders credentialProviders;
     private final NodeEnvironment environment;
     private final Snapshots snapshots;
-    private final ForceNewClusterGuard forceGuard;
+    private final ForceNewClusterGuard forceNewClusterGuard;
 
     /// Open files that a failed start must close.
-    private final List<Closeable> opened = new ArrayList<>();
+    private final List<Closeable> openFiles = new ArrayList<>();
 
     private Bootstrap(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment) {
         this.disk = disk;
         this.environment = environment;
         this.config = config;
         this.watchers = watchers;
-        this.credentialProviders = new CredentialProviders(environment.hashing(), environment.tokens());
+        this.credentialProviders = new CredentialProviders(environment.passwordHasher(), environment.tokens());
         this.snapshots = new Snapshots(disk, config.snapDir(), SNAP_LOG::log);
-        this.forceGuard = new ForceNewClusterGuard(disk, config, environment);
+        this.forceNewClusterGuard = new ForceNewClusterGuard(disk, config, environment);
     }
 
     /// Opens the data directory, creating it for a new member.
@@ -121,10 +121,12 @@ public final class Bootstrap {
         try {
             var v2Deprecation = new V2Deprecation(config.settings());
             prepareDirectories(disk, config);
-            var member = Wal.exists(disk, config.logDir()) ? bootstrap.restart(v2Deprecation) : bootstrap.begin();
+            var result = Wal.exists(disk, config.effectiveWalDir())
+                    ? bootstrap.restart(v2Deprecation)
+                    : bootstrap.createMember();
             ForceNewClusterGuard.recordStart(disk, config);
             booted = true;
-            return member;
+            return result;
         } finally {
             if (!booted) {
                 bootstrap.closeOpened();
@@ -132,19 +134,19 @@ public final class Bootstrap {
         }
     }
 
-    private <T extends Closeable> T opened(T file) {
-        opened.add(file);
+    private <T extends Closeable> T closeOnFailure(T file) {
+        openFiles.add(file);
         return file;
     }
 
     /// Closes the files of a failed start to release their locks. Errors are only logged, so that they do not mask
     /// the original failure.
     private void closeOpened() {
-        for (var file : opened) {
+        for (var file : openFiles) {
             try {
                 file.close();
-            } catch (IOException second) {
-                LOG.warning("failed to close a file (" + second.getMessage() + ")");
+            } catch (IOException e) {
+                LOG.warning("failed to close a file (" + e.getMessage() + ")");
             }
         }
     }
@@ -153,8 +155,10 @@ public final class Bootstrap {
         makeWritable(disk, config.dataDir(), "cannot access data directory: ");
         makeWritable(disk, config.memberDir(), "cannot access member directory: ");
         makeWritable(disk, config.snapDir(), "create snapshot directory error: ");
-        var ownWalDir = config.walDir();
-        var parent = ownWalDir == null ? null : ownWalDir.toAbsolutePath().getParent();
+        var dedicatedWalDir = config.walDir();
+        var parent = dedicatedWalDir == null
+                ? null
+                : dedicatedWalDir.toAbsolutePath().getParent();
         if (parent != null) {
             createDurably(disk, parent);
         }
@@ -162,13 +166,13 @@ public final class Bootstrap {
 
     private static void makeWritable(Disk disk, Path dir, String errorPrefix) throws StartException {
         try {
-            DirPermissionCheck.lookFor(disk, dir);
+            DirPermissionCheck.warnIfAccessible(disk, dir);
             createDurably(disk, dir);
             var probe = dir.resolve(".touch");
             disk.open(probe, OpenMode.CREATE).close();
             disk.delete(probe);
-        } catch (IOException refused) {
-            throw new StartException(errorPrefix + IoErrors.of(refused), refused);
+        } catch (IOException e) {
+            throw new StartException(errorPrefix + IoErrors.describe(e), e);
         }
     }
 
@@ -192,33 +196,33 @@ public final class Bootstrap {
 
     // New member
 
-    private Result begin() throws IOException {
+    private Result createMember() throws IOException {
         var initialState = switch (config.clustering().beginning()) {
-            case FOUND -> new NewCluster(config, environment).begin();
-            case JOIN -> new ExistingCluster(config, environment).begin();
+            case FOUND -> new NewCluster(config, environment).bootstrap();
+            case JOIN -> new ExistingCluster(config, environment).join();
         };
         LOG.info("starting member " + MemberId.text(initialState.memberId()) + " in cluster "
                 + MemberId.text(initialState.clusterId()));
         // As in etcd, create the backend before the WAL, because a WAL marks an existing member.
-        var backend = opened(Backend.open(disk, config.backendFile(), config.shrinking()));
+        var backend = closeOnFailure(Backend.open(disk, config.backendFile(), config.shrinking()));
         if (backend.consistentIndex() != 0) {
             // The new log's first entries would be treated as already applied, and skipped.
             throw new StartException("database file (" + config.backendFile() + ") holds entries up to index "
-                    + backend.consistentIndex() + ", and there is no WAL in " + config.logDir());
+                    + backend.consistentIndex() + ", and there is no WAL in " + config.effectiveWalDir());
         }
         disk.syncDirectory(config.snapDir());
         new StartRelease(disk, config).record(initialState.release());
         environment.release().set(initialState.release());
         var metadata = new Wal.Metadata(initialState.memberId(), initialState.clusterId());
-        var wal = opened(Wal.create(disk, config.logDir(), metadata, environment.walOptions()));
+        var wal = closeOnFailure(Wal.create(disk, config.effectiveWalDir(), metadata, environment.walOptions()));
         var v2Store = new V2Store();
-        var machine =
-                machine(backend, v2Store, new Members(v2Store, config.settings().get(MemberSetting.MAX_LEARNERS)));
+        var openedMachine = openStateMachine(
+                backend, v2Store, new Members(v2Store, config.settings().get(MemberSetting.MAX_LEARNERS)));
         return new Result(
                 initialState.memberId(),
                 initialState.clusterId(),
-                machine.machine(),
-                machine.unfinished(),
+                openedMachine.machine(),
+                openedMachine.unfinishedCompaction(),
                 writeFirstEntries(wal, initialState),
                 wal,
                 disk,
@@ -231,7 +235,7 @@ public final class Bootstrap {
     /// members. A joining member's log starts empty.
     static RecoveredState writeFirstEntries(Wal wal, InitialState initialState) throws IOException {
         var entries = new ArrayList<Entry>();
-        for (ConfChange change : initialState.founders()) {
+        for (ConfChange change : initialState.bootstrapChanges()) {
             entries.add(new Entry(1, entries.size() + 1, EntryType.CONF_CHANGE, RaftCodec.encode(change)));
         }
         var hardState = new HardState(1, 0, entries.size());
@@ -245,25 +249,25 @@ public final class Bootstrap {
     /// Opens the WAL at `mark`. If the newest snapshot was corrupt, the WAL may lack the entries that an older
     /// snapshot or a full replay needs, because they were purged or the snapshot came from a leader. The error then
     /// also names the corrupt snapshots.
-    private Wal.Opened openLog(Wal.SnapshotMark mark) throws IOException {
+    private Wal.OpenResult openWal(Wal.SnapshotMark mark) throws IOException {
         try {
-            var loading = new Wal.Loading(environment.logLimits().memoryBytes(), StartRelease::setsVersion);
-            return Wal.open(disk, config.logDir(), mark, WAL_LOG::log, environment.walOptions(), loading);
-        } catch (IOException refused) {
-            var setAside = snapshots.setAside();
-            boolean mayFollow = refused instanceof CorruptionException
-                    || String.valueOf(refused.getMessage()).endsWith(SEGMENT_MISSING);
-            if (!mayFollow || (setAside.isEmpty() && refused instanceof CorruptionException)) {
-                throw refused;
+            var loading = new Wal.LoadPolicy(environment.logLimits().memoryBytes(), StartRelease::setsVersion);
+            return Wal.open(disk, config.effectiveWalDir(), mark, WAL_LOG::log, environment.walOptions(), loading);
+        } catch (IOException e) {
+            var brokenSnapshots = snapshots.brokenFiles();
+            boolean mayBeCausedBySnapshot = e instanceof CorruptionException
+                    || String.valueOf(e.getMessage()).endsWith(SEGMENT_MISSING);
+            if (!mayBeCausedBySnapshot || (brokenSnapshots.isEmpty() && e instanceof CorruptionException)) {
+                throw e;
             }
             throw StartException.damaged(
-                    refused.getMessage() + (setAside.isEmpty() ? "" : "; damaged snapshots: " + setAside), refused);
+                    e.getMessage() + (brokenSnapshots.isEmpty() ? "" : "; damaged snapshots: " + brokenSnapshots), e);
         }
     }
 
     private Result restart(V2Deprecation v2Deprecation) throws IOException {
-        var snapshot = snapshots.newest(
-                meta -> Wal.isValidSnapshot(disk, config.logDir(), new Wal.SnapshotMark(meta.index(), meta.term())));
+        var snapshot = snapshots.loadNewest(meta ->
+                Wal.isValidSnapshot(disk, config.effectiveWalDir(), new Wal.SnapshotMark(meta.index(), meta.term())));
         if (snapshot == null) {
             snapshot = RestoreSnapshot.recreate(disk, config, snapshots);
         }
@@ -273,8 +277,8 @@ public final class Bootstrap {
             recoverV2Store(snapshot, v2Store, members);
         }
         boolean hadBackend = disk.exists(config.backendFile());
-        var backend =
-                opened(new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
+        var backend = closeOnFailure(
+                new BackendRecovery(disk, config.backendFile(), config.shrinking(), snapshots).open(snapshot));
         if (!hadBackend) {
             disk.syncDirectory(config.snapDir());
         }
@@ -282,52 +286,54 @@ public final class Bootstrap {
         var mark = snapshot == null
                 ? Wal.SnapshotMark.NONE
                 : new Wal.SnapshotMark(snapshot.meta().index(), snapshot.meta().term());
-        var log = openLog(mark);
-        var wal = opened(log.wal());
+        var openedWal = openWal(mark);
+        var wal = closeOnFailure(openedWal.wal());
         // Remove leftovers only while holding the locks, or they might belong to a running member.
         snapshots.removeLeftovers(mark.index());
-        var replay = log.replay();
+        var replay = openedWal.replay();
         long memberId = replay.metadata().nodeId();
         long clusterId = replay.metadata().clusterId();
         var recovered = new RecoveredState(
                 replay.hardState(),
                 snapshot == null ? SnapshotMeta.NONE : snapshot.meta(),
-                log.evicted(),
+                openedWal.evicted(),
                 dropStaleEntries(mark, replay.entries()),
                 mark.index());
         if (isBootstrapIncomplete(recovered)) {
             recovered = writeFirstEntries(wal, initialStateOf(replay.metadata()));
         }
-        var machine = machine(backend, v2Store, members);
+        var openedMachine = openStateMachine(backend, v2Store, members);
         boolean hasV2Content = v2Store.hasUserKeys();
-        recovered = loadBackendMembership(recovered, machine.machine());
-        var versionEntries = new ArrayList<>(log.selected());
+        recovered = loadBackendMembership(recovered, openedMachine.machine());
+        var versionEntries = new ArrayList<>(openedWal.selected());
         versionEntries.addAll(recovered.entries());
         environment
                 .release()
                 .set(new StartRelease(disk, config)
-                        .ofRestart(memberId, members.now().version(), versionEntries, backend, environment.peers()));
+                        .forRestart(
+                                memberId, members.current().version(), versionEntries, backend, environment.peers()));
         v2Deprecation.check(environment.release().get(), snapshot, hasV2Content, recovered, wal.reader());
-        boolean forced = forceGuard.shouldForce(replay.metadata(), recovered, machine.machine());
-        if (isWalBehindBackend(memberId, recovered, machine.machine(), forced)) {
-            recovered = advanceWalToBackend(wal, recovered, machine.machine());
+        boolean forced = forceNewClusterGuard.shouldForce(replay.metadata(), recovered, openedMachine.machine());
+        if (isWalBehindBackend(memberId, recovered, openedMachine.machine(), forced)) {
+            recovered = advanceWalToBackend(wal, recovered, openedMachine.machine());
         }
         if (forced) {
-            recovered = forceNewCluster(wal, memberId, clusterId, recovered, machine.machine());
+            recovered = forceNewCluster(wal, memberId, clusterId, recovered, openedMachine.machine());
         } else {
-            LearnerLimit.check(config, members.now().members(), members.now().version());
+            LearnerLimit.check(
+                    config, members.current().members(), members.current().version());
             LOG.info("restarting member " + MemberId.text(memberId) + " in cluster " + MemberId.text(clusterId)
                     + " at commit index " + recovered.hardState().commit());
         }
         // An initial member's first entries are committed, so a commit index of 0 means a joining member that has not
         // learned its peers yet.
         boolean knowsNoPeers = recovered.hardState().commit() == 0;
-        List<Member> remotes = knowsNoPeers ? remotes() : List.of();
+        List<Member> remotes = knowsNoPeers ? loadRemotes() : List.of();
         return new Result(
                 memberId,
                 clusterId,
-                machine.machine(),
-                machine.unfinished(),
+                openedMachine.machine(),
+                openedMachine.unfinishedCompaction(),
                 recovered,
                 wal,
                 disk,
@@ -336,9 +342,9 @@ public final class Bootstrap {
                 forced);
     }
 
-    private List<Member> remotes() throws IOException {
+    private List<Member> loadRemotes() throws IOException {
         var stored = AutopilotFile.read(disk, config.memberDir()).members();
-        return stored.isEmpty() ? new ExistingCluster(config, environment).others() : stored;
+        return stored.isEmpty() ? new ExistingCluster(config, environment).fetchRemotes() : stored;
     }
 
     /// Rejects a backend from a newer release before any file is changed.
@@ -350,12 +356,12 @@ public final class Bootstrap {
                 if (version != null) {
                     StateMachine.requireServable(version, Releases.NEWEST);
                 }
-            } catch (IncompatibleVersionException tooNew) {
-                throw new StartException(tooNew.getMessage() + " (" + backend.path() + ")", tooNew);
+            } catch (IncompatibleVersionException e) {
+                throw new StartException(e.getMessage() + " (" + backend.path() + ")", e);
             }
-            var storage = stored.storageVersion();
-            if (storage != null && VersionPolicy.isTooNew(storage, Releases.NEWEST)) {
-                throw new StartException("storage version " + storage + " of " + backend.path()
+            var storageVersion = stored.storageVersion();
+            if (storageVersion != null && VersionPolicy.isTooNew(storageVersion, Releases.NEWEST)) {
+                throw new StartException("storage version " + storageVersion + " of " + backend.path()
                         + " is not supported; the newest is " + Releases.NEWEST.shortText());
             }
         }
@@ -363,26 +369,33 @@ public final class Bootstrap {
 
     /// From cluster version 3.6 on the backend is the source of truth: raft and the state machine start from its
     /// membership, and skip the changes in the log that it contains.
-    private static RecoveredState loadBackendMembership(RecoveredState log, StateMachine machine) throws IOException {
+    private static RecoveredState loadBackendMembership(RecoveredState recovered, StateMachine machine)
+            throws IOException {
         Membership membership;
         long index = machine.backend().consistentIndex();
         try (var file = machine.backend().snapshot()) {
             var stored = new StoredCluster(file);
             if (!stored.isAuthoritative()) {
-                return log;
+                return recovered;
             }
             // A restore writes its members to the snapshot, and older tools leave the backup's rows in the backend.
-            var ofSnapshot = machine.members().now();
-            boolean restored =
-                    index > 0 && ofSnapshot.version() == null && log.snapshot().index() == index;
+            var snapshotMembership = machine.members().current();
+            boolean restored = index > 0
+                    && snapshotMembership.version() == null
+                    && recovered.snapshot().index() == index;
             membership = restored
-                    ? ofSnapshot.withVersion(stored.version())
+                    ? snapshotMembership.withVersion(stored.version())
                     : BackendMembership.verify(
-                            stored.membership(), index, log, machine.backend().path());
+                            stored.membership(),
+                            index,
+                            recovered,
+                            machine.backend().path());
         }
         machine.loadMembership(membership);
-        var meta = new SnapshotMeta(log.snapshot().index(), log.snapshot().term(), membership.confState());
-        return new RecoveredState(log.hardState(), meta, log.evicted(), log.entries(), log.applied());
+        var meta = new SnapshotMeta(
+                recovered.snapshot().index(), recovered.snapshot().term(), membership.confState());
+        return new RecoveredState(
+                recovered.hardState(), meta, recovered.evicted(), recovered.entries(), recovered.applied());
     }
 
     /// Drops the entries from the first one whose term is older than the snapshot's. They were in the log before a
@@ -411,9 +424,9 @@ public final class Bootstrap {
         if (config.clustering().beginning() == Clustering.Beginning.JOIN) {
             return new InitialState(metadata.nodeId(), metadata.clusterId(), List.of(), List.of(), Releases.DEFAULT);
         }
-        var initialState = new NewCluster(config, environment).describe();
+        var initialState = new NewCluster(config, environment).deriveInitialState();
         if (initialState.memberId() != metadata.nodeId() || initialState.clusterId() != metadata.clusterId()) {
-            throw new StartException("the WAL in " + config.logDir() + " was created for member "
+            throw new StartException("the WAL in " + config.effectiveWalDir() + " was created for member "
                     + MemberId.text(metadata.nodeId()) + " of cluster " + MemberId.text(metadata.clusterId())
                     + " but bootstrap never finished; --initial-cluster, --initial-cluster-token and"
                     + " --initial-advertise-peer-urls describe a different member");
@@ -428,52 +441,52 @@ public final class Bootstrap {
     private boolean isWalBehindBackend(long memberId, RecoveredState recovered, StateMachine machine, boolean forced)
             throws IOException {
         var backend = machine.backend();
-        long last = recovered.lastIndex();
+        long lastIndex = recovered.lastIndex();
         long consistentIndex = backend.consistentIndex();
 
-        if (consistentIndex <= last || !(forced || ForceNewCluster.isAlone(memberId, recovered, machine))) {
+        if (consistentIndex <= lastIndex || !(forced || ForceNewCluster.isOnlyMember(memberId, recovered, machine))) {
             return false;
         }
-        var gap = "the WAL in " + config.logDir() + " ends at index " + last + ", and " + config.backendFile()
-                + " holds entries up to index " + consistentIndex;
-        if (consistentIndex - last > MAX_MISSING_ENTRIES) {
-            throw new StartException(gap + ": they do not match; restore the matching WAL, or create a new"
+        var gapMessage = "the WAL in " + config.effectiveWalDir() + " ends at index " + lastIndex + ", and "
+                + config.backendFile() + " holds entries up to index " + consistentIndex;
+        if (consistentIndex - lastIndex > MAX_MISSING_ENTRIES) {
+            throw new StartException(gapMessage + ": they do not match; restore the matching WAL, or create a new"
                     + " member from the database with 'snapshot restore --skip-hash-check'");
         }
-        LOG.warning(gap + ": one of them is stale. This is the only member, so it continues after both indexes");
+        LOG.warning(gapMessage + ": one of them is stale. This is the only member, so it continues after both indexes");
         return true;
     }
 
     /// Creates a snapshot at the backend's consistent index, as if a leader had sent it, and continues the WAL from
     /// there. Members that join later receive the database, because no log has all the entries that produced it. A
     /// crash in between leaves a snapshot file that is ignored, and the next start repeats this step.
-    private RecoveredState advanceWalToBackend(Wal wal, RecoveredState before, StateMachine machine)
+    private RecoveredState advanceWalToBackend(Wal wal, RecoveredState previous, StateMachine machine)
             throws IOException {
         var time = environment.time();
-        var conf = before.snapshot().conf();
-        var entries = new RecoveredEntries(before, wal.reader());
+        var conf = previous.snapshot().conf();
+        var entries = new RecoveredEntries(previous, wal.reader());
         for (var entry = entries.next(); entry != null; entry = entries.next()) {
             // The backend already contains these entries. Applying them rebuilds the state that only the snapshot
             // stores.
-            var applied = machine.apply(entry, time.nanos(), time.unixNanos());
-            if (applied instanceof ApplyResult.Configuration(var change, var _)) {
+            var result = machine.apply(entry, time.nanos(), time.unixNanos());
+            if (result instanceof ApplyResult.ConfChangeApplied(var change, var _)) {
                 conf = conf.with(change);
-            } else if (applied instanceof ApplyResult.Reconfiguration(var change)) {
+            } else if (result instanceof ApplyResult.ConfChangeV2Applied(var change)) {
                 conf = conf.with(change);
             }
         }
-        var last = ForceNewCluster.lastState(before);
-        var meta = new SnapshotMeta(machine.backend().consistentIndex(), last.term(), conf);
-        snapshots.save(new Snapshot(meta, machine.saveLegacy()));
-        var state = new HardState(last.term(), last.vote(), meta.index());
-        wal.goOnFrom(new Wal.SnapshotMark(meta.index(), last.term()), conf, state);
+        var lastState = ForceNewCluster.lastState(previous);
+        var meta = new SnapshotMeta(machine.backend().consistentIndex(), lastState.term(), conf);
+        snapshots.save(new Snapshot(meta, machine.saveV2Store()));
+        var state = new HardState(lastState.term(), lastState.vote(), meta.index());
+        wal.resetToSnapshot(new Wal.SnapshotMark(meta.index(), lastState.term()), conf, state);
         return new RecoveredState(state, meta, List.of(), meta.index());
     }
 
     private static RecoveredState forceNewCluster(
-            Wal wal, long memberId, long clusterId, RecoveredState before, StateMachine machine) throws IOException {
+            Wal wal, long memberId, long clusterId, RecoveredState previous, StateMachine machine) throws IOException {
         var forced = ForceNewCluster.force(
-                memberId, before, machine.backend().consistentIndex(), machine.members(), machine.membershipIndex());
+                memberId, previous, machine.backend().consistentIndex(), machine.members(), machine.membershipIndex());
         var recovered = forced.recovered();
         wal.append(recovered.hardState(), forced.appended());
         wal.sync();
@@ -485,22 +498,23 @@ public final class Bootstrap {
         try {
             v2Store.recover(snapshot.data());
             members.load();
-        } catch (V2FormatException damaged) {
+        } catch (V2FormatException e) {
             throw StartException.damaged(
-                    "recovering store from snapshot error: " + damaged.getMessage() + " ("
-                            + snapshots.file(snapshot.meta()) + ")",
-                    damaged);
+                    "recovering store from snapshot error: " + e.getMessage() + " (" + snapshots.file(snapshot.meta())
+                            + ")",
+                    e);
         }
-        var version = members.now().version();
+        var version = members.current().version();
         if (version != null) {
             StateMachine.requireServable(version, Releases.NEWEST);
         }
         LOG.info("recovered store from snapshot at index " + snapshot.meta().index());
     }
 
-    private StateMachine.Opened machine(Backend backend, V2Store v2Store, Members members) throws IOException {
-        var limits = environment.sizes().state();
-        var restored = StateMachine.open(
+    private StateMachine.OpenResult openStateMachine(Backend backend, V2Store v2Store, Members members)
+            throws IOException {
+        var limits = environment.limits().state();
+        var openedMachine = StateMachine.open(
                 backend,
                 v2Store,
                 members,
@@ -509,14 +523,14 @@ public final class Bootstrap {
                 Releases.NEWEST,
                 credentialProviders,
                 limits.withLeases(limits.leases()
-                        .withPersistCheckpoints(FeatureGate.LEASE_CHECKPOINT_PERSIST.isOn(config.settings()))),
+                        .withPersistCheckpoints(FeatureGate.LEASE_CHECKPOINT_PERSIST.isEnabled(config.settings()))),
                 new IndexSettings(
                         config.indexDir(),
                         MVCC_LOG::info,
                         environment.rebuildThreads(),
                         environment.catchUp()::indexed),
                 watchers);
-        opened.add(restored.machine().store());
-        return restored;
+        openFiles.add(openedMachine.machine().store());
+        return openedMachine;
     }
 }

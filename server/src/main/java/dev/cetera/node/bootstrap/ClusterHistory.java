@@ -41,7 +41,7 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
     }
 
     public static long tokenHash(String token) {
-        return MemberId.founding(List.of(), token);
+        return MemberId.ofInitialMember(List.of(), token);
     }
 
     /// Returns the hash of a member's token, or nothing for the default: a member that joins need not be given a token.
@@ -72,7 +72,7 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
                 .map(Object::toString)
                 .toList();
         return ofInitialCluster(config.initialCluster())
-                .without(known -> known.getName().equals(config.name()))
+                .without(knownMember -> knownMember.getName().equals(config.name()))
                 .with(List.of(Member.of(0, joinUrls, "")))
                 .with(new ClusterHistory(0, List.of(), explicitToken(config)));
     }
@@ -106,7 +106,7 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
 
     /// Returns whether a member has connected, or a process has claimed it.
     public boolean hasId(long id) {
-        return members.stream().anyMatch(known -> known.getID() == id);
+        return members.stream().anyMatch(knownMember -> knownMember.getID() == id);
     }
 
     /// Adds the claim of a process to a member from `member add`, unless the member is already known.
@@ -120,32 +120,34 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
     }
 
     /// Returns whether a member of this name has had one of these URLs.
-    public boolean knows(String name, List<String> urls) {
+    public boolean hasMember(String name, List<String> urls) {
         return urls.stream().anyMatch(url -> indexOf(members, name, url) >= 0);
     }
 
     /// Returns whether one of these URLs is in a member's `--join`, and no name is known for it, as after a restore.
-    public boolean knowsOnlyAsJoinUrl(List<String> urls) {
+    public boolean isOnlyJoinUrl(List<String> urls) {
         var entries = members.stream()
-                .filter(known -> urls.contains(known.getPeerURL()))
+                .filter(knownMember -> urls.contains(knownMember.getPeerURL()))
                 .toList();
         return !entries.isEmpty()
                 && entries.stream()
-                        .allMatch(known -> known.getID() == 0 && known.getName().isEmpty());
+                        .allMatch(knownMember -> knownMember.getID() == 0
+                                && knownMember.getName().isEmpty());
     }
 
     /// Returns whether the two have a member with the same name and URL.
     public boolean overlaps(ClusterHistory other) {
-        return other.members.stream().anyMatch(known -> knows(known.getName(), List.of(known.getPeerURL())));
+        return other.members.stream()
+                .anyMatch(knownMember -> hasMember(knownMember.getName(), List.of(knownMember.getPeerURL())));
     }
 
     /// Returns whether the cluster's token is known, and is none of these. An empty list contradicts nothing.
-    public boolean contradicts(List<Long> tokens) {
+    public boolean hasDifferentToken(List<Long> tokens) {
         return !tokens.isEmpty() && !tokenHashes.isEmpty() && tokens.stream().noneMatch(tokenHashes::contains);
     }
 
     public boolean excludesDefaultToken() {
-        return contradicts(List.of(tokenHash(DEFAULT_TOKEN)));
+        return hasDifferentToken(List.of(tokenHash(DEFAULT_TOKEN)));
     }
 
     private static int indexOf(List<KnownMember> members, String name, String url) {
@@ -192,22 +194,22 @@ public record ClusterHistory(long clusterId, List<KnownMember> members, List<Lon
     }
 
     public void write(Disk disk, Path memberDir) throws IOException {
-        var list = new JsonArray();
-        for (var known : members) {
+        var memberArray = new JsonArray();
+        for (var knownMember : members) {
             var member = new JsonObject();
-            member.addProperty("id", MemberId.text(known.getID()));
-            member.addProperty("name", known.getName());
-            member.addProperty("peerURL", known.getPeerURL());
-            if (known.getClaimant() != 0) {
-                member.addProperty("claimant", MemberId.text(known.getClaimant()));
+            member.addProperty("id", MemberId.text(knownMember.getID()));
+            member.addProperty("name", knownMember.getName());
+            member.addProperty("peerURL", knownMember.getPeerURL());
+            if (knownMember.getClaimant() != 0) {
+                member.addProperty("claimant", MemberId.text(knownMember.getClaimant()));
             }
-            list.add(member);
+            memberArray.add(member);
         }
         var hashes = new JsonArray();
         tokenHashes.forEach(hash -> hashes.add(Long.toHexString(hash)));
         var json = new JsonObject();
         json.addProperty("clusterID", MemberId.text(clusterId));
-        json.add("members", list);
+        json.add("members", memberArray);
         json.add("tokenHashes", hashes);
         new JsonFile(disk, memberDir, NAME).write(json);
     }

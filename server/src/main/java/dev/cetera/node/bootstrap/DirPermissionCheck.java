@@ -13,7 +13,7 @@ public final class DirPermissionCheck {
 
     /// Logs a warning if `dir` is not restricted to its owner. The permissions may be intentional, so they are not
     /// changed.
-    public static void lookFor(Disk disk, Path dir) throws IOException {
+    public static void warnIfAccessible(Disk disk, Path dir) throws IOException {
         if (!disk.isDirectory(dir)) {
             return;
         }

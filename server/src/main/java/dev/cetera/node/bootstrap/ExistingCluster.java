@@ -43,41 +43,41 @@ final class ExistingCluster {
     /// Fetches this member's initial state from the running cluster.
     ///
     /// @throws StartException if no member responds, or the flags do not match the cluster
-    InitialState begin() throws StartException {
-        var local = local();
-        var view = fetch(local);
-        var members = match(local, view);
-        var own = members.stream()
+    InitialState join() throws StartException {
+        var initialCluster = parseInitialCluster();
+        var view = fetchClusterView(initialCluster);
+        var members = matchMembers(initialCluster, view);
+        var self = members.stream()
                 .filter(member -> member.name().equals(config.name()))
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException("checked: the local name is among them"));
         if (config.settings().get(MemberSetting.STRICT_JOIN_CHECK)) {
-            checkNeverStarted(own.id(), view);
+            checkNeverStarted(self.id(), view);
         }
-        var version = compatibleVersion(members, own.id());
+        var version = compatibleVersion(members, self.id());
         if (version == null) {
             throw new StartException("incompatible with current running cluster");
         }
         LearnerLimit.check(config, view.members(), version);
         return new InitialState(
-                own.id(),
+                self.id(),
                 view.clusterId(),
                 List.of(),
                 view.members(),
                 VersionPolicy.isDecided(version)
-                        ? Releases.presenting(version, config.initialRelease())
-                        : provisionalRelease(members, own.id()));
+                        ? Releases.presentedAt(version, config.initialRelease())
+                        : provisionalRelease(members, self.id()));
     }
 
     /// Derives the release from the members' server versions, because a provisional cluster version does not reveal it.
-    private Version provisionalRelease(List<Member> members, long own) throws StartException {
+    private Version provisionalRelease(List<Member> members, long selfId) throws StartException {
         var releases = new RemoteCluster(environment.peers())
-                .versions(members, own).stream()
+                .versions(members, selfId).stream()
                         .flatMap(versions -> Stream.ofNullable(Version.parse(versions.server())))
                         .toList();
         return releases.isEmpty()
                 ? config.initialRelease()
-                : Releases.presenting(VersionPolicy.lowest(releases), Releases.DEFAULT);
+                : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.DEFAULT);
     }
 
     /// Fails if the member has run before, which shows in the client URLs that it published at its first start.
@@ -95,15 +95,15 @@ final class ExistingCluster {
     /// respond to them. Returns an empty list if the flags are now invalid or missing, or if no member responds.
     ///
     /// @throws StartException if the thread is interrupted
-    List<Member> others() throws StartException {
-        InitialCluster local;
+    List<Member> fetchRemotes() throws StartException {
+        InitialCluster initialCluster;
         try {
-            local = InitialCluster.parse(config.initialCluster());
+            initialCluster = InitialCluster.parse(config.initialCluster());
         } catch (BadClusterException _) {
             return List.of();
         }
-        var urls = NewCluster.others(local, config.name());
-        return switch (new RemoteCluster(environment.peers()).ask(urls, REQUEST_TIMEOUT_NANOS)) {
+        var urls = NewCluster.otherPeerUrls(initialCluster, config.name());
+        return switch (new RemoteCluster(environment.peers()).fetchCluster(urls, REQUEST_TIMEOUT_NANOS)) {
             case RemoteCluster.Found(var view) -> view.members();
             case RemoteCluster.NotFound notFound -> {
                 RemoteCluster.logFailures(notFound);
@@ -112,19 +112,19 @@ final class ExistingCluster {
         };
     }
 
-    private InitialCluster local() throws StartException {
+    private InitialCluster parseInitialCluster() throws StartException {
         try {
             var cluster = InitialCluster.parse(config.initialCluster());
             cluster.check(config.name());
             return cluster;
-        } catch (BadClusterException bad) {
-            throw new StartException(String.valueOf(bad.getMessage()), bad);
+        } catch (BadClusterException e) {
+            throw new StartException(String.valueOf(e.getMessage()), e);
         }
     }
 
-    private ClusterView fetch(InitialCluster local) throws StartException {
-        var urls = NewCluster.others(local, config.name());
-        var result = new RemoteCluster(environment.peers()).ask(urls, REQUEST_TIMEOUT_NANOS);
+    private ClusterView fetchClusterView(InitialCluster initialCluster) throws StartException {
+        var urls = NewCluster.otherPeerUrls(initialCluster, config.name());
+        var result = new RemoteCluster(environment.peers()).fetchCluster(urls, REQUEST_TIMEOUT_NANOS);
         return switch (result) {
             case RemoteCluster.Found(var view)
             when view.members().isEmpty() ->
@@ -142,24 +142,24 @@ final class ExistingCluster {
 
     /// Matches the members in the flags to those of the cluster, and returns them with their configured names and
     /// assigned IDs.
-    private List<Member> match(InitialCluster local, ClusterView view) throws StartException {
-        var names = new ArrayList<>(local.names());
-        names.sort(Comparator.comparing(name -> local.urls(name).getFirst()));
+    private List<Member> matchMembers(InitialCluster initialCluster, ClusterView view) throws StartException {
+        var names = new ArrayList<>(initialCluster.names());
+        names.sort(Comparator.comparing(name -> initialCluster.urls(name).getFirst()));
         var existing = new ArrayList<>(view.members());
         existing.sort(Comparator.comparing(member -> sorted(member.peerUrls()).getFirst()));
         if (names.size() != existing.size()) {
             throw validationError(view, "member count is unequal");
         }
         var resolved = new HashMap<String, String>();
-        UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, environment.resolve());
+        UnaryOperator<String> resolve = url -> resolved.computeIfAbsent(url, environment.urlResolver());
         var unmatched = new ArrayList<>(names);
         var nameById = new HashMap<Long, String>();
         // Match identical URLs first: they need no lookup, and several names may resolve to one address.
-        for (var comparison : List.of(UnaryOperator.<String>identity(), resolve)) {
+        for (var normalizer : List.of(UnaryOperator.<String>identity(), resolve)) {
             for (var member : existing) {
                 if (!nameById.containsKey(member.id())) {
                     unmatched.stream()
-                            .filter(name -> difference(member, local.urls(name), comparison)
+                            .filter(name -> difference(member, initialCluster.urls(name), normalizer)
                                     .isEmpty())
                             .findFirst()
                             .ifPresent(name -> nameById.put(member.id(), name));
@@ -174,7 +174,7 @@ final class ExistingCluster {
                 // The message combines those of etcd 3.4 and later and of 3.3, which compares the two lists in sorted
                 // order.
                 var firstDifference = IntStream.range(0, names.size())
-                        .mapToObj(i -> difference(existing.get(i), local.urls(names.get(i)), resolve))
+                        .mapToObj(i -> difference(existing.get(i), initialCluster.urls(names.get(i)), resolve))
                         .filter(text -> !text.isEmpty())
                         .findFirst()
                         .orElse("");
@@ -184,7 +184,7 @@ final class ExistingCluster {
                                 + bracketed(member.peerUrls()) + "), unmatched member while checking PeerURLs ("
                                 + firstDifference + ")");
             }
-            matched.add(Member.of(member.id(), local.urls(name), name));
+            matched.add(Member.of(member.id(), initialCluster.urls(name), name));
         }
         return matched;
     }
@@ -197,14 +197,14 @@ final class ExistingCluster {
         return urls.stream().sorted().toList();
     }
 
-    private static StartException validationError(ClusterView view, String why) {
+    private static StartException validationError(ClusterView view, String reason) {
         var members = view.members().stream()
                 .map(member -> "&{ID:" + MemberId.text(member.id()) + " RaftAttributes:{PeerURLs:"
                         + bracketed(member.peerUrls()) + "} Attributes:{Name:" + member.name() + " ClientURLs:"
                         + bracketed(member.clientUrls()) + "}}")
                 .collect(Collectors.joining(" "));
         return new StartException("error validating peerURLs {ClusterID:" + MemberId.text(view.clusterId())
-                + " Members:[" + members + "] RemovedMemberIDs:[]}: " + why);
+                + " Members:[" + members + "] RemovedMemberIDs:[]}: " + reason);
     }
 
     private static String bracketed(List<String> texts) {
@@ -213,10 +213,10 @@ final class ExistingCluster {
 
     /// Returns the cluster version, or null if this program cannot serve it. Members that do not respond are
     /// skipped, but at least one must respond.
-    private @Nullable Version compatibleVersion(List<Member> members, long own) throws StartException {
+    private @Nullable Version compatibleVersion(List<Member> members, long selfId) throws StartException {
         Version compatible = null;
         for (var member : members) {
-            var version = member.id() == own ? null : clusterVersion(member);
+            var version = member.id() == selfId ? null : clusterVersion(member);
             if (version == null) {
                 continue;
             }
@@ -232,7 +232,7 @@ final class ExistingCluster {
                         + ") is higher than the maximum cluster version(" + max.text() + ") supported");
                 return null;
             }
-            compatible = VersionPolicy.later(compatible, version);
+            compatible = VersionPolicy.max(compatible, version);
         }
         return compatible;
     }
@@ -243,8 +243,8 @@ final class ExistingCluster {
         try {
             text = RemoteCluster.await(environment.peers().versions(member), REQUEST_TIMEOUT_NANOS)
                     .cluster();
-        } catch (PeerException failed) {
-            LOG.warning("cannot get the version of member " + id + " (" + failed.getMessage() + ")");
+        } catch (PeerException e) {
+            LOG.warning("cannot get the version of member " + id + " (" + e.getMessage() + ")");
             return null;
         }
         var version = Version.parse(text);

@@ -45,8 +45,8 @@ public final class FirstStart {
                     disk.delete(path);
                 }
             }
-        } catch (IOException failed) {
-            warn(failed);
+        } catch (IOException e) {
+            warn(e);
         }
     }
 
@@ -65,8 +65,8 @@ public final class FirstStart {
                 }
             }
             LOG.info("deleted the files of this failed first start from " + config.dataDir());
-        } catch (IOException failed) {
-            warn(failed);
+        } catch (IOException e) {
+            warn(e);
         }
         removeEmptyDirectories();
     }
@@ -75,24 +75,24 @@ public final class FirstStart {
     /// leader.
     public void removeFilesIfUnused() {
         try {
-            var log = Wal.read(disk, config.logDir(), Wal.SnapshotMark.NONE);
+            var replay = Wal.read(disk, config.effectiveWalDir(), Wal.SnapshotMark.NONE);
 
-            long vote = log.hardState().vote();
+            long vote = replay.hardState().vote();
             // The entries of term 1 are those that every initial member derives from its flags.
-            if ((vote == 0 || vote == log.metadata().nodeId())
-                    && log.hardState().commit() <= log.entries().size()
-                    && log.entries().stream()
+            if ((vote == 0 || vote == replay.metadata().nodeId())
+                    && replay.hardState().commit() <= replay.entries().size()
+                    && replay.entries().stream()
                             .allMatch(entry -> entry.term() == 1 && entry.type() == EntryType.CONF_CHANGE)
                     && disk.list(config.snapDir()).stream().noneMatch(name -> name.contains(".snap"))) {
                 removeFiles();
             }
-        } catch (IOException failed) {
-            warn(failed);
+        } catch (IOException e) {
+            warn(e);
         }
     }
 
-    private void warn(IOException failed) {
-        LOG.warning("cannot clean up after the failed first start (" + IoErrors.of(failed) + "); empty "
+    private void warn(IOException e) {
+        LOG.warning("cannot clean up after the failed first start (" + IoErrors.describe(e) + "); empty "
                 + config.dataDir() + " before the next start");
     }
 
@@ -100,7 +100,7 @@ public final class FirstStart {
     private List<Path> paths() throws IOException {
         var paths = new ArrayList<Path>();
         if (config.walDir() != null) {
-            collect(config.logDir(), 1, paths);
+            collect(config.effectiveWalDir(), 1, paths);
         }
         collect(config.memberDir(), MAX_DEPTH, paths);
         collect(config.dataDir(), 0, paths);

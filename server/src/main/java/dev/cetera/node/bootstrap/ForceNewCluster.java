@@ -37,7 +37,7 @@ final class ForceNewCluster {
     /// The state from which the member continues.
     ///
     /// @param appended the entries to append to the WAL; not yet persisted
-    record Forced(RecoveredState recovered, List<Entry> appended) {}
+    record Result(RecoveredState recovered, List<Entry> appended) {}
 
     /// Computes the state of the single-member cluster.
     ///
@@ -45,40 +45,50 @@ final class ForceNewCluster {
     ///     commit
     ///     index, which is written without a sync, is lower
     /// @param members the membership that the member starts from; not modified
-    /// @param skipUpTo the index up to which `members` already reflects the entries
+    /// @param membershipIndex the index up to which `members` already reflects the entries
     /// @throws IOException if an entry cannot be decoded
-    static Forced force(long memberId, RecoveredState before, long consistentIndex, Members members, long skipUpTo)
+    static Result force(
+            long memberId, RecoveredState recoveredState, long consistentIndex, Members members, long membershipIndex)
             throws IOException {
-        long known =
-                Math.max(Math.max(before.hardState().commit(), before.evicted().lastIndex()), consistentIndex);
-        var kept = new ArrayList<Entry>();
+        long knownCommitIndex = Math.max(
+                Math.max(
+                        recoveredState.hardState().commit(),
+                        recoveredState.evicted().lastIndex()),
+                consistentIndex);
+        var keptEntries = new ArrayList<Entry>();
         var membership = members.copy();
-        var conf = before.snapshot().conf();
-        for (var entry : before.evicted().confChanges()) {
-            conf = entry.index() <= skipUpTo ? conf : confAfter(conf, entry, membership);
+        var conf = recoveredState.snapshot().conf();
+        for (var entry : recoveredState.evicted().confChanges()) {
+            conf = entry.index() <= membershipIndex ? conf : confAfter(conf, entry, membership);
         }
-        for (var entry : before.entries()) {
+        for (var entry : recoveredState.entries()) {
             // Entries persisted while this member is the only voter are committed, and may have been acknowledged.
-            if (entry.index() > known && !isOnlyVoter(memberId, conf)) {
+            if (entry.index() > knownCommitIndex && !isOnlyVoter(memberId, conf)) {
                 break;
             }
-            kept.add(entry);
-            conf = entry.index() <= skipUpTo ? conf : confAfter(conf, entry, membership);
+            keptEntries.add(entry);
+            conf = entry.index() <= membershipIndex ? conf : confAfter(conf, entry, membership);
         }
-        if (kept.size() < before.entries().size()) {
-            LOG.info("discarding " + (before.entries().size() - kept.size()) + " uncommitted WAL entries");
+        if (keptEntries.size() < recoveredState.entries().size()) {
+            LOG.info("discarding " + (recoveredState.entries().size() - keptEntries.size())
+                    + " uncommitted WAL entries");
         }
-        long committed = kept.isEmpty() ? known : Math.max(known, kept.getLast().index());
-        var last = lastState(before);
+        long commitIndex = keptEntries.isEmpty()
+                ? knownCommitIndex
+                : Math.max(knownCommitIndex, keptEntries.getLast().index());
+        var lastHardState = lastState(recoveredState);
         var appended = new ArrayList<Entry>();
-        for (byte[] change : changes(memberId, conf)) {
-            appended.add(new Entry(last.term(), committed + appended.size() + 1, EntryType.CONF_CHANGE, change));
+        for (byte[] change : encodeConfChanges(memberId, conf)) {
+            appended.add(
+                    new Entry(lastHardState.term(), commitIndex + appended.size() + 1, EntryType.CONF_CHANGE, change));
         }
-        var all = new ArrayList<>(kept);
-        all.addAll(appended);
-        var state = new HardState(last.term(), last.vote(), committed + appended.size());
-        return new Forced(
-                new RecoveredState(state, before.snapshot(), before.evicted(), all, before.applied()), appended);
+        var entries = new ArrayList<>(keptEntries);
+        entries.addAll(appended);
+        var state = new HardState(lastHardState.term(), lastHardState.vote(), commitIndex + appended.size());
+        return new Result(
+                new RecoveredState(
+                        state, recoveredState.snapshot(), recoveredState.evicted(), entries, recoveredState.applied()),
+                appended);
     }
 
     /// Returns whether this is the only member according to both its log and its backend. The backend may list
@@ -86,34 +96,34 @@ final class ForceNewCluster {
     ///
     /// @param machine the freshly opened state machine; not modified
     /// @throws IOException if an entry or the backend cannot be read
-    static boolean isAlone(long memberId, RecoveredState before, StateMachine machine) throws IOException {
+    static boolean isOnlyMember(long memberId, RecoveredState recoveredState, StateMachine machine) throws IOException {
         var membership = machine.members().copy();
-        var conf = before.snapshot().conf();
-        for (var entry : before.confChanges()) {
+        var conf = recoveredState.snapshot().conf();
+        for (var entry : recoveredState.confChanges()) {
             conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, membership);
         }
         var ids = new ArrayList<String>();
         machine.backend().forEach(Bucket.MEMBERS, (id, _) -> ids.add(new String(id, StandardCharsets.UTF_8)));
-        return members(conf).equals(Set.of(memberId))
+        return memberIds(conf).equals(Set.of(memberId))
                 && Set.of(MemberId.text(memberId)).containsAll(ids);
     }
 
     /// Returns the members after all entries of the log, committed or not. Does not change `machine`.
-    static List<Member> membersAtEndOfLog(RecoveredState log, StateMachine machine) throws IOException {
+    static List<Member> membersAtEndOfLog(RecoveredState recovered, StateMachine machine) throws IOException {
         var members = machine.members().copy();
-        var conf = log.snapshot().conf();
-        for (var entry : log.confChanges()) {
+        var conf = recovered.snapshot().conf();
+        for (var entry : recovered.confChanges()) {
             conf = entry.index() <= machine.membershipIndex() ? conf : confAfter(conf, entry, members);
         }
-        return members.now().members();
+        return members.current().members();
     }
 
     /// Returns a hard state whose term is at least that of the last entry. A power loss may persist a term's
     /// entries without the hard state written after them, and terms in the log must never decrease.
-    static HardState lastState(RecoveredState before) {
-        var state = before.hardState();
-        long newest = before.lastTerm();
-        return newest > state.term() ? new HardState(newest, 0, state.commit()) : state;
+    static HardState lastState(RecoveredState recoveredState) {
+        var state = recoveredState.hardState();
+        long lastTerm = recoveredState.lastTerm();
+        return lastTerm > state.term() ? new HardState(lastTerm, 0, state.commit()) : state;
     }
 
     private static boolean isOnlyVoter(long memberId, ConfState conf) {
@@ -136,22 +146,22 @@ final class ForceNewCluster {
                     yield membership.apply(change) == null ? conf : conf.with(change);
                 }
             };
-        } catch (MalformedException | V2FormatException damaged) {
-            throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), damaged);
+        } catch (MalformedException | V2FormatException e) {
+            throw new IOException("cannot decode the membership change in WAL entry " + entry.index(), e);
         }
     }
 
-    private static SortedSet<Long> members(ConfState now) {
+    private static SortedSet<Long> memberIds(ConfState conf) {
         var ids = new TreeSet<Long>(Long::compareUnsigned);
-        ids.addAll(now.voters());
-        ids.addAll(now.votersOutgoing());
-        ids.addAll(now.learners());
-        ids.addAll(now.learnersNext());
+        ids.addAll(conf.voters());
+        ids.addAll(conf.votersOutgoing());
+        ids.addAll(conf.learners());
+        ids.addAll(conf.learnersNext());
         return ids;
     }
 
-    private static List<byte[]> changes(long memberId, ConfState conf) {
-        var members = members(conf);
+    private static List<byte[]> encodeConfChanges(long memberId, ConfState conf) {
+        var members = memberIds(conf);
         var changes = new ArrayList<byte[]>();
         if (conf.learners().contains(memberId)) {
             // Promote first, so that the configuration always has a voter.

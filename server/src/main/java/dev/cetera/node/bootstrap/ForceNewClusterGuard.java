@@ -50,17 +50,17 @@ final class ForceNewClusterGuard {
     }
 
     /// Returns whether this restart should remove the other members.
-    boolean shouldForce(Wal.Metadata identity, RecoveredState log, StateMachine machine) throws IOException {
+    boolean shouldForce(Wal.Metadata metadata, RecoveredState recovered, StateMachine machine) throws IOException {
         if (!hasFlag(config) || !disk.exists(marker)) {
             return hasFlag(config);
         }
         // A member has nothing to recover before its log has reached its own addition, or its first election.
-        var members = ForceNewCluster.membersAtEndOfLog(log, machine);
-        boolean isNew = members.stream().noneMatch(member -> member.id() == identity.nodeId())
-                || (log.hardState().term() <= 1
-                        && log.snapshot().index() == 0
+        var members = ForceNewCluster.membersAtEndOfLog(recovered, machine);
+        boolean isNew = members.stream().noneMatch(member -> member.id() == metadata.nodeId())
+                || (recovered.hardState().term() <= 1
+                        && recovered.snapshot().index() == 0
                         && machine.backend().consistentIndex() == 0);
-        if (!isNew && !hasQuorum(identity, members)) {
+        if (!isNew && !hasQuorum(metadata, members)) {
             return true;
         }
         LOG.warning(
@@ -86,9 +86,9 @@ final class ForceNewClusterGuard {
 
     /// Waits until a quorum of voters is running, and returns false on timeout. Also returns false for a
     /// single-member cluster, where the flag removes no member.
-    private boolean hasQuorum(Wal.Metadata identity, List<Member> members) throws StartException {
+    private boolean hasQuorum(Wal.Metadata metadata, List<Member> members) throws StartException {
         var others = members.stream()
-                .filter(member -> member.id() != identity.nodeId())
+                .filter(member -> member.id() != metadata.nodeId())
                 .toList();
         if (others.isEmpty()) {
             return false;
@@ -98,10 +98,10 @@ final class ForceNewClusterGuard {
         long ownVote = voters - otherVoters.size();
         long deadline = environment.time().nanos() + WAIT_ELECTION_TIMEOUTS * config.electionNanos();
         var remote = new RemoteCluster(environment.peers());
-        while (2 * (ownVote + remote.countRunning(otherVoters, identity.clusterId())) <= voters) {
+        while (2 * (ownVote + remote.countRunning(otherVoters, metadata.clusterId())) <= voters) {
             if (environment.time().nanos() - deadline >= 0) {
                 LOG.warning("too few of the " + voters + " voting members of cluster "
-                        + MemberId.text(identity.clusterId()) + " respond; --force-new-cluster takes effect again");
+                        + MemberId.text(metadata.clusterId()) + " respond; --force-new-cluster takes effect again");
                 return false;
             }
             pause();
@@ -112,9 +112,9 @@ final class ForceNewClusterGuard {
     private void pause() throws StartException {
         try {
             environment.time().sleep(config.tickMillis());
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new StartException("interrupted while querying the other members", interrupted);
+            throw new StartException("interrupted while querying the other members", e);
         }
     }
 }

@@ -28,7 +28,7 @@ public final class HostResolver implements UnaryOperator<String> {
     private final Lookup lookup;
     private final TimeSource time;
     private final long deadlineNanos;
-    private final Map<String, String> known = new HashMap<>();
+    private final Map<String, String> cache = new HashMap<>();
 
     public HostResolver() {
         this(InetAddress::getByName, TimeSource.system());
@@ -49,15 +49,15 @@ public final class HostResolver implements UnaryOperator<String> {
         if (url.startsWith("unix") || host.isEmpty() || host.equals("localhost") || isAddress(host)) {
             return url;
         }
-        int at = url.indexOf("//") + 2;
-        var hostPort = url.substring(at);
-        return url.substring(0, at) + known.computeIfAbsent(hostPort, this::resolved);
+        int hostStart = url.indexOf("//") + 2;
+        var hostPort = url.substring(hostStart);
+        return url.substring(0, hostStart) + cache.computeIfAbsent(hostPort, this::resolveHostPort);
     }
 
     private static boolean isAddress(String host) {
         try {
             return InetAddress.ofLiteral(host) != null;
-        } catch (IllegalArgumentException name) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }
@@ -65,7 +65,7 @@ public final class HostResolver implements UnaryOperator<String> {
     /// Resolves the host, retrying until the deadline. Returns the argument if that fails.
     ///
     /// @param hostPort the host and port
-    private String resolved(String hostPort) {
+    private String resolveHostPort(String hostPort) {
         int colon = hostPort.lastIndexOf(':');
         while (true) {
             try {
@@ -74,8 +74,8 @@ public final class HostResolver implements UnaryOperator<String> {
                 var resolved = (text.contains(":") ? "[" + text + "]" : text) + hostPort.substring(colon);
                 LOG.info("resolving " + hostPort + " to " + resolved);
                 return resolved;
-            } catch (UnknownHostException unknown) {
-                if (time.nanos() - deadlineNanos >= 0 || !pause(hostPort, unknown)) {
+            } catch (UnknownHostException e) {
+                if (time.nanos() - deadlineNanos >= 0 || !sleepBeforeRetry(hostPort, e)) {
                     LOG.error("could not resolve host " + hostPort);
                     return hostPort;
                 }
@@ -83,12 +83,12 @@ public final class HostResolver implements UnaryOperator<String> {
         }
     }
 
-    private static boolean pause(String hostPort, UnknownHostException unknown) {
-        LOG.warning("failed resolving host " + hostPort + " (" + unknown.getMessage() + "); retrying in 1s");
+    private static boolean sleepBeforeRetry(String hostPort, UnknownHostException cause) {
+        LOG.warning("failed resolving host " + hostPort + " (" + cause.getMessage() + "); retrying in 1s");
         try {
             Thread.sleep(PAUSE_MILLIS);
             return true;
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }

@@ -7,12 +7,13 @@ import java.util.List;
 
 /// The identity and first log entries of a member without data.
 ///
-/// @param founders the membership changes that start every initial member's log; empty for a joining member
+/// @param bootstrapChanges the membership changes that start every initial member's log; empty for a joining member
 /// @param remotes the members of a running cluster, which are not yet in this member's log
 /// @param release the release that it presents until it has caught up
-record InitialState(long memberId, long clusterId, List<ConfChange> founders, List<Member> remotes, Version release) {
+record InitialState(
+        long memberId, long clusterId, List<ConfChange> bootstrapChanges, List<Member> remotes, Version release) {
     InitialState {
-        founders = List.copyOf(founders);
+        bootstrapChanges = List.copyOf(bootstrapChanges);
         remotes = List.copyOf(remotes);
     }
 }

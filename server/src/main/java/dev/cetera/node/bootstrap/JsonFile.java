@@ -21,11 +21,11 @@ record JsonFile(Disk disk, Path memberDir, String name) {
         T decode(JsonObject json) throws IOException;
     }
 
-    /// Returns the decoded contents, or `absent` if the file is missing or malformed.
-    <T> T read(Decoder<T> decoder, T absent) throws IOException {
+    /// Returns the decoded contents, or `defaultValue` if the file is missing or malformed.
+    <T> T read(Decoder<T> decoder, T defaultValue) throws IOException {
         var path = memberDir.resolve(name);
         if (!disk.exists(path)) {
-            return absent;
+            return defaultValue;
         }
         var content = ByteBuffer.allocate((int) Math.min(disk.size(path), MAX_BYTES));
         try (var in = disk.open(path, OpenMode.READ)) {
@@ -34,9 +34,9 @@ record JsonFile(Disk disk, Path memberDir, String name) {
         try {
             return decoder.decode(JsonParser.parseString(new String(content.array(), StandardCharsets.UTF_8))
                     .getAsJsonObject());
-        } catch (IOException | RuntimeException malformed) {
-            LOG.warning("ignoring the malformed file " + path + " (" + malformed + ")");
-            return absent;
+        } catch (IOException | RuntimeException e) {
+            LOG.warning("ignoring the malformed file " + path + " (" + e + ")");
+            return defaultValue;
         }
     }
 

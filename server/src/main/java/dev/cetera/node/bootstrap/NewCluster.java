@@ -25,41 +25,43 @@ final class NewCluster {
     /// Derives the initial state from the flags.
     ///
     /// @throws StartException if the flags are inconsistent
-    InitialState describe() throws StartException {
-        return describe(cluster());
+    InitialState deriveInitialState() throws StartException {
+        return deriveInitialState(parseInitialCluster());
     }
 
-    private InitialCluster cluster() throws StartException {
+    private InitialCluster parseInitialCluster() throws StartException {
         try {
             var cluster = InitialCluster.parse(config.initialCluster());
             cluster.check(config.name());
-            cluster.checkAdvertised(config.name(), config.peerUrls(), environment.resolve());
+            cluster.checkAdvertised(config.name(), config.peerUrls(), environment.urlResolver());
             return cluster;
-        } catch (BadClusterException bad) {
-            throw new StartException(String.valueOf(bad.getMessage()), bad);
+        } catch (BadClusterException e) {
+            throw new StartException(String.valueOf(e.getMessage()), e);
         }
     }
 
-    private InitialState describe(InitialCluster cluster) throws StartException {
+    private InitialState deriveInitialState(InitialCluster cluster) throws StartException {
         try {
-            var resolved = cluster.found(config.clusterToken());
-            long own = MemberId.founding(cluster.urls(config.name()), config.clusterToken());
+            var resolved = cluster.bootstrap(config.clusterToken());
+            long memberId = MemberId.ofInitialMember(cluster.urls(config.name()), config.clusterToken());
             return new InitialState(
-                    own, resolved.clusterId(), resolved.confChanges(), List.of(), config.initialRelease());
-        } catch (BadClusterException bad) {
-            throw new StartException(String.valueOf(bad.getMessage()), bad);
+                    memberId, resolved.clusterId(), resolved.confChanges(), List.of(), config.initialRelease());
+        } catch (BadClusterException e) {
+            throw new StartException(String.valueOf(e.getMessage()), e);
         }
     }
 
-    /// As [#describe], for a first start. If the other members report that this member has run before, it has lost
+    /// As [#deriveInitialState], for a first start. If the other members report that this member has run before, it has
+    /// lost
     /// its data, including its votes and acknowledged entries, and must not reuse its ID.
     ///
     /// @throws StartException if the flags are inconsistent or the member has run before
-    InitialState begin() throws StartException {
-        var cluster = cluster();
-        var initialState = describe(cluster);
-        var running = new RemoteCluster(environment.peers()).ask(others(cluster, config.name()), REQUEST_TIMEOUT_NANOS);
-        if (running instanceof RemoteCluster.Found(var view)) {
+    InitialState bootstrap() throws StartException {
+        var cluster = parseInitialCluster();
+        var initialState = deriveInitialState(cluster);
+        var remoteResult = new RemoteCluster(environment.peers())
+                .fetchCluster(otherPeerUrls(cluster, config.name()), REQUEST_TIMEOUT_NANOS);
+        if (remoteResult instanceof RemoteCluster.Found(var view)) {
             for (var member : view.members()) {
                 if (member.id() == initialState.memberId()
                         && !member.clientUrls().isEmpty()) {
@@ -71,7 +73,7 @@ final class NewCluster {
     }
 
     /// Returns the sorted peer URLs of all members except `name`.
-    static List<String> others(InitialCluster cluster, String name) {
+    static List<String> otherPeerUrls(InitialCluster cluster, String name) {
         return cluster.names().stream()
                 .filter(other -> !other.equals(name))
                 .flatMap(other -> cluster.urls(other).stream())

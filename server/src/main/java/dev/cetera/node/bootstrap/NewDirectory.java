@@ -49,7 +49,7 @@ public final class NewDirectory {
         ForceNewClusterGuard.recordStart(disk, config);
         new StartRelease(disk, config).record(state.release());
         var metadata = new Wal.Metadata(state.memberId(), state.clusterId());
-        try (var wal = Wal.create(disk, config.logDir(), metadata, walOptions)) {
+        try (var wal = Wal.create(disk, config.effectiveWalDir(), metadata, walOptions)) {
             var _ = Bootstrap.writeFirstEntries(wal, state);
         }
     }

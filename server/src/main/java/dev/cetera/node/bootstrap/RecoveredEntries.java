@@ -13,26 +13,29 @@ import org.jspecify.annotations.Nullable;
 final class RecoveredEntries {
     private static final long BATCH_BYTES = 1 << 20;
 
-    private final RecoveredState log;
+    private final RecoveredState recovered;
     private final EntryReader reader;
     private Iterator<Entry> batch = Collections.emptyIterator();
     private long nextIndex;
 
-    RecoveredEntries(RecoveredState log, EntryReader reader) {
-        this.log = log;
+    RecoveredEntries(RecoveredState recovered, EntryReader reader) {
+        this.recovered = recovered;
         this.reader = reader;
-        this.nextIndex = log.snapshot().index() + 1;
+        this.nextIndex = recovered.snapshot().index() + 1;
     }
 
     /// Returns the next entry, or null after the last one.
     @Nullable
     Entry next() throws IOException {
-        if (nextIndex > log.lastIndex()) {
+        if (nextIndex > recovered.lastIndex()) {
             return null;
         }
         if (!batch.hasNext()) {
-            long evicted = log.evicted().lastIndex();
-            batch = (nextIndex <= evicted ? reader.read(nextIndex, evicted, BATCH_BYTES) : log.entries()).iterator();
+            long lastEvictedIndex = recovered.evicted().lastIndex();
+            batch = (nextIndex <= lastEvictedIndex
+                            ? reader.read(nextIndex, lastEvictedIndex, BATCH_BYTES)
+                            : recovered.entries())
+                    .iterator();
         }
         nextIndex++;
         return batch.next();

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeoutException;
 /// Fetches a cluster's description from its members. It blocks the caller and is used only at startup.
 final class RemoteCluster {
     private static final Log LOG = Log.of("etcdserver");
-    private static final long VERSION_NANOS = 1_000_000_000L;
+    private static final long VERSION_TIMEOUT_NANOS = 1_000_000_000L;
 
     /// The outcome of the query.
     sealed interface Result {}
@@ -25,8 +25,8 @@ final class RemoteCluster {
 
     /// No URL returned the cluster.
     ///
-    /// @param whyNot the error for each URL, in the order tried
-    record NotFound(List<String> whyNot) implements Result {}
+    /// @param errors the error for each URL, in the order tried
+    record NotFound(List<String> errors) implements Result {}
 
     private final PeerClient peerClient;
 
@@ -36,21 +36,21 @@ final class RemoteCluster {
 
     /// Queries the URLs in turn until one responds.
     ///
-    /// @param nanos the timeout for each URL
-    Result ask(List<String> urls, long nanos) throws StartException {
-        var whyNot = new ArrayList<String>();
+    /// @param timeoutNanos the timeout for each URL
+    Result fetchCluster(List<String> urls, long timeoutNanos) throws StartException {
+        var errors = new ArrayList<String>();
         for (var url : urls) {
             try {
-                return new Found(await(peerClient.members(url), nanos));
-            } catch (PeerException failed) {
+                return new Found(await(peerClient.members(url), timeoutNanos));
+            } catch (PeerException e) {
                 // Errors other than timeouts already have the complete log message.
-                whyNot.add(
-                        failed.getCause() instanceof TimeoutException
-                                ? "could not get cluster response from " + url + ": " + failed.getMessage()
-                                : failed.getMessage());
+                errors.add(
+                        e.getCause() instanceof TimeoutException
+                                ? "could not get cluster response from " + url + ": " + e.getMessage()
+                                : e.getMessage());
             }
         }
-        return new NotFound(whyNot);
+        return new NotFound(errors);
     }
 
     /// Requests the versions of all other members in parallel, and returns the responses that arrive in time.
@@ -62,9 +62,9 @@ final class RemoteCluster {
         var responses = new ArrayList<PeerClient.Versions>();
         for (var response : pending) {
             try {
-                responses.add(await(response, VERSION_NANOS));
-            } catch (PeerException failed) {
-                LOG.debug("a member did not report its version: " + failed.getMessage());
+                responses.add(await(response, VERSION_TIMEOUT_NANOS));
+            } catch (PeerException e) {
+                LOG.debug("a member did not report its version: " + e.getMessage());
             }
         }
         return responses;
@@ -77,13 +77,14 @@ final class RemoteCluster {
         int running = 0;
         for (int i = 0; i < members.size(); i++) {
             try {
-                var _ = await(pending.get(i), VERSION_NANOS);
+                var _ = await(pending.get(i), VERSION_TIMEOUT_NANOS);
             } catch (PeerException _) {
                 continue;
             }
-            boolean isForeign = ask(members.get(i).peerUrls(), VERSION_NANOS) instanceof Found(var view)
-                    && view.clusterId() != clusterId;
-            running += isForeign ? 0 : 1;
+            boolean isOtherCluster =
+                    fetchCluster(members.get(i).peerUrls(), VERSION_TIMEOUT_NANOS) instanceof Found(var view)
+                            && view.clusterId() != clusterId;
+            running += isOtherCluster ? 0 : 1;
         }
         return running;
     }
@@ -92,21 +93,21 @@ final class RemoteCluster {
     ///
     /// @throws PeerException if the request fails or times out
     /// @throws StartException if the thread is interrupted
-    static <T> T await(CompletableFuture<T> future, long nanos) throws PeerException, StartException {
+    static <T> T await(CompletableFuture<T> future, long timeoutNanos) throws PeerException, StartException {
         try {
-            return future.get(nanos, TimeUnit.NANOSECONDS);
-        } catch (TimeoutException late) {
-            throw new PeerException("request timed out", late);
-        } catch (ExecutionException failed) {
-            var cause = failed.getCause();
-            throw new PeerException(String.valueOf(cause == null ? failed.getMessage() : cause.getMessage()), failed);
-        } catch (InterruptedException stopped) {
+            return future.get(timeoutNanos, TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            throw new PeerException("request timed out", e);
+        } catch (ExecutionException e) {
+            var cause = e.getCause();
+            throw new PeerException(String.valueOf(cause == null ? e.getMessage() : cause.getMessage()), e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new StartException("interrupted while querying the other members", stopped);
+            throw new StartException("interrupted while querying the other members", e);
         }
     }
 
-    static void logFailures(NotFound found) {
-        found.whyNot().forEach(LOG::warning);
+    static void logFailures(NotFound notFound) {
+        notFound.errors().forEach(LOG::warning);
     }
 }

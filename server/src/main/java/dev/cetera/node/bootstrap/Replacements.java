@@ -15,7 +15,7 @@ public record Replacements(int count, long lastUnixNanos) {
     private static final Replacements NONE = new Replacements(0, 0);
 
     /// A directory that lasts this long ends the row.
-    private static final long ROW_NANOS = TimeUnit.DAYS.toNanos(1);
+    private static final long RESET_AFTER_NANOS = TimeUnit.DAYS.toNanos(1);
 
     /// Returns the row that has not ended at this time.
     public static Replacements read(Disk disk, Path copyDir, long unixNanos) throws IOException {
@@ -25,7 +25,7 @@ public record Replacements(int count, long lastUnixNanos) {
                                 json.get("count").getAsInt(),
                                 json.get("lastUnixNanos").getAsLong()),
                         NONE);
-        return unixNanos - stored.lastUnixNanos < ROW_NANOS ? stored : NONE;
+        return unixNanos - stored.lastUnixNanos < RESET_AFTER_NANOS ? stored : NONE;
     }
 
     public void write(Disk disk, Path memberDir) throws IOException {

@@ -43,7 +43,7 @@ final class RestoreSnapshot {
         if (!disk.exists(config.backendFile())) {
             throw StartException.damaged(
                     "this member was restored from a backup, and its keys are lost: found neither "
-                            + config.backendFile() + " nor the snapshot that the WAL in " + config.logDir()
+                            + config.backendFile() + " nor the snapshot that the WAL in " + config.effectiveWalDir()
                             + " begins with; remove the member from its cluster and add it again, or restore the cluster again");
         }
         var entries = firstEntries(disk, config);
@@ -56,12 +56,12 @@ final class RestoreSnapshot {
             for (var entry : entries.subList(0, (int) mark.index())) {
                 var _ = members.apply(RaftCodec.decodeConfChange(entry.data()));
             }
-        } catch (MalformedException | V2FormatException damaged) {
+        } catch (MalformedException | V2FormatException e) {
             throw StartException.damaged(
-                    "the first entries of the WAL in " + config.logDir() + " are damaged: " + damaged.getMessage(),
-                    damaged);
+                    "the first entries of the WAL in " + config.effectiveWalDir() + " are damaged: " + e.getMessage(),
+                    e);
         }
-        var meta = new SnapshotMeta(mark.index(), TERM, members.now().confState());
+        var meta = new SnapshotMeta(mark.index(), TERM, members.current().confState());
         var snapshot = new Snapshot(meta, v2Store.save());
         snapshots.save(snapshot);
         LOG.warning("recreated the missing or damaged snapshot " + snapshots.file(meta) + " from the WAL");
@@ -70,7 +70,7 @@ final class RestoreSnapshot {
 
     private static Wal.@Nullable SnapshotMark findMark(Disk disk, MemberConfig config) throws IOException {
         try {
-            return Wal.validSnapshots(disk, config.logDir()).stream()
+            return Wal.validSnapshots(disk, config.effectiveWalDir()).stream()
                     .filter(mark -> mark.index() > 0 && mark.term() == TERM)
                     .findFirst()
                     .orElse(null);
@@ -84,7 +84,7 @@ final class RestoreSnapshot {
         try {
             return Wal.read(
                             disk,
-                            config.logDir(),
+                            config.effectiveWalDir(),
                             Wal.SnapshotMark.NONE,
                             entry -> isInitial(entry)
                                     ? entry

@@ -50,16 +50,16 @@ public final class StartRelease {
     /// Returns a quick estimate for use before the data directory is open. It changes no file and never fails.
     public Version estimate() {
         try {
-            if (!Wal.exists(disk, config.logDir())) {
+            if (!Wal.exists(disk, config.effectiveWalDir())) {
                 return config.initialRelease();
             }
             try (var backend = Snapshot.of(disk, config.backendFile())) {
                 var stored = new StoredCluster(backend);
-                var recorded = recorded();
-                return Releases.presenting(
-                        stored.version(), recorded.equals(Releases.DEFAULT) ? ofWriter(stored) : recorded);
+                var recorded = readRecorded();
+                return Releases.presentedAt(
+                        stored.version(), recorded.equals(Releases.DEFAULT) ? inferFromBackend(stored) : recorded);
             }
-        } catch (IOException | RuntimeException reportedByBootstrap) {
+        } catch (IOException | RuntimeException e) {
             return Releases.DEFAULT;
         }
     }
@@ -85,33 +85,34 @@ public final class StartRelease {
 
     /// Returns the release of a restarting member.
     ///
-    /// @param loaded the cluster version of the membership that it starts from
+    /// @param loadedVersion the cluster version of the membership that it starts from
     /// @param entries entries after the snapshot, including all that [#setsVersion] accepts
-    Version ofRestart(long memberId, @Nullable Version loaded, List<Entry> entries, Backend backend, PeerClient peers)
+    Version forRestart(
+            long memberId, @Nullable Version loadedVersion, List<Entry> entries, Backend backend, PeerClient peers)
             throws IOException {
-        var version = lastVersion(entries, loaded, backend);
+        var version = lastVersion(entries, loadedVersion, backend);
         if (version == null) {
             // Restored from a backup. The cluster decides its version anew and overwrites the row.
             try (var stored = backend.snapshot()) {
-                var restored = Releases.presenting(new StoredCluster(stored).version(), Releases.DEFAULT);
-                if (VersionPolicy.isUpgrade(recorded(), restored)) {
+                var restored = Releases.presentedAt(new StoredCluster(stored).version(), Releases.DEFAULT);
+                if (VersionPolicy.isUpgrade(readRecorded(), restored)) {
                     record(restored);
                 }
             }
         }
-        if (!VersionPolicy.isDecided(version) && recorded().equals(Releases.DEFAULT)) {
-            record(ofUndecidedCluster(memberId, backend, peers));
+        if (!VersionPolicy.isDecided(version) && readRecorded().equals(Releases.DEFAULT)) {
+            record(inferFromPeers(memberId, backend, peers));
         }
-        var recorded = recorded();
-        var found = Releases.presenting(version, recorded);
+        var recorded = readRecorded();
+        var clusterRelease = Releases.presentedAt(version, recorded);
         return recorded.equals(Releases.DEFAULT) || hasPublished(memberId, backend)
-                ? found
-                : VersionPolicy.later(recorded, found);
+                ? clusterRelease
+                : VersionPolicy.max(recorded, clusterRelease);
     }
 
     /// Determines the release from the running etcd members, because a directory that etcd wrote before the cluster
     /// version was decided does not record it.
-    private Version ofUndecidedCluster(long memberId, Backend backend, PeerClient peers) throws IOException {
+    private Version inferFromPeers(long memberId, Backend backend, PeerClient peers) throws IOException {
         try (var file = backend.snapshot()) {
             var stored = new StoredCluster(file);
             if (VersionPolicy.isDecided(stored.version())) {
@@ -122,28 +123,29 @@ public final class StartRelease {
                             .flatMap(versions -> Stream.ofNullable(versions.etcdRelease()))
                             .toList();
             return releases.isEmpty()
-                    ? ofWriter(stored)
-                    : Releases.presenting(VersionPolicy.lowest(releases), Releases.DEFAULT);
+                    ? inferFromBackend(stored)
+                    : Releases.presentedAt(VersionPolicy.lowest(releases), Releases.DEFAULT);
         }
     }
 
     /// Infers from the backend alone which release wrote it, while the cluster version is undecided.
-    private Version ofWriter(StoredCluster stored) throws IOException {
+    private Version inferFromBackend(StoredCluster stored) throws IOException {
         return stored.hasTerm()
-                ? VersionPolicy.later(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
+                ? VersionPolicy.max(config.initialRelease(), Releases.oldestWith(Feature.RAFT_META_KEYS))
                 : Releases.DEFAULT;
     }
 
     /// Returns whether an entry sets the cluster version, conditionally or not.
     static boolean setsVersion(Entry entry) {
-        var payload = entry.type() == EntryType.NORMAL ? candidate(entry.data()) : new EntryPayload.Empty();
+        var payload = entry.type() == EntryType.NORMAL ? decodeIfMaySetVersion(entry.data()) : new EntryPayload.Empty();
         return Members.versionSetBy(payload) != null || Members.isConditionalVersionSet(payload);
     }
 
-    private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version otherwise, Backend backend)
+    private static @Nullable Version lastVersion(List<Entry> entries, @Nullable Version defaultVersion, Backend backend)
             throws IOException {
         for (var entry : entries.reversed()) {
-            var payload = entry.type() == EntryType.NORMAL ? candidate(entry.data()) : new EntryPayload.Empty();
+            var payload =
+                    entry.type() == EntryType.NORMAL ? decodeIfMaySetVersion(entry.data()) : new EntryPayload.Empty();
             var version = Members.versionSetBy(payload);
             if (version != null) {
                 return version;
@@ -155,16 +157,16 @@ public final class StartRelease {
                 }
             }
         }
-        return otherwise;
+        return defaultVersion;
     }
 
     /// Decodes an entry that may set the cluster version; any other is returned as empty.
-    private static EntryPayload candidate(byte[] data) {
+    private static EntryPayload decodeIfMaySetVersion(byte[] data) {
         try {
             return data.length < MAX_VERSION_ENTRY_BYTES && mentionsVersion(data)
                     ? EntryPayload.decode(data)
                     : new EntryPayload.Empty();
-        } catch (InvalidProtocolBufferException reportedWhenApplied) {
+        } catch (InvalidProtocolBufferException e) {
             return new EntryPayload.Empty();
         }
     }
@@ -185,7 +187,7 @@ public final class StartRelease {
         }
     }
 
-    private Version recorded() throws IOException {
+    private Version readRecorded() throws IOException {
         if (!disk.exists(file)) {
             return Releases.DEFAULT;
         }
@@ -193,7 +195,7 @@ public final class StartRelease {
         try (var in = disk.open(file, OpenMode.READ)) {
             var _ = in.read(content, 0);
         }
-        var release = Releases.named(new String(content.array(), 0, content.position(), UTF_8).strip());
+        var release = Releases.byName(new String(content.array(), 0, content.position(), UTF_8).strip());
         if (release == null) {
             throw new IOException(file + " does not name a release from " + Releases.DEFAULT.shortText() + " to "
                     + Releases.NEWEST.shortText());

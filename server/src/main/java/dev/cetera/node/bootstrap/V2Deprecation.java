@@ -40,19 +40,24 @@ final class V2Deprecation {
 
     /// Checks the member's v2 content against the deprecation stage.
     ///
-    /// @param inSnapshot whether the snapshot's v2 store has keys, users or roles
+    /// @param snapshotHasV2Content whether the snapshot's v2 store has keys, users or roles
     /// @throws StartException if the stage forbids the member's v2 content
-    void check(Version release, @Nullable Snapshot snapshot, boolean inSnapshot, RecoveredState log, EntryReader reader)
+    void check(
+            Version release,
+            @Nullable Snapshot snapshot,
+            boolean snapshotHasV2Content,
+            RecoveredState recovered,
+            EntryReader reader)
             throws IOException {
         boolean enforced = Feature.V2_CONTENT_REFUSED.in(release);
         if (!enforced && flag.equals(NOT_YET)) {
-            if (inSnapshot && Feature.V2_CONTENT_WARNING.in(release)) {
+            if (snapshotHasV2Content && Feature.V2_CONTENT_WARNING.in(release)) {
                 LOG.warning("detected custom v2store content. Etcd v3.5 is the last version allowing to access it"
                         + " using API v2. Please remove the content.");
             }
             return;
         }
-        if (!(inSnapshot || enforced) || !remainsAfterReplay(snapshot, log, reader)) {
+        if (!(snapshotHasV2Content || enforced) || !remainsAfterReplay(snapshot, recovered, reader)) {
             return;
         }
         if (flag.equals(SKIP_CHECK)) {
@@ -60,11 +65,12 @@ final class V2Deprecation {
                     + " validation check is being bypassed");
             return;
         }
-        throw new StartException("detected disallowed " + (inSnapshot ? "custom content in v2store" : "v2 WAL")
-                + " for stage --v2-deprecation=" + (enforced ? "write-only" : flag));
+        throw new StartException(
+                "detected disallowed " + (snapshotHasV2Content ? "custom content in v2store" : "v2 WAL")
+                        + " for stage --v2-deprecation=" + (enforced ? "write-only" : flag));
     }
 
-    private static boolean remainsAfterReplay(@Nullable Snapshot snapshot, RecoveredState log, EntryReader reader)
+    private static boolean remainsAfterReplay(@Nullable Snapshot snapshot, RecoveredState recovered, EntryReader reader)
             throws IOException {
         var store = new V2Store();
         var members = new Members(store);
@@ -72,16 +78,16 @@ final class V2Deprecation {
             store.recover(snapshot.data());
             members.load();
         }
-        if (Feature.BACKEND_MEMBERSHIP.in(members.now().version())) {
+        if (Feature.BACKEND_MEMBERSHIP.in(members.current().version())) {
             return store.hasUserKeys(); // later v2 requests have no effect
         }
-        var entries = new RecoveredEntries(log, reader);
+        var entries = new RecoveredEntries(recovered, reader);
         for (var entry = entries.next(); entry != null; entry = entries.next()) {
             var payload = entry.type() == EntryType.NORMAL ? EntryPayload.decode(entry.data()) : null;
             if (payload != null && Members.isConditionalVersionSet(payload)) {
                 return false; // applying it checks the content
             }
-            if (entry.index() <= log.hardState().commit() && payload instanceof EntryPayload.V2(var request)) {
+            if (entry.index() <= recovered.hardState().commit() && payload instanceof EntryPayload.V2(var request)) {
                 var _ = store.apply(request, 0);
             }
         }

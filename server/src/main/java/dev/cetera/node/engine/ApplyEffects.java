@@ -57,7 +57,7 @@ record ApplyEffects(
         } else {
             loops.raftWithoutWakeup(applied);
         }
-        reads.applied(index);
+        reads.onApplied(index);
         backgroundTasks.applied(index);
     }
 
@@ -67,10 +67,13 @@ record ApplyEffects(
         if (refusal == null) {
             membersChanged();
         }
-        var now = machine.members().now();
-        var waiting = proposer.changes().take(change.id());
-        if (waiting != null) {
-            waiting.done(refusal == null ? new ConfChangeResult.Done(now) : new ConfChangeResult.Refused(refusal));
+        var membership = machine.members().current();
+        var callback = proposer.confChanges().take(change.id());
+        if (callback != null) {
+            callback.onSuccess(
+                    refusal == null
+                            ? new ConfChangeResult.Applied(membership)
+                            : new ConfChangeResult.Rejected(refusal));
         }
     }
 
@@ -81,31 +84,31 @@ record ApplyEffects(
     }
 
     private void membersChanged() {
-        var now = machine.members().now();
-        transport.members(now);
-        if (now.isRemoved(memberId)) {
-            removalHandler.applied(time.nanos());
+        var membership = machine.members().current();
+        transport.updateMembers(membership);
+        if (membership.isRemoved(memberId)) {
+            removalHandler.onRemovalApplied(time.nanos());
         }
     }
 
     @Override
-    public boolean leads(long term) {
-        var now = status.get();
-        return now.role() == Role.LEADER && now.term() == term;
+    public boolean isLeaderOfTerm(long term) {
+        var raftStatus = status.get();
+        return raftStatus.role() == Role.LEADER && raftStatus.term() == term;
     }
 
     @Override
-    public void newTerm(long term) {
+    public void leaderTermStarted(long term) {
         backgroundTasks.promoted(term);
     }
 
     @Override
-    public void compact(Compaction physicalHalf, Runnable whenDone) {
-        loops.bolt(new Committer.Task.Compact(physicalHalf, whenDone));
+    public void compact(Compaction physicalCompaction, Runnable onComplete) {
+        loops.bolt(new Committer.Task.Compact(physicalCompaction, onComplete));
     }
 
     @Override
-    public void commitSoon() {
+    public void requestCommit() {
         loops.bolt(new Committer.Task.Commit());
     }
 
@@ -115,47 +118,47 @@ record ApplyEffects(
     }
 
     @Override
-    public void snapshot(Snapshot snapshot) {
-        loops.bolt(new Committer.Task.Save(snapshot));
+    public void saveSnapshot(Snapshot snapshot) {
+        loops.bolt(new Committer.Task.SaveSnapshot(snapshot));
     }
 
     @Override
-    public void depart(InstallSnapshot message) {
-        var conf = machine.members().now().confState();
-        loops.bolt(new Committer.Task.Image(
-                message, () -> conf.equals(machine.members().now().confState())));
+    public void sendSnapshot(InstallSnapshot message) {
+        var conf = machine.members().current().confState();
+        loops.bolt(new Committer.Task.CreateImage(
+                message, () -> conf.equals(machine.members().current().confState())));
     }
 
     @Override
-    public void notDeparted(long member) {
+    public void snapshotSendAborted(long member) {
         loops.raft(new RaftLoop.Input.SnapshotDelivered(member, false));
     }
 
     @Override
-    public void installing() {
+    public void snapshotInstallStarted() {
         metrics.server.snapshotApplyInProgress.set(1);
-        if (!remotes.isEmpty() && machine.members().now().members().isEmpty()) {
+        if (!remotes.isEmpty() && machine.members().current().members().isEmpty()) {
             // A new member needs streams now, or the leader's entries arrive as unordered requests until it is done.
-            transport.members(new Membership(remotes, Set.of(), null));
+            transport.updateMembers(new Membership(remotes, Set.of(), null));
         }
     }
 
     @Override
-    public void installed(SnapshotMeta meta, @Nullable Compaction unfinished) {
-        loops.bolt(new Committer.Task.Settled(meta.index(), ReceivedDatabases.Disposition.INSTALLED));
-        if (unfinished != null) {
-            compact(unfinished, () -> {});
+    public void snapshotInstalled(SnapshotMeta meta, @Nullable Compaction unfinishedCompaction) {
+        loops.bolt(new Committer.Task.SettleReceivedDatabase(meta.index(), ReceivedDatabases.Disposition.INSTALLED));
+        if (unfinishedCompaction != null) {
+            compact(unfinishedCompaction, () -> {});
         }
         membersChanged();
-        backgroundTasks.membersLoaded(machine.members().now());
+        backgroundTasks.membersLoaded(machine.members().current());
         applied(meta.index());
         metrics.server.snapshotApplyInProgress.set(0);
     }
 
     @Override
-    public void overQuota(Runnable answer) {
+    public void quotaExceeded(Runnable respond) {
         LOG.warning("applying raft message exceeded backend quota");
-        proposer.raiseNoSpace(answer);
+        proposer.raiseNoSpace(respond);
     }
 
     @Override
@@ -164,7 +167,7 @@ record ApplyEffects(
     }
 
     @Override
-    public void revoked(long lease) {
+    public void leaseRevoked(long lease) {
         backgroundTasks.revoked(lease);
     }
 

@@ -86,7 +86,7 @@ final class Backpressure {
     }
 
     boolean isDiskFull() {
-        return committer.waitsForRoom() || applier.isDiskFull();
+        return committer.isDiskFull() || applier.isDiskFull();
     }
 
     /// Returns whether new writes are delayed. Entries accumulate in memory while a large one is being applied.

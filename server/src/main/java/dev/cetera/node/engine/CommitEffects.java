@@ -13,17 +13,17 @@ import dev.cetera.wal.Wal;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Dispatches the effects of a backend commit or a snapshot. Confined to the "bolt" loop, except [#unreadable].
+/// Dispatches the effects of a backend commit or a snapshot. Confined to the "bolt" loop, except [#imageUnreadable].
 ///
 /// @param newestSnapshot returns the newest snapshot that the WAL records
-/// @param fatal called with an error after which the member cannot safely continue
+/// @param onFatalError called with an error after which the member cannot safely continue
 record CommitEffects(
         Loops loops,
         RaftTransport transport,
         PendingSnapshots pendingSnapshots,
         Supplier<Wal.SnapshotMark> newestSnapshot,
-        Runnable snapshotFailed,
-        Consumer<Throwable> fatal)
+        Runnable onSnapshotFailed,
+        Consumer<Throwable> onFatalError)
         implements Committer.Effects {
 
     @Override
@@ -33,38 +33,38 @@ record CommitEffects(
 
     /// Records the snapshot in the WAL, after which the entries that it covers can be discarded.
     @Override
-    public void snapshotted(SnapshotMeta meta) {
-        loops.wal(new WalWriter.Task.Snapshotted(meta));
+    public void snapshotSaved(SnapshotMeta meta) {
+        loops.wal(new WalWriter.Task.RecordSnapshot(meta));
         loops.raft(new RaftLoop.Input.Compact(meta.index()));
     }
 
     @Override
-    public void notSnapshotted() {
-        snapshotFailed.run();
+    public void snapshotSaveFailed() {
+        onSnapshotFailed.run();
     }
 
     @Override
-    public void imaged(OutgoingSnapshot snapshot) {
-        pendingSnapshots.made();
-        pendingSnapshots.left();
+    public void imageCreated(OutgoingSnapshot snapshot) {
+        pendingSnapshots.creationFinished();
+        pendingSnapshots.sendStarted();
         transport.sendSnapshot(snapshot);
         loops.apply(new Applier.Task.CreateSnapshot());
     }
 
     @Override
-    public void notImaged(InstallSnapshot message) {
-        pendingSnapshots.made();
+    public void imageFailed(InstallSnapshot message) {
+        pendingSnapshots.creationFinished();
         loops.raft(new RaftLoop.Input.SnapshotDelivered(message.to(), false));
         loops.apply(new Applier.Task.CreateSnapshot());
     }
 
     @Override
-    public void unreadable(Throwable why) {
-        fatal.accept(why);
+    public void imageUnreadable(Throwable cause) {
+        onFatalError.accept(cause);
     }
 
     @Override
-    public Wal.SnapshotMark counted() {
+    public Wal.SnapshotMark recoverySnapshot() {
         return newestSnapshot.get();
     }
 }

@@ -50,7 +50,7 @@ final class Components {
     final HandoverReadiness readiness;
     final WalEffects walEffects;
     final LogRetention logRetention;
-    final ReceivedDatabases received;
+    final ReceivedDatabases receivedDatabases;
     final ReplayProgress replayProgress;
     final Committer committer;
     final Backpressure backpressure;
@@ -61,7 +61,7 @@ final class Components {
     final Runnable resumeApplying;
     final DivergenceCheck divergenceCheck;
     final MemberState state;
-    final RequestIdGenerator ids;
+    final RequestIdGenerator requestIds;
     final Proposer proposer;
     final TimeoutClassifier timeoutClassifier;
     final SortMemory sortMemory;
@@ -74,11 +74,11 @@ final class Components {
         this.environment = environment;
         this.shutdown = shutdown;
         var time = environment.time();
-        var transport = environment.link();
+        var transport = environment.transport();
         var metrics = environment.metrics();
         var release = environment.release();
         var logLimits = environment.logLimits();
-        var limits = environment.sizes();
+        var limits = environment.limits();
         long memberId = result.memberId();
         var machine = result.machine();
         var members = machine.members();
@@ -102,12 +102,12 @@ final class Components {
         raftState = new RaftState(raft);
 
         // The backend, and the backpressure from it
-        received = new ReceivedDatabases(
+        receivedDatabases = new ReceivedDatabases(
                 result.disk(),
                 result.snapshots(),
                 machine.store().incomingRuns(),
                 message -> {
-                    loops.raft(new RaftLoop.Input.Restored(message));
+                    loops.raft(new RaftLoop.Input.SnapshotReceived(message));
                     return !shutdown.isStopping();
                 },
                 environment);
@@ -122,23 +122,23 @@ final class Components {
         committer = new Committer(
                 result,
                 environment,
-                received,
+                receivedDatabases,
                 walRetention,
                 config,
                 commitEffects,
-                () -> environment.continueSoon().execute(loops::continueCompaction));
+                () -> environment.compactionScheduler().execute(loops::continueCompaction));
         backpressure = new Backpressure(machine, committer, raftState, applied, unapplied, environment);
         inboundFilter = new InboundMessageFilter(
                 memberId,
-                members::now,
-                limits.arrivingBytes(),
+                members::current,
+                limits.inboundMessageBytes(),
                 logLimits.unwrittenBytes(),
                 unapplied,
                 walRetention::maxUnappliedBytes,
                 backpressure::appendMustWait);
 
         // Reads, and the member's state
-        reads = new LinearizableReads(environment.reading(), metrics);
+        reads = new LinearizableReads(environment.readExecutor(), metrics);
         transfers = new LeaderTransfers(time, timeoutNanos);
         consensus = new Consensus(raftState, applied, reads, transfers, loops, shutdown, time, timeoutNanos);
         resumeApplying = () -> {
@@ -148,7 +148,7 @@ final class Components {
         };
         var peerReleases = new PeerReleases(
                 memberId,
-                members::now,
+                members::current,
                 () -> raftState.status().leader(),
                 transport,
                 environment.peers(),
@@ -156,7 +156,13 @@ final class Components {
                 result.forced(),
                 resumeApplying);
         divergenceCheck = new DivergenceCheck(
-                memberId, members::now, applied::progress, consensus::linearize, transport, environment.peers(), time);
+                memberId,
+                members::current,
+                applied::progress,
+                consensus::linearize,
+                transport,
+                environment.peers(),
+                time);
         state = new MemberState(
                 config,
                 result,
@@ -168,12 +174,12 @@ final class Components {
                 divergenceCheck);
 
         // Proposals and background tasks
-        ids = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
+        requestIds = new RequestIdGenerator(memberId, time.unixNanos() / 1_000_000);
         proposer = new Proposer(
-                config, memberId, time, ids, machine, loops::raft, backpressure::isBehind, state::usableVersion);
+                config, memberId, time, requestIds, machine, loops::raft, backpressure::isBehind, state::usableVersion);
         timeoutClassifier =
-                new TimeoutClassifier(memberId, transport, members::now, state::status, config.electionNanos());
-        sortMemory = new SortMemory(machine.room(), limits.state().sortBytes(), time, timeoutNanos);
+                new TimeoutClassifier(memberId, transport, members::current, state::status, config.electionNanos());
+        sortMemory = new SortMemory(machine.responseBudget(), limits.state().sortBytes(), time, timeoutNanos);
         var reports = new ReleaseUpgrader.Reports(() -> peerReleases.fetchAll(state.versions()), state::confState);
         tasks = new BackgroundTasks(
                 config,
@@ -187,7 +193,7 @@ final class Components {
                 reports,
                 environment);
         var successorCheck = new SuccessorCheck(config, memberId, result.clusterId(), environment, shutdown::fail);
-        removalHandler = new RemovalHandler(() -> successorCheck.removed(members.now()));
+        removalHandler = new RemovalHandler(() -> successorCheck.onRemoved(members.current()));
 
         // The handlers of the loops
         var raftEffects = new RaftEffects(
@@ -200,7 +206,7 @@ final class Components {
                 backpressure::writesMustWait,
                 reads,
                 logRetention,
-                ids,
+                requestIds,
                 time,
                 config,
                 metrics);
@@ -242,9 +248,9 @@ final class Components {
                 loops::raft,
                 loops::walRead,
                 time);
-        loops.connect(raftLoop, walWriter, applier, committer, walReader);
+        loops.setHandlers(raftLoop, walWriter, applier, committer, walReader);
         shutdown.onStop(proposer::close, reads::close, tasks::close, transfers::close, sortMemory::close);
-        loops.all().forEach(loop -> shutdown.onFailure(loop::abandon));
+        loops.all().forEach(loop -> shutdown.onFailure(loop::requestStop));
     }
 
     private static RaftConfig raftConfig(long memberId, MemberConfig config, NodeEnvironment environment) {
@@ -253,7 +259,7 @@ final class Components {
                 .withPreVote(config.clustering().preVote())
                 .withLimits(
                         environment.logLimits().appendBytes(),
-                        environment.sizes().inflightAppends(),
+                        environment.limits().inflightAppends(),
                         Backpressure.MAX_UNCOMMITTED_BYTES);
     }
 }

@@ -44,10 +44,10 @@ public final class Consensus {
     /// callback runs on the calling thread if that already holds, and otherwise on the executor for reads.
     public void linearize(Callback<Long> callback) {
         if (shutdown.isStopping()) {
-            callback.refused(Refusal.STOPPED);
-        } else if (raft.leadsAlone()) {
+            callback.onError(Refusal.STOPPED);
+        } else if (raft.isSoleLeader()) {
             // No other member can commit, and every acknowledged write has already been applied.
-            callback.done(applied.index());
+            callback.onSuccess(applied.index());
         } else if (reads.await(callback, time.nanos() + timeoutNanos)) {
             loops.raft(new RaftLoop.Input.ReadRound());
         }
@@ -58,13 +58,13 @@ public final class Consensus {
     /// @param callback receives `target` once it is known to be the leader; fails if this member is not the leader
     ///     or the request timeout expires
     public void transferLeader(long target, Callback<Long> callback) {
-        var now = raft.status();
-        if (now.role() != Role.LEADER) {
-            callback.refused(shutdown.isStopping() ? Refusal.STOPPED : Refusal.NOT_LEADER);
-        } else if (target == now.id()) {
-            callback.done(target);
-        } else if (transfers.begin(now.id(), target, callback)) {
-            loops.raft(new RaftLoop.Input.Transfer(target));
+        var raftStatus = raft.status();
+        if (raftStatus.role() != Role.LEADER) {
+            callback.onError(shutdown.isStopping() ? Refusal.STOPPED : Refusal.NOT_LEADER);
+        } else if (target == raftStatus.id()) {
+            callback.onSuccess(target);
+        } else if (transfers.register(raftStatus.id(), target, callback)) {
+            loops.raft(new RaftLoop.Input.TransferLeader(target));
         }
     }
 

@@ -49,7 +49,7 @@ public final class Engine {
     /// Opens the data directory and creates the engine. The loops are not started.
     public static Engine open(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment environment)
             throws IOException {
-        return open(disk, config, watchers, environment, new Shutdown(environment.fatal()));
+        return open(disk, config, watchers, environment, new Shutdown(environment.onFatalError()));
     }
 
     /// Like the other `open`, for an owner whose own components report fatal errors to `shutdown` too.
@@ -62,7 +62,7 @@ public final class Engine {
             var components =
                     new Components(config.withDefaultsOf(environment.release().get()), result, environment, shutdown);
             var engine = new Engine(components, result);
-            engine.begin(result);
+            engine.finishStartup(result);
             opened = true;
             return engine;
         } finally {
@@ -80,15 +80,15 @@ public final class Engine {
         this.wal = result.wal();
     }
 
-    private void begin(Bootstrap.Result result) {
+    private void finishStartup(Bootstrap.Result result) {
         var config = state().config();
         var release = environment().release();
-        var transport = environment().link();
+        var transport = environment().transport();
         long memberId = result.memberId();
-        components.raftLoop.describe(result.recovered());
-        var now = state().membership();
-        new MembershipLogger(result.clusterId(), memberId, release).loaded(now);
-        var version = now.version();
+        components.raftLoop.logInitialState(result.recovered());
+        var membership = state().membership();
+        new MembershipLogger(result.clusterId(), memberId, release).logLoaded(membership);
+        var version = membership.version();
         if (config.maxRequestBytes() > Wal.MAX_ENTRY_BYTES) {
             LOG.warning("MaxRequestBytes " + config.maxRequestBytes() + " exceeds maximum recommended size "
                     + Wal.MAX_ENTRY_BYTES + "; requests beyond that are refused");
@@ -101,18 +101,18 @@ public final class Engine {
         }
         LOG.info("starting server... [version: " + release.get().text() + ", cluster version: "
                 + (version == null ? "to_be_decided" : version.shortText()) + "]");
-        var unfinished = result.unfinished();
-        if (unfinished != null) {
-            components.loops.bolt(new Committer.Task.Compact(unfinished, () -> {}));
+        var unfinishedCompaction = result.unfinishedCompaction();
+        if (unfinishedCompaction != null) {
+            components.loops.bolt(new Committer.Task.Compact(unfinishedCompaction, () -> {}));
         }
-        components.reads.applied(state().appliedIndex());
+        components.reads.onApplied(state().appliedIndex());
         tasks().applied(state().appliedIndex());
-        transport.members(now);
-        transport.remotes(result.remotes().stream()
+        transport.updateMembers(membership);
+        transport.addRemotes(result.remotes().stream()
                 .filter(other -> other.id() != memberId)
                 .toList());
-        if (now.isRemoved(memberId)) {
-            components.removalHandler.applied(environment().time().nanos());
+        if (membership.isRemoved(memberId)) {
+            components.removalHandler.onRemovalApplied(environment().time().nanos());
         }
     }
 
@@ -124,8 +124,8 @@ public final class Engine {
     ///
     /// @return false if the stage's queue was empty
     /// @throws Exception an error that is fatal to the member
-    public boolean turn(Stage stage) throws Exception {
-        return components.loops.turn(stage);
+    public boolean runBatch(Stage stage) throws Exception {
+        return components.loops.runBatch(stage);
     }
 
     public MemberState state() {
@@ -174,7 +174,7 @@ public final class Engine {
 
     /// Returns an ID for a lease whose client did not choose one.
     public long newLeaseId() {
-        return components.ids.nextLease();
+        return components.requestIds.nextLeaseId();
     }
 
     /// Returns whether writes are rejected at once.
@@ -188,10 +188,10 @@ public final class Engine {
     }
 
     /// Makes the budgets for the state, backend changes and sorts borrow from a pool.
-    public void join(HeapPool pool) {
+    public void attach(HeapPool pool) {
         components.backpressure.attach(pool);
-        machine().memory().join(pool);
-        machine().room().join(pool);
+        machine().memory().attach(pool);
+        machine().responseBudget().attach(pool);
     }
 
     public int proposalsWaiting() {
@@ -200,26 +200,26 @@ public final class Engine {
 
     /// Returns the counts of in-flight work. They are not read atomically, so they may be inconsistent on a busy
     /// member.
-    public InFlightCounts outstanding() {
+    public InFlightCounts inFlightCounts() {
         var requests = proposer().requests(); // its bytes include those of v2 requests
-        var changes = proposer().changes();
+        var changes = proposer().confChanges();
         var backend = machine().backend();
         return new InFlightCounts(
                 proposalsWaiting(),
                 changes.size(),
                 requests.bytes() + changes.bytes(),
-                components.reads.waiting(),
-                components.inboundFilter.messages(),
+                components.reads.pendingReads(),
+                components.inboundFilter.messageCount(),
                 components.inboundFilter.messageBytes(),
                 components.inboundFilter.unwrittenBytes(),
                 components.unapplied.total(),
                 components.raftState.uncommittedBytes(),
-                components.pendingSnapshots.unsettled(),
-                backend.transactions(),
+                components.pendingSnapshots.pendingCount(),
+                backend.openTransactions(),
                 backend.pendingBytes(),
-                backend.shownChanges(),
-                tasks().leaderLoss().waiting(),
-                machine().room().taken());
+                backend.overlaySize(),
+                tasks().noLeaderNotifier().listenerCount(),
+                machine().responseBudget().reservedBytes());
     }
 
     public long walBytesWritten() {
@@ -229,7 +229,7 @@ public final class Engine {
     /// Commits pending changes and closes the files. The loops must have stopped. Writes nothing after a fatal error.
     public void close() throws IOException {
         shutdown().markStopping();
-        components.received.close();
+        components.receivedDatabases.close();
         try (var _ = wal) {
             if (!shutdown().hasFailed()) {
                 commitOnClose();
@@ -242,9 +242,9 @@ public final class Engine {
     private void commitOnClose() throws IOException {
         try {
             machine().store().commitForClose();
-        } catch (DiskFullException full) {
-            Committer.tellWhatIsLacking(machine().backend());
-            throw full;
+        } catch (DiskFullException e) {
+            Committer.logUncommitted(machine().backend());
+            throw e;
         }
     }
 }

@@ -4,9 +4,9 @@ package dev.cetera.node.engine;
 /// a leak. Immutable.
 ///
 /// @param requests proposals without a response
-/// @param changes membership changes without a response
+/// @param confChanges membership changes without a response
 /// @param requestBytes the bytes in both
-/// @param readers reads waiting for an index to be confirmed or applied, or for a thread
+/// @param reads reads waiting for an index to be confirmed or applied, or for a thread
 /// @param messages admitted peer messages
 /// @param messageBytes the bytes in those messages
 /// @param unwrittenBytes the bytes of entries queued for the WAL
@@ -15,14 +15,14 @@ package dev.cetera.node.engine;
 /// @param snapshots snapshots not yet delivered to other members
 /// @param transactions open backend transactions
 /// @param pendingBytes the bytes of changes waiting for the backend file
-/// @param shownChanges changes that are read from memory instead of that file
-/// @param renewalStreams keep-alive streams that end after a prolonged period without a leader
-/// @param answerBytes the bytes held by large responses being built or sent
+/// @param overlaySize changes that are read from memory instead of that file
+/// @param keepAliveStreams keep-alive streams that end after a prolonged period without a leader
+/// @param responseBytes the bytes held by large responses being built or sent
 public record InFlightCounts(
         int requests,
-        int changes,
+        int confChanges,
         long requestBytes,
-        int readers,
+        int reads,
         int messages,
         long messageBytes,
         long unwrittenBytes,
@@ -31,8 +31,8 @@ public record InFlightCounts(
         int snapshots,
         int transactions,
         long pendingBytes,
-        int shownChanges,
-        int renewalStreams,
-        long answerBytes) {
-    public static final InFlightCounts NOTHING = new InFlightCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+        int overlaySize,
+        int keepAliveStreams,
+        long responseBytes) {
+    public static final InFlightCounts ZERO = new InFlightCounts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
 }

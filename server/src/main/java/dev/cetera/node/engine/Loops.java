@@ -19,22 +19,23 @@ final class Loops {
 
     /// Creates the loops.
     ///
-    /// @param fatal receives any exception that a loop throws
-    Loops(Consumer<Throwable> fatal) {
-        raft = Loop.nonBlocking("raft", fatal);
-        wal = new Loop<>("wal", fatal);
-        apply = new Loop<>("apply", fatal);
-        bolt = new Loop<>("bolt", fatal);
-        walRead = new Loop<>("wal-read", fatal);
+    /// @param onFatalError receives any exception that a loop throws
+    Loops(Consumer<Throwable> onFatalError) {
+        raft = Loop.nonBlocking("raft", onFatalError);
+        wal = new Loop<>("wal", onFatalError);
+        apply = new Loop<>("apply", onFatalError);
+        bolt = new Loop<>("bolt", onFatalError);
+        walRead = new Loop<>("wal-read", onFatalError);
     }
 
     /// Sets the handler of each loop. Called once, before the loops run.
-    void connect(RaftLoop raftLoop, WalWriter walWriter, Applier applier, Committer committer, WalReader walReader) {
-        raft.does(raftLoop);
-        wal.does(walWriter);
-        apply.does(applier);
-        bolt.does(committer);
-        walRead.does(walReader);
+    void setHandlers(
+            RaftLoop raftLoop, WalWriter walWriter, Applier applier, Committer committer, WalReader walReader) {
+        raft.setHandler(raftLoop);
+        wal.setHandler(walWriter);
+        apply.setHandler(applier);
+        bolt.setHandler(committer);
+        walRead.setHandler(walReader);
     }
 
     void raft(RaftLoop.Input input) {
@@ -44,7 +45,7 @@ final class Loops {
     /// Enqueues an input without waking the raft loop. It is processed with the next input, at the latest the next
     /// tick.
     void raftWithoutWakeup(RaftLoop.Input input) {
-        raft.mention(input);
+        raft.offerWithoutWakeup(input);
     }
 
     void wal(WalWriter.Task task) {
@@ -60,7 +61,7 @@ final class Loops {
     }
 
     void continueCompaction() {
-        bolt(new Committer.Task.Continue());
+        bolt(new Committer.Task.CompactStep());
     }
 
     void walRead(WalReader.Task task) {
@@ -72,13 +73,13 @@ final class Loops {
         return List.of(raft, wal, apply, bolt, walRead);
     }
 
-    boolean turn(Engine.Stage stage) throws Exception {
+    boolean runBatch(Engine.Stage stage) throws Exception {
         return switch (stage) {
-            case RAFT -> raft.turn();
-            case WAL -> wal.turn();
-            case APPLY -> apply.turn();
-            case BOLT -> bolt.turn();
-            case WAL_READ -> walRead.turn();
+            case RAFT -> raft.runBatch();
+            case WAL -> wal.runBatch();
+            case APPLY -> apply.runBatch();
+            case BOLT -> bolt.runBatch();
+            case WAL_READ -> walRead.runBatch();
         };
     }
 }

@@ -76,7 +76,7 @@ public final class MemberState {
     }
 
     public Membership membership() {
-        return machine.members().now();
+        return machine.members().current();
     }
 
     public Status status() {
@@ -140,7 +140,7 @@ public final class MemberState {
     /// Returns what this member reports to its peers about releases.
     public PeerClient.Versions versions() {
         return PeerClient.Versions.ofCetera(
-                        release(), membership().version(), readyVersion(), peerReleases.lowestEtcd())
+                        release(), membership().version(), readyVersion(), peerReleases.lowestEtcdRelease())
                 .withUpgrade(reportedRelease(), config.autoUpgradeRelease());
     }
 

@@ -68,7 +68,7 @@ final class PeerReceiver implements RaftReceiver {
 
     @Override
     public void snapshotDelivered(long member, boolean delivered) {
-        components.pendingSnapshots.ended(
+        components.pendingSnapshots.sendFinished(
                 delivered, components.environment.time().nanos());
         loops.raft(new RaftLoop.Input.SnapshotDelivered(member, delivered));
     }
@@ -76,7 +76,7 @@ final class PeerReceiver implements RaftReceiver {
     @Override
     public SnapshotSink receiveSnapshot(InstallSnapshot message) throws IOException {
         admitSnapshot(message);
-        return components.received.open(message);
+        return components.receivedDatabases.open(message);
     }
 
     @Override
@@ -84,20 +84,20 @@ final class PeerReceiver implements RaftReceiver {
         if (shutdown.isStopping()) {
             throw new IOException("the member is stopping");
         }
-        var now = state.status();
-        if (manifest.term() < now.term()) {
+        var raftStatus = state.status();
+        if (manifest.term() < raftStatus.term()) {
             return new Resumption.Stale();
         }
-        return manifest.index() <= now.commit()
+        return manifest.index() <= raftStatus.commit()
                 ? new Resumption.Delivered()
-                : new Resumption.From(components.received.offset(manifest));
+                : new Resumption.From(components.receivedDatabases.offset(manifest));
     }
 
     @Override
     public SnapshotSink resumeSnapshot(InstallSnapshot message, TransferManifest manifest, long offset)
             throws IOException {
         admitSnapshot(message);
-        return components.received.resume(message, manifest, offset);
+        return components.receivedDatabases.resume(message, manifest, offset);
     }
 
     private void admitSnapshot(InstallSnapshot message) throws IOException {
@@ -110,6 +110,6 @@ final class PeerReceiver implements RaftReceiver {
 
     @Override
     public void removed() {
-        components.removalHandler.learned();
+        components.removalHandler.stopNow();
     }
 }

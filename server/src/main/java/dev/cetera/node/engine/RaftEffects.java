@@ -49,8 +49,8 @@ record RaftEffects(
     }
 
     @Override
-    public void settled(long index, ReceivedDatabases.Disposition disposition) {
-        loops.bolt(new Committer.Task.Settled(index, disposition));
+    public void receivedDatabaseSettled(long index, ReceivedDatabases.Disposition disposition) {
+        loops.bolt(new Committer.Task.SettleReceivedDatabase(index, disposition));
     }
 
     @Override
@@ -69,19 +69,19 @@ record RaftEffects(
     }
 
     @Override
-    public void refused(long requestId, Refusal why) {
+    public void proposalDropped(long requestId, Refusal refusal) {
         metrics.server.proposalsFailed.increment();
-        proposer.refuse(requestId, why);
+        proposer.fail(requestId, refusal);
     }
 
     @Override
-    public void declined(long requestId, Refusal why) {
-        proposer.refuse(requestId, why);
+    public void proposalDeclined(long requestId, Refusal refusal) {
+        proposer.fail(requestId, refusal);
     }
 
     @Override
-    public void submitted(long requestId, long term) {
-        proposer.submitted(requestId, term);
+    public void proposalSubmitted(long requestId, long term) {
+        proposer.onSubmitted(requestId, term);
     }
 
     @Override
@@ -90,18 +90,18 @@ record RaftEffects(
     }
 
     @Override
-    public void changed(Status before, Status now) {
-        boolean newTerm = now.term() != before.term();
-        if (before.role() == Role.LEADER && (newTerm || now.role() != Role.LEADER)) {
+    public void stateChanged(Status previous, Status current) {
+        boolean isNewTerm = current.term() != previous.term();
+        if (previous.role() == Role.LEADER && (isNewTerm || current.role() != Role.LEADER)) {
             loops.apply(new Applier.Task.Demoted());
         }
-        if (now.role() == Role.LEADER && (newTerm || before.role() != Role.LEADER)) {
+        if (current.role() == Role.LEADER && (isNewTerm || previous.role() != Role.LEADER)) {
             timeoutClassifier.becameLeader(time.nanos());
         }
-        if (now.leader() != 0 && now.leader() != before.leader()) {
+        if (current.leader() != 0 && current.leader() != previous.leader()) {
             metrics.server.leaderChanges.increment();
             metrics.v2.appends.leaderChanged();
-            transfers.changed(now);
+            transfers.onLeaderChanged(current);
         }
     }
 }

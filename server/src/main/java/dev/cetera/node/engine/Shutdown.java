@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /// Whether a member is stopping, and the actions that stop it. It is created before the components, which report
 /// fatal errors to it. Thread-safe.
 public final class Shutdown {
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatalError;
     private final List<Runnable> stopActions = new CopyOnWriteArrayList<>();
     private final List<Runnable> failureActions = new CopyOnWriteArrayList<>();
     private final AtomicBoolean failed = new AtomicBoolean();
@@ -16,9 +16,9 @@ public final class Shutdown {
 
     /// Creates the state of a member that has not stopped.
     ///
-    /// @param fatal notifies the member's owner of the first fatal error
-    public Shutdown(Consumer<Throwable> fatal) {
-        this.fatal = fatal;
+    /// @param onFatalError notifies the member's owner of the first fatal error
+    public Shutdown(Consumer<Throwable> onFatalError) {
+        this.onFatalError = onFatalError;
     }
 
     /// Adds actions that fail pending requests, to be run in order.
@@ -49,7 +49,7 @@ public final class Shutdown {
             rejectRequests();
             failureActions.forEach(Runnable::run);
         } finally {
-            fatal.accept(cause);
+            onFatalError.accept(cause);
         }
     }
 

@@ -35,7 +35,7 @@ public final class Timers {
         this.state = components.state;
         this.loops = components.loops;
         this.time = components.environment.time();
-        this.transport = components.environment.link();
+        this.transport = components.environment.transport();
         this.initialTickAdvance = new InitialTickAdvance(state.memberId(), state.config(), time.nanos());
         this.diskStallStepDown = new DiskStallStepDown(
                 state::status,
@@ -44,16 +44,18 @@ public final class Timers {
                 components.backpressure::backendProgress,
                 () -> components.loops.raft(new RaftLoop.Input.StepDown()),
                 time.nanos());
-        this.checksDivergence = FeatureGate.DIVERGENCE_CHECK.isOn(state.config().settings());
+        this.checksDivergence =
+                FeatureGate.DIVERGENCE_CHECK.isEnabled(state.config().settings());
     }
 
     /// Advances raft's clock; called every `tickMillis`. A tick is dropped while the previous one is still queued,
     /// so that ticks do not arrive in a burst after a stall.
     public void tick() {
         long now = time.nanos();
-        loops.all().forEach(Loop::endLateRound);
+        loops.all().forEach(Loop::runOverdueActions);
         if (tickQueued.compareAndSet(false, true)) {
-            loops.raft(new RaftLoop.Input.Tick(initialTickAdvance.isOpen() ? initialTicks(now) : 1, this::ticked));
+            loops.raft(new RaftLoop.Input.Tick(
+                    initialTickAdvance.isActive() ? initialTicks(now) : 1, this::onTickProcessed));
         } else if (tickMissed.compareAndSet(false, true)) {
             RaftLogger.tickMissed();
         }
@@ -65,13 +67,13 @@ public final class Timers {
         var others = state.membership().members().stream()
                 .filter(member -> member.id() != state.memberId())
                 .toList();
-        long active = others.stream()
+        long activePeers = others.stream()
                 .filter(member -> transport.receivesFrom(member.id()))
                 .count();
-        return initialTickAdvance.ticks(now, others.size(), active);
+        return initialTickAdvance.ticks(now, others.size(), activePeers);
     }
 
-    private void ticked() {
+    private void onTickProcessed() {
         tickMissed.set(false);
         tickQueued.set(false);
     }
@@ -105,12 +107,12 @@ public final class Timers {
         long now = time.nanos();
         components.proposer.expire(
                 now,
-                components.timeoutClassifier::why,
+                components.timeoutClassifier::classify,
                 components.environment.metrics().server.proposalsFailed::increment);
         components.reads.expire(now);
         components.transfers.expire(now);
         components.replayProgress.sample(state.status().commit(), state.appliedIndex());
-        components.sortMemory.serve();
+        components.sortMemory.completeWaiters();
         components.environment.tokens().sweep();
         if (components.readiness.takeRetry(
                 components.walEffects.newestSnapshot().index(), now)) {
@@ -123,7 +125,7 @@ public final class Timers {
         components.resumeApplying.run();
         for (var member : state.membership().members()) {
             if (member.id() != state.memberId() && !transport.receivesFrom(member.id())) {
-                components.logRetention.peerAbsent();
+                components.logRetention.recordPeerAbsent();
             }
         }
         if (components.walWriter.hasBufferedState()) {

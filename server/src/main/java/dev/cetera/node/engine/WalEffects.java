@@ -10,19 +10,19 @@ import dev.cetera.wal.Wal;
 /// Dispatches the effects of a WAL write. Confined to the "wal" loop, except [#newestSnapshot].
 final class WalEffects implements WalWriter.Effects {
     private final Loops loops;
-    private volatile Wal.SnapshotMark newest;
+    private volatile Wal.SnapshotMark newestSnapshot;
 
     /// Creates the effects.
     ///
-    /// @param newest the snapshot from which the WAL was replayed
-    WalEffects(Loops loops, Wal.SnapshotMark newest) {
+    /// @param newestSnapshot the snapshot from which the WAL was replayed
+    WalEffects(Loops loops, Wal.SnapshotMark newestSnapshot) {
         this.loops = loops;
-        this.newest = newest;
+        this.newestSnapshot = newestSnapshot;
     }
 
     /// Returns the newest snapshot that the WAL records, where a restart would begin. Callable from any thread.
     Wal.SnapshotMark newestSnapshot() {
-        return newest;
+        return newestSnapshot;
     }
 
     @Override
@@ -31,12 +31,12 @@ final class WalEffects implements WalWriter.Effects {
     }
 
     @Override
-    public void counted(Wal.SnapshotMark mark) {
-        newest = mark;
+    public void snapshotRecorded(Wal.SnapshotMark mark) {
+        newestSnapshot = mark;
     }
 
     @Override
-    public void received(Snapshot snapshot) {
+    public void snapshotReceived(Snapshot snapshot) {
         loops.apply(new Applier.Task.Install(snapshot));
     }
 }

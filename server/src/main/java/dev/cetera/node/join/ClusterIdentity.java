@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 /// @param joinId the ID under which the member waits
 /// @param clusterId the cluster of its damaged directory, or 0
 /// @param mayBootstrap whether it is an initial member with the state `new`
-/// @param token see [ClusterHistory#explicitToken]
+/// @param tokenHashes see [ClusterHistory#explicitToken]
 record ClusterIdentity(
         long joinId,
         long clusterId,
         String name,
         List<String> peerUrls,
-        InitialCluster initial,
+        InitialCluster initialCluster,
         boolean mayBootstrap,
         List<String> joinUrls,
-        List<Long> token) {
+        List<Long> tokenHashes) {
     enum Kind {
         OWN,
         /// Ignored.
@@ -48,45 +48,45 @@ record ClusterIdentity(
     ClusterIdentity {
         peerUrls = List.copyOf(peerUrls);
         joinUrls = List.copyOf(joinUrls);
-        token = List.copyOf(token);
+        tokenHashes = List.copyOf(tokenHashes);
     }
 
     static ClusterIdentity of(MemberConfig config, long joinId, long clusterId) throws StartException {
         try {
-            var initial = InitialCluster.parse(config.initialCluster());
-            boolean named = initial.names().contains(config.name());
-            if (named) {
-                initial.check(config.name());
+            var initialCluster = InitialCluster.parse(config.initialCluster());
+            boolean isInitialMember = initialCluster.names().contains(config.name());
+            if (isInitialMember) {
+                initialCluster.check(config.name());
             }
             return new ClusterIdentity(
                     joinId,
                     clusterId,
                     config.name(),
                     config.peerUrls(),
-                    initial,
-                    named && config.clustering().beginning() == Clustering.Beginning.FOUND,
+                    initialCluster,
+                    isInitialMember && config.clustering().beginning() == Clustering.Beginning.FOUND,
                     config.settings().get(MemberSetting.JOIN).stream()
                             .map(Object::toString)
                             .toList(),
                     ClusterHistory.explicitToken(config));
-        } catch (BadClusterException bad) {
-            throw new StartException(String.valueOf(bad.getMessage()), bad);
+        } catch (BadClusterException e) {
+            throw new StartException(String.valueOf(e.getMessage()), e);
         }
     }
 
     /// Classifies one of the contacts. One that has not responded counts as [Kind#OWN].
-    Match match(Contact contact, List<Contact> all) {
+    Match match(Contact contact, List<Contact> contacts) {
         var cluster = contact.cluster();
         if (cluster == null) {
             return contact.report() != null
-                            && ClusterHistory.of(contact.report()).contradicts(token)
+                            && ClusterHistory.of(contact.report()).hasDifferentToken(tokenHashes)
                     ? new Match(Kind.FOREIGN, "has another --initial-cluster-token")
                     : Match.OWN;
         }
         long id = cluster.view().clusterId();
         var match = match(
                 id,
-                all.stream()
+                contacts.stream()
                         .filter(other -> other.cluster() != null
                                 && other.cluster().view().clusterId() == id)
                         .toList());
@@ -113,50 +113,53 @@ record ClusterIdentity(
         boolean atJoinUrl = cluster.stream().anyMatch(contact -> joinUrls.contains(contact.url()));
         // As in etcd, 'member add' needs neither the token nor the others' names.
         if (!mayBootstrap
-                && members.stream().anyMatch(this::isAddedForThis)
-                && (atJoinUrl || initial.names().stream().anyMatch(each -> respondsFor(each, cluster)))) {
+                && members.stream().anyMatch(this::isUnstartedAtOwnUrl)
+                && (atJoinUrl
+                        || initialCluster.names().stream()
+                                .anyMatch(memberName -> respondsAtUrlOf(memberName, cluster)))) {
             return Match.OWN;
         }
-        if (history.contradicts(token)) {
+        if (history.hasDifferentToken(tokenHashes)) {
             return new Match(Kind.FOREIGN, "which has another --initial-cluster-token");
         }
         return atJoinUrl ? Match.OWN : matchNames(cluster, members, history);
     }
 
     private Match matchNames(List<Contact> cluster, List<Member> members, ClusterHistory history) {
-        var known = initial.names().stream()
-                .filter(each -> history.knows(each, initial.urls(each)) || respondsAs(each, cluster))
+        var knownNames = initialCluster.names().stream()
+                .filter(memberName -> history.hasMember(memberName, initialCluster.urls(memberName))
+                        || respondsWithName(memberName, cluster))
                 .toList();
-        long elsewhere = initial.names().stream()
-                .filter(each -> !known.contains(each)
-                        && members.stream().anyMatch(member -> member.name().equals(each)))
+        long atOtherUrls = initialCluster.names().stream()
+                .filter(memberName -> !knownNames.contains(memberName)
+                        && members.stream().anyMatch(member -> member.name().equals(memberName)))
                 .count();
-        if (known.stream().anyMatch(each -> respondsFor(each, cluster))) {
-            return elsewhere <= known.size()
+        if (knownNames.stream().anyMatch(memberName -> respondsAtUrlOf(memberName, cluster))) {
+            return atOtherUrls <= knownNames.size()
                     ? Match.OWN
                     : uncertain("which has most members of --initial-cluster at other URLs");
         }
         // No URL of the flags leads to this cluster: it has called this member, or another one that waits.
-        boolean knowsThis = history.knows(name, peerUrls)
-                || (!mayBootstrap && members.stream().anyMatch(this::isAddedForThis));
-        if (known.isEmpty() && !knowsThis) {
-            if (members.stream().anyMatch(this::isAddedForThis)) {
+        boolean knowsSelf = history.hasMember(name, peerUrls)
+                || (!mayBootstrap && members.stream().anyMatch(this::isUnstartedAtOwnUrl));
+        if (knownNames.isEmpty() && !knowsSelf) {
+            if (members.stream().anyMatch(this::isUnstartedAtOwnUrl)) {
                 return uncertain("which has an unstarted member at this member's URL");
             }
-            return history.knowsOnlyAsJoinUrl(peerUrls)
+            return history.isOnlyJoinUrl(peerUrls)
                     ? uncertain("which has this member's URL in a --join")
                     : new Match(Kind.FOREIGN, "which has had no member of --initial-cluster");
         }
         boolean knowsFormerMembers = cluster.stream().anyMatch(Contact::reportsHistory);
         if (!mayBootstrap) {
-            return knowsThis && (!knowsFormerMembers || knowsAnotherUrl(history))
+            return knowsSelf && (!knowsFormerMembers || knowsAnotherUrl(history))
                     ? Match.OWN
                     : uncertain("which knows only some members that the flags name");
         }
-        if (knowsFormerMembers ? known.size() < initial.names().size() : elsewhere > 0) {
+        if (knowsFormerMembers ? knownNames.size() < initialCluster.names().size() : atOtherUrls > 0) {
             return uncertain("which has had only some members of --initial-cluster");
         }
-        return token.isEmpty() && history.excludesDefaultToken()
+        return tokenHashes.isEmpty() && history.excludesDefaultToken()
                 ? uncertain("which has an --initial-cluster-token that this member lacks")
                 : Match.OWN;
     }
@@ -164,40 +167,42 @@ record ClusterIdentity(
     private Match uncertain(String reason) {
         return new Match(
                 Kind.UNCERTAIN,
-                reason + "; to join it, give " + Log.shown(name)
+                reason + "; to join it, give " + Log.sanitize(name)
                         + " that URL in --join, or else another name and --initial-cluster-token");
     }
 
     /// Returns whether a member has this one's URL and no name, as after `member add`.
-    boolean isAddedForThis(Member member) {
-        return !member.started() && !Collections.disjoint(member.peerUrls(), peerUrls);
+    boolean isUnstartedAtOwnUrl(Member member) {
+        return !member.isStarted() && !Collections.disjoint(member.peerUrls(), peerUrls);
     }
 
     /// Returns whether the cluster responds at a URL of an initial member.
-    private boolean respondsFor(String initialName, List<Contact> cluster) {
-        return cluster.stream().anyMatch(contact -> initial.urls(initialName).contains(contact.url()));
+    private boolean respondsAtUrlOf(String initialName, List<Contact> cluster) {
+        return cluster.stream()
+                .anyMatch(contact -> initialCluster.urls(initialName).contains(contact.url()));
     }
 
     /// Returns whether the member at a URL of an initial member has that name. It may advertise another URL.
-    private boolean respondsAs(String initialName, List<Contact> cluster) {
+    private boolean respondsWithName(String initialName, List<Contact> cluster) {
         return cluster.stream()
-                .anyMatch(contact -> initial.urls(initialName).contains(contact.url())
+                .anyMatch(contact -> initialCluster.urls(initialName).contains(contact.url())
                         && contact.report() != null
                         && contact.report().getName().equals(initialName));
     }
 
     /// Returns whether the cluster has had a URL that the flags give for another member, or they give none.
     private boolean knowsAnotherUrl(ClusterHistory history) {
-        var others = flagUrls();
-        return others.isEmpty() || history.members().stream().anyMatch(known -> others.contains(known.getPeerURL()));
+        var otherUrls = flagUrls();
+        return otherUrls.isEmpty()
+                || history.members().stream().anyMatch(knownMember -> otherUrls.contains(knownMember.getPeerURL()));
     }
 
     /// Returns the URLs of `--initial-cluster` and `--join`, except this member's.
     List<String> flagUrls() {
         return Stream.concat(
-                        initial.names().stream()
-                                .filter(each -> !each.equals(name))
-                                .flatMap(each -> initial.urls(each).stream()),
+                        initialCluster.names().stream()
+                                .filter(memberName -> !memberName.equals(name))
+                                .flatMap(memberName -> initialCluster.urls(memberName).stream()),
                         joinUrls.stream())
                 .filter(url -> !peerUrls.contains(url))
                 .toList();

@@ -30,19 +30,19 @@ record Contact(
                                 .thenCompose(view -> client.versions(Member.of(0, List.of(url), ""))
                                         .thenApply(versions -> running(url, report, new Cluster(view, versions))))
                         : CompletableFuture.completedFuture(new Contact(url, report, null, "")))
-                .exceptionally(failed -> failed(
-                        url, Log.shown(String.valueOf(PeerException.of(failed).getMessage()))));
+                .exceptionally(error -> failed(
+                        url, Log.sanitize(String.valueOf(PeerException.of(error).getMessage()))));
     }
 
     private static Contact running(String url, MemberReport report, Cluster cluster) {
         return report.getClusterID() == 0
                         || report.getClusterID() == cluster.view().clusterId()
                 ? new Contact(url, report, cluster, "")
-                : failed(url, Log.shown(url) + " leads to more than one cluster");
+                : failed(url, Log.sanitize(url) + " leads to more than one cluster");
     }
 
-    static Contact failed(String url, String why) {
-        return new Contact(url, null, null, why);
+    static Contact failed(String url, String reason) {
+        return new Contact(url, null, null, reason);
     }
 
     /// Returns what the running ones of these contacts know of their cluster, including its present members.
@@ -51,7 +51,9 @@ record Contact(
         for (var contact : contacts) {
             if (contact.report != null && contact.cluster != null) {
                 history = history.with(ClusterHistory.of(contact.report))
-                        .with(contact.members().stream().filter(Member::started).toList());
+                        .with(contact.members().stream()
+                                .filter(Member::isStarted)
+                                .toList());
             }
         }
         return history;
@@ -67,7 +69,7 @@ record Contact(
                 .orElse(0);
     }
 
-    boolean is(MemberReport.State state) {
+    boolean hasState(MemberReport.State state) {
         return report != null && report.getState() == state;
     }
 
@@ -84,14 +86,14 @@ record Contact(
     }
 
     /// Returns whether it has recorded that a member has a name, has connected, or is reserved for another process.
-    boolean hasSeenOtherThan(long claimant, long id) {
+    boolean isIdTakenByOther(long claimant, long id) {
         return report != null
                 && report.getHistoryList().stream()
-                        .anyMatch(known -> known.getID() == id && known.getClaimant() != claimant);
+                        .anyMatch(knownMember -> knownMember.getID() == id && knownMember.getClaimant() != claimant);
     }
 
     /// Returns whether it keeps claims, and has not stored one to this member.
-    boolean lacksClaimTo(long id) {
+    boolean isMissingClaim(long id) {
         return report != null && reportsHistory() && !ClusterHistory.of(report).hasId(id);
     }
 
@@ -116,6 +118,6 @@ record Contact(
     public String toString() {
         return report == null
                 ? failure
-                : Log.shown(url) + " is " + report.getState().name().toLowerCase(Locale.ROOT);
+                : Log.sanitize(url) + " is " + report.getState().name().toLowerCase(Locale.ROOT);
     }
 }

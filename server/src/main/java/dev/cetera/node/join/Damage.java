@@ -27,12 +27,12 @@ public final class Damage {
     /// Returns whether a failure shows that the WAL, a snapshot or the backend is damaged or differs from the
     /// cluster's.
     /// That excludes I/O errors, which a new directory would have too, and the key index, which a restart rebuilds.
-    public static boolean causes(Throwable failure, MemberConfig config) {
+    public static boolean isDamage(Throwable failure, MemberConfig config) {
         for (var cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof CorruptionException corruption) {
-                return !corruption.concerns(config.indexDir());
+                return !corruption.isInDirectory(config.indexDir());
             }
-            if (cause instanceof StartException start && start.isDamage()) {
+            if (cause instanceof StartException startException && startException.isDataDamaged()) {
                 return true;
             }
         }
@@ -54,7 +54,8 @@ public final class Damage {
         int count = Replacements.read(disk, copyDir(config), unixNanos).count();
         if (count >= MAX_REPLACEMENTS) {
             throw new StartException(damage + "; this member was replaced " + count + " times in a row, so check the"
-                    + " disk of " + config.dataDir() + (config.walDir() == null ? "" : " and " + config.logDir())
+                    + " disk of " + config.dataDir()
+                    + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
                     + ". To try again, delete " + copyDir(config).getParent());
         }
         return count <= 0 ? 0 : (FIRST_PAUSE_ELECTIONS * config.electionNanos()) << (count - 1);
@@ -75,8 +76,10 @@ public final class Damage {
 
     /// Returns the space that a replacement takes in the data directory: a backend, and either a WAL segment with its
     /// preallocated successor or the copy of a dedicated WAL directory.
-    static long neededBytes(Disk disk, MemberConfig config, long backendBytes, WalOptions wal) throws IOException {
-        return backendBytes + (config.walDir() == null ? 2 * wal.segmentBytes() : fileBytes(disk, config.logDir()));
+    static long neededBytes(Disk disk, MemberConfig config, long backendBytes, WalOptions walOptions)
+            throws IOException {
+        return backendBytes
+                + (config.walDir() == null ? 2 * walOptions.segmentBytes() : fileBytes(disk, config.effectiveWalDir()));
     }
 
     /// Returns the size of a directory's files, without its subdirectories.
@@ -99,18 +102,18 @@ public final class Damage {
     /// Moves the member directory to [#copyDir], in place of an earlier copy, and without its key index, which is
     /// derived. Repeatable until its final rename.
     static void setAside(Disk disk, MemberConfig config, long unixNanos) throws IOException {
-        var copy = copyDir(config);
-        int count = Replacements.read(disk, copy, unixNanos).count();
-        deleteTree(disk, copy);
+        var copyPath = copyDir(config);
+        int count = Replacements.read(disk, copyPath, unixNanos).count();
+        deleteTree(disk, copyPath);
         deleteTree(disk, config.indexDir());
         new Replacements(count + 1, unixNanos).write(disk, config.memberDir());
         disk.createDirectories(config.dataDir().resolve("damaged"));
         disk.syncDirectory(config.dataDir());
-        if (config.walDir() != null && disk.isDirectory(config.logDir())) {
-            moveWal(disk, config.logDir(), config.memberDir().resolve("wal"));
+        if (config.walDir() != null && disk.isDirectory(config.effectiveWalDir())) {
+            moveWal(disk, config.effectiveWalDir(), config.memberDir().resolve("wal"));
             disk.syncDirectory(config.memberDir());
         }
-        disk.rename(config.memberDir(), copy);
+        disk.rename(config.memberDir(), copyPath);
         disk.syncDirectory(config.dataDir().resolve("damaged"));
         disk.syncDirectory(config.dataDir());
     }

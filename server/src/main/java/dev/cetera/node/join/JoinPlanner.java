@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
 /// @param contacts the responses of all URLs from its flags and of `self`'s known peer URLs, except its own. Those of
 ///     other clusters are failures
 /// @param foreignUrls the URLs that belong to other clusters
-/// @param listened whether running members have had time to dial this one
-/// @param requested whether it has sent a join request to a cluster with a leader
+/// @param listenPeriodElapsed whether running members have had time to dial this one
+/// @param joinRequested whether it has sent a join request to a cluster with a leader
 record JoinPlanner(
         MemberReport self,
         ClusterIdentity identity,
         List<Contact> contacts,
         Set<String> foreignUrls,
-        boolean listened,
-        boolean requested) {
+        boolean listenPeriodElapsed,
+        boolean joinRequested) {
     /// The next step.
     sealed interface Decision {}
 
@@ -47,7 +47,8 @@ record JoinPlanner(
     /// Send the join request to these members.
     ///
     /// @param hasLeader whether any of them knows a leader
-    record Request(List<Contact> admitting, PeerClient.ClusterView cluster, Version release, boolean hasLeader)
+    record SendJoinRequest(
+            List<Contact> autopilotContacts, PeerClient.ClusterView cluster, Version release, boolean hasLeader)
             implements Decision {}
 
     /// Draw another ID, because the cluster has added this one at a peer URL that the member has left.
@@ -57,10 +58,10 @@ record JoinPlanner(
     record Wait(String reason) implements Decision {}
 
     /// Give up, because an operator must act.
-    record Refuse(String reason) implements Decision {}
+    record Fail(String reason) implements Decision {}
 
     /// Give up, because the member is damaged and has no peers.
-    record Alone() implements Decision {}
+    record NoPeers() implements Decision {}
 
     JoinPlanner {
         foreignUrls = Set.copyOf(foreignUrls);
@@ -68,16 +69,16 @@ record JoinPlanner(
     }
 
     Decision decide() {
-        var running = where(contact -> contact.cluster() != null);
+        var running = contactsMatching(contact -> contact.cluster() != null);
         if (!running.isEmpty()) {
             return join(preferConfigured(running));
         }
-        if (self.getState() == MemberReport.State.DAMAGED && contacts.isEmpty() && listened) {
-            return new Alone();
+        if (self.getState() == MemberReport.State.DAMAGED && contacts.isEmpty() && listenPeriodElapsed) {
+            return new NoPeers();
         }
         return !identity.mayBootstrap() || self.getState() != MemberReport.State.EMPTY
                 ? new Wait("waiting for a running member to respond: " + contacts)
-                : bootstrap(identity.initial());
+                : bootstrap(identity.initialCluster());
     }
 
     /// Returns what the running contacts know of their cluster.
@@ -85,7 +86,7 @@ record JoinPlanner(
         return Contact.history(contacts);
     }
 
-    private List<Contact> where(Predicate<Contact> condition) {
+    private List<Contact> contactsMatching(Predicate<Contact> condition) {
         return contacts.stream().filter(condition).toList();
     }
 
@@ -95,30 +96,30 @@ record JoinPlanner(
     /// `--force-new-cluster` has the same cluster ID, and also announces itself.
     private List<Contact> preferConfigured(List<Contact> running) {
         var urls = new HashSet<>(identity.flagUrls());
-        List<Contact> reached;
+        List<Contact> reachable;
         do {
-            reached = running.stream()
+            reachable = running.stream()
                     .filter(contact -> urls.contains(contact.url()))
                     .toList();
-        } while (urls.addAll(reached.stream()
+        } while (urls.addAll(reachable.stream()
                 .flatMap(contact -> contact.knownPeerUrls().stream())
                 .toList()));
-        return reached.stream().anyMatch(Contact::hasLeader) ? reached : running;
+        return reachable.stream().anyMatch(Contact::hasLeader) ? reachable : running;
     }
 
     private Decision join(List<Contact> running) {
         var clusters = running.stream()
                 .flatMap(contact -> Stream.ofNullable(contact.cluster()))
                 .toList();
-        var version = version(clusters);
+        var version = clusterVersion(clusters);
         if (version == null) {
             return new Wait("waiting for a member to report its version: " + contacts);
         }
         if (VersionPolicy.isTooNew(version, Releases.NEWEST.withoutPatch())) {
-            return new Refuse("the cluster has version " + version.shortText() + ", and the newest supported one is "
+            return new Fail("the cluster has version " + version.shortText() + ", and the newest supported one is "
                     + Releases.NEWEST.shortText());
         }
-        var release = Releases.presenting(version, Releases.DEFAULT);
+        var release = Releases.presentedAt(version, Releases.DEFAULT);
         if (clusters.stream()
                 .flatMap(cluster -> cluster.view().members().stream())
                 .anyMatch(this::hasMoved)) {
@@ -143,47 +144,48 @@ record JoinPlanner(
                         > 1) {
             return new Wait("waiting until only one cluster responds: " + running);
         }
-        var namesakes = running.stream()
+        var sameNameContacts = running.stream()
                 .filter(contact -> contact.report() != null
                         && !self.getName().isEmpty()
                         && contact.report().getName().equals(self.getName()))
                 .toList();
-        if (!namesakes.isEmpty()) {
-            return new Refuse("a member named " + Log.shown(self.getName()) + " is running at "
-                    + Log.shown(namesakes.getFirst().url()) + "; stop it, or use another --name");
+        if (!sameNameContacts.isEmpty()) {
+            return new Fail("a member named " + Log.sanitize(self.getName()) + " is running at "
+                    + Log.sanitize(sameNameContacts.getFirst().url()) + "; stop it, or use another --name");
         }
-        var admitting = running.stream().filter(Contact::hasAutopilot).toList();
+        var autopilotContacts = running.stream().filter(Contact::hasAutopilot).toList();
         var view = clusters.getFirst().view();
-        if (admitting.isEmpty()) {
+        if (autopilotContacts.isEmpty()) {
             return startAmongEtcdMembers(view, release);
         }
-        boolean hasLeader = admitting.stream().anyMatch(Contact::hasLeader);
+        boolean hasLeader = autopilotContacts.stream().anyMatch(Contact::hasLeader);
         var added = clusters.stream()
                 .flatMap(cluster -> cluster.view().members().stream())
-                .filter(identity::isAddedForThis)
+                .filter(identity::isUnstartedAtOwnUrl)
                 .findFirst();
         if (added.isPresent()) {
             // A leader may be removing that ID at this member's request. Earlier builds also add members without names.
-            boolean mayTake = !hasLeader || (!requested && admitting.stream().allMatch(Contact::reportsHistory));
-            if (mayTake && isUnused(added.get().id(), view)) {
+            boolean mayUseAddedId =
+                    !hasLeader || (!joinRequested && autopilotContacts.stream().allMatch(Contact::reportsHistory));
+            if (mayUseAddedId && isUnused(added.get().id(), view)) {
                 long id = added.get().id();
-                var unaware = where(contact -> contact.lacksClaimTo(id));
-                return unaware.isEmpty()
+                var withoutClaim = contactsMatching(contact -> contact.isMissingClaim(id));
+                return withoutClaim.isEmpty()
                         ? new Start(id, view, release)
                         : new Wait("waiting for all members to reserve member " + MemberId.text(id)
-                                + " for this one; they must reach its peer URL: " + unaware);
+                                + " for this one; they must reach its peer URL: " + withoutClaim);
             }
             if (!hasLeader) {
                 return new Wait("waiting for a leader, or until all members confirm that member "
                         + MemberId.text(added.get().id()) + " has never run; if it has not, start once without"
                         + " --autopilot: " + contacts);
             }
-            if (!listened) {
+            if (!listenPeriodElapsed) {
                 return new Wait("waiting for all members to list member "
                         + MemberId.text(added.get().id()));
             }
         }
-        return new Request(admitting, view, release, hasLeader);
+        return new SendJoinRequest(autopilotContacts, view, release, hasLeader);
     }
 
     /// A voter keeps its ID at any URL, because the quorum may depend on it.
@@ -194,13 +196,13 @@ record JoinPlanner(
     }
 
     /// Returns the cluster version or, while that is undecided, the lowest release of the members.
-    private static @Nullable Version version(List<Contact.Cluster> clusters) {
+    private static @Nullable Version clusterVersion(List<Contact.Cluster> clusters) {
         Version decided = null;
         var releases = new ArrayList<Version>();
         for (var cluster : clusters) {
             var reported = Version.parse(cluster.versions().cluster());
             if (reported != null && VersionPolicy.isDecided(reported)) {
-                decided = VersionPolicy.later(decided, reported);
+                decided = VersionPolicy.max(decided, reported);
             }
             Stream.ofNullable(Version.parse(cluster.versions().server())).forEach(releases::add);
         }
@@ -217,10 +219,11 @@ record JoinPlanner(
                         || contacts.stream()
                                 .anyMatch(contact -> member.peerUrls().contains(contact.url())
                                         && (contact.cluster() != null
-                                                || (!member.started() && contact.is(MemberReport.State.EMPTY)))));
+                                                || (!member.isStarted()
+                                                        && contact.hasState(MemberReport.State.EMPTY)))));
         return allResponded
-                && where(contact -> contact.cluster() != null).stream()
-                        .allMatch(contact -> !contact.hasSeenOtherThan(self.getID(), id)
+                && contactsMatching(contact -> contact.cluster() != null).stream()
+                        .allMatch(contact -> !contact.isIdTakenByOther(self.getID(), id)
                                 && contact.members().stream()
                                         .anyMatch(member -> member.id() == id
                                                 && member.clientUrls().isEmpty()));
@@ -244,46 +247,47 @@ record JoinPlanner(
         for (var name : cluster.names()) {
             var report = name.equals(self.getName()) ? self : reportOf(cluster.urls(name));
             if (report == null || report.getState() != MemberReport.State.EMPTY) {
-                return new Wait("waiting for a running member, or for initial member " + Log.shown(name)
+                return new Wait("waiting for a running member, or for initial member " + Log.sanitize(name)
                         + " to report that it is empty: " + contacts);
             }
             if (!report.getName().equals(name) || !report.getInitialCluster().equals(self.getInitialCluster())) {
                 return new Wait("waiting for the member at "
-                        + Log.shown(cluster.urls(name).getFirst()) + " to have the name " + Log.shown(name)
+                        + Log.sanitize(cluster.urls(name).getFirst()) + " to have the name " + Log.sanitize(name)
                         + ", the same --initial-cluster and the state new");
             }
             members.add(Member.of(report.getID(), cluster.urls(name), name));
         }
-        var known = Stream.concat(
+        var knownUrls = Stream.concat(
                         self.getKnownPeerURLsList().stream(),
                         contacts.stream().flatMap(contact -> contact.knownPeerUrls().stream()))
                 .filter(url -> !identity.peerUrls().contains(url) && !foreignUrls.contains(url))
                 .toList();
-        for (var url : known) {
-            if (where(contact -> contact.url().equals(url) && contact.is(MemberReport.State.EMPTY))
+        for (var url : knownUrls) {
+            if (contactsMatching(contact -> contact.url().equals(url) && contact.hasState(MemberReport.State.EMPTY))
                     .isEmpty()) {
-                return new Wait("waiting for " + Log.shown(url) + ", which may belong to this member's cluster: "
-                        + where(contact -> contact.url().equals(url))
+                return new Wait("waiting for " + Log.sanitize(url) + ", which may belong to this member's cluster: "
+                        + contactsMatching(contact -> contact.url().equals(url))
                         + "; if it is gone for good, stop the initial members and empty their data directories");
             }
         }
-        if (!where(contact -> contact.is(MemberReport.State.DAMAGED)).isEmpty()) {
+        if (!contactsMatching(contact -> contact.hasState(MemberReport.State.DAMAGED))
+                .isEmpty()) {
             return new Wait("waiting for a running member, because a cluster has existed: " + contacts);
         }
         if (!cluster.names().getFirst().equals(self.getName())) {
             return new Wait("waiting for initial member "
-                    + Log.shown(cluster.names().getFirst()) + " to bootstrap the cluster");
+                    + Log.sanitize(cluster.names().getFirst()) + " to bootstrap the cluster");
         }
-        if (!listened) {
+        if (!listenPeriodElapsed) {
             return new Wait("waiting to see whether a running cluster knows this member");
         }
         members.sort((a, b) -> Long.compareUnsigned(a.id(), b.id()));
         return new Bootstrap(new InitialCluster.Resolved(
-                MemberId.cluster(members.stream().map(Member::id).toList()), members));
+                MemberId.clusterId(members.stream().map(Member::id).toList()), members));
     }
 
     private @Nullable MemberReport reportOf(List<String> urls) {
-        var responding = where(contact -> urls.contains(contact.url()) && contact.report() != null);
+        var responding = contactsMatching(contact -> urls.contains(contact.url()) && contact.report() != null);
         return responding.isEmpty() ? null : responding.getFirst().report();
     }
 }

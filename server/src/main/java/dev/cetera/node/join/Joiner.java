@@ -41,10 +41,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe, but attempts must not overlap.
 public final class Joiner {
-    /// See [JoinPlanner#listened]. In election timeouts.
+    /// See [JoinPlanner#listenPeriodElapsed]. In election timeouts.
     private static final int LISTEN_ELECTIONS = 2;
 
-    private static final String ASKED = "asked to join; ";
+    private static final String REQUESTED_PREFIX = "asked to join; ";
     private static final Log LOG = Log.of("autopilot");
 
     /// What a joiner gets from its owner.
@@ -87,7 +87,7 @@ public final class Joiner {
 
     private volatile long id;
     private volatile ClusterIdentity identity;
-    private volatile boolean requested;
+    private volatile boolean joinRequested;
     private volatile String damage;
     private volatile AutopilotFile stored;
     private volatile String loggedStatus = "";
@@ -100,7 +100,7 @@ public final class Joiner {
         this.directory = new NewDirectory(disk, config, environment.walOptions());
         this.stored = stored;
         this.damage = damage;
-        this.id = stored.joinId() != 0 ? stored.joinId() : drawId(environment);
+        this.id = stored.joinId() != 0 ? stored.joinId() : randomId(environment);
         this.identity = ClusterIdentity.of(
                 config,
                 id,
@@ -111,38 +111,38 @@ public final class Joiner {
                 ? 0
                 : Damage.pauseNanos(disk, config, damage, environment.time().unixNanos());
         this.createdNanos = environment.time().nanos();
-        learn(stored.knownPeerUrls());
+        addKnownUrls(stored.knownPeerUrls());
     }
 
-    private static long drawId(Environment environment) {
+    private static long randomId(Environment environment) {
         return environment.random().nextLong() | 1;
     }
 
     /// Examines the data directory.
     ///
-    /// @param foundDamage why the last attempt to open the directory has failed, or empty
+    /// @param openFailure why the last attempt to open the directory has failed, or empty
     /// @return null if the member should start from its directory
-    public static @Nullable Joiner open(MemberConfig config, Environment environment, String foundDamage)
+    public static @Nullable Joiner open(MemberConfig config, Environment environment, String openFailure)
             throws IOException {
         var disk = environment.disk();
         var stored = AutopilotFile.read(disk, config.memberDir());
-        var damage = foundDamage.isEmpty() ? stored.damage() : foundDamage;
+        var damage = openFailure.isEmpty() ? stored.damage() : openFailure;
         boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
-        if (Wal.exists(disk, config.logDir()) && (damage.isEmpty() || forced)) {
+        if (Wal.exists(disk, config.effectiveWalDir()) && (damage.isEmpty() || forced)) {
             if (stored.joinId() == 0 || !isUnfinished(disk, config)) {
-                var running = new AutopilotFile(0, "", stored.knownPeerUrls(), stored.members());
-                if (!running.equals(stored)) {
-                    running.write(disk, config.memberDir());
+                var runningState = new AutopilotFile(0, "", stored.knownPeerUrls(), stored.members());
+                if (!runningState.equals(stored)) {
+                    runningState.write(disk, config.memberDir());
                 }
                 return null;
             }
-            Damage.deleteFiles(disk, config.logDir());
+            Damage.deleteFiles(disk, config.effectiveWalDir());
         }
         var joiner = new Joiner(config, environment, stored, damage.isEmpty() ? orphanedBackend(disk, config) : damage);
         joiner.directory.prepare();
         if (stored.equals(AutopilotFile.NONE)) {
             // A crash may have followed the rename of the old directory.
-            joiner.learn(AutopilotFile.read(disk, Damage.copyDir(config)).knownPeerUrls());
+            joiner.addKnownUrls(AutopilotFile.read(disk, Damage.copyDir(config)).knownPeerUrls());
         }
         joiner.store(List.of(), false);
         if (!joiner.damage.isEmpty()) {
@@ -156,7 +156,7 @@ public final class Joiner {
     /// from `member add`, which a start without this volume has taken since.
     private static boolean isUnfinished(Disk disk, MemberConfig config) {
         try {
-            return Wal.readUncommitted(disk, config.logDir(), Wal.SnapshotMark.NONE)
+            return Wal.readUncommitted(disk, config.effectiveWalDir(), Wal.SnapshotMark.NONE)
                     .hardState()
                     .equals(HardState.NONE);
         } catch (IOException _) {
@@ -171,10 +171,10 @@ public final class Joiner {
         }
         try (var backend = Snapshot.of(disk, config.backendFile())) {
             return backend.has(Bucket.META) && backend.consistentIndex() != 0
-                    ? config.backendFile() + " has data, and there is no WAL in " + config.logDir()
+                    ? config.backendFile() + " has data, and there is no WAL in " + config.effectiveWalDir()
                     : "";
-        } catch (CorruptionException damaged) {
-            return String.valueOf(damaged.getMessage());
+        } catch (CorruptionException e) {
+            return String.valueOf(e.getMessage());
         }
     }
 
@@ -185,28 +185,29 @@ public final class Joiner {
                 .setID(id)
                 .setName(config.name())
                 .setAutopilot(true)
-                .setInitialCluster(identity.mayBootstrap() ? identity.initial().toString() : "")
-                .addAllKnownPeerURLs(knownUrls.own())
-                .addAllTokenHashes(identity.token())
+                .setInitialCluster(
+                        identity.mayBootstrap() ? identity.initialCluster().toString() : "")
+                .addAllKnownPeerURLs(knownUrls.ownClusterUrls())
+                .addAllTokenHashes(identity.tokenHashes())
                 .setActivity(loggedStatus)
                 .build();
     }
 
     /// Records the peer URLs of members of a running cluster, such as those that dial this one. Ignores invalid ones.
-    public void learn(List<String> peerUrls) {
-        knownUrls.learn(peerUrls);
+    public void addKnownUrls(List<String> peerUrls) {
+        knownUrls.addAll(peerUrls);
     }
 
     /// Queries the contacts once, and takes the next step.
     ///
-    /// @param blocking runs the disk I/O
+    /// @param ioExecutor runs the disk I/O
     /// @return whether the directory is ready. Fails with an [IOException] if the member cannot start
-    public CompletableFuture<Boolean> attempt(PeerClient client, Executor blocking) {
+    public CompletableFuture<Boolean> attempt(PeerClient client, Executor ioExecutor) {
         long now = environment.time().nanos();
         long start = Objects.requireNonNullElse(startNanos, now);
         startNanos = start;
         // Evaluated first, so that the queries cover every member that dialed this one during that time.
-        boolean listened = now - start >= LISTEN_ELECTIONS * config.electionNanos();
+        boolean listenPeriodElapsed = now - start >= LISTEN_ELECTIONS * config.electionNanos();
         var queries = knownUrls.toQuery(identity).stream()
                 .map(url -> Contact.query(client, url))
                 .toList();
@@ -214,35 +215,37 @@ public final class Joiner {
                 .thenComposeAsync(
                         contacts -> {
                             try {
-                                return act(contacts, listened, client, blocking);
-                            } catch (IOException failed) {
-                                return CompletableFuture.failedFuture(failed);
+                                return planAndExecute(contacts, listenPeriodElapsed, client, ioExecutor);
+                            } catch (IOException e) {
+                                return CompletableFuture.failedFuture(e);
                             }
                         },
-                        blocking);
+                        ioExecutor);
     }
 
-    private CompletableFuture<Boolean> act(
-            List<Contact> responses, boolean listened, PeerClient client, Executor blocking) throws IOException {
+    private CompletableFuture<Boolean> planAndExecute(
+            List<Contact> responses, boolean listenPeriodElapsed, PeerClient client, Executor ioExecutor)
+            throws IOException {
         // A name in --join may resolve to this member itself.
         var others = responses.stream()
                 .filter(contact -> contact.report() == null || contact.report().getID() != id)
                 .toList();
-        var contacts = knownUrls.accept(others, identity);
+        var contacts = knownUrls.filterResponses(others, identity);
         store(List.of(), false);
-        var planner = new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listened, requested);
+        var planner =
+                new JoinPlanner(report(), identity, contacts, knownUrls.foreign(), listenPeriodElapsed, joinRequested);
         switch (planner.decide()) {
             case JoinPlanner.Wait(var reason) -> logStatus("autopilot is " + reason);
             case JoinPlanner.NewId() -> {
-                id = drawId(environment);
+                id = randomId(environment);
                 identity = ClusterIdentity.of(config, id, identity.clusterId());
                 store(List.of(), false);
             }
-            case JoinPlanner.Refuse(var reason) -> throw refuse(reason);
-            case JoinPlanner.Alone() -> throw new StartException(damage + "; no other member is known to replace it");
-            case JoinPlanner.Request request -> {
+            case JoinPlanner.Fail(var reason) -> throw abortJoin(reason);
+            case JoinPlanner.NoPeers() -> throw new StartException(damage + "; no other member is known to replace it");
+            case JoinPlanner.SendJoinRequest request -> {
                 if (mayReplaceDirectory(contacts)) {
-                    return request(request, client, blocking);
+                    return sendJoinRequest(request, client, ioExecutor);
                 }
             }
             case JoinPlanner.Bootstrap(var cluster) -> {
@@ -265,27 +268,27 @@ public final class Joiner {
             return true;
         }
         if (environment.time().nanos() - createdNanos < pauseNanos) {
-            logStatus("autopilot is waiting for " + GoDuration.text(pauseNanos)
+            logStatus("autopilot is waiting for " + GoDuration.format(pauseNanos)
                     + " before it replaces this member again; check the disk of " + config.dataDir());
             return false;
         }
-        long needed = Damage.neededBytes(disk, config, Contact.backendBytes(contacts), environment.walOptions());
-        if (!Damage.hasSpace(disk, config, needed)) {
-            logStatus("autopilot is waiting for " + Math.ceilDiv(needed, 1 << 20) + " MiB of free space in "
+        long neededBytes = Damage.neededBytes(disk, config, Contact.backendBytes(contacts), environment.walOptions());
+        if (!Damage.hasSpace(disk, config, neededBytes)) {
+            logStatus("autopilot is waiting for " + Math.ceilDiv(neededBytes, 1 << 20) + " MiB of free space in "
                     + config.dataDir()
                     + ", for a new copy beside the damaged one; free that space, or stop the member, move "
-                    + config.memberDir() + (config.walDir() == null ? "" : " and " + config.logDir())
+                    + config.memberDir() + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
                     + " to another disk, and start it");
             return false;
         }
         return true;
     }
 
-    private CompletableFuture<Boolean> request(JoinPlanner.Request plan, PeerClient client, Executor blocking)
-            throws IOException {
+    private CompletableFuture<Boolean> sendJoinRequest(
+            JoinPlanner.SendJoinRequest plan, PeerClient client, Executor ioExecutor) throws IOException {
         directory.checkLearners(plan.cluster().members(), plan.release());
         store(List.of(), plan.hasLeader());
-        requested = requested || plan.hasLeader();
+        joinRequested = joinRequested || plan.hasLeader();
         var request = JoinRequest.newBuilder()
                 // A damaged member that has not stored its ID must not be admitted, and only learns why it waits.
                 .setID(stored.joinId())
@@ -297,7 +300,7 @@ public final class Joiner {
                 .build();
         var signed = environment.signer().sign(request);
         // Earlier builds refuse a request that a long certificate chain has made too large.
-        var pending = plan.admitting().stream()
+        var pending = plan.autopilotContacts().stream()
                 .map(contact -> client.join(contact.url(), contact.reportsHistory() ? signed : request)
                         .exceptionally(_ -> JoinResponse.getDefaultInstance()))
                 .toList();
@@ -306,32 +309,33 @@ public final class Joiner {
                         responses -> {
                             for (var response : responses) {
                                 if (response.getRefused() && request.getID() != 0) {
-                                    throw new CompletionException(refuse(response.getReason()));
+                                    throw new CompletionException(abortJoin(response.getReason()));
                                 }
                             }
-                            if (!loggedStatus.startsWith(ASKED)) {
-                                logStatus(ASKED + "waiting for the decision of the cluster");
+                            if (!loggedStatus.startsWith(REQUESTED_PREFIX)) {
+                                logStatus(REQUESTED_PREFIX + "waiting for the decision of the cluster");
                             }
                             responses.stream()
                                     .filter(response -> !response.getRefused()
                                             && !response.getReason().isEmpty())
                                     .findFirst()
-                                    .ifPresent(response -> logStatus(ASKED + "the cluster reports: "
+                                    .ifPresent(response -> logStatus(REQUESTED_PREFIX + "the cluster reports: "
                                             + response.getReason().replaceAll("\\p{Cntrl}", ".")));
                             return false;
                         },
-                        blocking);
+                        ioExecutor);
     }
 
     /// Forgets the ID, so that a start with corrected flags begins anew.
-    private IOException refuse(String reason) {
-        var refusal = new StartException("cannot join the cluster: " + reason.replaceAll("\\p{Cntrl}", "."));
+    private IOException abortJoin(String reason) {
+        var error = new StartException("cannot join the cluster: " + reason.replaceAll("\\p{Cntrl}", "."));
         try {
-            new AutopilotFile(0, stored.damage(), knownUrls.own(), List.of()).write(disk, config.memberDir());
-        } catch (IOException failed) {
-            refusal.addSuppressed(failed);
+            new AutopilotFile(0, stored.damage(), knownUrls.ownClusterUrls(), List.of())
+                    .write(disk, config.memberDir());
+        } catch (IOException e) {
+            error.addSuppressed(e);
         }
-        return refusal;
+        return error;
     }
 
     private void bootstrap(InitialCluster.Resolved cluster) throws IOException {
@@ -372,14 +376,15 @@ public final class Joiner {
 
     /// Deletes the ID from the file, so that it cannot be used again if only the WAL is lost.
     private void finish(List<Member> members) throws IOException {
-        new AutopilotFile(0, "", knownUrls.own(), members).write(disk, config.memberDir());
+        new AutopilotFile(0, "", knownUrls.ownClusterUrls(), members).write(disk, config.memberDir());
     }
 
     /// Stores what must survive a crash. Damage is stored only once a cluster may remove the old member: until then,
     /// the next start tries the directory again, which may be what the quorum needs.
     private void store(List<Member> members, boolean mayBeRemoved) throws IOException {
-        boolean committed = damage.isEmpty() || mayBeRemoved || stored.joinId() != 0;
-        var next = new AutopilotFile(committed ? id : 0, committed ? damage : "", knownUrls.own(), members);
+        boolean shouldPersistId = damage.isEmpty() || mayBeRemoved || stored.joinId() != 0;
+        var next = new AutopilotFile(
+                shouldPersistId ? id : 0, shouldPersistId ? damage : "", knownUrls.ownClusterUrls(), members);
         if (!next.equals(stored)) {
             next.write(disk, config.memberDir());
             stored = next;

@@ -21,20 +21,20 @@ final class KnownUrls {
     private final Set<String> foreign = new ConcurrentSkipListSet<>();
 
     /// Adds URLs, and ignores invalid ones.
-    void learn(List<String> peerUrls) {
+    void addAll(List<String> peerUrls) {
         for (var url : peerUrls) {
             try {
                 if (urls.size() < MAX_URLS) {
                     urls.addAll(PeerUrls.parse(List.of(url)));
                 }
-            } catch (BadClusterException bad) {
-                LOG.debug("ignoring a peer URL: " + Log.shown(String.valueOf(bad.getMessage())));
+            } catch (BadClusterException e) {
+                LOG.debug("ignoring a peer URL: " + Log.sanitize(String.valueOf(e.getMessage())));
             }
         }
     }
 
     /// Returns those that may belong to the member's cluster.
-    List<String> own() {
+    List<String> ownClusterUrls() {
         return urls.stream().filter(url -> !foreign.contains(url)).toList();
     }
 
@@ -43,18 +43,18 @@ final class KnownUrls {
     }
 
     Set<String> toQuery(ClusterIdentity identity) {
-        var all = new TreeSet<>(urls);
-        all.addAll(identity.flagUrls());
-        identity.peerUrls().forEach(all::remove);
-        return all;
+        var queryUrls = new TreeSet<>(urls);
+        queryUrls.addAll(identity.flagUrls());
+        identity.peerUrls().forEach(queryUrls::remove);
+        return queryUrls;
     }
 
     /// Learns from the responses of the member's own cluster, and replaces all others by failures that say why.
-    List<Contact> accept(List<Contact> responses, ClusterIdentity identity) {
+    List<Contact> filterResponses(List<Contact> responses, ClusterIdentity identity) {
         var contacts = new ArrayList<Contact>();
         for (var contact : responses) {
             var match = identity.match(contact, responses);
-            var text = Log.shown(contact.url()) + " " + match.reason();
+            var text = Log.sanitize(contact.url()) + " " + match.reason();
             if (match.kind() == ClusterIdentity.Kind.FOREIGN) {
                 if (foreign.add(contact.url())) {
                     LOG.warning("autopilot is ignoring a member: " + text);
@@ -64,7 +64,7 @@ final class KnownUrls {
             }
             contacts.add(match.kind() == ClusterIdentity.Kind.OWN ? contact : Contact.failed(contact.url(), text));
         }
-        contacts.forEach(contact -> learn(contact.knownPeerUrls()));
+        contacts.forEach(contact -> addAll(contact.knownPeerUrls()));
         return contacts;
     }
 }

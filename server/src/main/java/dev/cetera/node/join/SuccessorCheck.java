@@ -19,59 +19,67 @@ import java.util.stream.Stream;
 /// was replaced while its directory was missing. That directory counts as damaged, so that the member replaces its
 /// successor. Immutable.
 ///
-/// @param fail stops the member with a failure
+/// @param onFailure stops the member with a failure
 public record SuccessorCheck(
-        MemberConfig config, long memberId, long clusterId, NodeEnvironment environment, Consumer<Throwable> fail) {
+        MemberConfig config,
+        long memberId,
+        long clusterId,
+        NodeEnvironment environment,
+        Consumer<Throwable> onFailure) {
     /// How often the peers are queried while none responds.
-    private static final int ROUNDS = 5;
+    private static final int MAX_ROUNDS = 5;
 
     /// Reports the removal to the member's owner, or else the damage.
     ///
-    /// @param own the membership in the member's directory
-    public void removed(Membership own) {
+    /// @param localMembership the membership in the member's directory
+    public void onRemoved(Membership localMembership) {
         if (config.settings().get(MemberSetting.AUTOPILOT)) {
-            query(own, ROUNDS);
+            query(localMembership, MAX_ROUNDS);
         } else {
-            environment.removed().run();
+            environment.onRemoved().run();
         }
     }
 
-    private void query(Membership own, int rounds) {
+    private void query(Membership localMembership, int remainingRounds) {
         var queries = Stream.concat(
-                        Stream.concat(own.members().stream(), environment.link().knownRemotes().stream())
+                        Stream.concat(
+                                        localMembership.members().stream(),
+                                        environment.transport().knownRemotes().stream())
                                 .flatMap(member -> member.peerUrls().stream()),
                         ClusterHistory.ofFlags(config).members().stream().map(KnownMember::getPeerURL))
                 .filter(url -> !config.peerUrls().contains(url))
                 .distinct()
                 .map(url -> Contact.query(environment.peers(), url))
                 .toList();
-        var _ = CompletableFutures.all(queries).thenAccept(contacts -> conclude(own, contacts, rounds));
+        var _ = CompletableFutures.all(queries)
+                .thenAccept(contacts -> conclude(localMembership, contacts, remainingRounds));
     }
 
-    private void conclude(Membership own, List<Contact> contacts, int rounds) {
-        var listed = contacts.stream()
+    private void conclude(Membership localMembership, List<Contact> contacts, int remainingRounds) {
+        var listedMembers = contacts.stream()
                 .filter(contact ->
                         contact.cluster() != null && contact.cluster().view().clusterId() == clusterId)
                 .flatMap(contact -> contact.members().stream())
                 .toList();
-        var successor =
-                listed.stream().filter(member -> isSuccessor(member, own)).findFirst();
+        var successor = listedMembers.stream()
+                .filter(member -> isSuccessor(member, localMembership))
+                .findFirst();
         if (successor.isPresent()) {
-            fail.accept(StartException.damaged(config.memberDir() + " is that of member " + MemberId.text(memberId)
+            onFailure.accept(StartException.damaged(config.memberDir() + " is that of member " + MemberId.text(memberId)
                     + ", which member " + MemberId.text(successor.get().id())
                     + " has replaced; a start may have lacked this volume"));
-        } else if (listed.isEmpty() && rounds > 1) {
-            query(own, rounds - 1);
+        } else if (listedMembers.isEmpty() && remainingRounds > 1) {
+            query(localMembership, remainingRounds - 1);
         } else {
-            environment.removed().run();
+            environment.onRemoved().run();
         }
     }
 
     /// A peer that lags may still list this member, or its predecessor.
-    private boolean isSuccessor(Member member, Membership own) {
+    private boolean isSuccessor(Member member, Membership localMembership) {
         return member.id() != memberId
-                && own.member(member.id()) == null
-                && !own.isRemoved(member.id())
+                && localMembership.member(member.id()) == null
+                && !localMembership.isRemoved(member.id())
                 && member.name().equals(config.name())
                 && !Collections.disjoint(member.peerUrls(), config.peerUrls());
     }

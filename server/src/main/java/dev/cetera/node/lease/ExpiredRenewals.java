@@ -10,36 +10,36 @@ import java.util.Map;
 ///
 /// Guarded by its own lock; continuations run outside it.
 final class ExpiredRenewals {
-    private record Waiter(Runnable again, long deadlineNanos) {}
+    private record Waiter(Runnable retry, long deadlineNanos) {}
 
     private final Map<Long, List<Waiter>> byLease = new HashMap<>();
 
     /// Holds a renewal until its lease is revoked.
     ///
-    /// @param again retries the renewal; also runs when the deadline passes
-    synchronized void await(long lease, Runnable again, long deadlineNanos) {
-        byLease.computeIfAbsent(lease, _ -> new ArrayList<>()).add(new Waiter(again, deadlineNanos));
+    /// @param retry retries the renewal; also runs when the deadline passes
+    synchronized void await(long leaseId, Runnable retry, long deadlineNanos) {
+        byLease.computeIfAbsent(leaseId, _ -> new ArrayList<>()).add(new Waiter(retry, deadlineNanos));
     }
 
-    void revoked(long lease) {
+    void onRevoked(long leaseId) {
         List<Waiter> ready;
         synchronized (this) {
-            ready = byLease.remove(lease);
+            ready = byLease.remove(leaseId);
         }
         if (ready != null) {
-            ready.forEach(waiter -> waiter.again().run());
+            ready.forEach(waiter -> waiter.retry().run());
         }
     }
 
     void expire(long nowNanos) {
         var expired = new ArrayList<Waiter>();
         synchronized (this) {
-            for (var waiting : byLease.values()) {
-                waiting.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
+            for (var waiters : byLease.values()) {
+                waiters.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
             }
             byLease.values().removeIf(List::isEmpty);
         }
-        expired.forEach(waiter -> waiter.again().run());
+        expired.forEach(waiter -> waiter.retry().run());
     }
 
     /// Releases all waiters, because this member is no longer the primary or is stopping.
@@ -48,6 +48,6 @@ final class ExpiredRenewals {
         synchronized (this) {
             leases = List.copyOf(byLease.keySet());
         }
-        leases.forEach(this::revoked);
+        leases.forEach(this::onRevoked);
     }
 }

@@ -24,7 +24,7 @@ public final class LeaderForwarder {
     private static final int MAX_PENDING = 65_536;
 
     private final long memberId;
-    private final BooleanSupplier answersHere;
+    private final BooleanSupplier canServeLocally;
     private final Supplier<Status> status;
     private final Supplier<Membership> members;
 
@@ -35,34 +35,37 @@ public final class LeaderForwarder {
     /// One request to forward.
     ///
     /// @param <T> the response type
-    /// @param there sends the request to another member
-    /// @param here takes over the request if this member can serve it
+    /// @param remoteCall sends the request to another member
+    /// @param localHandler takes over the request if this member can serve it
     /// @param deadlineNanos the deadline in [dev.cetera.loop.TimeSource#nanos] time
     public record Request<T>(
-            Function<Member, CompletableFuture<T>> there, Runnable here, Callback<T> answer, long deadlineNanos) {}
+            Function<Member, CompletableFuture<T>> remoteCall,
+            Runnable localHandler,
+            Callback<T> callback,
+            long deadlineNanos) {}
 
     private static final class PendingRequest<T> {
-        final Request<T> original;
+        final Request<T> request;
         /// The member whose response is outstanding, or 0 for none. Guarded by the lock of [LeaderForwarder].
         long targetMember;
 
         PendingRequest(Request<T> request) {
-            this.original = request;
+            this.request = request;
         }
     }
 
     /// Creates a forwarder.
     ///
-    /// @param answersHere returns whether this member, as the leader, is ready to serve requests
+    /// @param canServeLocally returns whether this member, as the leader, is ready to serve requests
     public LeaderForwarder(
-            long memberId, BooleanSupplier answersHere, Supplier<Status> status, Supplier<Membership> members) {
+            long memberId, BooleanSupplier canServeLocally, Supplier<Status> status, Supplier<Membership> members) {
         this.memberId = memberId;
-        this.answersHere = answersHere;
+        this.canServeLocally = canServeLocally;
         this.status = status;
         this.members = members;
     }
 
-    public <T> void ask(Request<T> request) {
+    public <T> void forward(Request<T> request) {
         var pendingRequest = new PendingRequest<>(request);
         Refusal refusal;
         synchronized (this) {
@@ -72,7 +75,7 @@ public final class LeaderForwarder {
             }
         }
         if (refusal != null) {
-            request.answer().refused(refusal);
+            request.callback().onError(refusal);
         } else {
             dispatch(pendingRequest);
         }
@@ -81,8 +84,8 @@ public final class LeaderForwarder {
     private <T> void dispatch(PendingRequest<T> pendingRequest) {
         long leader = status.get().leader();
         if (leader == memberId) {
-            if (answersHere.getAsBoolean() && removePending(pendingRequest)) {
-                pendingRequest.original.here().run();
+            if (canServeLocally.getAsBoolean() && removePending(pendingRequest)) {
+                pendingRequest.request.localHandler().run();
             }
             return;
         }
@@ -90,11 +93,11 @@ public final class LeaderForwarder {
         if (member == null || !markSent(pendingRequest, leader)) {
             return;
         }
-        var _ = pendingRequest.original.there().apply(member).whenComplete((value, failure) -> {
+        var _ = pendingRequest.request.remoteCall().apply(member).whenComplete((value, failure) -> {
             if (failure != null) {
                 scheduleRetry(pendingRequest, leader);
             } else if (removePending(pendingRequest)) {
-                pendingRequest.original.answer().done(value);
+                pendingRequest.request.callback().onSuccess(value);
             }
         });
     }
@@ -120,10 +123,10 @@ public final class LeaderForwarder {
 
     /// Retries the requests that found no leader, failed, or were sent to a former leader. Called on every tick.
     public void tick() {
-        waitingFor(status.get().leader()).forEach(this::dispatch);
+        notSentTo(status.get().leader()).forEach(this::dispatch);
     }
 
-    private synchronized List<PendingRequest<?>> waitingFor(long leader) {
+    private synchronized List<PendingRequest<?>> notSentTo(long leader) {
         var waiting = new ArrayList<PendingRequest<?>>();
         for (var pendingRequest : pending) {
             if (pendingRequest.targetMember != leader) {
@@ -138,10 +141,10 @@ public final class LeaderForwarder {
         var expired = new ArrayList<PendingRequest<?>>();
         synchronized (this) {
             pending.removeIf(pendingRequest ->
-                    nowNanos - pendingRequest.original.deadlineNanos() >= 0 && expired.add(pendingRequest));
+                    nowNanos - pendingRequest.request.deadlineNanos() >= 0 && expired.add(pendingRequest));
         }
-        var why = status.get().leader() == 0 ? Refusal.NO_LEADER : Refusal.TIMED_OUT;
-        expired.forEach(pendingRequest -> pendingRequest.original.answer().refused(why));
+        var refusal = status.get().leader() == 0 ? Refusal.NO_LEADER : Refusal.TIMED_OUT;
+        expired.forEach(pendingRequest -> pendingRequest.request.callback().onError(refusal));
     }
 
     /// Fails all pending and future requests with `STOPPED`.
@@ -152,6 +155,6 @@ public final class LeaderForwarder {
             remaining = List.copyOf(pending);
             pending.clear();
         }
-        remaining.forEach(pendingRequest -> pendingRequest.original.answer().refused(Refusal.STOPPED));
+        remaining.forEach(pendingRequest -> pendingRequest.request.callback().onError(Refusal.STOPPED));
     }
 }

@@ -52,7 +52,7 @@ public final class LeaseCheckpointer {
     }
 
     /// Records that this member has become the lease primary in a new term.
-    public synchronized void promoted(long newTerm, long nowNanos) {
+    public synchronized void onPromoted(long newTerm, long nowNanos) {
         term = newTerm;
         lastRoundNanos = nowNanos;
     }
@@ -68,37 +68,40 @@ public final class LeaseCheckpointer {
             return;
         }
         lastRoundNanos = nowNanos;
-        var all = lessor.checkpoints(nowNanos);
-        for (int from = 0; from < all.size(); from += MAX_PER_ENTRY) {
-            propose(all.subList(from, Math.min(from + MAX_PER_ENTRY, all.size())), term, Callback.ignoring());
+        var checkpoints = lessor.checkpoints(nowNanos);
+        for (int from = 0; from < checkpoints.size(); from += MAX_PER_ENTRY) {
+            propose(
+                    checkpoints.subList(from, Math.min(from + MAX_PER_ENTRY, checkpoints.size())),
+                    term,
+                    Callback.noop());
         }
     }
 
     /// Completes a renewal once the lease has no older checkpoint. Must be called after the lease's TTL was reset.
     ///
-    /// @param inTerm the value of [#term] before the TTL was reset
-    /// @param renewal fails with `NOT_LEADER` if this member is no longer the primary of that term
-    void clear(long lease, long inTerm, long ttlSeconds, Callback<Long> renewal) {
-        if (!isSupported() || !lessor.isCheckpointed(lease)) {
-            renewal.done(ttlSeconds);
+    /// @param primaryTerm the value of [#term] before the TTL was reset
+    /// @param callback fails with `NOT_LEADER` if this member is no longer the primary of that term
+    void clear(long leaseId, long primaryTerm, long ttlSeconds, Callback<Long> callback) {
+        if (!isSupported() || !lessor.isCheckpointed(leaseId)) {
+            callback.onSuccess(ttlSeconds);
             return;
         }
-        var cleared = List.of(LeaseCheckpoint.newBuilder().setID(lease).build());
+        var cleared = List.of(LeaseCheckpoint.newBuilder().setID(leaseId).build());
         // A proposal can fail at once, and the client's callback must not run under the lock.
         var completion = new CompletableFuture<Runnable>();
         synchronized (this) {
             long round = lessor.checkpointRound();
-            propose(cleared, inTerm, new Callback<>() {
+            propose(cleared, primaryTerm, new Callback<>() {
                 @Override
-                public void done(Outcome<?> outcome) {
-                    lessor.checkpointCleared(lease, round);
-                    completion.complete(() -> renewal.done(ttlSeconds));
+                public void onSuccess(Outcome<?> outcome) {
+                    lessor.onCheckpointCleared(leaseId, round);
+                    completion.complete(() -> callback.onSuccess(ttlSeconds));
                 }
 
                 @Override
-                public void refused(Refusal why) {
-                    var reason = why == Refusal.STOPPED || lessor.isPrimary() ? why : Refusal.NOT_LEADER;
-                    completion.complete(() -> renewal.refused(reason));
+                public void onError(Refusal refusal) {
+                    var error = refusal == Refusal.STOPPED || lessor.isPrimary() ? refusal : Refusal.NOT_LEADER;
+                    completion.complete(() -> callback.onError(error));
                 }
             });
         }
@@ -109,8 +112,8 @@ public final class LeaseCheckpointer {
         return Feature.LEASE_CHECKPOINTS.in(members.get().version());
     }
 
-    private void propose(List<LeaseCheckpoint> checkpoints, long inTerm, Callback<Outcome<?>> callback) {
+    private void propose(List<LeaseCheckpoint> checkpoints, long primaryTerm, Callback<Outcome<?>> callback) {
         var request = LeaseCheckpointRequest.newBuilder().addAllCheckpoints(checkpoints);
-        proposer.proposeInternal(InternalRaftRequest.newBuilder().setLeaseCheckpoint(request), inTerm, callback);
+        proposer.proposeInternal(InternalRaftRequest.newBuilder().setLeaseCheckpoint(request), primaryTerm, callback);
     }
 }

@@ -58,58 +58,58 @@ public final class LeaseExpiry {
     }
 
     /// Records that this member has become the lease primary in a new term.
-    public void promoted(long newTerm) {
+    public void onPromoted(long newTerm) {
         term = newTerm;
     }
 
     /// Records that this member is no longer the lease primary.
-    public void demoted() {
+    public void onDemoted() {
         term = 0;
     }
 
-    public void revokeEnded(long nowNanos) {
-        long current = term;
+    public void revokeExpired(long nowNanos) {
+        long primaryTerm = term;
         // Under the CORRUPT alarm every revocation would be replicated and then rejected at apply time.
-        if (current == 0 || alarms.raised(AlarmType.CORRUPT)) {
+        if (primaryTerm == 0 || alarms.isActive(AlarmType.CORRUPT)) {
             return;
         }
         // Leases whose revocation is in flight are returned again, and come first except for leases that were held.
         int limit = Math.min(Lessor.EXPIRED_PER_CHECK + revoking.size(), MAX_REVOKING);
-        for (long lease : lessor.endAt(nowNanos, limit)) {
-            if (revoking.size() < MAX_REVOKING && revoking.add(lease)) {
-                revoke(lease, current);
+        for (long leaseId : lessor.beginRevocations(nowNanos, limit)) {
+            if (revoking.size() < MAX_REVOKING && revoking.add(leaseId)) {
+                revoke(leaseId, primaryTerm);
             }
         }
     }
 
-    private void revoke(long lease, long inTerm) {
+    private void revoke(long leaseId, long primaryTerm) {
         var request = InternalRaftRequest.newBuilder()
-                .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease));
-        proposer.propose(request, inTerm, new Callback<>() {
+                .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(leaseId));
+        proposer.propose(request, primaryTerm, new Callback<>() {
             @Override
-            public void done(Outcome<?> outcome) {
-                if (outcome instanceof Outcome.Refused<?>(var why) && why != Refusal.LEASE_NOT_FOUND) {
+            public void onSuccess(Outcome<?> outcome) {
+                if (outcome instanceof Outcome.Refused<?>(var applyError) && applyError != Refusal.LEASE_NOT_FOUND) {
                     // Authentication was enabled in the meantime. The next check proposes the revocation as root.
-                    refused(why);
+                    onError(applyError);
                     return;
                 }
-                revoking.remove(lease);
+                revoking.remove(leaseId);
                 metrics.server.leaseExpired.increment();
             }
 
             @Override
-            public void refused(Refusal why) {
-                revoking.remove(lease);
-                logFailure(lease, why);
+            public void onError(Refusal refusal) {
+                revoking.remove(leaseId);
+                logFailure(leaseId, refusal);
             }
         });
     }
 
-    private void logFailure(long lease, Refusal why) {
+    private void logFailure(long leaseId, Refusal refusal) {
         long now = time.nanos();
         long next = nextFailureLogNanos.get();
         if (now - next >= 0 && nextFailureLogNanos.compareAndSet(next, now + FAILURE_LOG_INTERVAL_NANOS)) {
-            LOG.warning("failed to revoke " + HexFormat.of().toHexDigits(lease) + " (\"" + why.text() + "\")");
+            LOG.warning("failed to revoke " + HexFormat.of().toHexDigits(leaseId) + " (\"" + refusal.text() + "\")");
         }
     }
 }

@@ -24,7 +24,7 @@ public final class LeaseRenewer {
     private final long timeoutNanos;
     private final Consumer<Callback<Long>> linearize;
     private final Set<LeadershipCheck> leadershipChecks = ConcurrentHashMap.newKeySet();
-    private final AtomicLong nextCheckNumber = new AtomicLong();
+    private final AtomicLong nextSequence = new AtomicLong();
     private final ExpiredRenewals expiredRenewals = new ExpiredRenewals();
     private volatile boolean stopping;
 
@@ -51,96 +51,96 @@ public final class LeaseRenewer {
     ///
     /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist; fails with
     ///     `NOT_LEADER` if this member is not the primary
-    public void renew(long lease, Callback<Long> callback) {
-        renew(lease, callback, time.nanos() + timeoutNanos);
+    public void renew(long leaseId, Callback<Long> callback) {
+        renew(leaseId, callback, time.nanos() + timeoutNanos);
     }
 
     /// Renews a lease with an explicit deadline.
     ///
     /// @param deadlineNanos the [TimeSource#nanos] time at which the call fails with `TIMED_OUT`
-    void renew(long lease, Callback<Long> callback, long deadlineNanos) {
+    void renew(long leaseId, Callback<Long> callback, long deadlineNanos) {
         // Keep the lease from expiring: the leadership check may take longer than its remaining TTL.
-        if (!lessor.hold(lease, time.nanos(), deadlineNanos)) {
-            callback.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
+        if (!lessor.deferExpiry(leaseId, time.nanos(), deadlineNanos)) {
+            callback.onError(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
             return;
         }
         // A deposed leader could renew a lease that its successor has revoked. A leader that is behind on applying may
         // not have the lease yet, and its client would abandon a lease reported as not found.
-        var leadershipCheck = new LeadershipCheck(lease, callback, deadlineNanos);
+        var leadershipCheck = new LeadershipCheck(leaseId, callback, deadlineNanos);
         leadershipChecks.add(leadershipCheck);
         linearize.accept(leadershipCheck);
         // This member may have been demoted before the check was registered.
         if (!lessor.isPrimary()) {
-            leadershipCheck.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
+            leadershipCheck.onError(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
         }
     }
 
     /// A renewal that waits for confirmation that this member was the leader. If the member must step down in the
     /// meantime, for example because its disk is stalled, the confirmation may never come.
     private final class LeadershipCheck implements Callback<Long> {
-        private final long number = nextCheckNumber.getAndIncrement();
-        private final long lease;
+        private final long sequence = nextSequence.getAndIncrement();
+        private final long leaseId;
         private final Callback<Long> callback;
         private final long deadlineNanos;
 
-        LeadershipCheck(long lease, Callback<Long> callback, long deadlineNanos) {
-            this.lease = lease;
+        LeadershipCheck(long leaseId, Callback<Long> callback, long deadlineNanos) {
+            this.leaseId = leaseId;
             this.callback = callback;
             this.deadlineNanos = deadlineNanos;
         }
 
         @Override
-        public void done(Long index) {
+        public void onSuccess(Long index) {
             if (leadershipChecks.remove(this)) {
-                renewNow(lease, callback, deadlineNanos);
+                renewNow(leaseId, callback, deadlineNanos);
             }
         }
 
         @Override
-        public void refused(Refusal why) {
+        public void onError(Refusal refusal) {
             if (leadershipChecks.remove(this)) {
-                callback.refused(why);
+                callback.onError(refusal);
             }
         }
     }
 
-    private void renewNow(long lease, Callback<Long> callback, long deadlineNanos) {
+    private void renewNow(long leaseId, Callback<Long> callback, long deadlineNanos) {
         long now = time.nanos();
         long term = checkpointer.term();
-        switch (lessor.renew(lease, now, deadlineNanos)) {
+        switch (lessor.renew(leaseId, now, deadlineNanos)) {
             case RenewResult.Renewed(long ttlSeconds) -> {
                 metrics.requests.leasesRenewed.increment();
-                checkpointer.clear(lease, term, ttlSeconds, callback);
+                checkpointer.clear(leaseId, term, ttlSeconds, callback);
             }
-            case RenewResult.NotFound() -> callback.done(0L);
-            case RenewResult.NotPrimary() -> callback.refused(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
+            case RenewResult.NotFound() -> callback.onSuccess(0L);
+            case RenewResult.NotPrimary() -> callback.onError(stopping ? Refusal.STOPPED : Refusal.NOT_LEADER);
             case RenewResult.Expired() -> {
                 if (stopping) {
-                    callback.refused(Refusal.STOPPED);
+                    callback.onError(Refusal.STOPPED);
                 } else if (now - deadlineNanos >= 0) {
-                    callback.refused(Refusal.TIMED_OUT);
+                    callback.onError(Refusal.TIMED_OUT);
                 } else {
-                    expiredRenewals.await(lease, () -> renew(lease, callback, deadlineNanos), deadlineNanos);
+                    expiredRenewals.await(leaseId, () -> renew(leaseId, callback, deadlineNanos), deadlineNanos);
                     // The revocation, demotion or shutdown may have happened before the waiter was registered.
-                    if (stopping || !lessor.isPrimary() || !lessor.exists(lease)) {
-                        expiredRenewals.revoked(lease);
+                    if (stopping || !lessor.isPrimary() || !lessor.exists(leaseId)) {
+                        expiredRenewals.onRevoked(leaseId);
                     }
                 }
             }
         }
     }
 
-    public void revoked(long lease) {
-        expiredRenewals.revoked(lease);
+    public void onRevoked(long leaseId) {
+        expiredRenewals.onRevoked(leaseId);
     }
 
     /// Fails or retries the pending renewals, because this member is no longer the primary.
-    public void demoted() {
+    public void onDemoted() {
         // Fail them in arrival order, independent of the set's iteration order.
         leadershipChecks.stream()
-                .sorted(Comparator.comparingLong(leadershipCheck -> leadershipCheck.number))
+                .sorted(Comparator.comparingLong(leadershipCheck -> leadershipCheck.sequence))
                 .toList()
-                .forEach(leadershipCheck -> leadershipCheck.refused(Refusal.NOT_LEADER));
+                .forEach(leadershipCheck -> leadershipCheck.onError(Refusal.NOT_LEADER));
         expiredRenewals.releaseAll();
     }
 

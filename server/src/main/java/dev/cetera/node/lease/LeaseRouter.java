@@ -15,22 +15,22 @@ import dev.cetera.node.spi.PeerClient;
 ///
 /// Thread-safe: has no state of its own.
 public final class LeaseRouter {
-    private final LeaseRenewer here;
-    private final LeaderForwarder questions;
+    private final LeaseRenewer renewer;
+    private final LeaderForwarder forwarder;
     private final Lessor lessor;
     private final PeerClient peerClient;
     private final TimeSource time;
     private final long timeoutNanos;
 
     public LeaseRouter(
-            LeaseRenewer here,
-            LeaderForwarder questions,
+            LeaseRenewer renewer,
+            LeaderForwarder forwarder,
             Lessor lessor,
             PeerClient peerClient,
             TimeSource time,
             MemberConfig config) {
-        this.here = here;
-        this.questions = questions;
+        this.renewer = renewer;
+        this.forwarder = forwarder;
         this.lessor = lessor;
         this.peerClient = peerClient;
         this.time = time;
@@ -40,40 +40,40 @@ public final class LeaseRouter {
     /// Renews a lease locally or on the leader.
     ///
     /// @param callback receives the remaining TTL in seconds, or 0 if the lease does not exist
-    public void renew(long lease, Callback<Long> callback) {
-        renew(lease, callback, time.nanos() + timeoutNanos);
+    public void renew(long leaseId, Callback<Long> callback) {
+        renew(leaseId, callback, time.nanos() + timeoutNanos);
     }
 
-    private void renew(long lease, Callback<Long> callback, long deadlineNanos) {
+    private void renew(long leaseId, Callback<Long> callback, long deadlineNanos) {
         var forwardRequest = new LeaderForwarder.Request<>(
-                leader -> peerClient.renew(leader, lease),
-                () -> renew(lease, callback, deadlineNanos),
+                leader -> peerClient.renew(leader, leaseId),
+                () -> renew(leaseId, callback, deadlineNanos),
                 callback,
                 deadlineNanos);
-        var localResult = new Callback<Long>() {
+        var localCallback = new Callback<Long>() {
             @Override
-            public void done(Long ttlSeconds) {
-                callback.done(ttlSeconds);
+            public void onSuccess(Long ttlSeconds) {
+                callback.onSuccess(ttlSeconds);
             }
 
             @Override
-            public void refused(Refusal why) {
-                if (why == Refusal.NOT_LEADER) {
-                    questions.ask(forwardRequest);
+            public void onError(Refusal refusal) {
+                if (refusal == Refusal.NOT_LEADER) {
+                    forwarder.forward(forwardRequest);
                 } else {
-                    callback.refused(why);
+                    callback.onError(refusal);
                 }
             }
         };
-        here.renew(lease, localResult, deadlineNanos);
+        renewer.renew(leaseId, localCallback, deadlineNanos);
     }
 
     /// Reports a lease's remaining TTL by the leader's clock.
     public void timeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         if (lessor.isPrimary()) {
-            callback.done(timeToLiveHere(request));
+            callback.onSuccess(localTimeToLive(request));
         } else {
-            questions.ask(new LeaderForwarder.Request<>(
+            forwarder.forward(new LeaderForwarder.Request<>(
                     leader -> peerClient.timeToLive(leader, request),
                     () -> timeToLive(request, callback),
                     callback,
@@ -82,16 +82,16 @@ public final class LeaseRouter {
     }
 
     /// Returns this member's local view of a lease. The remaining TTL is unbounded unless this member is the primary.
-    public LeaseTimeToLiveResponse timeToLiveHere(LeaseTimeToLiveRequest request) {
+    public LeaseTimeToLiveResponse localTimeToLive(LeaseTimeToLiveRequest request) {
         long now = time.nanos();
-        var left = request.getKeys()
+        var ttl = request.getKeys()
                 ? lessor.timeToLiveWithKeys(request.getID(), now)
                 : lessor.timeToLive(request.getID(), now);
         var response = LeaseTimeToLiveResponse.newBuilder()
                 .setID(request.getID())
-                .setTTL(left.remainingSeconds())
-                .setGrantedTTL(left.grantedSeconds());
-        left.keys().forEach(key -> response.addKeys(ByteString.copyFrom(key)));
+                .setTTL(ttl.remainingSeconds())
+                .setGrantedTTL(ttl.grantedSeconds());
+        ttl.keys().forEach(key -> response.addKeys(ByteString.copyFrom(key)));
         return response.build();
     }
 }

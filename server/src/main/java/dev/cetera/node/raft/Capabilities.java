@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record Capabilities(@Nullable Version version) {
     /// Returns why a request must not be proposed, or null if it is allowed.
     @Nullable
-    Refusal refuses(InternalRaftRequest.Builder request) {
+    Refusal check(InternalRaftRequest.Builder request) {
         if (request.hasTxn() && !Feature.NESTED_TXN.in(version) && usesFeaturesAfter32(request.getTxn())) {
             return Refusal.TXN_NEEDS_NEWER_CLUSTER;
         }
@@ -31,7 +31,7 @@ public record Capabilities(@Nullable Version version) {
     }
 
     /// Returns why a membership change that involves a learner must not be proposed, or null if it is allowed.
-    public @Nullable Refusal refusesLearners() {
+    public @Nullable Refusal checkLearners() {
         return Feature.LEARNERS.in(version) ? null : Refusal.LEARNERS_NEED_NEWER_CLUSTER;
     }
 

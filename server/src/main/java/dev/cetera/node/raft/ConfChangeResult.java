@@ -7,9 +7,9 @@ import dev.cetera.cluster.MembershipRefusal;
 public sealed interface ConfChangeResult {
     /// The change took effect.
     ///
-    /// @param now the membership after the change
-    record Done(Membership now) implements ConfChangeResult {}
+    /// @param membership the membership after the change
+    record Applied(Membership membership) implements ConfChangeResult {}
 
     /// Every member rejected the change, and the membership is unchanged.
-    record Refused(MembershipRefusal why) implements ConfChangeResult {}
+    record Rejected(MembershipRefusal reason) implements ConfChangeResult {}
 }

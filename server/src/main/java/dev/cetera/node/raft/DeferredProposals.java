@@ -13,40 +13,40 @@ import java.util.function.Consumer;
 final class DeferredProposals<T> {
     private record Deferred<T>(T proposal, long deadlineNanos) {}
 
-    private final ArrayDeque<Deferred<T>> waiting = new ArrayDeque<>();
-    private final Consumer<T> expired;
+    private final ArrayDeque<Deferred<T>> queue = new ArrayDeque<>();
+    private final Consumer<T> onExpired;
 
     /// Creates an empty queue.
     ///
-    /// @param expired receives each proposal that times out and will never be proposed
-    DeferredProposals(Consumer<T> expired) {
-        this.expired = expired;
+    /// @param onExpired receives each proposal that times out and will never be proposed
+    DeferredProposals(Consumer<T> onExpired) {
+        this.onExpired = onExpired;
     }
 
     void add(T proposal, long deadlineNanos) {
-        waiting.add(new Deferred<>(proposal, deadlineNanos));
+        queue.add(new Deferred<>(proposal, deadlineNanos));
     }
 
     boolean isEmpty() {
-        return waiting.isEmpty();
+        return queue.isEmpty();
     }
 
-    /// Passes queued proposals to `to`, in order, for as long as `taken` returns true.
-    void passOn(long nowNanos, BooleanSupplier taken, Consumer<T> to) {
-        while (!waiting.isEmpty() && taken.getAsBoolean()) {
-            var first = waiting.remove();
+    /// Passes queued proposals to `consumer`, in order, for as long as `canAccept` returns true.
+    void drainTo(long nowNanos, BooleanSupplier canAccept, Consumer<T> consumer) {
+        while (!queue.isEmpty() && canAccept.getAsBoolean()) {
+            var first = queue.remove();
             if (nowNanos - first.deadlineNanos() < 0) {
-                to.accept(first.proposal());
+                consumer.accept(first.proposal());
             } else {
-                expired.accept(first.proposal());
+                onExpired.accept(first.proposal());
             }
         }
     }
 
     /// Drops the proposals whose deadline has passed.
     void expire(long nowNanos) {
-        while (!waiting.isEmpty() && nowNanos - waiting.element().deadlineNanos() >= 0) {
-            expired.accept(waiting.remove().proposal());
+        while (!queue.isEmpty() && nowNanos - queue.element().deadlineNanos() >= 0) {
+            onExpired.accept(queue.remove().proposal());
         }
     }
 }

@@ -25,10 +25,10 @@ public final class DiskStallStepDown {
     private static final Log LOG = Log.of("etcdserver");
 
     private final Supplier<Status> status;
-    private final BooleanSupplier isBehind;
-    private final BooleanSupplier isFull;
+    private final BooleanSupplier isBackendBehind;
+    private final BooleanSupplier isDiskFull;
     private final LongSupplier progress;
-    private final Runnable stepAside;
+    private final Runnable stepDown;
 
     /// The backend's progress at the last check.
     private long lastProgress;
@@ -44,45 +44,45 @@ public final class DiskStallStepDown {
 
     /// Creates the check.
     ///
-    /// @param isBehind returns whether writes are delayed by changes that await a backend commit
-    /// @param isFull returns whether the disk is full
+    /// @param isBackendBehind returns whether writes are delayed by changes that await a backend commit
+    /// @param isDiskFull returns whether the disk is full
     /// @param progress returns a number that changes whenever the backend has written something
-    /// @param stepAside transfers leadership if the other members have a quorum without this one
+    /// @param stepDown transfers leadership if the other members have a quorum without this one
     public DiskStallStepDown(
             Supplier<Status> status,
-            BooleanSupplier isBehind,
-            BooleanSupplier isFull,
+            BooleanSupplier isBackendBehind,
+            BooleanSupplier isDiskFull,
             LongSupplier progress,
-            Runnable stepAside,
+            Runnable stepDown,
             long nowNanos) {
         this.status = status;
-        this.isBehind = isBehind;
-        this.isFull = isFull;
+        this.isBackendBehind = isBackendBehind;
+        this.isDiskFull = isDiskFull;
         this.progress = progress;
-        this.stepAside = stepAside;
+        this.stepDown = stepDown;
         this.lastProgressNanos = nowNanos;
         this.lastAttemptNanos = nowNanos;
     }
 
     public void check(long nowNanos) {
         long current = progress.getAsLong();
-        if (!isBehind.getAsBoolean() || current != lastProgress) {
+        if (!isBackendBehind.getAsBoolean() || current != lastProgress) {
             lastProgress = current;
             lastProgressNanos = nowNanos;
             logged = false;
             return;
         }
-        boolean full = isFull.getAsBoolean();
-        boolean due = nowNanos - lastProgressNanos >= (full ? DISK_FULL_TIMEOUT_NANOS : STALL_TIMEOUT_NANOS)
+        boolean diskFull = isDiskFull.getAsBoolean();
+        boolean due = nowNanos - lastProgressNanos >= (diskFull ? DISK_FULL_TIMEOUT_NANOS : STALL_TIMEOUT_NANOS)
                 && nowNanos - lastAttemptNanos >= RETRY_INTERVAL_NANOS;
         if (due && status.get().role() == Role.LEADER) {
             lastAttemptNanos = nowNanos;
             if (!logged) {
                 logged = true;
-                LOG.warning((full ? "no disk space for the backend file" : "writes to the backend file are stalled")
+                LOG.warning((diskFull ? "no disk space for the backend file" : "writes to the backend file are stalled")
                         + "; transferring leadership as soon as there is a quorum without this member");
             }
-            stepAside.run();
+            stepDown.run();
         }
     }
 }

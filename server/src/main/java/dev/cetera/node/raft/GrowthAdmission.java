@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class GrowthAdmission {
     private final StateMachine machine;
     private final RefusalLog refusals;
-    private final AtomicLong inFlight = new AtomicLong();
+    private final AtomicLong inFlightBytes = new AtomicLong();
 
     GrowthAdmission(StateMachine machine, TimeSource time) {
         this.machine = machine;
@@ -33,21 +33,21 @@ public final class GrowthAdmission {
             return null;
         }
         // In this order, a proposal that is applied meanwhile counts twice instead of not at all.
-        long pending = inFlight.addAndGet(bytes);
+        long pendingBytes = inFlightBytes.addAndGet(bytes);
         long used = machine.memory().usedBytes();
         long limit = machine.memory().limitBytes();
         long free = limit - used;
-        int members = Math.max(1, machine.members().now().members().size());
-        if (bytes <= free && (pending == bytes || pending <= free / members)) {
+        int memberCount = Math.max(1, machine.members().current().members().size());
+        if (bytes <= free && (pendingBytes == bytes || pendingBytes <= free / memberCount)) {
             return null;
         }
         release(bytes);
-        refusals.refused(used, limit);
+        refusals.recordRefusal(used, limit);
         return bytes > free ? Refusal.NO_MEMORY : Refusal.TOO_MANY_REQUESTS;
     }
 
     private void release(long bytes) {
-        inFlight.addAndGet(-bytes);
+        inFlightBytes.addAndGet(-bytes);
     }
 
     /// Returns a callback that releases `bytes` and then completes `callback`.

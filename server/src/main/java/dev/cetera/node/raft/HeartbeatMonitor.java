@@ -16,7 +16,7 @@ final class HeartbeatMonitor {
 
     private final int heartbeatMillis;
     private final Metrics metrics;
-    private final Map<Long, Long> lastNanos = new HashMap<>();
+    private final Map<Long, Long> lastSentNanos = new HashMap<>();
 
     HeartbeatMonitor(int heartbeatMillis, Metrics metrics) {
         this.heartbeatMillis = heartbeatMillis;
@@ -25,20 +25,21 @@ final class HeartbeatMonitor {
 
     /// Discards the recorded send times. Called when leadership begins or ends.
     void reset() {
-        lastNanos.clear();
+        lastSentNanos.clear();
     }
 
-    void sent(List<Message> messages, long nowNanos) {
+    void onSent(List<Message> messages, long nowNanos) {
         for (var message : messages) {
             if (!(message instanceof Message.Heartbeat)) {
                 continue;
             }
-            var before = lastNanos.put(message.to(), nowNanos);
-            long late = before == null ? 0 : nowNanos - before - 2_000_000L * heartbeatMillis;
-            if (late > 0) {
+            var previousNanos = lastSentNanos.put(message.to(), nowNanos);
+            long lateNanos = previousNanos == null ? 0 : nowNanos - previousNanos - 2_000_000L * heartbeatMillis;
+            if (lateNanos > 0) {
                 metrics.server.heartbeatSendFailures.increment();
                 LOG.warning("failed to send out heartbeat on time (exceeded the "
-                        + GoDuration.text(1_000_000L * heartbeatMillis) + " timeout for " + GoDuration.text(late)
+                        + GoDuration.format(1_000_000L * heartbeatMillis) + " timeout for "
+                        + GoDuration.format(lateNanos)
                         + ", to " + Long.toHexString(message.to()) + ")");
                 LOG.warning("server is likely overloaded");
             }

@@ -24,10 +24,10 @@ public final class InboundMessageFilter {
     /// The queue limit for each kind of message, as in etcd.
     static final int MAX_PROPOSALS = 4_096;
 
-    static final int MAX_OTHERS = 4_096;
+    static final int MAX_OTHER_MESSAGES = 4_096;
 
     /// The overhead counted for each entry in addition to its data.
-    private static final int ENTRY_BYTES = 64;
+    private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /// The number of rejection reasons remembered, so that each is logged once. Bounded because a reason contains a
     /// member ID from the message, which can be arbitrary.
@@ -37,73 +37,74 @@ public final class InboundMessageFilter {
 
     private final long memberId;
     private final Supplier<Membership> members;
-    private final long mostOtherBytes;
-    private final long mostUnwritten;
-    private final UnappliedBytes unapplied;
-    private final LongSupplier mostUnapplied;
-    private final Predicate<Message.Append> backendIsBehind;
+    private final long maxOtherBytes;
+    private final long maxUnwrittenBytes;
+    private final UnappliedBytes applyingBytes;
+    private final LongSupplier maxUnappliedBytes;
+    private final Predicate<Message.Append> appendMustWait;
     private final AtomicInteger proposals = new AtomicInteger();
-    private final AtomicInteger others = new AtomicInteger();
+    private final AtomicInteger otherMessages = new AtomicInteger();
     private final AtomicLong proposalBytes = new AtomicLong();
     private final AtomicLong otherBytes = new AtomicLong();
 
     /// The size of the entries that are queued for the WAL but not yet durable.
-    private final AtomicLong unwritten = new AtomicLong();
+    private final AtomicLong unwrittenBytes = new AtomicLong();
 
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong invalidMessages = new AtomicLong();
     private final Deduplicator loggedReasons = new Deduplicator(MAX_LOGGED_REASONS);
 
     /// Creates a filter.
     ///
-    /// @param mostOtherBytes see [NodeLimits#arrivingBytes]
-    /// @param mostUnwritten see [dev.cetera.node.spi.LogLimits#unwrittenBytes]
-    /// @param mostUnapplied returns the size of unapplied entries above which appends from the leader are dropped
-    /// @param backendIsBehind returns whether an append must wait for the backend or the key index
+    /// @param maxOtherBytes see [NodeLimits#inboundMessageBytes]
+    /// @param maxUnwrittenBytes see [dev.cetera.node.spi.LogLimits#unwrittenBytes]
+    /// @param maxUnappliedBytes returns the size of unapplied entries above which appends from the leader are
+    ///     dropped
+    /// @param appendMustWait returns whether an append must wait for the backend or the key index
     public InboundMessageFilter(
             long memberId,
             Supplier<Membership> members,
-            long mostOtherBytes,
-            long mostUnwritten,
-            UnappliedBytes unapplied,
-            LongSupplier mostUnapplied,
-            Predicate<Message.Append> backendIsBehind) {
+            long maxOtherBytes,
+            long maxUnwrittenBytes,
+            UnappliedBytes applyingBytes,
+            LongSupplier maxUnappliedBytes,
+            Predicate<Message.Append> appendMustWait) {
         this.memberId = memberId;
         this.members = members;
-        this.mostOtherBytes = mostOtherBytes;
-        this.mostUnwritten = mostUnwritten;
-        this.unapplied = unapplied;
-        this.mostUnapplied = mostUnapplied;
-        this.backendIsBehind = backendIsBehind;
+        this.maxOtherBytes = maxOtherBytes;
+        this.maxUnwrittenBytes = maxUnwrittenBytes;
+        this.applyingBytes = applyingBytes;
+        this.maxUnappliedBytes = maxUnappliedBytes;
+        this.appendMustWait = appendMustWait;
     }
 
     /// Returns true if the message may be passed to the raft loop, which must [#release] it after processing it.
     public boolean admit(Message message) {
         var rejectionReason = rejectionReason(message);
         if (rejectionReason != null) {
-            refused(rejectionReason, rejectionReason);
+            rejected(rejectionReason, rejectionReason);
             return false;
         }
         boolean hasEntries =
                 message instanceof Message.Append append && !append.entries().isEmpty();
-        if (hasEntries && unwritten.get() > mostUnwritten) {
+        if (hasEntries && unwrittenBytes.get() > maxUnwrittenBytes) {
             return false;
         }
-        if (hasEntries && unapplied.total() > mostUnapplied.getAsLong() && !beginsTerm(message)) {
+        if (hasEntries && applyingBytes.total() > maxUnappliedBytes.getAsLong() && !beginsTerm(message)) {
             return false;
         }
-        if (hasEntries && unapplied.hasBacklog() && isStepAsideProbe(message)) {
+        if (hasEntries && applyingBytes.hasBacklog() && isStepDownProbe(message)) {
             return false;
         }
-        if (hasEntries && !beginsTerm(message) && backendIsBehind.test((Message.Append) message)) {
+        if (hasEntries && !beginsTerm(message) && appendMustWait.test((Message.Append) message)) {
             return false;
         }
         boolean isProposal = message instanceof Message.Propose;
         var count = counter(message);
-        int maxCount = isProposal ? MAX_PROPOSALS : MAX_OTHERS;
+        int maxCount = isProposal ? MAX_PROPOSALS : MAX_OTHER_MESSAGES;
         var bytes = byteCounter(message);
         // Proposals have a separate limit: a leader resends dropped messages, but a dropped proposal is never retried.
-        long maxBytes = isProposal ? NodeLimits.MAX_INBOUND_BYTES : mostOtherBytes;
-        long size = bytes(message);
+        long maxBytes = isProposal ? NodeLimits.MAX_INBOUND_BYTES : maxOtherBytes;
+        long size = sizeOf(message);
         if (count.incrementAndGet() > maxCount) {
             count.decrementAndGet();
             return false;
@@ -118,7 +119,7 @@ public final class InboundMessageFilter {
 
     /// Returns whether the entries that are not yet durable take half of the space for them.
     public boolean isCongested() {
-        return otherBytes.get() + unwritten.get() > Math.min(mostOtherBytes, mostUnwritten) / 2;
+        return otherBytes.get() + unwrittenBytes.get() > Math.min(maxOtherBytes, maxUnwrittenBytes) / 2;
     }
 
     /// Returns whether an append carries the first entry of a term. Without that entry a new leader cannot commit,
@@ -129,7 +130,7 @@ public final class InboundMessageFilter {
     }
 
     /// Returns whether an append carries only the empty entry with which a stalled leader looks for a successor.
-    private static boolean isStepAsideProbe(Message message) {
+    private static boolean isStepDownProbe(Message message) {
         return message instanceof Message.Append append
                 && append.entries().size() == 1
                 && append.entries().getFirst().data().length == 0
@@ -137,57 +138,57 @@ public final class InboundMessageFilter {
     }
 
     public void release(Message message) {
-        byteCounter(message).addAndGet(-bytes(message));
+        byteCounter(message).addAndGet(-sizeOf(message));
         counter(message).decrementAndGet();
     }
 
     /// Records that entries were queued for the WAL.
-    void writing(List<Entry> entries) {
-        unwritten.addAndGet(bytes(entries));
+    void onQueuedForWal(List<Entry> entries) {
+        unwrittenBytes.addAndGet(sizeOf(entries));
     }
 
     /// Records that entries are durable.
-    void written(List<Entry> entries) {
-        unwritten.addAndGet(-bytes(entries));
+    void onDurable(List<Entry> entries) {
+        unwrittenBytes.addAndGet(-sizeOf(entries));
     }
 
     /// Records that committed entries were queued for the applier.
-    void applying(List<Entry> entries) {
-        unapplied.queued.addAndGet(bytes(entries));
+    void onQueuedForApply(List<Entry> entries) {
+        applyingBytes.queued.addAndGet(sizeOf(entries));
     }
 
     /// Records that entries were applied.
-    void applied(List<Entry> entries) {
-        unapplied.queued.addAndGet(-bytes(entries));
+    void onApplied(List<Entry> entries) {
+        applyingBytes.queued.addAndGet(-sizeOf(entries));
     }
 
     /// Returns the size of the entries that are queued for the applier.
     long applyingBytes() {
-        return unapplied.queued.get();
+        return applyingBytes.queued.get();
     }
 
     void setBacklog(long bytes) {
-        unapplied.backlog = bytes;
+        applyingBytes.backlog = bytes;
     }
 
     /// Counts an invalid message and logs the first of each kind.
     ///
     /// @param kind the deduplication key
-    void refused(String kind, String rejectionReason) {
-        refused.incrementAndGet();
-        if (loggedReasons.first(kind)) {
+    void rejected(String kind, String rejectionReason) {
+        invalidMessages.incrementAndGet();
+        if (loggedReasons.isFirstReport(kind)) {
             LOG.warning(rejectionReason);
         }
     }
 
     /// Returns the number of invalid messages since startup.
-    long refused() {
-        return refused.get();
+    long rejected() {
+        return invalidMessages.get();
     }
 
     /// Returns the number of messages that were admitted and not yet released.
-    public int messages() {
-        return proposals.get() + others.get();
+    public int messageCount() {
+        return proposals.get() + otherMessages.get();
     }
 
     public long messageBytes() {
@@ -196,11 +197,11 @@ public final class InboundMessageFilter {
 
     /// Returns the size of the entries that are not yet durable.
     public long unwrittenBytes() {
-        return unwritten.get();
+        return unwrittenBytes.get();
     }
 
     private @Nullable String rejectionReason(Message message) {
-        if (message.from() == memberId && !message.isPassedOn()) {
+        if (message.from() == memberId && !message.isForwardable()) {
             return "ignored a message from member " + MemberId.text(message.from()) + ", which is this member's own ID";
         }
         if (message.to() != memberId) {
@@ -218,30 +219,30 @@ public final class InboundMessageFilter {
     }
 
     private AtomicInteger counter(Message message) {
-        return message instanceof Message.Propose ? proposals : others;
+        return message instanceof Message.Propose ? proposals : otherMessages;
     }
 
     private AtomicLong byteCounter(Message message) {
         return message instanceof Message.Propose ? proposalBytes : otherBytes;
     }
 
-    private static long bytes(Message message) {
+    private static long sizeOf(Message message) {
         return switch (message) {
-            case Message.Append append -> bytes(append.entries());
+            case Message.Append append -> sizeOf(append.entries());
             case Message.Propose propose ->
                 propose.payloads().stream()
-                        .mapToLong(payload -> payload.data().length + ENTRY_BYTES)
+                        .mapToLong(payload -> payload.data().length + ENTRY_OVERHEAD_BYTES)
                         .sum();
             // Snapshots are bounded by number. A large v2 store would otherwise be refused whenever a heartbeat waits.
-            case Message.InstallSnapshot _ -> ENTRY_BYTES;
-            default -> ENTRY_BYTES;
+            case Message.InstallSnapshot _ -> ENTRY_OVERHEAD_BYTES;
+            default -> ENTRY_OVERHEAD_BYTES;
         };
     }
 
-    private static long bytes(List<Entry> entries) {
+    private static long sizeOf(List<Entry> entries) {
         long sum = 0;
         for (var entry : entries) {
-            sum += entry.data().length + ENTRY_BYTES;
+            sum += entry.data().length + ENTRY_OVERHEAD_BYTES;
         }
         return sum;
     }

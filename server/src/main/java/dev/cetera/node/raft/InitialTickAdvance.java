@@ -25,7 +25,7 @@ public final class InitialTickAdvance {
     private final boolean fastForward;
     private final long deadlineNanos;
     private boolean peerSeen;
-    private boolean done;
+    private boolean finished;
 
     public InitialTickAdvance(long memberId, MemberConfig config, long nowNanos) {
         this.memberId = memberId;
@@ -39,21 +39,21 @@ public final class InitialTickAdvance {
 
     /// Returns the number of election ticks that the next tick counts as, usually 1.
     ///
-    /// @param others the number of other known members
+    /// @param peerCount the number of other known members
     /// @param activePeers the number of those whose heartbeats can reach this member
-    public int ticks(long nowNanos, long others, long activePeers) {
-        done = done || nowNanos - deadlineNanos >= 0;
+    public int ticks(long nowNanos, long peerCount, long activePeers) {
+        finished = finished || nowNanos - deadlineNanos >= 0;
         peerSeen = peerSeen || activePeers > 0;
-        if (done) {
+        if (finished) {
             return 1;
         }
-        if (!peerSeen && others > 0) {
+        if (!peerSeen && peerCount > 0) {
             return 0;
         }
         if (!fastForward || activePeers <= PEER_THRESHOLD) {
             return 1;
         }
-        done = true;
+        finished = true;
         int skipped = electionTicks / 2;
         LOG.info(MemberId.text(memberId) + " initialzed peer connection; fast-forwarding " + skipped
                 + " ticks (election ticks " + electionTicks + ") with " + activePeers + " active peer(s)");
@@ -61,8 +61,8 @@ public final class InitialTickAdvance {
     }
 
     /// Returns whether [#ticks] can still return a value other than 1.
-    public boolean isOpen() {
-        return !done;
+    public boolean isActive() {
+        return !finished;
     }
 
     /// Logs that a single-member cluster skips the election timeout.

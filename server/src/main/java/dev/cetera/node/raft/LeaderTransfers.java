@@ -18,11 +18,11 @@ import java.util.function.Predicate;
 public final class LeaderTransfers {
     private static final Log LOG = Log.of("etcdserver");
 
-    private record Waiter(long from, long target, Callback<Long> answer, long startedNanos, long deadlineNanos) {}
+    private record Waiter(long from, long target, Callback<Long> callback, long startedNanos, long deadlineNanos) {}
 
     private final TimeSource time;
     private final long timeoutNanos;
-    private List<Waiter> waiting = new ArrayList<>();
+    private List<Waiter> waiters = new ArrayList<>();
     private boolean closed;
 
     public LeaderTransfers(TimeSource time, long timeoutNanos) {
@@ -31,40 +31,41 @@ public final class LeaderTransfers {
     }
 
     /// Registers a waiter. Returns false and fails the callback if the member is stopping.
-    public boolean begin(long from, long target, Callback<Long> callback) {
+    public boolean register(long from, long target, Callback<Long> callback) {
         long now = time.nanos();
         synchronized (this) {
             if (!closed) {
-                waiting.add(new Waiter(from, target, callback, now, now + timeoutNanos));
+                waiters.add(new Waiter(from, target, callback, now, now + timeoutNanos));
                 LOG.info(MemberId.text(from) + " starts leadership transfer from " + MemberId.text(from) + " to "
                         + MemberId.text(target));
                 return true;
             }
         }
-        callback.refused(Refusal.STOPPED);
+        callback.onError(Refusal.STOPPED);
         return false;
     }
 
     /// Completes the transfers whose target is now the leader.
-    public void changed(Status now) {
-        for (var done : removeMatching(waiter -> waiter.target == now.leader())) {
-            long took = time.nanos() - done.startedNanos;
+    public void onLeaderChanged(Status status) {
+        for (var completed : removeMatching(waiter -> waiter.target == status.leader())) {
+            long elapsedNanos = time.nanos() - completed.startedNanos;
             LOG.info(
-                    MemberId.text(done.from) + " finished leadership transfer from " + MemberId.text(done.from)
-                            + " to " + MemberId.text(done.target) + " (took "
-                            + GoDuration.text(took) + ")",
+                    MemberId.text(completed.from) + " finished leadership transfer from "
+                            + MemberId.text(completed.from)
+                            + " to " + MemberId.text(completed.target) + " (took "
+                            + GoDuration.format(elapsedNanos) + ")",
                     LogEvent.of("leadership transfer finished")
-                            .withId("local-member-id", done.from)
-                            .withId("old-leader-member-id", done.from)
-                            .withId("new-leader-member-id", done.target)
-                            .withDuration("took", took));
-            done.answer.done(done.target);
+                            .withId("local-member-id", completed.from)
+                            .withId("old-leader-member-id", completed.from)
+                            .withId("new-leader-member-id", completed.target)
+                            .withDuration("took", elapsedNanos));
+            completed.callback.onSuccess(completed.target);
         }
     }
 
     public void expire(long nowNanos) {
         for (var expired : removeMatching(waiter -> nowNanos - waiter.deadlineNanos >= 0)) {
-            expired.answer.refused(Refusal.TIMED_OUT_TRANSFER);
+            expired.callback.onError(Refusal.TIMED_OUT_TRANSFER);
         }
     }
 
@@ -72,12 +73,12 @@ public final class LeaderTransfers {
         synchronized (this) {
             closed = true;
         }
-        removeMatching(_ -> true).forEach(waiter -> waiter.answer.refused(Refusal.STOPPED));
+        removeMatching(_ -> true).forEach(waiter -> waiter.callback.onError(Refusal.STOPPED));
     }
 
     private synchronized List<Waiter> removeMatching(Predicate<Waiter> predicate) {
-        var removed = waiting.stream().filter(predicate).toList();
-        waiting = new ArrayList<>(waiting.stream().filter(predicate.negate()).toList());
+        var removed = waiters.stream().filter(predicate).toList();
+        waiters = new ArrayList<>(waiters.stream().filter(predicate.negate()).toList());
         return removed;
     }
 }

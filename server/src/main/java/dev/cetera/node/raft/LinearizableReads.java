@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 /// round. A round without a response is retried under a new ID. A response to any of its IDs completes the round and
 /// all earlier rounds, because those started waiting before it.
 ///
-/// Guarded by its own lock; callbacks run outside it, on the `reading` executor.
+/// Guarded by its own lock; callbacks run outside it, on the `readExecutor` executor.
 public final class LinearizableReads {
     /// The maximum number of waiting reads; see [PendingProposals#MAX_WAITING].
     static final int MAX_WAITING = 65_536;
@@ -37,7 +37,7 @@ public final class LinearizableReads {
 
     private static final Log LOG = Log.of("etcdserver");
 
-    private record Waiter(Callback<Long> answer, long deadlineNanos) {}
+    private record Waiter(Callback<Long> callback, long deadlineNanos) {}
 
     private static final class Round {
         final List<Waiter> readers;
@@ -49,74 +49,75 @@ public final class LinearizableReads {
         }
     }
 
-    private record Confirmed(long index, List<Waiter> readers) {}
+    private record ConfirmedRound(long index, List<Waiter> readers) {}
 
-    private final Executor reading;
+    private final Executor readExecutor;
     private final Metrics metrics;
-    private List<Waiter> arrived = new ArrayList<>();
+    private List<Waiter> nextRoundReaders = new ArrayList<>();
 
     /// The rounds in flight, in the order of their first request.
     private final ArrayDeque<Round> inFlight = new ArrayDeque<>();
 
     private final Map<Long, Round> byId = new HashMap<>();
-    private final PriorityQueue<Confirmed> confirmed = new PriorityQueue<>(Comparator.comparingLong(Confirmed::index));
-    private long applied;
-    private int count;
+    private final PriorityQueue<ConfirmedRound> confirmed =
+            new PriorityQueue<>(Comparator.comparingLong(ConfirmedRound::index));
+    private long appliedIndex;
+    private int pendingCount;
     private boolean closed;
 
     /// Creates the tracker.
     ///
-    /// @param reading runs the callbacks
-    public LinearizableReads(Executor reading, Metrics metrics) {
-        this.reading = reading;
+    /// @param readExecutor runs the callbacks
+    public LinearizableReads(Executor readExecutor, Metrics metrics) {
+        this.readExecutor = readExecutor;
         this.metrics = metrics;
     }
 
     /// Registers a read. Returns true if it is the first of a new round, in which case the caller must arrange for
-    /// [#ask] to be called.
+    /// [#requestReadIndex] to be called.
     public boolean await(Callback<Long> callback, long deadlineNanos) {
-        Refusal why;
+        Refusal refusal;
         synchronized (this) {
-            if (!closed && count < MAX_WAITING) {
-                count++;
-                arrived.add(new Waiter(callback, deadlineNanos));
-                return arrived.size() == 1;
+            if (!closed && pendingCount < MAX_WAITING) {
+                pendingCount++;
+                nextRoundReaders.add(new Waiter(callback, deadlineNanos));
+                return nextRoundReaders.size() == 1;
             }
-            why = closed ? Refusal.STOPPED : Refusal.TOO_MANY_REQUESTS;
+            refusal = closed ? Refusal.STOPPED : Refusal.TOO_MANY_REQUESTS;
         }
-        callback.refused(why);
+        callback.onError(refusal);
         return false;
     }
 
     /// Retries overdue rounds, and starts a round for newly arrived reads if the limit allows.
     ///
     /// @param ids generates request IDs
-    /// @param ask sends a ReadIndex request to raft
-    synchronized void ask(long nowNanos, LongSupplier ids, LongConsumer ask) {
+    /// @param sendReadIndex sends a ReadIndex request to raft
+    synchronized void requestReadIndex(long nowNanos, LongSupplier ids, LongConsumer sendReadIndex) {
         for (var round : inFlight) {
             if (nowNanos - round.requestedNanos >= RETRY_NANOS) {
-                ask(round, nowNanos, ids, ask);
+                requestReadIndex(round, nowNanos, ids, sendReadIndex);
             }
         }
-        if (!arrived.isEmpty() && inFlight.size() < MAX_ROUNDS) {
-            var round = new Round(arrived);
-            arrived = new ArrayList<>();
+        if (!nextRoundReaders.isEmpty() && inFlight.size() < MAX_ROUNDS) {
+            var round = new Round(nextRoundReaders);
+            nextRoundReaders = new ArrayList<>();
             inFlight.add(round);
-            ask(round, nowNanos, ids, ask);
+            requestReadIndex(round, nowNanos, ids, sendReadIndex);
         }
     }
 
-    private void ask(Round round, long nowNanos, LongSupplier ids, LongConsumer ask) {
+    private void requestReadIndex(Round round, long nowNanos, LongSupplier ids, LongConsumer sendReadIndex) {
         long id = ids.getAsLong();
         round.ids.add(id);
         round.requestedNanos = nowNanos;
         byId.put(id, round);
-        ask.accept(id);
+        sendReadIndex.accept(id);
     }
 
     /// Makes all rounds in flight due for a retry after a leader change. A late response from the old leader is
     /// still valid, because a quorum confirmed its leadership after the request.
-    synchronized void newLeader() {
+    synchronized void onLeaderChanged() {
         if (!inFlight.isEmpty()) {
             metrics.server.readIndexFailed.increment();
         }
@@ -131,70 +132,70 @@ public final class LinearizableReads {
     /// Handles a ReadIndex response. The reads of that round and all earlier rounds may proceed once `index` is
     /// applied.
     void confirm(long requestId, long index) {
-        List<Confirmed> ready;
+        List<ConfirmedRound> ready;
         synchronized (this) {
             var round = byId.get(requestId);
             if (round == null) {
                 return;
             }
             var readers = new ArrayList<Waiter>();
-            Round each;
+            Round oldest;
             do {
-                each = inFlight.getFirst();
-                readers.addAll(each.readers);
-                removeRound(each);
-            } while (each != round);
-            confirmed.add(new Confirmed(index, readers));
+                oldest = inFlight.getFirst();
+                readers.addAll(oldest.readers);
+                removeRound(oldest);
+            } while (oldest != round);
+            confirmed.add(new ConfirmedRound(index, readers));
             ready = pollApplied();
         }
-        ready.forEach(this::answer);
+        ready.forEach(this::complete);
     }
 
     /// Completes the reads whose index is applied.
-    public void applied(long index) {
-        List<Confirmed> ready;
+    public void onApplied(long index) {
+        List<ConfirmedRound> ready;
         synchronized (this) {
-            applied = index;
+            appliedIndex = index;
             ready = pollApplied();
         }
-        ready.forEach(this::answer);
+        ready.forEach(this::complete);
     }
 
-    private List<Confirmed> pollApplied() {
-        if (confirmed.isEmpty() || confirmed.element().index() > applied) {
+    private List<ConfirmedRound> pollApplied() {
+        if (confirmed.isEmpty() || confirmed.element().index() > appliedIndex) {
             return List.of();
         }
-        var ready = new ArrayList<Confirmed>();
-        while (!confirmed.isEmpty() && confirmed.element().index() <= applied) {
+        var ready = new ArrayList<ConfirmedRound>();
+        while (!confirmed.isEmpty() && confirmed.element().index() <= appliedIndex) {
             ready.add(confirmed.remove());
         }
         return ready;
     }
 
-    private void answer(Confirmed round) {
+    private void complete(ConfirmedRound round) {
         try {
-            reading.execute(() -> {
+            readExecutor.execute(() -> {
                 releaseCapacity(round);
-                round.readers().forEach(waiter -> waiter.answer().done(round.index()));
+                round.readers().forEach(waiter -> waiter.callback().onSuccess(round.index()));
             });
         } catch (RejectedExecutionException _) {
             releaseCapacity(round);
-            refuse(round.readers(), Refusal.STOPPED);
+            failAll(round.readers(), Refusal.STOPPED);
         }
     }
 
-    /// Removes a round's reads from the count. They count until now, because the queue of `reading` is unbounded.
-    private synchronized void releaseCapacity(Confirmed round) {
-        count -= round.readers().size();
+    /// Removes a round's reads from the count. They count until now, because the queue of `readExecutor` is unbounded.
+    private synchronized void releaseCapacity(ConfirmedRound round) {
+        pendingCount -= round.readers().size();
     }
 
-    private static void refuse(List<Waiter> readers, Refusal why) {
-        readers.forEach(waiter -> waiter.answer().refused(why));
+    private static void failAll(List<Waiter> readers, Refusal refusal) {
+        readers.forEach(waiter -> waiter.callback().onError(refusal));
     }
 
     /// Returns the number of pending reads.
-    public synchronized int waiting() {
-        return count;
+    public synchronized int pendingReads() {
+        return pendingCount;
     }
 
     /// Fails the reads whose deadline has passed.
@@ -209,36 +210,36 @@ public final class LinearizableReads {
                 }
             }
             readIndexTimedOut = !expired.isEmpty();
-            removeExpired(arrived, nowNanos, expired);
+            removeExpired(nextRoundReaders, nowNanos, expired);
             confirmed.forEach(round -> removeExpired(round.readers(), nowNanos, expired));
             confirmed.removeIf(round -> round.readers().isEmpty());
-            count -= expired.size();
+            pendingCount -= expired.size();
         }
         if (readIndexTimedOut) {
             metrics.server.slowReadIndex.increment();
             LOG.warning("timed out waiting for read index response (local node might have slow network)");
         }
-        refuse(expired, Refusal.TIMED_OUT);
+        failAll(expired, Refusal.TIMED_OUT);
     }
 
-    private static void removeExpired(List<Waiter> from, long nowNanos, List<Waiter> into) {
-        from.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && into.add(waiter));
+    private static void removeExpired(List<Waiter> waiters, long nowNanos, List<Waiter> expired) {
+        waiters.removeIf(waiter -> nowNanos - waiter.deadlineNanos() >= 0 && expired.add(waiter));
     }
 
     /// Fails all pending and future reads with `STOPPED`.
     public void close() {
-        var all = new ArrayList<Waiter>();
+        var remaining = new ArrayList<Waiter>();
         synchronized (this) {
             closed = true;
-            all.addAll(arrived);
-            arrived.clear();
-            inFlight.forEach(round -> all.addAll(round.readers));
+            remaining.addAll(nextRoundReaders);
+            nextRoundReaders.clear();
+            inFlight.forEach(round -> remaining.addAll(round.readers));
             inFlight.clear();
             byId.clear();
-            confirmed.forEach(round -> all.addAll(round.readers()));
+            confirmed.forEach(round -> remaining.addAll(round.readers()));
             confirmed.clear();
-            count -= all.size();
+            pendingCount -= remaining.size();
         }
-        refuse(all, Refusal.STOPPED);
+        failAll(remaining, Refusal.STOPPED);
     }
 }

@@ -19,7 +19,7 @@ final class LostLogDetector {
     private static final int CONFIRMATION_TICKS = 3;
 
     /// The first heartbeat beyond the log since the last valid one.
-    private Message.@Nullable Heartbeat first;
+    private Message.@Nullable Heartbeat firstSuspect;
 
     private long ticksSinceFirst;
     private Message.@Nullable Heartbeat confirmation;
@@ -31,15 +31,17 @@ final class LostLogDetector {
     /// Records the result of stepping a message.
     ///
     /// @param error why raft rejected the message, or null if it did not
-    void stepped(Message message, @Nullable StepError error) {
+    void onStepped(Message message, @Nullable StepError error) {
         if (!(message instanceof Message.Heartbeat heartbeat)) {
             return;
         }
         if (error == null) {
-            first = null;
+            firstSuspect = null;
         } else if (error.reason() == StepError.Reason.COMMIT_OUT_OF_RANGE) {
-            if (first == null || first.from() != heartbeat.from() || first.term() != heartbeat.term()) {
-                first = heartbeat;
+            if (firstSuspect == null
+                    || firstSuspect.from() != heartbeat.from()
+                    || firstSuspect.term() != heartbeat.term()) {
+                firstSuspect = heartbeat;
                 ticksSinceFirst = 0;
             } else if (ticksSinceFirst >= CONFIRMATION_TICKS) {
                 confirmation = heartbeat;

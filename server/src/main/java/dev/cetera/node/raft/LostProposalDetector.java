@@ -24,10 +24,10 @@ final class LostProposalDetector {
             reportedTerm = appliedTerm;
             abandonBefore.accept(reportedTerm);
         }
-        long applied = raft.status().applied();
+        long appliedIndex = raft.status().applied();
         // While a snapshot is being installed, the log starts after the applied index.
-        if (applied >= raft.firstIndex() - 1) {
-            appliedTerm = raft.termAt(applied);
+        if (appliedIndex >= raft.firstIndex() - 1) {
+            appliedTerm = raft.termAt(appliedIndex);
         }
     }
 }

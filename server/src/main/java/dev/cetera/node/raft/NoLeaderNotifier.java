@@ -21,7 +21,7 @@ public final class NoLeaderNotifier {
     private final long timeoutNanos;
 
     @GuardedBy("this")
-    private final Set<Runnable> waiting = new LinkedHashSet<>();
+    private final Set<Runnable> listeners = new LinkedHashSet<>();
 
     /// The last time at which a leader was known.
     private long leaderSeenNanos;
@@ -32,17 +32,17 @@ public final class NoLeaderNotifier {
         this.leaderSeenNanos = nowNanos;
     }
 
-    public synchronized void await(Runnable then) {
-        waiting.add(then);
+    public synchronized void addListener(Runnable listener) {
+        listeners.add(listener);
     }
 
-    public synchronized void forget(Runnable then) {
-        waiting.remove(then);
+    public synchronized void removeListener(Runnable listener) {
+        listeners.remove(listener);
     }
 
     /// Returns the number of registered listeners.
-    public synchronized int waiting() {
-        return waiting.size();
+    public synchronized int listenerCount() {
+        return listeners.size();
     }
 
     public void tick(long nowNanos) {
@@ -54,8 +54,8 @@ public final class NoLeaderNotifier {
     }
 
     private synchronized List<Runnable> drainListeners() {
-        var all = List.copyOf(waiting);
-        waiting.clear();
-        return all;
+        var drained = List.copyOf(listeners);
+        listeners.clear();
+        return drained;
     }
 }

@@ -31,13 +31,13 @@ public final class PendingProposals<T> {
     /// A waiting client, with its start time and deadline.
     ///
     /// @param term the term in which raft appended or forwarded the proposal; 0 until then
-    public record Waiter<T>(Callback<T> answer, int bytes, long startedNanos, long deadlineNanos, AtomicLong term) {
+    public record Waiter<T>(Callback<T> callback, int bytes, long startedNanos, long deadlineNanos, AtomicLong term) {
         public Waiter(Callback<T> callback, int bytes, long startedNanos, long deadlineNanos) {
             this(callback, bytes, startedNanos, deadlineNanos, new AtomicLong());
         }
     }
 
-    private final ConcurrentHashMap<Long, Waiter<T>> waiting = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Long, Waiter<T>> waiters = new ConcurrentHashMap<>();
     /// The held waiters, in insertion order so that they fail in that order.
     private final Set<Waiter<T>> held = Collections.synchronizedSet(new LinkedHashSet<>());
     private final AtomicInteger count = new AtomicInteger();
@@ -55,20 +55,20 @@ public final class PendingProposals<T> {
 
     /// Registers a waiter. Returns null on success, and the reason for the rejection otherwise.
     @Nullable
-    Refusal register(long id, Waiter<T> one) {
+    Refusal register(long id, Waiter<T> waiter) {
         count.incrementAndGet();
-        long all = bytes.addAndGet(one.bytes());
-        if (count.get() > MAX_WAITING || (all > MAX_WAITING_BYTES && all > one.bytes())) {
-            releaseCapacity(one);
+        long totalBytes = bytes.addAndGet(waiter.bytes());
+        if (count.get() > MAX_WAITING || (totalBytes > MAX_WAITING_BYTES && totalBytes > waiter.bytes())) {
+            releaseCapacity(waiter);
             return Refusal.TOO_MANY_REQUESTS;
         }
-        waiting.put(id, one);
+        waiters.put(id, waiter);
         // Register before checking, so that a concurrent close is either seen here or finds the waiter.
         return closed && take(id) != null ? Refusal.STOPPED : null;
     }
 
     public boolean isWaiting(long id) {
-        return waiting.containsKey(id);
+        return waiters.containsKey(id);
     }
 
     public int size() {
@@ -79,73 +79,77 @@ public final class PendingProposals<T> {
         return bytes.get();
     }
 
-    private void releaseCapacity(Waiter<T> one) {
+    private void releaseCapacity(Waiter<T> waiter) {
         count.decrementAndGet();
-        bytes.addAndGet(-one.bytes());
+        bytes.addAndGet(-waiter.bytes());
     }
 
     /// Removes and returns a request's callback, which the caller must complete. Returns null if the request came
     /// from another member or has timed out.
     public @Nullable Callback<T> take(long id) {
-        var found = waiting.remove(id);
-        if (found == null) {
+        var waiter = waiters.remove(id);
+        if (waiter == null) {
             return null;
         }
-        releaseCapacity(found);
-        return found.answer();
+        releaseCapacity(waiter);
+        return waiter.callback();
     }
 
-    void refuse(long id, Refusal why) {
+    void fail(long id, Refusal refusal) {
         var callback = take(id);
         if (callback != null) {
-            callback.refused(why);
+            callback.onError(refusal);
         }
     }
 
     /// Holds the waiter of a request that is applied but whose response is delayed; its deadline no longer applies.
     /// The request ID is unregistered, because an entry from an earlier run of this member may carry the same one.
     public @Nullable Waiter<T> hold(long id) {
-        var found = waiting.remove(id);
-        if (found == null) {
+        var waiter = waiters.remove(id);
+        if (waiter == null) {
             return null;
         }
-        held.add(found);
+        held.add(waiter);
         if (closed) {
-            refuseHeld(found);
+            failHeld(waiter);
         }
-        return found;
+        return waiter;
     }
 
     /// Changes the timeout of a request, which counts from its start.
-    public void setTimeout(long id, long nanos) {
-        waiting.computeIfPresent(
+    public void setTimeout(long id, long timeoutNanos) {
+        waiters.computeIfPresent(
                 id,
-                (_, old) -> new Waiter<>(
-                        old.answer(), old.bytes(), old.startedNanos(), old.startedNanos() + nanos, old.term()));
+                (_, previous) -> new Waiter<>(
+                        previous.callback(),
+                        previous.bytes(),
+                        previous.startedNanos(),
+                        previous.startedNanos() + timeoutNanos,
+                        previous.term()));
     }
 
     /// Completes a held waiter.
-    public void release(Waiter<T> one, T outcome) {
-        if (held.remove(one)) {
-            releaseCapacity(one);
-            one.answer().done(outcome);
+    public void release(Waiter<T> waiter, T outcome) {
+        if (held.remove(waiter)) {
+            releaseCapacity(waiter);
+            waiter.callback().onSuccess(outcome);
         }
     }
 
-    private void refuseHeld(Waiter<T> one) {
-        if (held.remove(one)) {
-            releaseCapacity(one);
-            one.answer().refused(Refusal.STOPPED);
+    private void failHeld(Waiter<T> waiter) {
+        if (held.remove(waiter)) {
+            releaseCapacity(waiter);
+            waiter.callback().onError(Refusal.STOPPED);
         }
     }
 
     /// Fails the waiters whose deadline has passed. Their requests may still be applied later.
     ///
-    /// @param why returns the error for a request, given its start in [dev.cetera.loop.TimeSource#nanos] time
-    void expire(long nowNanos, LongFunction<Refusal> why) {
-        waiting.forEach((id, one) -> {
-            if (nowNanos - one.deadlineNanos() >= 0) {
-                refuse(id, why.apply(one.startedNanos()));
+    /// @param errorFor returns the error for a request, given its start in [dev.cetera.loop.TimeSource#nanos] time
+    void expire(long nowNanos, LongFunction<Refusal> errorFor) {
+        waiters.forEach((id, waiter) -> {
+            if (nowNanos - waiter.deadlineNanos() >= 0) {
+                fail(id, errorFor.apply(waiter.startedNanos()));
             }
         });
     }
@@ -153,42 +157,42 @@ public final class PendingProposals<T> {
     /// Fails all current and future waiters with `STOPPED`.
     void close() {
         closed = true;
-        waiting.keySet().forEach(id -> refuse(id, Refusal.STOPPED));
-        List.copyOf(held).forEach(this::refuseHeld);
+        waiters.keySet().forEach(id -> fail(id, Refusal.STOPPED));
+        List.copyOf(held).forEach(this::failHeld);
     }
 
     /// Records that raft appended or forwarded a proposal in `term`.
     ///
     /// @return false if no local client waits for it
-    boolean submitted(long id, long term) {
-        var found = waiting.get(id);
-        if (found != null) {
-            found.term().setRelease(term);
-            if (found.answer() instanceof TimedProposal<T> timed) {
-                timed.submitted();
+    boolean onSubmitted(long id, long term) {
+        var waiter = waiters.get(id);
+        if (waiter != null) {
+            waiter.term().setRelease(term);
+            if (waiter.callback() instanceof TimedProposal<T> timed) {
+                timed.onSubmitted();
             }
         }
-        return found != null;
+        return waiter != null;
     }
 
     /// Reports the times of a traced proposal, before its response.
-    public void applied(long id, long index, long startNanos, long endNanos) {
-        var found = waiting.get(id);
-        if (found != null && found.answer() instanceof TimedProposal<T> timed) {
-            timed.applied(index, startNanos, endNanos);
+    public void onApplied(long id, long index, long startNanos, long endNanos) {
+        var waiter = waiters.get(id);
+        if (waiter != null && waiter.callback() instanceof TimedProposal<T> timed) {
+            timed.onApplied(index, startNanos, endNanos);
         }
     }
 
     /// Fails the proposals that were submitted before `term`. Their outcome is unknown, because a delayed message
     /// may still carry one to the new leader.
     ///
-    /// @param failed called for each of them
-    void abandonBefore(long term, Runnable failed) {
-        waiting.forEach((id, waiter) -> {
-            long submitted = waiter.term().get();
-            if (submitted != 0 && submitted < term) {
-                failed.run();
-                refuse(id, Refusal.TIMED_OUT_LEADER_FAILED);
+    /// @param onFailed called for each of them
+    void abandonBefore(long term, Runnable onFailed) {
+        waiters.forEach((id, waiter) -> {
+            long submittedTerm = waiter.term().get();
+            if (submittedTerm != 0 && submittedTerm < term) {
+                onFailed.run();
+                fail(id, Refusal.TIMED_OUT_LEADER_FAILED);
             }
         });
     }

@@ -37,7 +37,7 @@ public final class Proposer {
     private final MemberConfig config;
     private final long memberId;
     private final TimeSource time;
-    private final RequestIdGenerator ids;
+    private final RequestIdGenerator requestIds;
     private final StateMachine machine;
     private final Consumer<RaftLoop.Input> raft;
     private final Consumer<RaftLoop.Input.Propose> direct;
@@ -49,7 +49,7 @@ public final class Proposer {
     private final SyncHistory syncs = new SyncHistory();
     private final PendingProposals<Outcome<?>> requests = new PendingProposals<>();
     private final PendingProposals<V2Outcome> v2Requests = new PendingProposals<>(requests);
-    private final PendingProposals<ConfChangeResult> changes = new PendingProposals<>();
+    private final PendingProposals<ConfChangeResult> confChanges = new PendingProposals<>();
 
     /// Creates a proposer.
     ///
@@ -60,7 +60,7 @@ public final class Proposer {
             MemberConfig config,
             long memberId,
             TimeSource time,
-            RequestIdGenerator ids,
+            RequestIdGenerator requestIds,
             StateMachine machine,
             Consumer<RaftLoop.Input> raft,
             BooleanSupplier isBehind,
@@ -69,11 +69,11 @@ public final class Proposer {
         this.config = config;
         this.memberId = memberId;
         this.time = time;
-        this.ids = ids;
+        this.requestIds = requestIds;
         this.machine = machine;
         this.raft = raft;
         this.direct = raft::accept;
-        this.throttled = proposal -> raft.accept(new RaftLoop.Input.Write(proposal));
+        this.throttled = proposal -> raft.accept(new RaftLoop.Input.ThrottledWrite(proposal));
         this.isBehind = isBehind;
         this.growth = new GrowthAdmission(machine, time);
         this.backlogRefusals = new RefusalLog(
@@ -105,8 +105,8 @@ public final class Proposer {
     }
 
     /// Returns the clients that wait for a membership change.
-    public PendingProposals<ConfChangeResult> changes() {
-        return changes;
+    public PendingProposals<ConfChangeResult> confChanges() {
+        return confChanges;
     }
 
     /// Proposes a request as the member itself. Completes when the request is applied locally, is rejected, or
@@ -117,9 +117,9 @@ public final class Proposer {
 
     /// Proposes a request as the member itself, optionally bound to a term.
     ///
-    /// @param inTerm the term that this member must lead when raft receives the request; 0 for any leader
-    public void propose(InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<?>> callback) {
-        propose(request, new Caller.Member().under(machine.accounts().now()), inTerm, callback);
+    /// @param requiredTerm the term that this member must lead when raft receives the request; 0 for any leader
+    public void propose(InternalRaftRequest.Builder request, long requiredTerm, Callback<Outcome<?>> callback) {
+        propose(request, new Caller.Member().toAuthInfo(machine.authStore().current()), requiredTerm, callback);
     }
 
     /// Proposes a request on behalf of a user.
@@ -128,43 +128,43 @@ public final class Proposer {
     }
 
     private void propose(
-            InternalRaftRequest.Builder request, AuthInfo authInfo, long inTerm, Callback<Outcome<?>> callback) {
-        var unsupported = new Capabilities(usableVersion.get()).refuses(request);
+            InternalRaftRequest.Builder request, AuthInfo authInfo, long requiredTerm, Callback<Outcome<?>> callback) {
+        var unsupported = new Capabilities(usableVersion.get()).check(request);
         if (unsupported != null) {
-            callback.refused(unsupported);
+            callback.onError(unsupported);
             return;
         }
-        long id = ids.next();
-        var complete = request.setHeader(RequestHeader.newBuilder()
+        long id = requestIds.next();
+        var withId = request.setHeader(RequestHeader.newBuilder()
                         .setID(id)
                         .setUsername(authInfo.user())
                         .setAuthRevision(authInfo.revision()))
                 .build();
-        if (!machine.quota().admits(complete)) {
-            raiseNoSpace(() -> callback.refused(Refusal.NO_SPACE));
+        if (!machine.quota().admits(withId)) {
+            raiseNoSpace(() -> callback.onError(Refusal.NO_SPACE));
             return;
         }
-        if (Quota.hidesPuts(complete) && machine.alarms().raised(AlarmType.NOSPACE)) {
-            callback.refused(machine.alarms().raised(AlarmType.CORRUPT) ? Refusal.CORRUPT : Refusal.NO_SPACE);
+        if (Quota.hasOnlyNestedPuts(withId) && machine.alarms().isActive(AlarmType.NOSPACE)) {
+            callback.onError(machine.alarms().isActive(AlarmType.CORRUPT) ? Refusal.CORRUPT : Refusal.NO_SPACE);
             return;
         }
         // Alarms are exempt, because they stop the writes that keep a member behind.
-        if (!complete.hasAlarm() && isBehind.getAsBoolean()) {
-            refuse(callback, Refusal.TOO_MANY_REQUESTS);
+        if (!withId.hasAlarm() && isBehind.getAsBoolean()) {
+            fail(callback, Refusal.TOO_MANY_REQUESTS);
             return;
         }
-        if (complete.getSerializedSize() > Math.min(config.maxRequestBytes(), Wal.MAX_ENTRY_BYTES)) {
-            callback.refused(Refusal.REQUEST_TOO_LARGE);
+        if (withId.getSerializedSize() > Math.min(config.maxRequestBytes(), Wal.MAX_ENTRY_BYTES)) {
+            callback.onError(Refusal.REQUEST_TOO_LARGE);
             return;
         }
-        long growthBytes = machine.memory().growth(complete);
-        var noMemory = growth.reserve(growthBytes);
-        if (noMemory != null) {
-            callback.refused(noMemory);
+        long growthBytes = machine.memory().growthBytes(withId);
+        var memoryRefusal = growth.reserve(growthBytes);
+        if (memoryRefusal != null) {
+            callback.onError(memoryRefusal);
             return;
         }
-        var route = complete.hasAlarm() ? direct : throttled;
-        submit(route, requests, id, complete.toByteArray(), inTerm, growth.releasing(growthBytes, callback));
+        var route = withId.hasAlarm() ? direct : throttled;
+        submit(route, requests, id, withId.toByteArray(), requiredTerm, growth.releasing(growthBytes, callback));
     }
 
     /// Proposes a small request that the cluster needs in order to work. No limit or permission applies to it.
@@ -174,12 +174,12 @@ public final class Proposer {
 
     /// Proposes an internal request, optionally bound to a term.
     ///
-    /// @param inTerm the term that this member must lead when raft receives the request; 0 for any leader
-    public void proposeInternal(InternalRaftRequest.Builder request, long inTerm, Callback<Outcome<?>> callback) {
-        long id = ids.next();
+    /// @param requiredTerm the term that this member must lead when raft receives the request; 0 for any leader
+    public void proposeInternal(InternalRaftRequest.Builder request, long requiredTerm, Callback<Outcome<?>> callback) {
+        long id = requestIds.next();
         request.setHeader(RequestHeader.newBuilder().setID(id));
-        Members.addV2Form(request, machine.members().now().version());
-        submit(direct, requests, id, request.build().toByteArray(), inTerm, callback);
+        Members.addV2Form(request, machine.members().current().version());
+        submit(direct, requests, id, request.build().toByteArray(), requiredTerm, callback);
     }
 
     private <T> void submit(
@@ -187,17 +187,18 @@ public final class Proposer {
             PendingProposals<T> pending,
             long id,
             byte[] data,
-            long inTerm,
+            long requiredTerm,
             Callback<T> callback) {
-        var stages = StageListener.current();
-        var waiter =
-                newWaiter(stages == null ? callback : new TimedProposal<>(callback, stages, time, syncs), data.length);
+        var stageListener = StageListener.current();
+        var waiter = newWaiter(
+                stageListener == null ? callback : new TimedProposal<>(callback, stageListener, time, syncs),
+                data.length);
         var refusal = pending.register(id, waiter);
         if (refusal != null) {
-            refuse(callback, refusal);
+            fail(callback, refusal);
             return;
         }
-        route.accept(new RaftLoop.Input.Propose(id, data, inTerm, waiter.deadlineNanos()));
+        route.accept(new RaftLoop.Input.Propose(id, data, requiredTerm, waiter.deadlineNanos()));
     }
 
     private <T> PendingProposals.Waiter<T> newWaiter(Callback<T> callback, int bytes) {
@@ -207,21 +208,21 @@ public final class Proposer {
 
     /// Proposes a client's v2 write. As in etcd, neither `--max-request-bytes`, the quota nor alarms apply to it.
     public void proposeV2(Request request, Callback<V2Outcome> callback) {
-        long id = ids.next();
-        var complete = request.toBuilder().setID(id).build();
-        if (Feature.V3_MEMBERSHIP_ENTRIES.in(machine.members().now().version())) {
-            callback.refused(Refusal.NOT_CAPABLE); // an etcd member would panic on the entry
-        } else if (complete.getSerializedSize() > Wal.MAX_ENTRY_BYTES) {
-            callback.refused(Refusal.REQUEST_TOO_LARGE);
+        long id = requestIds.next();
+        var withId = request.toBuilder().setID(id).build();
+        if (Feature.V3_MEMBERSHIP_ENTRIES.in(machine.members().current().version())) {
+            callback.onError(Refusal.NOT_CAPABLE); // an etcd member would panic on the entry
+        } else if (withId.getSerializedSize() > Wal.MAX_ENTRY_BYTES) {
+            callback.onError(Refusal.REQUEST_TOO_LARGE);
         } else if (isBehind.getAsBoolean()) {
-            refuse(callback, Refusal.TOO_MANY_REQUESTS);
+            fail(callback, Refusal.TOO_MANY_REQUESTS);
         } else {
-            long growthBytes = machine.memory().growth(complete);
-            var noMemory = growth.reserve(growthBytes);
-            if (noMemory != null) {
-                callback.refused(noMemory);
+            long growthBytes = machine.memory().growthBytes(withId);
+            var memoryRefusal = growth.reserve(growthBytes);
+            if (memoryRefusal != null) {
+                callback.onError(memoryRefusal);
             } else {
-                submit(throttled, v2Requests, id, complete.toByteArray(), 0, growth.releasing(growthBytes, callback));
+                submit(throttled, v2Requests, id, withId.toByteArray(), 0, growth.releasing(growthBytes, callback));
             }
         }
     }
@@ -229,8 +230,8 @@ public final class Proposer {
     /// Proposes a v2 request without waiting for its result.
     ///
     /// @return the request ID
-    public long legacy(LongFunction<Request> request) {
-        long id = ids.next();
+    public long proposeV2Internal(LongFunction<Request> request) {
+        long id = requestIds.next();
         long deadline = time.nanos() + config.requestTimeoutNanos();
         raft.accept(new RaftLoop.Input.Propose(id, request.apply(id).toByteArray(), 0, deadline));
         return id;
@@ -253,81 +254,81 @@ public final class Proposer {
 
     private void reconfigure(
             LongFunction<ConfChange> change,
-            BiFunction<ConfChange, Long, RaftLoop.Input> withDeadline,
+            BiFunction<ConfChange, Long, RaftLoop.Input> toInput,
             Callback<ConfChangeResult> callback) {
-        long id = ids.next();
-        var proposed = change.apply(id);
-        var waiter = newWaiter(callback, proposed.context().length);
-        var refusal = changes.register(id, waiter);
+        long id = requestIds.next();
+        var confChange = change.apply(id);
+        var waiter = newWaiter(callback, confChange.context().length);
+        var refusal = confChanges.register(id, waiter);
         if (refusal != null) {
-            callback.refused(refusal);
+            callback.onError(refusal);
             return;
         }
-        raft.accept(withDeadline.apply(proposed, waiter.deadlineNanos()));
+        raft.accept(toInput.apply(confChange, waiter.deadlineNanos()));
     }
 
     /// Fails a request that raft did not accept and that will never be applied.
-    public void refuse(long requestId, Refusal why) {
+    public void fail(long requestId, Refusal refusal) {
         for (var pending : List.of(requests, v2Requests)) {
             var callback = pending.take(requestId);
             if (callback != null) {
-                refuse(callback, why);
+                fail(callback, refusal);
             }
         }
-        changes.refuse(requestId, why);
+        confChanges.fail(requestId, refusal);
     }
 
-    private void refuse(Callback<?> callback, Refusal why) {
-        if (why == Refusal.TOO_MANY_REQUESTS) {
-            backlogRefusals.refused(requests.bytes(), PendingProposals.MAX_WAITING_BYTES);
+    private void fail(Callback<?> callback, Refusal refusal) {
+        if (refusal == Refusal.TOO_MANY_REQUESTS) {
+            backlogRefusals.recordRefusal(requests.bytes(), PendingProposals.MAX_WAITING_BYTES);
         }
-        callback.refused(why);
+        callback.onError(refusal);
     }
 
     /// Fails the requests whose deadline has passed.
     ///
-    /// @param why returns the error for a request, given its start time
-    /// @param failed called for each request but, as in etcd's metric, not for membership changes
-    public void expire(long nowNanos, LongFunction<Refusal> why, Runnable failed) {
-        LongFunction<Refusal> counted = startNanos -> {
-            failed.run();
-            return why.apply(startNanos);
+    /// @param errorFor returns the error for a request, given its start time
+    /// @param onFailed called for each request but, as in etcd's metric, not for membership changes
+    public void expire(long nowNanos, LongFunction<Refusal> errorFor, Runnable onFailed) {
+        LongFunction<Refusal> countingErrorFor = startNanos -> {
+            onFailed.run();
+            return errorFor.apply(startNanos);
         };
-        requests.expire(nowNanos, counted);
-        v2Requests.expire(nowNanos, counted);
-        changes.expire(nowNanos, why);
+        requests.expire(nowNanos, countingErrorFor);
+        v2Requests.expire(nowNanos, countingErrorFor);
+        confChanges.expire(nowNanos, errorFor);
     }
 
     /// Records that raft appended or forwarded a proposal in `term`.
-    public void submitted(long requestId, long term) {
-        var _ = requests.submitted(requestId, term)
-                || v2Requests.submitted(requestId, term)
-                || changes.submitted(requestId, term);
+    public void onSubmitted(long requestId, long term) {
+        var _ = requests.onSubmitted(requestId, term)
+                || v2Requests.onSubmitted(requestId, term)
+                || confChanges.onSubmitted(requestId, term);
     }
 
     /// Fails the proposals submitted before `term`; their outcome is unknown.
     ///
-    /// @param failed called for each request, but not for membership changes
-    public void abandonBefore(long term, Runnable failed) {
-        requests.abandonBefore(term, failed);
-        v2Requests.abandonBefore(term, failed);
-        changes.abandonBefore(term, () -> {});
+    /// @param onFailed called for each request, but not for membership changes
+    public void abandonBefore(long term, Runnable onFailed) {
+        requests.abandonBefore(term, onFailed);
+        v2Requests.abandonBefore(term, onFailed);
+        confChanges.abandonBefore(term, () -> {});
     }
 
     public void close() {
         requests.close();
         v2Requests.close();
-        changes.close();
+        confChanges.close();
     }
 
     /// Raises the NOSPACE alarm for this member unless it is already active.
     ///
-    /// @param then runs once the alarm is active or the proposal has failed
-    public void raiseNoSpace(Runnable then) {
-        boolean raised = machine.alarms().list().stream()
+    /// @param onComplete runs once the alarm is active or the proposal has failed
+    public void raiseNoSpace(Runnable onComplete) {
+        boolean isActive = machine.alarms().list().stream()
                 .anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE && alarm.getMemberID() == memberId);
-        if (raised) {
-            then.run();
+        if (isActive) {
+            onComplete.run();
             return;
         }
         var alarm = AlarmRequest.newBuilder()
@@ -336,13 +337,13 @@ public final class Proposer {
                 .setMemberID(memberId);
         propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
-            public void done(Outcome<?> outcome) {
-                then.run();
+            public void onSuccess(Outcome<?> outcome) {
+                onComplete.run();
             }
 
             @Override
-            public void refused(Refusal why) {
-                then.run();
+            public void onError(Refusal refusal) {
+                onComplete.run();
             }
         });
     }

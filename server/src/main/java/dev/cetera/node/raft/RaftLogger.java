@@ -14,57 +14,60 @@ public final class RaftLogger {
 
     private RaftLogger() {}
 
-    static void initialState(Status now, RecoveredState recovered, long lastTerm) {
+    static void initialState(Status status, RecoveredState recovered, long lastTerm) {
         var peers = recovered.snapshot().conf().voters();
-        LOG.info(MemberId.text(now.id()) + " became follower at term " + now.term());
-        LOG.info("newRaft " + MemberId.text(now.id()) + " [peers: ["
-                + peers.stream().map(MemberId::text).collect(Collectors.joining(",")) + "], term: " + now.term()
-                + ", commit: " + now.commit() + ", applied: " + now.applied() + ", lastindex: " + now.lastIndex()
+        LOG.info(MemberId.text(status.id()) + " became follower at term " + status.term());
+        LOG.info("newRaft " + MemberId.text(status.id()) + " [peers: ["
+                + peers.stream().map(MemberId::text).collect(Collectors.joining(",")) + "], term: " + status.term()
+                + ", commit: " + status.commit() + ", applied: " + status.applied() + ", lastindex: "
+                + status.lastIndex()
                 + ", lastterm: " + lastTerm + "]");
     }
 
-    static void startingElection(Status now) {
-        LOG.info(MemberId.text(now.id()) + " is starting a new election at term " + now.term());
+    static void startingElection(Status status) {
+        LOG.info(MemberId.text(status.id()) + " is starting a new election at term " + status.term());
     }
 
     /// Logs a MsgTimeoutNow, with which the leader transfers leadership to this member.
-    static void receivedTimeoutNow(Status now, long from) {
-        LOG.info(MemberId.text(now.id()) + " [term " + now.term() + "] received MsgTimeoutNow from "
+    static void receivedTimeoutNow(Status status, long from) {
+        LOG.info(MemberId.text(status.id()) + " [term " + status.term() + "] received MsgTimeoutNow from "
                 + MemberId.text(from) + " and starts an election to get leadership.");
     }
 
-    static void changed(Status before, Status now) {
-        var id = MemberId.text(now.id());
-        if (now.role() != before.role() || now.term() != before.term()) {
-            if (before.role() == Role.LEADER && now.term() == before.term()) {
+    static void stateChanged(Status previous, Status status) {
+        var id = MemberId.text(status.id());
+        if (status.role() != previous.role() || status.term() != previous.term()) {
+            if (previous.role() == Role.LEADER && status.term() == previous.term()) {
                 LOG.warning(id + " stepped down to follower since quorum is not active");
             }
-            LOG.info(id + " became " + name(now.role()) + " at term " + now.term());
+            LOG.info(id + " became " + roleName(status.role()) + " at term " + status.term());
         }
-        if (now.leader() == before.leader()) {
+        if (status.leader() == previous.leader()) {
             return;
         }
-        if (now.leader() == 0) {
-            LOG.info("raft.node: " + id + " lost leader " + MemberId.text(before.leader()) + " at term " + now.term());
-        } else if (before.leader() == 0) {
-            LOG.info("raft.node: " + id + " elected leader " + MemberId.text(now.leader()) + " at term " + now.term());
+        if (status.leader() == 0) {
+            LOG.info("raft.node: " + id + " lost leader " + MemberId.text(previous.leader()) + " at term "
+                    + status.term());
+        } else if (previous.leader() == 0) {
+            LOG.info("raft.node: " + id + " elected leader " + MemberId.text(status.leader()) + " at term "
+                    + status.term());
         } else {
-            LOG.info("raft.node: " + id + " changed leader from " + MemberId.text(before.leader()) + " to "
-                    + MemberId.text(now.leader()) + " at term " + now.term());
+            LOG.info("raft.node: " + id + " changed leader from " + MemberId.text(previous.leader()) + " to "
+                    + MemberId.text(status.leader()) + " at term " + status.term());
         }
     }
 
     /// Logs a sole voter's vote for itself.
-    static void votedForItself(Status now) {
-        var id = MemberId.text(now.id());
-        LOG.info(id + " received MsgVoteResp from " + id + " at term " + now.term());
+    static void votedForItself(Status status) {
+        var id = MemberId.text(status.id());
+        LOG.info(id + " received MsgVoteResp from " + id + " at term " + status.term());
     }
 
     public static void tickMissed() {
         LOG.warning("A tick missed to fire. Node blocks too long!");
     }
 
-    private static String name(Role role) {
+    private static String roleName(Role role) {
         return switch (role) {
             case FOLLOWER -> "follower";
             case PRE_CANDIDATE -> "pre-candidate";

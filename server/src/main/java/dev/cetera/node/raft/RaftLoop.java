@@ -33,15 +33,15 @@ import org.jspecify.annotations.Nullable;
 /// while a sync is stalled.
 ///
 /// Confined to the "raft" loop. Other threads read its [RaftState].
-public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
+public final class RaftLoop implements Loop.BatchHandler<RaftLoop.Input> {
     /// An event for the raft state machine.
     public sealed interface Input {
         /// One tick of the clock.
         ///
-        /// @param counts the number of ticks, possibly 0, that this counts as while no leader is known; see
+        /// @param tickCount the number of ticks, possibly 0, that this counts as while no leader is known; see
         ///     [InitialTickAdvance]
-        /// @param taken called when the loop processes the tick
-        record Tick(int counts, Runnable taken) implements Input {}
+        /// @param onProcessed called when the loop processes the tick
+        record Tick(int tickCount, Runnable onProcessed) implements Input {}
 
         /// Starts an election if this member is eligible.
         record Campaign() implements Input {}
@@ -50,20 +50,20 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         record Received(Message message) implements Input {}
 
         /// A snapshot message whose database has been received. It is not subject to the queue limits.
-        record Restored(Message.InstallSnapshot message) implements Input {}
+        record SnapshotReceived(Message.InstallSnapshot message) implements Input {}
 
         record Unreachable(long member) implements Input {}
 
-        record SnapshotDelivered(long member, boolean arrived) implements Input {}
+        record SnapshotDelivered(long member, boolean delivered) implements Input {}
 
         /// An encoded request to the state machine.
         ///
-        /// @param inTerm the term that this member must lead for the request to be proposed; 0 for no such
-        ///     condition
-        record Propose(long requestId, byte[] data, long inTerm, long deadlineNanos) implements Input {}
+        /// @param requiredTerm the term that this member must lead for the request to be proposed; 0 for no
+        ///     such condition
+        record Propose(long requestId, byte[] data, long requiredTerm, long deadlineNanos) implements Input {}
 
         /// A proposal that is subject to backpressure: it waits while the backend is behind.
-        record Write(Propose proposal) implements Input {}
+        record ThrottledWrite(Propose proposal) implements Input {}
 
         /// Signals that the backend or the key index has written changes, so that delayed writes may continue.
         record Flushed() implements Input {}
@@ -74,7 +74,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         record ProposePromotion(ConfChange change, long deadlineNanos) implements Input {}
 
         /// Requests a leadership transfer to `target`.
-        record Transfer(long target) implements Input {}
+        record TransferLeader(long target) implements Input {}
 
         /// Requests a leadership transfer to any member that has a quorum without this one, if there is such a
         /// member.
@@ -87,7 +87,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         record FetchFailed(Fetch fetch, IOException cause) implements Input {}
 
         /// The entries in the WAL before the snapshot from which the member started, or null if there are none.
-        record Scanned(@Nullable LogOutline older) implements Input {}
+        record Scanned(@Nullable LogOutline olderEntries) implements Input {}
 
         record Applied(long index) implements Input {}
 
@@ -101,7 +101,8 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         /// Signals that a snapshot covers the log up to `index`.
         record Compact(long index) implements Input {}
 
-        /// Drops the applied entries up to `index`, so that a member that lacks any of them gets a snapshot instead.
+        /// Drops the applied entries up to `index`, so that a member that lacks any of them gets a snapshot
+        /// instead.
         record Truncate(long index) implements Input {}
     }
 
@@ -120,32 +121,32 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         void read(WalReader.Task task);
 
         /// Reports what happens to the database that arrived with the snapshot at `index`.
-        void settled(long index, ReceivedDatabases.Disposition disposition);
+        void receivedDatabaseSettled(long index, ReceivedDatabases.Disposition disposition);
 
         /// Reports that a proposal was dropped and will never be applied.
-        void refused(long requestId, Refusal why);
+        void proposalDropped(long requestId, Refusal refusal);
 
         /// Reports that the precondition of a proposal does not hold. This does not count as a failed proposal.
-        void declined(long requestId, Refusal why);
+        void proposalDeclined(long requestId, Refusal refusal);
 
         /// Reports that a proposal was appended, or forwarded to the leader, in `term`.
-        void submitted(long requestId, long term);
+        void proposalSubmitted(long requestId, long term);
 
         /// Reports that unapplied proposals of earlier terms are probably lost; see [LostProposalDetector].
         void abandonBefore(long term);
 
         /// Reports a change of role, term or leader.
-        void changed(Status before, Status now);
+        void stateChanged(Status previous, Status current);
     }
 
     private final Raft raft;
     private final RaftState state;
     private final Effects effects;
     private final InboundMessageFilter inboundFilter;
-    private final BooleanSupplier backendIsBehind;
+    private final BooleanSupplier writesMustWait;
     private final LinearizableReads reads;
     private final LogRetention retention;
-    private final RequestIdGenerator ids;
+    private final RequestIdGenerator requestIds;
     private final TimeSource time;
 
     /// Whether a sole voter campaigns without waiting for the election timeout.
@@ -154,19 +155,19 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     private boolean loggedSingleNode;
     private boolean scanRequested;
     private final int electionTicks;
-    private final long requestNanos;
-    private final LostProposalDetector lostProposals = new LostProposalDetector();
-    private final LostLogDetector lostLog = new LostLogDetector();
+    private final long requestTimeoutNanos;
+    private final LostProposalDetector lostProposalDetector = new LostProposalDetector();
+    private final LostLogDetector lostLogDetector = new LostLogDetector();
     private final HeartbeatMonitor heartbeatMonitor;
     private final SoleVoterCommit soleVoterCommit;
     private final DeferredProposals<Input> deferredProposals = new DeferredProposals<>(this::release);
 
-    /// Client writes and forwarded proposals that wait for the backend. One large delete puts it behind for a moment,
-    /// which must not fail the next write.
+    /// Client writes and forwarded proposals that wait for the backend. One large delete puts it behind for a
+    /// moment, which must not fail the next write.
     private final DeferredProposals<Input> delayedWrites = new DeferredProposals<>(this::reject);
 
     /// Writes not yet known to be durable, oldest first.
-    private final ArrayDeque<Ready.Write> writes = new ArrayDeque<>();
+    private final ArrayDeque<Ready.Write> pendingWrites = new ArrayDeque<>();
 
     /// Batches sent to the applier and not yet known to be applied, oldest first.
     private final ArrayDeque<List<Entry>> unapplied = new ArrayDeque<>();
@@ -180,10 +181,10 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             RaftState state,
             Effects effects,
             InboundMessageFilter inboundFilter,
-            BooleanSupplier backendIsBehind,
+            BooleanSupplier writesMustWait,
             LinearizableReads reads,
             LogRetention retention,
-            RequestIdGenerator ids,
+            RequestIdGenerator requestIds,
             TimeSource time,
             MemberConfig config,
             Metrics metrics) {
@@ -191,31 +192,31 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         this.state = state;
         this.effects = effects;
         this.inboundFilter = inboundFilter;
-        this.backendIsBehind = backendIsBehind;
+        this.writesMustWait = writesMustWait;
         this.reads = reads;
         this.retention = retention;
-        this.ids = ids;
+        this.requestIds = requestIds;
         this.time = time;
         this.fastForward = config.fastForwardElection();
         this.electionTicks = config.electionTicks();
-        this.requestNanos = config.requestTimeoutNanos();
+        this.requestTimeoutNanos = config.requestTimeoutNanos();
         this.heartbeatMonitor = new HeartbeatMonitor(config.tickMillis(), metrics);
         this.soleVoterCommit = new SoleVoterCommit(state.status.lastIndex());
     }
 
     /// Logs raft's initial state with etcd's messages.
-    public void describe(RecoveredState recovered) {
-        var now = raft.status();
-        RaftLogger.initialState(now, recovered, raft.termAt(now.lastIndex()));
+    public void logInitialState(RecoveredState recovered) {
+        var current = raft.status();
+        RaftLogger.initialState(current, recovered, raft.termAt(current.lastIndex()));
     }
 
     @Override
-    public void on(List<Input> batch) throws IOException {
+    public void handle(List<Input> batch) throws IOException {
         for (var input : batch) {
             step(input);
         }
         resumeWrites();
-        lostLog.check(raft);
+        lostLogDetector.check(raft);
         retention.trim(raft);
         if (fastForward && isSoleVoterWithoutLeader(raft.status())) {
             if (!loggedSingleNode) {
@@ -225,12 +226,12 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             RaftLogger.startingElection(raft.status());
             raft.campaign();
         }
-        publish();
+        publishStatus();
         submitDeferred();
         requestReadIndexes();
         while (hasReady()) {
             handleReady(raft.ready());
-            publish();
+            publishStatus();
             submitDeferred();
             requestReadIndexes();
         }
@@ -248,61 +249,61 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void step(Input input) throws IOException {
         switch (input) {
-            case Input.Tick(int counts, var taken) -> {
-                taken.run();
-                int ticks = waitsForLeader(raft.status()) ? counts : 1;
+            case Input.Tick(int tickCount, var onProcessed) -> {
+                onProcessed.run();
+                int ticks = waitsForLeader(raft.status()) ? tickCount : 1;
                 for (int i = 0; i < ticks && (i == 0 || waitsForLeader(raft.status())); i++) {
                     raft.tick();
                 }
                 deferredProposals.expire(time.nanos());
                 delayedWrites.expire(time.nanos());
-                lostProposals.tick(raft, effects::abandonBefore);
-                lostLog.tick();
+                lostProposalDetector.tick(raft, effects::abandonBefore);
+                lostLogDetector.tick();
             }
             case Input.Campaign() -> raft.campaign();
             case Input.Received received -> receive(received);
-            case Input.Restored(var message) -> restore(message);
-            case Input.Unreachable(long member) -> raft.unreachable(member);
-            case Input.SnapshotDelivered(long member, boolean arrived) -> {
-                if (arrived) {
-                    raft.snapshotSent(member);
+            case Input.SnapshotReceived(var message) -> restore(message);
+            case Input.Unreachable(long member) -> raft.reportUnreachable(member);
+            case Input.SnapshotDelivered(long member, boolean delivered) -> {
+                if (delivered) {
+                    raft.reportSnapshotSent(member);
                 } else {
-                    raft.snapshotFailed(member);
+                    raft.reportSnapshotFailed(member);
                 }
             }
             case Input.Propose proposal -> propose(proposal, proposal.deadlineNanos());
-            case Input.Write(var proposal) -> write(proposal);
+            case Input.ThrottledWrite(var proposal) -> write(proposal);
             case Input.ProposeConfChange proposal -> propose(proposal, proposal.deadlineNanos());
             case Input.ProposePromotion proposal -> propose(proposal, proposal.deadlineNanos());
-            case Input.Transfer(long target) -> raft.transferLeader(target);
-            case Input.StepDown() -> raft.stepAside();
-            case Input.Durable(var receipt) -> durable(receipt);
+            case Input.TransferLeader(long target) -> raft.transferLeader(target);
+            case Input.StepDown() -> raft.stepDown();
+            case Input.Durable(var receipt) -> onDurable(receipt);
             case Input.Fetched(var fetch, var entries) -> {
-                if (!raft.fetched(fetch, entries)) {
+                if (!raft.onFetched(fetch, entries)) {
                     RaftLogger.fetchFailed(fetch, "it holds entries of another term");
                 }
             }
             case Input.FetchFailed(var fetch, var cause) -> fetchFailed(fetch, cause);
-            case Input.Scanned(var older) -> raft.addOlderEntries(older);
-            case Input.Applied(long index) -> applied(index);
-            case Input.ConfChanged(var change) -> raft.confChanged(change);
+            case Input.Scanned(var olderEntries) -> raft.addOlderEntries(olderEntries);
+            case Input.Applied(long index) -> onApplied(index);
+            case Input.ConfChanged(var change) -> raft.applyConfChange(change);
             case Input.ReadRound _, Input.Flushed _ -> {}
-            case Input.Reconfigured(var change) -> raft.confChanged(change);
-            case Input.Compact(long index) -> retention.cut(raft, index);
+            case Input.Reconfigured(var change) -> raft.applyConfChange(change);
+            case Input.Compact(long index) -> retention.compactAfterSnapshot(raft, index);
             case Input.Truncate(long index) -> retention.truncate(index);
         }
     }
 
-    private void durable(Persisted receipt) {
-        raft.persisted(receipt);
-        while (!writes.isEmpty() && writes.element().done().sequence() <= receipt.sequence()) {
-            inboundFilter.written(writes.remove().entries());
+    private void onDurable(Persisted receipt) {
+        raft.onPersisted(receipt);
+        while (!pendingWrites.isEmpty() && pendingWrites.element().token().sequence() <= receipt.sequence()) {
+            inboundFilter.onDurable(pendingWrites.remove().entries());
         }
     }
 
     /// Stops the member if it cannot read entries that it has yet to apply.
     private void fetchFailed(Fetch fetch, IOException cause) throws IOException {
-        if (!raft.fetchFailed(fetch)) {
+        if (!raft.onFetchFailed(fetch)) {
             throw cause;
         }
         if (fetch.peer() != Fetch.FOR_APPLY) {
@@ -310,10 +311,10 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         }
     }
 
-    private void applied(long index) {
-        raft.applied(index);
+    private void onApplied(long index) {
+        raft.appliedTo(index);
         while (!unapplied.isEmpty() && unapplied.element().getLast().index() <= index) {
-            inboundFilter.applied(unapplied.remove());
+            inboundFilter.onApplied(unapplied.remove());
         }
     }
 
@@ -321,8 +322,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         long index = message.snapshot().meta().index();
         boolean aheadOfCommit = raft.status().commit() < index;
         stepMessage(message);
-        boolean taken = aheadOfCommit && raft.firstIndex() == index + 1;
-        effects.settled(index, taken ? ReceivedDatabases.Disposition.TAKEN : ReceivedDatabases.Disposition.IGNORED);
+        boolean accepted = aheadOfCommit && raft.firstIndex() == index + 1;
+        effects.receivedDatabaseSettled(
+                index, accepted ? ReceivedDatabases.Disposition.ACCEPTED : ReceivedDatabases.Disposition.IGNORED);
     }
 
     private void receive(Input.Received received) {
@@ -343,37 +345,40 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
             RaftLogger.receivedTimeoutNow(raft.status(), timeoutNow.from());
         }
         var stepError = raft.step(message);
-        lostLog.stepped(message, stepError);
+        lostLogDetector.onStepped(message, stepError);
         if (stepError != null) {
-            inboundFilter.refused(stepError.reason() + MemberId.text(stepError.from()), stepError.text());
+            inboundFilter.rejected(stepError.reason() + MemberId.text(stepError.from()), stepError.text());
         }
     }
 
     // Proposals
 
-    /// Proposes a write, or delays it for at most half of the request timeout. After that, a local write is rejected
-    /// while its client still waits. A forwarded one is dropped, because raft has no response to a proposal.
+    /// Proposes a write, or delays it for at most half of the request timeout. After that, a local write is
+    /// rejected while its client still waits. A forwarded one is dropped, because raft has no response to a
+    /// proposal.
     private void write(Input proposal) {
-        if (delayedWrites.isEmpty() && !backendIsBehind.getAsBoolean()) {
+        if (delayedWrites.isEmpty() && !writesMustWait.getAsBoolean()) {
             admit(proposal);
         } else {
-            delayedWrites.add(proposal, time.nanos() + requestNanos / 2);
+            delayedWrites.add(proposal, time.nanos() + requestTimeoutNanos / 2);
         }
     }
 
     private void resumeWrites() {
         if (!delayedWrites.isEmpty()) {
-            delayedWrites.passOn(time.nanos(), () -> !backendIsBehind.getAsBoolean(), this::admit);
+            delayedWrites.drainTo(time.nanos(), () -> !writesMustWait.getAsBoolean(), this::admit);
         }
     }
 
     private void admit(Input proposal) {
-        propose(proposal, proposal instanceof Input.Propose own ? own.deadlineNanos() : time.nanos() + requestNanos);
+        propose(
+                proposal,
+                proposal instanceof Input.Propose local ? local.deadlineNanos() : time.nanos() + requestTimeoutNanos);
     }
 
     private void reject(Input proposal) {
-        if (proposal instanceof Input.Propose own) {
-            effects.refused(own.requestId(), Refusal.TOO_MANY_REQUESTS);
+        if (proposal instanceof Input.Propose local) {
+            effects.proposalDropped(local.requestId(), Refusal.TOO_MANY_REQUESTS);
         } else {
             release(proposal);
         }
@@ -382,7 +387,7 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     /// Submits or defers a proposal. To preserve order, it is deferred whenever earlier proposals are.
     private void propose(Input proposal, long deadlineNanos) {
         submitDeferred();
-        if (deferredProposals.isEmpty() && raft.takesProposals()) {
+        if (deferredProposals.isEmpty() && raft.acceptsProposals()) {
             submit(proposal);
         } else {
             deferredProposals.add(proposal, deadlineNanos);
@@ -391,16 +396,16 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void submitDeferred() {
         if (!deferredProposals.isEmpty()) {
-            deferredProposals.passOn(time.nanos(), raft::takesProposals, this::submit);
+            deferredProposals.drainTo(time.nanos(), raft::acceptsProposals, this::submit);
         }
     }
 
     private void submit(Input proposal) {
         switch (proposal) {
-            case Input.Propose(long id, byte[] data, long inTerm, long _) -> {
-                var now = raft.status();
-                if (inTerm != 0 && (now.role() != Role.LEADER || now.term() != inTerm)) {
-                    effects.refused(id, Refusal.NOT_LEADER);
+            case Input.Propose(long id, byte[] data, long requiredTerm, long _) -> {
+                var current = raft.status();
+                if (requiredTerm != 0 && (current.role() != Role.LEADER || current.term() != requiredTerm)) {
+                    effects.proposalDropped(id, Refusal.NOT_LEADER);
                 } else {
                     reportResult(id, raft.propose(data));
                 }
@@ -409,9 +414,9 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                 reportResult(change.id(), raft.proposeConfChange(change, RaftCodec.encode(change)));
             case Input.ProposePromotion(var change, long deadlineNanos) -> {
                 if (raft.status().role() != Role.LEADER) {
-                    effects.declined(change.id(), Refusal.NOT_LEADER);
+                    effects.proposalDeclined(change.id(), Refusal.NOT_LEADER);
                 } else if (!raft.isCaughtUp(change.nodeId())) {
-                    effects.declined(change.id(), Refusal.LEARNER_NOT_READY);
+                    effects.proposalDeclined(change.id(), Refusal.LEARNER_NOT_READY);
                 } else {
                     submit(new Input.ProposeConfChange(change, deadlineNanos));
                 }
@@ -423,19 +428,19 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
 
     private void reportResult(long id, ProposalResult result) {
         if (result instanceof ProposalResult.Refused(var reason)) {
-            effects.refused(
+            effects.proposalDropped(
                     id,
                     switch (reason) {
                         case NO_LEADER, TRANSFERRING -> Refusal.NO_LEADER;
                         case TOO_MUCH_UNCOMMITTED, CONFIGURATION_PENDING, LAST_VOTER -> Refusal.TOO_MANY_REQUESTS;
                     });
         } else {
-            effects.submitted(id, raft.status().term());
+            effects.proposalSubmitted(id, raft.status().term());
         }
     }
 
-    private void release(Input done) {
-        if (done instanceof Input.Received(var message)) {
+    private void release(Input input) {
+        if (input instanceof Input.Received(var message)) {
             inboundFilter.release(message);
         }
     }
@@ -443,29 +448,29 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
     // Reads
 
     private void requestReadIndexes() {
-        reads.ask(time.nanos(), ids::next, raft::readIndex);
+        reads.requestReadIndex(time.nanos(), requestIds::next, raft::readIndex);
     }
 
     // Ready handling
 
     private void handleReady(Ready ready) {
-        send(ready.send());
+        send(ready.messages());
         var write = ready.write();
         if (write != null) {
-            writes.add(write);
-            inboundFilter.writing(write.entries());
-            var now = raft.status();
-            effects.write(soleVoterCommit.adjust(write, now, now.role() == Role.LEADER && isSoleVoter()));
+            pendingWrites.add(write);
+            inboundFilter.onQueuedForWal(write.entries());
+            var current = raft.status();
+            effects.write(soleVoterCommit.adjust(write, current, current.role() == Role.LEADER && isSoleVoter()));
         }
-        if (!ready.apply().isEmpty()) {
-            unapplied.add(ready.apply());
-            inboundFilter.applying(ready.apply());
-            effects.apply(ready.apply());
+        if (!ready.committedEntries().isEmpty()) {
+            unapplied.add(ready.committedEntries());
+            inboundFilter.onQueuedForApply(ready.committedEntries());
+            effects.apply(ready.committedEntries());
         }
         for (var fetch : ready.fetches()) {
             effects.read(new WalReader.Task.Read(fetch));
         }
-        for (var read : ready.reads()) {
+        for (var read : ready.readStates()) {
             reads.confirm(read.requestId(), read.index());
         }
     }
@@ -474,20 +479,20 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
         if (messages.isEmpty()) {
             return;
         }
-        heartbeatMonitor.sent(messages, time.nanos());
-        var plain = messages;
+        heartbeatMonitor.onSent(messages, time.nanos());
+        var nonSnapshots = messages;
         if (messages.stream().anyMatch(Message.InstallSnapshot.class::isInstance)) {
-            plain = new ArrayList<>();
+            nonSnapshots = new ArrayList<>();
             for (var message : messages) {
                 if (message instanceof Message.InstallSnapshot install) {
                     effects.sendSnapshot(install);
                 } else {
-                    plain.add(message);
+                    nonSnapshots.add(message);
                 }
             }
         }
-        if (!plain.isEmpty()) {
-            effects.send(plain);
+        if (!nonSnapshots.isEmpty()) {
+            effects.send(nonSnapshots);
         }
     }
 
@@ -497,39 +502,42 @@ public final class RaftLoop implements Loop.Work<RaftLoop.Input> {
                 && conf.voters().equals(List.of(raft.status().id()));
     }
 
-    private boolean isSoleVoterWithoutLeader(Status now) {
-        return waitsForLeader(now) && now.applied() == now.commit() && isSoleVoter();
+    private boolean isSoleVoterWithoutLeader(Status current) {
+        return waitsForLeader(current) && current.applied() == current.commit() && isSoleVoter();
     }
 
-    private static boolean waitsForLeader(Status now) {
-        return now.role() == Role.FOLLOWER && now.leader() == 0;
+    private static boolean waitsForLeader(Status current) {
+        return current.role() == Role.FOLLOWER && current.leader() == 0;
     }
 
-    private void publish() {
-        var before = state.status;
-        var now = raft.status();
+    private void publishStatus() {
+        var previous = state.status;
+        var current = raft.status();
         // Learners count as members here, because they also respond to clients.
-        boolean soleMember = now.role() == Role.LEADER
+        boolean soleMember = current.role() == Role.LEADER
                 && isSoleVoter()
                 && raft.confState().learners().isEmpty();
-        soleMemberCommitIndex = soleMember ? Math.min(soleMemberCommitIndex, now.commit()) : Long.MAX_VALUE;
-        state.leadsAlone = now.applied() >= soleMemberCommitIndex && raft.termAt(now.applied()) == now.term();
+        soleMemberCommitIndex = soleMember ? Math.min(soleMemberCommitIndex, current.commit()) : Long.MAX_VALUE;
+        state.isSoleLeader =
+                current.applied() >= soleMemberCommitIndex && raft.termAt(current.applied()) == current.term();
         state.confState = raft.confState();
         state.firstIndex = raft.firstIndex();
         state.firstIndexInMemory = raft.firstIndexInMemory();
         state.uncommittedBytes = raft.uncommittedBytes();
-        state.status = now;
-        if (now.role() == before.role() && now.term() == before.term() && now.leader() == before.leader()) {
+        state.status = current;
+        if (current.role() == previous.role()
+                && current.term() == previous.term()
+                && current.leader() == previous.leader()) {
             return;
         }
-        if (now.role() == Role.LEADER && isSoleVoter()) {
-            RaftLogger.votedForItself(now);
+        if (current.role() == Role.LEADER && isSoleVoter()) {
+            RaftLogger.votedForItself(current);
         }
-        RaftLogger.changed(before, now);
+        RaftLogger.stateChanged(previous, current);
         heartbeatMonitor.reset();
-        if (now.leader() != before.leader() && now.leader() != 0) {
-            reads.newLeader();
+        if (current.leader() != previous.leader() && current.leader() != 0) {
+            reads.onLeaderChanged();
         }
-        effects.changed(before, now);
+        effects.stateChanged(previous, current);
     }
 }

@@ -8,7 +8,7 @@ import dev.cetera.raft.Status;
 public final class RaftState {
     volatile Status status;
     volatile ConfState confState;
-    volatile boolean leadsAlone;
+    volatile boolean isSoleLeader;
     volatile long firstIndex;
     volatile long firstIndexInMemory;
     volatile long uncommittedBytes;
@@ -46,7 +46,7 @@ public final class RaftState {
     /// Returns whether every acknowledged write is readable locally without a ReadIndex round. That holds if this
     /// leader is the only member and has applied an entry of its term and everything committed while there were
     /// others. It becomes false before any message is sent to a newly added member.
-    public boolean leadsAlone() {
-        return leadsAlone;
+    public boolean isSoleLeader() {
+        return isSoleLeader;
     }
 }

@@ -24,7 +24,7 @@ public final class RequestIdGenerator {
     }
 
     /// Returns a lease ID, which is always positive.
-    public long nextLease() {
+    public long nextLeaseId() {
         long id;
         do {
             id = next() & Long.MAX_VALUE;

@@ -14,34 +14,40 @@ import dev.cetera.raft.Status;
 /// Confined to the "raft" loop.
 final class SoleVoterCommit {
     /// No entry after this index changes the membership.
-    private long lastConfChange;
+    private long lastConfChangeIndex;
 
     /// The hard state of the last write whose commit index was raised.
-    private HardState raised = HardState.NONE;
+    private HardState raisedState = HardState.NONE;
 
     /// Creates the adjuster.
     ///
     /// @param lastIndex the last index of the raft log at startup
     SoleVoterCommit(long lastIndex) {
-        this.lastConfChange = lastIndex;
+        this.lastConfChangeIndex = lastIndex;
     }
 
     /// Returns the write, with its commit index raised where that is safe. Must be called for every write.
     ///
-    /// @param leadsAlone whether this member is the leader and the only voter
-    Ready.Write adjust(Ready.Write write, Status status, boolean leadsAlone) {
+    /// @param isSoleVoterLeader whether this member is the leader and the only voter
+    Ready.Write adjust(Ready.Write write, Status status, boolean isSoleVoterLeader) {
         for (var entry : write.entries()) {
             if (entry.type() != EntryType.NORMAL) {
-                lastConfChange = entry.index();
+                lastConfChangeIndex = entry.index();
             }
         }
         var state = write.hardState();
-        if (leadsAlone && !write.entries().isEmpty() && status.applied() >= lastConfChange) {
-            raised = new HardState(
+        if (isSoleVoterLeader && !write.entries().isEmpty() && status.applied() >= lastConfChangeIndex) {
+            raisedState = new HardState(
                     state.term(), state.vote(), write.entries().getLast().index());
         }
-        return raised.term() == state.term() && raised.commit() > state.commit()
-                ? new Ready.Write(raised, write.entries(), write.snapshot(), write.then(), write.done(), write.sync())
+        return raisedState.term() == state.term() && raisedState.commit() > state.commit()
+                ? new Ready.Write(
+                        raisedState,
+                        write.entries(),
+                        write.snapshot(),
+                        write.messagesAfterWrite(),
+                        write.token(),
+                        write.sync())
                 : write;
     }
 }

@@ -24,12 +24,12 @@ final class TimedProposal<T> implements Callback<T> {
     }
 
     /// Records that raft has appended or forwarded the proposal.
-    void submitted() {
+    void onSubmitted() {
         submittedNanos = time.nanos();
         listener.stageEnded("queue", proposedNanos, submittedNanos);
     }
 
-    void applied(long index, long startNanos, long endNanos) {
+    void onApplied(long index, long startNanos, long endNanos) {
         listener.stageEnded("raft", submittedNanos, startNanos);
         var sync = syncs.find(index, submittedNanos);
         if (sync != null) {
@@ -39,12 +39,12 @@ final class TimedProposal<T> implements Callback<T> {
     }
 
     @Override
-    public void done(T value) {
-        callback.done(value);
+    public void onSuccess(T value) {
+        callback.onSuccess(value);
     }
 
     @Override
-    public void refused(Refusal why) {
-        callback.refused(why);
+    public void onError(Refusal refusal) {
+        callback.onError(refusal);
     }
 }

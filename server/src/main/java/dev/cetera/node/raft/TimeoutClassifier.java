@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: the election time is one volatile record.
 public final class TimeoutClassifier {
-    private record Elected(long nanos) {}
+    private record Election(long nanos) {}
 
     private final long memberId;
     private final RaftTransport transport;
@@ -21,7 +21,7 @@ public final class TimeoutClassifier {
     private final long electionNanos;
 
     /// When this member last became the leader.
-    private volatile @Nullable Elected elected;
+    private volatile @Nullable Election lastElection;
 
     public TimeoutClassifier(
             long memberId,
@@ -37,13 +37,15 @@ public final class TimeoutClassifier {
     }
 
     public void becameLeader(long nowNanos) {
-        elected = new Elected(nowNanos);
+        lastElection = new Election(nowNanos);
     }
 
     /// Returns the error for a request that began at `startedNanos` and has timed out.
-    public Refusal why(long startedNanos) {
-        var own = elected;
-        if (own != null && startedNanos - own.nanos() < 0 && startedNanos - (own.nanos() - 2 * electionNanos) > 0) {
+    public Refusal classify(long startedNanos) {
+        var election = lastElection;
+        if (election != null
+                && startedNanos - election.nanos() < 0
+                && startedNanos - (election.nanos() - 2 * electionNanos) > 0) {
             return Refusal.TIMED_OUT_LEADER_FAILED;
         }
         long leader = status.get().leader();
@@ -56,11 +58,11 @@ public final class TimeoutClassifier {
     }
 
     private boolean connectedToQuorumSince(long nanos) {
-        var all = members.get().members();
-        long connected = all.stream()
+        var allMembers = members.get().members();
+        long connected = allMembers.stream()
                 .filter(member -> member.id() == memberId || connectedSince(member.id(), nanos))
                 .count();
-        return connected >= all.size() / 2 + 1;
+        return connected >= allMembers.size() / 2 + 1;
     }
 
     private boolean connectedSince(long member, long nanos) {

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 /// to the raft loop, which knows whether the entries are still needed.
 ///
 /// Confined to the "wal-read" loop.
-public final class WalReader implements Loop.Work<WalReader.Task> {
+public final class WalReader implements Loop.BatchHandler<WalReader.Task> {
     public sealed interface Task {
         record Read(Fetch fetch) implements Task {}
 
@@ -32,13 +32,13 @@ public final class WalReader implements Loop.Work<WalReader.Task> {
     private static final Log LOG = Log.of("etcdserver");
 
     /// The pause after which a read for the same member is logged again.
-    private static final long LOG_AFTER_NANOS = 30_000_000_000L;
+    private static final long LOG_INTERVAL_NANOS = 30_000_000_000L;
 
     private final EntryReader reader;
-    private final Wal.SnapshotMark start;
-    private final long floor;
+    private final Wal.SnapshotMark startSnapshot;
+    private final long floorIndex;
     private final Consumer<RaftLoop.Input> raft;
-    private final Consumer<Task> self;
+    private final Consumer<Task> enqueue;
     private final TimeSource time;
 
     /// The time of the last read for each member that had one recently.
@@ -46,26 +46,26 @@ public final class WalReader implements Loop.Work<WalReader.Task> {
 
     /// Creates a reader.
     ///
-    /// @param start the snapshot from which the member started
-    /// @param floor the index up to which entries must not be sent
-    /// @param self enqueues a task for this loop
+    /// @param startSnapshot the snapshot from which the member started
+    /// @param floorIndex the index up to which entries must not be sent
+    /// @param enqueue enqueues a task for this loop
     public WalReader(
             EntryReader reader,
-            Wal.SnapshotMark start,
-            long floor,
+            Wal.SnapshotMark startSnapshot,
+            long floorIndex,
             Consumer<RaftLoop.Input> raft,
-            Consumer<Task> self,
+            Consumer<Task> enqueue,
             TimeSource time) {
         this.reader = reader;
-        this.start = start;
-        this.floor = floor;
+        this.startSnapshot = startSnapshot;
+        this.floorIndex = floorIndex;
         this.raft = raft;
-        this.self = self;
+        this.enqueue = enqueue;
         this.time = time;
     }
 
     @Override
-    public void on(List<Task> batch) {
+    public void handle(List<Task> batch) {
         for (var task : batch) {
             switch (task) {
                 case Task.Read(var fetch) -> read(fetch);
@@ -79,14 +79,14 @@ public final class WalReader implements Loop.Work<WalReader.Task> {
         try {
             raft.accept(new RaftLoop.Input.Fetched(fetch, reader.read(fetch.from(), fetch.to(), fetch.maxBytes())));
             logFirstRead(fetch);
-        } catch (IOException failed) {
-            raft.accept(new RaftLoop.Input.FetchFailed(fetch, failed));
+        } catch (IOException e) {
+            raft.accept(new RaftLoop.Input.FetchFailed(fetch, e));
         }
     }
 
     private void logFirstRead(Fetch fetch) {
         long now = time.nanos();
-        lastReadNanos.values().removeIf(last -> now - last > LOG_AFTER_NANOS);
+        lastReadNanos.values().removeIf(lastNanos -> now - lastNanos > LOG_INTERVAL_NANOS);
         if (lastReadNanos.put(fetch.peer(), now) == null) {
             LOG.info(
                     fetch.peer() == Fetch.FOR_APPLY
@@ -98,9 +98,9 @@ public final class WalReader implements Loop.Work<WalReader.Task> {
 
     private void startScan() {
         try {
-            continueScan(reader.scan(floor, start));
-        } catch (IOException failed) {
-            logScanFailure(failed);
+            continueScan(reader.scan(floorIndex, startSnapshot));
+        } catch (IOException e) {
+            logScanFailure(e);
             raft.accept(new RaftLoop.Input.Scanned(null));
         }
     }
@@ -111,14 +111,14 @@ public final class WalReader implements Loop.Work<WalReader.Task> {
                 raft.accept(new RaftLoop.Input.Scanned(scan.finish()));
                 return;
             }
-        } catch (IOException failed) {
-            logScanFailure(failed);
+        } catch (IOException e) {
+            logScanFailure(e);
         }
-        self.accept(new Task.ContinueScan(scan));
+        enqueue.accept(new Task.ContinueScan(scan));
     }
 
-    private static void logScanFailure(IOException failed) {
-        LOG.warning("failed to read old WAL entries (" + failed.getMessage()
-                + "); a member that needs them gets a snapshot");
+    private static void logScanFailure(IOException e) {
+        LOG.warning(
+                "failed to read old WAL entries (" + e.getMessage() + "); a member that needs them gets a snapshot");
     }
 }

@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
 /// Any error is thrown and is fatal to the member, because the disk's contents are unknown after a failed sync.
 ///
 /// Confined to the "wal" loop, except [#hasBufferedState].
-public final class WalWriter implements Loop.Work<WalWriter.Task> {
+public final class WalWriter implements Loop.BatchHandler<WalWriter.Task> {
     public sealed interface Task {
         record Append(Ready.Write write) implements Task {}
 
         /// Signals that a snapshot file is durable. The WAL records it and releases the segments before it.
-        record Snapshotted(SnapshotMeta meta) implements Task {}
+        record RecordSnapshot(SnapshotMeta meta) implements Task {}
 
         /// Writes a buffered commit index to the file, without a sync, for tools that read the WAL of a running member.
         record Flush() implements Task {}
@@ -44,15 +44,15 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
         void durable(Persisted receipt);
 
         /// Reports the snapshot from which a restart now replays the WAL.
-        void counted(Wal.SnapshotMark mark);
+        void snapshotRecorded(Wal.SnapshotMark mark);
 
         /// Reports that the log now continues from a snapshot received from the leader. Called before
         /// [#durable] for the write that carried it, and therefore before raft delivers any later entry.
-        void received(Snapshot snapshot);
+        void snapshotReceived(Snapshot snapshot);
     }
 
     private static final Log LOG = Log.of("wal");
-    private static final long SLOW_NANOS = 1_000_000_000;
+    private static final long SLOW_SYNC_NANOS = 1_000_000_000;
 
     private final Wal wal;
     private final Snapshots snapshots;
@@ -63,25 +63,25 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     private final SyncHistory syncs;
 
     /// The index of the newest snapshot that the WAL records.
-    private long newestMark;
+    private long newestSnapshotIndex;
 
     private volatile boolean buffered;
 
     /// Creates a writer.
     ///
-    /// @param newest the snapshot from which the WAL was replayed
+    /// @param newestSnapshot the snapshot from which the WAL was replayed
     public WalWriter(
             Bootstrap.Result opened,
             NodeEnvironment environment,
-            Wal.SnapshotMark newest,
+            Wal.SnapshotMark newestSnapshot,
             Effects effects,
             SyncHistory syncs) {
         this.syncs = syncs;
         this.wal = opened.wal();
         this.snapshots = opened.snapshots();
-        this.newestMark = newest.index();
+        this.newestSnapshotIndex = newestSnapshot.index();
         this.effects = effects;
-        this.transport = environment.link();
+        this.transport = environment.transport();
         this.time = environment.time();
         this.metrics = environment.metrics();
     }
@@ -92,7 +92,7 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
     }
 
     @Override
-    public void on(List<Task> batch) throws IOException {
+    public void handle(List<Task> batch) throws IOException {
         @Nullable Persisted receipt = null;
         var messages = new ArrayList<Message>();
         boolean sync = false;
@@ -102,25 +102,25 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
                 case Task.Append(var write) -> {
                     var snapshot = write.snapshot();
                     if (snapshot != null) {
-                        goOnFrom(snapshot, write.hardState());
+                        persistReceivedSnapshot(snapshot, write.hardState());
                     }
                     wal.append(write.hardState(), write.entries());
                     lastIndex = write.entries().isEmpty()
                             ? lastIndex
                             : write.entries().getLast().index();
                     sync |= write.sync();
-                    messages.addAll(write.then());
-                    receipt = write.done();
+                    messages.addAll(write.messagesAfterWrite());
+                    receipt = write.token();
                     buffered = true;
                 }
                 case Task.Flush() -> {
                     wal.flush();
                     buffered = false;
                 }
-                case Task.Snapshotted(var meta) -> {
+                case Task.RecordSnapshot(var meta) -> {
                     var mark = new Wal.SnapshotMark(meta.index(), meta.term());
                     // A newer snapshot may have arrived from the leader in the meantime.
-                    if (mark.index() > newestMark) {
+                    if (mark.index() > newestSnapshotIndex) {
                         wal.saveSnapshot(mark, meta.conf());
                         recordSnapshot(mark);
                     }
@@ -133,14 +133,14 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
             metrics.disk.walWrite.observeNanos(time.nanos() - startNanos);
             wal.sync();
             buffered = false;
-            long took = time.nanos() - startNanos;
-            metrics.disk.walSync.observeNanos(took);
+            long elapsedNanos = time.nanos() - startNanos;
+            metrics.disk.walSync.observeNanos(elapsedNanos);
             if (lastIndex > 0) {
-                syncs.add(new SyncHistory.Sync(lastIndex, startNanos, startNanos + took));
+                syncs.add(new SyncHistory.Sync(lastIndex, startNanos, startNanos + elapsedNanos));
             }
-            if (took > SLOW_NANOS) {
-                LOG.warning("sync duration of " + GoDuration.text(took) + ", expected less than "
-                        + GoDuration.text(SLOW_NANOS));
+            if (elapsedNanos > SLOW_SYNC_NANOS) {
+                LOG.warning("sync duration of " + GoDuration.format(elapsedNanos) + ", expected less than "
+                        + GoDuration.format(SLOW_SYNC_NANOS));
             }
         }
         if (receipt != null) {
@@ -153,18 +153,18 @@ public final class WalWriter implements Loop.Work<WalWriter.Task> {
 
     /// Persists a received snapshot: first the file, then its WAL record, then the hard state that commits it.
     /// After a crash in between, recovery ignores the file or record and the member keeps its previous state.
-    private void goOnFrom(Snapshot snapshot, HardState state) throws IOException {
+    private void persistReceivedSnapshot(Snapshot snapshot, HardState state) throws IOException {
         var meta = snapshot.meta();
         var mark = new Wal.SnapshotMark(meta.index(), meta.term());
         snapshots.save(snapshot);
-        wal.goOnFrom(mark, meta.conf(), new HardState(state.term(), state.vote(), meta.index()));
+        wal.resetToSnapshot(mark, meta.conf(), new HardState(state.term(), state.vote(), meta.index()));
         recordSnapshot(mark);
-        effects.received(snapshot);
+        effects.snapshotReceived(snapshot);
     }
 
     private void recordSnapshot(Wal.SnapshotMark mark) throws IOException {
-        newestMark = mark.index();
-        effects.counted(mark);
+        newestSnapshotIndex = mark.index();
+        effects.snapshotRecorded(mark);
         wal.release(mark.index());
     }
 }

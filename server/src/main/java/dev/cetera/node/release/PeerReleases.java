@@ -35,15 +35,16 @@ public final class PeerReleases implements ReleaseSource {
 
     /// A request to one member.
     ///
-    /// @param connection when the member became reachable
-    /// @param cluster this member's cluster version when the request was sent
+    /// @param connectedSince when the member became reachable
+    /// @param clusterVersion this member's cluster version when the request was sent
     /// @param completion never fails
-    private record Query(long connection, @Nullable Version cluster, CompletableFuture<Completion> completion) {}
+    private record Query(
+            long connectedSince, @Nullable Version clusterVersion, CompletableFuture<Completion> completion) {}
 
     /// The result of a query.
     ///
-    /// @param settled whether the response stays valid until the connection or the cluster version changes
-    private record Completion(boolean settled, long nanos) {}
+    /// @param isFinal whether the response stays valid until the connection or the cluster version changes
+    private record Completion(boolean isFinal, long nanos) {}
 
     private final long memberId;
     private final Supplier<Membership> members;
@@ -51,14 +52,14 @@ public final class PeerReleases implements ReleaseSource {
     private final RaftTransport transport;
     private final PeerClient client;
     private final TimeSource time;
-    private final boolean forcedAlone;
+    private final boolean forcedNewCluster;
     private final Runnable onResponse;
     private final Map<Long, Query> queries = new ConcurrentHashMap<>();
     private final Map<Long, PeerClient.Versions> responses = new ConcurrentHashMap<>();
 
     /// Creates the tracker.
     ///
-    /// @param forcedAlone whether the operator has declared the other members lost
+    /// @param forcedNewCluster whether the operator has declared the other members lost
     /// @param onResponse runs after each request, including a failed one
     public PeerReleases(
             long memberId,
@@ -67,7 +68,7 @@ public final class PeerReleases implements ReleaseSource {
             RaftTransport transport,
             PeerClient client,
             TimeSource time,
-            boolean forcedAlone,
+            boolean forcedNewCluster,
             Runnable onResponse) {
         this.memberId = memberId;
         this.members = members;
@@ -75,42 +76,42 @@ public final class PeerReleases implements ReleaseSource {
         this.transport = transport;
         this.client = client;
         this.time = time;
-        this.forcedAlone = forcedAlone;
+        this.forcedNewCluster = forcedNewCluster;
         this.onResponse = onResponse;
     }
 
     /// Queries the connected members whose last response is out of date. The future completes when all connected
     /// members have responded or failed; it never fails.
     public CompletableFuture<Void> refresh() {
-        var now = members.get();
+        var membership = members.get();
         var pending = new ArrayList<CompletableFuture<?>>();
-        for (var member : now.members()) {
-            var connection = transport.activeSince(member.id());
-            if (member.id() != memberId && connection.isPresent()) {
-                pending.add(query(member, connection.getAsLong()));
+        for (var member : membership.members()) {
+            var connectedSince = transport.activeSince(member.id());
+            if (member.id() != memberId && connectedSince.isPresent()) {
+                pending.add(query(member, connectedSince.getAsLong()));
             }
         }
-        queries.keySet().removeIf(now::isRemoved);
-        responses.keySet().removeIf(now::isRemoved);
+        queries.keySet().removeIf(membership::isRemoved);
+        responses.keySet().removeIf(membership::isRemoved);
         return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new));
     }
 
-    private synchronized CompletableFuture<Completion> query(Member member, long connection) {
-        var cluster = members.get().version();
-        var last = queries.get(member.id());
-        if (last != null && isCurrent(last, connection, cluster)) {
-            return last.completion();
+    private synchronized CompletableFuture<Completion> query(Member member, long connectedSince) {
+        var clusterVersion = members.get().version();
+        var lastQuery = queries.get(member.id());
+        if (lastQuery != null && isCurrent(lastQuery, connectedSince, clusterVersion)) {
+            return lastQuery.completion();
         }
-        var query = new Query(connection, cluster, new CompletableFuture<>());
+        var query = new Query(connectedSince, clusterVersion, new CompletableFuture<>());
         queries.put(member.id(), query);
         var _ = client.versions(withAnnouncedUrls(member)).whenComplete((response, _) -> {
             if (response != null && query.equals(queries.get(member.id()))) {
                 responses.put(member.id(), response);
             }
-            boolean settled = response != null
-                    && connection != REMOTE
-                    && Objects.equals(Version.parse(response.cluster()), cluster);
-            query.completion().complete(new Completion(settled, time.nanos()));
+            boolean isFinal = response != null
+                    && connectedSince != REMOTE
+                    && Objects.equals(Version.parse(response.cluster()), clusterVersion);
+            query.completion().complete(new Completion(isFinal, time.nanos()));
             onResponse.run();
         });
         return query.completion();
@@ -124,24 +125,24 @@ public final class PeerReleases implements ReleaseSource {
         return new Member(member.id(), urls, member.name(), member.clientUrls(), member.learner());
     }
 
-    private boolean isCurrent(Query query, long connection, @Nullable Version cluster) {
-        if (query.connection() != connection || !Objects.equals(query.cluster(), cluster)) {
+    private boolean isCurrent(Query query, long connectedSince, @Nullable Version clusterVersion) {
+        if (query.connectedSince() != connectedSince || !Objects.equals(query.clusterVersion(), clusterVersion)) {
             return false;
         }
         if (!query.completion().isDone()) {
             return true;
         }
         var completion = query.completion().join();
-        return completion.settled() || time.nanos() - completion.nanos() < RETRY_NANOS;
+        return completion.isFinal() || time.nanos() - completion.nanos() < RETRY_NANOS;
     }
 
     /// Requests the reports of the connected members, bypassing the cache. The future never fails.
     ///
-    /// @param own this member's report
+    /// @param ownVersions this member's report
     /// @return the reports of this member and of all others that respond, by member ID
-    public CompletableFuture<Map<Long, PeerClient.Versions>> fetchAll(PeerClient.Versions own) {
-        var fetched =
-                new ConcurrentHashMap<>(Map.of(memberId, own.withCertificateRejection(client.certificateRejection())));
+    public CompletableFuture<Map<Long, PeerClient.Versions>> fetchAll(PeerClient.Versions ownVersions) {
+        var fetched = new ConcurrentHashMap<>(
+                Map.of(memberId, ownVersions.withCertificateRejection(client.certificateRejection())));
         var requests = members.get().members().stream()
                 .filter(member -> member.id() != memberId
                         && transport.activeSince(member.id()).isPresent())
@@ -151,7 +152,7 @@ public final class PeerReleases implements ReleaseSource {
     }
 
     /// Returns the lowest release that the etcd members last reported, or null if none is known.
-    public @Nullable Version lowestEtcd() {
+    public @Nullable Version lowestEtcdRelease() {
         return lowest(reports(members.get().members()).map(PeerClient.Versions::etcdRelease));
     }
 
@@ -162,13 +163,14 @@ public final class PeerReleases implements ReleaseSource {
 
     /// Returns the version whose features may be proposed: the cluster version or, while that is undecided, the
     /// lowest of the presented release and those of the etcd members.
-    public Version usableVersion(Version presented) {
-        var cluster = members.get().version();
-        if (cluster != null && VersionPolicy.isDecided(cluster)) {
-            return cluster;
+    public Version usableVersion(Version presentedRelease) {
+        var clusterVersion = members.get().version();
+        if (clusterVersion != null && VersionPolicy.isDecided(clusterVersion)) {
+            return clusterVersion;
         }
-        var etcd = lowestEtcd();
-        return VersionPolicy.commonVersion(etcd == null ? List.of(presented) : List.of(presented, etcd));
+        var etcdRelease = lowestEtcdRelease();
+        return VersionPolicy.commonVersion(
+                etcdRelease == null ? List.of(presentedRelease) : List.of(presentedRelease, etcdRelease));
     }
 
     /// Returns the release of the etcd member that proposed the entry, because its client gets that result, or else
@@ -179,9 +181,9 @@ public final class PeerReleases implements ReleaseSource {
         if (!refresh().isDone()) {
             return null;
         }
-        var now = members.get();
-        var sources = new ArrayList<>(now.members());
-        if (!hasEnoughReports(now)) {
+        var membership = members.get();
+        var sources = new ArrayList<>(membership.members());
+        if (!hasEnoughReports(membership)) {
             // The membership at an old entry may consist of members that have left.
             var remotes = transport.knownRemotes();
             if (!remotes.stream().map(remote -> query(remote, REMOTE)).toList().stream()
@@ -189,11 +191,11 @@ public final class PeerReleases implements ReleaseSource {
                 return null;
             }
             sources.addAll(remotes);
-            if (reports(remotes).findAny().isEmpty() && lowestEtcd() == null) {
+            if (reports(remotes).findAny().isEmpty() && lowestEtcdRelease() == null) {
                 return null;
             }
         }
-        if (reports(sources).anyMatch(report -> clusterVersionChanged(report, now.version()))) {
+        if (reports(sources).anyMatch(report -> clusterVersionChanged(report, membership.version()))) {
             return fallback;
         }
         var proposers =
@@ -207,23 +209,23 @@ public final class PeerReleases implements ReleaseSource {
                 .orElse(fallback);
     }
 
-    private boolean hasEnoughReports(Membership now) {
-        var voters = now.confState().voters();
-        long known = voters.stream()
+    private boolean hasEnoughReports(Membership membership) {
+        var voters = membership.confState().voters();
+        long reportCount = voters.stream()
                 .filter(id -> id == memberId || responses.containsKey(id))
                 .count();
         long leaderId = leader.getAsLong();
-        return forcedAlone
-                || known > voters.size() / 2
-                || (now.member(leaderId) != null && responses.containsKey(leaderId));
+        return forcedNewCluster
+                || reportCount > voters.size() / 2
+                || (membership.member(leaderId) != null && responses.containsKey(leaderId));
     }
 
     /// Returns whether the cluster version has changed since the entry. If so, the current releases do not apply to it.
-    private static boolean clusterVersionChanged(PeerClient.Versions report, @Nullable Version atEntry) {
+    private static boolean clusterVersionChanged(PeerClient.Versions report, @Nullable Version versionAtEntry) {
         var reported = Version.parse(report.cluster());
-        return VersionPolicy.isDecided(atEntry)
+        return VersionPolicy.isDecided(versionAtEntry)
                 && VersionPolicy.isDecided(reported)
-                && !Objects.equals(reported, atEntry);
+                && !Objects.equals(reported, versionAtEntry);
     }
 
     /// Returns whether a member proposed a request. A request ID begins with the low 16 bits of its proposer's ID.
@@ -231,12 +233,12 @@ public final class PeerReleases implements ReleaseSource {
         return (short) member.id() == (short) (requestId >>> 48);
     }
 
-    private Stream<PeerClient.Versions> reports(List<Member> of) {
-        return of.stream().flatMap(member -> Stream.ofNullable(responses.get(member.id())));
+    private Stream<PeerClient.Versions> reports(List<Member> peers) {
+        return peers.stream().flatMap(member -> Stream.ofNullable(responses.get(member.id())));
     }
 
     private static @Nullable Version lowest(Stream<@Nullable Version> releases) {
-        var known = releases.<Version>flatMap(Stream::ofNullable).toList();
-        return known.isEmpty() ? null : VersionPolicy.lowest(known);
+        var knownReleases = releases.<Version>flatMap(Stream::ofNullable).toList();
+        return knownReleases.isEmpty() ? null : VersionPolicy.lowest(knownReleases);
     }
 }

@@ -34,12 +34,12 @@ public final class ReleasePlan {
         /// Enables etcd's downgrade protocol, or cancels it if the target is null.
         record SetDowngrade(@Nullable Version target) implements Step {}
 
-        /// Returns the request that takes this step, which was planned for the membership `now`.
-        default InternalRaftRequest.Builder request(Membership now) {
+        /// Returns the request that takes this step, which was planned for the membership `membership`.
+        default InternalRaftRequest.Builder request(Membership membership) {
             return switch (this) {
                 case SetDowngrade(var target) -> Members.setDowngrade(target);
                 case SetVersion(var version, boolean conditional) ->
-                    conditional ? Members.setVersionIf(now, version) : Members.setVersionV3(version);
+                    conditional ? Members.setVersionIf(membership, version) : Members.setVersionV3(version);
             };
         }
     }
@@ -49,13 +49,18 @@ public final class ReleasePlan {
     /// @param newest the highest cluster version at which it can run
     /// @param reported the server version that its clients see
     private record Report(
-            Member member, Version release, Version newest, boolean follows, String ready, Version reported) {
+            Member member,
+            Version release,
+            Version newest,
+            boolean followsCluster,
+            String readyVersion,
+            Version reported) {
         Version minor() {
             return release.withoutPatch();
         }
     }
 
-    private final Membership now;
+    private final Membership membership;
     private final Version current;
     private final Version target;
     private final boolean downgrade;
@@ -68,31 +73,33 @@ public final class ReleasePlan {
     /// @param target the target cluster version
     /// @param responses the reports by member ID; members that did not respond are absent
     public ReleasePlan(
-            Membership now,
+            Membership membership,
             ConfState conf,
             boolean hasV2Content,
             Version target,
             boolean downgrade,
             Map<Long, Versions> responses) {
-        this.now = now;
-        this.current = Objects.requireNonNullElse(now.version(), VersionPolicy.MIN_CLUSTER);
+        this.membership = membership;
+        this.current = Objects.requireNonNullElse(membership.version(), VersionPolicy.MIN_CLUSTER);
         this.target = target;
         this.downgrade = downgrade;
-        now.members().forEach(member -> addReport(member, responses.get(member.id())));
+        membership.members().forEach(member -> addReport(member, responses.get(member.id())));
         if (downgrade ? isBelow(current, target) : isBelow(target, current)) {
             obstacles.add("the cluster version is " + current.shortText() + ", so " + target.shortText() + " is "
                     + (downgrade ? "an upgrade" : "a downgrade"));
         }
-        obstacles.addAll(VersionRequirements.unmet(now, hasV2Content, target));
+        obstacles.addAll(VersionRequirements.unmet(membership, hasV2Content, target));
         if (Feature.BACKEND_MEMBERSHIP.in(target) && !Feature.BACKEND_MEMBERSHIP.in(current)) {
-            now.members().forEach(member -> checkLearnerFlag(member, conf));
+            membership.members().forEach(member -> checkLearnerFlag(member, conf));
         }
         if (Feature.TRUSTED_CA_REQUIRES_CERTS.in(target) && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(current)) {
-            now.members().forEach(member -> checkPeerCertificate(member, responses.get(member.id())));
+            membership.members().forEach(member -> checkPeerCertificate(member, responses.get(member.id())));
         }
-        var next = obstacles.isEmpty() && reports.size() == now.members().size() ? nextStep() : null;
+        var next = obstacles.isEmpty() && reports.size() == membership.members().size() ? nextStep() : null;
         if (next != null) {
-            fixed().stream().filter(report -> !survives(report, next)).forEach(this::addObstacle);
+            fixedReports().stream()
+                    .filter(report -> !toleratesStep(report, next))
+                    .forEach(this::addObstacle);
         }
         this.step = obstacles.isEmpty() ? next : null;
     }
@@ -104,9 +111,9 @@ public final class ReleasePlan {
             var reported = Objects.requireNonNullElse(Version.parse(response.reported()), release);
             reports.add(new Report(
                     member, release, newest.withoutPatch(), response.followsCluster(), response.ready(), reported));
-            var automatic = Version.parse(response.autoUpgrade());
-            if (downgrade && automatic != null && isBelow(target, automatic.withoutPatch())) {
-                obstacles.add("member " + name(member) + " has --auto-upgrade-release=" + automatic.shortText()
+            var autoUpgradeRelease = Version.parse(response.autoUpgrade());
+            if (downgrade && autoUpgradeRelease != null && isBelow(target, autoUpgradeRelease.withoutPatch())) {
+                obstacles.add("member " + name(member) + " has --auto-upgrade-release=" + autoUpgradeRelease.shortText()
                         + ", which could undo the downgrade; restart it without that setting");
             }
         }
@@ -126,7 +133,7 @@ public final class ReleasePlan {
     /// Checks that peers will accept a member's certificate. Open connections outlive the change, so an unsuitable
     /// certificate would break the quorum only at a later restart.
     private void checkPeerCertificate(Member member, @Nullable Versions response) {
-        boolean dialsWithTls = now.members().stream()
+        boolean dialsWithTls = membership.members().stream()
                 .filter(other -> other.id() != member.id())
                 .flatMap(other -> other.peerUrls().stream())
                 .anyMatch(url -> url.startsWith("https:") || url.startsWith("unixs:"));
@@ -142,42 +149,43 @@ public final class ReleasePlan {
                 + "; replace it by Cetera first");
     }
 
-    private List<Report> fixed() {
-        return reports.stream().filter(report -> !report.follows()).toList();
+    private List<Report> fixedReports() {
+        return reports.stream().filter(report -> !report.followsCluster()).toList();
     }
 
     private @Nullable Step nextStep() {
-        boolean byEtcdProtocol = downgrade && fixed().stream().anyMatch(report -> isBelow(target, report.minor()));
-        if (now.downgradeTarget() != null) {
-            return byEtcdProtocol && target.equals(now.downgradeTarget()) ? null : new Step.SetDowngrade(null);
+        boolean byEtcdProtocol =
+                downgrade && fixedReports().stream().anyMatch(report -> isBelow(target, report.minor()));
+        if (membership.downgradeTarget() != null) {
+            return byEtcdProtocol && target.equals(membership.downgradeTarget()) ? null : new Step.SetDowngrade(null);
         }
         // The leader raises older versions by itself, and its entry could arrive after ours.
         if (current.equals(target) || isBelow(current, Releases.DEFAULT.withoutPatch())) {
             return null;
         }
         if (downgrade) {
-            return fixed().isEmpty() ? new Step.SetVersion(target, true) : new Step.SetDowngrade(target);
+            return fixedReports().isEmpty() ? new Step.SetVersion(target, true) : new Step.SetDowngrade(target);
         }
-        var next = reachable();
-        return isBelow(current, next) ? new Step.SetVersion(next, fixed().isEmpty()) : null;
+        var next = highestCommonVersion();
+        return isBelow(current, next) ? new Step.SetVersion(next, fixedReports().isEmpty()) : null;
     }
 
     /// Returns the highest version up to the target that all reporting members support.
-    private Version reachable() {
+    private Version highestCommonVersion() {
         var limits = new ArrayList<>(reports.stream().map(Report::newest).toList());
         limits.add(target);
         return VersionPolicy.commonVersion(limits);
     }
 
-    private boolean survives(Report fixed, Step next) {
+    private boolean toleratesStep(Report report, Step next) {
         return switch (next) {
             case Step.SetVersion _ -> true;
-            case Step.SetDowngrade(var to) ->
-                to == null
-                        ? Feature.READS_V3_MEMBERSHIP_ENTRIES.in(fixed.release())
+            case Step.SetDowngrade(var downgradeTarget) ->
+                downgradeTarget == null
+                        ? Feature.READS_V3_MEMBERSHIP_ENTRIES.in(report.release())
                         : Feature.DOWNGRADE.in(current)
-                                && to.equals(VersionPolicy.previous(current))
-                                && fixed.minor().equals(current);
+                                && downgradeTarget.equals(VersionPolicy.previousMinor(current))
+                                && report.minor().equals(current);
         };
     }
 
@@ -191,7 +199,7 @@ public final class ReleasePlan {
                 .setClusterVersion(current.shortText())
                 .addAllObstacles(obstacles)
                 .setStep(describeStep());
-        now.members().forEach(member -> response.addMembers(describe(member)));
+        membership.members().forEach(member -> response.addMembers(describe(member)));
         return response.setComplete(obstacles.isEmpty()
                 && step == null
                 && current.equals(target)
@@ -203,54 +211,57 @@ public final class ReleasePlan {
         return switch (step) {
             case null -> "";
             case Step.SetVersion(var version, var _) -> "set the cluster version to " + version.shortText();
-            case Step.SetDowngrade(var to) ->
-                to == null ? "cancel the downgrade that is enabled" : "enable etcd's downgrade to " + to.shortText();
+            case Step.SetDowngrade(var downgradeTarget) ->
+                downgradeTarget == null
+                        ? "cancel the downgrade that is enabled"
+                        : "enable etcd's downgrade to " + downgradeTarget.shortText();
         };
     }
 
     private MemberRelease describe(Member member) {
-        var described = MemberRelease.newBuilder().setID(member.id()).setName(name(member));
+        var builder = MemberRelease.newBuilder().setID(member.id()).setName(name(member));
         return reports.stream()
                 .filter(report -> report.member().id() == member.id())
                 .findFirst()
-                .map(report -> described
-                        .setRelease(report.release().text())
-                        .setFollowsCluster(report.follows())
-                        .setPending(pending(report)))
-                .orElseGet(() -> described.setPending("does not respond"))
+                .map(report -> builder.setRelease(report.release().text())
+                        .setFollowsCluster(report.followsCluster())
+                        .setPending(pendingReason(report)))
+                .orElseGet(() -> builder.setPending("does not respond"))
                 .build();
     }
 
-    private String pending(Report report) {
-        if (report.follows() && !isBelow(report.newest(), target)) {
-            boolean ready =
-                    report.ready().equals(current.text()) && report.minor().equals(current);
+    private String pendingReason(Report report) {
+        if (report.followsCluster() && !isBelow(report.newest(), target)) {
+            boolean isReady = report.readyVersion().equals(current.text())
+                    && report.minor().equals(current);
             if (!current.equals(target)) {
                 return "";
             }
-            boolean keeps = downgrade
-                    && now.downgradeTarget() == null
+            boolean reportsOldRelease = downgrade
+                    && membership.downgradeTarget() == null
                     && isBelow(target, report.reported().withoutPatch());
-            return !ready ? "is saving a snapshot" : keeps ? "still reports release " + report.reported() : "";
+            return !isReady
+                    ? "is saving a snapshot"
+                    : reportsOldRelease ? "still reports release " + report.reported() : "";
         }
-        if (report.follows()) {
+        if (report.followsCluster()) {
             return "must be restarted with a Cetera that supports " + target.shortText();
         }
         if (downgrade) {
             // An older etcd cannot start before the version is lowered.
-            boolean due = current.equals(target) && isBelow(target, report.minor());
-            return due ? "must be restarted with etcd " + target.shortText() : "";
+            boolean needsRestart = current.equals(target) && isBelow(target, report.minor());
+            return needsRestart ? "must be restarted with etcd " + target.shortText() : "";
         }
         // etcd goes through each minor version, and only when the cluster has reached the previous one.
-        boolean due = isBelow(report.minor(), target) && !isBelow(current, report.minor());
-        return due
+        boolean needsRestart = isBelow(report.minor(), target) && !isBelow(current, report.minor());
+        return needsRestart
                 ? "must be restarted with etcd "
-                        + VersionPolicy.following(report.minor()).shortText() + " or with Cetera"
+                        + VersionPolicy.nextMinor(report.minor()).shortText() + " or with Cetera"
                 : "";
     }
 
-    private static boolean isBelow(Version one, Version other) {
-        return VersionPolicy.isUpgrade(one, other);
+    private static boolean isBelow(Version version, Version other) {
+        return VersionPolicy.isUpgrade(version, other);
     }
 
     /// Returns how messages name a member.

@@ -38,13 +38,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 ///
-/// @param work the executor that hashes passwords
+/// @param executor the executor that hashes passwords
 record AuthRequests(
         MemberState state,
         PasswordHasher passwordHasher,
         RaftRequests requests,
         PeerVersions peerVersions,
-        BlockingExecutor work) {
+        BlockingExecutor executor) {
     /// Read and write access to all keys.
     private static final AuthRoleGetResponse ROOT_ROLE = AuthRoleGetResponse.newBuilder()
             .addPerm(Permission.newBuilder()
@@ -60,9 +60,9 @@ record AuthRequests(
         if (request.hasAuthStatus()) {
             requests.afterLinearization(callback, () -> status(authorizer, type, callback));
         } else {
-            requests.enter(
+            requests.authorize(
                     authorizer,
-                    needs -> needs.request(request),
+                    authorization -> authorization.checkRequest(request),
                     callback,
                     _ -> proposeAllowed(authorizer, request, type, callback));
         }
@@ -70,72 +70,85 @@ record AuthRequests(
 
     /// Serves AuthStatus as a linearizable read. etcd proposes an entry, but members before 3.4.31 crash on that entry.
     private <T extends Message> void status(Authorizer authorizer, Class<T> type, Callback<T> callback) {
-        var now = authorizer.rights();
-        var refusal =
-                Feature.PUBLIC_AUTH_STATUS.in(state.release()) ? null : authorizer.refuses(now, Authorization::root);
+        var authSnapshot = authorizer.authSnapshot();
+        var refusal = Feature.PUBLIC_AUTH_STATUS.in(state.release())
+                ? null
+                : authorizer.check(authSnapshot, Authorization::requireRoot);
         if (refusal != null) {
-            callback.refused(refusal);
+            callback.onError(refusal);
         } else {
-            callback.done(type.cast(AuthStatusResponse.newBuilder()
-                    .setEnabled(now.enabled())
-                    .setAuthRevision(now.revision())
+            callback.onSuccess(type.cast(AuthStatusResponse.newBuilder()
+                    .setEnabled(authSnapshot.isEnabled())
+                    .setAuthRevision(authSnapshot.revision())
                     .build()));
         }
     }
 
     private <T extends Message> void proposeAllowed(
             Authorizer authorizer, InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
-        var refusal = malformed(request);
+        var refusal = validate(request);
         if (refusal != null) {
-            callback.refused(refusal);
+            callback.onError(refusal);
         } else if (request.hasAuthUserAdd()) {
             var add = request.getAuthUserAdd();
-            if (add.getOptions().getNoPassword() && has(Feature.USER_OPTIONS)) {
-                var user = added(add, new Form(passwordHasher.unknowable(), "")).toBuilder()
+            if (add.getOptions().getNoPassword() && hasFeature(Feature.USER_OPTIONS)) {
+                var user = userAddRequest(add, new ProposedPassword(passwordHasher.randomPassword(), "")).toBuilder()
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
                 requests.propose(authorizer, request.setAuthUserAdd(user), type, callback);
                 return;
             }
-            var password = add.getOptions().getNoPassword() ? passwordHasher.unknowable() : add.getPassword();
-            hashed(
+            var password = add.getOptions().getNoPassword() ? passwordHasher.randomPassword() : add.getPassword();
+            preparePassword(
                     password,
                     callback,
-                    form -> requests.propose(authorizer, request.setAuthUserAdd(added(add, form)), type, callback));
+                    proposedPassword -> requests.propose(
+                            authorizer, request.setAuthUserAdd(userAddRequest(add, proposedPassword)), type, callback));
         } else if (request.hasAuthUserChangePassword()) {
             var change = request.getAuthUserChangePassword();
-            if (change.getPassword().isEmpty() && has(Feature.HASHED_PASSWORDS)) {
+            if (change.getPassword().isEmpty() && hasFeature(Feature.HASHED_PASSWORDS)) {
                 // As in etcd, the client may supply the hash; without one, the user can no longer log in.
                 var hash = change.getHashedPassword();
                 // Before the version is decided, a member may still hash the empty password, which would open the
                 // account.
-                boolean empty = hash.isEmpty()
+                boolean clearsPassword = hash.isEmpty()
                         && VersionPolicy.isDecided(state.membership().version());
-                var form = new Form(empty ? "" : passwordHasher.unknowable(), hash);
-                requests.propose(authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback);
+                var proposedPassword =
+                        new ProposedPassword(clearsPassword ? "" : passwordHasher.randomPassword(), hash);
+                requests.propose(
+                        authorizer,
+                        request.setAuthUserChangePassword(changePasswordRequest(change, proposedPassword)),
+                        type,
+                        callback);
                 return;
             }
-            hashed(
+            preparePassword(
                     change.getPassword(),
                     callback,
-                    form -> requests.propose(
-                            authorizer, request.setAuthUserChangePassword(changed(change, form)), type, callback));
+                    proposedPassword -> requests.propose(
+                            authorizer,
+                            request.setAuthUserChangePassword(changePasswordRequest(change, proposedPassword)),
+                            type,
+                            callback));
         } else if (request.getAuthRoleGet().getRole().equals(AuthInfo.ROOT)
                 && Feature.ROOT_ROLE_PERMISSION.in(state.release())) {
             requests.propose(
-                    authorizer, request, type, Callback.onTheWayTo(callback, _ -> callback.done(type.cast(ROOT_ROLE))));
+                    authorizer,
+                    request,
+                    type,
+                    Callback.andThen(callback, _ -> callback.onSuccess(type.cast(ROOT_ROLE))));
         } else if (request.hasAuthRoleGrantPermission()
-                && AuthStore.isWithoutKeys(request.getAuthRoleGrantPermission().getPerm())) {
-            if (has(Feature.CHECKS_PERMISSION_RANGE)) {
-                callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
+                && AuthStore.coversNoKeys(request.getAuthRoleGrantPermission().getPerm())) {
+            if (hasFeature(Feature.CHECKS_PERMISSION_RANGE)) {
+                callback.onError(Refusal.INVALID_AUTH_MANAGEMENT);
                 return;
             }
             var _ = peerVersions
-                    .all(PeerClient.Versions::takesPermissionsWithoutKeys)
-                    .thenAccept(all -> {
-                        if (all) {
+                    .allMatch(PeerClient.Versions::acceptsEmptyPermissionRange)
+                    .thenAccept(allSupport -> {
+                        if (allSupport) {
                             requests.propose(authorizer, request, type, callback);
                         } else {
-                            callback.refused(Refusal.INVALID_AUTH_MANAGEMENT);
+                            callback.onError(Refusal.INVALID_AUTH_MANAGEMENT);
                         }
                     });
         } else {
@@ -143,12 +156,12 @@ record AuthRequests(
         }
     }
 
-    private boolean has(Feature feature) {
-        return feature.in(Releases.applying(state.usableVersion()));
+    private boolean hasFeature(Feature feature) {
+        return feature.in(Releases.appliedAt(state.usableVersion()));
     }
 
     /// Returns the error for a request that would crash every etcd 3.3 member at apply time, or null for any other.
-    private static @Nullable Refusal malformed(InternalRaftRequest.Builder request) {
+    private static @Nullable Refusal validate(InternalRaftRequest.Builder request) {
         if (request.hasAuthRoleAdd() && request.getAuthRoleAdd().getName().isEmpty()) {
             return Refusal.ROLE_EMPTY;
         }
@@ -169,56 +182,57 @@ record AuthRequests(
 
     /// A password in the form in which it is proposed.
     ///
-    /// @param hashed the base64-encoded hash; empty if each member hashes the password itself
-    private record Form(String password, String hashed) {}
+    /// @param hashedPassword the base64-encoded hash; empty if each member hashes the password itself
+    private record ProposedPassword(String password, String hashedPassword) {}
 
     /// Builds the request without the options, which etcd 3.3 does not know. It would let a no-password user log in
     /// with an empty password, so such a user gets an unguessable one instead.
-    private static AuthUserAddRequest added(AuthUserAddRequest add, Form form) {
+    private static AuthUserAddRequest userAddRequest(AuthUserAddRequest add, ProposedPassword proposedPassword) {
         return AuthUserAddRequest.newBuilder()
                 .setName(add.getName())
-                .setPassword(form.password())
-                .setHashedPassword(form.hashed())
+                .setPassword(proposedPassword.password())
+                .setHashedPassword(proposedPassword.hashedPassword())
                 .build();
     }
 
-    private static AuthUserChangePasswordRequest changed(AuthUserChangePasswordRequest change, Form form) {
+    private static AuthUserChangePasswordRequest changePasswordRequest(
+            AuthUserChangePasswordRequest change, ProposedPassword proposedPassword) {
         return AuthUserChangePasswordRequest.newBuilder()
                 .setName(change.getName())
-                .setPassword(form.password())
-                .setHashedPassword(form.hashed())
+                .setPassword(proposedPassword.password())
+                .setHashedPassword(proposedPassword.hashedPassword())
                 .build();
     }
 
-    private void hashed(String password, Callback<?> callback, Consumer<Form> then) {
-        if (Bcrypt.isTooLong(password) && has(Feature.PASSWORD_LENGTH_LIMIT)) {
-            callback.refused(Refusal.PASSWORD_TOO_LONG);
+    private void preparePassword(String password, Callback<?> callback, Consumer<ProposedPassword> nextStep) {
+        if (Bcrypt.isTooLong(password) && hasFeature(Feature.PASSWORD_LENGTH_LIMIT)) {
+            callback.onError(Refusal.PASSWORD_TOO_LONG);
             return;
         }
-        var allAcceptHashes = has(Feature.HASHED_PASSWORDS)
+        var allAcceptHashes = hasFeature(Feature.HASHED_PASSWORDS)
                 ? CompletableFuture.completedFuture(true)
-                : peerVersions.all(PeerClient.Versions::takesHashes);
-        var _ = allAcceptHashes.thenAccept(all -> {
-            if (!all) {
-                var part = hashedPart(password);
-                if (part.isValidUtf8()) {
-                    then.accept(new Form(part.toStringUtf8(), ""));
+                : peerVersions.allMatch(PeerClient.Versions::acceptsHashedPasswords);
+        var _ = allAcceptHashes.thenAccept(allSupport -> {
+            if (!allSupport) {
+                var prefix = bcryptPrefix(password);
+                if (prefix.isValidUtf8()) {
+                    nextStep.accept(new ProposedPassword(prefix.toStringUtf8(), ""));
                 } else {
-                    callback.refused(Refusal.REQUEST_TOO_LARGE);
+                    callback.onError(Refusal.REQUEST_TOO_LARGE);
                 }
                 return;
             }
-            work.later(callback, () -> {
+            executor.submit(callback, () -> {
                 var hash = passwordHasher.hash(password).toString(StandardCharsets.UTF_8);
                 var encoded = Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.UTF_8));
-                then.accept(new Form(passwordHasher.unknowable(), encoded));
+                nextStep.accept(new ProposedPassword(passwordHasher.randomPassword(), encoded));
             });
         });
     }
 
     /// Returns the prefix of a password that bcrypt hashes, which may end in the middle of a character. Later etcd
     /// 3.4 releases reject longer passwords at apply time, so their auth revision would fall behind ours.
-    private static ByteString hashedPart(String password) {
+    private static ByteString bcryptPrefix(String password) {
         var bytes = ByteString.copyFromUtf8(password);
         return bytes.substring(0, Math.min(bytes.size(), Bcrypt.MAX_BYTES));
     }

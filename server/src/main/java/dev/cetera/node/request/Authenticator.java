@@ -43,70 +43,70 @@ final class Authenticator {
     private final Supplier<AuthSnapshot> authState;
     private final TokenProvider tokenProvider;
     private final PasswordHasher passwordHasher;
-    private final BlockingExecutor work;
+    private final BlockingExecutor executor;
 
     /// Creates the authenticator.
     ///
-    /// @param work the executor that checks passwords
+    /// @param executor the executor that checks passwords
     Authenticator(
             MemberState state,
             Consensus consensus,
             Proposer proposer,
             BackgroundTasks tasks,
             NodeEnvironment environment,
-            BlockingExecutor work) {
+            BlockingExecutor executor) {
         this.state = state;
         this.consensus = consensus;
         this.proposer = proposer;
         this.tasks = tasks;
-        this.authState = state.machine().accounts()::now;
+        this.authState = state.machine().authStore()::current;
         this.tokenProvider = environment.tokens();
-        this.passwordHasher = environment.hashing();
-        this.work = work;
+        this.passwordHasher = environment.passwordHasher();
+        this.executor = executor;
     }
 
     /// Resolves a token to its user. If the token names an index that this member has not applied, waits for that
     /// index.
-    void identify(String token, Callback<Caller> callback) {
-        long index = tokenProvider.knownFrom(token);
+    void resolveToken(String token, Callback<Caller> callback) {
+        long index = tokenProvider.requiredIndex(token);
         if (index < 0) {
             handleInvalidToken(callback);
         } else if (index <= state.appliedIndex()) {
             readAtIndex(token, index, callback);
         } else {
-            tasks.whenApplied(index, orInvalid(callback, () -> readAtIndex(token, index, callback)));
+            tasks.whenApplied(index, invalidTokenOnError(callback, () -> readAtIndex(token, index, callback)));
         }
     }
 
     /// A token's entry was committed before its client got it, so a linearizable read waits for that entry.
     private void readAtIndex(String token, long index, Callback<Caller> callback) {
         if (index == state.appliedIndex() && tokenProvider.mayNeedNextEntry(token)) {
-            consensus.linearize(orInvalid(callback, () -> read(token, callback)));
+            consensus.linearize(invalidTokenOnError(callback, () -> readToken(token, callback)));
         } else {
-            read(token, callback);
+            readToken(token, callback);
         }
     }
 
-    private static Callback<Long> orInvalid(Callback<Caller> callback, Runnable then) {
+    private static Callback<Long> invalidTokenOnError(Callback<Caller> callback, Runnable nextStep) {
         return new Callback<>() {
             @Override
-            public void done(Long applied) {
-                then.run();
+            public void onSuccess(Long appliedIndex) {
+                nextStep.run();
             }
 
             @Override
-            public void refused(Refusal why) {
-                callback.refused(Refusal.INVALID_TOKEN);
+            public void onError(Refusal refusal) {
+                callback.onError(Refusal.INVALID_TOKEN);
             }
         };
     }
 
-    private void read(String token, Callback<Caller> callback) {
-        var claim = tokenProvider.read(token);
+    private void readToken(String token, Callback<Caller> callback) {
+        var claim = tokenProvider.verify(token);
         if (claim == null) {
             handleInvalidToken(callback);
         } else {
-            callback.done(
+            callback.onSuccess(
                     claim.revision() == TokenProvider.ANY_REVISION
                             ? new Caller.User(claim.user())
                             : new Caller.UserAtRevision(claim.user(), claim.revision()));
@@ -115,47 +115,49 @@ final class Authenticator {
 
     /// Clients keep sending their tokens after authentication has been disabled, which invalidates them.
     private void handleInvalidToken(Callback<Caller> callback) {
-        if (!authState.get().enabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(state.release())) {
-            callback.done(new Caller.Anonymous());
+        if (!authState.get().isEnabled() && Feature.TOKEN_IGNORED_WITHOUT_AUTH.in(state.release())) {
+            callback.onSuccess(new Caller.Anonymous());
         } else {
-            callback.refused(Refusal.INVALID_TOKEN);
+            callback.onError(Refusal.INVALID_TOKEN);
         }
     }
 
     void authenticate(AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
         var _ = state.peerReleases()
                 .refresh()
-                .thenRun(() -> consensus.linearize(Callback.onTheWayTo(callback, _ -> attempt(request, 1, callback))));
+                .thenRun(() ->
+                        consensus.linearize(Callback.andThen(callback, _ -> checkPassword(request, 1, callback))));
     }
 
-    private void attempt(AuthenticateRequest request, int tries, Callback<AuthenticateResponse> callback) {
+    private void checkPassword(
+            AuthenticateRequest request, int attemptNumber, Callback<AuthenticateResponse> callback) {
         var authSnapshot = authState.get();
-        if (!authSnapshot.enabled()) {
-            callback.refused(Refusal.AUTH_NOT_ENABLED);
+        if (!authSnapshot.isEnabled()) {
+            callback.onError(Refusal.AUTH_NOT_ENABLED);
             return;
         }
         if (authSnapshot.hasNoPassword(request.getName())) {
-            callback.refused(
+            callback.onError(
                     Feature.USER_OPTIONS.in(state.usableVersion()) ? Refusal.NO_PASSWORD_USER : Refusal.AUTH_FAILED);
             return;
         }
-        work.later(callback, () -> {
+        executor.submit(callback, () -> {
             var hash = authSnapshot.passwordHash(request.getName());
             if (hash == null) {
                 // Takes as long as a check at the configured cost, so that timing does not reveal user names.
                 var _ = passwordHasher.hash(request.getPassword());
             }
             if (hash == null || !passwordHasher.matches(hash, request.getPassword())) {
-                var name = Log.shown(request.getName());
+                var name = Log.sanitize(request.getName());
                 LOG.notice("authentication failed, invalid password for user " + name);
                 SERVER_LOG.error("invalid authentication request to user " + name + " was issued");
-                callback.refused(Refusal.AUTH_FAILED);
+                callback.onError(Refusal.AUTH_FAILED);
             } else {
                 var newToken = tokenProvider.issue(request.getName(), authSnapshot.revision());
                 if (newToken == null) {
-                    callback.refused(tokenProvider.refusal());
+                    callback.onError(tokenProvider.issueError());
                 } else {
-                    propose(request, authSnapshot, newToken, tries, callback);
+                    propose(request, authSnapshot, newToken, attemptNumber, callback);
                 }
             }
         });
@@ -165,23 +167,23 @@ final class Authenticator {
             AuthenticateRequest request,
             AuthSnapshot authSnapshot,
             TokenProvider.NewToken newToken,
-            int tries,
+            int attemptNumber,
             Callback<AuthenticateResponse> callback) {
-        var logged = InternalAuthenticateRequest.newBuilder()
+        var entry = InternalAuthenticateRequest.newBuilder()
                 .setName(request.getName())
-                .setSimpleToken(newToken.logged());
+                .setSimpleToken(newToken.replicatedPart());
         proposer.propose(
-                InternalRaftRequest.newBuilder().setAuthenticate(logged),
-                AuthInfo.NOBODY,
-                Callback.onTheWayTo(callback, outcome -> {
+                InternalRaftRequest.newBuilder().setAuthenticate(entry),
+                AuthInfo.ANONYMOUS,
+                Callback.andThen(callback, outcome -> {
                     switch (outcome) {
-                        case Outcome.Done<?>(var response) -> {
-                            var token = newToken.signed().isEmpty()
+                        case Outcome.Success<?>(var response) -> {
+                            var token = newToken.signedToken().isEmpty()
                                     ? toPeerFormat(((AuthenticateResponse) response).getToken())
-                                    : newToken.signed();
-                            respond(request, authSnapshot, token, tries, callback);
+                                    : newToken.signedToken();
+                            respond(request, authSnapshot, token, attemptNumber, callback);
                         }
-                        case Outcome.Refused<?>(var why) -> callback.refused(why);
+                        case Outcome.Refused<?>(var refusal) -> callback.onError(refusal);
                     }
                 }));
     }
@@ -199,15 +201,15 @@ final class Authenticator {
             AuthenticateRequest request,
             AuthSnapshot authSnapshot,
             String token,
-            int tries,
+            int attemptNumber,
             Callback<AuthenticateResponse> callback) {
         if (authState.get().revision() == authSnapshot.revision()) {
-            callback.done(AuthenticateResponse.newBuilder().setToken(token).build());
-        } else if (tries < MAX_ATTEMPTS) {
+            callback.onSuccess(AuthenticateResponse.newBuilder().setToken(token).build());
+        } else if (attemptNumber < MAX_ATTEMPTS) {
             LOG.info("revision when password checked is obsolete, retrying");
-            attempt(request, tries + 1, callback);
+            checkPassword(request, attemptNumber + 1, callback);
         } else {
-            callback.refused(Refusal.OLD_AUTH_REVISION);
+            callback.onError(Refusal.OLD_AUTH_REVISION);
         }
     }
 }

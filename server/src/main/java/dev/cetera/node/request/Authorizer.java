@@ -14,49 +14,53 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: has no state of its own.
 record Authorizer(StateMachine machine, Caller caller) {
     /// Returns the current auth state.
-    AuthSnapshot rights() {
-        return machine.accounts().now();
+    AuthSnapshot authSnapshot() {
+        return machine.authStore().current();
     }
 
     /// Returns why the caller is denied under the current auth state, or null if it is authorized.
     @Nullable
-    Refusal refuses(Function<Authorization, @Nullable Refusal> need) {
-        return refuses(rights(), need);
+    Refusal check(Function<Authorization, @Nullable Refusal> requirement) {
+        return check(authSnapshot(), requirement);
     }
 
     /// Returns why the caller is denied under the given auth state, or null if it is authorized.
     @Nullable
-    Refusal refuses(AuthSnapshot authSnapshot, Function<Authorization, @Nullable Refusal> need) {
-        if (!authSnapshot.enabled() || caller instanceof Caller.Member) {
+    Refusal check(AuthSnapshot authSnapshot, Function<Authorization, @Nullable Refusal> requirement) {
+        if (!authSnapshot.isEnabled() || caller instanceof Caller.Member) {
             return null;
         }
-        return need.apply(Authorization.door(
+        return requirement.apply(Authorization.atAdmission(
                 authSnapshot,
-                caller.under(authSnapshot),
-                machine.leases()::nextKey,
-                machine.members().now().version()));
+                caller.toAuthInfo(authSnapshot),
+                machine.lessor()::nextKey,
+                machine.members().current().version()));
     }
 
-    /// Runs `then` if the caller is authorized, and fails the callback otherwise.
-    void enter(Function<Authorization, @Nullable Refusal> need, Callback<?> callback, Runnable then) {
-        var why = refuses(need);
-        if (why == null) {
-            then.run();
+    /// Runs `action` if the caller is authorized, and fails the callback otherwise.
+    void authorize(Function<Authorization, @Nullable Refusal> requirement, Callback<?> callback, Runnable action) {
+        var refusal = check(requirement);
+        if (refusal == null) {
+            action.run();
         } else {
-            callback.refused(why);
+            callback.onError(refusal);
         }
     }
 
     /// Completes a read, unless the caller lost the required permission while the response was built.
     ///
-    /// @param under the auth state under which the read was authorized
-    <T> void leave(AuthSnapshot under, Function<Authorization, @Nullable Refusal> need, Callback<T> callback, T value) {
-        var now = rights();
-        var why = now.equals(under) ? null : refuses(now, need);
-        if (why == null) {
-            callback.done(value);
+    /// @param admittedUnder the auth state under which the read was authorized
+    <T> void recheckAndRespond(
+            AuthSnapshot admittedUnder,
+            Function<Authorization, @Nullable Refusal> requirement,
+            Callback<T> callback,
+            T value) {
+        var current = authSnapshot();
+        var refusal = current.equals(admittedUnder) ? null : check(current, requirement);
+        if (refusal == null) {
+            callback.onSuccess(value);
         } else {
-            callback.refused(why);
+            callback.onError(refusal);
         }
     }
 }

@@ -8,29 +8,29 @@ import dev.cetera.schema.KeyValue;
 import java.util.List;
 
 /// A [StreamedRange] that reads from the store. Thread-safe: the underlying cursor has its own lock.
-record BackendRange(RangeCursor listing, BlockingExecutor work) implements StreamedRange {
+record BackendRange(RangeCursor cursor, BlockingExecutor executor) implements StreamedRange {
     @Override
-    public long number() {
-        return listing.number();
+    public long kvCount() {
+        return cursor.kvCount();
     }
 
     @Override
     public long bytes() {
-        return listing.bytes();
+        return cursor.bytes();
     }
 
     @Override
-    public void next(long bytes, Callback<List<KeyValue>> callback) {
-        work.later(callback, () -> callback.done(listing.next(bytes)));
+    public void readNext(long bytes, Callback<List<KeyValue>> callback) {
+        executor.submit(callback, () -> callback.onSuccess(cursor.next(bytes)));
     }
 
     @Override
-    public void all(Callback<List<KeyValue>> callback) {
-        work.now(callback, () -> callback.done(listing.next(Long.MAX_VALUE)));
+    public void readAll(Callback<List<KeyValue>> callback) {
+        executor.runInline(callback, () -> callback.onSuccess(cursor.next(Long.MAX_VALUE)));
     }
 
     @Override
     public void close() {
-        listing.close();
+        cursor.close();
     }
 }

@@ -18,86 +18,89 @@ import java.util.Objects;
 /// Turns cursors into responses: waits for the memory of their sorts, measures them, and streams the results that are
 /// large. Each method takes ownership of its cursor, and passes it on with the response or closes it. Thread-safe.
 ///
-/// @param listedBytes the size up to which a result is read at once
-record CursorResponses(SortMemory sortMemory, BlockingExecutor work, TimeSource time, long listedBytes) {
+/// @param maxInlineBytes the size up to which a result is read at once
+record CursorResponses(SortMemory sortMemory, BlockingExecutor executor, TimeSource time, long maxInlineBytes) {
     /// Completes a range on this thread, or on a worker if it has to wait.
-    void range(RangeCursor cursor, Callback<RawRangeResponse> callback) throws IOException {
+    void respondToRange(RangeCursor cursor, Callback<RawRangeResponse> callback) throws IOException {
         measure(cursor, callback, () -> {
-            var whole = cursor.whole();
+            var inlineKvs = cursor.allKvs();
             var part = cursor.parts().getFirst();
-            callback.done(new RawRangeResponse(
+            callback.onSuccess(new RawRangeResponse(
                     cursor.revision(),
-                    Objects.requireNonNullElse(whole, List.of()),
-                    whole == null ? stream(cursor) : null,
+                    Objects.requireNonNullElse(inlineKvs, List.of()),
+                    inlineKvs == null ? stream(cursor) : null,
                     part.more(),
                     part.count()));
         });
     }
 
     /// Completes a read-only transaction on this thread, or on a worker if it has to wait.
-    <M extends Message> void read(DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback)
-            throws IOException {
+    <M extends Message> void respondToRead(
+            DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback) throws IOException {
         var cursor = deferred.cursor();
         measure(cursor, callback, () -> {
             var outline = deferred.outline(type);
-            var whole = cursor.whole();
-            callback.done(
-                    whole == null
+            var inlineKvs = cursor.allKvs();
+            callback.onSuccess(
+                    inlineKvs == null
                             ? new StreamedResponse<>(outline, stream(cursor))
-                            : StreamedResponse.complete(outline.fill(whole)));
+                            : StreamedResponse.complete(outline.fill(inlineKvs)));
         });
     }
 
     /// Completes a write that has been applied, on a worker.
-    <M extends Message> void write(DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback) {
-        var applied = new Callback<StreamedResponse<M>>() {
+    <M extends Message> void respondToWrite(
+            DeferredResponse deferred, Class<M> type, Callback<StreamedResponse<M>> callback) {
+        var writeCallback = new Callback<StreamedResponse<M>>() {
             @Override
-            public void done(StreamedResponse<M> response) {
-                callback.done(response);
+            public void onSuccess(StreamedResponse<M> response) {
+                callback.onSuccess(response);
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal refusal) {
                 // A client may repeat a write after "too many requests".
-                callback.refused(why == Refusal.TOO_MANY_REQUESTS ? Refusal.ANSWER_TOO_LARGE : why);
+                callback.onError(refusal == Refusal.TOO_MANY_REQUESTS ? Refusal.ANSWER_TOO_LARGE : refusal);
             }
         };
-        work.later(onFailure(deferred.cursor()::close, applied), () -> read(deferred, type, applied));
+        executor.submit(
+                withErrorCleanup(deferred.cursor()::close, writeCallback),
+                () -> respondToRead(deferred, type, writeCallback));
     }
 
-    private void measure(RangeCursor cursor, Callback<?> callback, Runnable then) throws IOException {
-        long wanted = cursor.wantedSortBytes();
-        var immediate = sortMemory.tryAcquire(wanted);
-        if (immediate != null) {
-            cursor.measure(listedBytes, immediate.bytes(), immediate.release());
-            then.run();
+    private void measure(RangeCursor cursor, Callback<?> callback, Runnable nextStep) throws IOException {
+        long sortBytes = cursor.preferredSortBytes();
+        var immediateGrant = sortMemory.tryAcquire(sortBytes);
+        if (immediateGrant != null) {
+            cursor.measure(maxInlineBytes, immediateGrant.bytes(), immediateGrant.release());
+            nextStep.run();
             return;
         }
-        var closing = onFailure(cursor::close, callback);
-        sortMemory.acquire(wanted, Callback.onTheWayTo(closing, grant -> {
-            work.later(onFailure(grant.release(), closing), () -> {
-                cursor.measure(listedBytes, grant.bytes(), grant.release());
-                then.run();
+        var closeOnError = withErrorCleanup(cursor::close, callback);
+        sortMemory.acquire(sortBytes, Callback.andThen(closeOnError, grant -> {
+            executor.submit(withErrorCleanup(grant.release(), closeOnError), () -> {
+                cursor.measure(maxInlineBytes, grant.bytes(), grant.release());
+                nextStep.run();
             });
         }));
     }
 
     private StreamedRange stream(RangeCursor cursor) {
-        return new DeadlineRange(new BackendRange(cursor, work), time, time.nanos());
+        return new DeadlineRange(new BackendRange(cursor, executor), time, time.nanos());
     }
 
     /// Returns a callback that runs `cleanUp` before it passes on a refusal.
-    static <T> Callback<T> onFailure(Runnable cleanUp, Callback<T> callback) {
+    static <T> Callback<T> withErrorCleanup(Runnable cleanUp, Callback<T> callback) {
         return new Callback<>() {
             @Override
-            public void done(T value) {
-                callback.done(value);
+            public void onSuccess(T value) {
+                callback.onSuccess(value);
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal refusal) {
                 cleanUp.run();
-                callback.refused(why);
+                callback.onError(refusal);
             }
         };
     }

@@ -9,8 +9,8 @@ import java.util.List;
 /// Limits the total time of a [StreamedRange], so that a client that keeps reading slowly cannot hold backend pages or
 /// heap indefinitely. As thread-safe as the range that it wraps.
 ///
-/// @param beganNanos the start time, by the same time source
-record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) implements StreamedRange {
+/// @param startNanos the start time, by the same time source
+record DeadlineRange(StreamedRange delegate, TimeSource time, long startNanos) implements StreamedRange {
     /// The base time allowed for any range, regardless of its size.
     private static final long BASE_TIMEOUT_NANOS = 600_000_000_000L;
 
@@ -18,30 +18,30 @@ record DeadlineRange(StreamedRange list, TimeSource time, long beganNanos) imple
     private static final long NANOS_PER_BYTE = 4_000;
 
     @Override
-    public long number() {
-        return list.number();
+    public long kvCount() {
+        return delegate.kvCount();
     }
 
     @Override
     public long bytes() {
-        return list.bytes();
+        return delegate.bytes();
     }
 
     @Override
-    public void next(long bytes, Callback<List<KeyValue>> callback) {
-        if (time.nanos() - beganNanos > BASE_TIMEOUT_NANOS + bytes() * NANOS_PER_BYTE) {
+    public void readNext(long bytes, Callback<List<KeyValue>> callback) {
+        if (time.nanos() - startNanos > BASE_TIMEOUT_NANOS + bytes() * NANOS_PER_BYTE) {
             close();
         }
-        list.next(bytes, callback);
+        delegate.readNext(bytes, callback);
     }
 
     @Override
-    public void all(Callback<List<KeyValue>> callback) {
-        list.all(callback);
+    public void readAll(Callback<List<KeyValue>> callback) {
+        delegate.readAll(callback);
     }
 
     @Override
     public void close() {
-        list.close();
+        delegate.close();
     }
 }

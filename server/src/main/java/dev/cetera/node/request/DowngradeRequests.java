@@ -20,46 +20,47 @@ import org.jspecify.annotations.Nullable;
 record DowngradeRequests(MemberState state, Proposer proposer, RaftRequests requests) {
 
     void downgrade(Authorizer authorizer, DowngradeRequest request, Callback<DowngradeResponse> callback) {
-        requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
+        requests.authorizeLinearizable(authorizer, Authorization::requireRoot, callback, _ -> {
             switch (request.getAction()) {
                 case VALIDATE, ENABLE -> enable(request, state.membership(), callback);
                 case CANCEL -> cancel(state.membership(), callback);
-                case UNRECOGNIZED -> callback.refused(Refusal.NOT_CAPABLE);
+                case UNRECOGNIZED -> callback.onError(Refusal.NOT_CAPABLE);
             }
         });
     }
 
-    private void enable(DowngradeRequest request, Membership now, Callback<DowngradeResponse> callback) {
-        var version = now.version();
+    private void enable(DowngradeRequest request, Membership membership, Callback<DowngradeResponse> callback) {
+        var version = membership.version();
         var target = parse(request.getVersion());
         if (target == null) {
-            callback.refused(Refusal.WRONG_DOWNGRADE_VERSION_FORMAT);
-        } else if (version == null || !target.equals(VersionPolicy.previous(version))) {
-            callback.refused(Refusal.INVALID_DOWNGRADE_TARGET);
-        } else if (now.downgradeTarget() != null) {
-            callback.refused(Refusal.DOWNGRADE_IN_PROGRESS);
+            callback.onError(Refusal.WRONG_DOWNGRADE_VERSION_FORMAT);
+        } else if (version == null || !target.equals(VersionPolicy.previousMinor(version))) {
+            callback.onError(Refusal.INVALID_DOWNGRADE_TARGET);
+        } else if (membership.downgradeTarget() != null) {
+            callback.onError(Refusal.DOWNGRADE_IN_PROGRESS);
         } else if (!Feature.DOWNGRADE.in(version)) {
-            callback.refused(Refusal.DOWNGRADE_NEEDS_NEWER_CLUSTER);
+            callback.onError(Refusal.DOWNGRADE_NEEDS_NEWER_CLUSTER);
         } else if (request.getAction() == DowngradeRequest.DowngradeAction.VALIDATE) {
-            callback.done(response(now));
+            callback.onSuccess(response(membership));
         } else {
-            propose(target, now, callback);
+            propose(target, membership, callback);
         }
     }
 
-    private void cancel(Membership now, Callback<DowngradeResponse> callback) {
-        if (now.downgradeTarget() != null) {
-            propose(null, now, callback);
+    private void cancel(Membership membership, Callback<DowngradeResponse> callback) {
+        if (membership.downgradeTarget() != null) {
+            propose(null, membership, callback);
         } else if (Feature.DOWNGRADE.in(state.reportedRelease())) {
-            callback.done(response(now));
+            callback.onSuccess(response(membership));
         } else {
-            callback.refused(Refusal.NO_INFLIGHT_DOWNGRADE);
+            callback.onError(Refusal.NO_INFLIGHT_DOWNGRADE);
         }
     }
 
-    private void propose(@Nullable Version target, Membership now, Callback<DowngradeResponse> callback) {
+    private void propose(@Nullable Version target, Membership membership, Callback<DowngradeResponse> callback) {
         proposer.proposeInternal(
-                Members.setDowngrade(target), Callback.onTheWayTo(callback, _ -> callback.done(response(now))));
+                Members.setDowngrade(target),
+                Callback.andThen(callback, _ -> callback.onSuccess(response(membership))));
     }
 
     /// Parses a target version in the form `3.5` or `3.5.x`.
@@ -69,8 +70,8 @@ record DowngradeRequests(MemberState state, Proposer proposer, RaftRequests requ
     }
 
     /// Like the result of a cancellation, the format follows the release, which is ahead of a provisional version.
-    private DowngradeResponse response(Membership now) {
-        var version = now.version();
+    private DowngradeResponse response(Membership membership) {
+        var version = membership.version();
         var text = version == null
                 ? ""
                 : Feature.DOWNGRADE.in(state.reportedRelease()) ? version.shortText() : version.text();

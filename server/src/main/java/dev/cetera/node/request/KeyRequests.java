@@ -45,7 +45,7 @@ final class KeyRequests {
     private final StateMachine machine;
     private final Store store;
     private final RaftRequests requests;
-    private final BlockingExecutor work;
+    private final BlockingExecutor executor;
     private final CursorResponses responses;
     private final TimeSource time;
     private final Metrics metrics;
@@ -55,16 +55,16 @@ final class KeyRequests {
             StateMachine machine,
             SortMemory sortMemory,
             RaftRequests requests,
-            BlockingExecutor work,
+            BlockingExecutor executor,
             TimeSource time,
             Metrics metrics,
             SlowRequestLogger slowRequests) {
         this.machine = machine;
         this.store = machine.store();
         this.requests = requests;
-        this.work = work;
+        this.executor = executor;
         this.responses =
-                new CursorResponses(sortMemory, work, time, store.limits().listedBytes());
+                new CursorResponses(sortMemory, executor, time, store.limits().inlineRangeBytes());
         this.time = time;
         this.metrics = metrics;
         this.slowRequests = slowRequests;
@@ -74,23 +74,23 @@ final class KeyRequests {
         long startNanos = time.nanos();
         var instrumented = new Callback<RawRangeResponse>() {
             @Override
-            public void done(RawRangeResponse found) {
-                metrics.requests.completed("Range", true, time.nanos() - startNanos);
-                callback.done(found);
+            public void onSuccess(RawRangeResponse response) {
+                metrics.requests.recordRequest("Range", true, time.nanos() - startNanos);
+                callback.onSuccess(response);
                 metrics.mvcc.ranges.increment();
-                long slow = slowNanos(startNanos);
-                if (slow > 0) {
-                    slowRequests.tellOfSlowRange(slow, request, found);
+                long elapsedNanos = slowNanos(startNanos);
+                if (elapsedNanos > 0) {
+                    slowRequests.logSlowRange(elapsedNanos, request, response);
                 }
             }
 
             @Override
-            public void refused(Refusal why) {
-                metrics.requests.completed("Range", false, time.nanos() - startNanos);
-                callback.refused(why);
-                long slow = slowNanos(startNanos);
-                if (slow > 0) {
-                    slowRequests.tellOfSlowRange(slow, request, why);
+            public void onError(Refusal refusal) {
+                metrics.requests.recordRequest("Range", false, time.nanos() - startNanos);
+                callback.onError(refusal);
+                long elapsedNanos = slowNanos(startNanos);
+                if (elapsedNanos > 0) {
+                    slowRequests.logSlowRange(elapsedNanos, request, refusal);
                 }
             }
         };
@@ -103,28 +103,28 @@ final class KeyRequests {
 
     /// Returns the duration of a read if it is slow enough to be logged, and 0 otherwise.
     private long slowNanos(long startNanos) {
-        long took = time.nanos() - startNanos;
-        if (!slowRequests.isSlow(took)) {
+        long elapsedNanos = time.nanos() - startNanos;
+        if (!slowRequests.isSlow(elapsedNanos)) {
             return 0;
         }
         metrics.server.slowApply.increment();
-        return took;
+        return elapsedNanos;
     }
 
     private void read(Authorizer authorizer, RangeRequest request, Callback<RawRangeResponse> callback) {
-        var authSnapshot = authorizer.rights();
-        var refusal = authorizer.refuses(authSnapshot, needs -> needs.range(request));
+        var authSnapshot = authorizer.authSnapshot();
+        var refusal = authorizer.check(authSnapshot, authorization -> authorization.checkRange(request));
         if (refusal != null) {
-            callback.refused(refusal);
+            callback.onError(refusal);
         } else if (mayBeLarge(request)) {
-            work.later(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
+            executor.submit(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
         } else {
-            work.now(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
+            executor.runInline(callback, () -> readNow(authorizer, authSnapshot, request, timedRead(callback)));
         }
     }
 
     private Callback<RawRangeResponse> timedRead(Callback<RawRangeResponse> callback) {
-        return new TimedCallback<>(callback, time, metrics.requests::rangeRead);
+        return new TimedCallback<>(callback, time, metrics.requests::recordRange);
     }
 
     private static boolean mayBeLarge(RangeRequest request) {
@@ -137,57 +137,59 @@ final class KeyRequests {
         return RangeRequests.spec(request).maxVisited() > MAX_INLINE_KEYS;
     }
 
-    private static boolean isList(RangeRequest request) {
+    private static boolean returnsMultipleKeys(RangeRequest request) {
         return !request.getRangeEnd().isEmpty() && !request.getCountOnly();
     }
 
     private void readNow(
-            Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
+            Authorizer authorizer, AuthSnapshot authSnapshot, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
-        if (isList(request)) {
-            readWithCursor(authorizer, under, request, callback);
+        if (returnsMultipleKeys(request)) {
+            readWithCursor(authorizer, authSnapshot, request, callback);
             return;
         }
         switch (machine.read(RangeRequests.spec(request))) {
-            case Outcome.Done<RangeBatch.Result>(var found)
-            when isLarge(found) -> readWithCursor(authorizer, under, request, callback);
-            case Outcome.Done<RangeBatch.Result>(var found) -> {
-                var response = new RawRangeResponse(found.revision(), found.kvs(), found.more(), found.count());
-                authorizer.leave(under, needs -> needs.range(request), callback, response);
+            case Outcome.Success<RangeBatch.Result>(var result)
+            when isLarge(result) -> readWithCursor(authorizer, authSnapshot, request, callback);
+            case Outcome.Success<RangeBatch.Result>(var result) -> {
+                var response = new RawRangeResponse(result.revision(), result.kvs(), result.more(), result.count());
+                authorizer.recheckAndRespond(
+                        authSnapshot, authorization -> authorization.checkRange(request), callback, response);
             }
-            case Outcome.Refused<RangeBatch.Result>(var why) -> callback.refused(why);
+            case Outcome.Refused<RangeBatch.Result>(var refusal) -> callback.onError(refusal);
         }
     }
 
     /// Returns whether a single key-value must be streamed, so that its response can wait for memory.
-    private static boolean isLarge(RangeBatch.Result found) {
-        return !found.kvs().isEmpty() && found.kvs().getFirst().listedBytes() > MAX_INLINE_KEY_VALUE_BYTES;
+    private static boolean isLarge(RangeBatch.Result result) {
+        return !result.kvs().isEmpty() && result.kvs().getFirst().repeatedFieldBytes() > MAX_INLINE_KEY_VALUE_BYTES;
     }
 
     private void readWithCursor(
-            Authorizer authorizer, AuthSnapshot under, RangeRequest request, Callback<RawRangeResponse> callback)
+            Authorizer authorizer, AuthSnapshot authSnapshot, RangeRequest request, Callback<RawRangeResponse> callback)
             throws IOException {
         switch (RangeCursor.open(store, RangeRequests.spec(request))) {
-            case Outcome.Done<RangeCursor>(var cursor) ->
-                responses.range(cursor, Callback.onTheWayTo(callback, list -> {
-                    var closing = CursorResponses.onFailure(cursor::close, callback);
-                    authorizer.leave(under, needs -> needs.range(request), closing, list);
+            case Outcome.Success<RangeCursor>(var cursor) ->
+                responses.respondToRange(cursor, Callback.andThen(callback, response -> {
+                    var closeOnError = CursorResponses.withErrorCleanup(cursor::close, callback);
+                    authorizer.recheckAndRespond(
+                            authSnapshot, authorization -> authorization.checkRange(request), closeOnError, response);
                 }));
-            case Outcome.Refused<RangeCursor>(var why) -> callback.refused(why);
+            case Outcome.Refused<RangeCursor>(var refusal) -> callback.onError(refusal);
         }
     }
 
     /// Proposes a delete or a transaction.
     private <M extends Message> void propose(
             Authorizer authorizer,
-            InternalRaftRequest.Builder change,
+            InternalRaftRequest.Builder write,
             Class<M> type,
             Callback<StreamedResponse<M>> callback) {
-        requests.propose(authorizer, change, Object.class, Callback.onTheWayTo(callback, response -> {
+        requests.propose(authorizer, write, Object.class, Callback.andThen(callback, response -> {
             if (response instanceof DeferredResponse deferred) {
-                responses.write(deferred, type, callback);
+                responses.respondToWrite(deferred, type, callback);
             } else {
-                callback.done(StreamedResponse.complete(type.cast(response)));
+                callback.onSuccess(StreamedResponse.complete(type.cast(response)));
             }
         }));
     }
@@ -196,17 +198,17 @@ final class KeyRequests {
             Authorizer authorizer,
             DeleteRangeRequest request,
             Callback<StreamedResponse<DeleteRangeResponse>> callback) {
-        var change = InternalRaftRequest.newBuilder().setDeleteRange(request);
-        propose(authorizer, change, DeleteRangeResponse.class, callback);
+        var write = InternalRaftRequest.newBuilder().setDeleteRange(request);
+        propose(authorizer, write, DeleteRangeResponse.class, callback);
     }
 
     void txn(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         if (!isReadOnly(request)) {
-            change(authorizer, request, callback);
+            writeTxn(authorizer, request, callback);
             return;
         }
         var timed = new TimedCallback<>(
-                callback, time, (success, nanos) -> metrics.requests.completed("ReadonlyTxn", success, nanos));
+                callback, time, (success, nanos) -> metrics.requests.recordRequest("ReadonlyTxn", success, nanos));
         if (isSerializable(request)) {
             read(authorizer, request, timed);
         } else {
@@ -217,33 +219,33 @@ final class KeyRequests {
     /// Proposes a write transaction after checking that its ranges' revisions are readable. etcd members without a
     /// waiting client skip a transaction's top-level ranges, so they would apply writes that the other members
     /// reject because of an unreadable revision.
-    private void change(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
+    private void writeTxn(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         if (operations(request).allMatch(op -> op.getRequestRange().getRevision() == 0)) {
             propose(authorizer, request, callback);
             return;
         }
         requests.afterLinearization(
                 callback,
-                () -> authorizer.enter(
-                        needs -> needs.txn(request),
+                () -> authorizer.authorize(
+                        authorization -> authorization.checkTxn(request),
                         callback,
-                        () -> work.later(callback, () -> proposeReadable(authorizer, request, callback))));
+                        () -> executor.submit(callback, () -> proposeReadable(authorizer, request, callback))));
     }
 
     private void proposeReadable(
             Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback)
             throws IOException {
-        var refusal = machine.refusesRanges(request);
+        var refusal = machine.validateRanges(request);
         if (refusal == null) {
             propose(authorizer, request, callback);
         } else {
-            callback.refused(refusal);
+            callback.onError(refusal);
         }
     }
 
     private void propose(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
-        var change = InternalRaftRequest.newBuilder().setTxn(withAuthGuard(spelledOut(request)));
-        propose(authorizer, change, TxnResponse.class, callback);
+        var write = InternalRaftRequest.newBuilder().setTxn(withAuthGuard(withExplicitCompareValues(request)));
+        propose(authorizer, write, TxnResponse.class, callback);
     }
 
     /// Adds a write that forces an auth revision check. Older releases check no permissions in nested transactions,
@@ -278,12 +280,12 @@ final class KeyRequests {
     /// client may omit the target, which defaults to the version. etcd 3.2 treats such a comparison as always
     /// equal, whereas other releases compare with zero. Nested transactions are left unchanged, because etcd 3.2
     /// does not support them.
-    static TxnRequest spelledOut(TxnRequest request) {
-        TxnRequest.Builder whole = null;
+    static TxnRequest withExplicitCompareValues(TxnRequest request) {
+        TxnRequest.Builder builder = null;
         for (int i = 0; i < request.getCompareCount(); i++) {
             if (!hasTargetValue(request.getCompare(i))) {
-                whole = whole == null ? request.toBuilder() : whole;
-                var compare = whole.getCompareBuilder(i);
+                builder = builder == null ? request.toBuilder() : builder;
+                var compare = builder.getCompareBuilder(i);
                 switch (compare.getTarget()) {
                     case VERSION -> compare.setVersion(0);
                     case CREATE -> compare.setCreateRevision(0);
@@ -294,7 +296,7 @@ final class KeyRequests {
                 }
             }
         }
-        return whole == null ? request : whole.build();
+        return builder == null ? request : builder.build();
     }
 
     private static boolean hasTargetValue(Compare compare) {
@@ -325,38 +327,42 @@ final class KeyRequests {
 
     private void read(Authorizer authorizer, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
         long startNanos = time.nanos();
-        var authSnapshot = authorizer.rights();
-        authorizer.enter(
-                needs -> needs.txn(request),
+        var authSnapshot = authorizer.authSnapshot();
+        authorizer.authorize(
+                authorization -> authorization.checkTxn(request),
                 callback,
-                () -> work.later(callback, () -> readNow(authorizer, authSnapshot, request, startNanos, callback)));
+                () -> executor.submit(
+                        callback, () -> readNow(authorizer, authSnapshot, request, startNanos, callback)));
     }
 
     private void readNow(
             Authorizer authorizer,
-            AuthSnapshot under,
+            AuthSnapshot authSnapshot,
             TxnRequest request,
             long startNanos,
             Callback<StreamedResponse<TxnResponse>> callback)
             throws IOException {
-        Callback<StreamedResponse<TxnResponse>> respond = Callback.onTheWayTo(callback, response -> {
-            var rest = response.rest();
-            var closing = rest == null ? callback : CursorResponses.onFailure(rest::close, callback);
-            authorizer.leave(under, needs -> needs.txn(request), closing, response);
+        Callback<StreamedResponse<TxnResponse>> responseCallback = Callback.andThen(callback, response -> {
+            var stream = response.stream();
+            var closeOnError = stream == null ? callback : CursorResponses.withErrorCleanup(stream::close, callback);
+            authorizer.recheckAndRespond(
+                    authSnapshot, authorization -> authorization.checkTxn(request), closeOnError, response);
             int ranges = response.message().getResponsesCount();
             metrics.mvcc.ranges.add(ranges);
             if (ranges > 1) {
                 metrics.mvcc.txns.increment();
             }
-            long slow = slowNanos(startNanos);
-            if (slow > 0) {
-                slowRequests.tellOfSlowTxn(slow, request, response);
+            long elapsedNanos = slowNanos(startNanos);
+            if (elapsedNanos > 0) {
+                slowRequests.logSlowTxn(elapsedNanos, request, response);
             }
         });
         switch (machine.read(request)) {
-            case Outcome.Done<?>(DeferredResponse deferred) -> responses.read(deferred, TxnResponse.class, respond);
-            case Outcome.Done<?>(var response) -> respond.done(StreamedResponse.complete((TxnResponse) response));
-            case Outcome.Refused<?>(var why) -> callback.refused(why);
+            case Outcome.Success<?>(DeferredResponse deferred) ->
+                responses.respondToRead(deferred, TxnResponse.class, responseCallback);
+            case Outcome.Success<?>(var response) ->
+                responseCallback.onSuccess(StreamedResponse.complete((TxnResponse) response));
+            case Outcome.Refused<?>(var refusal) -> callback.onError(refusal);
         }
     }
 
@@ -369,6 +375,7 @@ final class KeyRequests {
     }
 
     void linearize(Callback<Long> callback) {
-        requests.afterLinearization(callback, () -> callback.done(store.view().revision()));
+        requests.afterLinearization(
+                callback, () -> callback.onSuccess(store.view().revision()));
     }
 }

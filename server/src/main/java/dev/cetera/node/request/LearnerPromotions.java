@@ -46,7 +46,7 @@ final class LearnerPromotions {
         this.leaderForwarder = leaderForwarder;
         this.time = environment.time();
         this.peerClient = environment.peers();
-        this.transport = environment.link();
+        this.transport = environment.transport();
         this.metrics = environment.metrics();
         this.requests = requests;
     }
@@ -55,112 +55,116 @@ final class LearnerPromotions {
     ///
     /// @param token the client's token, sent with a forwarded request
     /// @param callback receives the members after the promotion
-    void promote(Authorizer authorizer, long learner, @Nullable String token, Callback<List<Member>> callback) {
+    void promote(Authorizer authorizer, long learnerId, @Nullable String token, Callback<List<Member>> callback) {
         if (isSupported(callback)) {
-            route(authorizer, learner, token, time.nanos() + state.config().requestTimeoutNanos(), callback);
+            route(authorizer, learnerId, token, time.nanos() + state.config().requestTimeoutNanos(), callback);
         }
     }
 
     private void route(
             Authorizer authorizer,
-            long learner,
+            long learnerId,
             @Nullable String token,
             long deadlineNanos,
             Callback<List<Member>> callback) {
-        Runnable here = () -> promoteAsLeader(authorizer, learner, new Callback<>() {
+        Runnable localHandler = () -> promoteAsLeader(authorizer, learnerId, new Callback<>() {
             @Override
-            public void done(List<Member> members) {
-                callback.done(members);
+            public void onSuccess(List<Member> members) {
+                callback.onSuccess(members);
             }
 
             @Override
-            public void refused(Refusal why) {
-                if (why == Refusal.NOT_LEADER) {
-                    route(authorizer, learner, token, deadlineNanos, callback);
+            public void onError(Refusal refusal) {
+                if (refusal == Refusal.NOT_LEADER) {
+                    route(authorizer, learnerId, token, deadlineNanos, callback);
                 } else {
-                    callback.refused(why);
+                    callback.onError(refusal);
                 }
             }
         });
-        Callback<Outcome<List<Member>>> forwarded = Callback.onTheWayTo(callback, outcome -> {
+        Callback<Outcome<List<Member>>> forwardedCallback = Callback.andThen(callback, outcome -> {
             switch (outcome) {
-                case Outcome.Done<List<Member>>(var members) -> callback.done(members);
-                case Outcome.Refused<List<Member>>(var why) -> callback.refused(why);
+                case Outcome.Success<List<Member>>(var members) -> callback.onSuccess(members);
+                case Outcome.Refused<List<Member>>(var refusal) -> callback.onError(refusal);
             }
         });
-        leaderForwarder.ask(new LeaderForwarder.Request<>(
-                leader -> forward(leader, learner, token), here, forwarded, deadlineNanos));
+        leaderForwarder.forward(new LeaderForwarder.Request<>(
+                leader -> forward(leader, learnerId, token), localHandler, forwardedCallback, deadlineNanos));
     }
 
     /// Forwards a promotion. Completes normally with the leader's decision, and exceptionally if the request should
     /// be retried.
-    private CompletableFuture<Outcome<List<Member>>> forward(Member leader, long learner, @Nullable String token) {
-        return peerClient.promote(leader, learner, token).handle((members, failure) -> {
+    private CompletableFuture<Outcome<List<Member>>> forward(Member leader, long learnerId, @Nullable String token) {
+        return peerClient.promote(leader, learnerId, token).handle((members, failure) -> {
             if (failure == null) {
-                return new Outcome.Done<>(members);
+                return new Outcome.Success<>(members);
             }
-            var why = PeerException.of(failure).refusal();
-            if (why == null || !PeerClient.PROMOTION_REFUSALS.contains(why)) {
+            var refusal = PeerException.of(failure).refusal();
+            if (refusal == null || !PeerClient.PROMOTION_ERRORS.contains(refusal)) {
                 throw new CompletionException(PeerException.of(failure));
             }
-            return new Outcome.Refused<>(why);
+            return new Outcome.Refused<>(refusal);
         });
     }
 
     /// Promotes a learner if this member is the leader.
     ///
     /// @param callback receives the members after the promotion; fails with `NOT_LEADER` on a follower
-    void promoteAsLeader(Authorizer authorizer, long learner, Callback<List<Member>> callback) {
+    void promoteAsLeader(Authorizer authorizer, long learnerId, Callback<List<Member>> callback) {
         if (!isSupported(callback)) {
             return;
         }
         if (state.status().role() != Role.LEADER) {
-            callback.refused(Refusal.NOT_LEADER);
+            callback.onError(Refusal.NOT_LEADER);
             return;
         }
-        var counted = counting(callback);
-        requests.authorizeLinearizable(authorizer, Authorization::root, counted, _ -> {
-            var why = check(learner);
-            if (why == null) {
-                proposer.promote(learner, MemberRequests.applied(counted, now -> counted.done(now.members())));
+        var instrumented = withMetrics(callback);
+        requests.authorizeLinearizable(authorizer, Authorization::requireRoot, instrumented, _ -> {
+            var refusal = check(learnerId);
+            if (refusal == null) {
+                proposer.promote(
+                        learnerId,
+                        MemberRequests.confChangeCallback(
+                                instrumented, membership -> instrumented.onSuccess(membership.members())));
             } else {
-                counted.refused(why);
+                instrumented.onError(refusal);
             }
         });
     }
 
     private boolean isSupported(Callback<?> callback) {
-        var why = new Capabilities(state.usableVersion()).refusesLearners();
-        if (why != null) {
-            callback.refused(why);
+        var refusal = new Capabilities(state.usableVersion()).checkLearners();
+        if (refusal != null) {
+            callback.onError(refusal);
         }
-        return why == null;
+        return refusal == null;
     }
 
-    private @Nullable Refusal check(long learner) {
-        var now = state.membership();
-        if (!now.isLearner(learner)) {
-            return now.member(learner) == null ? Refusal.MEMBER_NOT_FOUND : Refusal.MEMBER_NOT_LEARNER;
+    private @Nullable Refusal check(long learnerId) {
+        var membership = state.membership();
+        if (!membership.isLearner(learnerId)) {
+            return membership.member(learnerId) == null ? Refusal.MEMBER_NOT_FOUND : Refusal.MEMBER_NOT_LEARNER;
         }
         return state.config().clustering().caution() == Caution.STRICT
-                ? new StrictReconfigCheck(now, state.memberId(), transport::activeSince, time.nanos()).promote(learner)
+                ? new StrictReconfigCheck(membership, state.memberId(), transport::activeSince, time.nanos())
+                        .checkPromote(learnerId)
                 : null;
     }
 
-    private <T> Callback<T> counting(Callback<T> callback) {
+    private <T> Callback<T> withMetrics(Callback<T> callback) {
         return new Callback<>() {
             @Override
-            public void done(T value) {
+            public void onSuccess(T value) {
                 metrics.learners.promotions.increment();
-                callback.done(value);
+                callback.onSuccess(value);
             }
 
             @Override
-            public void refused(Refusal why) {
-                if (why != Refusal.NOT_LEADER) {
-                    metrics.learners.promotionFailed(why.text());
+            public void onError(Refusal refusal) {
+                if (refusal != Refusal.NOT_LEADER) {
+                    metrics.learners.promotionFailed(refusal.text());
                 }
-                callback.refused(why);
+                callback.onError(refusal);
             }
         };
     }

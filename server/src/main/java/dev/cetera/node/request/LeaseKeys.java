@@ -23,32 +23,32 @@ final class LeaseKeys implements StreamedRange, Iterable<byte[]> {
     private static final int KEYS_PER_PAGE = 4096;
 
     private final Attachments attachments;
-    private final BlockingExecutor work;
-    private final long lease;
+    private final BlockingExecutor executor;
+    private final long leaseId;
     private final long grantRevision;
     private final long revision;
-    private final long number;
+    private final long keyCount;
     private final long bytes;
 
     /// The first key of the next chunk.
-    private volatile byte[] from = {};
+    private volatile byte[] nextKey = {};
 
     private volatile boolean closed;
 
     /// Measures the keys at the latest revision, which reads all of them.
-    LeaseKeys(Store store, BlockingExecutor work, long lease, long grantRevision) {
+    LeaseKeys(Store store, BlockingExecutor executor, long leaseId, long grantRevision) {
         this.attachments = new Attachments(store);
-        this.work = work;
-        this.lease = lease;
+        this.executor = executor;
+        this.leaseId = leaseId;
         this.grantRevision = grantRevision;
         this.revision = store.view().revision();
         long count = 0;
         long size = 0;
         for (var key : this) {
             count++;
-            size += KeyValue.listedBytes(key.length);
+            size += KeyValue.repeatedFieldBytes(key.length);
         }
-        this.number = count;
+        this.keyCount = count;
         this.bytes = size;
     }
 
@@ -58,21 +58,21 @@ final class LeaseKeys implements StreamedRange, Iterable<byte[]> {
 
     @Override
     public Iterator<byte[]> iterator() {
-        return new PagedKeys(this::page);
+        return new PagedKeys(this::readPage);
     }
 
-    private List<byte[]> page(byte[] first) {
+    private List<byte[]> readPage(byte[] firstKey) {
         try {
-            var keys = attachments.keysAt(revision, lease, grantRevision, first, KEYS_PER_PAGE);
+            var keys = attachments.keysAt(revision, leaseId, grantRevision, firstKey, KEYS_PER_PAGE);
             return keys == null ? List.of() : keys;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     @Override
-    public long number() {
-        return number;
+    public long kvCount() {
+        return keyCount;
     }
 
     @Override
@@ -82,25 +82,25 @@ final class LeaseKeys implements StreamedRange, Iterable<byte[]> {
 
     /// Reads one page, whatever size is asked for.
     @Override
-    public void next(long wantedBytes, Callback<List<KeyValue>> callback) {
-        work.later(callback, () -> {
-            var keys = closed ? List.<byte[]>of() : page(from);
+    public void readNext(long requestedBytes, Callback<List<KeyValue>> callback) {
+        executor.submit(callback, () -> {
+            var keys = closed ? List.<byte[]>of() : readPage(nextKey);
             if (!keys.isEmpty()) {
-                from = Arrays.copyOf(keys.getLast(), keys.getLast().length + 1);
+                nextKey = Arrays.copyOf(keys.getLast(), keys.getLast().length + 1);
             }
-            callback.done(keys.stream().map(KeyValue::of).toList());
+            callback.onSuccess(keys.stream().map(KeyValue::of).toList());
         });
     }
 
     @Override
-    public void all(Callback<List<KeyValue>> callback) {
-        work.now(callback, () -> {
+    public void readAll(Callback<List<KeyValue>> callback) {
+        executor.runInline(callback, () -> {
             var keys = new ArrayList<KeyValue>();
             forEach(key -> keys.add(KeyValue.of(key)));
-            if (keys.size() == number) {
-                callback.done(keys);
+            if (keys.size() == keyCount) {
+                callback.onSuccess(keys);
             } else {
-                callback.refused(Refusal.COMPACTED);
+                callback.onError(Refusal.COMPACTED);
             }
         });
     }

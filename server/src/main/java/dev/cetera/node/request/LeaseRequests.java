@@ -37,7 +37,7 @@ record LeaseRequests(
         LongSupplier leaseIds,
         RaftRequests requests,
         PeerVersions peerVersions,
-        BlockingExecutor work) {
+        BlockingExecutor executor) {
     /// The heap that a key of a response uses while that is built, excluding its bytes.
     private static final long LISTED_KEY_BYTES = 80;
 
@@ -45,16 +45,16 @@ record LeaseRequests(
     private static final int LISTED_KEY_COPIES = 3;
 
     void grant(Authorizer authorizer, LeaseGrantRequest request, Callback<LeaseGrantResponse> callback) {
-        var complete = request.getID() != 0
+        var withId = request.getID() != 0
                 ? request
                 : request.toBuilder().setID(leaseIds.getAsLong()).build();
-        var entry = InternalRaftRequest.newBuilder().setLeaseGrant(complete);
-        if (complete.getID() > 0 && complete.getID() < Long.MAX_VALUE) {
+        var entry = InternalRaftRequest.newBuilder().setLeaseGrant(withId);
+        if (withId.getID() > 0 && withId.getID() < Long.MAX_VALUE) {
             requests.propose(authorizer, entry, LeaseGrantResponse.class, callback);
         } else {
-            requests.enter(
+            requests.authorize(
                     authorizer,
-                    needs -> needs.request(entry),
+                    authorization -> authorization.checkRequest(entry),
                     callback,
                     _ -> proposeIfIdSupported(authorizer, entry, callback));
         }
@@ -65,9 +65,9 @@ record LeaseRequests(
     /// down.
     private void proposeIfIdSupported(
             Authorizer authorizer, InternalRaftRequest.Builder grant, Callback<LeaseGrantResponse> callback) {
-        var _ = peerVersions.any(PeerClient.Versions::forgetsLeases).thenAccept(any -> {
-            if (any) {
-                callback.refused(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
+        var _ = peerVersions.anyMatch(PeerClient.Versions::losesLeasesOnRestart).thenAccept(anyLosesLease -> {
+            if (anyLosesLease) {
+                callback.onError(Refusal.LEASE_ID_NEEDS_NEWER_MEMBERS);
             } else {
                 requests.propose(authorizer, grant, LeaseGrantResponse.class, callback);
             }
@@ -88,8 +88,13 @@ record LeaseRequests(
         if (authorizer.caller() instanceof Caller.Unknown) {
             renew(leaseId, callback);
         } else {
-            var now = new Authorizer(authorizer.machine(), authorizer.caller().ofNow());
-            requests.enter(now, needs -> needs.leaseRenew(leaseId), callback, _ -> renew(leaseId, callback));
+            var currentAuthorizer =
+                    new Authorizer(authorizer.machine(), authorizer.caller().atCurrentRevision());
+            requests.authorize(
+                    currentAuthorizer,
+                    authorization -> authorization.checkLeaseRenew(leaseId),
+                    callback,
+                    _ -> renew(leaseId, callback));
         }
     }
 
@@ -100,9 +105,10 @@ record LeaseRequests(
                         .setRevision(machine.store().view().revision()));
         leaseRouter.renew(
                 leaseId,
-                Callback.onTheWayTo(
+                Callback.andThen(
                         callback,
-                        seconds -> callback.done(response.setTTL(seconds).build())));
+                        ttlSeconds ->
+                                callback.onSuccess(response.setTTL(ttlSeconds).build())));
     }
 
     /// Reports a lease's TTL, which only the leader knows. Its keys are replicated, so each member reads its own.
@@ -110,21 +116,21 @@ record LeaseRequests(
             Authorizer authorizer,
             LeaseTimeToLiveRequest request,
             Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
-        Callback<LeaseTimeToLiveResponse> known = Callback.onTheWayTo(callback, response -> {
-            Runnable addKeys = () -> work.later(callback, () -> addKeys(authorizer, response, callback));
+        Callback<LeaseTimeToLiveResponse> ttlCallback = Callback.andThen(callback, response -> {
+            Runnable addKeys = () -> executor.submit(callback, () -> addKeys(authorizer, response, callback));
             if (!request.getKeys() || response.getGrantedTTL() == 0) {
-                callback.done(StreamedResponse.complete(response));
-            } else if (machine.leases().isPrimary()) {
+                callback.onSuccess(StreamedResponse.complete(response));
+            } else if (machine.lessor().isPrimary()) {
                 addKeys.run();
             } else {
                 requests.afterLinearization(callback, addKeys);
             }
         });
-        requests.enter(
+        requests.authorize(
                 authorizer,
-                Authorization::somebody,
+                Authorization::requireUser,
                 callback,
-                _ -> leaseRouter.timeToLive(request.toBuilder().clearKeys().build(), known));
+                _ -> leaseRouter.timeToLive(request.toBuilder().clearKeys().build(), ttlCallback));
     }
 
     /// Completes a response with the lease's keys, if the caller may read them all.
@@ -133,49 +139,53 @@ record LeaseRequests(
             LeaseTimeToLiveResponse response,
             Callback<StreamedResponse<LeaseTimeToLiveResponse>> callback) {
         var store = machine.store();
-        var lessor = machine.leases();
+        var lessor = machine.lessor();
         long id = response.getID();
         var grantRevision = lessor.grantRevision(id);
-        var keys = grantRevision == null ? null : new LeaseKeys(store, work, id, grantRevision);
+        var keys = grantRevision == null ? null : new LeaseKeys(store, executor, id, grantRevision);
         if (keys == null || !lessor.exists(id)) {
-            callback.done(StreamedResponse.complete(
+            callback.onSuccess(StreamedResponse.complete(
                     LeaseTimeToLiveResponse.newBuilder().setID(id).setTTL(-1).build()));
             return;
         }
-        boolean streamed = keys.bytes() > store.limits().listedBytes();
-        var complete = response.toBuilder();
+        boolean streamed = keys.bytes() > store.limits().inlineRangeBytes();
+        var builder = response.toBuilder();
         if (!streamed) {
-            keys.forEach(key -> complete.addKeys(UnsafeByteOperations.unsafeWrap(key)));
+            keys.forEach(key -> builder.addKeys(UnsafeByteOperations.unsafeWrap(key)));
         }
         if (keys.revision() < store.view().compactRevision()) {
-            work.later(callback, () -> addKeys(authorizer, response, callback)); // the keys may be incomplete
+            executor.submit(callback, () -> addKeys(authorizer, response, callback)); // the keys may be incomplete
             return;
         }
-        var gap = new ResponseOutline.Gap(0, keys.number(), keys.bytes());
+        var gap = new ResponseOutline.Gap(0, keys.kvCount(), keys.bytes());
         var result = streamed
                 ? new StreamedResponse<>(new ResponseOutline<>(response, List.of(gap)), keys)
-                : StreamedResponse.complete(complete.build());
-        Iterable<byte[]> listed = streamed
+                : StreamedResponse.complete(builder.build());
+        Iterable<byte[]> leasedKeys = streamed
                 ? keys
-                : complete.getKeysList().stream().map(ByteString::toByteArray).toList();
-        requests.enter(authorizer, needs -> needs.leasedKeys(listed), callback, _ -> callback.done(result));
+                : builder.getKeysList().stream().map(ByteString::toByteArray).toList();
+        requests.authorize(
+                authorizer,
+                authorization -> authorization.checkLeasedKeysReadable(leasedKeys),
+                callback,
+                _ -> callback.onSuccess(result));
     }
 
     /// Reports a lease to a peer, in one message. Only etcd members and older Cetera members request the keys.
-    void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+    void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
         if (!request.getKeys()) {
-            callback.done(leaseRouter.timeToLiveHere(request));
+            callback.onSuccess(leaseRouter.localTimeToLive(request));
             return;
         }
-        work.later(callback, () -> {
+        executor.submit(callback, () -> {
             var size = new Attachments(machine.store()).size(request.getID());
             var grant = sortMemory.tryAcquireAll(size.keys() * LISTED_KEY_BYTES + size.keyBytes() * LISTED_KEY_COPIES);
             if (grant == null) {
-                callback.refused(Refusal.ANSWER_TOO_LARGE);
+                callback.onError(Refusal.ANSWER_TOO_LARGE);
                 return;
             }
             try {
-                callback.done(leaseRouter.timeToLiveHere(request));
+                callback.onSuccess(leaseRouter.localTimeToLive(request));
             } finally {
                 grant.release().run();
             }
@@ -185,14 +195,14 @@ record LeaseRequests(
     /// Lists the leases on a worker, because the calling thread may be an event loop. There can be very many, and
     /// all are scanned even for an unauthorized caller.
     void list(Authorizer authorizer, Callback<LeaseLeasesResponse> callback) {
-        work.later(callback, () -> listNow(authorizer, callback));
+        executor.submit(callback, () -> listNow(authorizer, callback));
     }
 
     /// Lists the leases if the caller may read all their keys, because knowing a lease ID is enough to revoke it.
     private void listNow(Authorizer authorizer, Callback<LeaseLeasesResponse> callback) {
-        var lessor = machine.leases();
-        authorizer.enter(
-                needs -> needs.leasedKeys(() -> lessor.list().stream()
+        var lessor = machine.lessor();
+        authorizer.authorize(
+                authorization -> authorization.checkLeasedKeysReadable(() -> lessor.list().stream()
                         .flatMap(id -> StreamSupport.stream(lessor.keys(id).spliterator(), false))
                         .iterator()),
                 callback,
@@ -202,9 +212,9 @@ record LeaseRequests(
     /// Builds one list at a time, because it takes about a third as much memory as the leases themselves.
     private synchronized void list(Callback<LeaseLeasesResponse> callback) {
         var response = LeaseLeasesResponse.newBuilder();
-        for (long id : machine.leases().list()) {
+        for (long id : machine.lessor().list()) {
             response.addLeases(LeaseStatus.newBuilder().setID(id));
         }
-        callback.done(response.build());
+        callback.onSuccess(response.build());
     }
 }

@@ -72,7 +72,8 @@ import org.jspecify.annotations.Nullable;
 /// Implements [Node] on an [Engine]. Requests go to their handlers on the calling thread, and long operations go to
 /// executors. It has no thread or clock of its own, so it works the same in the simulator and in a process.
 ///
-/// Each instance serves one caller. The first acts as the member itself, and [#as] creates the others. The state that
+/// Each instance serves one caller. The first acts as the member itself, and [#asCaller] creates the others. The state
+/// that
 /// they share is independent of the caller.
 ///
 /// Thread-safe.
@@ -84,24 +85,24 @@ public final class LocalNode implements Node {
 
     /// Creates the node that acts as the member itself.
     ///
-    /// @param work the executor for long operations
-    public LocalNode(Engine engine, BlockingExecutor work) {
-        this(engine, work, work, work, work);
+    /// @param executor the executor for long operations
+    public LocalNode(Engine engine, BlockingExecutor executor) {
+        this(engine, executor, executor, executor, executor);
     }
 
     /// Creates the member's own node with separate executors for work that must not delay other long operations.
     ///
-    /// @param passwords hashes and checks passwords
-    /// @param maintenance runs operations that may have to wait for a defragmentation
-    /// @param keyHashes computes hashes of all keys
+    /// @param passwordExecutor hashes and checks passwords
+    /// @param maintenanceExecutor runs operations that may have to wait for a defragmentation
+    /// @param hashExecutor computes hashes of all keys
     public LocalNode(
             Engine engine,
-            BlockingExecutor work,
-            BlockingExecutor passwords,
-            BlockingExecutor maintenance,
-            BlockingExecutor keyHashes) {
+            BlockingExecutor executor,
+            BlockingExecutor passwordExecutor,
+            BlockingExecutor maintenanceExecutor,
+            BlockingExecutor hashExecutor) {
         this.state = engine.state();
-        this.handlers = RequestHandlers.of(engine, work, passwords, maintenance, keyHashes);
+        this.handlers = RequestHandlers.of(engine, executor, passwordExecutor, maintenanceExecutor, hashExecutor);
         this.authorizer = new Authorizer(state.machine(), new Caller.Member());
         this.anonymousNode = new LocalNode(state, handlers);
     }
@@ -124,25 +125,25 @@ public final class LocalNode implements Node {
     // Authentication and authorization
 
     @Override
-    public Node as(Caller caller) {
+    public Node asCaller(Caller caller) {
         return caller instanceof Caller.Anonymous
                 ? anonymousNode
                 : new LocalNode(state, handlers, caller, anonymousNode);
     }
 
     @Override
-    public boolean asksWho() {
-        return authorizer.rights().enabled();
+    public boolean isAuthEnabled() {
+        return authorizer.authSnapshot().isEnabled();
     }
 
     @Override
     public long authRevision() {
-        return authorizer.rights().revision();
+        return authorizer.authSnapshot().revision();
     }
 
     @Override
-    public void identify(String token, Callback<Caller> callback) {
-        handlers.authenticator().identify(token, callback);
+    public void resolveToken(String token, Callback<Caller> callback) {
+        handlers.authenticator().resolveToken(token, callback);
     }
 
     @Override
@@ -151,13 +152,14 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public <T extends Message> void account(InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
+    public <T extends Message> void authRequest(
+            InternalRaftRequest.Builder request, Class<T> type, Callback<T> callback) {
         handlers.auth().propose(authorizer, request, type, callback);
     }
 
     @Override
-    public @Nullable Refusal mayWatch(byte[] key, byte[] rangeEnd) {
-        return authorizer.refuses(needs -> needs.watch(key, rangeEnd));
+    public @Nullable Refusal checkWatchPermission(byte[] key, byte[] rangeEnd) {
+        return authorizer.check(authorization -> authorization.checkWatch(key, rangeEnd));
     }
 
     // Member state
@@ -188,13 +190,13 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void whenLeaderless(Runnable then) {
-        handlers.tasks().leaderLoss().await(then);
+    public void addNoLeaderListener(Runnable listener) {
+        handlers.tasks().noLeaderNotifier().addListener(listener);
     }
 
     @Override
-    public void notWhenLeaderless(Runnable then) {
-        handlers.tasks().leaderLoss().forget(then);
+    public void removeNoLeaderListener(Runnable listener) {
+        handlers.tasks().noLeaderNotifier().removeListener(listener);
     }
 
     @Override
@@ -204,7 +206,7 @@ public final class LocalNode implements Node {
 
     @Override
     public String clusterVersion() {
-        var version = state.machine().members().now().version();
+        var version = state.machine().members().current().version();
         return version == null ? "not_decided" : version.text();
     }
 
@@ -230,7 +232,7 @@ public final class LocalNode implements Node {
 
     @Override
     public @Nullable Version lowestEtcdRelease() {
-        return state.peerReleases().lowestEtcd();
+        return state.peerReleases().lowestEtcdRelease();
     }
 
     @Override
@@ -328,35 +330,35 @@ public final class LocalNode implements Node {
 
     @Override
     public List<dev.cetera.cluster.Member> members() {
-        return state.machine().members().now().members();
+        return state.machine().members().current().members();
     }
 
     @Override
-    public void caughtUp(Callback<Long> callback) {
+    public void awaitApplied(Callback<Long> callback) {
         handlers.tasks().caughtUp(callback);
     }
 
     @Override
-    public void renewAsPrimary(long lease, Callback<Long> callback) {
-        handlers.tasks().renewAsPrimary(lease, callback);
+    public void renewAsPrimary(long leaseId, Callback<Long> callback) {
+        handlers.tasks().renewAsPrimary(leaseId, callback);
     }
 
     @Override
-    public void timeToLiveHere(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
-        handlers.leases().timeToLiveHere(request, callback);
+    public void localTimeToLive(LeaseTimeToLiveRequest request, Callback<LeaseTimeToLiveResponse> callback) {
+        handlers.leases().localTimeToLive(request, callback);
     }
 
     @Override
     public void promoteAsLeader(
-            long learner, @Nullable String token, Callback<List<dev.cetera.cluster.Member>> callback) {
-        Callback<Caller> identified = Callback.onTheWayTo(
+            long learnerId, @Nullable String token, Callback<List<dev.cetera.cluster.Member>> callback) {
+        Callback<Caller> callerCallback = Callback.andThen(
                 callback,
                 caller -> handlers.promotions()
-                        .promoteAsLeader(new Authorizer(state.machine(), caller), learner, callback));
-        if (token != null && asksWho()) {
-            identify(token, identified);
+                        .promoteAsLeader(new Authorizer(state.machine(), caller), learnerId, callback));
+        if (token != null && isAuthEnabled()) {
+            resolveToken(token, callerCallback);
         } else {
-            identified.done(new Caller.Anonymous());
+            callerCallback.onSuccess(new Caller.Anonymous());
         }
     }
 
@@ -374,7 +376,7 @@ public final class LocalNode implements Node {
     public void join(JoinRequest request, JoinCredentials credentials, Callback<JoinResponse> callback) {
         var autopilot = autopilot();
         if (autopilot == null) {
-            callback.refused(Refusal.NOT_CAPABLE);
+            callback.onError(Refusal.NOT_CAPABLE);
         } else {
             autopilot.join(request, credentials, callback);
         }
@@ -390,73 +392,74 @@ public final class LocalNode implements Node {
     @Override
     public void status(Callback<StatusResponse> callback) {
         if (Feature.STATUS_NEEDS_ROOT.in(release())) {
-            ifRoot(callback, () -> handlers.maintenance().status(callback));
+            requireRoot(callback, () -> handlers.maintenance().status(callback));
         } else {
-            ifMayInspect(callback, () -> handlers.maintenance().status(callback));
+            requireInspectAccess(callback, () -> handlers.maintenance().status(callback));
         }
     }
 
     @Override
     public void defragment(Callback<DefragmentResponse> callback) {
-        ifRootForMaintenance(callback, () -> handlers.maintenance().defragment(callback));
+        requireRootForMaintenance(callback, () -> handlers.maintenance().defragment(callback));
     }
 
     @Override
     public void hash(Callback<HashResponse> callback) {
-        ifRootForMaintenance(callback, () -> handlers.maintenance().hash(callback));
+        requireRootForMaintenance(callback, () -> handlers.maintenance().hash(callback));
     }
 
     @Override
     public void hashKv(long revision, Callback<HashKVResponse> callback) {
         // Peer requests are served by the member's own node.
         boolean forPeer = authorizer.caller() instanceof Caller.Member;
-        ifRootForMaintenance(callback, () -> handlers.maintenance().hashKv(revision, forPeer, callback));
+        requireRootForMaintenance(callback, () -> handlers.maintenance().hashKv(revision, forPeer, callback));
     }
 
     @Override
     public void snapshot(Callback<SnapshotSource> callback) {
-        ifRootForMaintenance(callback, () -> handlers.maintenance().snapshot(callback));
+        requireRootForMaintenance(callback, () -> handlers.maintenance().snapshot(callback));
     }
 
     @Override
     public void memberList(Callback<MemberListResponse> callback) {
-        ifMayInspect(
+        requireInspectAccess(
                 callback,
-                () -> callback.done(MemberListResponse.newBuilder()
-                        .addAllMembers(MemberRequests.list(state.membership()))
+                () -> callback.onSuccess(MemberListResponse.newBuilder()
+                        .addAllMembers(MemberRequests.toProtoList(state.membership()))
                         .build()));
     }
 
     @Override
     public void memberAdd(MemberAddRequest request, Callback<MemberAddResponse> callback) {
-        ifRoot(callback, () -> handlers.members().add(authorizer, request, callback));
+        requireRoot(callback, () -> handlers.members().add(authorizer, request, callback));
     }
 
     @Override
     public void memberRemove(MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
-        ifRoot(callback, () -> handlers.members().remove(authorizer, request, callback));
+        requireRoot(callback, () -> handlers.members().remove(authorizer, request, callback));
     }
 
     @Override
     public void memberUpdate(MemberUpdateRequest request, Callback<MemberUpdateResponse> callback) {
-        ifRoot(callback, () -> handlers.members().update(authorizer, request, callback));
+        requireRoot(callback, () -> handlers.members().update(authorizer, request, callback));
     }
 
     @Override
     public void memberPromote(
             MemberPromoteRequest request, @Nullable String token, Callback<MemberPromoteResponse> callback) {
-        Callback<List<dev.cetera.cluster.Member>> promoted = Callback.onTheWayTo(
+        Callback<List<dev.cetera.cluster.Member>> promotionCallback = Callback.andThen(
                 callback,
-                members -> callback.done(MemberPromoteResponse.newBuilder()
+                members -> callback.onSuccess(MemberPromoteResponse.newBuilder()
                         .addAllMembers(
-                                members.stream().map(MemberRequests::message).toList())
+                                members.stream().map(MemberRequests::toProto).toList())
                         .build()));
-        ifRoot(callback, () -> handlers.promotions().promote(authorizer, request.getID(), token, promoted));
+        requireRoot(
+                callback, () -> handlers.promotions().promote(authorizer, request.getID(), token, promotionCallback));
     }
 
     @Override
     public void moveLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
-        ifRoot(callback, () -> transfer(request, callback));
+        requireRoot(callback, () -> transferLeader(request, callback));
     }
 
     @Override
@@ -471,56 +474,57 @@ public final class LocalNode implements Node {
 
     @Override
     public void clusterStatus(ClusterStatusRequest request, Callback<ClusterStatusResponse> callback) {
-        ifMayInspect(callback, () -> {
+        requireInspectAccess(callback, () -> {
             var autopilot = autopilot();
-            var _ = (autopilot == null ? handlers.observer().status() : autopilot.status()).thenAccept(callback::done);
+            var _ = (autopilot == null ? handlers.observer().status() : autopilot.status())
+                    .thenAccept(callback::onSuccess);
         });
     }
 
-    private void transfer(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
+    private void transferLeader(MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
         var target = state.membership().member(request.getTargetID());
         if (isLeader() && (target == null || target.learner())) {
-            callback.refused(Refusal.BAD_TRANSFEREE);
+            callback.onError(Refusal.BAD_TRANSFEREE);
             return;
         }
         handlers.consensus()
                 .transferLeader(
                         request.getTargetID(),
-                        Callback.onTheWayTo(callback, _ -> callback.done(MoveLeaderResponse.getDefaultInstance())));
+                        Callback.andThen(callback, _ -> callback.onSuccess(MoveLeaderResponse.getDefaultInstance())));
     }
 
     /// Authorizes Status and MemberList, which are open to anonymous callers at release 3.3.
-    private void ifMayInspect(Callback<?> callback, Runnable then) {
+    private void requireInspectAccess(Callback<?> callback, Runnable action) {
         if (Feature.STATUS_NEEDS_USER.in(release())) {
-            authorizer.enter(Authorization::authenticated, callback, then);
+            authorizer.authorize(Authorization::requireAuthenticated, callback, action);
         } else {
-            then.run();
+            action.run();
         }
     }
 
     @Override
     public boolean permits(Message request) {
-        var refusal = authorizer.refuses(needs -> switch (request) {
-            case RangeRequest range -> needs.range(range);
-            case PutRequest put -> needs.put(put);
-            case TxnRequest txn -> needs.txn(txn);
+        var refusal = authorizer.check(authorization -> switch (request) {
+            case RangeRequest range -> authorization.checkRange(range);
+            case PutRequest put -> authorization.checkPut(put);
+            case TxnRequest txn -> authorization.checkTxn(txn);
             default -> null;
         });
         return refusal == null;
     }
 
     @Override
-    public void ifRoot(Callback<?> callback, Runnable then) {
-        authorizer.enter(Authorization::root, callback, then);
+    public void requireRoot(Callback<?> callback, Runnable action) {
+        authorizer.authorize(Authorization::requireRoot, callback, action);
     }
 
-    /// Like [#ifRoot], but reports the error as etcd's Maintenance service does, without a status code.
-    private void ifRootForMaintenance(Callback<?> callback, Runnable then) {
-        var why = authorizer.refuses(Authorization::root);
-        if (why == null) {
-            then.run();
+    /// Like [#requireRoot], but reports the error as etcd's Maintenance service does, without a status code.
+    private void requireRootForMaintenance(Callback<?> callback, Runnable action) {
+        var refusal = authorizer.check(Authorization::requireRoot);
+        if (refusal == null) {
+            action.run();
         } else {
-            callback.refused(why.raw());
+            callback.onError(refusal.raw());
         }
     }
 }

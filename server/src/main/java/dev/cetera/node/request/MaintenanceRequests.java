@@ -39,40 +39,43 @@ final class MaintenanceRequests {
     private final TimeSource time;
     private final Metrics metrics;
     private final RaftRequests requests;
-    private final BlockingExecutor keyHashes;
-    private final BlockingExecutor writing;
+    private final BlockingExecutor hashExecutor;
+    private final BlockingExecutor writeExecutor;
 
     /// Creates the handler.
     ///
-    /// @param keyHashes the executor for hashes of all keys
-    /// @param writing the executor for operations that write to the backend and may have to wait for a
+    /// @param hashExecutor the executor for hashes of all keys
+    /// @param writeExecutor the executor for operations that write to the backend and may have to wait for a
     ///     defragmentation
     MaintenanceRequests(
             MemberState state,
             Consumer<Throwable> fatal,
             NodeEnvironment environment,
             RaftRequests requests,
-            BlockingExecutor keyHashes,
-            BlockingExecutor writing) {
+            BlockingExecutor hashExecutor,
+            BlockingExecutor writeExecutor) {
         this.state = state;
         this.fatal = fatal;
         this.time = environment.time();
         this.metrics = environment.metrics();
         this.requests = requests;
-        this.keyHashes = keyHashes;
-        this.writing = writing;
+        this.hashExecutor = hashExecutor;
+        this.writeExecutor = writeExecutor;
     }
 
     void alarm(Authorizer authorizer, AlarmRequest request, Callback<AlarmResponse> callback) {
         if (request.getAction() == AlarmAction.ACTIVATE
                 && request.getAlarm() == AlarmType.UNRECOGNIZED
                 && state.peerReleases().anyEtcdHas(Feature.CRASHES_AT_UNKNOWN_ALARM)) {
-            callback.refused(Refusal.UNKNOWN_ALARM_TYPE);
+            callback.onError(Refusal.UNKNOWN_ALARM_TYPE);
             return;
         }
         if (isNoOpAlarm(request)) {
-            requests.enter(
-                    authorizer, Authorization::root, callback, _ -> callback.done(AlarmResponse.getDefaultInstance()));
+            requests.authorize(
+                    authorizer,
+                    Authorization::requireRoot,
+                    callback,
+                    _ -> callback.onSuccess(AlarmResponse.getDefaultInstance()));
             return;
         }
         requests.propose(authorizer, InternalRaftRequest.newBuilder().setAlarm(request), AlarmResponse.class, callback);
@@ -110,7 +113,7 @@ final class MaintenanceRequests {
                             .setTargetVersion(target == null ? "" : target.text()));
         }
         if (Feature.STORAGE_STATUS.in(state.reportedRelease())) {
-            response.setDbSizeQuota(state.config().shownQuotaBytes());
+            response.setDbSizeQuota(state.config().reportedQuotaBytes());
         }
         if (status.leader() == 0) {
             response.addErrors(Refusal.NO_LEADER.text());
@@ -122,32 +125,32 @@ final class MaintenanceRequests {
             response.addErrors(
                     "memberID:" + Long.toUnsignedString(alarm.getMemberID()) + " alarm:" + alarm.getAlarm() + " ");
         }
-        callback.done(response.build());
+        callback.onSuccess(response.build());
     }
 
     void defragment(Callback<DefragmentResponse> callback) {
-        write("defragment the storage backend", callback, () -> {
-            long began = time.nanos();
+        runBackendWrite("defragment the storage backend", callback, () -> {
+            long startNanos = time.nanos();
             metrics.disk.defragInFlight.set(1);
             try {
                 state.machine().backend().defragment();
             } catch (ClosedChannelException _) {
-                callback.refused(Refusal.STOPPED);
+                callback.onError(Refusal.STOPPED);
                 return;
             } finally {
                 metrics.disk.defragInFlight.set(0);
             }
-            metrics.disk.backendDefrag.observeNanos(time.nanos() - began);
-            callback.done(DefragmentResponse.getDefaultInstance());
+            metrics.disk.backendDefrag.observeNanos(time.nanos() - startNanos);
+            callback.onSuccess(DefragmentResponse.getDefaultInstance());
         });
     }
 
     void hash(Callback<HashResponse> callback) {
-        write("hash the storage backend", callback, () -> {
-            long began = time.nanos();
+        runBackendWrite("hash the storage backend", callback, () -> {
+            long startNanos = time.nanos();
             int hash = state.machine().backend().hash();
-            metrics.mvcc.hash.observeNanos(time.nanos() - began);
-            callback.done(HashResponse.newBuilder().setHash(hash).build());
+            metrics.mvcc.hash.observeNanos(time.nanos() - startNanos);
+            callback.onSuccess(HashResponse.newBuilder().setHash(hash).build());
         });
     }
 
@@ -157,46 +160,48 @@ final class MaintenanceRequests {
     ///     refused as compacted, which makes that member skip this one.
     void hashKv(long revision, boolean forPeer, Callback<HashKVResponse> callback) {
         // For the current revision, only the header identifies the revision that was hashed.
-        boolean current = revision == 0;
-        keyHashes.later(callback, () -> {
-            long began = time.nanos();
+        boolean isCurrentRevision = revision == 0;
+        hashExecutor.submit(callback, () -> {
+            long startNanos = time.nanos();
             var hash = state.machine().hashKv(revision, state.usableVersion());
-            metrics.mvcc.hashRevision.observeNanos(time.nanos() - began);
+            metrics.mvcc.hashRevision.observeNanos(time.nanos() - startNanos);
             switch (hash) {
-                case Outcome.Done<KvHash>(var found)
-                when forPeer && found.ambiguous() && state.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED) ->
-                    callback.refused(Refusal.COMPACTED);
-                case Outcome.Done<KvHash>(var found) ->
-                    callback.done(HashKVResponse.newBuilder()
-                            .setHeader(ResponseHeader.newBuilder().setRevision(current ? found.revision() : 0))
-                            .setHash(found.hash())
-                            .setCompactRevision(found.compactRevision())
-                            .setHashRevision(Feature.HASH_REVISION.in(state.release()) ? found.revision() : 0)
+                case Outcome.Success<KvHash>(var kvHash)
+                when forPeer && kvHash.ambiguous() && state.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED) ->
+                    callback.onError(Refusal.COMPACTED);
+                case Outcome.Success<KvHash>(var kvHash) ->
+                    callback.onSuccess(HashKVResponse.newBuilder()
+                            .setHeader(
+                                    ResponseHeader.newBuilder().setRevision(isCurrentRevision ? kvHash.revision() : 0))
+                            .setHash(kvHash.hash())
+                            .setCompactRevision(kvHash.compactRevision())
+                            .setHashRevision(Feature.HASH_REVISION.in(state.release()) ? kvHash.revision() : 0)
                             .build());
-                case Outcome.Refused<KvHash>(var why) -> callback.refused(why);
+                case Outcome.Refused<KvHash>(var refusal) -> callback.onError(refusal);
             }
         });
     }
 
     void snapshot(Callback<SnapshotSource> callback) {
-        write("take a snapshot of the storage backend", callback, () -> {
+        runBackendWrite("take a snapshot of the storage backend", callback, () -> {
             state.machine().backend().commit();
-            callback.done(new BackendSnapshotSource(state.machine().backend().snapshot(), _ -> {}, fatal));
+            callback.onSuccess(
+                    new BackendSnapshotSource(state.machine().backend().snapshot(), _ -> {}, fatal));
         });
     }
 
     /// Runs a job that writes to the backend. A full disk fails only the request, because the backend is unchanged
     /// and still usable.
-    private void write(String operation, Callback<?> callback, BlockingExecutor.Job job) {
-        writing.later(callback, () -> {
+    private void runBackendWrite(String operation, Callback<?> callback, BlockingExecutor.Job job) {
+        writeExecutor.submit(callback, () -> {
             try {
                 job.run();
-            } catch (DiskFullException full) {
+            } catch (DiskFullException e) {
                 if (!state.machine().backend().isWritable()) {
-                    throw full;
+                    throw e;
                 }
-                LOG.error("failed to " + operation + " (" + full.getMessage() + ")");
-                callback.refused(Refusal.NO_SPACE);
+                LOG.error("failed to " + operation + " (" + e.getMessage() + ")");
+                callback.onError(Refusal.NO_SPACE);
             }
         });
     }

@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
 record MemberRequests(
         MemberState state, RaftRequests requests, MemberConfig config, RaftTransport transport, TimeSource time) {
 
-    static List<Member> list(Membership now) {
-        return now.members().stream().map(MemberRequests::message).toList();
+    static List<Member> toProtoList(Membership membership) {
+        return membership.members().stream().map(MemberRequests::toProto).toList();
     }
 
-    static Member message(dev.cetera.cluster.Member member) {
+    static Member toProto(dev.cetera.cluster.Member member) {
         return Member.newBuilder()
                 .setID(member.id())
                 .setName(member.name())
@@ -56,34 +56,34 @@ record MemberRequests(
         try {
             urls = PeerUrls.parse(request.getPeerURLsList());
         } catch (BadClusterException _) {
-            callback.refused(Refusal.BAD_MEMBER_URLS);
+            callback.onError(Refusal.BAD_MEMBER_URLS);
             return;
         }
-        long id = MemberId.added(urls, time.unixNanos() / 1_000_000_000);
-        var added = new dev.cetera.cluster.Member(id, urls, "", List.of(), request.getIsLearner());
-        var why = request.getIsLearner() ? capabilities().refusesLearners() : null;
-        if (why == null) {
-            why = whenStrict(() -> reconfigCheck().add(added, state.release()));
+        long id = MemberId.ofAddedMember(urls, time.unixNanos() / 1_000_000_000);
+        var newMember = new dev.cetera.cluster.Member(id, urls, "", List.of(), request.getIsLearner());
+        var refusal = request.getIsLearner() ? capabilities().checkLearners() : null;
+        if (refusal == null) {
+            refusal = checkIfStrict(() -> reconfigCheck().checkAdd(newMember, state.release()));
         }
         propose(
                 authorizer,
-                why,
-                requestId -> Members.add(requestId, added),
+                refusal,
+                requestId -> Members.add(requestId, newMember),
                 callback,
-                now -> callback.done(MemberAddResponse.newBuilder()
-                        .setMember(message(added))
-                        .addAllMembers(list(now))
+                membership -> callback.onSuccess(MemberAddResponse.newBuilder()
+                        .setMember(toProto(newMember))
+                        .addAllMembers(toProtoList(membership))
                         .build()));
     }
 
     void remove(Authorizer authorizer, MemberRemoveRequest request, Callback<MemberRemoveResponse> callback) {
         propose(
                 authorizer,
-                whenStrict(() -> reconfigCheck().remove(request.getID())),
+                checkIfStrict(() -> reconfigCheck().checkRemove(request.getID())),
                 requestId -> Members.remove(requestId, request.getID()),
                 callback,
-                now -> callback.done(MemberRemoveResponse.newBuilder()
-                        .addAllMembers(list(now))
+                membership -> callback.onSuccess(MemberRemoveResponse.newBuilder()
+                        .addAllMembers(toProtoList(membership))
                         .build()));
     }
 
@@ -98,16 +98,16 @@ record MemberRequests(
             urls.clear();
         }
         boolean isMember = state.membership().member(request.getID()) != null;
-        var why = isMember ? Refusal.BAD_MEMBER_URLS : Refusal.MEMBER_NOT_FOUND;
+        var refusal = isMember ? Refusal.BAD_MEMBER_URLS : Refusal.MEMBER_NOT_FOUND;
         propose(
                 authorizer,
-                urls.isEmpty() ? why : null,
+                urls.isEmpty() ? refusal : null,
                 requestId -> state.membership().isLearner(request.getID())
                         ? Members.updateLearner(requestId, request.getID(), urls)
                         : Members.update(requestId, request.getID(), urls),
                 callback,
-                now -> callback.done(MemberUpdateResponse.newBuilder()
-                        .addAllMembers(list(now))
+                membership -> callback.onSuccess(MemberUpdateResponse.newBuilder()
+                        .addAllMembers(toProtoList(membership))
                         .build()));
     }
 
@@ -119,7 +119,7 @@ record MemberRequests(
         return new StrictReconfigCheck(state.membership(), state.memberId(), transport::activeSince, time.nanos());
     }
 
-    private @Nullable Refusal whenStrict(Supplier<@Nullable Refusal> check) {
+    private @Nullable Refusal checkIfStrict(Supplier<@Nullable Refusal> check) {
         return config.clustering().caution() == Caution.STRICT ? check.get() : null;
     }
 
@@ -131,26 +131,26 @@ record MemberRequests(
             @Nullable Refusal localRefusal,
             LongFunction<ConfChange> change,
             Callback<?> callback,
-            Consumer<Membership> then) {
+            Consumer<Membership> onApplied) {
         if (localRefusal != null) {
-            callback.refused(localRefusal);
+            callback.onError(localRefusal);
             return;
         }
-        requests.reconfigure(authorizer, change, applied(callback, then));
+        requests.reconfigure(authorizer, change, confChangeCallback(callback, onApplied));
     }
 
-    /// Passes the membership after a change to `then`, and any failure to `callback`.
-    static Callback<ConfChangeResult> applied(Callback<?> callback, Consumer<Membership> then) {
-        return Callback.onTheWayTo(callback, outcome -> {
+    /// Passes the membership after a change to `onApplied`, and any failure to `callback`.
+    static Callback<ConfChangeResult> confChangeCallback(Callback<?> callback, Consumer<Membership> onApplied) {
+        return Callback.andThen(callback, outcome -> {
             switch (outcome) {
-                case ConfChangeResult.Done(var now) -> then.accept(now);
-                case ConfChangeResult.Refused(var why) -> callback.refused(refusal(why));
+                case ConfChangeResult.Applied(var membership) -> onApplied.accept(membership);
+                case ConfChangeResult.Rejected(var reason) -> callback.onError(toRefusal(reason));
             }
         });
     }
 
-    private static Refusal refusal(MembershipRefusal why) {
-        return switch (why) {
+    private static Refusal toRefusal(MembershipRefusal reason) {
+        return switch (reason) {
             case ID_REMOVED, ID_NOT_FOUND -> Refusal.MEMBER_NOT_FOUND;
             case ID_EXISTS -> Refusal.MEMBER_EXISTS;
             case PEER_URL_EXISTS -> Refusal.PEER_URL_EXISTS;

@@ -15,24 +15,24 @@ import java.util.function.Predicate;
 record PeerVersions(MemberState state, RaftTransport transport, PeerClient peerClient) {
 
     /// Returns whether every other member's report satisfies the predicate.
-    CompletableFuture<Boolean> all(Predicate<PeerClient.Versions> predicate) {
-        var all = CompletableFuture.completedFuture(true);
-        for (var member : others()) {
-            all = all.thenCombine(reportMatches(member, predicate), Boolean::logicalAnd);
+    CompletableFuture<Boolean> allMatch(Predicate<PeerClient.Versions> predicate) {
+        var result = CompletableFuture.completedFuture(true);
+        for (var member : otherMembers()) {
+            result = result.thenCombine(reportMatches(member, predicate), Boolean::logicalAnd);
         }
-        return all;
+        return result;
     }
 
     /// Returns whether any other member's report satisfies the predicate.
-    CompletableFuture<Boolean> any(Predicate<PeerClient.Versions> predicate) {
-        var any = CompletableFuture.completedFuture(false);
-        for (var member : others()) {
-            any = any.thenCombine(reportMatches(member, predicate), Boolean::logicalOr);
+    CompletableFuture<Boolean> anyMatch(Predicate<PeerClient.Versions> predicate) {
+        var result = CompletableFuture.completedFuture(false);
+        for (var member : otherMembers()) {
+            result = result.thenCombine(reportMatches(member, predicate), Boolean::logicalOr);
         }
-        return any;
+        return result;
     }
 
-    private List<Member> others() {
+    private List<Member> otherMembers() {
         return state.membership().members().stream()
                 .filter(member -> member.id() != state.memberId())
                 .toList();

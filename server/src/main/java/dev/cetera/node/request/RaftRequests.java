@@ -35,118 +35,119 @@ record RaftRequests(Proposer proposer, Consensus consensus, TimeSource time, Met
                 type,
                 MAX_ATTEMPTS,
                 new TimedCallback<>(
-                        callback, time, (success, nanos) -> metrics.requests.completed(operation, success, nanos)));
+                        callback, time, (success, nanos) -> metrics.requests.recordRequest(operation, success, nanos)));
     }
 
     private <T> void propose(
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
             Class<T> type,
-            int tries,
+            int attemptsLeft,
             Callback<T> callback) {
-        Function<Authorization, @Nullable Refusal> need = needs -> needs.request(request);
-        Consumer<AuthSnapshot> then =
-                authSnapshot -> proposeUnder(authSnapshot, authorizer, request, type, tries, callback);
-        if (Authorization.isLookedAtInTheLog(request)) {
-            enter(authorizer, need, callback, then);
+        Function<Authorization, @Nullable Refusal> requirement = authorization -> authorization.checkRequest(request);
+        Consumer<AuthSnapshot> action =
+                authSnapshot -> proposeAuthorized(authSnapshot, authorizer, request, type, attemptsLeft, callback);
+        if (Authorization.isCheckedAtApply(request)) {
+            authorize(authorizer, requirement, callback, action);
         } else {
             // This request is not checked at apply time, so a revoked permission must be detected now.
-            authorizeLinearizable(authorizer, need, callback, then);
+            authorizeLinearizable(authorizer, requirement, callback, action);
         }
     }
 
     /// Proposes a membership change if the caller is root. A conf change carries no user and is not checked at
     /// apply time, so the check uses the up-to-date auth state.
     void reconfigure(Authorizer authorizer, LongFunction<ConfChange> change, Callback<ConfChangeResult> callback) {
-        authorizeLinearizable(authorizer, Authorization::root, callback, _ -> proposer.reconfigure(change, callback));
+        authorizeLinearizable(
+                authorizer, Authorization::requireRoot, callback, _ -> proposer.reconfigure(change, callback));
     }
 
     /// Proposes an authorized request.
     ///
     /// @param authSnapshot the auth state under which the request was authorized
-    private <T> void proposeUnder(
+    private <T> void proposeAuthorized(
             AuthSnapshot authSnapshot,
             Authorizer authorizer,
             InternalRaftRequest.Builder request,
             Class<T> type,
-            int tries,
+            int attemptsLeft,
             Callback<T> callback) {
-        proposer.propose(request, authorizer.caller().under(authSnapshot), new Callback<>() {
+        proposer.propose(request, authorizer.caller().toAuthInfo(authSnapshot), new Callback<>() {
             @Override
-            public void done(Outcome<?> outcome) {
+            public void onSuccess(Outcome<?> outcome) {
                 switch (outcome) {
-                    case Outcome.Done<?>(var response) -> callback.done(type.cast(response));
-                    case Outcome.Refused<?>(var why) -> {
-                        if (why == Refusal.OLD_AUTH_REVISION && tries > 1) {
+                    case Outcome.Success<?>(var response) -> callback.onSuccess(type.cast(response));
+                    case Outcome.Refused<?>(var refusal) -> {
+                        if (refusal == Refusal.OLD_AUTH_REVISION && attemptsLeft > 1) {
                             // The request had no effect. Retry; this succeeds if the caller follows the current auth
                             // revision.
-                            propose(authorizer, request, type, tries - 1, callback);
+                            propose(authorizer, request, type, attemptsLeft - 1, callback);
                         } else {
-                            callback.refused(why);
+                            callback.onError(refusal);
                         }
                     }
                 }
             }
 
             @Override
-            public void refused(Refusal why) {
-                callback.refused(why);
+            public void onError(Refusal refusal) {
+                callback.onError(refusal);
             }
         });
     }
 
-    /// Runs `then` if the caller is authorized. An acknowledged grant may not be applied locally yet, so a caller
+    /// Runs `action` if the caller is authorized. An acknowledged grant may not be applied locally yet, so a caller
     /// is denied only after a linearizable read.
     ///
-    /// @param then receives the auth state under which the caller is authorized
-    void enter(
+    /// @param action receives the auth state under which the caller is authorized
+    void authorize(
             Authorizer authorizer,
-            Function<Authorization, @Nullable Refusal> need,
+            Function<Authorization, @Nullable Refusal> requirement,
             Callback<?> callback,
-            Consumer<AuthSnapshot> then) {
-        var authSnapshot = authorizer.rights();
-        if (authorizer.refuses(authSnapshot, need) == null) {
-            then.accept(authSnapshot);
+            Consumer<AuthSnapshot> action) {
+        var authSnapshot = authorizer.authSnapshot();
+        if (authorizer.check(authSnapshot, requirement) == null) {
+            action.accept(authSnapshot);
         } else {
-            authorizeLinearizable(authorizer, need, callback, then);
+            authorizeLinearizable(authorizer, requirement, callback, action);
         }
     }
 
-    /// Performs a linearizable read, then runs `then` if the caller is authorized.
+    /// Performs a linearizable read, then runs `action` if the caller is authorized.
     void authorizeLinearizable(
             Authorizer authorizer,
-            Function<Authorization, @Nullable Refusal> need,
+            Function<Authorization, @Nullable Refusal> requirement,
             Callback<?> callback,
-            Consumer<AuthSnapshot> then) {
+            Consumer<AuthSnapshot> action) {
         afterLinearization(callback, () -> {
-            var authSnapshot = authorizer.rights();
-            var why = authorizer.refuses(authSnapshot, need);
-            if (why == null) {
-                then.accept(authSnapshot);
+            var authSnapshot = authorizer.authSnapshot();
+            var refusal = authorizer.check(authSnapshot, requirement);
+            if (refusal == null) {
+                action.accept(authSnapshot);
             } else {
-                callback.refused(why);
+                callback.onError(refusal);
             }
         });
     }
 
-    /// Runs `then` once every previously acknowledged write is readable locally.
+    /// Runs `action` once every previously acknowledged write is readable locally.
     ///
     /// @param callback fails if the linearizable read fails
-    void afterLinearization(Callback<?> callback, Runnable then) {
-        var stages = StageListener.current();
-        long startNanos = stages == null ? 0 : time.nanos();
+    void afterLinearization(Callback<?> callback, Runnable action) {
+        var stageListener = StageListener.current();
+        long startNanos = stageListener == null ? 0 : time.nanos();
         consensus.linearize(new Callback<>() {
             @Override
-            public void done(Long index) {
-                if (stages != null) {
-                    stages.stageEnded("read index", startNanos, time.nanos());
+            public void onSuccess(Long index) {
+                if (stageListener != null) {
+                    stageListener.stageEnded("read index", startNanos, time.nanos());
                 }
-                then.run();
+                action.run();
             }
 
             @Override
-            public void refused(Refusal why) {
-                callback.refused(why);
+            public void onError(Refusal refusal) {
+                callback.onError(refusal);
             }
         });
     }

@@ -24,31 +24,32 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
     private static final Log LOG = Log.of("etcdserver");
 
     void change(Authorizer authorizer, ChangeReleaseRequest request, Callback<ChangeReleaseResponse> callback) {
-        var release = Releases.named(request.getTarget());
+        var release = Releases.byName(request.getTarget());
         if (release == null) {
-            callback.refused(Refusal.UNKNOWN_RELEASE);
+            callback.onError(Refusal.UNKNOWN_RELEASE);
             return;
         }
-        requests.authorizeLinearizable(authorizer, Authorization::root, callback, _ -> {
+        requests.authorizeLinearizable(authorizer, Authorization::requireRoot, callback, _ -> {
             var _ = state.peerReleases()
                     .fetchAll(state.versions())
-                    .thenAccept(responses -> step(request, release.withoutPatch(), responses, callback))
-                    .exceptionally(bug -> {
-                        LOG.error("failed to plan the change of release (" + bug + ")");
-                        callback.refused(Refusal.NOT_CAPABLE);
+                    .thenAccept(responses -> executeStep(request, release.withoutPatch(), responses, callback))
+                    .exceptionally(error -> {
+                        LOG.error("failed to plan the change of release (" + error + ")");
+                        callback.onError(Refusal.NOT_CAPABLE);
                         return null;
                     });
         });
     }
 
-    private void step(
+    private void executeStep(
             ChangeReleaseRequest request,
             Version target,
             Map<Long, Versions> responses,
             Callback<ChangeReleaseResponse> callback) {
-        var now = state.membership();
+        var membership = state.membership();
         boolean hasV2Content = state.machine().v2().hasUserKeys();
-        var plan = new ReleasePlan(now, state.confState(), hasV2Content, target, request.getDowngrade(), responses);
+        var plan =
+                new ReleasePlan(membership, state.confState(), hasV2Content, target, request.getDowngrade(), responses);
         var response = plan.describe()
                 .addAllWarnings(warnings(state.release(), target, hasV2Content))
                 .build();
@@ -58,12 +59,13 @@ record ReleaseRequests(MemberState state, Proposer proposer, ReleaseUpgrader rel
             releaseUpgrader.abandonKeptRelease();
         }
         if (step == null || request.getDryRun()) {
-            callback.done(response);
+            callback.onSuccess(response);
             return;
         }
         LOG.notice("changing the release to " + target.shortText() + " on request: " + response.getStep());
         // A failed precondition is not an error: the client's next call reports the cause.
-        proposer.proposeInternal(step.request(now), Callback.onTheWayTo(callback, _ -> callback.done(response)));
+        proposer.proposeInternal(
+                step.request(membership), Callback.andThen(callback, _ -> callback.onSuccess(response)));
     }
 
     private List<String> warnings(Version from, Version to, boolean hasV2Content) {

@@ -33,23 +33,23 @@ record RequestHandlers(
     /// Gives each handler the parts of the engine that it uses. [LocalNode] describes the executors.
     static RequestHandlers of(
             Engine engine,
-            BlockingExecutor work,
-            BlockingExecutor passwords,
-            BlockingExecutor maintenance,
-            BlockingExecutor keyHashes) {
+            BlockingExecutor executor,
+            BlockingExecutor passwordExecutor,
+            BlockingExecutor maintenanceExecutor,
+            BlockingExecutor hashExecutor) {
         var state = engine.state();
         var config = state.config();
         var environment = engine.environment();
         var proposer = engine.proposer();
         var tasks = engine.tasks();
         var requests = new RaftRequests(proposer, engine.consensus(), environment.time(), environment.metrics());
-        var peerVersions = new PeerVersions(state, environment.link(), environment.peers());
+        var peerVersions = new PeerVersions(state, environment.transport(), environment.peers());
         var autopilot = config.settings().get(MemberSetting.AUTOPILOT)
-                ? new Autopilot(engine, passwords, maintenance, keyHashes)
+                ? new Autopilot(engine, passwordExecutor, maintenanceExecutor, hashExecutor)
                 : null;
         return new RequestHandlers(
                 requests,
-                new MemberRequests(state, requests, config, environment.link(), environment.time()),
+                new MemberRequests(state, requests, config, environment.transport(), environment.time()),
                 new LearnerPromotions(state, proposer, tasks.leaderForwarder(), environment, requests),
                 new DowngradeRequests(state, proposer, requests),
                 new ReleaseRequests(state, proposer, tasks.releaseUpgrader(), requests),
@@ -57,22 +57,23 @@ record RequestHandlers(
                         state.machine(),
                         engine.sortMemory(),
                         requests,
-                        work,
+                        executor,
                         environment.time(),
                         environment.metrics(),
                         new SlowRequestLogger(config.slowApplyNanos())),
                 new LeaseRequests(
                         state.machine(),
-                        tasks.leaseKeeper(),
+                        tasks.leaseRouter(),
                         engine.sortMemory(),
                         engine::newLeaseId,
                         requests,
                         peerVersions,
-                        work),
-                new MaintenanceRequests(state, engine.shutdown()::fail, environment, requests, keyHashes, maintenance),
-                new AuthRequests(state, environment.hashing(), requests, peerVersions, passwords),
-                new Authenticator(state, engine.consensus(), proposer, tasks, environment, passwords),
-                new V2Requests(state, proposer, environment.hashing(), passwords),
+                        executor),
+                new MaintenanceRequests(
+                        state, engine.shutdown()::fail, environment, requests, hashExecutor, maintenanceExecutor),
+                new AuthRequests(state, environment.passwordHasher(), requests, peerVersions, passwordExecutor),
+                new Authenticator(state, engine.consensus(), proposer, tasks, environment, passwordExecutor),
+                new V2Requests(state, proposer, environment.passwordHasher(), passwordExecutor),
                 engine.consensus(),
                 tasks,
                 autopilot == null ? Observer.of(engine) : autopilot.observer(),

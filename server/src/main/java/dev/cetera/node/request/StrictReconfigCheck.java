@@ -23,49 +23,49 @@ import org.jspecify.annotations.Nullable;
 /// @param activeSince the time since which a peer has been continuously reachable, on the clock of `nowNanos`
 record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalLong> activeSince, long nowNanos) {
     /// The time for which a connection must have been up before it counts.
-    static final long STEADY_NANOS = 5_000_000_000L;
+    static final long MIN_CONNECTED_NANOS = 5_000_000_000L;
 
     private static final Log LOG = Log.of("etcdserver");
     private static final Log CLUSTER_LOG = Log.of("etcdserver/membership");
 
-    /// Returns why `added` must not be added now, or null if it is allowed.
+    /// Returns why `newMember` must not be added now, or null if it is allowed.
     ///
     /// @param release the release that this member presents
     @Nullable
-    Refusal add(Member added, Version release) {
-        if (!added.learner() && !mayGrow()) {
-            LOG.warning("not enough started members, rejecting member add " + format(added));
+    Refusal checkAdd(Member newMember, Version release) {
+        if (!newMember.learner() && !hasStartedQuorumAfterAdd()) {
+            LOG.warning("not enough started members, rejecting member add " + format(newMember));
             return Refusal.TOO_FEW_STARTED;
         }
         var voters = voters();
-        int needed = Feature.ADD_MEMBER_WITH_QUORUM.in(release)
+        int requiredConnected = Feature.ADD_MEMBER_WITH_QUORUM.in(release)
                 ? Math.min(voters.size(), (voters.size() + 1) / 2 + 1)
                 : voters.size();
-        if (connected(voters) < needed) {
-            LOG.warning("not healthy for reconfigure, rejecting member add " + format(added));
+        if (countConnected(voters) < requiredConnected) {
+            LOG.warning("not healthy for reconfigure, rejecting member add " + format(newMember));
             return Refusal.UNHEALTHY;
         }
         return null;
     }
 
-    private boolean mayGrow() {
+    private boolean hasStartedQuorumAfterAdd() {
         var voters = voters();
-        long started = started(voters);
+        long started = countStarted(voters);
         int size = voters.size() + 1;
         boolean restoring = started == 1 && size == 2;
-        return restoring || quorumStarted("add", started, size);
+        return restoring || isQuorumStarted("add", started, size);
     }
 
     /// Returns why a learner must not be promoted now, or null if it is allowed. Unlike etcd, this rejects a
     /// learner that is down: it may still have most of the log, and the new quorum may depend on its vote.
     @Nullable
-    Refusal promote(long learner) {
-        if (activeSince.apply(learner).isEmpty()) {
+    Refusal checkPromote(long learnerId) {
+        if (activeSince.apply(learnerId).isEmpty()) {
             return Refusal.LEARNER_NOT_READY;
         }
         var voters = voters();
-        if (!quorumStarted("promote", started(voters) + 1, voters.size() + 1)) {
-            LOG.warning("not enough started members, rejecting promote member " + MemberId.text(learner));
+        if (!isQuorumStarted("promote", countStarted(voters) + 1, voters.size() + 1)) {
+            LOG.warning("not enough started members, rejecting promote member " + MemberId.text(learnerId));
             return Refusal.TOO_FEW_STARTED;
         }
         return null;
@@ -73,13 +73,14 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
 
     /// Returns why a member must not be removed now, or null if it is allowed.
     @Nullable
-    Refusal remove(long id) {
+    Refusal checkRemove(long id) {
         var member = members.member(id);
         if (member != null && member.learner()) {
             return null;
         }
-        var rest = voters().stream().filter(voter -> voter.id() != id).toList();
-        if (!quorumStarted("remove", started(rest), rest.size())) {
+        var remainingVoters =
+                voters().stream().filter(voter -> voter.id() != id).toList();
+        if (!isQuorumStarted("remove", countStarted(remainingVoters), remainingVoters.size())) {
             LOG.warning("not enough started members, rejecting remove member " + MemberId.text(id));
             return Refusal.TOO_FEW_STARTED;
         }
@@ -88,14 +89,14 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
             return null;
         }
         var voters = voters();
-        if (connected(voters) - 1 < 1 + (voters.size() - 1) / 2) {
+        if (countConnected(voters) - 1 < 1 + (voters.size() - 1) / 2) {
             LOG.warning("reconfigure breaks active quorum, rejecting remove member " + MemberId.text(id));
             return Refusal.UNHEALTHY;
         }
         return null;
     }
 
-    private static boolean quorumStarted(String operation, long started, int size) {
+    private static boolean isQuorumStarted(String operation, long started, int size) {
         int quorum = size / 2 + 1;
         if (started >= quorum) {
             return true;
@@ -109,12 +110,12 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
         return members.members().stream().filter(member -> !member.learner()).toList();
     }
 
-    private static long started(List<Member> among) {
-        return among.stream().filter(Member::started).count();
+    private static long countStarted(List<Member> candidates) {
+        return candidates.stream().filter(Member::isStarted).count();
     }
 
-    private long connected(List<Member> among) {
-        return among.stream().filter(this::isConnected).count();
+    private long countConnected(List<Member> candidates) {
+        return candidates.stream().filter(this::isConnected).count();
     }
 
     private boolean isConnected(Member member) {
@@ -122,7 +123,7 @@ record StrictReconfigCheck(Membership members, long self, LongFunction<OptionalL
             return true;
         }
         var since = activeSince.apply(member.id());
-        return since.isPresent() && nowNanos - since.getAsLong() > STEADY_NANOS;
+        return since.isPresent() && nowNanos - since.getAsLong() > MIN_CONNECTED_NANOS;
     }
 
     /// Formats a member the way Go prints etcd's struct.

@@ -12,27 +12,27 @@ final class TimedCallback<T> implements Callback<T> {
         void observe(boolean success, long nanos);
     }
 
-    private final Callback<T> next;
+    private final Callback<T> delegate;
     private final TimeSource time;
     private final Observer observer;
-    private final long began;
+    private final long startNanos;
 
-    TimedCallback(Callback<T> next, TimeSource time, Observer observer) {
-        this.next = next;
+    TimedCallback(Callback<T> delegate, TimeSource time, Observer observer) {
+        this.delegate = delegate;
         this.time = time;
         this.observer = observer;
-        this.began = time.nanos();
+        this.startNanos = time.nanos();
     }
 
     @Override
-    public void done(T value) {
-        observer.observe(true, time.nanos() - began);
-        next.done(value);
+    public void onSuccess(T value) {
+        observer.observe(true, time.nanos() - startNanos);
+        delegate.onSuccess(value);
     }
 
     @Override
-    public void refused(Refusal why) {
-        observer.observe(false, time.nanos() - began);
-        next.refused(why);
+    public void onError(Refusal refusal) {
+        observer.observe(false, time.nanos() - startNanos);
+        delegate.onError(refusal);
     }
 }

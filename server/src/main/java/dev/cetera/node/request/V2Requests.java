@@ -16,8 +16,9 @@ import dev.cetera.version.Feature;
 
 /// Implements [V2Backend] for the local member. Thread-safe.
 ///
-/// @param passwords the executor for bcrypt
-record V2Requests(MemberState state, Proposer proposer, PasswordHasher passwordHasher, BlockingExecutor passwords)
+/// @param passwordExecutor the executor for bcrypt
+record V2Requests(
+        MemberState state, Proposer proposer, PasswordHasher passwordHasher, BlockingExecutor passwordExecutor)
         implements V2Backend {
     @Override
     public V2Reader store() {
@@ -26,10 +27,10 @@ record V2Requests(MemberState state, Proposer proposer, PasswordHasher passwordH
 
     @Override
     public void propose(Request request, Callback<V2Outcome> callback) {
-        var peers = state.peerReleases();
-        var _ = peers.refresh().thenRun(() -> {
-            if (peers.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
-                callback.refused(Refusal.NOT_CAPABLE);
+        var peerReleases = state.peerReleases();
+        var _ = peerReleases.refresh().thenRun(() -> {
+            if (peerReleases.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
+                callback.onError(Refusal.NOT_CAPABLE);
             } else {
                 proposer.proposeV2(request, callback);
             }
@@ -53,11 +54,11 @@ record V2Requests(MemberState state, Proposer proposer, PasswordHasher passwordH
 
     @Override
     public void hashPassword(String password, Callback<ByteString> callback) {
-        passwords.later(callback, () -> callback.done(passwordHasher.hash(password)));
+        passwordExecutor.submit(callback, () -> callback.onSuccess(passwordHasher.hash(password)));
     }
 
     @Override
     public void checkPassword(ByteString hash, String password, Callback<Boolean> callback) {
-        passwords.later(callback, () -> callback.done(passwordHasher.matches(hash, password)));
+        passwordExecutor.submit(callback, () -> callback.onSuccess(passwordHasher.matches(hash, password)));
     }
 }

@@ -25,8 +25,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /// Compares the hash of this member's keys with those of the other members at one revision: once before it serves
-/// clients ([#initial]), and periodically while it is the leader ([#round]). The leader can also compare the hashes
-/// that compactions have computed ([#compactionRound]), which needs no scan.
+/// clients ([#initialCheck]), and periodically while it is the leader ([#periodicCheck]). The leader can also compare
+/// the hashes
+/// that compactions have computed ([#compactHashCheck]), which needs no scan.
 ///
 /// Thread-safe: uses atomics and never blocks.
 public final class CorruptionCheck {
@@ -41,7 +42,7 @@ public final class CorruptionCheck {
     private final AtomicBoolean comparingCompactions = new AtomicBoolean();
 
     /// The newest compaction at which all members had the same hash.
-    private volatile long agreedCompaction;
+    private volatile long agreedCompactRevision;
 
     /// The local operations that a check needs.
     interface LocalState {
@@ -53,7 +54,7 @@ public final class CorruptionCheck {
 
         void linearize(Callback<Long> callback);
 
-        boolean leads();
+        boolean isLeader();
 
         /// Returns whether a member may run a release with this feature although the cluster version lacks it.
         default boolean anyMemberMayHave(Feature feature) {
@@ -79,77 +80,78 @@ public final class CorruptionCheck {
 
     /// Creates the check for an engine's keys.
     ///
-    /// @param work the executor that computes hashes
-    public static CorruptionCheck of(Engine engine, BlockingExecutor work) {
+    /// @param executor the executor that computes hashes
+    public static CorruptionCheck of(Engine engine, BlockingExecutor executor) {
         var state = engine.state();
-        var self = new LocalHasher(state, engine.consensus(), engine.proposer(), work);
+        var localHasher = new LocalHasher(state, engine.consensus(), engine.proposer(), executor);
         return new CorruptionCheck(
-                state.memberId(), state::membership, engine.environment().peers(), self, state.config());
+                state.memberId(), state::membership, engine.environment().peers(), localHasher, state.config());
     }
 
     // Initial check
 
     /// Fails with a [StartException] if the local hash differs from a peer's at the same revision and compact
     /// revision. Skips peers that are unreachable or cannot hash that revision.
-    public CompletableFuture<Void> initial() {
-        LOG.info(id(memberId) + " starting initial corruption check with timeout " + GoDuration.text(timeoutNanos)
-                + "...");
+    public CompletableFuture<Void> initialCheck() {
+        LOG.info(formatId(memberId) + " starting initial corruption check with timeout "
+                + GoDuration.format(timeoutNanos) + "...");
         return localState
                 .hash()
-                .thenCompose(own -> fetchPeerHashes(own.revision()).thenAccept(peers -> {
-                    long different = peers.all().stream()
-                            .filter(peerHash -> differsInitially(own, peerHash))
+                .thenCompose(localHash -> fetchPeerHashes(localHash.revision()).thenAccept(peers -> {
+                    long mismatches = peers.peerHashes().stream()
+                            .filter(peerHash -> differsInitially(localHash, peerHash))
                             .count();
-                    if (different > 0) {
+                    if (mismatches > 0) {
                         throw new CompletionException(
-                                new StartException(id(memberId) + " found data inconsistency with peers"));
+                                new StartException(formatId(memberId) + " found data inconsistency with peers"));
                     }
-                    LOG.info(id(memberId) + " succeeded on initial corruption checking: no corruption");
+                    LOG.info(formatId(memberId) + " succeeded on initial corruption checking: no corruption");
                 }));
     }
 
-    private boolean differsInitially(KvHash own, PeerHash peerHash) {
+    private boolean differsInitially(KvHash localHash, PeerHash peerHash) {
         var hash = peerHash.hash();
         if (hash == null) {
-            logUnavailableRevision(own, peerHash);
+            logUnavailableRevision(localHash, peerHash);
             return false;
         }
-        if (hash.getHash() == own.hash() || !isComparable(own)) {
+        if (hash.getHash() == localHash.hash() || !isComparable(localHash)) {
             return false;
         }
-        var peer = id(peerHash.member().id());
-        if (hash.getCompactRevision() != own.compactRevision()) {
-            LOG.warning(id(memberId) + " cannot check hash of peer(" + peer
+        var peer = formatId(peerHash.member().id());
+        if (hash.getCompactRevision() != localHash.compactRevision()) {
+            LOG.warning(formatId(memberId) + " cannot check hash of peer(" + peer
                     + "): peer has a different compact revision " + hash.getCompactRevision() + " (revision:"
-                    + own.revision() + ")");
+                    + localHash.revision() + ")");
             return false;
         }
-        LOG.error(id(memberId) + "'s hash " + unsigned(own.hash()) + " != " + peer + "'s hash "
-                + unsigned(hash.getHash()) + " (revision " + own.revision() + ", peer revision "
-                + hash.getHeader().getRevision() + ", compact revision " + own.compactRevision() + ")");
+        LOG.error(formatId(memberId) + "'s hash " + formatHash(localHash.hash()) + " != " + peer + "'s hash "
+                + formatHash(hash.getHash()) + " (revision " + localHash.revision() + ", peer revision "
+                + hash.getHeader().getRevision() + ", compact revision " + localHash.compactRevision() + ")");
         return true;
     }
 
-    private void logUnavailableRevision(KvHash own, PeerHash peerHash) {
+    private void logUnavailableRevision(KvHash localHash, PeerHash peerHash) {
         var failure = peerHash.failure();
-        var why = failure == null ? null : failure.refusal();
-        if (why != Refusal.FUTURE_REVISION && why != Refusal.COMPACTED) {
+        var refusal = failure == null ? null : failure.refusal();
+        if (refusal != Refusal.FUTURE_REVISION && refusal != Refusal.COMPACTED) {
             return;
         }
         var urls = peerHash.member().peerUrls().stream()
                 .map(url -> "\"" + url + "\"")
                 .toList();
-        LOG.warning(id(memberId) + " cannot check the hash of peer([" + String.join(" ", urls) + "]) at revision "
-                + own.revision() + ": "
-                + (why == Refusal.FUTURE_REVISION ? "peer is lagging behind" : "local node is lagging behind") + "(\""
-                + why.text() + "\")");
+        LOG.warning(formatId(memberId) + " cannot check the hash of peer([" + String.join(" ", urls) + "]) at revision "
+                + localHash.revision() + ": "
+                + (refusal == Refusal.FUTURE_REVISION ? "peer is lagging behind" : "local node is lagging behind")
+                + "(\""
+                + refusal.text() + "\")");
     }
 
     // Periodic check on the leader
 
     /// Runs one comparison, unless this member is not the leader or the previous comparison is still running.
-    public void round() {
-        if (!localState.leads() || !running.compareAndSet(false, true)) {
+    public void periodicCheck() {
+        if (!localState.isLeader() || !running.compareAndSet(false, true)) {
             return;
         }
         LOG.debug("comparing the keys of all members");
@@ -159,11 +161,11 @@ public final class CorruptionCheck {
                         .thenCompose(peers -> CompletableFutures.of(localState::linearize)
                                 .thenCompose(_ -> localState.hash())
                                 .thenAccept(after -> compare(before, after, peers))))
-                .whenComplete((_, failed) -> {
+                .whenComplete((_, error) -> {
                     running.set(false);
-                    if (failed != null) {
+                    if (error != null) {
                         LOG.debug("check hash kv failed "
-                                + CompletableFutures.cause(failed).getMessage());
+                                + CompletableFutures.unwrap(error).getMessage());
                     }
                 });
     }
@@ -174,13 +176,13 @@ public final class CorruptionCheck {
         if (after.hash() != before.hash()
                 && after.revision() == before.revision()
                 && after.compactRevision() == before.compactRevision()) {
-            LOG.warning("mismatched hashes " + unsigned(before.hash()) + " and " + unsigned(after.hash())
+            LOG.warning("mismatched hashes " + formatHash(before.hash()) + " and " + formatHash(after.hash())
                     + " for revision " + before.revision());
             suspects.add(memberId);
         }
-        for (var peerHash : peers.all()) {
+        for (var peerHash : peers.peerHashes()) {
             var hash = peerHash.hash();
-            if (hash != null && suspicious(before, after, peerHash.member().id(), hash)) {
+            if (hash != null && isSuspicious(before, after, peerHash.member().id(), hash)) {
                 suspects.add(peerHash.member().id());
             }
         }
@@ -189,31 +191,31 @@ public final class CorruptionCheck {
         }
     }
 
-    private boolean suspicious(KvHash before, KvHash after, long member, HashKVResponse hash) {
+    private boolean isSuspicious(KvHash before, KvHash after, long member, HashKVResponse hash) {
         boolean suspicious = false;
         long revision = hash.getHeader().getRevision();
         if (revision > after.revision()) {
-            LOG.warning(
-                    "revision " + revision + " from member " + id(member) + ", expected at most " + after.revision());
+            LOG.warning("revision " + revision + " from member " + formatId(member) + ", expected at most "
+                    + after.revision());
             suspicious = true;
         }
         if (hash.getCompactRevision() > after.compactRevision()) {
-            LOG.warning("compact revision " + hash.getCompactRevision() + " from member " + id(member)
+            LOG.warning("compact revision " + hash.getCompactRevision() + " from member " + formatId(member)
                     + ", expected at most " + after.compactRevision());
             suspicious = true;
         }
         if (hash.getCompactRevision() == before.compactRevision()
                 && hash.getHash() != before.hash()
                 && isComparable(before)) {
-            LOG.warning("hash " + unsigned(hash.getHash()) + " at revision " + before.revision() + " from member "
-                    + id(member) + ", expected hash " + unsigned(before.hash()));
+            LOG.warning("hash " + formatHash(hash.getHash()) + " at revision " + before.revision() + " from member "
+                    + formatId(member) + ", expected hash " + formatHash(before.hash()));
             suspicious = true;
         }
         return suspicious;
     }
 
-    private boolean isComparable(KvHash own) {
-        return !own.ambiguous()
+    private boolean isComparable(KvHash localHash) {
+        return !localHash.ambiguous()
                 || !(Feature.EMPTY_STORE_HASH_SKIPPED.in(members.get().version())
                         || localState.anyMemberMayHave(Feature.EMPTY_STORE_HASH_SKIPPED));
     }
@@ -222,9 +224,9 @@ public final class CorruptionCheck {
 
     /// Compares the compaction hashes that not all members have confirmed, unless this member is not the leader or
     /// the previous comparison is still running.
-    public void compactionRound() {
-        if (localState.leads() && comparingCompactions.compareAndSet(false, true)) {
-            var _ = compareCompactions(localState.compactionHashes(agreedCompaction))
+    public void compactHashCheck() {
+        if (localState.isLeader() && comparingCompactions.compareAndSet(false, true)) {
+            var _ = compareCompactions(localState.compactionHashes(agreedCompactRevision))
                     .whenComplete((_, _) -> comparingCompactions.set(false));
         }
     }
@@ -235,26 +237,27 @@ public final class CorruptionCheck {
             LOG.info("finished compaction hash check");
             return CompletableFuture.completedFuture(null);
         }
-        var own = newestFirst.getFirst();
-        return fetchPeerHashes(own.revision())
+        var localHash = newestFirst.getFirst();
+        return fetchPeerHashes(localHash.revision())
                 .thenCompose(peers -> compareCompactions(
-                        isConclusive(own, peers) ? List.of() : newestFirst.subList(1, newestFirst.size())));
+                        isConclusive(localHash, peers) ? List.of() : newestFirst.subList(1, newestFirst.size())));
     }
 
     /// Raises the alarm for the members outside the majority, or for member 0 if no hash has a majority.
-    private boolean isConclusive(KvHash own, PeerHashes peers) {
-        var byHash = peers.membersByHash(memberId, own);
-        int memberCount = peers.all().size() + 1;
+    private boolean isConclusive(KvHash localHash, PeerHashes peers) {
+        var byHash = peers.membersByHash(memberId, localHash);
+        int memberCount = peers.peerHashes().size() + 1;
         if (byHash.size() == 1) {
             boolean allAgree = byHash.firstEntry().getValue().size() == memberCount;
             if (allAgree) {
-                agreedCompaction = own.revision();
-                LOG.info("successfully checked hash on whole cluster at revision " + own.revision());
+                agreedCompactRevision = localHash.revision();
+                LOG.info("successfully checked hash on whole cluster at revision " + localHash.revision());
             }
             return allAgree;
         }
-        byHash.forEach((hash, ids) -> LOG.error("Detected compaction hash mismatch at revision " + own.revision()
-                + ": members " + ids.stream().map(CorruptionCheck::id).toList() + " have hash " + unsigned(hash)));
+        byHash.forEach((hash, ids) ->
+                LOG.error("Detected compaction hash mismatch at revision " + localHash.revision() + ": members "
+                        + ids.stream().map(CorruptionCheck::formatId).toList() + " have hash " + formatHash(hash)));
         var majority = PeerHashes.majority(byHash, memberCount);
         if (majority != null) {
             byHash.remove(majority);
@@ -269,11 +272,11 @@ public final class CorruptionCheck {
 
     /// Fetches the hashes of all other members.
     private CompletableFuture<PeerHashes> fetchPeerHashes(long revision) {
-        var others = members.get().members().stream()
+        var requests = members.get().members().stream()
                 .filter(member -> member.id() != memberId && !member.peerUrls().isEmpty())
                 .toList();
-        return PeerHashes.fetch(peerClient, others, revision).thenApply(peers -> {
-            peers.all().forEach(peerHash -> logFailure(peerHash, revision));
+        return PeerHashes.fetch(peerClient, requests, revision).thenApply(peers -> {
+            peers.peerHashes().forEach(peerHash -> logFailure(peerHash, revision));
             return peers;
         });
     }
@@ -282,16 +285,16 @@ public final class CorruptionCheck {
     private void logFailure(PeerHash peerHash, long revision) {
         var failure = peerHash.failure();
         if (failure != null) {
-            LOG.warning(id(memberId) + " hash-kv error \"" + failure.getMessage() + "\" on peer \""
+            LOG.warning(formatId(memberId) + " hash-kv error \"" + failure.getMessage() + "\" on peer \""
                     + peerHash.member().peerUrls().getLast() + "\" with revision " + revision);
         }
     }
 
-    private static String id(long member) {
+    private static String formatId(long member) {
         return MemberId.text(member);
     }
 
-    private static String unsigned(int hash) {
+    private static String formatHash(int hash) {
         return Integer.toUnsignedString(hash);
     }
 }

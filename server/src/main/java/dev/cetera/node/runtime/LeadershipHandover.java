@@ -51,26 +51,26 @@ public final class LeadershipHandover {
     /// could have regained leadership.
     public void run() throws InterruptedException {
         if (state.status().role() != Role.LEADER) {
-            skipped("stopping non-leader member");
+            logSkipped("stopping non-leader member");
         } else if (state.membership().members().stream()
                         .filter(member -> !member.learner())
                         .count()
                 <= 1) {
-            skipped("single member cluster");
+            logSkipped("single member cluster");
         } else {
-            var successor = longestConnected();
-            if (successor.isPresent()) {
-                transfer(successor.getAsLong());
+            var transferee = longestConnected();
+            if (transferee.isPresent()) {
+                transfer(transferee.getAsLong());
             } else {
-                failed(Refusal.UNHEALTHY.text());
+                logFailure(Refusal.UNHEALTHY.text());
             }
         }
         hasRun = true;
     }
 
-    private void skipped(String why) {
+    private void logSkipped(String reason) {
         if (!hasRun) {
-            LOG.info("skipped leadership transfer for " + why);
+            LOG.info("skipped leadership transfer for " + reason);
         }
     }
 
@@ -89,34 +89,34 @@ public final class LeadershipHandover {
                 .orElse(OptionalLong.empty());
     }
 
-    private void transfer(long successor) throws InterruptedException {
-        lastTransferee = successor;
+    private void transfer(long transferee) throws InterruptedException {
+        lastTransferee = transferee;
         // Completes with the error message, or an empty string on success.
         var failure = new CompletableFuture<String>();
-        consensus.transferLeader(successor, new Callback<>() {
+        consensus.transferLeader(transferee, new Callback<>() {
             @Override
-            public void done(Long leader) {
+            public void onSuccess(Long leader) {
                 failure.complete("");
             }
 
             @Override
-            public void refused(Refusal why) {
-                failure.complete(why.text());
+            public void onError(Refusal refusal) {
+                failure.complete(refusal.text());
             }
         });
         try {
-            var why = failure.get(timeoutNanos, TimeUnit.NANOSECONDS);
-            if (!why.isEmpty()) {
-                failed(why);
+            var reason = failure.get(timeoutNanos, TimeUnit.NANOSECONDS);
+            if (!reason.isEmpty()) {
+                logFailure(reason);
             }
         } catch (TimeoutException _) {
-            failed(Refusal.TIMED_OUT_TRANSFER.text());
-        } catch (ExecutionException impossible) {
-            throw new IllegalStateException(impossible);
+            logFailure(Refusal.TIMED_OUT_TRANSFER.text());
+        } catch (ExecutionException e) {
+            throw new IllegalStateException(e);
         }
     }
 
-    private void failed(String why) {
-        LOG.warning(MemberId.text(state.memberId()) + " failed to transfer leadership (" + why + ")");
+    private void logFailure(String reason) {
+        LOG.warning(MemberId.text(state.memberId()) + " failed to transfer leadership (" + reason + ")");
     }
 }

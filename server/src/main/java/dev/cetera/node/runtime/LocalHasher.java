@@ -22,13 +22,13 @@ import java.util.concurrent.CompletableFuture;
 /// Hashes this member's keys for [CorruptionCheck] and raises the `CORRUPT` alarm on a mismatch.
 ///
 /// Thread-safe: stateless.
-record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor work)
+record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, BlockingExecutor executor)
         implements CorruptionCheck.LocalState {
     private static final Log LOG = Log.of("etcdserver");
 
     @Override
     public CompletableFuture<KvHash> hash() {
-        return CompletableFutures.on(work, () -> state.machine().store().hashKv(0));
+        return CompletableFutures.on(executor, () -> state.machine().store().hashKv(0));
     }
 
     @Override
@@ -42,7 +42,7 @@ record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, Bl
     }
 
     @Override
-    public boolean leads() {
+    public boolean isLeader() {
         return state.status().role() == Role.LEADER;
     }
 
@@ -59,11 +59,12 @@ record LocalHasher(MemberState state, Consensus consensus, Proposer proposer, Bl
                 .setAlarm(AlarmType.CORRUPT);
         proposer.propose(InternalRaftRequest.newBuilder().setAlarm(alarm), new Callback<>() {
             @Override
-            public void done(Outcome<?> outcome) {}
+            public void onSuccess(Outcome<?> outcome) {}
 
             @Override
-            public void refused(Refusal why) {
-                LOG.warning("failed to raise the CORRUPT alarm for " + MemberId.text(member) + " (" + why.text() + ")");
+            public void onError(Refusal refusal) {
+                LOG.warning(
+                        "failed to raise the CORRUPT alarm for " + MemberId.text(member) + " (" + refusal.text() + ")");
             }
         });
     }

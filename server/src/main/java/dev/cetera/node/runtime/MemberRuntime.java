@@ -63,24 +63,28 @@ public final class MemberRuntime implements AutoCloseable {
     /// Opens the data directory and starts the member. It may serve clients once [#published] completes.
     ///
     /// @param watchers notified of every change, in order, on the apply thread; must not block
-    /// @param around the environment, with the system clock. Its fatal handler (failed sync, corrupt file, bug)
-    ///     must exit the process at once, without [#close]; its removal handler must close the member. The hooks
-    ///     that use the member's own threads are set by this method
+    /// @param baseEnvironment the environment, with the system clock. Its fatal handler (failed sync, corrupt file,
+    ///     bug) must exit the process at once, without [#close]; its removal handler must close the member. The
+    ///     hooks that use the member's own threads are set by this method
     /// @throws StartException if the directory or the flags do not allow a start
     /// @throws IOException if the disk fails or a file is corrupt
-    public static MemberRuntime start(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around)
+    public static MemberRuntime start(
+            Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment baseEnvironment)
             throws IOException {
-        boolean restarts = Wal.exists(disk, config.logDir());
+        boolean isRestart = Wal.exists(disk, config.effectiveWalDir());
         boolean started = false;
         MemberRuntime member = null;
         try {
-            member = new MemberRuntime(disk, config, watchers, around);
+            member = new MemberRuntime(disk, config, watchers, baseEnvironment);
             StartupMaintenance.run(member.engine.machine(), config.settings());
-            var check = CorruptionCheck.of(member.engine, member.workers.keyHashes());
-            if (restarts && config.clustering().initialCheck()) {
-                await(check.initial());
+            var corruptionCheck = CorruptionCheck.of(member.engine, member.workers.hashExecutor());
+            if (isRestart && config.clustering().initialCheck()) {
+                awaitInitialCheck(corruptionCheck.initialCheck());
             }
-            member.run(config, check, new MembershipCheck(member.engine.state(), member::fail, config, around.peers()));
+            member.run(
+                    config,
+                    corruptionCheck,
+                    new MembershipCheck(member.engine.state(), member::fail, config, baseEnvironment.peers()));
             started = true;
             return member;
         } finally {
@@ -91,60 +95,70 @@ public final class MemberRuntime implements AutoCloseable {
     }
 
     /// Waits for the initial corruption check, because nothing may be served before it passes.
-    private static void await(CompletableFuture<Void> check) throws IOException {
+    private static void awaitInitialCheck(CompletableFuture<Void> corruptionCheck) throws IOException {
         try {
-            check.join();
-        } catch (CompletionException failed) {
-            throw failed.getCause() instanceof IOException known ? known : new IOException(failed.getCause());
+            corruptionCheck.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof IOException ioError ? ioError : new IOException(e.getCause());
         }
     }
 
-    private MemberRuntime(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment around)
+    private MemberRuntime(Disk disk, MemberConfig config, ChangeListener watchers, NodeEnvironment baseEnvironment)
             throws IOException {
-        long pauseMillis = millis(config, MemberSetting.COMPACTION_SLEEP_INTERVAL, COMPACTION_PAUSE_MILLIS);
-        var shutdown = new Shutdown(around.fatal());
+        long pauseMillis = flagMillis(config, MemberSetting.COMPACTION_SLEEP_INTERVAL, COMPACTION_PAUSE_MILLIS);
+        var shutdown = new Shutdown(baseEnvironment.onFatalError());
         var clock = new Scheduler(shutdown::fail);
         var publication = new CompletableFuture<Void>();
         this.scheduler = clock;
         this.published = publication;
         this.workers = new WorkerPools(shutdown::fail);
-        var environment = around.withResolve(new HostResolver())
-                .withReading(workers.readers())
-                .withContinueSoon(step -> clock.later(step, pauseMillis))
-                .withPublished(() -> publication.complete(null));
+        var environment = baseEnvironment
+                .withUrlResolver(new HostResolver())
+                .withReadExecutor(workers.readExecutor())
+                .withCompactionScheduler(step -> clock.schedule(step, pauseMillis))
+                .withOnPublished(() -> publication.complete(null));
         this.engine = Engine.open(disk, config, watchers, environment, shutdown);
         this.localNode = new LocalNode(
-                engine, workers.longWork(), workers.passwords(), workers.maintenance(), workers.keyHashes());
+                engine,
+                workers.longReadExecutor(),
+                workers.passwordExecutor(),
+                workers.maintenanceExecutor(),
+                workers.hashExecutor());
         this.leadershipHandover = new LeadershipHandover(
-                engine.state(), engine.consensus(), around.link(), around.time(), config.requestTimeoutNanos());
+                engine.state(),
+                engine.consensus(),
+                baseEnvironment.transport(),
+                baseEnvironment.time(),
+                config.requestTimeoutNanos());
     }
 
-    private void run(MemberConfig config, CorruptionCheck check, MembershipCheck membershipCheck) {
+    private void run(MemberConfig config, CorruptionCheck corruptionCheck, MembershipCheck membershipCheck) {
         engine.loops().forEach(Loop::start);
         var timers = engine.timers();
         timers.tick();
-        scheduler.every(
+        scheduler.scheduleAtFixedRate(
                 new CoalescingTicker(timers::tick, engine.environment().time(), config.tickMillis()),
                 config.tickMillis());
-        long commitMillis = millis(config, MemberSetting.BACKEND_BATCH_INTERVAL, COMMIT_MILLIS);
-        scheduler.every(timers::commitIfBusy, commitMillis);
-        scheduler.every(timers::commit, IDLE_COMMIT_INTERVALS * commitMillis);
-        scheduler.every(timers::sweep, SWEEP_MILLIS);
-        scheduler.every(timers::purge, PURGE_MILLIS);
-        scheduler.every(membershipCheck::round, MembershipCheck.ROUND_MILLIS);
+        long commitMillis = flagMillis(config, MemberSetting.BACKEND_BATCH_INTERVAL, COMMIT_MILLIS);
+        scheduler.scheduleAtFixedRate(timers::commitIfBusy, commitMillis);
+        scheduler.scheduleAtFixedRate(timers::commit, IDLE_COMMIT_INTERVALS * commitMillis);
+        scheduler.scheduleAtFixedRate(timers::sweep, SWEEP_MILLIS);
+        scheduler.scheduleAtFixedRate(timers::purge, PURGE_MILLIS);
+        scheduler.scheduleAtFixedRate(membershipCheck::check, MembershipCheck.ROUND_MILLIS);
         var _ = published.thenRun(membershipCheck::confirm);
         var autopilot = localNode.autopilot();
         if (autopilot != null) {
-            scheduler.every(autopilot::tick, config.tickMillis());
+            scheduler.scheduleAtFixedRate(autopilot::tick, config.tickMillis());
         }
         long checkNanos = config.clustering().checkIntervalNanos();
         if (checkNanos > 0) {
-            LOG.info("enabled corruption checking with " + GoDuration.text(checkNanos) + " interval");
-            scheduler.every(check::round, Math.max(1, TimeUnit.NANOSECONDS.toMillis(checkNanos)));
+            LOG.info("enabled corruption checking with " + GoDuration.format(checkNanos) + " interval");
+            scheduler.scheduleAtFixedRate(
+                    corruptionCheck::periodicCheck, Math.max(1, TimeUnit.NANOSECONDS.toMillis(checkNanos)));
         }
-        if (FeatureGate.COMPACT_HASH_CHECK.isOn(config.settings())) {
-            scheduler.every(
-                    check::compactionRound,
+        if (FeatureGate.COMPACT_HASH_CHECK.isEnabled(config.settings())) {
+            scheduler.scheduleAtFixedRate(
+                    corruptionCheck::compactHashCheck,
                     Math.max(
                             1,
                             config.settings()
@@ -153,10 +167,10 @@ public final class MemberRuntime implements AutoCloseable {
         }
     }
 
-    /// Returns the value of a duration flag, or `fallback` if it is 0.
-    private static long millis(MemberConfig config, Setting<Duration> flag, long fallback) {
-        var given = config.settings().get(flag);
-        return given.isPositive() ? Math.max(1, given.toMillis()) : fallback;
+    /// Returns the value of a duration flag, or `defaultMillis` if it is 0.
+    private static long flagMillis(MemberConfig config, Setting<Duration> flag, long defaultMillis) {
+        var value = config.settings().get(flag);
+        return value.isPositive() ? Math.max(1, value.toMillis()) : defaultMillis;
     }
 
     /// Returns the entry point for client requests.
@@ -165,13 +179,13 @@ public final class MemberRuntime implements AutoCloseable {
     }
 
     /// Returns the receiver of peer messages.
-    public RaftReceiver inbound() {
+    public RaftReceiver raftReceiver() {
         return engine.receiver();
     }
 
     /// Reports a fatal error in a component that serves this member. The member stops as if it had failed itself.
-    public void fail(Throwable why) {
-        engine.shutdown().fail(why);
+    public void fail(Throwable cause) {
+        engine.shutdown().fail(cause);
     }
 
     /// Completes when the member's name and URLs are published through raft. It may then serve clients.
@@ -193,9 +207,9 @@ public final class MemberRuntime implements AutoCloseable {
         return engine.machine().store();
     }
 
-    /// See [Engine#join].
-    public void join(HeapPool pool) {
-        engine.join(pool);
+    /// See [Engine#attach].
+    public void attach(HeapPool pool) {
+        engine.attach(pool);
     }
 
     /// Returns the engine, from which metrics are read.
@@ -205,7 +219,7 @@ public final class MemberRuntime implements AutoCloseable {
 
     /// Transfers leadership if this member is the leader and another can take over. Call it before [#close], while
     /// peers are still reachable. Blocks for at most the request timeout.
-    public void handOver() throws InterruptedException {
+    public void transferLeadership() throws InterruptedException {
         leadershipHandover.run();
     }
 
@@ -225,7 +239,7 @@ public final class MemberRuntime implements AutoCloseable {
             interrupted |= stop(loop);
         }
         try {
-            if (!interrupted && !workers.awaitEnd()) {
+            if (!interrupted && !workers.awaitTermination()) {
                 LOG.warning("a long read is still running; closing anyway");
             }
         } catch (InterruptedException _) {

@@ -45,7 +45,7 @@ final class MembershipCheck {
     }
 
     /// Called every [#ROUND_MILLIS].
-    void round() {
+    void check() {
         if (isMember() || !running.compareAndSet(false, true)) {
             return;
         }
@@ -54,7 +54,10 @@ final class MembershipCheck {
                 .toList();
         var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenRun(() -> evaluate(
-                        responses.stream().flatMap(each -> each.join().stream()).toList(), responses.size()))
+                        responses.stream()
+                                .flatMap(response -> response.join().stream())
+                                .toList(),
+                        responses.size()))
                 .whenComplete((_, _) -> running.set(false));
     }
 
@@ -94,11 +97,11 @@ final class MembershipCheck {
     }
 
     private void evaluate(List<ClusterView> views, int peerCount) {
-        var excluding = views.stream().filter(this::excludesThisMember).toList();
-        if (2 * excluding.size() <= peerCount || isMember()) {
+        var excludingViews = views.stream().filter(this::excludesThisMember).toList();
+        if (2 * excludingViews.size() <= peerCount || isMember()) {
             confirmations.set(0);
         } else if (confirmations.incrementAndGet() == CONFIRMATIONS) {
-            fatal.accept(new StartException(explain(excluding.getFirst())));
+            fatal.accept(new StartException(errorMessage(excludingViews.getFirst())));
         }
     }
 
@@ -112,23 +115,25 @@ final class MembershipCheck {
                 && view.members().stream().noneMatch(member -> member.id() == state.memberId());
     }
 
-    private String explain(ClusterView view) {
+    private String errorMessage(ClusterView view) {
         var self = "member " + MemberId.text(state.memberId());
         var cause = view.clusterId() == state.clusterId()
                 ? self + " is not a member of cluster " + MemberId.text(view.clusterId()) + " any more"
                 : self + " belongs to cluster " + MemberId.text(state.clusterId()) + ", but its peers run cluster "
                         + MemberId.text(view.clusterId()) + " (cluster ID mismatch)";
-        var listed = view.members().stream()
+        var listedMember = view.members().stream()
                 .filter(member -> !Collections.disjoint(member.peerUrls(), config.peerUrls()))
                 .findFirst();
-        var add = "run 'member add " + config.name() + " --peer-urls=" + String.join(",", config.peerUrls()) + "', ";
-        var membershipSteps = listed.isEmpty()
-                ? add
-                : listed.get().clientUrls().isEmpty()
+        var addStep =
+                "run 'member add " + config.name() + " --peer-urls=" + String.join(",", config.peerUrls()) + "', ";
+        var membershipSteps = listedMember.isEmpty()
+                ? addStep
+                : listedMember.get().clientUrls().isEmpty()
                         ? ""
-                        : "run 'member remove " + MemberId.text(listed.get().id()) + "', " + add;
+                        : "run 'member remove "
+                                + MemberId.text(listedMember.get().id()) + "', " + addStep;
         return cause + "; to join them, " + membershipSteps + "move " + config.memberDir()
-                + (config.walDir() == null ? "" : " and " + config.logDir())
+                + (config.walDir() == null ? "" : " and " + config.effectiveWalDir())
                 + " aside, and start with --initial-cluster-state=existing";
     }
 }

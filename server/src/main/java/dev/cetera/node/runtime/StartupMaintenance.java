@@ -31,12 +31,12 @@ final class StartupMaintenance {
         try {
             backend.defragment();
             LOG.info("finished defragmenting " + backend.path() + " from " + size + " to " + backend.size() + " bytes");
-        } catch (DiskFullException full) {
+        } catch (DiskFullException e) {
             if (!backend.isWritable()) {
-                throw full;
+                throw e;
             }
             // The old file is intact, and the operator can free space in it only if the member starts.
-            LOG.warning("failed to defragment " + backend.path() + " (" + full.getMessage() + ")");
+            LOG.warning("failed to defragment " + backend.path() + " (" + e.getMessage() + ")");
         }
     }
 }

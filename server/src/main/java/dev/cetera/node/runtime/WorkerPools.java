@@ -33,97 +33,102 @@ final class WorkerPools {
     /// How long shutdown waits for long operations to finish.
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 10;
 
-    private final ExecutorService workers;
-    private final ExecutorService readers;
-    private final ExecutorService hashers;
-    private final ExecutorService maintainer;
-    private final ExecutorService keyHasher;
-    private final BlockingExecutor executor;
-    private final BlockingExecutor passwords;
-    private final BlockingExecutor maintenance;
-    private final BlockingExecutor keyHashes;
+    private final ExecutorService longReadPool;
+    private final ExecutorService readPool;
+    private final ExecutorService passwordPool;
+    private final ExecutorService maintenancePool;
+    private final ExecutorService hashPool;
+    private final BlockingExecutor longReadExecutor;
+    private final BlockingExecutor passwordExecutor;
+    private final BlockingExecutor maintenanceExecutor;
+    private final BlockingExecutor hashExecutor;
 
     /// Creates the pools.
     ///
-    /// @param fatal called with an error after which the member cannot safely continue
-    WorkerPools(Consumer<Throwable> fatal) {
+    /// @param onFatalError called with an error after which the member cannot safely continue
+    WorkerPools(Consumer<Throwable> onFatalError) {
         int threads = Math.max(2, Runtime.getRuntime().availableProcessors());
-        workers = new ThreadPoolExecutor(
-                threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), named("worker"));
-        executor = new BlockingExecutor(workers, fatal);
+        longReadPool = new ThreadPoolExecutor(
+                threads, threads, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_WAITING), threadFactory("worker"));
+        longReadExecutor = new BlockingExecutor(longReadPool, onFatalError);
         // A hash occupies a core for tens of milliseconds. Half of the cores drain a full queue in a few seconds.
-        int hashing = Math.max(1, threads / 2);
-        hashers = new ThreadPoolExecutor(
-                hashing,
-                hashing,
+        int passwordThreads = Math.max(1, threads / 2);
+        passwordPool = new ThreadPoolExecutor(
+                passwordThreads,
+                passwordThreads,
                 0,
                 TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(hashing * MAX_PASSWORDS_WAITING),
-                named("password"));
-        passwords = new BlockingExecutor(hashers, fatal);
+                new ArrayBlockingQueue<>(passwordThreads * MAX_PASSWORDS_WAITING),
+                threadFactory("password"));
+        passwordExecutor = new BlockingExecutor(passwordPool, onFatalError);
         // The backend has a single writer, so more threads would only block each other.
-        maintainer = new ThreadPoolExecutor(
-                1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_MAINTENANCE_WAITING), named("maintenance"));
-        maintenance = new BlockingExecutor(maintainer, fatal);
-        keyHasher = new ThreadPoolExecutor(
-                1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_KEY_HASHES_WAITING), named("hash"));
-        keyHashes = new BlockingExecutor(keyHasher, fatal);
+        maintenancePool = new ThreadPoolExecutor(
+                1,
+                1,
+                0,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(MAX_MAINTENANCE_WAITING),
+                threadFactory("maintenance"));
+        maintenanceExecutor = new BlockingExecutor(maintenancePool, onFatalError);
+        hashPool = new ThreadPoolExecutor(
+                1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_KEY_HASHES_WAITING), threadFactory("hash"));
+        hashExecutor = new BlockingExecutor(hashPool, onFatalError);
         // The limit on waiting reads bounds this queue: each round of reads is one task.
-        readers = new ThreadPoolExecutor(
-                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named("read"));
+        readPool = new ThreadPoolExecutor(
+                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threadFactory("read"));
     }
 
-    private static ThreadFactory named(String name) {
+    private static ThreadFactory threadFactory(String name) {
         return Thread.ofPlatform().name(name + "-", 0).daemon(true).factory();
     }
 
     /// Returns the executor that continues linearizable reads.
-    Executor readers() {
-        return readers;
+    Executor readExecutor() {
+        return readPool;
     }
 
-    BlockingExecutor longWork() {
-        return executor;
+    BlockingExecutor longReadExecutor() {
+        return longReadExecutor;
     }
 
     /// Returns the executor for passwords. It is separate, so that a flood of logins cannot delay reads.
-    BlockingExecutor passwords() {
-        return passwords;
+    BlockingExecutor passwordExecutor() {
+        return passwordExecutor;
     }
 
     /// Returns the executor for backend writes. It is separate, so that waiting for a defragmentation cannot delay
     /// reads.
-    BlockingExecutor maintenance() {
-        return maintenance;
+    BlockingExecutor maintenanceExecutor() {
+        return maintenanceExecutor;
     }
 
     /// Returns the executor for key hashes. It is separate, because hashing a large database takes a minute.
-    BlockingExecutor keyHashes() {
-        return keyHashes;
+    BlockingExecutor hashExecutor() {
+        return hashExecutor;
     }
 
     /// Stops accepting jobs.
     void close() {
-        executor.close();
-        passwords.close();
-        maintenance.close();
-        keyHashes.close();
-        hashers.shutdown();
-        maintainer.shutdown();
-        keyHasher.shutdown();
-        workers.shutdown();
-        readers.shutdown();
+        longReadExecutor.close();
+        passwordExecutor.close();
+        maintenanceExecutor.close();
+        hashExecutor.close();
+        passwordPool.shutdown();
+        maintenancePool.shutdown();
+        hashPool.shutdown();
+        longReadPool.shutdown();
+        readPool.shutdown();
     }
 
     /// Waits a bounded time for running jobs to finish.
     ///
     /// @return false if a job is still running
-    boolean awaitEnd() throws InterruptedException {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
-        boolean ended = true;
-        for (var each : List.of(readers, workers, maintainer, keyHasher)) {
-            ended &= each.awaitTermination(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+    boolean awaitTermination() throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(SHUTDOWN_TIMEOUT_SECONDS);
+        boolean terminated = true;
+        for (var pool : List.of(readPool, longReadPool, maintenancePool, hashPool)) {
+            terminated &= pool.awaitTermination(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
         }
-        return ended;
+        return terminated;
     }
 }

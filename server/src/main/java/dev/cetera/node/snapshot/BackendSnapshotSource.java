@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
 /// last chunk until all are right, so that a damaged image is never complete. Confined to one thread at a time.
 public final class BackendSnapshotSource implements SnapshotSource {
     private final Snapshot file;
-    private final LongConsumer whenRead;
-    private final Consumer<Throwable> fatal;
+    private final LongConsumer onComplete;
+    private final Consumer<Throwable> onFatalError;
     private long position;
-    private @Nullable RecordCheck check;
-    private boolean read;
+    private @Nullable RecordCheck recordCheck;
+    private boolean completed;
 
     /// Creates a source that owns `file`.
     ///
-    /// @param whenRead receives the size once the whole image has been read
-    /// @param fatal receives a read error, which stops the member like any other unreadable page
-    public BackendSnapshotSource(Snapshot file, LongConsumer whenRead, Consumer<Throwable> fatal) {
+    /// @param onComplete receives the size once the whole image has been read
+    /// @param onFatalError receives a read error, which stops the member like any other unreadable page
+    public BackendSnapshotSource(Snapshot file, LongConsumer onComplete, Consumer<Throwable> onFatalError) {
         this.file = file;
-        this.whenRead = whenRead;
-        this.fatal = fatal;
+        this.onComplete = onComplete;
+        this.onFatalError = onFatalError;
     }
 
     @Override
@@ -44,37 +44,37 @@ public final class BackendSnapshotSource implements SnapshotSource {
     }
 
     @Override
-    public int read(ByteBuffer into) throws IOException {
-        int length = readChunk(into);
+    public int read(ByteBuffer buffer) throws IOException {
+        int length = readChunk(buffer);
         position += Math.max(0, length);
-        if (position == size() && !read) {
-            read = true;
-            whenRead.accept(position);
+        if (position == size() && !completed) {
+            completed = true;
+            onComplete.accept(position);
         }
         return length;
     }
 
     /// Reads the next chunk. The file is memory-mapped, so a disk error surfaces as an [InternalError].
-    private int readChunk(ByteBuffer into) throws IOException {
+    private int readChunk(ByteBuffer buffer) throws IOException {
         try {
             if (position < size()) {
-                verifyThrough(position + into.remaining());
+                verifyThrough(position + buffer.remaining());
             }
-            return file.readCopy(position, into, false);
+            return file.readCopy(position, buffer, false);
         } catch (IOException | RuntimeException | Error failure) {
-            fatal.accept(failure);
+            onFatalError.accept(failure);
             throw failure;
         }
     }
 
     private void verifyThrough(long end) throws IOException {
-        if (check == null) {
-            check = new RecordCheck(file);
+        if (recordCheck == null) {
+            recordCheck = new RecordCheck(file);
         }
         if (end < size()) {
-            check.scanTo(end);
+            recordCheck.scanTo(end);
         } else {
-            check.finish();
+            recordCheck.finish();
         }
     }
 

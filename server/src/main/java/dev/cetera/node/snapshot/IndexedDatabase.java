@@ -22,7 +22,7 @@ final class IndexedDatabase {
     private final Disk disk;
     private final IncomingRuns runs;
     private final Path database;
-    private final List<Path> files;
+    private final List<Path> indexFiles;
     private final Annotation annotation;
     private final boolean intact;
 
@@ -34,15 +34,15 @@ final class IndexedDatabase {
         this.disk = disk;
         this.runs = runs;
         this.database = parts.getFirst();
-        this.files = parts.subList(1, parts.size());
+        this.indexFiles = parts.subList(1, parts.size());
         try (var file = Snapshot.of(disk, database)) {
-            var found = file.annotation();
-            if (found == null || !found.hasRecordSums()) {
-                throw file.corrupt("the database has no checksums");
+            var storedAnnotation = file.annotation();
+            if (storedAnnotation == null || !storedAnnotation.hasRecordSums()) {
+                throw file.corruptionError("the database has no checksums");
             }
-            this.annotation = found;
+            this.annotation = storedAnnotation;
         }
-        this.intact = runs.verify(annotation.checkpoint(), files);
+        this.intact = runs.verify(annotation.checkpoint(), indexFiles);
     }
 
     /// Moves the database into `target`, and the index files into the index directory.
@@ -57,7 +57,7 @@ final class IndexedDatabase {
             Replacement.annotate(
                     disk,
                     path,
-                    checkpoint == null ? null : annotation.withCheckpoint(checkpoint, annotation.unindexed()));
+                    checkpoint == null ? null : annotation.withCheckpoint(checkpoint, annotation.unindexedSums()));
             annotated = true;
             return checkpoint;
         } finally {
@@ -71,10 +71,10 @@ final class IndexedDatabase {
         String reason = "its files are damaged or of another format";
         try {
             if (intact) {
-                return runs.add(annotation.checkpoint(), files);
+                return runs.add(annotation.checkpoint(), indexFiles);
             }
-        } catch (IOException failed) {
-            reason = String.valueOf(failed.getMessage());
+        } catch (IOException e) {
+            reason = String.valueOf(e.getMessage());
         }
         LOG.warning("discarded the key index that came with the database snapshot (" + reason + ")");
         return null;

@@ -15,25 +15,26 @@ import java.util.stream.Stream;
 public final class IndexedSnapshotSource implements ResumableSource {
     private final Snapshot file;
     private final OutgoingRuns runs;
-    private final BackendSnapshotSource plain;
-    private final Consumer<Throwable> fatal;
+    private final BackendSnapshotSource backendSource;
+    private final Consumer<Throwable> onFatalError;
 
     /// Creates a source that owns `file` and `runs`. See [BackendSnapshotSource] for the callbacks.
-    public IndexedSnapshotSource(Snapshot file, OutgoingRuns runs, LongConsumer whenRead, Consumer<Throwable> fatal) {
+    public IndexedSnapshotSource(
+            Snapshot file, OutgoingRuns runs, LongConsumer onComplete, Consumer<Throwable> onFatalError) {
         this.file = file;
         this.runs = runs;
-        this.plain = new BackendSnapshotSource(file, whenRead, fatal);
-        this.fatal = fatal;
+        this.backendSource = new BackendSnapshotSource(file, onComplete, onFatalError);
+        this.onFatalError = onFatalError;
     }
 
     @Override
     public long size() {
-        return plain.size();
+        return backendSource.size();
     }
 
     @Override
-    public int read(ByteBuffer into) throws IOException {
-        return plain.read(into);
+    public int read(ByteBuffer buffer) throws IOException {
+        return backendSource.read(buffer);
     }
 
     @Override
@@ -42,14 +43,14 @@ public final class IndexedSnapshotSource implements ResumableSource {
     }
 
     @Override
-    public int readParts(long position, ByteBuffer into) throws IOException {
+    public int readParts(long position, ByteBuffer buffer) throws IOException {
         if (position >= size()) {
-            return runs.read(position - size(), into);
+            return runs.read(position - size(), buffer);
         }
         try {
-            return file.readCopy(position, into, true);
+            return file.readCopy(position, buffer, true);
         } catch (RuntimeException | Error failure) {
-            fatal.accept(failure);
+            onFatalError.accept(failure);
             throw failure;
         }
     }
@@ -57,7 +58,7 @@ public final class IndexedSnapshotSource implements ResumableSource {
     @Override
     public void close() {
         try (runs) {
-            plain.close();
+            backendSource.close();
         }
     }
 }

@@ -11,7 +11,7 @@ import dev.cetera.raft.Role;
 /// wait for a snapshot. Older entries are evicted if the member [serves peers from its WAL][WalRetention#servesPeers],
 /// and compacted otherwise.
 ///
-/// Confined to the "raft" loop, except [#peerAbsent].
+/// Confined to the "raft" loop, except [#recordPeerAbsent].
 public final class LogRetention {
     private static final Log LOG = Log.of("etcdserver");
 
@@ -19,27 +19,28 @@ public final class LogRetention {
     private static final long GRACE_NANOS = 5_000_000_000L;
 
     /// How long a follower keeps its WAL after a peer has reconnected. It does not see the peer's progress.
-    private static final long RECONNECTED_NANOS = 60_000_000_000L;
+    private static final long RETAIN_AFTER_RECONNECT_NANOS = 60_000_000_000L;
 
     private final LogLimits limits;
     private final PendingSnapshots pendingSnapshots;
-    private final WalRetention wal;
+    private final WalRetention walRetention;
     private final TimeSource time;
 
     private long truncateIndex;
     private long truncateDeadlineNanos;
     private volatile long peerAbsentNanos;
 
-    public LogRetention(LogLimits limits, PendingSnapshots pendingSnapshots, WalRetention wal, TimeSource time) {
+    public LogRetention(
+            LogLimits limits, PendingSnapshots pendingSnapshots, WalRetention walRetention, TimeSource time) {
         this.limits = limits;
         this.pendingSnapshots = pendingSnapshots;
-        this.wal = wal;
+        this.walRetention = walRetention;
         this.time = time;
         this.peerAbsentNanos = time.nanos();
     }
 
     /// Records that a peer is not connected. A follower then keeps its WAL, because it may become the leader.
-    public void peerAbsent() {
+    public void recordPeerAbsent() {
         peerAbsentNanos = time.nanos();
     }
 
@@ -58,16 +59,17 @@ public final class LogRetention {
             raft.compactBehind(truncateIndex, 0, 0);
         }
         raft.evictBeyond(limits.memoryBytes() + raft.uncommittedBytes());
-        if (wal.purgedIndex() >= raft.firstIndex()) {
-            long evicted = raft.firstIndexInMemory() - 1;
-            raft.compact(
-                    Math.min(wal.purgedIndex(), Math.min(evicted, raft.status().applied())));
+        if (walRetention.purgedIndex() >= raft.firstIndex()) {
+            long lastEvictedIndex = raft.firstIndexInMemory() - 1;
+            raft.compact(Math.min(
+                    walRetention.purgedIndex(),
+                    Math.min(lastEvictedIndex, raft.status().applied())));
         }
-        wal.setNeededIndex(neededIndex(raft));
+        walRetention.setNeededIndex(neededIndex(raft));
     }
 
     private void trimReplicated(Raft raft) {
-        if (wal.servesPeers()) {
+        if (walRetention.servesPeers()) {
             raft.evictReplicated(limits.catchUpEntries());
         } else {
             raft.compactReplicated(limits.catchUpEntries());
@@ -76,14 +78,14 @@ public final class LogRetention {
 
     /// Returns the first entry that a peer may need from the WAL, or `Long.MAX_VALUE` for none.
     private long neededIndex(Raft raft) {
-        if (!wal.servesPeers()) {
-            return pendingSnapshots.holdTheLog(time.nanos()) ? raft.firstIndex() : Long.MAX_VALUE;
+        if (!walRetention.servesPeers()) {
+            return pendingSnapshots.mustRetainLog(time.nanos()) ? raft.firstIndex() : Long.MAX_VALUE;
         }
-        long replicated = raft.replicatedIndex();
-        if (replicated >= 0) {
-            return replicated + 1;
+        long replicatedIndex = raft.replicatedIndex();
+        if (replicatedIndex >= 0) {
+            return replicatedIndex + 1;
         }
-        return time.nanos() - peerAbsentNanos < RECONNECTED_NANOS ? 0 : Long.MAX_VALUE;
+        return time.nanos() - peerAbsentNanos < RETAIN_AFTER_RECONNECT_NANOS ? 0 : Long.MAX_VALUE;
     }
 
     /// Makes [#trim] drop all entries up to `index`, regardless of the limits.
@@ -93,10 +95,10 @@ public final class LogRetention {
     }
 
     /// Shortens the raft log in memory after a snapshot at `index`.
-    public void cut(Raft raft, long index) {
-        if (wal.servesPeers()) {
+    public void compactAfterSnapshot(Raft raft, long index) {
+        if (walRetention.servesPeers()) {
             raft.evictBehind(index, limits.catchUpEntries(), limits.catchUpBytes());
-        } else if (pendingSnapshots.holdTheLog(time.nanos())) {
+        } else if (pendingSnapshots.mustRetainLog(time.nanos())) {
             LOG.info("skip compaction since there is an inflight snapshot");
             return;
         } else {

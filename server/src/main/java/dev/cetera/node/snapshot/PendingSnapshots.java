@@ -15,10 +15,10 @@ public final class PendingSnapshots {
     static final int MAX_WAITING = 16;
 
     /// How long the raft log is retained after a snapshot is delivered, as in etcd.
-    static final long HELD_AFTER_NANOS = 30_000_000_000L;
+    static final long RETAIN_AFTER_DELIVERY_NANOS = 30_000_000_000L;
 
     @GuardedBy("this")
-    private final ArrayDeque<Message.InstallSnapshot> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Message.InstallSnapshot> queued = new ArrayDeque<>();
 
     @GuardedBy("this")
     private boolean creating;
@@ -28,56 +28,56 @@ public final class PendingSnapshots {
 
     /// The retention deadlines of delivered snapshots, earliest first.
     @GuardedBy("this")
-    private final ArrayDeque<Long> arrived = new ArrayDeque<>();
+    private final ArrayDeque<Long> retentionDeadlines = new ArrayDeque<>();
 
     /// Queues a request. Returns false if the queue is full, in which case the caller must report the failure to raft.
     public synchronized boolean add(Message.InstallSnapshot request) {
-        if (waiting.size() >= MAX_WAITING) {
+        if (queued.size() >= MAX_WAITING) {
             return false;
         }
-        waiting.add(request);
+        queued.add(request);
         return true;
     }
 
     /// Returns the next snapshot to create, or null if there is none or one is being created. The caller must call
-    /// [#made] after each non-null result.
+    /// [#creationFinished] after each non-null result.
     public synchronized Message.@Nullable InstallSnapshot next() {
         if (creating) {
             return null;
         }
-        var next = waiting.poll();
+        var next = queued.poll();
         creating = next != null;
         return next;
     }
 
     /// Records that the current snapshot was created or abandoned.
-    public synchronized void made() {
+    public synchronized void creationFinished() {
         creating = false;
     }
 
     /// Records that a snapshot was passed to the [dev.cetera.node.spi.RaftTransport].
-    public synchronized void left() {
+    public synchronized void sendStarted() {
         inFlight++;
     }
 
     /// Records the outcome that the transport reported for a snapshot.
-    public synchronized void ended(boolean delivered, long nowNanos) {
+    public synchronized void sendFinished(boolean delivered, long nowNanos) {
         inFlight--;
         if (delivered) {
-            arrived.add(nowNanos + HELD_AFTER_NANOS);
+            retentionDeadlines.add(nowNanos + RETAIN_AFTER_DELIVERY_NANOS);
         }
     }
 
     /// Returns the number of snapshots that are queued, being created or in flight.
-    public synchronized int unsettled() {
-        return waiting.size() + (creating ? 1 : 0) + inFlight;
+    public synchronized int pendingCount() {
+        return queued.size() + (creating ? 1 : 0) + inFlight;
     }
 
     /// Returns whether the raft log must not be compacted now.
-    synchronized boolean holdTheLog(long nowNanos) {
-        while (!arrived.isEmpty() && nowNanos - arrived.peek() >= 0) {
-            arrived.remove();
+    synchronized boolean mustRetainLog(long nowNanos) {
+        while (!retentionDeadlines.isEmpty() && nowNanos - retentionDeadlines.peek() >= 0) {
+            retentionDeadlines.remove();
         }
-        return creating || !waiting.isEmpty() || inFlight > 0 || !arrived.isEmpty();
+        return creating || !queued.isEmpty() || inFlight > 0 || !retentionDeadlines.isEmpty();
     }
 }

@@ -40,7 +40,7 @@ public final class ReceivedDatabases {
     /// The outcome of a snapshot message.
     public enum Disposition {
         /// Raft accepted the snapshot; the file is needed until it is installed.
-        TAKEN,
+        ACCEPTED,
         /// Raft ignored the snapshot.
         IGNORED,
         /// The file has replaced the backend.
@@ -52,14 +52,14 @@ public final class ReceivedDatabases {
 
     private static final Log SNAP_LOG = Log.of("snap");
 
-    private static final class Use {
+    private static final class RefCount {
         /// The number of messages that raft has not processed yet.
-        int unsettled;
+        int pendingMessages;
         /// The number of messages that raft accepted and whose snapshot is not yet installed.
-        int taken;
+        int acceptedMessages;
 
-        boolean isOver() {
-            return unsettled <= 0 && taken <= 0;
+        boolean isUnreferenced() {
+            return pendingMessages <= 0 && acceptedMessages <= 0;
         }
     }
 
@@ -67,15 +67,15 @@ public final class ReceivedDatabases {
 
     private final Disk disk;
     private final Snapshots snapshots;
-    private final Predicate<Message.InstallSnapshot> raft;
+    private final Predicate<Message.InstallSnapshot> deliverToRaft;
 
     @GuardedBy("this")
-    private final Map<Long, Use> uses = new HashMap<>();
+    private final Map<Long, RefCount> refCounts = new HashMap<>();
 
     @GuardedBy("this")
-    private int arriving;
+    private int activeDownloads;
 
-    /// The index files that came with the databases in `uses`.
+    /// The index files that came with the databases in `refCounts`.
     @GuardedBy("this")
     private final List<SentIndex> sentIndexes = new ArrayList<>();
 
@@ -90,12 +90,13 @@ public final class ReceivedDatabases {
 
     /// Creates the manager.
     ///
-    /// @param raft passes a message to raft once its database is stored; returns false if raft cannot accept it
+    /// @param deliverToRaft passes a message to raft once its database is stored; returns false if raft cannot
+    ///     accept it
     public ReceivedDatabases(
             Disk disk,
             Snapshots snapshots,
             IncomingRuns runs,
-            Predicate<Message.InstallSnapshot> raft,
+            Predicate<Message.InstallSnapshot> deliverToRaft,
             NodeEnvironment environment) {
         this.time = environment.time();
         this.metrics = environment.metrics();
@@ -104,7 +105,7 @@ public final class ReceivedDatabases {
         this.snapshots = snapshots;
         this.runs = runs;
         this.resumable = new ResumableTransfers(snapshots.partialTransfers(), time);
-        this.raft = raft;
+        this.deliverToRaft = deliverToRaft;
     }
 
     /// Starts receiving a database; see [RaftReceiver#receiveSnapshot].
@@ -138,28 +139,28 @@ public final class ReceivedDatabases {
         T run() throws IOException;
     }
 
-    private Sink admit(FileOperation<Sink> opening) throws IOException {
-        begin();
+    private Sink admit(FileOperation<Sink> openSink) throws IOException {
+        beginDownload();
         Sink sink = null;
         try {
-            sink = opening.run();
+            sink = openSink.run();
             return sink;
         } finally {
             if (sink == null) {
-                end();
+                endDownload();
             }
         }
     }
 
-    private synchronized void begin() throws IOException {
-        if (arriving >= MAX_CONCURRENT) {
+    private synchronized void beginDownload() throws IOException {
+        if (activeDownloads >= MAX_CONCURRENT) {
             throw new IOException("too many database snapshots at once");
         }
-        arriving++;
+        activeDownloads++;
     }
 
-    private synchronized void end() {
-        if (--arriving == 0) {
+    private synchronized void endDownload() {
+        if (--activeDownloads == 0) {
             progress.end(Phase.TRANSFER);
             progress.end(Phase.VERIFICATION);
         }
@@ -167,56 +168,57 @@ public final class ReceivedDatabases {
 
     /// Records a message's outcome and deletes its file, and after an installation all older files, unless another
     /// message needs them. May block on the disk.
-    public synchronized void settled(long index, Disposition disposition) {
-        var use = uses.computeIfAbsent(index, _ -> new Use());
+    public synchronized void recordDisposition(long index, Disposition disposition) {
+        var refCount = refCounts.computeIfAbsent(index, _ -> new RefCount());
         switch (disposition) {
-            case TAKEN -> {
-                use.unsettled--;
-                use.taken++;
+            case ACCEPTED -> {
+                refCount.pendingMessages--;
+                refCount.acceptedMessages++;
             }
-            case IGNORED -> use.unsettled--;
+            case IGNORED -> refCount.pendingMessages--;
             case INSTALLED -> releaseAcceptedUpTo(index);
         }
-        uses.values().removeIf(Use::isOver);
-        delete(other ->
-                other == index || (disposition == Disposition.INSTALLED && Long.compareUnsigned(other, index) < 0));
+        refCounts.values().removeIf(RefCount::isUnreferenced);
+        delete(otherIndex -> otherIndex == index
+                || (disposition == Disposition.INSTALLED && Long.compareUnsigned(otherIndex, index) < 0));
     }
 
     /// Releases the accepted snapshots up to `index`. Raft may have accepted an older one just before, which is
     /// then never installed.
     @GuardedBy("this")
     private void releaseAcceptedUpTo(long index) {
-        uses.forEach((other, use) -> use.taken = Long.compareUnsigned(other, index) <= 0 ? 0 : use.taken);
+        refCounts.forEach((otherIndex, refCount) -> refCount.acceptedMessages =
+                Long.compareUnsigned(otherIndex, index) <= 0 ? 0 : refCount.acceptedMessages);
     }
 
     /// Deletes the databases older than a snapshot that is now on disk.
-    public synchronized void supersede(long index) {
-        delete(other -> Long.compareUnsigned(other, index) < 0);
+    public synchronized void deleteOlderThan(long index) {
+        delete(otherIndex -> Long.compareUnsigned(otherIndex, index) < 0);
     }
 
     @GuardedBy("this")
-    private void delete(LongPredicate indexes) {
+    private void delete(LongPredicate indexFilter) {
         try {
-            snapshots.deleteDatabases(index -> indexes.test(index) && !isUsed(index));
+            snapshots.deleteDatabases(index -> indexFilter.test(index) && !isUsed(index));
             discardUnusedIndexes();
-        } catch (IOException failed) {
+        } catch (IOException e) {
             // The file only wastes space, and the next start retries the deletion.
-            SNAP_LOG.warning("failed to delete a database snapshot (" + failed.getMessage() + ")");
+            SNAP_LOG.warning("failed to delete a database snapshot (" + e.getMessage() + ")");
         }
     }
 
     @GuardedBy("this")
     private void discardUnusedIndexes() throws IOException {
-        for (var sent : List.copyOf(sentIndexes)) {
-            if (!isUsed(sent.snapshotIndex)) {
-                sentIndexes.remove(sent);
-                runs.discard(sent.checkpoint);
+        for (var sentIndex : List.copyOf(sentIndexes)) {
+            if (!isUsed(sentIndex.snapshotIndex)) {
+                sentIndexes.remove(sentIndex);
+                runs.discard(sentIndex.checkpoint);
             }
         }
     }
 
     private synchronized boolean isUsed(long index) {
-        return uses.containsKey(index);
+        return refCounts.containsKey(index);
     }
 
     /// Deletes the interrupted transfers that have expired, or that a backend at this index makes useless.
@@ -243,14 +245,14 @@ public final class ReceivedDatabases {
                 sentIndexes.add(new SentIndex(index, checkpoint));
             }
             if (checkpoint != null && !isUsed(index)) {
-                file.publishOver(); // a database from before a restart has lost its index files
+                file.publishReplacing(); // a database from before a restart has lost its index files
             } else {
                 file.publish();
             }
-            uses.computeIfAbsent(index, _ -> new Use()).unsettled++;
-        } catch (IOException failed) {
+            refCounts.computeIfAbsent(index, _ -> new RefCount()).pendingMessages++;
+        } catch (IOException e) {
             delete(_ -> false);
-            throw failed;
+            throw e;
         }
     }
 
@@ -264,17 +266,18 @@ public final class ReceivedDatabases {
             this.message = message;
         }
 
-        final void check(Path path, long writtenNanos) throws IOException {
+        final void verify(Path path, long writtenNanos) throws IOException {
             long now = time.nanos();
             metrics.disk.receivedSnapshotSync.observeNanos(now - writtenNanos);
             metrics.disk.receivedSnapshotSave.observeNanos(now - startNanos);
-            ReceivedState.check(disk, path, message.snapshot(), done -> progress.update(Phase.VERIFICATION, done));
+            ReceivedState.check(
+                    disk, path, message.snapshot(), fraction -> progress.update(Phase.VERIFICATION, fraction));
         }
 
         final void deliver(long bytes) throws IOException {
             SNAP_LOG.info("saved database snapshot to disk [total bytes: " + bytes + "]");
-            if (!raft.test(message)) {
-                settled(indexOf(message), Disposition.IGNORED);
+            if (!deliverToRaft.test(message)) {
+                recordDisposition(indexOf(message), Disposition.IGNORED);
                 throw new IOException("the member is stopping");
             }
         }
@@ -285,7 +288,7 @@ public final class ReceivedDatabases {
         public final void close() throws IOException {
             if (open) {
                 open = false;
-                end();
+                endDownload();
                 closeFiles();
             }
         }
@@ -304,16 +307,16 @@ public final class ReceivedDatabases {
         }
 
         @Override
-        public void write(ByteBuffer piece) throws IOException {
-            size = file.bytes() == 0 ? ReadTx.sizeOfCopy(piece) : size;
+        public void write(ByteBuffer chunk) throws IOException {
+            size = file.bytes() == 0 ? ReadTx.sizeOfCopy(chunk) : size;
             progress.update(Phase.TRANSFER, size <= 0 ? 0 : (double) file.bytes() / size);
-            file.write(piece);
+            file.write(chunk);
         }
 
         @Override
         public void finish() throws IOException {
             long writtenNanos = time.nanos();
-            file.complete(path -> check(path, writtenNanos));
+            file.complete(path -> verify(path, writtenNanos));
             publish(indexOf(message), file, () -> null);
             deliver(file.bytes());
         }
@@ -339,10 +342,10 @@ public final class ReceivedDatabases {
         }
 
         @Override
-        public void write(ByteBuffer piece) throws IOException {
-            progress.update(Phase.TRANSFER, (double) parts.bytes() / manifest.bytes());
+        public void write(ByteBuffer chunk) throws IOException {
+            progress.update(Phase.TRANSFER, (double) parts.bytes() / manifest.totalBytes());
             canResume = false;
-            parts.write(piece);
+            parts.write(chunk);
             canResume = true;
         }
 
@@ -351,7 +354,7 @@ public final class ReceivedDatabases {
             canResume = false;
             long writtenNanos = time.nanos();
             var paths = parts.complete();
-            check(paths.getFirst(), writtenNanos);
+            verify(paths.getFirst(), writtenNanos);
             var database = new IndexedDatabase(disk, runs, paths);
             try (var file = snapshots.receive(indexOf(message))) {
                 publish(indexOf(message), file, () -> database.adopt(file));

@@ -17,10 +17,10 @@ public final class ReplayProgress {
     private final CatchUpProgress progress;
 
     /// The commit indexes of the last samples, as a ring.
-    private final long[] committed = new long[BEHIND_SAMPLES];
+    private final long[] commitSamples = new long[BEHIND_SAMPLES];
 
     private volatile long leaderCommit;
-    private int next;
+    private int ringIndex;
     private long lastApplied;
     private int idleSamples = STALLED_SAMPLES;
     private long maxLag;
@@ -38,12 +38,12 @@ public final class ReplayProgress {
     /// Takes a sample of this member's indexes. Called at a fixed interval.
     public void sample(long commit, long applied) {
         long target = Math.max(commit, leaderCommit);
-        boolean behind = applied < committed[next];
-        committed[next] = target;
-        next = (next + 1) % BEHIND_SAMPLES;
+        boolean isBehind = applied < commitSamples[ringIndex];
+        commitSamples[ringIndex] = target;
+        ringIndex = (ringIndex + 1) % BEHIND_SAMPLES;
         idleSamples = applied > lastApplied ? 0 : Math.min(STALLED_SAMPLES, idleSamples + 1);
         lastApplied = applied;
-        if (behind && target > applied && idleSamples < STALLED_SAMPLES) {
+        if (isBehind && target > applied && idleSamples < STALLED_SAMPLES) {
             maxLag = Math.max(maxLag, target - applied);
             progress.update(Phase.REPLAY, 1 - (double) (target - applied) / maxLag);
         } else if (maxLag > 0) {

@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 /// that will not continue. Guarded by its own lock, which is held during file operations.
 final class ResumableTransfers {
     /// How long an interrupted transfer is kept. The sender gives up sooner.
-    static final long KEPT_NANOS = 300_000_000_000L;
+    static final long RETENTION_NANOS = 300_000_000_000L;
 
     private static final Log LOG = Log.of("snap");
 
@@ -27,7 +27,7 @@ final class ResumableTransfers {
     private final TimeSource time;
 
     @GuardedBy("this")
-    private final Set<String> open = new HashSet<>();
+    private final Set<String> openTransfers = new HashSet<>();
 
     /// For each interrupted transfer, the time at which [#purge] first found it so.
     @GuardedBy("this")
@@ -40,7 +40,7 @@ final class ResumableTransfers {
 
     synchronized long offset(TransferManifest manifest) throws IOException {
         requireIdle(manifest);
-        return files.offset(manifest);
+        return files.resumeOffset(manifest);
     }
 
     /// Opens a transfer until [#release], and deletes the other interrupted ones, whose space it may need.
@@ -48,14 +48,14 @@ final class ResumableTransfers {
         requireIdle(manifest);
         deleteIdle(name -> !name.equals(name(manifest)));
         var transfer = files.open(manifest, offset);
-        open.add(name(manifest));
+        openTransfers.add(name(manifest));
         idleSince.remove(name(manifest));
         return transfer;
     }
 
     @GuardedBy("this")
     private void requireIdle(TransferManifest manifest) throws IOException {
-        if (open.contains(name(manifest))) {
+        if (openTransfers.contains(name(manifest))) {
             throw new IOException("an earlier connection of this transfer is still open");
         }
     }
@@ -64,7 +64,7 @@ final class ResumableTransfers {
     ///
     /// @param keep whether it may be resumed
     synchronized void release(TransferManifest manifest, boolean keep) {
-        open.remove(name(manifest));
+        openTransfers.remove(name(manifest));
         if (!keep) {
             deleteIdle(name(manifest)::equals);
         }
@@ -75,20 +75,20 @@ final class ResumableTransfers {
         long now = time.nanos();
         idleSince.keySet().retainAll(files.names());
         deleteIdle(name -> Long.compareUnsigned(PartialTransfers.indexOf(name), consistentIndex) <= 0
-                || now - firstSeenIdle(name, now) >= KEPT_NANOS);
+                || now - firstSeenIdle(name, now) >= RETENTION_NANOS);
     }
 
     private synchronized long firstSeenIdle(String name, long now) {
         return idleSince.computeIfAbsent(name, _ -> now);
     }
 
-    synchronized void deleteIdle(Predicate<String> names) {
-        var inUse = Set.copyOf(open);
+    synchronized void deleteIdle(Predicate<String> nameFilter) {
+        var inUse = Set.copyOf(openTransfers);
         try {
-            files.delete(name -> !inUse.contains(name) && names.test(name));
-        } catch (IOException failed) {
+            files.delete(name -> !inUse.contains(name) && nameFilter.test(name));
+        } catch (IOException e) {
             // The files only waste space, and the next purge retries.
-            LOG.warning("failed to delete a partly received database snapshot (" + failed.getMessage() + ")");
+            LOG.warning("failed to delete a partly received database snapshot (" + e.getMessage() + ")");
         }
     }
 }

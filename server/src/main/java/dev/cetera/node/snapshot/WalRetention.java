@@ -53,7 +53,7 @@ public final class WalRetention {
 
     private boolean loggedRetentionLimit;
     private boolean loggedUnappliedLimit;
-    private long checkedNanos;
+    private long lastCheckNanos;
 
     /// @param unappliedBytes returns the size of the committed entries that are not yet applied
     public WalRetention(
@@ -75,7 +75,7 @@ public final class WalRetention {
                 || (config.maxWals() > 0 && config.maxWals() < DEFAULT_MAX_WALS);
         this.servesPeers = environment.logLimits().walBytes() > 0 || !wantsShortLog;
         this.maxUnappliedBytes = unappliedLimit(0);
-        this.checkedNanos = environment.time().nanos();
+        this.lastCheckNanos = environment.time().nanos();
     }
 
     /// Returns whether the log extends as far back as the WAL. If not, it is compacted as in etcd.
@@ -106,10 +106,10 @@ public final class WalRetention {
 
     /// Follows the free disk space, at most once a second. Returns whether [#purge] should run ahead of its interval.
     public boolean check() {
-        if (time.nanos() - checkedNanos < CHECK_INTERVAL_NANOS) {
+        if (time.nanos() - lastCheckNanos < CHECK_INTERVAL_NANOS) {
             return false;
         }
-        checkedNanos = time.nanos();
+        lastCheckNanos = time.nanos();
         long unapplied = unappliedBytes.getAsLong();
         maxUnappliedBytes = unappliedLimit(unapplied);
         if (unapplied > maxUnappliedBytes && unapplied > limits.memoryBytes() && !loggedUnappliedLimit) {
@@ -124,22 +124,23 @@ public final class WalRetention {
     }
 
     /// A member that installs its first snapshot has an empty backend, so the quota stands for the store's size.
-    private long unappliedLimit(long used) {
-        long storeBytes = Math.max(backendBytes.getAsLong(), config.shownQuotaBytes());
-        return Math.max(limits.unappliedBytes(), limit(storeBytes, used));
+    private long unappliedLimit(long usedBytes) {
+        long storeBytes = Math.max(backendBytes.getAsLong(), config.reportedQuotaBytes());
+        return Math.max(limits.unappliedBytes(), limit(storeBytes, usedBytes));
     }
 
-    /// Returns the disk space that catch-up may use, including the `used` bytes. It leaves as much space free as it
+    /// Returns the disk space that catch-up may use, including the `usedBytes` bytes. It leaves as much space free as
+    /// it
     /// takes.
-    private long limit(long storeBytes, long used) {
-        long wanted = limits.walBytes() > 0 ? limits.walBytes() : Math.max(MIN_DEFAULT_BYTES, storeBytes);
-        long available = Math.min(usableBytes(), Long.MAX_VALUE - used) + used;
-        return Math.max(0, Math.min(wanted, Math.min(available / 2, available - RESERVE_BYTES)));
+    private long limit(long storeBytes, long usedBytes) {
+        long configuredBytes = limits.walBytes() > 0 ? limits.walBytes() : Math.max(MIN_DEFAULT_BYTES, storeBytes);
+        long availableBytes = Math.min(usableBytes(), Long.MAX_VALUE - usedBytes) + usedBytes;
+        return Math.max(0, Math.min(configuredBytes, Math.min(availableBytes / 2, availableBytes - RESERVE_BYTES)));
     }
 
     private long usableBytes() {
         try {
-            return disk.usableBytes(config.logDir());
+            return disk.usableBytes(config.effectiveWalDir());
         } catch (IOException _) {
             return 0;
         }
@@ -150,27 +151,31 @@ public final class WalRetention {
     /// @return the names of the deleted files
     public List<String> purge() throws IOException {
         // If all files are kept, those beyond the default number are still dropped from the log.
-        int kept = config.maxWals() > 0 ? config.maxWals() : DEFAULT_MAX_WALS;
-        var surplus =
-                wal.released().stream().filter(each -> each.newer() >= kept).toList();
-        long bytes = surplus.stream().mapToLong(Wal.Released::bytes).sum();
+        int keptSegments = config.maxWals() > 0 ? config.maxWals() : DEFAULT_MAX_WALS;
+        var surplus = wal.releasedSegments().stream()
+                .filter(walSegment -> walSegment.newerSegments() >= keptSegments)
+                .toList();
+        long bytes = surplus.stream().mapToLong(Wal.ReleasedSegment::bytes).sum();
         long limit = surplus.isEmpty() ? 0 : limit(backendBytes.getAsLong(), bytes);
         long needed = neededIndex;
-        Wal.Released last = null;
+        Wal.ReleasedSegment lastDropped = null;
         for (var segment : surplus) {
             if (segment.lastIndex() >= needed && bytes <= limit) {
                 break;
             }
             bytes -= segment.bytes();
-            last = segment;
+            lastDropped = segment;
         }
-        logRetention(bytes, limit, last != null && last.lastIndex() >= needed && last.lastIndex() > purgedIndex);
-        if (last == null) {
+        logRetention(
+                bytes,
+                limit,
+                lastDropped != null && lastDropped.lastIndex() >= needed && lastDropped.lastIndex() > purgedIndex);
+        if (lastDropped == null) {
             return List.of();
         }
-        purgedIndex = last.lastIndex();
-        wal.forget(last);
-        return wal.purge(config.maxWals(), last.sequence());
+        purgedIndex = lastDropped.lastIndex();
+        wal.dropPositionsThrough(lastDropped);
+        return wal.purge(config.maxWals(), lastDropped.sequence());
     }
 
     private void logRetention(long bytes, long limit, boolean dropsNeeded) {

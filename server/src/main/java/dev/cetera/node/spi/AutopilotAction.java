@@ -29,7 +29,7 @@ public enum AutopilotAction {
     ///
     /// @param description what is done, and why
     public void record(Metrics metrics, String description) {
-        record(action -> metrics.cluster.autopilotActed(action.label()), description);
+        record(action -> metrics.cluster.recordAutopilotAction(action.label()), description);
     }
 
     /// Like [#record(Metrics, String)], before the member and its metrics exist.

@@ -36,7 +36,7 @@ public final class CatchUpProgress {
         /// Returns a text such as "receiving a snapshot: 40% done, about 1m30s left".
         public String description() {
             return phase.description + ": " + (int) (fraction * 100) + "% done"
-                    + (secondsLeft < 0 ? "" : ", about " + GoDuration.text(secondsLeft * SECOND) + " left");
+                    + (secondsLeft < 0 ? "" : ", about " + GoDuration.format(secondsLeft * SECOND) + " left");
         }
     }
 
@@ -63,7 +63,7 @@ public final class CatchUpProgress {
     private long startNanos;
 
     @GuardedBy("this")
-    private long loggedNanos;
+    private long lastLogNanos;
 
     @GuardedBy("this")
     private long steps;
@@ -73,39 +73,39 @@ public final class CatchUpProgress {
     }
 
     /// Begins a phase or records its progress. [Phase#REPLAY] does not interrupt another phase.
-    public synchronized void update(Phase updated, double finished) {
-        if (updated == Phase.REPLAY && phase != null && phase != updated) {
+    public synchronized void update(Phase newPhase, double completedFraction) {
+        if (newPhase == Phase.REPLAY && phase != null && phase != newPhase) {
             return;
         }
         long now = time.nanos();
-        double clamped = Math.clamp(finished, 0, 1);
-        if (phase != updated) {
-            loggedNanos = now;
+        double clamped = Math.clamp(completedFraction, 0, 1);
+        if (phase != newPhase) {
+            lastLogNanos = now;
         }
-        if (phase != updated || clamped <= startFraction) {
+        if (phase != newPhase || clamped <= startFraction) {
             startFraction = clamped;
             startNanos = now;
         }
-        steps += phase != updated || clamped > fraction ? 1 : 0;
-        phase = updated;
+        steps += phase != newPhase || clamped > fraction ? 1 : 0;
+        phase = newPhase;
         fraction = clamped;
-        if (now - loggedNanos >= LOG_INTERVAL_NANOS) {
-            loggedNanos = now;
-            LOG.info(state(updated).description());
+        if (now - lastLogNanos >= LOG_INTERVAL_NANOS) {
+            lastLogNanos = now;
+            LOG.info(state(newPhase).description());
         }
     }
 
     /// Ends a phase, unless another one has begun since.
-    public synchronized void end(Phase ended) {
-        if (phase == ended) {
+    public synchronized void end(Phase endedPhase) {
+        if (phase == endedPhase) {
             phase = null;
         }
     }
 
     /// Records the progress of an index rebuild, which ends with the fraction 1.
-    public synchronized void indexed(double finished) {
-        update(Phase.INDEX, finished);
-        if (finished >= 1) {
+    public synchronized void indexed(double completedFraction) {
+        update(Phase.INDEX, completedFraction);
+        if (completedFraction >= 1) {
             end(Phase.INDEX);
         }
     }
@@ -121,9 +121,12 @@ public final class CatchUpProgress {
     }
 
     @GuardedBy("this")
-    private State state(Phase current) {
-        double elapsed = (double) (time.nanos() - startNanos) / SECOND;
-        double left = elapsed * (1 - fraction) / (fraction - startFraction);
-        return new State(current, fraction, elapsed >= 1 && left <= MAX_SECONDS_LEFT ? (long) Math.ceil(left) : -1);
+    private State state(Phase currentPhase) {
+        double elapsedSeconds = (double) (time.nanos() - startNanos) / SECOND;
+        double secondsLeft = elapsedSeconds * (1 - fraction) / (fraction - startFraction);
+        return new State(
+                currentPhase,
+                fraction,
+                elapsedSeconds >= 1 && secondsLeft <= MAX_SECONDS_LEFT ? (long) Math.ceil(secondsLeft) : -1);
     }
 }

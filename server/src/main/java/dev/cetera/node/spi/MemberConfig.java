@@ -65,12 +65,12 @@ public record MemberConfig(
         peerUrls = List.copyOf(peerUrls);
     }
 
-    public MemberConfig withClustering(Clustering other) {
-        return with(snapshotCount, other, retention, settings);
+    public MemberConfig withClustering(Clustering newClustering) {
+        return with(snapshotCount, newClustering, retention, settings);
     }
 
-    public MemberConfig withSettings(Settings other) {
-        return with(snapshotCount, clustering, retention, other);
+    public MemberConfig withSettings(Settings newSettings) {
+        return with(snapshotCount, clustering, retention, newSettings);
     }
 
     private MemberConfig with(
@@ -99,12 +99,12 @@ public record MemberConfig(
 
     /// Returns the release of a cluster that this member bootstraps.
     public Version initialRelease() {
-        return Objects.requireNonNull(Releases.named(settings.get(MemberSetting.INITIAL_CLUSTER_RELEASE)));
+        return Objects.requireNonNull(Releases.byName(settings.get(MemberSetting.INITIAL_CLUSTER_RELEASE)));
     }
 
     /// Returns the release to which this member lets the cluster version rise, or null if it does not.
     public @Nullable Version autoUpgradeRelease() {
-        return Releases.named(settings.get(MemberSetting.AUTO_UPGRADE_RELEASE));
+        return Releases.byName(settings.get(MemberSetting.AUTO_UPGRADE_RELEASE));
     }
 
     /// Returns a copy with the defaults of a release for the flags that were not given.
@@ -140,7 +140,7 @@ public record MemberConfig(
         return snapDir().resolve("db");
     }
 
-    public Path logDir() {
+    public Path effectiveWalDir() {
         return walDir != null ? walDir : memberDir().resolve("wal");
     }
 
@@ -155,11 +155,11 @@ public record MemberConfig(
 
     /// Returns the enforced quota, or [Long#MAX_VALUE] if there is none.
     public long effectiveQuotaBytes() {
-        return quotaBytes < 0 ? Long.MAX_VALUE : shownQuotaBytes();
+        return quotaBytes < 0 ? Long.MAX_VALUE : reportedQuotaBytes();
     }
 
     /// Returns the quota as etcd's metric reports it: negative if there is none.
-    public long shownQuotaBytes() {
+    public long reportedQuotaBytes() {
         return quotaBytes == 0 ? DEFAULT_QUOTA_BYTES : quotaBytes;
     }
 }

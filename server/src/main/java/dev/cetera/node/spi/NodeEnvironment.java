@@ -21,7 +21,7 @@ public final class NodeEnvironment implements Cloneable {
     private final PeerClient peerClient;
     private final Metrics metrics;
     private final long seed;
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatalError;
 
     private PresentedRelease release = new PresentedRelease(Releases.DEFAULT);
     private WalOptions walOptions = WalOptions.DEFAULTS;
@@ -29,14 +29,14 @@ public final class NodeEnvironment implements Cloneable {
     private NodeLimits nodeLimits = NodeLimits.DEFAULTS;
     private TokenProvider tokenProvider = TokenProvider.none();
     private PasswordHasher passwordHasher = new Bcrypt(Bcrypt.COST, new SecureRandom());
-    private UnaryOperator<String> resolve = url -> url;
+    private UnaryOperator<String> urlResolver = url -> url;
     private CatchUpProgress catchUp;
-    private Executor reading = Runnable::run;
+    private Executor readExecutor = Runnable::run;
     private int rebuildThreads = 1;
-    private Executor continueSoon = _ -> {};
+    private Executor compactionScheduler = _ -> {};
     private Runnable beforePublished = () -> {};
-    private Runnable published = () -> {};
-    private Runnable removed = () -> {};
+    private Runnable onPublished = () -> {};
+    private Runnable onRemoved = () -> {};
 
     private NodeEnvironment(
             TimeSource time,
@@ -44,13 +44,13 @@ public final class NodeEnvironment implements Cloneable {
             PeerClient peerClient,
             Metrics metrics,
             long seed,
-            Consumer<Throwable> fatal) {
+            Consumer<Throwable> onFatalError) {
         this.time = time;
         this.transport = transport;
         this.peerClient = peerClient;
         this.metrics = metrics;
         this.seed = seed;
-        this.fatal = fatal;
+        this.onFatalError = onFatalError;
         this.catchUp = new CatchUpProgress(time);
     }
 
@@ -60,22 +60,22 @@ public final class NodeEnvironment implements Cloneable {
     /// @param transport carries raft messages to other members
     /// @param peerClient sends all other peer requests
     /// @param seed seeds the election timeouts
-    /// @param fatal called once if the member cannot continue; the owner must stop it at once
+    /// @param onFatalError called once if the member cannot continue; the owner must stop it at once
     public static NodeEnvironment of(
             TimeSource time,
             RaftTransport transport,
             PeerClient peerClient,
             Metrics metrics,
             long seed,
-            Consumer<Throwable> fatal) {
-        return new NodeEnvironment(time, transport, peerClient, metrics, seed, fatal);
+            Consumer<Throwable> onFatalError) {
+        return new NodeEnvironment(time, transport, peerClient, metrics, seed, onFatalError);
     }
 
     private NodeEnvironment with(Consumer<NodeEnvironment> change) {
         try {
-            var other = (NodeEnvironment) clone();
-            change.accept(other);
-            return other;
+            var copy = (NodeEnvironment) clone();
+            change.accept(copy);
+            return copy;
         } catch (CloneNotSupportedException impossible) {
             throw new AssertionError(impossible);
         }
@@ -83,76 +83,76 @@ public final class NodeEnvironment implements Cloneable {
 
     /// Sets the holder of the release that the member presents. Its value is accurate once bootstrap has finished.
     public NodeEnvironment withRelease(PresentedRelease presented) {
-        return with(other -> other.release = presented);
+        return with(copy -> copy.release = presented);
     }
 
     /// Sets how the WAL is split into segments.
     public NodeEnvironment withWalOptions(WalOptions options) {
-        return with(other -> other.walOptions = options);
+        return with(copy -> copy.walOptions = options);
     }
 
     /// Sets how much of the raft log stays in memory.
     public NodeEnvironment withLogLimits(LogLimits limits) {
-        return with(other -> other.logLimits = limits);
+        return with(copy -> copy.logLimits = limits);
     }
 
     /// Sets the limits on work in flight.
-    public NodeEnvironment withSizes(NodeLimits some) {
-        return with(other -> other.nodeLimits = some);
+    public NodeEnvironment withLimits(NodeLimits limits) {
+        return with(copy -> copy.nodeLimits = limits);
     }
 
     /// Sets the provider of client auth tokens.
-    public NodeEnvironment withTokens(TokenProvider some) {
-        return with(other -> other.tokenProvider = some);
+    public NodeEnvironment withTokens(TokenProvider provider) {
+        return with(copy -> copy.tokenProvider = provider);
     }
 
     /// Sets the password hasher.
-    public NodeEnvironment withHashing(PasswordHasher way) {
-        return with(other -> other.passwordHasher = way);
+    public NodeEnvironment withPasswordHasher(PasswordHasher hasher) {
+        return with(copy -> copy.passwordHasher = hasher);
     }
 
     /// Sets the object in which the member records how far it has caught up, from before its files are opened.
     public NodeEnvironment withCatchUp(CatchUpProgress progress) {
-        return with(other -> other.catchUp = progress);
+        return with(copy -> copy.catchUp = progress);
     }
 
     /// Sets the function that replaces a URL's host name with its address. It returns the URL unchanged if the host
     /// is already an address or cannot be resolved. It may block, and only [dev.cetera.node.engine.Engine#open]
     /// calls it.
-    public NodeEnvironment withResolve(UnaryOperator<String> way) {
-        return with(other -> other.resolve = way);
+    public NodeEnvironment withUrlResolver(UnaryOperator<String> resolver) {
+        return with(copy -> copy.urlResolver = resolver);
     }
 
     /// Sets the executor that continues linearizable reads. It never gets more tasks than there are waiting
     /// readers.
-    public NodeEnvironment withReading(Executor readers) {
-        return with(other -> other.reading = readers);
+    public NodeEnvironment withReadExecutor(Executor executor) {
+        return with(copy -> copy.readExecutor = executor);
     }
 
     /// Sets the number of threads that rebuild the key index. The default of 1 is deterministic.
     public NodeEnvironment withRebuildThreads(int threads) {
-        return with(other -> other.rebuildThreads = threads);
+        return with(copy -> copy.rebuildThreads = threads);
     }
 
     /// Sets the executor that runs the next step of a compaction after a pause.
-    public NodeEnvironment withContinueSoon(Executor asked) {
-        return with(other -> other.continueSoon = asked);
+    public NodeEnvironment withCompactionScheduler(Executor scheduler) {
+        return with(copy -> copy.compactionScheduler = scheduler);
     }
 
     /// Sets the callback that runs once, just before the publication is logged. Tools connect when they see that line.
     public NodeEnvironment withBeforePublished(Runnable callback) {
-        return with(other -> other.beforePublished = callback);
+        return with(copy -> copy.beforePublished = callback);
     }
 
     /// Sets the callback that runs once, when this member's attributes are published and it may serve clients.
-    public NodeEnvironment withPublished(Runnable told) {
-        return with(other -> other.published = told);
+    public NodeEnvironment withOnPublished(Runnable callback) {
+        return with(copy -> copy.onPublished = callback);
     }
 
     /// Sets the callback that runs once if this member is permanently removed. The owner must then stop it
     /// gracefully.
-    public NodeEnvironment withRemoved(Runnable told) {
-        return with(other -> other.removed = told);
+    public NodeEnvironment withOnRemoved(Runnable callback) {
+        return with(copy -> copy.onRemoved = callback);
     }
 
     public PresentedRelease release() {
@@ -163,7 +163,7 @@ public final class NodeEnvironment implements Cloneable {
         return time;
     }
 
-    public RaftTransport link() {
+    public RaftTransport transport() {
         return transport;
     }
 
@@ -175,8 +175,8 @@ public final class NodeEnvironment implements Cloneable {
         return seed;
     }
 
-    public Consumer<Throwable> fatal() {
-        return fatal;
+    public Consumer<Throwable> onFatalError() {
+        return onFatalError;
     }
 
     public WalOptions walOptions() {
@@ -187,7 +187,7 @@ public final class NodeEnvironment implements Cloneable {
         return logLimits;
     }
 
-    public NodeLimits sizes() {
+    public NodeLimits limits() {
         return nodeLimits;
     }
 
@@ -195,7 +195,7 @@ public final class NodeEnvironment implements Cloneable {
         return tokenProvider;
     }
 
-    public PasswordHasher hashing() {
+    public PasswordHasher passwordHasher() {
         return passwordHasher;
     }
 
@@ -207,31 +207,31 @@ public final class NodeEnvironment implements Cloneable {
         return metrics;
     }
 
-    public UnaryOperator<String> resolve() {
-        return resolve;
+    public UnaryOperator<String> urlResolver() {
+        return urlResolver;
     }
 
-    public Executor reading() {
-        return reading;
+    public Executor readExecutor() {
+        return readExecutor;
     }
 
     public int rebuildThreads() {
         return rebuildThreads;
     }
 
-    public Executor continueSoon() {
-        return continueSoon;
+    public Executor compactionScheduler() {
+        return compactionScheduler;
     }
 
     public Runnable beforePublished() {
         return beforePublished;
     }
 
-    public Runnable published() {
-        return published;
+    public Runnable onPublished() {
+        return onPublished;
     }
 
-    public Runnable removed() {
-        return removed;
+    public Runnable onRemoved() {
+        return onRemoved;
     }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe. No method blocks, and every future completes within a bounded time, on any thread.
 public interface PeerClient {
     /// The errors with which a leader rejects a forwarded promotion.
-    List<Refusal> PROMOTION_REFUSALS = List.of(
+    List<Refusal> PROMOTION_ERRORS = List.of(
             Refusal.MEMBER_NOT_FOUND,
             Refusal.MEMBER_NOT_LEARNER,
             Refusal.LEARNER_NOT_READY,
@@ -64,9 +64,9 @@ public interface PeerClient {
             return new Versions(server, cluster, program, newest, ready, peersEtcd, rejection, reported, autoUpgrade);
         }
 
-        public Versions withProgram(String other) {
+        public Versions withProgram(String newProgram) {
             return new Versions(
-                    server, cluster, other, newest, ready, peersEtcd, certificateRejection, reported, autoUpgrade);
+                    server, cluster, newProgram, newest, ready, peersEtcd, certificateRejection, reported, autoUpgrade);
         }
 
         public Versions withUpgrade(Version reportedRelease, @Nullable Version autoUpgradeRelease) {
@@ -119,19 +119,19 @@ public interface PeerClient {
         }
 
         /// Returns whether the member accepts a pre-hashed password.
-        public boolean takesHashes() {
+        public boolean acceptsHashedPasswords() {
             return program.equals(CETERA);
         }
 
         /// Returns whether the member loses leases with a negative ID or the maximum ID on every restart.
-        public boolean forgetsLeases() {
+        public boolean losesLeasesOnRestart() {
             var release = Version.parse(server);
             return !program.equals(CETERA) && release != null && !Feature.ALL_LEASE_IDS_RESTORED.in(release);
         }
 
         /// Returns whether the member accepts a permission with an empty key range. Later etcd 3.4 releases
         /// reject one at apply time, so their auth revision would fall behind ours.
-        public boolean takesPermissionsWithoutKeys() {
+        public boolean acceptsEmptyPermissionRange() {
             return Feature.EMPTY_PERMISSION_RANGE.in(Version.parse(server));
         }
     }
@@ -162,7 +162,7 @@ public interface PeerClient {
     CompletableFuture<LeaseTimeToLiveResponse> timeToLive(Member leader, LeaseTimeToLiveRequest request);
 
     /// Requests the promotion of a learner from the leader. The result is the members after the promotion. A failure
-    /// with one of [#PROMOTION_REFUSALS] is the leader's decision; after any other the request may be repeated.
+    /// with one of [#PROMOTION_ERRORS] is the leader's decision; after any other the request may be repeated.
     ///
     /// @param token the client's token, or null
     CompletableFuture<List<Member>> promote(Member leader, long learner, @Nullable String token);

@@ -34,7 +34,7 @@ public interface RaftReceiver {
     void unreachable(long member);
 
     /// Reports the outcome of [RaftTransport#sendSnapshot].
-    void snapshotDelivered(long member, boolean arrived);
+    void snapshotDelivered(long member, boolean success);
 
     /// Starts receiving a database snapshot. This method and the returned sink may block on the disk.
     ///
@@ -68,7 +68,7 @@ public interface RaftReceiver {
 
     /// The destination of one incoming database snapshot. Confined to one thread at a time.
     interface SnapshotSink extends Closeable {
-        void write(ByteBuffer piece) throws IOException;
+        void write(ByteBuffer chunk) throws IOException;
 
         /// Verifies the fully written file, makes it durable under its final name and passes the message to
         /// raft. The transport must not acknowledge the snapshot before this returns.

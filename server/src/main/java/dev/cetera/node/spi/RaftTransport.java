@@ -20,10 +20,10 @@ public interface RaftTransport {
     void sendSnapshot(OutgoingSnapshot snapshot);
 
     /// Updates the membership: connects to new members, disconnects from removed ones and follows changed URLs.
-    void members(Membership now);
+    void updateMembers(Membership membership);
 
     /// Adds members that are not yet in this member's log, so that it can respond to them.
-    void remotes(List<Member> others);
+    void addRemotes(List<Member> members);
 
     /// Returns the members that this member can reach although they are not yet in its log.
     default List<Member> knownRemotes() {
@@ -59,10 +59,10 @@ public interface RaftTransport {
         }
 
         @Override
-        public void members(Membership now) {}
+        public void updateMembers(Membership membership) {}
 
         @Override
-        public void remotes(List<Member> others) {}
+        public void addRemotes(List<Member> members) {}
 
         @Override
         public OptionalLong activeSince(long member) {

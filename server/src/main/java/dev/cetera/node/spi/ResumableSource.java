@@ -12,5 +12,5 @@ public interface ResumableSource extends SnapshotSource {
     List<Long> partSizes();
 
     /// Reads from the concatenation of the parts, like [#read(ByteBuffer)].
-    int readParts(long position, ByteBuffer into) throws IOException;
+    int readParts(long position, ByteBuffer destination) throws IOException;
 }

@@ -41,7 +41,7 @@ final class AttributePublisher {
     private final PresentedRelease release;
     private final PeerReleases peerReleases;
     private final Runnable beforePublished;
-    private final Runnable published;
+    private final Runnable publishedCallback;
     private final RetryGuard retryGuard = new RetryGuard();
 
     private volatile boolean isPublished;
@@ -54,7 +54,7 @@ final class AttributePublisher {
 
     /// Creates the publisher.
     ///
-    /// @param published called once, when the attributes are applied
+    /// @param publishedCallback called once, when the attributes are applied
     AttributePublisher(
             MemberConfig config,
             long memberId,
@@ -67,7 +67,7 @@ final class AttributePublisher {
             PeerReleases peerReleases,
             PresentedRelease release,
             Runnable beforePublished,
-            Runnable published) {
+            Runnable publishedCallback) {
         this.config = config;
         this.memberId = memberId;
         this.clusterId = clusterId;
@@ -79,7 +79,7 @@ final class AttributePublisher {
         this.peerReleases = peerReleases;
         this.release = release;
         this.beforePublished = beforePublished;
-        this.published = published;
+        this.publishedCallback = publishedCallback;
     }
 
     boolean isPublished() {
@@ -90,7 +90,7 @@ final class AttributePublisher {
         if (isPublished
                 || status.get().leader() == 0
                 || members.get().version() == null
-                || !retryGuard.begin(time.nanos(), config.requestTimeoutNanos())) {
+                || !retryGuard.tryBegin(time.nanos(), config.requestTimeoutNanos())) {
             return;
         }
         // Catch up first: the release, and with it the entry format that all members can read, may have changed while
@@ -99,7 +99,7 @@ final class AttributePublisher {
             publish();
             return;
         }
-        linearize.accept(attempt(() -> {
+        linearize.accept(attemptCallback(() -> {
             caughtUp = true;
             followCluster();
             // What clients may propose can depend on the releases of the other members.
@@ -111,20 +111,20 @@ final class AttributePublisher {
     /// passes through obsolete versions, and a leader that saw one could lower the cluster version to it.
     synchronized void followCluster() {
         if (caughtUp) {
-            release.set(Releases.presenting(members.get().version(), release.get()));
+            release.set(Releases.presentedAt(members.get().version(), release.get()));
         }
     }
 
     /// Returns the callback for one attempt. The next sweep retries a failed attempt.
-    private <T> Callback<T> attempt(Runnable onSuccess) {
+    private <T> Callback<T> attemptCallback(Runnable onSuccess) {
         return new Callback<>() {
             @Override
-            public void done(T result) {
+            public void onSuccess(T result) {
                 onSuccess.run();
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal error) {
                 retryGuard.end();
             }
         };
@@ -133,11 +133,11 @@ final class AttributePublisher {
     private void publish() {
         var attributes = new Member.Attributes(config.name(), config.clientUrls());
         proposed = true;
-        proposer.proposeInternal(Members.publishV3(memberId, attributes), attempt(this::onPublished));
+        proposer.proposeInternal(Members.publishV3(memberId, attributes), attemptCallback(this::onPublished));
     }
 
     /// Handles a membership loaded from a snapshot, which may already contain this member's published attributes.
-    void loaded(Membership members) {
+    void onMembershipLoaded(Membership members) {
         var self = members.member(memberId);
         if (proposed
                 && self != null
@@ -155,7 +155,7 @@ final class AttributePublisher {
             beforePublished.run();
             logPublished();
             PeerUrlCheck.warnIfMoved(config, members.get().member(memberId));
-            published.run();
+            publishedCallback.run();
         }
     }
 

@@ -40,7 +40,7 @@ final class AutoCompaction {
             return;
         }
         var role = status.get().role() == Role.LEADER ? Compactor.Role.ACTIVE : Compactor.Role.PASSIVE;
-        long revision = compactor.due(nowNanos, store.view().revision(), role);
+        long revision = compactor.dueRevision(nowNanos, store.view().revision(), role);
         if (revision > 0) {
             compact(compactor, revision);
         }
@@ -52,22 +52,22 @@ final class AutoCompaction {
                 .setCompaction(CompactionRequest.newBuilder().setRevision(revision));
         proposer.propose(request, new Callback<>() {
             @Override
-            public void done(Outcome<?> outcome) {
+            public void onSuccess(Outcome<?> outcome) {
                 switch (outcome) {
-                    case Outcome.Done<?> _ -> succeeded();
-                    case Outcome.Refused<?>(var why) -> refused(why);
+                    case Outcome.Success<?> _ -> succeeded();
+                    case Outcome.Refused<?>(var error) -> onError(error);
                 }
             }
 
             @Override
-            public void refused(Refusal why) {
-                if (why == Refusal.COMPACTED) {
+            public void onError(Refusal error) {
+                if (error == Refusal.COMPACTED) {
                     succeeded(); // already compacted by another request
                     return;
                 }
                 policy.failed();
-                LOG.notice("Failed auto-compaction at revision " + revision + " (" + why.text() + ")");
-                LOG.notice("Retry after " + GoDuration.text(policy.retryNanos()));
+                LOG.notice("Failed auto-compaction at revision " + revision + " (" + error.text() + ")");
+                LOG.notice("Retry after " + GoDuration.format(policy.retryNanos()));
             }
 
             private void succeeded() {

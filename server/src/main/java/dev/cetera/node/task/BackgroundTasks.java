@@ -37,14 +37,14 @@ public final class BackgroundTasks {
     private final AppliedIndexWaiters appliedIndexWaiters = new AppliedIndexWaiters(MAX_PEER_WAITERS);
     /// The waiters for token indexes. They have their own limit, because any client can forge a token with a future
     /// index and must not crowd out the peers that renew leases here.
-    private final AppliedIndexWaiters tokens = new AppliedIndexWaiters(MAX_TOKEN_WAITERS);
+    private final AppliedIndexWaiters tokenWaiters = new AppliedIndexWaiters(MAX_TOKEN_WAITERS);
     private final LeaseCheckpointer leaseCheckpointer;
     private final TimeSource time;
     private final Supplier<Status> status;
     private final LeaseExpiry leaseExpiry;
     private final V2KeyExpiry v2KeyExpiry;
     private final AttributePublisher attributePublisher;
-    private final VersionMonitor versions;
+    private final VersionMonitor versionMonitor;
     private final ReleaseUpgrader releaseUpgrader;
     private final AutoCompaction compaction;
 
@@ -58,22 +58,22 @@ public final class BackgroundTasks {
             Consumer<Callback<Long>> linearize,
             PeerReleases peerReleases,
             ReleaseUpgrader.Reports reports,
-            NodeEnvironment around) {
-        this.time = around.time();
+            NodeEnvironment environment) {
+        this.time = environment.time();
         this.status = status;
         this.leaseCheckpointer = new LeaseCheckpointer(
-                machine.leases(),
+                machine.lessor(),
                 proposer,
-                machine.members()::now,
-                FeatureGate.LEASE_CHECKPOINT.isOn(config.settings()));
+                machine.members()::current,
+                FeatureGate.LEASE_CHECKPOINT.isEnabled(config.settings()));
         this.leaseRenewer =
-                new LeaseRenewer(machine.leases(), leaseCheckpointer, time, config, linearize, around.metrics());
+                new LeaseRenewer(machine.lessor(), leaseCheckpointer, time, config, linearize, environment.metrics());
         this.leaderForwarder =
-                new LeaderForwarder(memberId, machine.leases()::isPrimary, status, machine.members()::now);
+                new LeaderForwarder(memberId, machine.lessor()::isPrimary, status, machine.members()::current);
         this.noLeaderNotifier = new NoLeaderNotifier(config, status, time.nanos());
         this.leaseRouter =
-                new LeaseRouter(leaseRenewer, leaderForwarder, machine.leases(), around.peers(), time, config);
-        this.leaseExpiry = new LeaseExpiry(machine.leases(), machine.alarms(), proposer, time, around.metrics());
+                new LeaseRouter(leaseRenewer, leaderForwarder, machine.lessor(), environment.peers(), time, config);
+        this.leaseExpiry = new LeaseExpiry(machine.lessor(), machine.alarms(), proposer, time, environment.metrics());
         this.v2KeyExpiry = new V2KeyExpiry(machine, time, status, proposer, peerReleases);
         this.attributePublisher = new AttributePublisher(
                 config,
@@ -81,25 +81,32 @@ public final class BackgroundTasks {
                 clusterId,
                 time,
                 status,
-                machine.members()::now,
+                machine.members()::current,
                 proposer,
                 linearize,
                 peerReleases,
-                around.release(),
-                around.beforePublished(),
-                around.published());
-        this.versions = new VersionMonitor(
+                environment.release(),
+                environment.beforePublished(),
+                environment.onPublished());
+        this.versionMonitor = new VersionMonitor(
                 memberId,
                 machine.members(),
-                around.peers(),
+                environment.peers(),
                 time,
                 status,
                 proposer,
                 linearize,
-                around.release(),
+                environment.release(),
                 config.settings().get(MemberSetting.DOWNGRADE_CHECK_TIME).toNanos());
         this.releaseUpgrader = new ReleaseUpgrader(
-                memberId, config.autoUpgradeRelease(), machine, reports, proposer, linearize, around.release(), time);
+                memberId,
+                config.autoUpgradeRelease(),
+                machine,
+                reports,
+                proposer,
+                linearize,
+                environment.release(),
+                time);
         this.compaction = new AutoCompaction(config.retention(), machine.store(), time, status, proposer);
     }
 
@@ -115,15 +122,15 @@ public final class BackgroundTasks {
         return attributePublisher.isPublished();
     }
 
-    public NoLeaderNotifier leaderLoss() {
+    public NoLeaderNotifier noLeaderNotifier() {
         return noLeaderNotifier;
     }
 
-    public LeaseRouter leaseKeeper() {
+    public LeaseRouter leaseRouter() {
         return leaseRouter;
     }
 
-    /// See [dev.cetera.node.PeerRequestHandler#caughtUp].
+    /// See [dev.cetera.node.PeerRequestHandler#awaitApplied].
     public void caughtUp(Callback<Long> callback) {
         appliedIndexWaiters.await(status.get().commit(), time.nanos(), callback);
     }
@@ -132,24 +139,24 @@ public final class BackgroundTasks {
     ///
     /// @param callback fails with `TIMED_OUT` after one second
     public void whenApplied(long index, Callback<Long> callback) {
-        tokens.await(index, time.nanos(), callback);
+        tokenWaiters.await(index, time.nanos(), callback);
     }
 
     /// See [dev.cetera.node.PeerRequestHandler#renewAsPrimary].
     public void renewAsPrimary(long lease, Callback<Long> callback) {
         leaseRenewer.renew(lease, new Callback<>() {
             @Override
-            public void done(Long ttlSeconds) {
-                callback.done(ttlSeconds);
+            public void onSuccess(Long ttlSeconds) {
+                callback.onSuccess(ttlSeconds);
             }
 
             @Override
-            public void refused(Refusal refusal) {
+            public void onError(Refusal refusal) {
                 if (refusal == Refusal.NOT_LEADER) {
                     // A new leader becomes the lease primary only after it has applied all committed entries.
-                    caughtUp(Callback.onTheWayTo(callback, _ -> leaseRenewer.renew(lease, callback)));
+                    caughtUp(Callback.andThen(callback, _ -> leaseRenewer.renew(lease, callback)));
                 } else {
-                    callback.refused(refusal);
+                    callback.onError(refusal);
                 }
             }
         });
@@ -160,20 +167,20 @@ public final class BackgroundTasks {
         leaderForwarder.tick();
         noLeaderNotifier.tick(nowNanos);
         appliedIndexWaiters.expire(nowNanos);
-        tokens.expire(nowNanos);
+        tokenWaiters.expire(nowNanos);
         compaction.tick(nowNanos);
     }
 
     public void applied(long index) {
-        appliedIndexWaiters.applied(index);
-        tokens.applied(index);
+        appliedIndexWaiters.onApplied(index);
+        tokenWaiters.onApplied(index);
     }
 
     /// Runs the tasks that are due every 500 ms.
     public void sweep(long nowNanos) {
         leaderForwarder.expire(nowNanos);
         leaseRenewer.expire(nowNanos);
-        leaseExpiry.revokeEnded(nowNanos);
+        leaseExpiry.revokeExpired(nowNanos);
         leaseCheckpointer.check(nowNanos);
         v2KeyExpiry.check();
         attributePublisher.publishIfNeeded();
@@ -182,20 +189,20 @@ public final class BackgroundTasks {
 
     /// Notifies the tasks that this member leads a new term and is the lease primary.
     public void promoted(long term) {
-        leaseExpiry.promoted(term);
-        leaseCheckpointer.promoted(term, time.nanos());
-        versions.newTerm(term);
+        leaseExpiry.onPromoted(term);
+        leaseCheckpointer.onPromoted(term, time.nanos());
+        versionMonitor.onNewTerm(term);
         attributePublisher.publishIfNeeded();
     }
 
     /// Notifies the tasks that this member is no longer the lease primary.
     public void demoted() {
-        leaseExpiry.demoted();
-        leaseRenewer.demoted();
+        leaseExpiry.onDemoted();
+        leaseRenewer.onDemoted();
     }
 
     public void revoked(long lease) {
-        leaseRenewer.revoked(lease);
+        leaseRenewer.onRevoked(lease);
     }
 
     /// Notifies the tasks that member attributes, the cluster version or the downgrade state may have changed.
@@ -207,7 +214,7 @@ public final class BackgroundTasks {
 
     /// Notifies the tasks that a snapshot has replaced the membership.
     public void membersLoaded(Membership members) {
-        attributePublisher.loaded(members);
+        attributePublisher.onMembershipLoaded(members);
         followCluster();
     }
 
@@ -217,7 +224,7 @@ public final class BackgroundTasks {
     }
 
     private void checkVersions() {
-        versions.check();
+        versionMonitor.check();
         if (isPublished()) {
             releaseUpgrader.check();
         }
@@ -227,6 +234,6 @@ public final class BackgroundTasks {
         leaseRenewer.close();
         leaderForwarder.close();
         appliedIndexWaiters.close();
-        tokens.close();
+        tokenWaiters.close();
     }
 }

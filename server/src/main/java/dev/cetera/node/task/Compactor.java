@@ -20,12 +20,12 @@ public sealed interface Compactor permits PeriodicCompactor, RevisionCompactor {
     /// @param nowNanos the monotonic time
     /// @param revision the current revision
     /// @return the revision to compact to, or 0 if no compaction is due
-    long due(long nowNanos, long revision, Role role);
+    long dueRevision(long nowNanos, long revision, Role role);
 
-    /// Records that the compaction returned by [#due] succeeded or had already happened.
+    /// Records that the compaction returned by [#dueRevision] succeeded or had already happened.
     void succeeded();
 
-    /// Records that the compaction returned by [#due] failed.
+    /// Records that the compaction returned by [#dueRevision] failed.
     void failed();
 
     /// Returns the retention as it appears in log messages: `retention: 1h0m0s` or `retention: 1000 revisions`.

@@ -72,7 +72,7 @@ public final class DivergenceCheck {
 
     private final long memberId;
     private final Supplier<Membership> members;
-    private final Supplier<Progress> own;
+    private final Supplier<Progress> localProgress;
     private final Consumer<Callback<Long>> linearize;
     private final RaftTransport transport;
     private final PeerClient client;
@@ -83,30 +83,30 @@ public final class DivergenceCheck {
     /// Guarded by itself.
     private final Map<Long, Backoff> backoffs = new HashMap<>();
 
-    private long nextNanos;
+    private long nextRoundNanos;
     private int failedRounds;
     private boolean warned;
     private volatile boolean sawDifference;
 
     /// The progress on which all voters agreed in the last round, or null if they did not all match this member.
-    private @Nullable Progress agreed;
+    private @Nullable Progress agreedProgress;
 
     public DivergenceCheck(
             long memberId,
             Supplier<Membership> members,
-            Supplier<Progress> own,
+            Supplier<Progress> localProgress,
             Consumer<Callback<Long>> linearize,
             RaftTransport transport,
             PeerClient client,
             TimeSource time) {
         this.memberId = memberId;
         this.members = members;
-        this.own = own;
+        this.localProgress = localProgress;
         this.linearize = linearize;
         this.transport = transport;
         this.client = client;
         this.time = time;
-        this.nextNanos = time.nanos();
+        this.nextRoundNanos = time.nanos();
     }
 
     /// Completes with both sides' values when this member is found to differ from the majority.
@@ -127,18 +127,22 @@ public final class DivergenceCheck {
         var voters = members.get().members().stream()
                 .filter(member -> !member.learner())
                 .toList();
-        var others = voters.stream().filter(member -> member.id() != memberId).toList();
-        var peers = others.stream().filter(this::isAvailable).toList();
-        if (time.nanos() - nextNanos < 0 || peers.isEmpty() || own.get().equals(agreed)) {
+        var otherVoters =
+                voters.stream().filter(member -> member.id() != memberId).toList();
+        var peers = otherVoters.stream().filter(this::isAvailable).toList();
+        if (time.nanos() - nextRoundNanos < 0
+                || peers.isEmpty()
+                || localProgress.get().equals(agreedProgress)) {
             running.set(false);
             return;
         }
-        var _ = linearized()
+        var _ = linearizedProgress()
                 .thenCompose(before -> sample(peers, before)
-                        .thenCompose(samples -> linearized()
-                                .thenAccept(after -> evaluate(samples, before, after, voters.size(), others.size()))))
+                        .thenCompose(samples -> linearizedProgress()
+                                .thenAccept(
+                                        after -> evaluate(samples, before, after, voters.size(), otherVoters.size()))))
                 .whenComplete((_, _) -> {
-                    nextNanos = time.nanos() + (failedRounds > 0 ? REPEAT_NANOS : INTERVAL_NANOS);
+                    nextRoundNanos = time.nanos() + (failedRounds > 0 ? REPEAT_NANOS : INTERVAL_NANOS);
                     running.set(false);
                 });
     }
@@ -151,8 +155,8 @@ public final class DivergenceCheck {
         }
     }
 
-    private CompletableFuture<Progress> linearized() {
-        return CompletableFutures.of(linearize).thenApply(_ -> own.get());
+    private CompletableFuture<Progress> linearizedProgress() {
+        return CompletableFutures.of(linearize).thenApply(_ -> localProgress.get());
     }
 
     private CompletableFuture<List<Sample>> sample(List<Member> peers, Progress before) {
@@ -177,11 +181,12 @@ public final class DivergenceCheck {
 
     private void recordOutcome(long peer, @Nullable Throwable failure) {
         synchronized (backoffs) {
-            var last = backoffs.remove(peer);
+            var previousBackoff = backoffs.remove(peer);
             if (failure == null) {
                 return;
             }
-            long nanos = last == null ? INTERVAL_NANOS : Math.min(2 * last.nanos(), MAX_BACKOFF_NANOS);
+            long nanos =
+                    previousBackoff == null ? INTERVAL_NANOS : Math.min(2 * previousBackoff.nanos(), MAX_BACKOFF_NANOS);
             backoffs.put(peer, new Backoff(nanos, time.nanos() + nanos));
             if (nanos == 2 * INTERVAL_NANOS) {
                 LOG.warning("cannot compare revisions with member " + MemberId.text(peer) + ": "
@@ -190,21 +195,21 @@ public final class DivergenceCheck {
         }
     }
 
-    private void evaluate(List<Sample> samples, Progress before, Progress after, int voters, int others) {
+    private void evaluate(List<Sample> samples, Progress before, Progress after, int voterCount, int otherVoterCount) {
         List<Sample> differing = List.of();
         for (var difference : Difference.values()) {
-            var found = samples.stream()
+            var matches = samples.stream()
                     .filter(sample -> difference.holds(sample.progress(), before, after))
                     .toList();
-            differing = found.size() > differing.size() ? found : differing;
+            differing = matches.size() > differing.size() ? matches : differing;
         }
-        boolean allCompared = samples.size() == others
+        boolean allCompared = samples.size() == otherVoterCount
                 && samples.stream().allMatch(sample -> sample.progress().index() == after.index());
-        agreed = differing.isEmpty() && allCompared && before.equals(after) ? after : null;
+        agreedProgress = differing.isEmpty() && allCompared && before.equals(after) ? after : null;
         if (!differing.isEmpty()) {
             sawDifference = true;
         }
-        failedRounds = differing.size() > voters / 2 ? failedRounds + 1 : 0;
+        failedRounds = differing.size() > voterCount / 2 ? failedRounds + 1 : 0;
         if (failedRounds >= ROUNDS) {
             var values = describe(after, differing);
             LOG.error("this member has diverged from the majority and stops serving clients: " + values
@@ -213,11 +218,11 @@ public final class DivergenceCheck {
         } else if (!differing.isEmpty() && !warned) {
             LOG.warning("members differ in their revisions: " + describe(after, differing));
         }
-        warned = agreed == null && (warned || !differing.isEmpty());
+        warned = agreedProgress == null && (warned || !differing.isEmpty());
     }
 
-    private static String describe(Progress own, List<Sample> peers) {
-        return "this member has " + describe(own)
+    private static String describe(Progress localProgress, List<Sample> peers) {
+        return "this member has " + describe(localProgress)
                 + peers.stream()
                         .map(peer -> "; member " + MemberId.text(peer.member()) + " has " + describe(peer.progress()))
                         .collect(Collectors.joining());

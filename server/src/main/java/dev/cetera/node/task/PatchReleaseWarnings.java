@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// member's release or differences change. Guarded by its own lock.
 final class PatchReleaseWarnings {
     private final Consumer<String> log;
-    private final Map<Long, String> warned = new HashMap<>();
+    private final Map<Long, String> lastWarnings = new HashMap<>();
 
     PatchReleaseWarnings(Consumer<String> log) {
         this.log = log;
@@ -22,20 +22,21 @@ final class PatchReleaseWarnings {
     /// Logs the warnings that are new.
     ///
     /// @param releases the releases of all current members
-    synchronized void check(List<VersionMonitor.Release> releases, @Nullable Version cluster) {
-        warned.keySet()
+    synchronized void check(List<VersionMonitor.Release> releases, @Nullable Version clusterVersion) {
+        lastWarnings
+                .keySet()
                 .retainAll(releases.stream().map(VersionMonitor.Release::member).toList());
         for (var release : releases) {
             var text = release.text();
             var version = text == null ? null : Version.parse(text);
-            var differences = version == null ? List.<String>of() : PatchDifferences.of(version, cluster);
+            var differences = version == null ? List.<String>of() : PatchDifferences.of(version, clusterVersion);
             if (differences.isEmpty()) {
                 continue;
             }
             var warning = "member " + MemberId.text(release.member()) + " runs etcd " + text + ", which "
                     + String.join("; ", differences)
                     + ". Its data can diverge from that of other members; upgrade it to the last patch release";
-            if (!warning.equals(warned.put(release.member(), warning))) {
+            if (!warning.equals(lastWarnings.put(release.member(), warning))) {
                 log.accept(warning);
             }
         }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The responses of other members to a request for their hash at one revision. The checks that use it differ in whom
 /// they query and in what they do about a mismatch. Immutable.
-public record PeerHashes(List<PeerHash> all) {
+public record PeerHashes(List<PeerHash> peerHashes) {
     /// A peer's response, or the reason why there is none.
     public record PeerHash(
             Member member,
@@ -35,12 +35,12 @@ public record PeerHashes(List<PeerHash> all) {
 
     /// Returns the IDs of this member and its peers by their hash. Omits the peers that have failed or have another
     /// compact revision, because their hashes cannot be compared.
-    public SortedMap<Integer, List<Long>> membersByHash(long self, KvHash own) {
+    public SortedMap<Integer, List<Long>> membersByHash(long localHasher, KvHash localHash) {
         var byHash = new TreeMap<Integer, List<Long>>();
-        byHash.put(own.hash(), new ArrayList<>(List.of(self)));
-        for (var peer : all) {
+        byHash.put(localHash.hash(), new ArrayList<>(List.of(localHasher)));
+        for (var peer : peerHashes) {
             var hash = peer.hash();
-            if (hash != null && hash.getCompactRevision() == own.compactRevision()) {
+            if (hash != null && hash.getCompactRevision() == localHash.compactRevision()) {
                 byHash.computeIfAbsent(hash.getHash(), _ -> new ArrayList<>())
                         .add(peer.member().id());
             }

@@ -21,18 +21,18 @@ final class PeerUrlCheck {
 
     /// Logs a warning if the URLs differ.
     ///
-    /// @param listed this member's entry in an up-to-date member list
-    static void warnIfMoved(MemberConfig config, @Nullable Member listed) {
-        boolean forced = config.clustering().restart() == Clustering.Restart.ALONE;
-        if (listed == null
-                || Set.copyOf(listed.peerUrls()).equals(Set.copyOf(config.peerUrls()))
-                || (!forced && config.peerUrls().equals(DEFAULT_URLS))) {
+    /// @param listedMember this member's entry in an up-to-date member list
+    static void warnIfMoved(MemberConfig config, @Nullable Member listedMember) {
+        boolean forceNewCluster = config.clustering().restart() == Clustering.Restart.ALONE;
+        if (listedMember == null
+                || Set.copyOf(listedMember.peerUrls()).equals(Set.copyOf(config.peerUrls()))
+                || (!forceNewCluster && config.peerUrls().equals(DEFAULT_URLS))) {
             return;
         }
         var advertised = String.join(",", config.peerUrls());
-        LOG.warning("the member list has the peer URLs " + String.join(",", listed.peerUrls())
+        LOG.warning("the member list has the peer URLs " + String.join(",", listedMember.peerUrls())
                 + " for this member, but --initial-advertise-peer-urls is " + advertised
-                + "; if the member has moved, run 'member update " + MemberId.text(listed.id()) + " --peer-urls="
+                + "; if the member has moved, run 'member update " + MemberId.text(listedMember.id()) + " --peer-urls="
                 + advertised + "'");
     }
 }

@@ -14,45 +14,45 @@ final class PeriodicCompactor implements Compactor {
 
     private final long periodNanos;
     private final long intervalNanos;
-    private final long sampleNanos;
+    private final long sampleIntervalNanos;
     private final int maxSamples;
     private final Deque<Long> samples = new ArrayDeque<>();
 
     private long nextSampleNanos;
-    private boolean first = true;
+    private boolean isFirstCompaction = true;
     private volatile long proposedNanos;
-    private volatile long lastNanos;
+    private volatile long lastCompactionNanos;
     private volatile boolean inFlight;
 
     PeriodicCompactor(long periodNanos, long nowNanos) {
         this.periodNanos = periodNanos;
         this.intervalNanos = Math.min(periodNanos, HOUR_NANOS);
-        this.sampleNanos = Math.max(1, intervalNanos / SAMPLES);
-        this.maxSamples = (int) Math.min(Integer.MAX_VALUE, periodNanos / sampleNanos + 1);
+        this.sampleIntervalNanos = Math.max(1, intervalNanos / SAMPLES);
+        this.maxSamples = (int) Math.min(Integer.MAX_VALUE, periodNanos / sampleIntervalNanos + 1);
         this.nextSampleNanos = nowNanos;
-        this.lastNanos = nowNanos;
+        this.lastCompactionNanos = nowNanos;
     }
 
     @Override
-    public long due(long nowNanos, long revision, Role role) {
+    public long dueRevision(long nowNanos, long revision, Role role) {
         if (inFlight || nowNanos - nextSampleNanos < 0) {
             return 0;
         }
         // Read the oldest sample before adding the new one, so that it is one period old.
         long oldest = samples.isEmpty() ? 0 : samples.getFirst();
-        boolean due = nowNanos - lastNanos >= (first ? periodNanos : intervalNanos);
+        boolean isDue = nowNanos - lastCompactionNanos >= (isFirstCompaction ? periodNanos : intervalNanos);
         samples.addLast(revision);
         if (samples.size() > maxSamples) {
             samples.removeFirst();
         }
-        nextSampleNanos += sampleNanos;
+        nextSampleNanos += sampleIntervalNanos;
         if (nowNanos - nextSampleNanos >= 0) {
-            nextSampleNanos = nowNanos + sampleNanos; // skip the samples missed in a pause
+            nextSampleNanos = nowNanos + sampleIntervalNanos; // skip the samples missed in a pause
         }
-        if (role == Role.PASSIVE || !due || oldest == 0) {
+        if (role == Role.PASSIVE || !isDue || oldest == 0) {
             return 0;
         }
-        first = false;
+        isFirstCompaction = false;
         proposedNanos = nowNanos;
         inFlight = true;
         return oldest;
@@ -60,7 +60,7 @@ final class PeriodicCompactor implements Compactor {
 
     @Override
     public void succeeded() {
-        lastNanos = proposedNanos;
+        lastCompactionNanos = proposedNanos;
         inFlight = false;
     }
 
@@ -71,11 +71,11 @@ final class PeriodicCompactor implements Compactor {
 
     @Override
     public String retention() {
-        return GoDuration.text(periodNanos);
+        return GoDuration.format(periodNanos);
     }
 
     @Override
     public long retryNanos() {
-        return sampleNanos;
+        return sampleIntervalNanos;
     }
 }

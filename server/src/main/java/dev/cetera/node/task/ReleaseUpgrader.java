@@ -43,30 +43,30 @@ public final class ReleaseUpgrader {
     private static final Log LOG = Log.of("etcdserver");
 
     private final long memberId;
-    private final @Nullable Version automatic;
+    private final @Nullable Version autoUpgradeRelease;
     private final StateMachine machine;
     private final Reports reports;
     private final Proposer proposer;
     private final Consumer<Callback<Long>> linearize;
     private final PresentedRelease release;
     private final TimeSource time;
-    private final RetryGuard rounds = new RetryGuard();
+    private final RetryGuard roundGuard = new RetryGuard();
 
     /// The release from before a downgrade; null if none is kept.
-    private @Nullable Version kept;
+    private @Nullable Version keptRelease;
 
     /// The membership at the last check. A change starts a round at once.
-    private @Nullable Membership checked;
+    private @Nullable Membership checkedMembership;
 
-    private boolean hinted;
+    private boolean hintLogged;
     private String loggedReason = "";
 
     /// Creates the task.
     ///
-    /// @param automatic the release of `--auto-upgrade-release`, or null
+    /// @param autoUpgradeRelease the release of `--auto-upgrade-release`, or null
     ReleaseUpgrader(
             long memberId,
-            @Nullable Version automatic,
+            @Nullable Version autoUpgradeRelease,
             StateMachine machine,
             Reports reports,
             Proposer proposer,
@@ -74,98 +74,100 @@ public final class ReleaseUpgrader {
             PresentedRelease release,
             TimeSource time) {
         this.memberId = memberId;
-        this.automatic = automatic;
+        this.autoUpgradeRelease = autoUpgradeRelease;
         this.machine = machine;
         this.reports = reports;
         this.proposer = proposer;
         this.linearize = linearize;
         this.release = release;
         this.time = time;
-        release.reportAtLeast(automatic);
+        release.reportAtLeast(autoUpgradeRelease);
     }
 
     /// Keeps the presented release if a downgrade is about to lower it. Must be called before that happens.
     synchronized void keepReleaseIfDowngrading() {
-        var target = machine.members().now().downgradeTarget();
+        var target = machine.members().current().downgradeTarget();
         var presented = release.get();
         if (target != null && VersionPolicy.isUpgrade(target, presented.withoutPatch())) {
-            kept = presented;
-            release.reportAtLeast(VersionPolicy.later(automatic, presented));
+            keptRelease = presented;
+            release.reportAtLeast(VersionPolicy.max(autoUpgradeRelease, presented));
         }
     }
 
     /// Stops reporting the release from before a downgrade, so that the cluster does not return to it.
     public synchronized void abandonKeptRelease() {
-        kept = null;
-        release.reportAtLeast(automatic);
+        keptRelease = null;
+        release.reportAtLeast(autoUpgradeRelease);
     }
 
     /// Starts a round if one is due; called frequently once the member has caught up.
     void check() {
-        if (isRoundDue(machine.members().now())) {
+        if (isRoundDue(machine.members().current())) {
             // A member that lags could otherwise propose a version that the cluster has left behind.
-            linearize.accept(Callback.onTheWayTo(Callback.ignoring(), _ -> round()));
+            linearize.accept(Callback.andThen(Callback.noop(), _ -> runRound()));
         }
     }
 
-    private synchronized boolean isRoundDue(Membership now) {
-        var version = now.version();
-        if (version == null || !VersionPolicy.isDecided(version) || now.downgradeTarget() != null) {
-            checked = null;
+    private synchronized boolean isRoundDue(Membership membership) {
+        var version = membership.version();
+        if (version == null || !VersionPolicy.isDecided(version) || membership.downgradeTarget() != null) {
+            checkedMembership = null;
             return false;
         }
-        hintOnce(version);
-        if (kept == null && (automatic == null || !VersionPolicy.isUpgrade(version, automatic.withoutPatch()))) {
+        logUpgradeHintOnce(version);
+        if (keptRelease == null
+                && (autoUpgradeRelease == null
+                        || !VersionPolicy.isUpgrade(version, autoUpgradeRelease.withoutPatch()))) {
             return false;
         }
-        if (!now.equals(checked)) {
-            checked = now;
-            rounds.end();
+        if (!membership.equals(checkedMembership)) {
+            checkedMembership = membership;
+            roundGuard.end();
         }
-        return rounds.begin(time.nanos(), VersionMonitor.ROUND_NANOS);
+        return roundGuard.tryBegin(time.nanos(), VersionMonitor.ROUND_NANOS);
     }
 
-    private void hintOnce(Version version) {
-        var presented = Releases.presenting(version, Releases.DEFAULT);
-        if (!hinted && automatic == null && kept == null && !presented.equals(Releases.NEWEST)) {
+    private void logUpgradeHintOnce(Version version) {
+        var presented = Releases.presentedAt(version, Releases.DEFAULT);
+        if (!hintLogged && autoUpgradeRelease == null && keptRelease == null && !presented.equals(Releases.NEWEST)) {
             var newest = Releases.NEWEST.shortText();
             LOG.notice("this member presents release " + presented.shortText() + " and could present " + newest
                     + ", but the cluster version does not rise to it by itself; run 'ceteractl cluster upgrade "
                     + newest
                     + "', or start every member with --auto-upgrade-release=" + newest);
         }
-        hinted = true;
+        hintLogged = true;
     }
 
-    private void round() {
-        var now = machine.members().now();
+    private void runRound() {
+        var membership = machine.members().current();
         var _ = reports.versions()
                 .get()
                 .thenAccept(responses -> {
-                    var step = decide(now, responses);
+                    var step = decide(membership, responses);
                     if (step != null) {
-                        proposer.proposeInternal(step.request(now), Callback.ignoring());
+                        proposer.proposeInternal(step.request(membership), Callback.noop());
                     }
                 })
-                .exceptionally(bug -> {
-                    LOG.error("failed to plan the upgrade of the cluster version (" + bug + ")");
+                .exceptionally(error -> {
+                    LOG.error("failed to plan the upgrade of the cluster version (" + error + ")");
                     return null;
                 });
     }
 
     /// Returns the step that this member proposes, if any.
     ///
-    /// @param now the membership from before the reports were requested
-    private synchronized ReleasePlan.@Nullable Step decide(Membership now, Map<Long, Versions> responses) {
-        var current = now.version();
+    /// @param membership the membership from before the reports were requested
+    private synchronized ReleasePlan.@Nullable Step decide(Membership membership, Map<Long, Versions> responses) {
+        var current = membership.version();
         if (current == null
-                || now.downgradeTarget() != null
-                || !now.equals(machine.members().now())) {
+                || membership.downgradeTarget() != null
+                || !membership.equals(machine.members().current())) {
             return null;
         }
         var limits = new ArrayList<>(List.of(release.reported()));
         var reasons = new ArrayList<String>();
-        for (var member : now.members()) {
+        for (var member : membership.members()) {
             var response = responses.get(member.id());
             var limit = response == null ? null : Version.parse(response.serverForClients());
             if (response == null || limit == null) {
@@ -181,22 +183,22 @@ public final class ReleaseUpgrader {
             }
         }
         var target = VersionPolicy.commonVersion(limits);
-        if (kept != null && !VersionPolicy.isUpgrade(current, target)) {
-            endRestoration(current, kept);
+        if (keptRelease != null && !VersionPolicy.isUpgrade(current, target)) {
+            endRestoration(current, keptRelease);
             return null;
         }
         if (!reasons.isEmpty()) {
             logReasons(current, reasons, LOG::notice);
             return null;
         }
-        var plan =
-                new ReleasePlan(now, reports.confState().get(), machine.v2().hasUserKeys(), target, false, responses);
+        var plan = new ReleasePlan(
+                membership, reports.confState().get(), machine.v2().hasUserKeys(), target, false, responses);
         var step = plan.step();
         if (step == null) {
             logReasons(current, plan.describe().getObstaclesList(), LOG::warning);
             return null;
         }
-        if (!isProposer(now, responses)) {
+        if (!isProposer(membership, responses)) {
             return null;
         }
         LOG.notice("every member can present release " + target.shortText() + "; raising the cluster version from "
@@ -204,16 +206,16 @@ public final class ReleaseUpgrader {
         return step;
     }
 
-    private void endRestoration(Version current, Version before) {
-        if (automatic == null && VersionPolicy.isUpgrade(current, before.withoutPatch())) {
+    private void endRestoration(Version current, Version previousRelease) {
+        if (autoUpgradeRelease == null && VersionPolicy.isUpgrade(current, previousRelease.withoutPatch())) {
             LOG.notice("the downgrade has ended at cluster version " + current.shortText()
-                    + "; 'ceteractl cluster upgrade " + before.shortText() + "' reverses it");
+                    + "; 'ceteractl cluster upgrade " + previousRelease.shortText() + "' reverses it");
         }
         abandonKeptRelease();
     }
 
-    private boolean isProposer(Membership now, Map<Long, Versions> responses) {
-        return now.members().stream()
+    private boolean isProposer(Membership membership, Map<Long, Versions> responses) {
+        return membership.members().stream()
                 .map(Member::id)
                 .filter(id -> Objects.requireNonNull(responses.get(id)).followsCluster())
                 .limit(1)

@@ -7,22 +7,22 @@ final class RevisionCompactor implements Compactor {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private final long retainedRevisions;
-    private long nextNanos;
+    private long nextCompactionNanos;
     private volatile long proposedRevision;
     private volatile long compactedRevision;
     private volatile boolean inFlight;
 
     RevisionCompactor(long retainedRevisions, long nowNanos) {
         this.retainedRevisions = retainedRevisions;
-        this.nextNanos = nowNanos + INTERVAL_NANOS;
+        this.nextCompactionNanos = nowNanos + INTERVAL_NANOS;
     }
 
     @Override
-    public long due(long nowNanos, long revision, Role role) {
-        if (inFlight || nowNanos - nextNanos < 0) {
+    public long dueRevision(long nowNanos, long revision, Role role) {
+        if (inFlight || nowNanos - nextCompactionNanos < 0) {
             return 0;
         }
-        nextNanos = nowNanos + INTERVAL_NANOS;
+        nextCompactionNanos = nowNanos + INTERVAL_NANOS;
         long target = revision - retainedRevisions;
         if (role == Role.PASSIVE || target <= 0 || target == compactedRevision) {
             return 0;

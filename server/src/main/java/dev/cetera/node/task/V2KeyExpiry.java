@@ -19,10 +19,15 @@ final class V2KeyExpiry {
     private final TimeSource time;
     private final Supplier<Status> status;
     private final Proposer proposer;
-    private final PeerReleases peers;
+    private final PeerReleases peerReleases;
 
-    V2KeyExpiry(StateMachine machine, TimeSource time, Supplier<Status> status, Proposer proposer, PeerReleases peers) {
-        this.peers = peers;
+    V2KeyExpiry(
+            StateMachine machine,
+            TimeSource time,
+            Supplier<Status> status,
+            Proposer proposer,
+            PeerReleases peerReleases) {
+        this.peerReleases = peerReleases;
         this.machine = machine;
         this.time = time;
         this.status = status;
@@ -34,10 +39,10 @@ final class V2KeyExpiry {
     void check() {
         long now = time.unixNanos();
         if (status.get().role() == Role.LEADER
-                && machine.haveLegacyKeysEnded(now)
-                && peers.refresh().isDone()
-                && !peers.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
-            proposer.legacy(id -> V2Store.sync(id, now));
+                && machine.hasExpiredV2Keys(now)
+                && peerReleases.refresh().isDone()
+                && !peerReleases.anyEtcdHas(Feature.CRASHES_AT_V2_REQUESTS)) {
+            proposer.proposeV2Internal(id -> V2Store.sync(id, now));
         }
     }
 }

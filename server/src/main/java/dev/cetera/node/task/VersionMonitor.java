@@ -55,7 +55,7 @@ final class VersionMonitor {
     private final Proposer proposer;
     private final PresentedRelease presented;
     private final Consumer<Callback<Long>> linearize;
-    private final RetryGuard adoption = new RetryGuard();
+    private final RetryGuard adoptionGuard = new RetryGuard();
     private final long downgradeCheckNanos;
 
     private final PatchReleaseWarnings patchWarnings = new PatchReleaseWarnings(LOG::warning);
@@ -70,7 +70,7 @@ final class VersionMonitor {
     /// The last term that this member led with all earlier entries applied.
     private volatile long term;
 
-    private volatile long lastNanos;
+    private volatile long lastRoundNanos;
     private volatile long nextDowngradeCheckNanos;
 
     /// The membership that the last round queried.
@@ -96,77 +96,79 @@ final class VersionMonitor {
         this.presented = presented;
         this.downgradeCheckNanos = downgradeCheckNanos;
         this.nextDowngradeCheckNanos = time.nanos();
-        this.lastNanos = time.nanos() - ROUND_NANOS;
+        this.lastRoundNanos = time.nanos() - ROUND_NANOS;
     }
 
     /// Starts a round if one is due; called frequently. A membership change also triggers a round, because every
     /// member publishes its name at startup and may now run the release that an upgrade was waiting for.
     void check() {
-        if (members.now().version() == null) {
+        if (members.current().version() == null) {
             adoptLeadersVersion();
         }
-        if (members.now().version() == null
-                && time.nanos() - lastNanos >= BOOTSTRAP_TIMEOUT_NANOS
+        if (members.current().version() == null
+                && time.nanos() - lastRoundNanos >= BOOTSTRAP_TIMEOUT_NANOS
                 && decisionPending.compareAndSet(true, false)) {
-            decided(null);
+            applyDecision(null);
         }
-        if (time.nanos() - lastNanos >= ROUND_NANOS || (!members.now().equals(queriedMembership) && mayChange())) {
-            round();
+        if (time.nanos() - lastRoundNanos >= ROUND_NANOS
+                || (!members.current().equals(queriedMembership) && mayChange())) {
+            startRound();
         }
     }
 
     private Version ownRelease() {
-        return Releases.presenting(members.now().version(), presented.get());
+        return Releases.presentedAt(members.current().version(), presented.get());
     }
 
     private boolean mayChange() {
-        var version = members.now().version();
+        var version = members.current().version();
         return version == null
-                || members.now().downgradeTarget() != null
+                || members.current().downgradeTarget() != null
                 || VersionPolicy.isUpgrade(version, ownRelease().withoutPatch());
     }
 
     /// Starts a round immediately when this member becomes the leader.
-    void newTerm(long newTerm) {
+    void onNewTerm(long newTerm) {
         term = newTerm;
         repeatRound.set(true);
-        round();
+        startRound();
     }
 
-    private boolean leads() {
-        var now = status.get();
-        return now.role() == Role.LEADER && now.term() == term;
+    private boolean isLeader() {
+        var raftStatus = status.get();
+        return raftStatus.role() == Role.LEADER && raftStatus.term() == term;
     }
 
-    private void round() {
-        if (!leads() || !roundInFlight.compareAndSet(false, true)) {
+    private void startRound() {
+        if (!isLeader() || !roundInFlight.compareAndSet(false, true)) {
             return;
         }
         repeatRound.set(false);
-        lastNanos = time.nanos();
+        lastRoundNanos = time.nanos();
         decisionPending.set(true);
         var responses = new ArrayList<CompletableFuture<Release>>();
-        var now = members.now();
-        queriedMembership = now;
-        for (var member : now.members()) {
-            responses.add(release(member, now.version()));
+        var membership = members.current();
+        queriedMembership = membership;
+        for (var member : membership.members()) {
+            responses.add(fetchRelease(member, membership.version()));
         }
         var _ = CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenRun(() -> {
                     var releases =
                             responses.stream().map(CompletableFuture::join).toList();
-                    patchWarnings.check(releases, now.version());
+                    patchWarnings.check(releases, membership.version());
                     var decision = decide(releases, ownRelease());
                     if (decisionPending.compareAndSet(true, false)
-                            && Objects.equals(now.version(), members.now().version())) {
-                        decided(decision);
+                            && Objects.equals(
+                                    membership.version(), members.current().version())) {
+                        applyDecision(decision);
                         endDowngradeIfComplete(releases);
                     }
                 })
                 .whenComplete((_, _) -> {
                     roundInFlight.set(false);
                     if (repeatRound.get()) {
-                        round();
+                        startRound();
                     }
                 });
     }
@@ -182,20 +184,20 @@ final class VersionMonitor {
         }
     }
 
-    private CompletableFuture<Release> release(Member member, @Nullable Version cluster) {
+    private CompletableFuture<Release> fetchRelease(Member member, @Nullable Version clusterVersion) {
         if (member.id() == memberId) {
             return CompletableFuture.completedFuture(new Release(
                     memberId, ownRelease().text(), presented.reported().text()));
         }
-        return peerClient.versions(member).handle((versions, failed) -> {
+        return peerClient.versions(member).handle((versions, error) -> {
             if (versions != null) {
                 return new Release(
                         member.id(),
-                        isCatchingUp(versions, cluster) ? ownRelease().text() : lastPatchIfCetera(versions),
+                        isCatchingUp(versions, clusterVersion) ? ownRelease().text() : lastPatchIfCetera(versions),
                         versions.serverForClients());
             }
             LOG.warning("cannot get the version of member " + MemberId.text(member.id()) + " ("
-                    + PeerException.of(failed).getMessage() + ")");
+                    + PeerException.of(error).getMessage() + ")");
             return new Release(member.id(), null);
         });
     }
@@ -203,23 +205,23 @@ final class VersionMonitor {
     /// An earlier build of Cetera presents an earlier patch, but lacks that patch's bugs.
     private static String lastPatchIfCetera(PeerClient.Versions versions) {
         var release = Version.parse(versions.server());
-        var last = release == null ? null : Releases.named(release.shortText());
-        return last != null && versions.etcdRelease() == null ? last.text() : versions.server();
+        var lastPatch = release == null ? null : Releases.byName(release.shortText());
+        return lastPatch != null && versions.etcdRelease() == null ? lastPatch.text() : versions.server();
     }
 
     /// Returns whether a member still presents the release from before an upgrade, which must not lower the version.
-    private static boolean isCatchingUp(PeerClient.Versions versions, @Nullable Version cluster) {
+    private static boolean isCatchingUp(PeerClient.Versions versions, @Nullable Version clusterVersion) {
         var release = Version.parse(versions.server());
         return versions.followsCluster()
-                && cluster != null
+                && clusterVersion != null
                 && release != null
-                && VersionPolicy.isTooNew(cluster, release);
+                && VersionPolicy.isTooNew(clusterVersion, release);
     }
 
     /// Returns the lowest of the releases without its patch level, or null if any release is unknown.
     ///
-    /// @param ours this member's release; a warning is logged for each higher one
-    static @Nullable Version decide(List<Release> releases, Version ours) {
+    /// @param localRelease this member's release; a warning is logged for each higher one
+    static @Nullable Version decide(List<Release> releases, Version localRelease) {
         var versions = new ArrayList<Version>();
         for (var release : releases) {
             var text = release.text();
@@ -232,8 +234,8 @@ final class VersionMonitor {
                         + ")");
                 return null;
             }
-            if (VersionPolicy.isUpgrade(ours, version)) {
-                LOG.warning("the local etcd version " + ours.text() + " is not up-to-date");
+            if (VersionPolicy.isUpgrade(localRelease, version)) {
+                LOG.warning("the local etcd version " + localRelease.text() + " is not up-to-date");
                 LOG.warning("member " + MemberId.text(release.member()) + " has a higher version " + text);
             }
             versions.add(version);
@@ -241,20 +243,21 @@ final class VersionMonitor {
         return versions.isEmpty() ? null : VersionPolicy.commonVersion(versions);
     }
 
-    private void decided(@Nullable Version decision) {
-        var current = members.now().version();
-        if (!leads()) {
+    private void applyDecision(@Nullable Version decision) {
+        var current = members.current().version();
+        if (!isLeader()) {
             return;
         }
         if (current == null) {
-            var first = decision == null ? VersionPolicy.MIN_CLUSTER : decision;
-            LOG.info("setting up the initial cluster version to " + first.shortText());
-            propose(first);
+            var initialVersion = decision == null ? VersionPolicy.MIN_CLUSTER : decision;
+            LOG.info("setting up the initial cluster version to " + initialVersion.shortText());
+            propose(initialVersion);
             return;
         }
         var next = decision == null
                 ? null
-                : VersionPolicy.next(current, decision, members.now().downgradeTarget());
+                : VersionPolicy.nextClusterVersion(
+                        current, decision, members.current().downgradeTarget());
         if (next != null) {
             LOG.info(
                     "updating the cluster version from " + current.shortText() + " to " + next.shortText(),
@@ -267,58 +270,58 @@ final class VersionMonitor {
     }
 
     private void propose(Version version) {
-        proposer.proposeInternal(Members.setVersionV3(version), term, Callback.ignoring());
+        proposer.proposeInternal(Members.setVersionV3(version), term, Callback.noop());
     }
 
     /// Proposes the leader's cluster version if this follower is up to date and still has none. After a restore,
     /// etcd 3.6 and later take the cluster version from the backup, so their leader proposes none.
     private void adoptLeadersVersion() {
-        var leader = members.now().member(status.get().leader());
-        if (leader == null || leader.id() == memberId || !adoption.begin(time.nanos(), ROUND_NANOS)) {
+        var leader = members.current().member(status.get().leader());
+        if (leader == null || leader.id() == memberId || !adoptionGuard.tryBegin(time.nanos(), ROUND_NANOS)) {
             return;
         }
         var _ = peerClient.versions(leader).thenAccept(versions -> {
             var version = Version.parse(versions.cluster());
             if (version == null) {
-                adoption.end();
+                adoptionGuard.end();
                 return;
             }
             linearize.accept(new Callback<>() {
                 @Override
-                public void done(Long index) {
-                    if (members.now().version() == null) {
+                public void onSuccess(Long index) {
+                    if (members.current().version() == null) {
                         LOG.info("proposing the leader's cluster version " + version.shortText()
                                 + ", which is not in the log");
-                        proposer.proposeInternal(Members.setVersionV3(version), Callback.ignoring());
+                        proposer.proposeInternal(Members.setVersionV3(version), Callback.noop());
                     }
                 }
 
                 @Override
-                public void refused(Refusal why) {
-                    adoption.end();
+                public void onError(Refusal error) {
+                    adoptionGuard.end();
                 }
             });
         });
     }
 
     private void endDowngradeIfComplete(List<Release> releases) {
-        var target = members.now().downgradeTarget();
+        var target = members.current().downgradeTarget();
         if (target == null
                 || downgradeCheckNanos <= 0
                 || time.nanos() - nextDowngradeCheckNanos < 0
                 || status.get().role() != Role.LEADER) {
             return;
         }
-        if (releases.stream().allMatch(release -> runs(release, target))) {
+        if (releases.stream().allMatch(release -> reportsVersion(release, target))) {
             nextDowngradeCheckNanos = time.nanos() + downgradeCheckNanos;
             LOG.info(
                     "the cluster has been downgraded to " + target.shortText(),
                     LogEvent.of("the cluster has been downgraded").with("cluster-version", target.text()));
-            proposer.proposeInternal(Members.setDowngrade(null), Callback.ignoring());
+            proposer.proposeInternal(Members.setDowngrade(null), Callback.noop());
         }
     }
 
-    private static boolean runs(Release release, Version target) {
+    private static boolean reportsVersion(Release release, Version target) {
         var version = release.reported() == null ? null : Version.parse(release.reported());
         return version != null && version.withoutPatch().equals(target);
     }

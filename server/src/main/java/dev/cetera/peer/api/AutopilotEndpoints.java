@@ -36,14 +36,14 @@ public final class AutopilotEndpoints {
     }
 
     public static HttpRouter.Handler report(Supplier<MemberReport> report) {
-        return (request, reply) ->
-                reply.accept(request.method().equals("GET") ? protobuf(report.get()) : Response.notAllowed("GET"));
+        return (request, reply) -> reply.accept(
+                request.method().equals("GET") ? protobuf(report.get()) : Response.methodNotAllowed("GET"));
     }
 
     private static void join(
             Node node, Function<JoinRequest, JoinCredentials> credentials, Request request, Consumer<Response> reply) {
         if (!request.method().equals("POST")) {
-            reply.accept(Response.notAllowed("POST"));
+            reply.accept(Response.methodNotAllowed("POST"));
             return;
         }
         JoinRequest parsed;
@@ -55,13 +55,13 @@ public final class AutopilotEndpoints {
         }
         node.join(parsed, credentials.apply(parsed), new Callback<>() {
             @Override
-            public void done(JoinResponse response) {
+            public void onSuccess(JoinResponse response) {
                 reply.accept(protobuf(response));
             }
 
             @Override
-            public void refused(Refusal why) {
-                reply.accept(Response.error(503, why.text()));
+            public void onError(Refusal error) {
+                reply.accept(Response.error(503, error.text()));
             }
         });
     }

@@ -84,54 +84,55 @@ public final class PeerEndpoints {
     private void members(Request request, Consumer<Response> reply) {
         reply.accept(
                 request.method().equals("GET")
-                        ? list(node.members()).with(CLUSTER_ID, clusterId())
-                        : Response.notAllowed("GET"));
+                        ? memberListResponse(node.members()).withHeader(CLUSTER_ID, clusterId())
+                        : Response.methodNotAllowed("GET"));
     }
 
     /// Serves Cetera's own endpoint for the divergence check.
     private void progress(Request request, Consumer<Response> reply) {
-        var now = node.progress();
+        var progress = node.progress();
         reply.accept(
                 request.method().equals("GET")
-                        ? Response.json("{\"id\":\"" + Long.toHexString(node.memberId()) + "\",\"index\":" + now.index()
-                                + ",\"revision\":" + now.revision() + ",\"authRevision\":" + now.authRevision() + "}")
-                        : Response.notAllowed("GET"));
+                        ? Response.json("{\"id\":\"" + Long.toHexString(node.memberId()) + "\",\"index\":"
+                                + progress.index() + ",\"revision\":" + progress.revision() + ",\"authRevision\":"
+                                + progress.authRevision() + "}")
+                        : Response.methodNotAllowed("GET"));
     }
 
-    private static Response list(List<Member> members) {
+    private static Response memberListResponse(List<Member> members) {
         return Response.json(members.stream().map(Member::json).collect(Collectors.joining(",", "[", "]\n")));
     }
 
     private void promote(Request request, Consumer<Response> reply) {
         if (!request.method().equals("POST")) {
-            reply.accept(Response.notAllowed("POST"));
+            reply.accept(Response.methodNotAllowed("POST"));
             return;
         }
-        Consumer<Response> named = result -> reply.accept(result.with(CLUSTER_ID, clusterId()));
+        Consumer<Response> replyWithClusterId = result -> reply.accept(result.withHeader(CLUSTER_ID, clusterId()));
         var text = request.path().substring(PROMOTE.length());
         long id;
         try {
-            id = unsigned(text);
-        } catch (NumberFormatException malformed) {
-            named.accept(Response.error(404, "member " + text + " not found in cluster"));
+            id = parseUnsigned(text);
+        } catch (NumberFormatException e) {
+            replyWithClusterId.accept(Response.error(404, "member " + text + " not found in cluster"));
             return;
         }
         node.promoteAsLeader(id, request.headers().get("Authorization"), new Callback<>() {
             @Override
-            public void done(List<Member> members) {
-                named.accept(list(members));
+            public void onSuccess(List<Member> members) {
+                replyWithClusterId.accept(memberListResponse(members));
             }
 
             @Override
-            public void refused(Refusal why) {
-                LOG.error("error promoting member " + Long.toHexString(id) + " (" + why.text() + ")");
-                named.accept(
-                        switch (why) {
+            public void onError(Refusal error) {
+                LOG.error("error promoting member " + Long.toHexString(id) + " (" + error.text() + ")");
+                replyWithClusterId.accept(
+                        switch (error) {
                             case MEMBER_NOT_FOUND -> Response.error(404, "membership: ID not found");
                             case MEMBER_NOT_LEARNER ->
                                 Response.error(412, "membership: can only promote a learner member");
-                            case LEARNER_NOT_READY, TOO_FEW_STARTED -> Response.error(412, why.text());
-                            case USER_EMPTY, INVALID_TOKEN, PERMISSION_DENIED -> Response.error(403, why.text());
+                            case LEARNER_NOT_READY, TOO_FEW_STARTED -> Response.error(412, error.text());
+                            case USER_EMPTY, INVALID_TOKEN, PERMISSION_DENIED -> Response.error(403, error.text());
                             default -> Response.of(500, Response.JSON, "{\"message\":\"Internal Server Error\"}");
                         });
             }
@@ -139,7 +140,7 @@ public final class PeerEndpoints {
     }
 
     /// Parses an unsigned decimal as Go does: digits only, without a sign.
-    private static long unsigned(String text) {
+    private static long parseUnsigned(String text) {
         if (text.startsWith("+")) {
             throw new NumberFormatException(text);
         }
@@ -149,20 +150,20 @@ public final class PeerEndpoints {
     /// Reports whether a downgrade is enabled. A joining etcd uses this to decide which cluster versions it accepts.
     private void downgradeEnabled(Request request, Consumer<Response> reply) {
         if (!request.method().equals("GET")) {
-            reply.accept(Response.notAllowed("GET"));
+            reply.accept(Response.methodNotAllowed("GET"));
             return;
         }
         node.linearize(new Callback<>() {
             @Override
-            public void done(Long revision) {
+            public void onSuccess(Long revision) {
                 reply.accept(Response.of(200, "text/plain", String.valueOf(node.isDowngrading()))
-                        .with(CLUSTER_ID, clusterId()));
+                        .withHeader(CLUSTER_ID, clusterId()));
             }
 
             @Override
-            public void refused(Refusal why) {
-                reply.accept(Response.error(500, "failed linearized read: " + why.text())
-                        .with(CLUSTER_ID, clusterId()));
+            public void onError(Refusal error) {
+                reply.accept(Response.error(500, "failed linearized read: " + error.text())
+                        .withHeader(CLUSTER_ID, clusterId()));
             }
         });
     }
@@ -177,13 +178,13 @@ public final class PeerEndpoints {
         long lease;
         try {
             lease = LeaseKeepAliveRequest.parseFrom(request.body()).getID();
-        } catch (InvalidProtocolBufferException malformed) {
+        } catch (InvalidProtocolBufferException e) {
             reply.accept(malformedRequest());
             return;
         }
         node.renewAsPrimary(lease, new Callback<>() {
             @Override
-            public void done(Long ttlSeconds) {
+            public void onSuccess(Long ttlSeconds) {
                 if (ttlSeconds == 0) {
                     reply.accept(noSuchLease());
                     return;
@@ -194,12 +195,12 @@ public final class PeerEndpoints {
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal error) {
                 reply.accept(
-                        switch (why) {
+                        switch (error) {
                             case NOT_LEADER -> Response.error(400, "not a primary lessor");
                             case TIMED_OUT -> applyTimeout();
-                            default -> Response.error(400, why.text());
+                            default -> Response.error(400, error.text());
                         });
             }
         });
@@ -213,40 +214,41 @@ public final class PeerEndpoints {
         LeaseInternalRequest parsed;
         try {
             parsed = LeaseInternalRequest.parseFrom(request.body());
-        } catch (InvalidProtocolBufferException malformed) {
+        } catch (InvalidProtocolBufferException e) {
             reply.accept(malformedRequest());
             return;
         }
-        var respond = new Callback<LeaseTimeToLiveResponse>() {
+        var callback = new Callback<LeaseTimeToLiveResponse>() {
             @Override
-            public void done(LeaseTimeToLiveResponse found) {
-                if (found.getGrantedTTL() == 0) {
+            public void onSuccess(LeaseTimeToLiveResponse timeToLive) {
+                if (timeToLive.getGrantedTTL() == 0) {
                     reply.accept(noSuchLease());
                     return;
                 }
                 var response = LeaseInternalResponse.newBuilder()
-                        .setLeaseTimeToLiveResponse(found.toBuilder().setHeader(ResponseHeader.getDefaultInstance()));
+                        .setLeaseTimeToLiveResponse(
+                                timeToLive.toBuilder().setHeader(ResponseHeader.getDefaultInstance()));
                 reply.accept(
                         new Response(200, Response.PROTOBUF, response.build().toByteString(), Map.of()));
             }
 
             @Override
-            public void refused(Refusal why) {
-                reply.accept(Response.error(500, why.text()));
+            public void onError(Refusal error) {
+                reply.accept(Response.error(500, error.text()));
             }
         };
-        onceCaughtUp(reply, () -> node.timeToLiveHere(parsed.getLeaseTimeToLiveRequest(), respond));
+        onceCaughtUp(reply, () -> node.localTimeToLive(parsed.getLeaseTimeToLiveRequest(), callback));
     }
 
-    private void onceCaughtUp(Consumer<Response> reply, Runnable then) {
-        node.caughtUp(new Callback<>() {
+    private void onceCaughtUp(Consumer<Response> reply, Runnable action) {
+        node.awaitApplied(new Callback<>() {
             @Override
-            public void done(Long applied) {
-                then.run();
+            public void onSuccess(Long applied) {
+                action.run();
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal error) {
                 reply.accept(applyTimeout());
             }
         });
@@ -273,31 +275,31 @@ public final class PeerEndpoints {
 
     private void hashKv(Request request, Consumer<Response> reply) {
         if (!request.method().equals("GET")) {
-            reply.accept(Response.notAllowed("GET"));
+            reply.accept(Response.methodNotAllowed("GET"));
             return;
         }
-        var cluster = request.headers().get(CLUSTER_ID);
-        if (cluster != null && !cluster.equals(clusterId())) {
+        var requestClusterId = request.headers().get(CLUSTER_ID);
+        if (requestClusterId != null && !requestClusterId.equals(clusterId())) {
             reply.accept(Response.error(412, "cluster ID mismatch"));
             return;
         }
         long revision;
         try {
-            revision = revision(request.body().toStringUtf8());
-        } catch (NumberFormatException malformed) {
+            revision = parseRevision(request.body().toStringUtf8());
+        } catch (NumberFormatException e) {
             reply.accept(malformedRequest());
             return;
         }
         node.hashKv(revision, new Callback<>() {
             @Override
-            public void done(HashKVResponse hash) {
-                reply.accept(Response.json(json(hash, node.revision())).with(CLUSTER_ID, clusterId()));
+            public void onSuccess(HashKVResponse hash) {
+                reply.accept(Response.json(json(hash, node.revision())).withHeader(CLUSTER_ID, clusterId()));
             }
 
             @Override
-            public void refused(Refusal why) {
+            public void onError(Refusal error) {
                 // This endpoint returns the mvcc error without the prefix that gRPC clients see.
-                reply.accept(Response.error(400, why.text().replaceFirst("^etcdserver: mvcc: ", "mvcc: ")));
+                reply.accept(Response.error(400, error.text().replaceFirst("^etcdserver: mvcc: ", "mvcc: ")));
             }
         });
     }
@@ -305,7 +307,7 @@ public final class PeerEndpoints {
     /// Parses the revision from `{"revision":N}`, and returns 0 if it is absent.
     ///
     /// @throws NumberFormatException if the body is malformed
-    private static long revision(String json) {
+    private static long parseRevision(String json) {
         var reader = new JsonReader(new StringReader(json));
         reader.setStrictness(Strictness.STRICT);
         JsonElement parsed;
@@ -317,8 +319,8 @@ public final class PeerEndpoints {
             if (reader.peek() != JsonToken.END_DOCUMENT) {
                 throw new NumberFormatException("something follows");
             }
-        } catch (JsonParseException | IOException malformed) {
-            throw new NumberFormatException(malformed.getMessage());
+        } catch (JsonParseException | IOException e) {
+            throw new NumberFormatException(e.getMessage());
         }
         var revision = parsed instanceof JsonObject object ? object.get("revision") : null;
         if (parsed.isJsonNull() || (parsed.isJsonObject() && (revision == null || revision.isJsonNull()))) {

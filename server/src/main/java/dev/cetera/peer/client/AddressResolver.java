@@ -15,10 +15,10 @@ public interface AddressResolver {
 
     /// Returns the socket addresses of a peer URL.
     default Queue<SocketAddress> addresses(PeerUrl url) throws UnknownHostException {
-        var found = new ArrayDeque<SocketAddress>();
+        var socketAddresses = new ArrayDeque<SocketAddress>();
         for (var address : addresses(url.host())) {
-            found.add(new InetSocketAddress(address, url.port()));
+            socketAddresses.add(new InetSocketAddress(address, url.port()));
         }
-        return found;
+        return socketAddresses;
     }
 }

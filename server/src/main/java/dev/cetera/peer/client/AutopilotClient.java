@@ -19,7 +19,7 @@ final class AutopilotClient {
     /// Short, because a member that responds later does not count as healthy, and a round waits for all.
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
-    private static final int MAX_RESPONSE = 1 << 20;
+    private static final int MAX_RESPONSE_BYTES = 1 << 20;
 
     /// The report of a member that does not serve one: etcd, or an earlier Cetera.
     private static final MemberReport RUNNING =
@@ -34,19 +34,26 @@ final class AutopilotClient {
     }
 
     CompletableFuture<MemberReport> report(String url) {
-        return http.ask(new PeerHttpClient.Call(
-                        HttpMethod.GET, url, "/members/report", "", ByteString.EMPTY, 0, MAX_RESPONSE, TIMEOUT_NANOS))
+        return http.execute(new PeerHttpClient.Call(
+                        HttpMethod.GET,
+                        url,
+                        "/members/report",
+                        "",
+                        ByteString.EMPTY,
+                        0,
+                        MAX_RESPONSE_BYTES,
+                        TIMEOUT_NANOS))
                 .thenApply(
                         response -> response.status() == 404 ? RUNNING : parse(url, response, MemberReport.parser()));
     }
 
     CompletableFuture<MemberReport> report(Member member) {
-        return HttpPeerClient.from(member.peerUrls(), 0, this::report, new PeerException("it has no peer URL"))
+        return HttpPeerClient.tryInOrder(member.peerUrls(), 0, this::report, new PeerException("it has no peer URL"))
                 .thenCompose(report -> report.getID() != 0
                         ? CompletableFuture.completedFuture(report)
-                        : metrics.metrics(member).handle((scraped, failed) -> {
-                            var known = RUNNING.toBuilder().setID(member.id());
-                            return (failed == null ? withMetrics(known, scraped) : known).build();
+                        : metrics.metrics(member).handle((scraped, error) -> {
+                            var fallbackReport = RUNNING.toBuilder().setID(member.id());
+                            return (error == null ? withMetrics(fallbackReport, scraped) : fallbackReport).build();
                         }));
     }
 
@@ -63,32 +70,41 @@ final class AutopilotClient {
     /// A waiting member reads the header of any request but that for its report, and responds with 503.
     CompletableFuture<Void> announce(String url, List<String> ownUrls) {
         var headers = Map.of("X-PeerURLs", String.join(",", ownUrls));
-        return http.ask(new PeerHttpClient.Call(
-                        HttpMethod.GET, url, "/version", "", ByteString.EMPTY, 0, MAX_RESPONSE, TIMEOUT_NANOS, headers))
+        return http.execute(new PeerHttpClient.Call(
+                        HttpMethod.GET,
+                        url,
+                        "/version",
+                        "",
+                        ByteString.EMPTY,
+                        0,
+                        MAX_RESPONSE_BYTES,
+                        TIMEOUT_NANOS,
+                        headers))
                 .thenAccept(_ -> {});
     }
 
     CompletableFuture<JoinResponse> join(String url, JoinRequest request) {
-        return http.ask(new PeerHttpClient.Call(
+        return http.execute(new PeerHttpClient.Call(
                         HttpMethod.POST,
                         url,
                         "/members/join",
                         "application/protobuf",
                         request.toByteString(),
                         0,
-                        MAX_RESPONSE,
+                        MAX_RESPONSE_BYTES,
                         TIMEOUT_NANOS))
                 .thenApply(response -> parse(url, response, JoinResponse.parser()));
     }
 
     private static <T> T parse(String url, PeerHttpClient.Response response, Parser<T> parser) {
         if (response.status() != 200) {
-            throw HttpPeerClient.failure(url + ": status " + response.status() + ": " + HttpPeerClient.shown(response));
+            throw HttpPeerClient.failure(
+                    url + ": status " + response.status() + ": " + HttpPeerClient.bodyExcerpt(response));
         }
         try {
             return parser.parseFrom(response.body());
         } catch (InvalidProtocolBufferException _) {
-            throw HttpPeerClient.failure(url + ": malformed response: " + HttpPeerClient.shown(response));
+            throw HttpPeerClient.failure(url + ": malformed response: " + HttpPeerClient.bodyExcerpt(response));
         }
     }
 }

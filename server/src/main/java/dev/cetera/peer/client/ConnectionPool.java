@@ -48,10 +48,10 @@ final class ConnectionPool {
     private final EventLoop loop;
     private final PeerUrl url;
     private final long idleNanos;
-    private final Set<Connection> open = new HashSet<>();
-    private final Deque<Connection> idle = new ArrayDeque<>();
-    private final Queue<PendingRequest> waiting = new ArrayDeque<>();
-    private int dialing;
+    private final Set<Connection> openConnections = new HashSet<>();
+    private final Deque<Connection> idleConnections = new ArrayDeque<>();
+    private final Queue<PendingRequest> waitingRequests = new ArrayDeque<>();
+    private int pendingDials;
     private boolean closed;
 
     ConnectionPool(Dialer dialer, EventLoop loop, PeerUrl url, long idleNanos) {
@@ -63,78 +63,80 @@ final class ConnectionPool {
 
     void submit(PendingRequest request) {
         // The idle timer runs late on a stalled event loop, and a closed channel reports that asynchronously.
-        while (!idle.isEmpty() && !idle.getLast().isReusable()) {
-            idle.removeLast().close();
+        while (!idleConnections.isEmpty() && !idleConnections.getLast().isReusable()) {
+            idleConnections.removeLast().close();
         }
-        if (!idle.isEmpty()) {
-            idle.removeLast().send(request);
-        } else if (waiting.size() >= MAX_WAITING) {
+        if (!idleConnections.isEmpty()) {
+            idleConnections.removeLast().send(request);
+        } else if (waitingRequests.size() >= MAX_WAITING) {
             request.fail("too many requests are queued for " + url.address());
         } else {
-            waiting.add(request);
+            waitingRequests.add(request);
             dialForWaiting();
         }
     }
 
     /// Fails a request. Its connection is closed, or a late response would be matched to the next request.
-    void abort(PendingRequest request, String why) {
-        waiting.remove(request);
-        open.stream()
+    void abort(PendingRequest request, String reason) {
+        waitingRequests.remove(request);
+        openConnections.stream()
                 .filter(connection -> request.equals(connection.request))
                 .findAny()
-                .ifPresent(connection -> connection.abort(why));
-        request.fail(why);
+                .ifPresent(connection -> connection.abort(reason));
+        request.fail(reason);
     }
 
-    void close(String why) {
+    void close(String reason) {
         closed = true;
-        failWaiting(waiting.size(), why);
-        List.copyOf(open).forEach(connection -> connection.abort(why));
+        failWaiting(waitingRequests.size(), reason);
+        List.copyOf(openConnections).forEach(connection -> connection.abort(reason));
     }
 
     private void dialForWaiting() {
-        while (!closed && dialing < waiting.size() && dialing + open.size() < MAX_CONNECTIONS) {
-            dialing++;
+        while (!closed
+                && pendingDials < waitingRequests.size()
+                && pendingDials + openConnections.size() < MAX_CONNECTIONS) {
+            pendingDials++;
             var dial = dialer.dial(
                     loop,
                     url,
                     channel -> channel.pipeline()
                             .addLast(new HttpClientCodec(MAX_LINE, MAX_HEADERS, MAX_CHUNK), new Connection(channel)));
-            var _ = dial.addListener(_ -> dialed(dial));
+            var _ = dial.addListener(_ -> onDialComplete(dial));
         }
     }
 
-    private void dialed(Future<Channel> dial) {
-        dialing--;
+    private void onDialComplete(Future<Channel> dial) {
+        pendingDials--;
         var connection = dial.isSuccess() ? dial.getNow().pipeline().get(Connection.class) : null;
         if (connection == null || !connection.channel.isActive()) {
             // With no connection open, every queued request would fail in the same way.
             failWaiting(
-                    open.isEmpty() ? waiting.size() : 1,
+                    openConnections.isEmpty() ? waitingRequests.size() : 1,
                     dial.isSuccess() ? "EOF" : String.valueOf(dial.cause().getMessage()));
         } else if (closed) {
             connection.close();
         } else {
-            open.add(connection);
+            openConnections.add(connection);
             release(connection);
         }
     }
 
     /// Fails the first `count` queued requests. Dequeues them all first, because a callback may submit a new request.
-    private void failWaiting(int count, String why) {
-        var failed = new ArrayList<PendingRequest>();
-        while (failed.size() < count && !waiting.isEmpty()) {
-            failed.add(waiting.remove());
+    private void failWaiting(int count, String reason) {
+        var failedRequests = new ArrayList<PendingRequest>();
+        while (failedRequests.size() < count && !waitingRequests.isEmpty()) {
+            failedRequests.add(waitingRequests.remove());
         }
-        failed.forEach(request -> request.fail(why));
+        failedRequests.forEach(request -> request.fail(reason));
     }
 
     private void release(Connection connection) {
-        var next = waiting.poll();
-        if (next != null) {
-            connection.send(next);
+        var nextRequest = waitingRequests.poll();
+        if (nextRequest != null) {
+            connection.send(nextRequest);
         } else {
-            idle.addLast(connection);
+            idleConnections.addLast(connection);
             connection.startIdleTimer();
         }
     }
@@ -146,7 +148,7 @@ final class ConnectionPool {
         private @Nullable HttpResponse head;
         private ByteString body = ByteString.EMPTY;
         private @Nullable Future<?> idleTimer;
-        private long idleSince;
+        private long idleSinceNanos;
         private boolean reused;
         private String closeReason = "EOF";
 
@@ -154,24 +156,25 @@ final class ConnectionPool {
             this.channel = channel;
         }
 
-        void send(PendingRequest next) {
+        void send(PendingRequest nextRequest) {
             stopIdleTimer();
-            request = next;
+            request = nextRequest;
             head = null;
-            var _ = channel.writeAndFlush(next.message.retainedDuplicate()).addListener(written -> {
-                if (!written.isSuccess()) {
-                    closeReason = "write: " + written.cause().getMessage();
-                    close();
-                }
-            });
+            var _ = channel.writeAndFlush(nextRequest.message.retainedDuplicate())
+                    .addListener(writeFuture -> {
+                        if (!writeFuture.isSuccess()) {
+                            closeReason = "write: " + writeFuture.cause().getMessage();
+                            close();
+                        }
+                    });
         }
 
         boolean isReusable() {
-            return channel.isActive() && System.nanoTime() - idleSince < idleNanos;
+            return channel.isActive() && System.nanoTime() - idleSinceNanos < idleNanos;
         }
 
         void startIdleTimer() {
-            idleSince = System.nanoTime();
+            idleSinceNanos = System.nanoTime();
             idleTimer = loop.schedule(this::close, idleNanos, TimeUnit.NANOSECONDS);
         }
 
@@ -182,12 +185,12 @@ final class ConnectionPool {
         }
 
         /// Closes the connection and fails its request without a retry.
-        void abort(String why) {
-            var aborted = request;
+        void abort(String reason) {
+            var abortedRequest = request;
             request = null;
             close();
-            if (aborted != null) {
-                aborted.fail(why);
+            if (abortedRequest != null) {
+                abortedRequest.fail(reason);
             }
         }
 
@@ -197,8 +200,8 @@ final class ConnectionPool {
 
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, HttpObject part) {
-            var current = request;
-            if (current == null || part.decoderResult().isFailure()) {
+            var currentRequest = request;
+            if (currentRequest == null || part.decoderResult().isFailure()) {
                 closeReason = "malformed HTTP response";
                 close();
                 return;
@@ -207,51 +210,51 @@ final class ConnectionPool {
                 head = response;
             }
             if (head != null && part instanceof HttpContent content) {
-                read(current, head, content);
+                read(currentRequest, head, content);
             }
         }
 
-        private void read(PendingRequest current, HttpResponse start, HttpContent content) {
-            if (content.content().readableBytes() > current.maxResponse - body.size()) {
-                abort("the response is larger than " + current.maxResponse + " bytes");
+        private void read(PendingRequest currentRequest, HttpResponse responseHead, HttpContent content) {
+            if (content.content().readableBytes() > currentRequest.maxResponseBytes - body.size()) {
+                abort("the response is larger than " + currentRequest.maxResponseBytes + " bytes");
                 return;
             }
             body = body.concat(ByteString.copyFrom(ByteBufUtil.getBytes(content.content())));
             if (content instanceof LastHttpContent) {
-                var response = new PeerHttpClient.Response(start.status().code(), start.headers(), body);
+                var response = new PeerHttpClient.Response(responseHead.status().code(), responseHead.headers(), body);
                 request = null;
                 body = ByteString.EMPTY;
                 reused = true;
-                if (HttpUtil.isKeepAlive(start) && channel.isActive()) {
+                if (HttpUtil.isKeepAlive(responseHead) && channel.isActive()) {
                     release(this);
                 } else {
                     close();
                 }
-                current.complete(response);
+                currentRequest.complete(response);
             }
         }
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
             stopIdleTimer();
-            open.remove(this);
-            idle.remove(this);
-            var unanswered = request;
+            openConnections.remove(this);
+            idleConnections.remove(this);
+            var interruptedRequest = request;
             request = null;
-            if (unanswered != null && unanswered.retryable && reused && head == null) {
+            if (interruptedRequest != null && interruptedRequest.retryable && reused && head == null) {
                 // The peer may have closed the idle connection just as the request was written.
-                unanswered.retryable = false;
-                waiting.add(unanswered);
-            } else if (unanswered != null) {
-                unanswered.fail(closeReason);
+                interruptedRequest.retryable = false;
+                waitingRequests.add(interruptedRequest);
+            } else if (interruptedRequest != null) {
+                interruptedRequest.fail(closeReason);
             }
             dialForWaiting();
         }
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            closeReason = cause instanceof DecoderException && cause.getCause() instanceof SSLException refused
-                    ? HandshakeErrors.of(refused)
+            closeReason = cause instanceof DecoderException && cause.getCause() instanceof SSLException sslError
+                    ? HandshakeErrors.of(sslError)
                     : "read tcp " + url.address() + ": " + cause.getMessage();
             close();
         }

@@ -45,22 +45,22 @@ public final class Dialer {
     private final ClientTls tls;
     private final long timeoutNanos;
     private final AddressResolver addressResolver;
-    private final Executor lookups;
+    private final Executor lookupExecutor;
 
     /// Creates a dialer.
     ///
-    /// @param lookups runs the blocking name lookups
+    /// @param lookupExecutor runs the blocking name lookups
     public Dialer(
             EventLoops eventLoops,
             ClientTls tls,
             long timeoutNanos,
             AddressResolver addressResolver,
-            Executor lookups) {
+            Executor lookupExecutor) {
         this.eventLoops = eventLoops;
         this.tls = tls;
         this.timeoutNanos = timeoutNanos;
         this.addressResolver = addressResolver;
-        this.lookups = lookups;
+        this.lookupExecutor = lookupExecutor;
     }
 
     /// Creates a dialer that looks each name up on a virtual thread.
@@ -79,28 +79,33 @@ public final class Dialer {
     /// @param loop the event loop of the new connection and of the future's listeners
     /// @param setup builds the pipeline; may be called once for each address tried
     public Future<Channel> dial(EventLoop loop, PeerUrl url, Consumer<Channel> setup) {
-        Promise<Channel> opened = loop.newPromise();
-        if (url.isSocketFile()) {
-            connect(loop, url, new ArrayDeque<>(List.of(eventLoops.file(url.address()))), setup, opened);
+        Promise<Channel> promise = loop.newPromise();
+        if (url.isUnixSocket()) {
+            connect(loop, url, new ArrayDeque<>(List.of(eventLoops.unixAddress(url.address()))), setup, promise);
         } else if (NetUtil.isValidIpV4Address(url.host()) || NetUtil.isValidIpV6Address(url.host())) {
-            connect(loop, url, new ArrayDeque<>(List.of(new InetSocketAddress(url.host(), url.port()))), setup, opened);
+            connect(
+                    loop,
+                    url,
+                    new ArrayDeque<>(List.of(new InetSocketAddress(url.host(), url.port()))),
+                    setup,
+                    promise);
         } else {
             try {
-                lookups.execute(() -> lookUp(loop, url, setup, opened));
-            } catch (RejectedExecutionException stopped) {
-                opened.setFailure(new PeerException("stopped", stopped));
+                lookupExecutor.execute(() -> lookUp(loop, url, setup, promise));
+            } catch (RejectedExecutionException e) {
+                promise.setFailure(new PeerException("stopped", e));
             }
         }
-        return opened;
+        return promise;
     }
 
-    private void lookUp(EventLoop loop, PeerUrl url, Consumer<Channel> setup, Promise<Channel> opened) {
+    private void lookUp(EventLoop loop, PeerUrl url, Consumer<Channel> setup, Promise<Channel> promise) {
         try {
-            var found = addressResolver.addresses(url);
-            loop.execute(() -> connect(loop, url, found, setup, opened));
-        } catch (UnknownHostException unknown) {
-            opened.tryFailure(new PeerException("dial tcp: lookup " + url.host() + ": no such host", unknown));
-        } catch (RejectedExecutionException stopped) {
+            var addresses = addressResolver.addresses(url);
+            loop.execute(() -> connect(loop, url, addresses, setup, promise));
+        } catch (UnknownHostException e) {
+            promise.tryFailure(new PeerException("dial tcp: lookup " + url.host() + ": no such host", e));
+        } catch (RejectedExecutionException e) {
             // Event loops shut down after their clients have closed, so nothing waits for this dial.
             assert loop.isShuttingDown();
         }
@@ -112,31 +117,31 @@ public final class Dialer {
             PeerUrl url,
             Queue<SocketAddress> addresses,
             Consumer<Channel> setup,
-            Promise<Channel> opened) {
+            Promise<Channel> promise) {
         var address = addresses.remove();
-        var connecting = bootstrap(eventLoops, loop, url, timeoutNanos)
+        var connectFuture = bootstrap(eventLoops, loop, url, timeoutNanos)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) throws TlsException {
                         if (url.isSecure()) {
                             channel.pipeline()
-                                    .addLast(handshake(eventLoops, tls, channel, url), new HandshakeErrorSink());
+                                    .addLast(newTlsHandler(eventLoops, tls, channel, url), new HandshakeErrorSink());
                         } else {
                             setup.accept(channel);
                         }
                     }
                 })
                 .connect(address);
-        connecting.addListener(done -> {
-            var channel = connecting.channel();
-            if (done.isSuccess() && url.isSecure()) {
-                completeAfterHandshake(channel, address, setup, opened);
-            } else if (done.isSuccess()) {
-                completeDial(channel, opened);
+        connectFuture.addListener(future -> {
+            var channel = connectFuture.channel();
+            if (future.isSuccess() && url.isSecure()) {
+                completeAfterHandshake(channel, address, setup, promise);
+            } else if (future.isSuccess()) {
+                completeDial(channel, promise);
             } else if (addresses.isEmpty()) {
-                opened.tryFailure(new PeerException(reason(address, done.cause()), done.cause()));
+                promise.tryFailure(new PeerException(reason(address, future.cause()), future.cause()));
             } else {
-                connect(loop, url, addresses, setup, opened);
+                connect(loop, url, addresses, setup, promise);
             }
         });
     }
@@ -145,38 +150,38 @@ public final class Dialer {
     public static Bootstrap bootstrap(EventLoops eventLoops, EventLoop loop, PeerUrl url, long timeoutNanos) {
         var bootstrap = new Bootstrap().group(loop).option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
                 TimeUnit.NANOSECONDS.toMillis(timeoutNanos));
-        if (url.isSocketFile()) {
-            return bootstrap.channel(eventLoops.outgoingFileType());
+        if (url.isUnixSocket()) {
+            return bootstrap.channel(eventLoops.outgoingUnixChannelType());
         }
-        EventLoops.probing().forEach(option -> bootstrap.option(option, KEEPALIVE_SECONDS));
+        EventLoops.keepAliveOptions().forEach(option -> bootstrap.option(option, KEEPALIVE_SECONDS));
         return bootstrap
-                .channel(eventLoops.outgoingType())
-                .localAddress(eventLoops.source())
+                .channel(eventLoops.outgoingChannelType())
+                .localAddress(eventLoops.sourceAddress())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true);
     }
 
     /// Returns the TLS handler, which is first in the pipeline.
-    private static ChannelHandler handshake(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
+    private static ChannelHandler newTlsHandler(EventLoops eventLoops, ClientTls tls, Channel channel, PeerUrl url)
             throws TlsException {
         return tls.newHandler(
-                channel.alloc(), eventLoops.membersHandshakes(), url.host(), url.port(), HANDSHAKE_MILLIS);
+                channel.alloc(), eventLoops.peerHandshakeExecutor(), url.host(), url.port(), HANDSHAKE_MILLIS);
     }
 
     private static void completeAfterHandshake(
-            Channel channel, SocketAddress address, Consumer<Channel> setup, Promise<Channel> opened) {
+            Channel channel, SocketAddress address, Consumer<Channel> setup, Promise<Channel> promise) {
         var handler = channel.pipeline().get(SslHandler.class);
         if (handler == null) {
-            opened.tryFailure(new PeerException(errorPrefix(address) + "no TLS"));
+            promise.tryFailure(new PeerException(errorPrefix(address) + "no TLS"));
             return;
         }
-        handler.handshakeFuture().addListener(done -> {
-            if (done.isSuccess()) {
+        handler.handshakeFuture().addListener(future -> {
+            if (future.isSuccess()) {
                 channel.pipeline().remove(HandshakeErrorSink.class);
                 setup.accept(channel);
-                completeDial(channel, opened);
+                completeDial(channel, promise);
             } else {
-                opened.tryFailure(new PeerException(HandshakeErrors.of(done.cause()), done.cause()));
+                promise.tryFailure(new PeerException(HandshakeErrors.of(future.cause()), future.cause()));
                 var _ = channel.close();
             }
         });
@@ -190,8 +195,8 @@ public final class Dialer {
         }
     }
 
-    private static void completeDial(Channel channel, Promise<Channel> opened) {
-        if (!opened.trySuccess(channel)) {
+    private static void completeDial(Channel channel, Promise<Channel> promise) {
+        if (!promise.trySuccess(channel)) {
             var _ = channel.close();
         }
     }

@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class HashKvClient implements AutoCloseable {
-    private static final int MAX_RESPONSE = 64 * 1024;
+    private static final int MAX_RESPONSE_BYTES = 64 * 1024;
 
     /// The maximum number of URLs whose protocol is remembered. A cluster has only a few.
-    private static final int MAX_REMEMBERED = 1000;
+    private static final int MAX_CACHED_URLS = 1000;
 
     private enum Protocol {
         HTTP,
@@ -56,7 +56,7 @@ final class HashKvClient implements AutoCloseable {
     private final EventLoops eventLoops;
     private final ClientTls tls;
     private final PeerHttpClient http;
-    private final long nanos;
+    private final long timeoutNanos;
     private final AddressResolver addressResolver;
     private final Map<String, Protocol> protocols = new ConcurrentHashMap<>();
     private final Set<ManagedChannel> channels = ConcurrentHashMap.newKeySet();
@@ -64,27 +64,31 @@ final class HashKvClient implements AutoCloseable {
 
     /// Creates a client.
     ///
-    /// @param nanos the timeout of one call
+    /// @param timeoutNanos the timeout of one call
     HashKvClient(
-            EventLoops eventLoops, ClientTls tls, PeerHttpClient http, long nanos, AddressResolver addressResolver) {
+            EventLoops eventLoops,
+            ClientTls tls,
+            PeerHttpClient http,
+            long timeoutNanos,
+            AddressResolver addressResolver) {
         this.eventLoops = eventLoops;
         this.tls = tls;
         this.http = http;
-        this.nanos = nanos;
+        this.timeoutNanos = timeoutNanos;
         this.addressResolver = addressResolver;
     }
 
     /// Fetches the hash from one peer URL.
     ///
     /// @param clusterId this member's cluster ID, or 0 if it is not known
-    CompletableFuture<HashKVResponse> ask(String url, long revision, long clusterId) {
-        var first = protocols.getOrDefault(url, Protocol.HTTP);
-        return fetchWith(first, url, revision, clusterId).exceptionallyCompose(thrown -> {
+    CompletableFuture<HashKVResponse> fetch(String url, long revision, long clusterId) {
+        var preferredProtocol = protocols.getOrDefault(url, Protocol.HTTP);
+        return fetchWith(preferredProtocol, url, revision, clusterId).exceptionallyCompose(thrown -> {
             var failure = PeerException.of(thrown);
             if (!(failure.getCause() instanceof UnsupportedProtocolException)) {
                 return CompletableFuture.failedFuture(failure);
             }
-            return fetchWith(first.other(), url, revision, clusterId);
+            return fetchWith(preferredProtocol.other(), url, revision, clusterId);
         });
     }
 
@@ -95,7 +99,7 @@ final class HashKvClient implements AutoCloseable {
         };
         return pending.whenComplete((_, thrown) -> {
             boolean responded = thrown == null || PeerException.of(thrown).refusal() != null;
-            if (responded && (protocols.size() < MAX_REMEMBERED || protocols.containsKey(url))) {
+            if (responded && (protocols.size() < MAX_CACHED_URLS || protocols.containsKey(url))) {
                 protocols.put(url, protocol);
             }
         });
@@ -119,28 +123,35 @@ final class HashKvClient implements AutoCloseable {
     private CompletableFuture<HashKVResponse> fetchOverHttp(String url, long revision, long clusterId) {
         var body = ByteString.copyFromUtf8(revision == 0 ? "{}" : "{\"revision\":" + revision + "}");
         var call = new PeerHttpClient.Call(
-                HttpMethod.GET, url, "/members/hashkv", "application/json", body, clusterId, MAX_RESPONSE, nanos);
-        return http.ask(call).thenCompose(reply -> {
+                HttpMethod.GET,
+                url,
+                "/members/hashkv",
+                "application/json",
+                body,
+                clusterId,
+                MAX_RESPONSE_BYTES,
+                timeoutNanos);
+        return http.execute(call).thenCompose(reply -> {
             try {
-                return CompletableFuture.completedFuture(read(reply));
+                return CompletableFuture.completedFuture(parseResponse(reply));
             } catch (PeerException failure) {
                 return CompletableFuture.failedFuture(failure);
             }
         });
     }
 
-    private static HashKVResponse read(PeerHttpClient.Response reply) throws PeerException {
+    private static HashKVResponse parseResponse(PeerHttpClient.Response reply) throws PeerException {
         var text = reply.text();
         switch (reply.status()) {
             case 200 -> {
-                return read(text);
+                return parseResponse(text);
             }
             case 404 ->
-                throw new UnsupportedProtocolException("unknown error: " + HttpPeerClient.shown(reply)).failure();
+                throw new UnsupportedProtocolException("unknown error: " + HttpPeerClient.bodyExcerpt(reply)).failure();
             case 400 -> {
-                for (var why : new Refusal[] {Refusal.COMPACTED, Refusal.FUTURE_REVISION}) {
-                    if (text.contains(why.text().substring("etcdserver: ".length()))) {
-                        throw new PeerException(why.text(), why);
+                for (var error : new Refusal[] {Refusal.COMPACTED, Refusal.FUTURE_REVISION}) {
+                    if (text.contains(error.text().substring("etcdserver: ".length()))) {
+                        throw new PeerException(error.text(), error);
                     }
                 }
             }
@@ -151,10 +162,10 @@ final class HashKvClient implements AutoCloseable {
             }
             default -> {}
         }
-        throw new PeerException("unknown error: " + HttpPeerClient.shown(reply));
+        throw new PeerException("unknown error: " + HttpPeerClient.bodyExcerpt(reply));
     }
 
-    private static HashKVResponse read(String json) throws PeerException {
+    private static HashKVResponse parseResponse(String json) throws PeerException {
         try {
             var object = JsonParser.parseString(json).getAsJsonObject();
             var header = object.getAsJsonObject("header");
@@ -168,8 +179,8 @@ final class HashKvClient implements AutoCloseable {
                 | IllegalStateException
                 | ClassCastException
                 | NumberFormatException
-                | UnsupportedOperationException malformed) {
-            throw new PeerException("malformed hash response: " + malformed.getMessage());
+                | UnsupportedOperationException e) {
+            throw new PeerException("malformed hash response: " + e.getMessage());
         }
     }
 
@@ -186,15 +197,15 @@ final class HashKvClient implements AutoCloseable {
         if (url == null) {
             return CompletableFuture.failedFuture(new PeerException("parse " + text + ": invalid URL"));
         }
-        if (url.isSocketFile()) {
+        if (url.isUnixSocket()) {
             return fetchOverGrpc(url, url.host(), revision);
         }
-        var unknown = new PeerException("dial tcp: lookup " + url.host() + ": no such host");
+        var lookupFailure = new PeerException("dial tcp: lookup " + url.host() + ": no such host");
         return CompletableFuture.supplyAsync(
                         () -> addresses(url.host()),
                         task -> Thread.ofVirtual().name("resolve-" + url.host()).start(task))
-                .thenCompose(
-                        hosts -> HttpPeerClient.from(hosts, 0, host -> fetchOverGrpc(url, host, revision), unknown));
+                .thenCompose(hosts ->
+                        HttpPeerClient.tryInOrder(hosts, 0, host -> fetchOverGrpc(url, host, revision), lookupFailure));
     }
 
     /// Returns the addresses of a host, or an empty list if the lookup fails.
@@ -203,7 +214,7 @@ final class HashKvClient implements AutoCloseable {
             return Arrays.stream(addressResolver.addresses(name))
                     .map(InetAddress::getHostAddress)
                     .toList();
-        } catch (UnknownHostException unknown) {
+        } catch (UnknownHostException e) {
             return List.of();
         }
     }
@@ -219,8 +230,8 @@ final class HashKvClient implements AutoCloseable {
         ManagedChannel channel;
         try {
             channel = channel(url, host);
-        } catch (TlsException failed) {
-            return CompletableFuture.failedFuture(new PeerException(String.valueOf(failed.getMessage())));
+        } catch (TlsException e) {
+            return CompletableFuture.failedFuture(new PeerException(String.valueOf(e.getMessage())));
         }
         channels.add(channel);
         var _ = result.whenComplete((_, _) -> {
@@ -228,7 +239,7 @@ final class HashKvClient implements AutoCloseable {
             channel.shutdownNow();
         });
         MaintenanceGrpc.newStub(channel)
-                .withDeadlineAfter(nanos, TimeUnit.NANOSECONDS)
+                .withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS)
                 .hashKV(HashKVRequest.newBuilder().setRevision(revision).build(), new StreamObserver<HashKVResponse>() {
                     @Override
                     public void onNext(HashKVResponse response) {
@@ -249,12 +260,12 @@ final class HashKvClient implements AutoCloseable {
     }
 
     private ManagedChannel channel(PeerUrl url, String host) throws TlsException {
-        var builder = url.isSocketFile()
-                ? NettyChannelBuilder.forAddress(eventLoops.file(url.address()))
-                        .channelType(eventLoops.outgoingFileType())
-                : NettyChannelBuilder.forAddress(host, url.port()).channelType(eventLoops.outgoingType());
-        var source = eventLoops.source();
-        if (source != null && !url.isSocketFile()) {
+        var builder = url.isUnixSocket()
+                ? NettyChannelBuilder.forAddress(eventLoops.unixAddress(url.address()))
+                        .channelType(eventLoops.outgoingUnixChannelType())
+                : NettyChannelBuilder.forAddress(host, url.port()).channelType(eventLoops.outgoingChannelType());
+        var source = eventLoops.sourceAddress();
+        if (source != null && !url.isUnixSocket()) {
             builder.localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
                 @Override
                 public SocketAddress createSocketAddress(SocketAddress remote, Attributes attributes) {
@@ -263,26 +274,27 @@ final class HashKvClient implements AutoCloseable {
             });
         }
         if (url.isSecure()) {
-            builder.sslContext(tls.forGrpc()).overrideAuthority(tls.nameOf(url.host()));
+            builder.sslContext(tls.forGrpc()).overrideAuthority(tls.serverNameFor(url.host()));
         } else {
             builder.usePlaintext().overrideAuthority(url.address());
         }
-        return builder.eventLoopGroup(eventLoops.members())
+        return builder.eventLoopGroup(eventLoops.peerLoops())
                 .directExecutor()
-                .maxInboundMessageSize(MAX_RESPONSE)
+                .maxInboundMessageSize(MAX_RESPONSE_BYTES)
                 .build();
     }
 
     private static PeerException failure(Throwable thrown) {
-        var status =
-                thrown instanceof StatusRuntimeException refused ? refused.getStatus() : Status.fromThrowable(thrown);
+        var status = thrown instanceof StatusRuntimeException statusError
+                ? statusError.getStatus()
+                : Status.fromThrowable(thrown);
         var text = String.valueOf(status.getDescription());
         if (status.getCode() == Code.UNIMPLEMENTED) {
             return new UnsupportedProtocolException(text).failure();
         }
-        for (var why : new Refusal[] {Refusal.COMPACTED, Refusal.FUTURE_REVISION}) {
-            if (text.equals(why.text())) {
-                return new PeerException(text, why);
+        for (var error : new Refusal[] {Refusal.COMPACTED, Refusal.FUTURE_REVISION}) {
+            if (text.equals(error.text())) {
+                return new PeerException(text, error);
             }
         }
         return new PeerException(status.getCode() == Code.DEADLINE_EXCEEDED ? "context deadline exceeded" : text);

@@ -48,8 +48,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     private static final Log LOG = Log.of("etcdserver");
     private static final String PROTOBUF = "application/protobuf";
 
-    private static final long MEMBERS_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long BASE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MEMBERS_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long BASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /// The size limit of a small response, such as the member list.
     private static final int MAX_SMALL_RESPONSE = 1 << 20;
@@ -59,10 +59,10 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
 
     private final ClientTls tls;
     private final PeerHttpClient http;
-    private final HashKvClient hashes;
+    private final HashKvClient hashKvClient;
     private final ProgressClient progress;
     private final AutopilotClient autopilot;
-    private final long requestNanos;
+    private final long requestTimeoutNanos;
     private final LongSupplier clusterId;
     private volatile Supplier<Optional<ClusterCaStatus>> clusterCa = Optional::empty;
 
@@ -87,13 +87,13 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         long electionNanos = TimeUnit.MILLISECONDS.toNanos(electionMillis);
         this.tls = tls;
         this.http = new PeerHttpClient(eventLoops, tls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver);
-        this.requestNanos = BASE_NANOS + 2 * electionNanos;
-        this.hashes = new HashKvClient(eventLoops, tls, http, requestNanos, addressResolver);
+        this.requestTimeoutNanos = BASE_TIMEOUT_NANOS + 2 * electionNanos;
+        this.hashKvClient = new HashKvClient(eventLoops, tls, http, requestTimeoutNanos, addressResolver);
         this.progress = new ProgressClient(
                 http,
                 clientTls -> new PeerHttpClient(
                         eventLoops, clientTls, TimeUnit.SECONDS.toNanos(1) + electionNanos, addressResolver),
-                requestNanos);
+                requestTimeoutNanos);
         this.autopilot = new AutopilotClient(http, progress);
         this.clusterId = clusterId;
     }
@@ -119,11 +119,11 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     public CompletableFuture<Versions> versions(Member member) {
         return tryPeerUrls(
                 member,
-                url -> http.ask(get(url, "/version", BASE_NANOS))
-                        .whenComplete((_, failed) -> {
-                            if (failed != null) {
+                url -> http.execute(get(url, "/version", BASE_TIMEOUT_NANOS))
+                        .whenComplete((_, error) -> {
+                            if (error != null) {
                                 LOG.warning("failed to reach the peerURL(" + url + ") of member "
-                                        + MemberId.text(member.id()) + " (" + reason(failed) + ")");
+                                        + MemberId.text(member.id()) + " (" + reason(error) + ")");
                             }
                         })
                         .thenApply(reply -> versions(reply, url, member)));
@@ -147,10 +147,10 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                     text(object.get("certificateRejection")),
                     text(object.get("reported")),
                     text(object.get("autoUpgrade")));
-        } catch (JsonParseException | IllegalStateException | UnsupportedOperationException malformed) {
+        } catch (JsonParseException | IllegalStateException | UnsupportedOperationException e) {
             LOG.warning("failed to unmarshal the response body got from the peerURL(" + url + ") of member "
-                    + MemberId.text(member.id()) + " (malformed version response: " + shown(reply) + ")");
-            throw failure("malformed version response: " + shown(reply));
+                    + MemberId.text(member.id()) + " (malformed version response: " + bodyExcerpt(reply) + ")");
+            throw failure("malformed version response: " + bodyExcerpt(reply));
         }
     }
 
@@ -161,20 +161,20 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     /// Fetches the cluster's ID and members. The message of a failure is the complete line that etcd logs.
     @Override
     public CompletableFuture<ClusterView> members(String peerUrl) {
-        return http.ask(get(peerUrl, "/members", MEMBERS_NANOS)).handle((reply, failed) -> {
-            if (failed != null) {
-                throw failure("could not get cluster response from " + peerUrl + ": " + reason(failed));
+        return http.execute(get(peerUrl, "/members", MEMBERS_TIMEOUT_NANOS)).handle((reply, error) -> {
+            if (error != null) {
+                throw failure("could not get cluster response from " + peerUrl + ": " + reason(error));
             }
             List<Member> members;
             try {
                 members = Member.listFromJson(reply.text());
-            } catch (IOException malformed) {
-                throw failure("could not unmarshal cluster response: " + malformed.getMessage());
+            } catch (IOException e) {
+                throw failure("could not unmarshal cluster response: " + e.getMessage());
             }
             var cluster = reply.headers().get("X-Etcd-Cluster-Id");
             try {
                 return new ClusterView(Long.parseUnsignedLong(cluster == null ? "" : cluster, 16), members);
-            } catch (NumberFormatException malformed) {
+            } catch (NumberFormatException e) {
                 throw failure("could not parse the cluster ID from cluster res: strconv.ParseUint: parsing \""
                         + (cluster == null ? "" : cluster) + "\": invalid syntax");
             }
@@ -187,7 +187,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     public CompletableFuture<Long> renew(Member leader, long lease) {
         var body = LeaseKeepAliveRequest.newBuilder().setID(lease).build().toByteString();
         return tryPeerUrls(
-                leader, url -> http.ask(post(url, "/leases", body)).thenApply(reply -> parseRenewal(reply, lease)));
+                leader, url -> http.execute(post(url, "/leases", body)).thenApply(reply -> parseRenewal(reply, lease)));
     }
 
     private static long parseRenewal(PeerHttpClient.Response reply, long lease) {
@@ -198,8 +198,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         LeaseKeepAliveResponse response;
         try {
             response = LeaseKeepAliveResponse.parseFrom(reply.body());
-        } catch (InvalidProtocolBufferException malformed) {
-            throw failure("lease: " + malformed.getMessage() + " data = \"" + shown(reply) + "\"");
+        } catch (InvalidProtocolBufferException e) {
+            throw failure("lease: " + e.getMessage() + " data = \"" + bodyExcerpt(reply) + "\"");
         }
         if (response.getID() != lease) {
             throw failure("lease: renew id mismatch");
@@ -215,7 +215,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                 .toByteString();
         return tryPeerUrls(
                 leader,
-                url -> http.ask(post(url, "/leases/internal", body))
+                url -> http.execute(post(url, "/leases/internal", body))
                         .thenApply(reply -> parseTimeToLive(reply, request.getID())));
     }
 
@@ -227,8 +227,8 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         LeaseTimeToLiveResponse response;
         try {
             response = LeaseInternalResponse.parseFrom(reply.body()).getLeaseTimeToLiveResponse();
-        } catch (InvalidProtocolBufferException malformed) {
-            throw failure("lease: " + malformed.getMessage() + " data = \"" + shown(reply) + "\"");
+        } catch (InvalidProtocolBufferException e) {
+            throw failure("lease: " + e.getMessage() + " data = \"" + bodyExcerpt(reply) + "\"");
         }
         if (response.getID() != lease) {
             throw failure("lease: renew id mismatch");
@@ -241,7 +241,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
             throw failure("waiting for node to catch up its applied index has timed out");
         }
         if (reply.status() != 200) {
-            throw failure("lease: unknown error(" + shown(reply) + ")");
+            throw failure("lease: unknown error(" + bodyExcerpt(reply) + ")");
         }
     }
 
@@ -254,7 +254,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                 : Map.of();
         return tryPeerUrls(
                 leader,
-                url -> http.ask(new PeerHttpClient.Call(
+                url -> http.execute(new PeerHttpClient.Call(
                                 HttpMethod.POST,
                                 url,
                                 path,
@@ -262,7 +262,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
                                 ByteString.EMPTY,
                                 0,
                                 MAX_SMALL_RESPONSE,
-                                requestNanos,
+                                requestTimeoutNanos,
                                 headers))
                         .thenApply(HttpPeerClient::parsePromotion));
     }
@@ -271,22 +271,22 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
         if (response.status() == 200) {
             try {
                 return Member.listFromJson(response.text());
-            } catch (IOException malformed) {
-                throw failure("member promote: " + malformed.getMessage());
+            } catch (IOException e) {
+                throw failure("member promote: " + e.getMessage());
             }
         }
-        var why = promotionRefusal(response.text().strip());
+        var error = parsePromotionError(response.text().strip());
         throw new CompletionException(new PeerException(
-                why == null ? "member promote: unknown error(" + shown(response) + ")" : why.text(), why));
+                error == null ? "member promote: unknown error(" + bodyExcerpt(response) + ")" : error.text(), error));
     }
 
-    private static @Nullable Refusal promotionRefusal(String body) {
+    private static @Nullable Refusal parsePromotionError(String body) {
         return switch (body) {
             case "membership: ID not found" -> Refusal.MEMBER_NOT_FOUND;
             case "membership: can only promote a learner member" -> Refusal.MEMBER_NOT_LEARNER;
             default ->
-                PROMOTION_REFUSALS.stream()
-                        .filter(why -> why.text().equals(body))
+                PROMOTION_ERRORS.stream()
+                        .filter(error -> error.text().equals(body))
                         .findFirst()
                         .orElse(null);
         };
@@ -297,7 +297,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
         long cluster = clusterId.getAsLong();
-        return tryPeerUrls(member, url -> hashes.ask(url, revision, cluster));
+        return tryPeerUrls(member, url -> hashKvClient.fetch(url, revision, cluster));
     }
 
     /// Sets the TLS settings for client URLs, where etcd members report their progress. They are loaded at first use.
@@ -332,33 +332,38 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
 
     // Request helpers
 
-    private static PeerHttpClient.Call get(String url, String path, long nanos) {
-        return new PeerHttpClient.Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, MAX_SMALL_RESPONSE, nanos);
+    private static PeerHttpClient.Call get(String url, String path, long timeoutNanos) {
+        return new PeerHttpClient.Call(
+                HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, MAX_SMALL_RESPONSE, timeoutNanos);
     }
 
     private PeerHttpClient.Call post(String url, String path, ByteString body) {
-        return new PeerHttpClient.Call(HttpMethod.POST, url, path, PROTOBUF, body, 0, MAX_SMALL_RESPONSE, requestNanos);
+        return new PeerHttpClient.Call(
+                HttpMethod.POST, url, path, PROTOBUF, body, 0, MAX_SMALL_RESPONSE, requestTimeoutNanos);
     }
 
     /// Tries the member's peer URLs in order until one returns a result or a known etcd error.
     private static <T> CompletableFuture<T> tryPeerUrls(Member member, Function<String, CompletableFuture<T>> attempt) {
-        var last = new PeerException("member " + MemberId.text(member.id()) + " has no peer URL");
-        return from(member.peerUrls(), 0, attempt, last);
+        var lastFailure = new PeerException("member " + MemberId.text(member.id()) + " has no peer URL");
+        return tryInOrder(member.peerUrls(), 0, attempt, lastFailure);
     }
 
-    /// Tries `places`, which are URLs or hosts, in order from `index`.
+    /// Tries `targets`, which are URLs or hosts, in order from `index`.
     ///
-    /// @param last the failure of the previous attempt, reported if no place remains
-    static <T> CompletableFuture<T> from(
-            List<String> places, int index, Function<String, CompletableFuture<T>> attempt, PeerException last) {
-        if (index == places.size()) {
-            return CompletableFuture.failedFuture(last);
+    /// @param lastFailure the failure of the previous attempt, reported if no place remains
+    static <T> CompletableFuture<T> tryInOrder(
+            List<String> targets,
+            int index,
+            Function<String, CompletableFuture<T>> attempt,
+            PeerException lastFailure) {
+        if (index == targets.size()) {
+            return CompletableFuture.failedFuture(lastFailure);
         }
-        return attempt.apply(places.get(index)).exceptionallyCompose(thrown -> {
+        return attempt.apply(targets.get(index)).exceptionallyCompose(thrown -> {
             var failure = PeerException.of(thrown);
             return failure.refusal() != null
                     ? CompletableFuture.failedFuture(failure)
-                    : from(places, index + 1, attempt, failure);
+                    : tryInOrder(targets, index + 1, attempt, failure);
         });
     }
 
@@ -371,7 +376,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     }
 
     /// Returns a response body for an error message, truncated and on one line.
-    static String shown(PeerHttpClient.Response reply) {
+    static String bodyExcerpt(PeerHttpClient.Response reply) {
         var text = reply.body()
                 .substring(0, Math.min(MAX_QUOTED_BYTES, reply.body().size()))
                 .toStringUtf8()
@@ -383,7 +388,7 @@ public final class HttpPeerClient implements PeerClient, AutoCloseable {
     @Override
     public void close() {
         http.close();
-        hashes.close();
+        hashKvClient.close();
         progress.close();
     }
 }

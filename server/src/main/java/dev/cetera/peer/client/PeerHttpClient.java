@@ -24,7 +24,8 @@ import java.util.function.Consumer;
 /// Sends HTTP/1.1 requests to peers over pooled connections. One deadline per request covers everything from the
 /// name lookup to the last byte of the response. The client never offers another protocol.
 ///
-/// Confined to its event loop, except [#ask], [#get] and [#close], which are thread-safe. No method blocks, and futures
+/// Confined to its event loop, except [#execute], [#get] and [#close], which are thread-safe. No method blocks, and
+/// futures
 /// and callbacks complete on the event loop.
 public final class PeerHttpClient implements AutoCloseable {
     private static final String STOPPING = "the member is stopping";
@@ -47,8 +48,8 @@ public final class PeerHttpClient implements AutoCloseable {
     /// @param url         the peer, without a path: `http://host:port`
     /// @param contentType empty if there is no body
     /// @param clusterId   sent as a header unless 0
-    /// @param maxResponse the limit of the response body in bytes; a longer body fails the call
-    /// @param nanos       the timeout of the whole call
+    /// @param maxResponseBytes the limit of the response body in bytes; a longer body fails the call
+    /// @param timeoutNanos       the timeout of the whole call
     /// @param headers     further headers
     record Call(
             HttpMethod method,
@@ -57,8 +58,8 @@ public final class PeerHttpClient implements AutoCloseable {
             String contentType,
             ByteString body,
             long clusterId,
-            int maxResponse,
-            long nanos,
+            int maxResponseBytes,
+            long timeoutNanos,
             Map<String, String> headers) {
         /// Creates a call without further headers.
         Call(
@@ -68,28 +69,28 @@ public final class PeerHttpClient implements AutoCloseable {
                 String contentType,
                 ByteString body,
                 long clusterId,
-                int maxResponse,
-                long nanos) {
-            this(method, url, path, contentType, body, clusterId, maxResponse, nanos, Map.of());
+                int maxResponseBytes,
+                long timeoutNanos) {
+            this(method, url, path, contentType, body, clusterId, maxResponseBytes, timeoutNanos, Map.of());
         }
 
         /// Returns a failure in Go's format: `Get http://host:port/path: why`.
-        private PeerException failure(String why) {
+        private PeerException failure(String reason) {
             var name = method.name();
             return new PeerException(
-                    name.charAt(0) + name.substring(1).toLowerCase(Locale.ROOT) + " " + url + path + ": " + why);
+                    name.charAt(0) + name.substring(1).toLowerCase(Locale.ROOT) + " " + url + path + ": " + reason);
         }
 
-        private FullHttpRequest toRequest(PeerUrl to, long from) {
+        private FullHttpRequest toRequest(PeerUrl peerUrl, long senderId) {
             var request = new DefaultFullHttpRequest(
                     HttpVersion.HTTP_1_1, method, path, Unpooled.wrappedBuffer(body.asReadOnlyByteBuffer()));
-            var headers = request.headers().set("Host", to.address()).set("User-Agent", "Cetera");
+            var headers = request.headers().set("Host", peerUrl.address()).set("User-Agent", "Cetera");
             if (!contentType.isEmpty()) {
                 headers.set("Content-Type", contentType);
             }
             this.headers.forEach(headers::set);
-            if (from != 0) {
-                headers.set("X-Server-From", Long.toHexString(from));
+            if (senderId != 0) {
+                headers.set("X-Server-From", Long.toHexString(senderId));
             }
             if (clusterId != 0) {
                 headers.set("X-Etcd-Cluster-Id", Long.toHexString(clusterId));
@@ -113,7 +114,7 @@ public final class PeerHttpClient implements AutoCloseable {
     }
 
     /// A request that got no complete response. The peer may still have received it.
-    public record Failure(String why) implements Outcome {}
+    public record Failure(String reason) implements Outcome {}
 
     /// Creates a client whose connections all run on `loop`.
     ///
@@ -126,53 +127,57 @@ public final class PeerHttpClient implements AutoCloseable {
 
     /// Creates a client that looks each name up on a virtual thread.
     ///
-    /// @param dialNanos the connect timeout
-    PeerHttpClient(EventLoops eventLoops, ClientTls tls, long dialNanos, AddressResolver addressResolver) {
+    /// @param dialTimeoutNanos the connect timeout
+    PeerHttpClient(EventLoops eventLoops, ClientTls tls, long dialTimeoutNanos, AddressResolver addressResolver) {
         this(
                 new Dialer(
                         eventLoops,
                         tls,
-                        dialNanos,
+                        dialTimeoutNanos,
                         addressResolver,
                         lookup -> Thread.ofVirtual().name("resolve-peer").start(lookup)),
-                eventLoops.members().next(),
+                eventLoops.peerLoops().next(),
                 IDLE_NANOS);
     }
 
-    /// Sets the member ID that [#ask] sends in `X-Server-From`. Thread-safe.
+    /// Sets the member ID that [#execute] sends in `X-Server-From`. Thread-safe.
     void identifyAs(long sender) {
         memberId = sender;
     }
 
-    /// Sends a GET request as [#ask] does.
+    /// Sends a GET request as [#execute] does.
     ///
     /// @param url the server, without a path
-    public CompletableFuture<Response> get(String url, String path, int maxResponse, Duration timeout) {
-        return ask(new Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, maxResponse, timeout.toNanos()));
+    public CompletableFuture<Response> get(String url, String path, int maxResponseBytes, Duration timeout) {
+        return execute(
+                new Call(HttpMethod.GET, url, path, "", ByteString.EMPTY, 0, maxResponseBytes, timeout.toNanos()));
     }
 
     /// Sends a call, and retries it once if a reused connection closes before the response begins. The future fails
     /// only with a [PeerException], whose message begins with the method and the URL.
-    CompletableFuture<Response> ask(Call call) {
-        var to = PeerUrl.parse(call.url());
-        if (to == null) {
+    CompletableFuture<Response> execute(Call call) {
+        var peerUrl = PeerUrl.parse(call.url());
+        if (peerUrl == null) {
             return CompletableFuture.failedFuture(call.failure("parse " + call.url() + ": invalid URL"));
         }
         var result = new CompletableFuture<Response>();
         Consumer<Outcome> callback = outcome -> {
             switch (outcome) {
                 case Response response -> result.complete(response);
-                case Failure(String why) -> result.completeExceptionally(call.failure(why));
+                case Failure(String reason) -> result.completeExceptionally(call.failure(reason));
             }
         };
         try {
             loop.execute(() -> send(
-                    to,
+                    peerUrl,
                     new PendingRequest(
-                            call.toRequest(to, memberId), call.maxResponse(), /* retryable= */ true, callback),
-                    call.nanos(),
+                            call.toRequest(peerUrl, memberId),
+                            call.maxResponseBytes(),
+                            /* retryable= */ true,
+                            callback),
+                    call.timeoutNanos(),
                     "context deadline exceeded"));
-        } catch (RejectedExecutionException stopped) {
+        } catch (RejectedExecutionException e) {
             callback.accept(new Failure(STOPPING));
         }
         return result;
@@ -180,23 +185,23 @@ public final class PeerHttpClient implements AutoCloseable {
 
     /// Sends a request at most once, as raft messages require, and releases it. Must be called on the event loop.
     ///
-    /// @param nanos    the timeout of the whole request
+    /// @param timeoutNanos    the timeout of the whole request
     /// @param callback called once; it may send the next request
-    public void sendOnce(PeerUrl to, FullHttpRequest request, long nanos, Consumer<Outcome> callback) {
+    public void sendOnce(PeerUrl peerUrl, FullHttpRequest request, long timeoutNanos, Consumer<Outcome> callback) {
         send(
-                to,
+                peerUrl,
                 new PendingRequest(request, MAX_RAFT_RESPONSE, /* retryable= */ false, callback),
-                nanos,
+                timeoutNanos,
                 "i/o timeout");
     }
 
-    private void send(PeerUrl to, PendingRequest request, long nanos, String timeoutMessage) {
+    private void send(PeerUrl peerUrl, PendingRequest request, long timeoutNanos, String timeoutMessage) {
         if (closed) {
             request.fail(STOPPING);
             return;
         }
-        var pool = pools.computeIfAbsent(to, _ -> new ConnectionPool(dialer, loop, to, idleNanos));
-        request.deadline = loop.schedule(() -> pool.abort(request, timeoutMessage), nanos, TimeUnit.NANOSECONDS);
+        var pool = pools.computeIfAbsent(peerUrl, _ -> new ConnectionPool(dialer, loop, peerUrl, idleNanos));
+        request.deadline = loop.schedule(() -> pool.abort(request, timeoutMessage), timeoutNanos, TimeUnit.NANOSECONDS);
         pool.submit(request);
     }
 
@@ -210,7 +215,7 @@ public final class PeerHttpClient implements AutoCloseable {
         }
         try {
             loop.execute(this::close);
-        } catch (RejectedExecutionException stopped) {
+        } catch (RejectedExecutionException e) {
             // An event loop closes its channels when it shuts down.
             assert loop.isShuttingDown();
         }

@@ -11,21 +11,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param host a name or an IP literal, without brackets
 public record PeerUrl(String scheme, String host, int port) {
-    private static final Pattern FORM =
+    private static final Pattern URL_PATTERN =
             Pattern.compile("([a-zA-Z]+)://(?:\\[([0-9a-fA-F:.%]+)]|([^:/?#\\[\\]@\\s]+)):([0-9]{1,5})");
 
     /// Parses a peer URL, and returns null if it is malformed.
     public static @Nullable PeerUrl parse(String text) {
-        var form = FORM.matcher(text.strip());
-        if (!form.matches()) {
+        var matcher = URL_PATTERN.matcher(text.strip());
+        if (!matcher.matches()) {
             return null;
         }
-        var scheme = form.group(1).toLowerCase(Locale.ROOT);
-        int port = Integer.parseInt(form.group(4));
+        var scheme = matcher.group(1).toLowerCase(Locale.ROOT);
+        int port = Integer.parseInt(matcher.group(4));
         if (!scheme.matches("https?|unixs?") || port < 1 || port > 65535) {
             return null;
         }
-        return new PeerUrl(scheme, form.group(2) != null ? form.group(2) : form.group(3), port);
+        return new PeerUrl(scheme, matcher.group(2) != null ? matcher.group(2) : matcher.group(3), port);
     }
 
     /// Parses URLs and sorts them as etcd does. Returns null if the list is empty or any URL is malformed.
@@ -42,7 +42,7 @@ public record PeerUrl(String scheme, String host, int port) {
     }
 
     /// Returns whether [#address] is the path of a Unix socket.
-    boolean isSocketFile() {
+    boolean isUnixSocket() {
         return scheme.startsWith("unix");
     }
 

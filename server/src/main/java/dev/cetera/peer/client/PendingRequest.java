@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// event loop of its pool.
 final class PendingRequest {
     final FullHttpRequest message;
-    final int maxResponse;
+    final int maxResponseBytes;
     private final Consumer<Outcome> callback;
     private boolean completed;
 
@@ -21,15 +21,15 @@ final class PendingRequest {
     @Nullable
     Future<?> deadline;
 
-    PendingRequest(FullHttpRequest message, int maxResponse, boolean retryable, Consumer<Outcome> callback) {
+    PendingRequest(FullHttpRequest message, int maxResponseBytes, boolean retryable, Consumer<Outcome> callback) {
         this.message = message;
-        this.maxResponse = maxResponse;
+        this.maxResponseBytes = maxResponseBytes;
         this.retryable = retryable;
         this.callback = callback;
     }
 
-    void fail(String why) {
-        complete(new Failure(why));
+    void fail(String reason) {
+        complete(new Failure(reason));
     }
 
     void complete(Outcome outcome) {

@@ -22,23 +22,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class ProgressClient implements AutoCloseable {
-    private static final int MAX_RESPONSE = 8 << 20;
+    private static final int MAX_RESPONSE_BYTES = 8 << 20;
 
     /// The largest integer that a metric, which is a double, represents exactly.
-    private static final long MAX_EXACT = 1L << 53;
+    private static final long MAX_EXACT_INTEGER = 1L << 53;
 
-    private final PeerHttpClient peerPort;
-    private final Function<ClientTls, PeerHttpClient> newClient;
+    private final PeerHttpClient peerPortClient;
+    private final Function<ClientTls, PeerHttpClient> clientFactory;
     private final long timeoutNanos;
 
     // Guarded by this.
     private Callable<ClientTls> clientTls = ClientTls::withoutFiles;
-    private @Nullable PeerHttpClient clientPort;
+    private @Nullable PeerHttpClient clientPortClient;
     private boolean closed;
 
-    ProgressClient(PeerHttpClient peerPort, Function<ClientTls, PeerHttpClient> newClient, long timeoutNanos) {
-        this.peerPort = peerPort;
-        this.newClient = newClient;
+    ProgressClient(
+            PeerHttpClient peerPortClient, Function<ClientTls, PeerHttpClient> clientFactory, long timeoutNanos) {
+        this.peerPortClient = peerPortClient;
+        this.clientFactory = clientFactory;
         this.timeoutNanos = timeoutNanos;
     }
 
@@ -47,13 +48,13 @@ final class ProgressClient implements AutoCloseable {
     }
 
     CompletableFuture<Progress> fetch(Member member) {
-        return HttpPeerClient.from(
+        return HttpPeerClient.tryInOrder(
                         member.peerUrls(),
                         0,
-                        url -> peerPort.ask(call(HttpMethod.GET, url, "/members/progress", "")),
+                        url -> peerPortClient.execute(call(HttpMethod.GET, url, "/members/progress", "")),
                         new PeerException("it has no peer URL"))
                 .thenCompose(response -> response.status() == 404
-                        ? HttpPeerClient.from(
+                        ? HttpPeerClient.tryInOrder(
                                 member.clientUrls(),
                                 0,
                                 url -> scrape(member, url),
@@ -63,20 +64,20 @@ final class ProgressClient implements AutoCloseable {
 
     /// Fetches the metrics of a member's client port.
     CompletableFuture<MemberMetrics> metrics(Member member) {
-        return HttpPeerClient.from(
+        return HttpPeerClient.tryInOrder(
                 member.clientUrls(),
                 0,
                 url -> {
                     try {
-                        return clientPort()
-                                .ask(call(HttpMethod.GET, url, "/metrics", ""))
+                        return clientPortClient()
+                                .execute(call(HttpMethod.GET, url, "/metrics", ""))
                                 .thenApply(response -> {
                                     var metrics = MemberMetrics.parse(body(response), "etcd_");
                                     requireId(member, metrics.labelValues("etcd_server_id", "server_id"));
                                     return metrics;
                                 });
-                    } catch (Exception failed) {
-                        return CompletableFuture.failedFuture(failed);
+                    } catch (Exception e) {
+                        return CompletableFuture.failedFuture(e);
                     }
                 },
                 new PeerException("it has no client URL"));
@@ -93,16 +94,16 @@ final class ProgressClient implements AutoCloseable {
     private CompletableFuture<Progress> scrape(Member member, String url) {
         PeerHttpClient http;
         try {
-            http = clientPort();
-        } catch (Exception failed) {
-            return CompletableFuture.failedFuture(new PeerException(String.valueOf(failed.getMessage())));
+            http = clientPortClient();
+        } catch (Exception e) {
+            return CompletableFuture.failedFuture(new PeerException(String.valueOf(e.getMessage())));
         }
-        return http.ask(call(HttpMethod.GET, url, "/metrics", "")).thenCompose(response -> {
+        return http.execute(call(HttpMethod.GET, url, "/metrics", "")).thenCompose(response -> {
             var progress = ofMetrics(member, body(response));
             if (progress.revision() != 0) {
                 return CompletableFuture.completedFuture(progress);
             }
-            return http.ask(call(HttpMethod.POST, url, "/v3beta/maintenance/status", "{}"))
+            return http.execute(call(HttpMethod.POST, url, "/v3beta/maintenance/status", "{}"))
                     .thenApply(
                             status -> withStatus(member, progress, json(status).getAsJsonObject("header")));
         });
@@ -120,7 +121,7 @@ final class ProgressClient implements AutoCloseable {
 
     private static long gauge(MemberMetrics metrics, String name) {
         long value = metrics.value(name).orElse(0);
-        return value < MAX_EXACT ? value : 0;
+        return value < MAX_EXACT_INTEGER ? value : 0;
     }
 
     private static Progress withStatus(Member member, Progress progress, JsonObject header) {
@@ -144,7 +145,7 @@ final class ProgressClient implements AutoCloseable {
 
     private static String body(PeerHttpClient.Response response) {
         if (response.status() != 200) {
-            throw HttpPeerClient.failure("status " + response.status() + ": " + HttpPeerClient.shown(response));
+            throw HttpPeerClient.failure("status " + response.status() + ": " + HttpPeerClient.bodyExcerpt(response));
         }
         return response.text();
     }
@@ -152,24 +153,24 @@ final class ProgressClient implements AutoCloseable {
     private PeerHttpClient.Call call(HttpMethod method, String url, String path, String json) {
         var type = json.isEmpty() ? "" : "application/json";
         return new PeerHttpClient.Call(
-                method, url, path, type, ByteString.copyFromUtf8(json), 0, MAX_RESPONSE, timeoutNanos);
+                method, url, path, type, ByteString.copyFromUtf8(json), 0, MAX_RESPONSE_BYTES, timeoutNanos);
     }
 
-    private synchronized PeerHttpClient clientPort() throws Exception {
+    private synchronized PeerHttpClient clientPortClient() throws Exception {
         if (closed) {
             throw new PeerException("the member is stopping");
         }
-        if (clientPort == null) {
-            clientPort = newClient.apply(clientTls.call());
+        if (clientPortClient == null) {
+            clientPortClient = clientFactory.apply(clientTls.call());
         }
-        return clientPort;
+        return clientPortClient;
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        if (clientPort != null) {
-            clientPort.close();
+        if (clientPortClient != null) {
+            clientPortClient.close();
         }
     }
 }

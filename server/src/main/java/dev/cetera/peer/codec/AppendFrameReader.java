@@ -19,7 +19,7 @@ public final class AppendFrameReader implements FrameReader {
     private static final int MAX_ENTRIES = 1 << 18;
 
     /// The frame field that is being read.
-    private enum Expected {
+    private enum FrameField {
         TYPE,
         COUNT,
         ENTRY_SIZE,
@@ -29,10 +29,10 @@ public final class AppendFrameReader implements FrameReader {
         MESSAGE
     }
 
-    private final long local;
-    private final long remote;
+    private final long localId;
+    private final long remoteId;
     private final FrameAccumulator frameAccumulator = new FrameAccumulator();
-    private Expected expected = Expected.TYPE;
+    private FrameField expected = FrameField.TYPE;
 
     private long term;
     private long index;
@@ -41,18 +41,18 @@ public final class AppendFrameReader implements FrameReader {
     private long frameBytes;
     private List<Entry> entries = new ArrayList<>();
 
-    public AppendFrameReader(long local, long remote) {
-        this.local = local;
-        this.remote = remote;
+    public AppendFrameReader(long localId, long remoteId) {
+        this.localId = localId;
+        this.remoteId = remoteId;
         frameAccumulator.expect(1);
     }
 
     @Override
-    public void read(ByteBuf in, Consumer<Decoded> each) throws MalformedException {
-        while (frameAccumulator.take(in)) {
+    public void read(ByteBuf in, Consumer<Decoded> consumer) throws MalformedException {
+        while (frameAccumulator.fill(in)) {
             var decoded = step();
             if (decoded != null) {
-                each.accept(decoded);
+                consumer.accept(decoded);
             }
         }
     }
@@ -61,10 +61,10 @@ public final class AppendFrameReader implements FrameReader {
     private @Nullable Decoded step() throws MalformedException {
         switch (expected) {
             case TYPE -> {
-                return type(frameAccumulator.bytes()[0]);
+                return onType(frameAccumulator.bytes()[0]);
             }
-            case COUNT -> count(frameAccumulator.number());
-            case ENTRY_SIZE -> expect(Expected.ENTRY, bounded(frameAccumulator.number()));
+            case COUNT -> onEntryCount(frameAccumulator.asLong());
+            case ENTRY_SIZE -> expect(FrameField.ENTRY, checkedSize(frameAccumulator.asLong()));
             case ENTRY -> {
                 entries.add(RaftCodec.readEntry(
                         new ProtoReader("Entry", frameAccumulator.bytes(), 0, frameAccumulator.length())));
@@ -72,25 +72,25 @@ public final class AppendFrameReader implements FrameReader {
                 expectEntry();
             }
             case COMMIT -> {
-                return append(frameAccumulator.number());
+                return finishAppend(frameAccumulator.asLong());
             }
-            case MESSAGE_SIZE -> expect(Expected.MESSAGE, bounded(frameAccumulator.number()));
+            case MESSAGE_SIZE -> expect(FrameField.MESSAGE, checkedSize(frameAccumulator.asLong()));
             case MESSAGE -> {
-                return full();
+                return decodeFullMessage();
             }
         }
         return null;
     }
 
-    private @Nullable Decoded type(byte type) throws MalformedException {
+    private @Nullable Decoded onType(byte type) throws MalformedException {
         frameBytes = 0;
         switch (type) {
             case AppendFrameWriter.HEARTBEAT -> {
-                expect(Expected.TYPE, 1);
+                expect(FrameField.TYPE, 1);
                 return new Decoded.LinkHeartbeat();
             }
-            case AppendFrameWriter.ENTRIES -> expect(Expected.COUNT, Long.BYTES);
-            case AppendFrameWriter.FULL -> expect(Expected.MESSAGE_SIZE, Long.BYTES);
+            case AppendFrameWriter.ENTRIES -> expect(FrameField.COUNT, Long.BYTES);
+            case AppendFrameWriter.FULL -> expect(FrameField.MESSAGE_SIZE, Long.BYTES);
             default ->
                 throw new MalformedException(
                         "failed to parse type " + Byte.toUnsignedInt(type) + " in msgappv2 stream");
@@ -98,7 +98,7 @@ public final class AppendFrameReader implements FrameReader {
         return null;
     }
 
-    private void count(long count) throws MalformedException {
+    private void onEntryCount(long count) throws MalformedException {
         if (term == 0) {
             throw new MalformedException("entries in msgappv2 stream before their log position is known");
         }
@@ -111,42 +111,42 @@ public final class AppendFrameReader implements FrameReader {
 
     private void expectEntry() {
         if (remainingEntries > 0) {
-            expect(Expected.ENTRY_SIZE, Long.BYTES);
+            expect(FrameField.ENTRY_SIZE, Long.BYTES);
         } else {
-            expect(Expected.COMMIT, Long.BYTES);
+            expect(FrameField.COMMIT, Long.BYTES);
         }
     }
 
-    private Decoded append(long commit) throws MalformedException {
+    private Decoded finishAppend(long commit) throws MalformedException {
         if (commit < 0) {
             throw new MalformedException("commit " + Long.toUnsignedString(commit) + " in msgappv2 stream");
         }
         MessageCodec.checkSequence(term, term, index, entries);
-        var append = new Message.Append(local, remote, term, term, index, List.copyOf(entries), commit);
+        var append = new Message.Append(localId, remoteId, term, term, index, List.copyOf(entries), commit);
         entries = new ArrayList<>();
         index = append.lastIndex();
-        expect(Expected.TYPE, 1);
+        expect(FrameField.TYPE, 1);
         return new Decoded.RaftMessage(append);
     }
 
-    private Decoded full() throws MalformedException {
+    private Decoded decodeFullMessage() throws MalformedException {
         var decoded = MessageCodec.decode(frameAccumulator.bytes(), 0, frameAccumulator.length());
         if (!(decoded instanceof Decoded.RaftMessage(Message.Append append))) {
             throw new MalformedException("non-append message in msgappv2 stream");
         }
         term = append.term();
         index = append.lastIndex();
-        expect(Expected.TYPE, 1);
+        expect(FrameField.TYPE, 1);
         return decoded;
     }
 
-    private void expect(Expected next, int length) {
+    private void expect(FrameField next, int length) {
         expected = next;
         frameAccumulator.expect(length);
     }
 
-    private int bounded(long size) throws MalformedException {
-        if (size < 0 || size > MAX_FRAME - frameBytes) {
+    private int checkedSize(long size) throws MalformedException {
+        if (size < 0 || size > MAX_FRAME_BYTES - frameBytes) {
             throw new MalformedException("rafthttp: error limit exceeded");
         }
         frameBytes += size;

@@ -40,30 +40,30 @@ public final class AppendFrameWriter implements FrameWriter {
     }
 
     @Override
-    public void write(Message message, ByteBuf into) {
+    public void write(Message message, ByteBuf out) {
         if (!(message instanceof Message.Append append)) {
             throw new IllegalArgumentException("not an append: " + message);
         }
         if (isContinuation(append)) {
-            into.writeByte(ENTRIES).writeLong(append.entries().size());
+            out.writeByte(ENTRIES).writeLong(append.entries().size());
             for (var entry : append.entries()) {
                 int size = MessageCodec.size(entry);
-                into.writeLong(size).ensureWritable(size);
-                MessageCodec.encode(entry, into.nioBuffer(into.writerIndex(), size));
-                into.writerIndex(into.writerIndex() + size);
+                out.writeLong(size).ensureWritable(size);
+                MessageCodec.encode(entry, out.nioBuffer(out.writerIndex(), size));
+                out.writerIndex(out.writerIndex() + size);
             }
-            into.writeLong(append.commit());
+            out.writeLong(append.commit());
         } else {
             int size = MessageCodec.size(append);
-            into.writeByte(FULL).writeLong(size);
-            MessageFrameWriter.writeBare(append, size, into);
+            out.writeByte(FULL).writeLong(size);
+            MessageFrameWriter.writeUnframed(append, size, out);
             term = append.term();
         }
         index = append.lastIndex();
     }
 
     @Override
-    public void heartbeat(ByteBuf into) {
-        into.writeByte(HEARTBEAT);
+    public void writeHeartbeat(ByteBuf out) {
+        out.writeByte(HEARTBEAT);
     }
 }

@@ -12,26 +12,26 @@ public final class FrameAccumulator {
 
     private byte[] bytes = new byte[512];
     private int length;
-    private int filled;
+    private int filledBytes;
 
     public void expect(int newLength) {
         if (bytes.length > MAX_RETAINED_BYTES && newLength <= MAX_RETAINED_BYTES) {
             bytes = new byte[512];
         }
         length = newLength;
-        filled = 0;
+        filledBytes = 0;
     }
 
     /// Copies the missing bytes that `in` has. Returns true once all expected bytes have arrived.
-    public boolean take(ByteBuf in) {
-        int more = Math.min(length - filled, in.readableBytes());
-        if (more > bytes.length - filled) {
-            long grown = Math.max(2L * bytes.length, (long) filled + more);
-            bytes = Arrays.copyOf(bytes, (int) Math.min(length, grown));
+    public boolean fill(ByteBuf in) {
+        int count = Math.min(length - filledBytes, in.readableBytes());
+        if (count > bytes.length - filledBytes) {
+            long newCapacity = Math.max(2L * bytes.length, (long) filledBytes + count);
+            bytes = Arrays.copyOf(bytes, (int) Math.min(length, newCapacity));
         }
-        in.readBytes(bytes, filled, more);
-        filled += more;
-        return filled == length;
+        in.readBytes(bytes, filledBytes, count);
+        filledBytes += count;
+        return filledBytes == length;
     }
 
     /// Returns the buffer, whose first [#length] bytes are the completed field. Valid until the next [#expect].
@@ -44,7 +44,7 @@ public final class FrameAccumulator {
     }
 
     /// Returns a completed 8-byte field as a big-endian number.
-    long number() {
+    long asLong() {
         return ByteBuffer.wrap(bytes).getLong();
     }
 }

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 /// not with an announced length. Confined to the stream's event loop.
 public interface FrameReader {
     /// The maximum frame size, as in etcd.
-    int MAX_FRAME = 512 << 20;
+    int MAX_FRAME_BYTES = 512 << 20;
 
-    /// Consumes all of `in` and passes each completed message to `each`.
-    void read(ByteBuf in, Consumer<Decoded> each) throws MalformedException;
+    /// Consumes all of `in` and passes each completed message to `consumer`.
+    void read(ByteBuf in, Consumer<Decoded> consumer) throws MalformedException;
 }

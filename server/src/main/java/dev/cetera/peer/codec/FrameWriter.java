@@ -8,8 +8,8 @@ public interface FrameWriter {
     /// Returns the number of bytes that [#write] would write for `message` as the next message.
     int size(Message message);
 
-    void write(Message message, ByteBuf into);
+    void write(Message message, ByteBuf out);
 
     /// Writes a link heartbeat, which only shows that the connection is alive.
-    void heartbeat(ByteBuf into);
+    void writeHeartbeat(ByteBuf out);
 }

@@ -18,15 +18,15 @@ public final class MessageFrameReader implements FrameReader {
     }
 
     @Override
-    public void read(ByteBuf in, Consumer<Decoded> each) throws MalformedException {
+    public void read(ByteBuf in, Consumer<Decoded> consumer) throws MalformedException {
         for (var decoded = next(in); decoded != null; decoded = next(in)) {
-            each.accept(decoded);
+            consumer.accept(decoded);
         }
     }
 
     /// Returns the next message, or null if `in` ends before it is complete. Reads no bytes beyond the message.
     public @Nullable Decoded next(ByteBuf in) throws MalformedException {
-        while (frameAccumulator.take(in)) {
+        while (frameAccumulator.fill(in)) {
             if (inMessage) {
                 messageLength = frameAccumulator.length();
                 var decoded = MessageCodec.decode(frameAccumulator.bytes(), 0, messageLength);
@@ -34,8 +34,8 @@ public final class MessageFrameReader implements FrameReader {
                 frameAccumulator.expect(Long.BYTES);
                 return decoded;
             }
-            long length = frameAccumulator.number();
-            if (length < 0 || length > MAX_FRAME) {
+            long length = frameAccumulator.asLong();
+            if (length < 0 || length > MAX_FRAME_BYTES) {
                 throw new MalformedException("rafthttp: error limit exceeded");
             }
             frameAccumulator.expect((int) length);

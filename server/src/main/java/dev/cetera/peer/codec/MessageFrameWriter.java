@@ -12,22 +12,22 @@ public final class MessageFrameWriter implements FrameWriter {
     }
 
     @Override
-    public void write(Message message, ByteBuf into) {
+    public void write(Message message, ByteBuf out) {
         int size = MessageCodec.size(message);
-        into.writeLong(size);
-        writeBare(message, size, into);
+        out.writeLong(size);
+        writeUnframed(message, size, out);
     }
 
     /// Writes a message without its length prefix.
-    public static void writeBare(Message message, int size, ByteBuf into) {
-        into.ensureWritable(size);
-        MessageCodec.encode(message, into.nioBuffer(into.writerIndex(), size));
-        into.writerIndex(into.writerIndex() + size);
+    public static void writeUnframed(Message message, int size, ByteBuf out) {
+        out.ensureWritable(size);
+        MessageCodec.encode(message, out.nioBuffer(out.writerIndex(), size));
+        out.writerIndex(out.writerIndex() + size);
     }
 
     @Override
-    public void heartbeat(ByteBuf into) {
+    public void writeHeartbeat(ByteBuf out) {
         byte[] bytes = MessageCodec.linkHeartbeat();
-        into.writeLong(bytes.length).writeBytes(bytes);
+        out.writeLong(bytes.length).writeBytes(bytes);
     }
 }

@@ -8,15 +8,15 @@ interface Exchange {
         MORE,
         LAST,
         /// The body is malformed HTTP, and no more content follows.
-        BROKEN
+        MALFORMED
     }
 
     /// Handles a part of the body. The caller releases the buffer.
-    void content(ByteBuf bytes, End end);
+    void onContent(ByteBuf bytes, End end);
 
     /// Called when the channel's writability changes.
     default void writabilityChanged() {}
 
     /// Called when the connection is closed.
-    default void cut() {}
+    default void abort() {}
 }

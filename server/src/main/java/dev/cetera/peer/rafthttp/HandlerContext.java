@@ -22,7 +22,7 @@ final class HandlerContext {
 
     private final PeerTransport transport;
     private final AtomicLong postedBytes = new AtomicLong();
-    private final AtomicInteger databases = new AtomicInteger();
+    private final AtomicInteger activeDownloads = new AtomicInteger();
 
     HandlerContext(PeerTransport transport) {
         this.transport = transport;
@@ -43,86 +43,86 @@ final class HandlerContext {
     sealed interface Check {
         record Passed() implements Check {}
 
-        record Refused(String why) implements Check {}
+        record Rejected(String reason) implements Check {}
 
         /// A malformed version header, which no member sends.
-        record Garbage() implements Check {}
+        record Malformed() implements Check {}
     }
 
     Check check(HttpHeaders headers, PeerContext peerContext) {
-        var server = Version.parse(headers.get(RequestFactory.SERVER_VERSION, "2.0.0"));
-        var minCluster = Version.parse(headers.get(RequestFactory.MIN_CLUSTER_VERSION, "2.0.0"));
-        if (server == null || minCluster == null) {
-            return new Check.Garbage();
+        var serverVersion = Version.parse(headers.get(RequestFactory.SERVER_VERSION, "2.0.0"));
+        var minClusterVersion = Version.parse(headers.get(RequestFactory.MIN_CLUSTER_VERSION, "2.0.0"));
+        if (serverVersion == null || minClusterVersion == null) {
+            return new Check.Malformed();
         }
         var name = headers.get(RequestFactory.SERVER_FROM, "");
         var release = peerContext.options().release().get();
         var versions = ": remote[" + name + "]=" + headers.get(RequestFactory.SERVER_VERSION, "2.0.0") + ", local="
                 + release.text();
-        if (!Feature.PEER_PROTOCOL.in(server)) {
+        if (!Feature.PEER_PROTOCOL.in(serverVersion)) {
             peerContext
                     .log()
-                    .merged(
+                    .logMerged(
                             LogLevel.ERROR,
                             "request version incompatibility (remote version is too low" + versions + ")");
-            return new Check.Refused(PostResponse.INCOMPATIBLE);
+            return new Check.Rejected(PostResponse.INCOMPATIBLE_VERSION);
         }
-        if (VersionPolicy.isTooNew(minCluster.withoutPatch(), release)) {
+        if (VersionPolicy.isTooNew(minClusterVersion.withoutPatch(), release)) {
             peerContext
                     .log()
-                    .merged(
+                    .logMerged(
                             LogLevel.ERROR,
                             "request version incompatibility (local version is too low" + versions + ")");
-            return new Check.Refused(PostResponse.INCOMPATIBLE);
+            return new Check.Rejected(PostResponse.INCOMPATIBLE_VERSION);
         }
-        var clusterId = Long.toHexString(peerContext.inbound().clusterId());
-        var theirs = headers.get(RequestFactory.CLUSTER_ID, "");
-        if (!theirs.equals(clusterId)) {
+        var clusterId = Long.toHexString(peerContext.raftReceiver().clusterId());
+        var remoteClusterId = headers.get(RequestFactory.CLUSTER_ID, "");
+        if (!remoteClusterId.equals(clusterId)) {
             peerContext
                     .log()
-                    .merged(
+                    .logMerged(
                             LogLevel.ERROR,
-                            "request cluster ID mismatch (got " + theirs + " want " + clusterId + ")",
+                            "request cluster ID mismatch (got " + remoteClusterId + " want " + clusterId + ")",
                             LogEvent.of("request cluster ID mismatch")
                                     .withId(
                                             "local-member-id",
-                                            peerContext.inbound().memberId())
+                                            peerContext.raftReceiver().memberId())
                                     .with("local-member-cluster-id", clusterId)
-                                    .with("remote-peer-cluster-id", theirs));
-            return new Check.Refused(PostResponse.OTHER_CLUSTER);
+                                    .with("remote-peer-cluster-id", remoteClusterId));
+            return new Check.Rejected(PostResponse.CLUSTER_ID_MISMATCH);
         }
         return new Check.Passed();
     }
 
     /// Records the sender's URLs, so that this member can respond even if its membership lacks them.
     void recordSender(HttpHeaders headers) {
-        var from = id(headers.get(RequestFactory.SERVER_FROM, ""));
-        if (from != null) {
-            recordSender(from, headers);
+        var senderId = parseId(headers.get(RequestFactory.SERVER_FROM, ""));
+        if (senderId != null) {
+            recordSender(senderId, headers);
         }
     }
 
-    void recordSender(long from, HttpHeaders headers) {
+    void recordSender(long senderId, HttpHeaders headers) {
         var urls = headers.get(RequestFactory.PEER_URLS, "");
         if (!urls.isEmpty()) {
-            transport.onAnnouncement(from, urls);
+            transport.onAnnouncement(senderId, urls);
         }
     }
 
     /// Parses a hexadecimal member ID, and returns null if it is malformed.
-    static @Nullable Long id(String hex) {
+    static @Nullable Long parseId(String hex) {
         if (!hex.matches("[0-9a-fA-F]{1,32}")) {
             return null;
         }
         try {
             return Long.parseUnsignedLong(hex, 16);
-        } catch (NumberFormatException tooLong) {
+        } catch (NumberFormatException e) {
             return null;
         }
     }
 
     /// Reserves bytes for a posted message. Returns false if too many are already in flight.
-    boolean take(int bytes) {
+    boolean tryReserve(int bytes) {
         if (postedBytes.addAndGet(bytes) > MAX_POSTED_BYTES) {
             postedBytes.addAndGet(-bytes);
             return false;
@@ -135,14 +135,14 @@ final class HandlerContext {
     }
 
     boolean tryAcquireDatabase() {
-        if (databases.incrementAndGet() > MAX_DATABASES) {
-            databases.decrementAndGet();
+        if (activeDownloads.incrementAndGet() > MAX_DATABASES) {
+            activeDownloads.decrementAndGet();
             return false;
         }
         return true;
     }
 
     void releaseDatabase() {
-        databases.decrementAndGet();
+        activeDownloads.decrementAndGet();
     }
 }

@@ -34,11 +34,11 @@ final class MergeLogger {
     private record Line(LogLevel level, String text) {}
 
     private static final class Repeats {
-        long since;
+        long sinceNanos;
         int count;
 
-        Repeats(long since) {
-            this.since = since;
+        Repeats(long sinceNanos) {
+            this.sinceNanos = sinceNanos;
         }
     }
 
@@ -75,19 +75,19 @@ final class MergeLogger {
     }
 
     /// Logs a warning and merges its repeats.
-    void merged(String text) {
-        merged(LogLevel.WARNING, text);
+    void logMerged(String text) {
+        logMerged(LogLevel.WARNING, text);
     }
 
     /// Logs a line and merges its repeats.
     ///
     /// @param level INFO or higher
-    void merged(LogLevel level, String text) {
-        merged(level, text, null);
+    void logMerged(LogLevel level, String text) {
+        logMerged(level, text, null);
     }
 
     /// Logs a line and merges its repeats. Only the first occurrence uses the structured event.
-    void merged(LogLevel level, String text, @Nullable LogEvent event) {
+    void logMerged(LogLevel level, String text, @Nullable LogEvent event) {
         var line = new Line(level, text);
         synchronized (this) {
             var repeats = lines.get(line);
@@ -112,25 +112,25 @@ final class MergeLogger {
     }
 
     /// Logs the repeat counts. Called once a second.
-    void summarise() {
+    void logRepeatCounts() {
         var now = time.nanos();
         List<Line> summaries = new ArrayList<>();
         synchronized (this) {
-            for (Iterator<Map.Entry<Line, Repeats>> all = lines.entrySet().iterator(); all.hasNext(); ) {
-                var line = all.next();
+            for (Iterator<Map.Entry<Line, Repeats>> iterator = lines.entrySet().iterator(); iterator.hasNext(); ) {
+                var line = iterator.next();
                 var repeats = line.getValue();
-                if (now - repeats.since < PERIOD_NANOS) {
+                if (now - repeats.sinceNanos < PERIOD_NANOS) {
                     continue;
                 }
                 if (repeats.count == 0) {
-                    all.remove();
+                    iterator.remove();
                     continue;
                 }
-                long took = (now - repeats.since) / 10_000_000 * 10_000_000;
+                long elapsedNanos = (now - repeats.sinceNanos) / 10_000_000 * 10_000_000;
                 var text = line.getKey().text() + " [merged " + repeats.count + " repeated lines in "
-                        + GoDuration.text(took) + "]";
+                        + GoDuration.format(elapsedNanos) + "]";
                 summaries.add(new Line(line.getKey().level(), text));
-                repeats.since = now;
+                repeats.sinceNanos = now;
                 repeats.count = 0;
             }
         }

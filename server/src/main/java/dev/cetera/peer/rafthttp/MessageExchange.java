@@ -23,7 +23,7 @@ final class MessageExchange implements Exchange {
         this.peerContext = peerContext;
         this.responder = responder;
         this.sender = String.valueOf(responder.ctx().channel().remoteAddress());
-        if (HttpUtil.getContentLength(request, 0L) > peerContext.options().postedBytes()) {
+        if (HttpUtil.getContentLength(request, 0L) > peerContext.options().maxPostBytes()) {
             rejectUnreadable("http: request body too large");
         } else {
             body = responder.ctx().alloc().heapBuffer();
@@ -31,17 +31,17 @@ final class MessageExchange implements Exchange {
     }
 
     @Override
-    public void content(ByteBuf bytes, End end) {
+    public void onContent(ByteBuf bytes, End end) {
         var buffer = body;
         if (buffer == null) {
             return;
         }
-        int more = bytes.readableBytes();
-        if (end == End.BROKEN) {
+        int length = bytes.readableBytes();
+        if (end == End.MALFORMED) {
             rejectUnreadable("malformed chunked encoding");
-        } else if (more > peerContext.options().postedBytes() - buffer.readableBytes()) {
+        } else if (length > peerContext.options().maxPostBytes() - buffer.readableBytes()) {
             rejectUnreadable("http: request body too large");
-        } else if (!context.take(more)) {
+        } else if (!context.tryReserve(length)) {
             rejectUnreadable("too many bytes are being received concurrently");
         } else {
             buffer.writeBytes(bytes);
@@ -51,11 +51,11 @@ final class MessageExchange implements Exchange {
         }
     }
 
-    private void rejectUnreadable(String why) {
-        cut();
-        peerContext.log().merged("failed to read raft message (" + why + ") from " + sender);
+    private void rejectUnreadable(String reason) {
+        abort();
+        peerContext.log().logMerged("failed to read raft message (" + reason + ") from " + sender);
         peerContext.metrics().peers.receiveFailed(0);
-        responder.refuseAndClose(400, "error reading raft message");
+        responder.rejectAndClose(400, "error reading raft message");
     }
 
     private void handleBody(ByteBuf buffer) {
@@ -63,27 +63,27 @@ final class MessageExchange implements Exchange {
         Decoded decoded;
         try {
             decoded = MessageCodec.decode(buffer.array(), buffer.arrayOffset() + buffer.readerIndex(), size);
-        } catch (MalformedException malformed) {
-            cut();
-            peerContext.log().merged("failed to unmarshal raft message (" + malformed.getMessage() + ")");
+        } catch (MalformedException e) {
+            abort();
+            peerContext.log().logMerged("failed to unmarshal raft message (" + e.getMessage() + ")");
             peerContext.metrics().peers.receiveFailed(0);
-            responder.refuse(400, "error unmarshaling raft message");
+            responder.reject(400, "error unmarshaling raft message");
             return;
         }
-        cut();
+        abort();
         peerContext
                 .metrics()
                 .peers
                 .received(decoded instanceof Decoded.RaftMessage(Message message) ? message.from() : 0, size);
-        switch (peerContext.incoming().take(decoded)) {
-            case TAKEN, IGNORED -> responder.noContent();
-            case REFUSED, NOT_TAKEN -> responder.refuseAndClose(500, "error processing raft message");
+        switch (peerContext.messageReceiver().receive(decoded)) {
+            case ACCEPTED, IGNORED -> responder.sendNoContent();
+            case REJECTED, DROPPED -> responder.rejectAndClose(500, "error processing raft message");
         }
     }
 
     /// Releases the buffered body.
     @Override
-    public void cut() {
+    public void abort() {
         if (body != null) {
             context.release(body.readableBytes());
             body.release();

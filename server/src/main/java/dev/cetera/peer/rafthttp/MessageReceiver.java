@@ -14,13 +14,13 @@ final class MessageReceiver {
     private final Metrics metrics;
 
     enum Outcome {
-        TAKEN,
+        ACCEPTED,
         /// The message is irrelevant to raft and was ignored.
         IGNORED,
         /// The message is invalid for this member; the reason was logged.
-        REFUSED,
+        REJECTED,
         /// The member dropped the message, for example because its queue is full.
-        NOT_TAKEN
+        DROPPED
     }
 
     MessageReceiver(RaftReceiver receiver, MergeLogger log, MergeLogger serverLog, Metrics metrics) {
@@ -31,30 +31,30 @@ final class MessageReceiver {
     }
 
     /// Handles a message from the stream of `peer`, which must be its sender or be forwarding another member's request.
-    Outcome fromStream(Decoded decoded, long peer) {
+    Outcome receiveFromStream(Decoded decoded, long peer) {
         if (decoded instanceof Decoded.RaftMessage(Message message)
                 && message.from() != peer
-                && !message.isPassedOn()) {
-            log.merged("rejected a message from " + MemberId.text(message.from()) + " received on the stream of peer "
-                    + MemberId.text(peer));
+                && !message.isForwardable()) {
+            log.logMerged("rejected a message from " + MemberId.text(message.from())
+                    + " received on the stream of peer " + MemberId.text(peer));
             metrics.peers.receiveFailed(peer);
-            return Outcome.REFUSED;
+            return Outcome.REJECTED;
         }
-        return take(decoded);
+        return receive(decoded);
     }
 
-    Outcome take(Decoded decoded) {
+    Outcome receive(Decoded decoded) {
         return switch (decoded) {
             case Decoded.LinkHeartbeat _ -> Outcome.IGNORED;
             case Decoded.Ignored(long type, long _, long from) -> {
-                log.merged("ignored a message of type " + Long.toUnsignedString(type) + " from " + MemberId.text(from)
-                        + ": not a message type that peers exchange");
+                log.logMerged("ignored a message of type " + Long.toUnsignedString(type) + " from "
+                        + MemberId.text(from) + ": not a message type that peers exchange");
                 yield Outcome.IGNORED;
             }
             case Decoded.RaftMessage(Message.InstallSnapshot install) -> {
-                log.merged("rejected a snapshot message without a database from " + MemberId.text(install.from()));
+                log.logMerged("rejected a snapshot message without a database from " + MemberId.text(install.from()));
                 metrics.peers.receiveFailed(install.from());
-                yield Outcome.REFUSED;
+                yield Outcome.REJECTED;
             }
             case Decoded.RaftMessage(Message message) -> deliver(message);
         };
@@ -63,26 +63,26 @@ final class MessageReceiver {
     private Outcome deliver(Message message) {
         if (!accepts(message)) {
             metrics.peers.receiveFailed(message.from());
-            return Outcome.REFUSED;
+            return Outcome.REJECTED;
         }
         if (receiver.receive(message)) {
             if (message instanceof Message.Append) {
                 metrics.v2.appends.appendReceived(OutgoingStream.weight(message));
             }
-            return Outcome.TAKEN;
+            return Outcome.ACCEPTED;
         }
         metrics.peers.receiveFailed(message.from());
-        return Outcome.NOT_TAKEN;
+        return Outcome.DROPPED;
     }
 
     /// Returns whether a message is addressed to this member and its sender was not removed. Logs the reason otherwise.
     boolean accepts(Message message) {
         if (receiver.membership().isRemoved(message.from())) {
-            serverLog.merged("reject message from removed member " + MemberId.text(message.from()));
+            serverLog.logMerged("reject message from removed member " + MemberId.text(message.from()));
             return false;
         }
         if (message.to() != receiver.memberId()) {
-            log.merged("rejected a message from " + MemberId.text(message.from()) + " addressed to "
+            log.logMerged("rejected a message from " + MemberId.text(message.from()) + " addressed to "
                     + MemberId.text(message.to()));
             return false;
         }

@@ -30,17 +30,17 @@ final class OffsetExchange implements Exchange {
     }
 
     @Override
-    public void content(ByteBuf bytes, End end) {
-        if (end == End.BROKEN || bytes.isReadable()) {
-            responder.refuseAndClose(400, "unexpected request body");
+    public void onContent(ByteBuf bytes, End end) {
+        if (end == End.MALFORMED || bytes.isReadable()) {
+            responder.rejectAndClose(400, "unexpected request body");
         } else if (end == End.LAST && !context.tryAcquireDatabase()) {
-            responder.refuse(503, "too many concurrent snapshots");
+            responder.reject(503, "too many concurrent snapshots");
         } else if (end == End.LAST) {
             try {
-                peerContext.files().execute(this::lookUp);
-            } catch (RejectedExecutionException stopping) {
+                peerContext.fileExecutor().execute(this::lookUp);
+            } catch (RejectedExecutionException e) {
                 context.releaseDatabase();
-                responder.refuse(503, "the member is not serving");
+                responder.reject(503, "the member is not serving");
             }
         }
     }
@@ -49,10 +49,10 @@ final class OffsetExchange implements Exchange {
     private void lookUp() {
         Runnable response;
         try {
-            var resumption = peerContext.inbound().resumption(manifest);
+            var resumption = peerContext.raftReceiver().resumption(manifest);
             response = () -> respond(resumption);
-        } catch (IOException failed) {
-            response = () -> responder.refuse(503, String.valueOf(failed.getMessage()));
+        } catch (IOException e) {
+            response = () -> responder.reject(503, String.valueOf(e.getMessage()));
         } finally {
             context.releaseDatabase();
         }
@@ -65,9 +65,9 @@ final class OffsetExchange implements Exchange {
 
     private void respond(Resumption resumption) {
         switch (resumption) {
-            case Resumption.From(long offset) -> responder.json(Long.toString(offset));
-            case Resumption.Delivered() -> responder.noContent();
-            case Resumption.Stale() -> responder.refuse(409, "the sender is no longer the leader");
+            case Resumption.From(long offset) -> responder.sendJson(Long.toString(offset));
+            case Resumption.Delivered() -> responder.sendNoContent();
+            case Resumption.Stale() -> responder.reject(409, "the sender is no longer the leader");
         }
     }
 }

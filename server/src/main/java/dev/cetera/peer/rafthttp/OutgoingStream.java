@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// [#offer] and [#wake] are thread-safe; the rest is confined to the connection's event loop.
 final class OutgoingStream {
-    static final int QUEUE = 4096;
+    static final int QUEUE_CAPACITY = 4096;
 
     /// The number of messages after which the channel is flushed even if more are queued.
-    private static final int FLUSH_AFTER = QUEUE / 2;
+    private static final int MAX_UNFLUSHED_MESSAGES = QUEUE_CAPACITY / 2;
 
     /// The size of the buffer, and thus of the HTTP chunk, that small messages share.
     private static final int BATCH_BYTES = 32 * 1024;
@@ -34,17 +34,17 @@ final class OutgoingStream {
     private static final int ENTRY_WEIGHT = 64;
 
     private final Channel channel;
-    private final FrameWriter frames;
+    private final FrameWriter frameWriter;
     private final long maxBytes;
     private final long heartbeatNanos;
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger queued = new AtomicInteger();
+    private final AtomicInteger queuedCount = new AtomicInteger();
     private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
     // Confined to the event loop
     private @Nullable Sink sink;
-    private @Nullable Future<?> heartbeats;
+    private @Nullable Future<?> heartbeatTimer;
 
     /// The listener for this stream's events.
     interface Sink {
@@ -54,16 +54,16 @@ final class OutgoingStream {
         default void appendsWritten(int count, long bytes, long nanos) {}
 
         /// Reports that the connection was lost. Called at most once, and never after [OutgoingStream#close].
-        void lost(String why);
+        void connectionLost(String reason);
     }
 
     /// Creates a stream that is not yet started.
     ///
     /// @param maxBytes the limit on the size of queued messages
     /// @param heartbeatNanos the interval between link heartbeats
-    OutgoingStream(Channel channel, StreamType kind, long maxBytes, long heartbeatNanos) {
+    OutgoingStream(Channel channel, StreamType type, long maxBytes, long heartbeatNanos) {
         this.channel = channel;
-        this.frames = kind.writer();
+        this.frameWriter = type.writer();
         this.maxBytes = maxBytes;
         this.heartbeatNanos = heartbeatNanos;
     }
@@ -71,21 +71,21 @@ final class OutgoingStream {
     /// Starts writing messages and link heartbeats.
     void start(Sink newSink) {
         sink = newSink;
-        heartbeats = channel.eventLoop()
-                .scheduleAtFixedRate(this::heartbeat, heartbeatNanos, heartbeatNanos, TimeUnit.NANOSECONDS);
-        channel.closeFuture().addListener(_ -> lost("the connection was closed"));
+        heartbeatTimer = channel.eventLoop()
+                .scheduleAtFixedRate(this::sendHeartbeat, heartbeatNanos, heartbeatNanos, TimeUnit.NANOSECONDS);
+        channel.closeFuture().addListener(_ -> connectionLost("the connection was closed"));
         drain();
     }
 
     /// Queues a message, and returns false if the queue is full. Nothing is written until [#wake].
     boolean offer(Message message) {
         long weight = weight(message);
-        if (queued.incrementAndGet() > QUEUE) {
-            queued.decrementAndGet();
+        if (queuedCount.incrementAndGet() > QUEUE_CAPACITY) {
+            queuedCount.decrementAndGet();
             return false;
         }
-        if (queuedBytes.addAndGet(weight) > maxBytes && queued.get() > 1) {
-            queued.decrementAndGet();
+        if (queuedBytes.addAndGet(weight) > maxBytes && queuedCount.get() > 1) {
+            queuedCount.decrementAndGet();
             queuedBytes.addAndGet(-weight);
             return false;
         }
@@ -112,43 +112,43 @@ final class OutgoingStream {
     }
 
     void wake() {
-        if (queued.get() > 0 && drainScheduled.compareAndSet(false, true)) {
+        if (queuedCount.get() > 0 && drainScheduled.compareAndSet(false, true)) {
             channel.eventLoop().execute(this::drain);
         }
     }
 
     boolean hasQueued() {
-        return queued.get() > 0;
+        return queuedCount.get() > 0;
     }
 
     /// Writes queued messages while the channel is writable. Called again when it becomes writable.
     void drain() {
         drainScheduled.set(false); // any later offer schedules another drain
-        var to = sink;
-        if (to == null || queue.isEmpty() || !channel.isWritable()) {
+        var currentSink = sink;
+        if (currentSink == null || queue.isEmpty() || !channel.isWritable()) {
             return;
         }
         var batch = channel.alloc().directBuffer(BATCH_BYTES);
         int unflushed = 0;
-        long written = 0;
+        long writtenBytes = 0;
         int appends = 0;
         long appendBytes = 0;
         long startNanos = System.nanoTime();
         for (var message = queue.poll(); message != null; message = channel.isWritable() ? queue.poll() : null) {
-            queued.decrementAndGet();
+            queuedCount.decrementAndGet();
             queuedBytes.addAndGet(-weight(message));
-            int size = frames.size(message);
+            int size = frameWriter.size(message);
             if (size > batch.writableBytes()) {
                 write(batch);
                 batch = channel.alloc().directBuffer(Math.max(size, BATCH_BYTES));
             }
-            frames.write(message, batch);
-            written += size;
+            frameWriter.write(message, batch);
+            writtenBytes += size;
             if (message instanceof Message.Append) {
                 appends++;
                 appendBytes += size;
             }
-            if (++unflushed > FLUSH_AFTER) {
+            if (++unflushed > MAX_UNFLUSHED_MESSAGES) {
                 write(batch);
                 batch = channel.alloc().directBuffer(BATCH_BYTES);
                 channel.flush();
@@ -157,9 +157,9 @@ final class OutgoingStream {
         }
         write(batch);
         channel.flush();
-        to.written(written);
+        currentSink.written(writtenBytes);
         if (appends > 0) {
-            to.appendsWritten(appends, appendBytes, System.nanoTime() - startNanos);
+            currentSink.appendsWritten(appends, appendBytes, System.nanoTime() - startNanos);
         }
     }
 
@@ -172,27 +172,27 @@ final class OutgoingStream {
     }
 
     /// Sends a link heartbeat regardless of other traffic, as in etcd. Skipped only while the channel is not writable.
-    private void heartbeat() {
+    private void sendHeartbeat() {
         if (channel.isWritable()) {
             var frame = channel.alloc().directBuffer(64);
-            frames.heartbeat(frame);
+            frameWriter.writeHeartbeat(frame);
             write(frame);
             channel.flush();
         }
     }
 
-    private void lost(String why) {
-        var to = sink;
+    private void connectionLost(String reason) {
+        var currentSink = sink;
         stop();
-        if (to != null) {
-            to.lost(why);
+        if (currentSink != null) {
+            currentSink.connectionLost(reason);
         }
     }
 
     private void stop() {
         sink = null;
-        if (heartbeats != null) {
-            heartbeats.cancel(false);
+        if (heartbeatTimer != null) {
+            heartbeatTimer.cancel(false);
         }
     }
 

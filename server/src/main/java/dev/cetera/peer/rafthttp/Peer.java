@@ -15,12 +15,12 @@ final class Peer {
     private final EventLoop loop;
     private final PeerStatus status;
     private final UrlPicker picker;
-    private final StreamWriter appends;
-    private final StreamWriter messages;
+    private final StreamWriter appendWriter;
+    private final StreamWriter messageWriter;
     private final StreamReader appendReader;
     private final StreamReader messageReader;
     private final Pipeline pipeline;
-    private final SnapshotSender snapshots;
+    private final SnapshotSender snapshotSender;
     private final List<Prober> probers;
 
     /// Creates a peer and starts its stream readers and probers.
@@ -35,14 +35,14 @@ final class Peer {
                 id,
                 peerContext.time(),
                 peerContext.log(),
-                () -> peerContext.metrics().cluster.disconnected(id));
+                () -> peerContext.metrics().cluster.recordDisconnect(id));
         picker = new UrlPicker(urls);
         pipeline = new Pipeline(id, status, picker, peerContext, loop);
-        appends = new StreamWriter(id, StreamType.APPEND, status, peerContext);
-        messages = new StreamWriter(id, StreamType.MESSAGE, status, peerContext);
+        appendWriter = new StreamWriter(id, StreamType.APPEND, status, peerContext);
+        messageWriter = new StreamWriter(id, StreamType.MESSAGE, status, peerContext);
         appendReader = new StreamReader(id, StreamType.APPEND, status, picker, peerContext, loop);
         messageReader = new StreamReader(id, StreamType.MESSAGE, status, picker, peerContext, loop);
-        snapshots = new SnapshotSender(id, status, picker, peerContext, loop);
+        snapshotSender = new SnapshotSender(id, status, picker, peerContext, loop);
         probers = List.of(
                 new Prober(id, "ROUND_TRIPPER_SNAPSHOT", picker, peerContext, loop),
                 new Prober(id, "ROUND_TRIPPER_RAFT_MESSAGE", picker, peerContext, loop));
@@ -56,47 +56,47 @@ final class Peer {
 
     /// Queues a message on one channel, or drops it. Nothing is written until [#wake].
     void send(Message message) {
-        var channel = StreamType.APPEND.buffer;
+        var channel = StreamType.APPEND.bufferName;
         var offerResult =
-                message instanceof Message.Append ? appends.offer(message) : StreamWriter.OfferResult.DETACHED;
+                message instanceof Message.Append ? appendWriter.offer(message) : StreamWriter.OfferResult.DETACHED;
         if (offerResult == StreamWriter.OfferResult.DETACHED) {
-            channel = StreamType.MESSAGE.buffer;
-            offerResult = messages.offer(message);
+            channel = StreamType.MESSAGE.bufferName;
+            offerResult = messageWriter.offer(message);
         }
         if (offerResult == StreamWriter.OfferResult.DETACHED) {
             channel = Pipeline.CHANNEL_NAME;
-            offerResult = pipeline.offer(message) ? StreamWriter.OfferResult.TAKEN : StreamWriter.OfferResult.FULL;
+            offerResult = pipeline.offer(message) ? StreamWriter.OfferResult.QUEUED : StreamWriter.OfferResult.FULL;
         }
         if (offerResult == StreamWriter.OfferResult.FULL) {
-            dropped(channel);
+            reportDropped(channel);
         }
     }
 
-    private void dropped(String channel) {
-        peerContext.inbound().unreachable(id);
+    private void reportDropped(String channel) {
+        peerContext.raftReceiver().unreachable(id);
         peerContext.metrics().peers.sendFailed(id);
         if (status.isActive()) {
             peerContext
                     .log()
-                    .merged("dropped internal raft message to " + idText() + " since " + channel
+                    .logMerged("dropped internal raft message to " + idText() + " since " + channel
                             + "'s sending buffer is full (bad/overloaded network)");
         }
     }
 
     /// Starts writing the queued messages.
     void wake() {
-        appends.wake();
-        messages.wake();
+        appendWriter.wake();
+        messageWriter.wake();
         pipeline.wake();
     }
 
     void sendSnapshot(OutgoingSnapshot snapshot) {
-        snapshots.send(snapshot);
+        snapshotSender.send(snapshot);
     }
 
     /// Attaches a stream that the peer has requested. Called on that connection's event loop.
-    void attach(StreamType kind, OutgoingStream stream) {
-        (kind == StreamType.APPEND ? appends : messages).attach(stream);
+    void attach(StreamType type, OutgoingStream stream) {
+        (type == StreamType.APPEND ? appendWriter : messageWriter).attach(stream);
     }
 
     List<PeerUrl> urls() {
@@ -109,8 +109,8 @@ final class Peer {
     }
 
     /// Returns whether the peer is currently reading the given stream.
-    boolean serves(StreamType kind) {
-        return (kind == StreamType.APPEND ? appends : messages).isAttached();
+    boolean isStreamAttached(StreamType type) {
+        return (type == StreamType.APPEND ? appendWriter : messageWriter).isAttached();
     }
 
     /// Returns whether this member is reading the stream that carries the peer's heartbeats.
@@ -124,9 +124,9 @@ final class Peer {
 
     void close() {
         peerContext.log().info("stopping peer " + idText() + "...");
-        appends.close();
-        messages.close();
-        snapshots.close();
+        appendWriter.close();
+        messageWriter.close();
+        snapshotSender.close();
         loop.execute(() -> {
             pipeline.close();
             appendReader.close();

@@ -13,25 +13,25 @@ import java.util.concurrent.Executor;
 /// The dependencies that all channels of one transport share. Immutable.
 ///
 /// @param log   the logger that etcd calls `rafthttp`
-/// @param files runs blocking file I/O, one thread per task
+/// @param fileExecutor runs blocking file I/O, one thread per task
 record PeerContext(
-        RaftReceiver inbound,
+        RaftReceiver raftReceiver,
         PeerOptions options,
         Metrics metrics,
         TimeSource time,
         MergeLogger log,
         Dialer dialer,
-        MessageReceiver incoming,
-        Executor files) {
+        MessageReceiver messageReceiver,
+        Executor fileExecutor) {
     /// Creates a client that drops idle connections shortly before the peer would.
     PeerHttpClient newHttpClient(EventLoop loop) {
-        return new PeerHttpClient(dialer, loop, options.peerSilenceNanos() / 10 * 9);
+        return new PeerHttpClient(dialer, loop, options.peerIdleTimeoutNanos() / 10 * 9);
     }
 
-    RequestFactory requests() {
+    RequestFactory requestFactory() {
         return new RequestFactory(
-                inbound.memberId(),
-                inbound.clusterId(),
+                raftReceiver.memberId(),
+                raftReceiver.clusterId(),
                 peerUrls(),
                 options.release().get());
     }
@@ -39,10 +39,10 @@ record PeerContext(
     /// Returns the URLs at which a peer that does not know this member yet can respond. The URLs in the membership
     /// take precedence, because the flag applies only to the first start and is often omitted later.
     private List<String> peerUrls() {
-        var member = inbound.membership().member(inbound.memberId());
+        var member = raftReceiver.membership().member(raftReceiver.memberId());
         var urls = member == null ? null : PeerUrl.parseAll(member.peerUrls());
         return urls == null
-                ? options.advertised()
+                ? options.advertisedUrls()
                 : urls.stream().map(PeerUrl::toString).toList();
     }
 }

@@ -10,22 +10,22 @@ final class PeerStatus {
     private final String idText;
     private final TimeSource time;
     private final MergeLogger log;
-    private final Runnable disconnected;
+    private final Runnable onDisconnect;
 
     @GuardedBy("this")
-    private OptionalLong since = OptionalLong.empty();
+    private OptionalLong activeSinceNanos = OptionalLong.empty();
 
-    PeerStatus(long id, TimeSource time, MergeLogger log, Runnable disconnected) {
-        this.disconnected = disconnected;
+    PeerStatus(long id, TimeSource time, MergeLogger log, Runnable onDisconnect) {
+        this.onDisconnect = onDisconnect;
         this.idText = Long.toHexString(id);
         this.time = time;
         this.log = log;
     }
 
     synchronized void activate() {
-        if (since.isEmpty()) {
+        if (activeSinceNanos.isEmpty()) {
             log.info("peer " + idText + " became active");
-            since = OptionalLong.of(time.nanos());
+            activeSinceNanos = OptionalLong.of(time.nanos());
         }
     }
 
@@ -35,21 +35,21 @@ final class PeerStatus {
     /// @param action the operation that failed: dial, read, write, heartbeat or post
     synchronized void deactivate(String source, String action, String reason) {
         var text = "failed to " + action + " " + idText + " on " + source + " (" + reason + ")";
-        if (since.isEmpty()) {
+        if (activeSinceNanos.isEmpty()) {
             log.debug(text);
             return;
         }
-        disconnected.run();
+        onDisconnect.run();
         log.error(text);
         log.info("peer " + idText + " became inactive (message send to peer failed)");
-        since = OptionalLong.empty();
+        activeSinceNanos = OptionalLong.empty();
     }
 
     synchronized boolean isActive() {
-        return since.isPresent();
+        return activeSinceNanos.isPresent();
     }
 
     synchronized OptionalLong activeSince() {
-        return since;
+        return activeSinceNanos;
     }
 }

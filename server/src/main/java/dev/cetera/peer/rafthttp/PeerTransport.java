@@ -43,7 +43,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     /// The maximum number of remotes. Any sender that knows the cluster ID can become one, and few are ever needed.
     private static final int MAX_REMOTES = 64;
 
-    private static final long STOP_SECONDS = 2;
+    private static final long STOP_TIMEOUT_SECONDS = 2;
 
     private final EventLoops eventLoops;
     private final ClientTls tls;
@@ -52,14 +52,14 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     private final TimeSource time;
     private final MergeLogger log;
     private final MergeLogger serverLog;
-    private final ExecutorService files;
+    private final ExecutorService fileExecutor;
     private final Map<Long, Peer> peers = new ConcurrentHashMap<>();
     private final Map<Long, Remote> remotes = new ConcurrentHashMap<>();
 
     /// The header with each peer's URLs, from its latest request.
-    private final Map<Long, String> announced = new ConcurrentHashMap<>();
+    private final Map<Long, String> announcedUrlHeaders = new ConcurrentHashMap<>();
 
-    private final HandlerContext context;
+    private final HandlerContext handlerContext;
     private volatile @Nullable PeerContext peerContext;
 
     @GuardedBy("this")
@@ -69,7 +69,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     private List<Member> initialRemotes = List.of();
 
     @GuardedBy("this")
-    private @Nullable Future<?> summaries;
+    private @Nullable Future<?> logSummaryTimer;
 
     @GuardedBy("this")
     private boolean closed;
@@ -86,30 +86,30 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         this.time = time;
         log = new MergeLogger("rafthttp", time, options.release());
         serverLog = new MergeLogger("etcdserver", time, options.release());
-        files = Executors.newCachedThreadPool(new DefaultThreadFactory("peer-file", true));
-        context = new HandlerContext(this);
+        fileExecutor = Executors.newCachedThreadPool(new DefaultThreadFactory("peer-file", true));
+        handlerContext = new HandlerContext(this);
     }
 
     /// Connects to all members and starts accepting their connections. Called once.
     public synchronized void start(RaftReceiver receiver) {
         var messageReceiver = new MessageReceiver(receiver, log, serverLog, metrics);
-        var dialer = new Dialer(eventLoops, tls, options.dialNanos(), InetAddress::getAllByName, files);
-        peerContext = new PeerContext(receiver, options, metrics, time, log, dialer, messageReceiver, files);
-        summaries = eventLoops
-                .members()
+        var dialer = new Dialer(eventLoops, tls, options.dialTimeoutNanos(), InetAddress::getAllByName, fileExecutor);
+        peerContext = new PeerContext(receiver, options, metrics, time, log, dialer, messageReceiver, fileExecutor);
+        logSummaryTimer = eventLoops
+                .peerLoops()
                 .next()
                 .scheduleAtFixedRate(
                         () -> {
-                            log.summarise();
-                            serverLog.summarise();
+                            log.logRepeatCounts();
+                            serverLog.logRepeatCounts();
                         },
                         1,
                         1,
                         TimeUnit.SECONDS);
         if (initialMembers != null) {
-            members(initialMembers);
+            updateMembers(initialMembers);
         }
-        remotes(initialRemotes);
+        addRemotes(initialRemotes);
     }
 
     /// Returns the handler for a new connection on the peer port. It belongs directly after the [HttpServerCodec]
@@ -120,7 +120,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     ///
     /// [HttpServerCodec]: io.netty.handler.codec.http.HttpServerCodec
     public ChannelHandler newHandler() {
-        return new RaftHandler(context, options.silenceNanos());
+        return new RaftHandler(handlerContext, options.idleTimeoutNanos());
     }
 
     @Override
@@ -151,8 +151,8 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
             return;
         }
         try {
-            files.execute(() -> drop(snapshot));
-        } catch (RejectedExecutionException stopped) {
+            fileExecutor.execute(() -> drop(snapshot));
+        } catch (RejectedExecutionException e) {
             drop(snapshot);
         }
     }
@@ -161,41 +161,41 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     private void drop(OutgoingSnapshot snapshot) {
         try {
             snapshot.database().close();
-        } catch (IOException failed) {
-            log.warning("failed to close an unsent database snapshot (" + failed + ")");
+        } catch (IOException e) {
+            log.warning("failed to close an unsent database snapshot (" + e + ")");
         }
-        var current = peerContext;
-        if (current != null) {
-            current.inbound().snapshotDelivered(snapshot.message().to(), false);
+        var currentContext = peerContext;
+        if (currentContext != null) {
+            currentContext.raftReceiver().snapshotDelivered(snapshot.message().to(), false);
         }
     }
 
     @Override
-    public synchronized void members(Membership now) {
-        var current = peerContext;
-        if (current == null) {
-            initialMembers = now;
+    public synchronized void updateMembers(Membership membership) {
+        var currentContext = peerContext;
+        if (currentContext == null) {
+            initialMembers = membership;
             return;
         }
         if (closed) {
             return;
         }
         Set<Long> removedIds = new LinkedHashSet<>(peers.keySet());
-        for (var member : now.members()) {
+        for (var member : membership.members()) {
             removedIds.remove(member.id());
-            if (member.id() != current.inbound().memberId()) {
-                add(member, current);
+            if (member.id() != currentContext.raftReceiver().memberId()) {
+                addOrUpdatePeer(member, currentContext);
             }
         }
         for (long id : removedIds) {
-            announced.remove(id);
+            announcedUrlHeaders.remove(id);
             var peer = peers.remove(id);
             if (peer != null) {
                 peer.close();
                 log.info("removed peer " + Long.toHexString(id));
             }
         }
-        for (long id : now.removed()) {
+        for (long id : membership.removed()) {
             var remote = remotes.remove(id);
             if (remote != null) {
                 remote.close();
@@ -204,7 +204,7 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     }
 
     @GuardedBy("this")
-    private void add(Member member, PeerContext current) {
+    private void addOrUpdatePeer(Member member, PeerContext currentContext) {
         var idText = Long.toHexString(member.id());
         List<PeerUrl> urls = new ArrayList<>();
         var parsed = PeerUrl.parseAll(member.peerUrls());
@@ -217,7 +217,11 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         if (peer == null) {
             peers.put(
                     member.id(),
-                    new Peer(member.id(), urls, current, eventLoops.members().next()));
+                    new Peer(
+                            member.id(),
+                            urls,
+                            currentContext,
+                            eventLoops.peerLoops().next()));
             log.info("added peer " + idText);
         } else if (!peer.urls().equals(urls)) {
             peer.update(urls);
@@ -230,13 +234,13 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     }
 
     @Override
-    public synchronized void remotes(List<Member> others) {
+    public synchronized void addRemotes(List<Member> members) {
         if (peerContext == null) {
-            initialRemotes = List.copyOf(others);
+            initialRemotes = List.copyOf(members);
             return;
         }
-        for (var other : others) {
-            addRemote(other.id(), other.peerUrls());
+        for (var member : members) {
+            addRemote(member.id(), member.peerUrls());
         }
     }
 
@@ -247,14 +251,14 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
 
     @Override
     public List<String> announcedUrls(long member) {
-        var urls = List.of(announced.getOrDefault(member, "").split(",", -1));
+        var urls = List.of(announcedUrlHeaders.getOrDefault(member, "").split(",", -1));
         return urls.size() > MAX_REMOTE_URLS || PeerUrl.parseAll(urls) == null ? List.of() : urls;
     }
 
     /// Records the URLs that the sender of a request has named, separated by commas.
     void onAnnouncement(long id, String peerUrls) {
         if (peers.containsKey(id)) {
-            announced.put(id, peerUrls);
+            announcedUrlHeaders.put(id, peerUrls);
         } else {
             addRemote(id, List.of(peerUrls.split(",", -1)));
         }
@@ -263,30 +267,40 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
     /// Adds a remote from a request's headers or a fetched member list. Does nothing if the ID is already a peer.
     /// A known remote gains the URLs: it may have moved, or announce others than those at which it is reached.
     synchronized void addRemote(long id, List<String> peerUrls) {
-        var current = peerContext;
-        if (current == null || closed || id == 0 || id == current.inbound().memberId()) {
+        var currentContext = peerContext;
+        if (currentContext == null
+                || closed
+                || id == 0
+                || id == currentContext.raftReceiver().memberId()) {
             return;
         }
-        if (peers.containsKey(id) || current.inbound().membership().isRemoved(id)) {
+        if (peers.containsKey(id) || currentContext.raftReceiver().membership().isRemoved(id)) {
             return;
         }
         var urls = PeerUrl.parseAll(peerUrls);
-        var known = remotes.get(id);
+        var existingRemote = remotes.get(id);
         if (urls == null) {
-            log.merged("rejected the peer URLs of " + Long.toHexString(id) + ": " + peerUrls);
-        } else if (known != null) {
-            var all = Stream.concat(known.urls().stream(), urls.stream())
+            log.logMerged("rejected the peer URLs of " + Long.toHexString(id) + ": " + peerUrls);
+        } else if (existingRemote != null) {
+            var mergedUrls = Stream.concat(existingRemote.urls().stream(), urls.stream())
                     .distinct()
                     .toList();
-            if (!known.urls().containsAll(urls) && all.size() <= MAX_REMOTE_URLS) {
+            if (!existingRemote.urls().containsAll(urls) && mergedUrls.size() <= MAX_REMOTE_URLS) {
                 remotes.put(
-                        id, new Remote(id, all, current, eventLoops.members().next()));
-                known.close();
+                        id,
+                        new Remote(
+                                id,
+                                mergedUrls,
+                                currentContext,
+                                eventLoops.peerLoops().next()));
+                existingRemote.close();
             }
         } else if (remotes.size() == MAX_REMOTES) {
-            log.merged("rejected a new remote: the limit is " + MAX_REMOTES);
+            log.logMerged("rejected a new remote: the limit is " + MAX_REMOTES);
         } else {
-            remotes.put(id, new Remote(id, urls, current, eventLoops.members().next()));
+            remotes.put(
+                    id,
+                    new Remote(id, urls, currentContext, eventLoops.peerLoops().next()));
         }
     }
 
@@ -319,20 +333,20 @@ public final class PeerTransport implements RaftTransport, AutoCloseable {
         synchronized (this) {
             closed = true;
             peerContext = null;
-            if (summaries != null) {
-                summaries.cancel(false);
+            if (logSummaryTimer != null) {
+                logSummaryTimer.cancel(false);
             }
             peers.values().forEach(Peer::close);
             peers.clear();
             remotes.values().forEach(Remote::close);
             remotes.clear();
         }
-        files.shutdown();
+        fileExecutor.shutdown();
         try {
-            if (!files.awaitTermination(STOP_SECONDS, TimeUnit.SECONDS)) {
-                var _ = files.shutdownNow();
+            if (!fileExecutor.awaitTermination(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                var _ = fileExecutor.shutdownNow();
             }
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }

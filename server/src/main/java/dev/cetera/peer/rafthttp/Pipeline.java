@@ -15,39 +15,39 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Pipeline {
     static final String CHANNEL_NAME = "pipeline";
 
-    private static final int IN_FLIGHT = 4;
-    private static final int QUEUE = 64;
+    private static final int MAX_IN_FLIGHT = 4;
+    private static final int QUEUE_CAPACITY = 64;
 
     /// The request timeout, as a multiple of the idle timeout. It is longer because a member without a leader
     /// delays its response to a forwarded proposal.
     private static final int RESPONSE_TIMEOUT_FACTOR = 2;
 
-    private final long peer;
+    private final long peerId;
     private final PeerStatus status;
     private final UrlPicker picker;
     private final PeerContext peerContext;
     private final EventLoop loop;
     private final Queue<Message> queue = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger queued = new AtomicInteger();
+    private final AtomicInteger queuedCount = new AtomicInteger();
 
     // Confined to the event loop
     private final PeerHttpClient http;
     private int inFlight;
 
-    Pipeline(long peer, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
-        this.peer = peer;
+    Pipeline(long peerId, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
+        this.peerId = peerId;
         this.status = status;
         this.picker = picker;
         this.peerContext = peerContext;
         this.loop = loop;
         this.http = peerContext.newHttpClient(loop);
-        peerContext.log().info("started HTTP pipelining with peer " + Long.toHexString(peer));
+        peerContext.log().info("started HTTP pipelining with peer " + Long.toHexString(peerId));
     }
 
     /// Queues a message, and returns false if the queue is full. Nothing is sent until [#wake].
     boolean offer(Message message) {
-        if (queued.incrementAndGet() > QUEUE) {
-            queued.decrementAndGet();
+        if (queuedCount.incrementAndGet() > QUEUE_CAPACITY) {
+            queuedCount.decrementAndGet();
             return false;
         }
         queue.add(message);
@@ -55,18 +55,18 @@ final class Pipeline {
     }
 
     void wake() {
-        if (queued.get() > 0) {
-            loop.execute(this::pump);
+        if (queuedCount.get() > 0) {
+            loop.execute(this::sendQueued);
         }
     }
 
-    private void pump() {
-        while (inFlight < IN_FLIGHT) {
+    private void sendQueued() {
+        while (inFlight < MAX_IN_FLIGHT) {
             var message = queue.poll();
             if (message == null) {
                 return;
             }
-            queued.decrementAndGet();
+            queuedCount.decrementAndGet();
             post(message);
         }
     }
@@ -74,53 +74,53 @@ final class Pipeline {
     private void post(Message message) {
         var url = picker.pick();
         if (url == null) {
-            failed("no usable peer URL");
+            onSendFailure("no usable peer URL");
             return;
         }
         byte[] body = MessageCodec.encode(message);
-        long timeout = RESPONSE_TIMEOUT_FACTOR * peerContext.options().silenceNanos();
+        long timeout = RESPONSE_TIMEOUT_FACTOR * peerContext.options().idleTimeoutNanos();
         long startNanos = peerContext.time().nanos();
         inFlight++;
-        http.sendOnce(url, peerContext.requests().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
+        http.sendOnce(url, peerContext.requestFactory().post(url, Unpooled.wrappedBuffer(body)), timeout, outcome -> {
             inFlight--;
             var failure = switch (outcome) {
-                case PeerHttpClient.Failure(String why) -> why;
+                case PeerHttpClient.Failure(String reason) -> reason;
                 case PeerHttpClient.Response response ->
-                    PostResponse.failure(response, url, RequestFactory.POST_PATH, peer, peerContext);
+                    PostResponse.failureReason(response, url, RequestFactory.POST_PATH, peerId, peerContext);
             };
             if (failure == null) {
                 status.activate();
-                peerContext.metrics().peers.sent(peer, body.length);
+                peerContext.metrics().peers.sent(peerId, body.length);
                 if (message instanceof Message.Append) {
                     peerContext
                             .metrics()
                             .v2
                             .appends
                             .appendsSent(
-                                    peer, 1, body.length, peerContext.time().nanos() - startNanos);
+                                    peerId, 1, body.length, peerContext.time().nanos() - startNanos);
                 }
             } else {
                 picker.unreachable(url);
-                failed(failure);
+                onSendFailure(failure);
             }
-            pump();
+            sendQueued();
         });
     }
 
-    private void failed(String why) {
-        status.deactivate(CHANNEL_NAME, "write", why);
-        peerContext.metrics().peers.sendFailed(peer);
-        peerContext.inbound().unreachable(peer);
-        if (why.equals(PostResponse.REMOVED)) {
-            peerContext.inbound().removed();
+    private void onSendFailure(String reason) {
+        status.deactivate(CHANNEL_NAME, "write", reason);
+        peerContext.metrics().peers.sendFailed(peerId);
+        peerContext.raftReceiver().unreachable(peerId);
+        if (reason.equals(PostResponse.MEMBER_REMOVED)) {
+            peerContext.raftReceiver().removed();
         }
     }
 
     /// Drops the queued messages and closes the connections. Must be called on the event loop.
     void close() {
         queue.clear();
-        queued.set(QUEUE); // makes every later offer fail
+        queuedCount.set(QUEUE_CAPACITY); // makes every later offer fail
         http.close();
-        peerContext.log().info("stopped HTTP pipelining with peer " + Long.toHexString(peer));
+        peerContext.log().info("stopped HTTP pipelining with peer " + Long.toHexString(peerId));
     }
 }

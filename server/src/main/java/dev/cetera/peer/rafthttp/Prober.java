@@ -23,14 +23,14 @@ final class Prober {
     /// The inverse weight of a new sample in the moving average of the round-trip time.
     private static final int SMOOTHING = 8;
 
-    private final long peer;
+    private final long peerId;
     private final String name;
     private final UrlPicker picker;
     private final PeerContext peerContext;
     private final EventLoop loop;
     private final PeerHttpClient http;
-    private @Nullable Future<?> probes;
-    private @Nullable Future<?> reports;
+    private @Nullable Future<?> probeTimer;
+    private @Nullable Future<?> reportTimer;
     private boolean inFlight;
 
     private boolean healthy;
@@ -41,8 +41,8 @@ final class Prober {
     /// Creates a prober that is not yet started.
     ///
     /// @param name the prober's name in etcd's log messages
-    Prober(long peer, String name, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
-        this.peer = peer;
+    Prober(long peerId, String name, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
+        this.peerId = peerId;
         this.name = name;
         this.picker = new UrlPicker(picker.urls());
         this.peerContext = peerContext;
@@ -51,9 +51,9 @@ final class Prober {
     }
 
     void start() {
-        long every = peerContext.options().probeNanos();
-        probes = loop.scheduleAtFixedRate(this::probe, every, every, TimeUnit.NANOSECONDS);
-        reports = loop.schedule(this::report, UNHEALTHY_REPORT_NANOS, TimeUnit.NANOSECONDS);
+        long intervalNanos = peerContext.options().probeIntervalNanos();
+        probeTimer = loop.scheduleAtFixedRate(this::probe, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS);
+        reportTimer = loop.schedule(this::report, UNHEALTHY_REPORT_NANOS, TimeUnit.NANOSECONDS);
     }
 
     void update(UrlPicker newUrls) {
@@ -68,12 +68,15 @@ final class Prober {
         inFlight = true;
         long start = peerContext.time().nanos();
         http.sendOnce(
-                url, peerContext.requests().probe(url), peerContext.options().silenceNanos(), outcome -> {
+                url,
+                peerContext.requestFactory().probe(url),
+                peerContext.options().idleTimeoutNanos(),
+                outcome -> {
                     inFlight = false;
                     failure = switch (outcome) {
-                        case PeerHttpClient.Failure(String why) -> why;
+                        case PeerHttpClient.Failure(String reason) -> reason;
                         case PeerHttpClient.Response response ->
-                            read(response, peerContext.time().nanos() - start);
+                            handleResponse(response, peerContext.time().nanos() - start);
                     };
                     healthy = failure.equals("<nil>");
                     if (!healthy) {
@@ -83,7 +86,7 @@ final class Prober {
     }
 
     /// Processes a probe response. Returns the error text, or `<nil>` on success, which is how Go prints a nil error.
-    private String read(PeerHttpClient.Response response, long tookNanos) {
+    private String handleResponse(PeerHttpClient.Response response, long elapsedNanos) {
         if (response.status() != 200) {
             return "got unexpected HTTP status code " + response.status();
         }
@@ -92,26 +95,26 @@ final class Prober {
             if (!health.has("OK") || !health.has("Now") || !health.get("OK").getAsBoolean()) {
                 return "not OK";
             }
-            recordSample(OffsetDateTime.parse(health.get("Now").getAsString()).toInstant(), tookNanos);
+            recordSample(OffsetDateTime.parse(health.get("Now").getAsString()).toInstant(), elapsedNanos);
             return "<nil>";
         } catch (JsonParseException
                 | IllegalStateException
                 | UnsupportedOperationException
                 | DateTimeException
-                | ArithmeticException malformed) {
+                | ArithmeticException e) {
             return "malformed response";
         }
     }
 
-    private void recordSample(Instant theirs, long tookNanos) {
-        roundTripNanos += (tookNanos - roundTripNanos) / (roundTripNanos == 0 ? 1 : SMOOTHING);
-        long ours = peerContext.time().unixNanos();
-        var now = Instant.ofEpochSecond(ours / 1_000_000_000, ours % 1_000_000_000);
-        clockDifferenceNanos = Duration.between(theirs, now).toNanos() - roundTripNanos / 2;
+    private void recordSample(Instant peerTime, long elapsedNanos) {
+        roundTripNanos += (elapsedNanos - roundTripNanos) / (roundTripNanos == 0 ? 1 : SMOOTHING);
+        long localUnixNanos = peerContext.time().unixNanos();
+        var now = Instant.ofEpochSecond(localUnixNanos / 1_000_000_000, localUnixNanos % 1_000_000_000);
+        clockDifferenceNanos = Duration.between(peerTime, now).toNanos() - roundTripNanos / 2;
     }
 
     private void report() {
-        var idText = Long.toHexString(peer);
+        var idText = Long.toHexString(peerId);
         if (!healthy) {
             peerContext
                     .log()
@@ -122,23 +125,23 @@ final class Prober {
             peerContext
                     .log()
                     .warning("the clock difference against peer " + idText + " is too high ["
-                            + GoDuration.text(clockDifferenceNanos) + " > " + GoDuration.text(MAX_CLOCK_DIFFERENCE)
+                            + GoDuration.format(clockDifferenceNanos) + " > " + GoDuration.format(MAX_CLOCK_DIFFERENCE)
                             + "] (prober \"" + name + "\")");
         }
         if (healthy) {
             // As in etcd, the histogram gets the average, so that its alert does not fire for single slow probes.
-            peerContext.metrics().peers.roundTrip(peer, roundTripNanos);
+            peerContext.metrics().peers.recordRoundTrip(peerId, roundTripNanos);
         }
-        reports = loop.schedule(
+        reportTimer = loop.schedule(
                 this::report, healthy ? HEALTHY_REPORT_NANOS : UNHEALTHY_REPORT_NANOS, TimeUnit.NANOSECONDS);
     }
 
     void close() {
-        if (probes != null) {
-            probes.cancel(false);
+        if (probeTimer != null) {
+            probeTimer.cancel(false);
         }
-        if (reports != null) {
-            reports.cancel(false);
+        if (reportTimer != null) {
+            reportTimer.cancel(false);
         }
         http.close();
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// loop.
 final class RaftHandler extends ChannelDuplexHandler {
     private final HandlerContext context;
-    private final long silenceNanos;
+    private final long idleTimeoutNanos;
 
     /// The current exchange, which is being received or responded to.
     private @Nullable Exchange exchange;
@@ -31,77 +31,77 @@ final class RaftHandler extends ChannelDuplexHandler {
     private @Nullable Responder responder;
 
     /// Whether the parts of the current request go to the next handlers in the pipeline.
-    private boolean passing;
+    private boolean isForwarding;
 
     /// The number of requests that were passed on and still await a response.
-    private int passed;
+    private int forwardedRequests;
 
     /// The number of bytes of the current outbound message that the socket had accepted at the last check.
     private long lastWriteProgress;
 
-    RaftHandler(HandlerContext context, long silenceNanos) {
+    RaftHandler(HandlerContext context, long idleTimeoutNanos) {
         this.context = context;
-        this.silenceNanos = silenceNanos;
+        this.idleTimeoutNanos = idleTimeoutNanos;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
-        ctx.pipeline().addFirst(new IdleStateHandler(silenceNanos, silenceNanos, 0, TimeUnit.NANOSECONDS));
+        ctx.pipeline().addFirst(new IdleStateHandler(idleTimeoutNanos, idleTimeoutNanos, 0, TimeUnit.NANOSECONDS));
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         if (message instanceof HttpRequest request) {
-            begin(ctx, request);
+            beginRequest(ctx, request);
         }
-        if (passing || !(message instanceof HttpObject)) {
+        if (isForwarding || !(message instanceof HttpObject)) {
             if (message instanceof LastHttpContent) {
-                passing = false;
+                isForwarding = false;
             }
             ctx.fireChannelRead(message);
             return;
         }
         try {
             if (message instanceof HttpContent content) {
-                content(content);
+                handleContent(content);
             }
         } finally {
             ReferenceCountUtil.release(message);
         }
     }
 
-    private void content(HttpContent content) {
+    private void handleContent(HttpContent content) {
         var currentExchange = exchange;
         var currentResponder = responder;
         if (currentExchange == null || currentResponder == null) {
             return;
         }
-        boolean broken = content.decoderResult().isFailure();
-        boolean last = content instanceof LastHttpContent;
+        boolean isMalformed = content.decoderResult().isFailure();
+        boolean isLast = content instanceof LastHttpContent;
         if (currentResponder.hasResponded()) {
             currentResponder.discard(content.content());
-        } else if (broken) {
-            currentExchange.content(content.content(), Exchange.End.BROKEN);
+        } else if (isMalformed) {
+            currentExchange.onContent(content.content(), Exchange.End.MALFORMED);
         } else {
-            currentExchange.content(content.content(), last ? Exchange.End.LAST : Exchange.End.MORE);
+            currentExchange.onContent(content.content(), isLast ? Exchange.End.LAST : Exchange.End.MORE);
         }
-        if (last) {
+        if (isLast) {
             currentResponder.requestEnded();
         }
     }
 
-    private void begin(ChannelHandlerContext ctx, HttpRequest request) {
+    private void beginRequest(ChannelHandlerContext ctx, HttpRequest request) {
         var path = path(request);
-        boolean raft = path.equals(RequestFactory.POST_PATH)
+        boolean isRaftPath = path.equals(RequestFactory.POST_PATH)
                 || path.equals(RequestFactory.SNAPSHOT_PATH)
                 || path.equals(RequestFactory.OFFSET_PATH)
                 || path.equals(RequestFactory.PARTS_PATH)
                 || path.equals(RequestFactory.PROBING_PATH)
                 || path.startsWith(RequestFactory.STREAM_PATH);
-        if (request.decoderResult().isFailure() || !raft) {
-            passing = true;
-            passed++;
-        } else if (passed > 0 || exchange != null) {
+        if (request.decoderResult().isFailure() || !isRaftPath) {
+            isForwarding = true;
+            forwardedRequests++;
+        } else if (forwardedRequests > 0 || exchange != null) {
             var _ = ctx.close(); // members never pipeline requests
         } else {
             var currentResponder = new Responder(ctx, request, () -> exchange = null);
@@ -111,14 +111,14 @@ final class RaftHandler extends ChannelDuplexHandler {
     }
 
     private static String path(HttpRequest request) {
-        int query = request.uri().indexOf('?');
-        return query < 0 ? request.uri() : request.uri().substring(0, query);
+        int queryStart = request.uri().indexOf('?');
+        return queryStart < 0 ? request.uri() : request.uri().substring(0, queryStart);
     }
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        if (ResponseParts.isEnd(message) && passed > 0) {
-            passed--;
+        if (ResponseParts.isEnd(message) && forwardedRequests > 0) {
+            forwardedRequests--;
         }
         var _ = ctx.write(message, promise);
     }
@@ -129,11 +129,12 @@ final class RaftHandler extends ChannelDuplexHandler {
             ctx.fireUserEventTriggered(event);
             return;
         }
-        boolean between = passed == 0 && (exchange == null || responder == null || !responder.isRequestEnded());
-        boolean waiting = ctx.channel().config().isAutoRead() && (passing || between);
+        boolean isBetweenRequests =
+                forwardedRequests == 0 && (exchange == null || responder == null || !responder.isRequestEnded());
+        boolean isAwaitingInput = ctx.channel().config().isAutoRead() && (isForwarding || isBetweenRequests);
         boolean timedOut = switch (idle.state()) {
             case WRITER_IDLE -> isStuck(ctx.channel(), idle);
-            case READER_IDLE -> waiting;
+            case READER_IDLE -> isAwaitingInput;
             case ALL_IDLE -> false;
         };
         if (timedOut) {
@@ -148,9 +149,9 @@ final class RaftHandler extends ChannelDuplexHandler {
         if (buffer == null || buffer.totalPendingWriteBytes() == 0) {
             return false;
         }
-        long before = idle.isFirst() ? 0 : lastWriteProgress; // first event since a write completed
+        long previousProgress = idle.isFirst() ? 0 : lastWriteProgress; // first event since a write completed
         lastWriteProgress = buffer.currentProgress();
-        return lastWriteProgress == before;
+        return lastWriteProgress == previousProgress;
     }
 
     @Override
@@ -166,7 +167,7 @@ final class RaftHandler extends ChannelDuplexHandler {
         var aborted = exchange;
         exchange = null;
         if (aborted != null) {
-            aborted.cut();
+            aborted.abort();
         }
         ctx.fireChannelInactive();
     }

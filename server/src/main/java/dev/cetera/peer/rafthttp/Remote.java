@@ -25,7 +25,7 @@ final class Remote {
                 id,
                 peerContext.time(),
                 peerContext.log(),
-                () -> peerContext.metrics().cluster.disconnected(id));
+                () -> peerContext.metrics().cluster.recordDisconnect(id));
         pipeline = new Pipeline(id, status, new UrlPicker(urls), peerContext, loop);
     }
 
@@ -44,7 +44,7 @@ final class Remote {
             if (status.isActive()) {
                 peerContext
                         .log()
-                        .merged("dropped internal raft message to " + Long.toHexString(id)
+                        .logMerged("dropped internal raft message to " + Long.toHexString(id)
                                 + " since sending buffer is full (bad/overloaded network)");
             }
         }

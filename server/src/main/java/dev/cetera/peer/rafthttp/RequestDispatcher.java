@@ -24,35 +24,35 @@ final class RequestDispatcher {
     Exchange begin(HttpRequest request, String path) {
         var peerContext = context.peerContext();
         if (peerContext == null) {
-            return responder.refuse(503, "the member is not serving");
+            return responder.reject(503, "the member is not serving");
         }
         return switch (path) {
-            case RequestFactory.PROBING_PATH -> probing(peerContext);
+            case RequestFactory.PROBING_PATH -> handleProbe(peerContext);
             case RequestFactory.POST_PATH,
                     RequestFactory.SNAPSHOT_PATH,
                     RequestFactory.OFFSET_PATH,
-                    RequestFactory.PARTS_PATH -> post(request, path, peerContext);
-            default -> stream(request, path, peerContext);
+                    RequestFactory.PARTS_PATH -> handlePost(request, path, peerContext);
+            default -> handleStream(request, path, peerContext);
         };
     }
 
-    private Exchange probing(PeerContext peerContext) {
+    private Exchange handleProbe(PeerContext peerContext) {
         long nanos = peerContext.time().unixNanos();
         var now = Instant.ofEpochSecond(nanos / 1_000_000_000, nanos % 1_000_000_000);
-        return responder.json("{\"OK\":true,\"Now\":\"" + DateTimeFormatter.ISO_INSTANT.format(now) + "\"}\n");
+        return responder.sendJson("{\"OK\":true,\"Now\":\"" + DateTimeFormatter.ISO_INSTANT.format(now) + "\"}\n");
     }
 
-    private Exchange post(HttpRequest request, String path, PeerContext peerContext) {
+    private Exchange handlePost(HttpRequest request, String path, PeerContext peerContext) {
         if (!request.method().equals(HttpMethod.POST)) {
-            return responder.refuse(405, "Method Not Allowed", "POST");
+            return responder.reject(405, "Method Not Allowed", "POST");
         }
-        responder.setClusterId(peerContext.inbound().clusterId());
+        responder.setClusterId(peerContext.raftReceiver().clusterId());
         switch (context.check(request.headers(), peerContext)) {
-            case Check.Garbage _ -> {
+            case Check.Malformed _ -> {
                 return closeConnection();
             }
-            case Check.Refused(String why) -> {
-                return responder.refuse(412, why);
+            case Check.Rejected(String reason) -> {
+                return responder.reject(412, reason);
             }
             case Check.Passed _ -> context.recordSender(request.headers());
         }
@@ -60,16 +60,16 @@ final class RequestDispatcher {
         return switch (path) {
             case RequestFactory.POST_PATH -> new MessageExchange(context, peerContext, responder, request);
             case RequestFactory.SNAPSHOT_PATH ->
-                new SnapshotExchange(context, peerContext, responder, peerContext.inbound()::receiveSnapshot, 0);
-            default -> resumable(request, path, peerContext);
+                new SnapshotExchange(context, peerContext, responder, peerContext.raftReceiver()::receiveSnapshot, 0);
+            default -> handleResumableTransfer(request, path, peerContext);
         };
     }
 
-    private Exchange resumable(HttpRequest request, String path, PeerContext peerContext) {
+    private Exchange handleResumableTransfer(HttpRequest request, String path, PeerContext peerContext) {
         var manifest = TransferManifest.parse(request.headers().get(RequestFactory.TRANSFER, ""));
         var offset = request.headers().get(RequestFactory.TRANSFER_OFFSET, "0");
         if (manifest == null || !offset.matches("[0-9]{1,18}")) {
-            return responder.refuse(400, "malformed description of a snapshot transfer");
+            return responder.reject(400, "malformed description of a snapshot transfer");
         }
         long start = Long.parseLong(offset);
         return path.equals(RequestFactory.OFFSET_PATH)
@@ -78,74 +78,75 @@ final class RequestDispatcher {
                         context,
                         peerContext,
                         responder,
-                        message -> peerContext.inbound().resumeSnapshot(message, manifest, start),
+                        message -> peerContext.raftReceiver().resumeSnapshot(message, manifest, start),
                         start);
     }
 
-    private Exchange stream(HttpRequest request, String path, PeerContext peerContext) {
+    private Exchange handleStream(HttpRequest request, String path, PeerContext peerContext) {
         if (!request.method().equals(HttpMethod.GET)) {
-            return responder.refuse(405, "Method Not Allowed", "GET");
+            return responder.reject(405, "Method Not Allowed", "GET");
         }
         responder.setServerVersion(peerContext.options().release().get());
-        responder.setClusterId(peerContext.inbound().clusterId());
+        responder.setClusterId(peerContext.raftReceiver().clusterId());
         switch (context.check(request.headers(), peerContext)) {
-            case Check.Garbage _ -> {
+            case Check.Malformed _ -> {
                 return closeConnection();
             }
-            case Check.Refused(String why) -> {
-                return responder.refuse(412, why);
+            case Check.Rejected(String reason) -> {
+                return responder.reject(412, reason);
             }
             case Check.Passed _ -> {}
         }
-        int last = path.lastIndexOf('/');
-        StreamType kind;
-        switch (path.substring(0, last)) {
-            case "/raft/stream/message" -> kind = StreamType.MESSAGE;
-            case "/raft/stream/msgapp" -> kind = StreamType.APPEND;
+        int lastSlash = path.lastIndexOf('/');
+        StreamType type;
+        switch (path.substring(0, lastSlash)) {
+            case "/raft/stream/message" -> type = StreamType.MESSAGE;
+            case "/raft/stream/msgapp" -> type = StreamType.APPEND;
             default -> {
-                return responder.refuse(404, "invalid path");
+                return responder.reject(404, "invalid path");
             }
         }
-        return attach(request, kind, path.substring(last + 1), peerContext);
+        return attach(request, type, path.substring(lastSlash + 1), peerContext);
     }
 
-    private Exchange attach(HttpRequest request, StreamType kind, String name, PeerContext peerContext) {
-        var from = HandlerContext.id(name);
-        if (from == null) {
-            peerContext.log().merged(LogLevel.ERROR, "failed to parse from " + name + " into ID");
-            return responder.refuse(404, "invalid from");
+    private Exchange attach(HttpRequest request, StreamType type, String senderHex, PeerContext peerContext) {
+        var senderId = HandlerContext.parseId(senderHex);
+        if (senderId == null) {
+            peerContext.log().logMerged(LogLevel.ERROR, "failed to parse from " + senderHex + " into ID");
+            return responder.reject(404, "invalid from");
         }
-        var idText = Long.toHexString(from);
-        if (peerContext.inbound().membership().isRemoved(from)) {
-            peerContext.log().merged("rejected the stream from peer " + idText + " since it was removed");
-            return responder.refuse(410, "removed member");
+        var idText = Long.toHexString(senderId);
+        if (peerContext.raftReceiver().membership().isRemoved(senderId)) {
+            peerContext.log().logMerged("rejected the stream from peer " + idText + " since it was removed");
+            return responder.reject(410, "removed member");
         }
-        var peer = context.peer(from);
-        context.recordSender(from, request.headers());
+        var peer = context.peer(senderId);
+        context.recordSender(senderId, request.headers());
         if (peer == null) {
             peerContext
                     .log()
-                    .merged(
+                    .logMerged(
                             LogLevel.ERROR,
                             "failed to find member " + idText + " in cluster "
-                                    + Long.toHexString(peerContext.inbound().clusterId()));
-            return responder.refuse(404, "error sender not found");
+                                    + Long.toHexString(
+                                            peerContext.raftReceiver().clusterId()));
+            return responder.reject(404, "error sender not found");
         }
-        var wanted = Long.toHexString(peerContext.inbound().memberId());
+        var localId = Long.toHexString(peerContext.raftReceiver().memberId());
         var to = request.headers().get(RequestFactory.RAFT_TO, "");
-        if (!to.equals(wanted)) {
+        if (!to.equals(localId)) {
             peerContext
                     .log()
-                    .merged(
+                    .logMerged(
                             LogLevel.ERROR,
-                            "streaming request ignored (ID mismatch got " + to + " want " + wanted + ")",
+                            "streaming request ignored (ID mismatch got " + to + " want " + localId + ")",
                             LogEvent.of("ignored streaming request; ID mismatch")
-                                    .with("local-member-id", wanted)
+                                    .with("local-member-id", localId)
                                     .with("remote-peer-id-header", to));
-            return responder.refuse(412, "to field mismatch");
+            return responder.reject(412, "to field mismatch");
         }
-        responder.streamHead();
-        var attachment = new Attachment(responder, peer, kind, peerContext);
+        responder.writeStreamHead();
+        var attachment = new Attachment(responder, peer, type, peerContext);
         responder.ctx().flush(); // flush after attaching, so the stream is usable once the peer sees the response
         return attachment;
     }
@@ -160,15 +161,15 @@ final class RequestDispatcher {
     private static final class Attachment implements Exchange {
         private final OutgoingStream stream;
 
-        Attachment(Responder responder, Peer peer, StreamType kind, PeerContext peerContext) {
+        Attachment(Responder responder, Peer peer, StreamType type, PeerContext peerContext) {
             var options = peerContext.options();
             stream = new OutgoingStream(
-                    responder.ctx().channel(), kind, options.queuedBytes(), options.peerSilenceNanos() / 3);
-            peer.attach(kind, stream);
+                    responder.ctx().channel(), type, options.maxQueuedBytes(), options.peerIdleTimeoutNanos() / 3);
+            peer.attach(type, stream);
         }
 
         @Override
-        public void content(ByteBuf bytes, End end) {}
+        public void onContent(ByteBuf bytes, End end) {}
 
         @Override
         public void writabilityChanged() {

@@ -18,7 +18,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import java.util.List;
 
 /// Builds the requests of the peer protocol, with the headers that identify the sender. Immutable.
-record RequestFactory(long memberId, long clusterId, List<String> advertised, Version release) {
+record RequestFactory(long memberId, long clusterId, List<String> advertisedUrls, Version release) {
     static final String CLUSTER_ID = "X-Etcd-Cluster-Id";
     static final String SERVER_FROM = "X-Server-From";
     static final String SERVER_VERSION = "X-Server-Version";
@@ -38,16 +38,16 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised, Ve
     static final String PARTS_PATH = "/raft/snapshot/parts";
     static final String PROBING_PATH = "/raft/probing";
 
-    FullHttpRequest stream(PeerUrl url, StreamType kind, long to) {
-        var path = STREAM_PATH + kind.path + "/" + Long.toHexString(memberId);
+    FullHttpRequest stream(PeerUrl url, StreamType type, long to) {
+        var path = STREAM_PATH + type.path + "/" + Long.toHexString(memberId);
         var request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path, Unpooled.EMPTY_BUFFER);
-        identify(request.headers(), url).set(RAFT_TO, Long.toHexString(to));
+        addSenderHeaders(request.headers(), url).set(RAFT_TO, Long.toHexString(to));
         return request;
     }
 
     FullHttpRequest post(PeerUrl url, ByteBuf body) {
         var request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, POST_PATH, body);
-        identify(request.headers(), url)
+        addSenderHeaders(request.headers(), url)
                 .set(HttpHeaderNames.CONTENT_TYPE, "application/protobuf")
                 .set(HttpHeaderNames.CONTENT_LENGTH, body.readableBytes());
         return request;
@@ -56,7 +56,7 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised, Ve
     /// Returns the head of a snapshot request, whose body follows in chunks.
     HttpRequest snapshot(PeerUrl url) {
         var request = new DefaultHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, SNAPSHOT_PATH);
-        identify(request.headers(), url)
+        addSenderHeaders(request.headers(), url)
                 .set(HttpHeaderNames.CONTENT_TYPE, "application/octet-stream")
                 .set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
         return request;
@@ -83,11 +83,11 @@ record RequestFactory(long memberId, long clusterId, List<String> advertised, Ve
         return request;
     }
 
-    private HttpHeaders identify(HttpHeaders headers, PeerUrl url) {
+    private HttpHeaders addSenderHeaders(HttpHeaders headers, PeerUrl url) {
         return headers.set(HttpHeaderNames.HOST, url.address())
                 .set(CLUSTER_ID, Long.toHexString(clusterId))
                 .set(MIN_CLUSTER_VERSION, VersionPolicy.MIN_CLUSTER.text())
-                .set(PEER_URLS, String.join(",", advertised))
+                .set(PEER_URLS, String.join(",", advertisedUrls))
                 .set(SERVER_FROM, Long.toHexString(memberId))
                 .set(SERVER_VERSION, release.text());
     }

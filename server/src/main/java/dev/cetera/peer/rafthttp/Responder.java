@@ -31,7 +31,7 @@ final class Responder {
                     "EEE, dd MMM yyyy HH:mm:ss 'GMT'", Locale.ENGLISH)
             .withZone(ZoneOffset.UTC);
 
-    private static final Exchange NOTHING = (_, _) -> {};
+    private static final Exchange NO_OP_EXCHANGE = (_, _) -> {};
 
     private final ChannelHandlerContext ctx;
     private final HttpMethod method;
@@ -110,15 +110,15 @@ final class Responder {
     }
 
     /// Sends an error response with one line of text.
-    Exchange refuse(int status, String line) {
-        return refuse(status, line, null);
+    Exchange reject(int status, String message) {
+        return reject(status, message, null);
     }
 
     /// Sends an error response with an optional `Allow` header.
     ///
     /// @param allow the allowed method for a 405, or null
-    Exchange refuse(int status, String line, @Nullable String allow) {
-        var response = text(status, "text/plain; charset=utf-8", line + "\n");
+    Exchange reject(int status, String message, @Nullable String allow) {
+        var response = textResponse(status, "text/plain; charset=utf-8", message + "\n");
         response.headers().set("X-Content-Type-Options", "nosniff");
         if (allow != null) {
             response.headers().set(HttpHeaderNames.ALLOW, allow);
@@ -127,27 +127,27 @@ final class Responder {
     }
 
     /// Sends an error response and closes the connection.
-    void refuseAndClose(int status, String line) {
+    void rejectAndClose(int status, String message) {
         keepAlive = false;
-        refuse(status, line);
+        reject(status, message);
     }
 
-    Exchange json(String body) {
-        return send(text(200, "application/json", body));
+    Exchange sendJson(String body) {
+        return send(textResponse(200, "application/json", body));
     }
 
-    void noContent() {
+    void sendNoContent() {
         send(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.NO_CONTENT, Unpooled.EMPTY_BUFFER));
     }
 
     /// Writes the head of a response that lasts as long as the connection. Does not flush.
-    void streamHead() {
+    void writeStreamHead() {
         var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
-        headers(response.headers()).set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
+        addCommonHeaders(response.headers()).set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
         var _ = ctx.write(response);
     }
 
-    private DefaultFullHttpResponse text(int status, String type, String body) {
+    private DefaultFullHttpResponse textResponse(int status, String type, String body) {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         var response = new DefaultFullHttpResponse(
                 HttpVersion.HTTP_1_1,
@@ -157,7 +157,7 @@ final class Responder {
         return response;
     }
 
-    private HttpHeaders headers(HttpHeaders headers) {
+    private HttpHeaders addCommonHeaders(HttpHeaders headers) {
         if (clusterId != null) {
             headers.set(RequestFactory.CLUSTER_ID, clusterId);
         }
@@ -170,15 +170,15 @@ final class Responder {
     private Exchange send(DefaultFullHttpResponse response) {
         if (responded) {
             response.release();
-            return NOTHING;
+            return NO_OP_EXCHANGE;
         }
         responded = true;
-        headers(response.headers());
+        addCommonHeaders(response.headers());
         if (!keepAlive) {
             response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
         }
         var _ = ctx.writeAndFlush(response);
         completeIfDone();
-        return NOTHING;
+        return NO_OP_EXCHANGE;
     }
 }

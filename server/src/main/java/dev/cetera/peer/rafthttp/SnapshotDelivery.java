@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the sending thread, except [#close].
 final class SnapshotDelivery {
     /// Long enough for a restart of the receiver. Meanwhile the sender's backend reuses no page of the snapshot.
-    private static final long RESUME_NANOS = TimeUnit.MINUTES.toNanos(2);
+    private static final long RESUME_BUDGET_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     /// The delay between two requests for the offset, as a multiple of that between two attempts to open a stream.
     private static final int RETRY_FACTOR = 5;
@@ -70,14 +70,14 @@ final class SnapshotDelivery {
     private Result sendDatabase() throws IOException, InterruptedException {
         position = 0;
         var database = snapshot.database();
-        return post(peerContext.requests().snapshot(url), database::read, database.size());
+        return post(peerContext.requestFactory().snapshot(url), database::read, database.size());
     }
 
     private @Nullable String sendResumably(ResumableSource source) throws IOException, InterruptedException {
         var message = snapshot.message();
         var manifest = new TransferManifest(
                 message.term(), message.snapshot().meta().index(), new SecureRandom().nextLong(), source.partSizes());
-        var budget = new ResumeBudget(RESUME_NANOS, peerContext.time().nanos());
+        var budget = new ResumeBudget(RESUME_BUDGET_NANOS, peerContext.time().nanos());
         while (true) {
             var result = attempt(source, manifest, budget);
             // Before the first byte there is nothing to keep, and raft retries with a newer snapshot.
@@ -86,7 +86,7 @@ final class SnapshotDelivery {
                     || budget.isSpent(peerContext.time().nanos())) {
                 return result.failure;
             }
-            if (closed.await(RETRY_FACTOR * peerContext.options().retryNanos(), TimeUnit.NANOSECONDS)) {
+            if (closed.await(RETRY_FACTOR * peerContext.options().retryDelayNanos(), TimeUnit.NANOSECONDS)) {
                 return "stopped";
             }
             picker.unreachable(url);
@@ -97,12 +97,12 @@ final class SnapshotDelivery {
     private Result attempt(ResumableSource source, TransferManifest manifest, ResumeBudget budget)
             throws IOException, InterruptedException {
         return switch (requestOffset(manifest)) {
-            case PeerHttpClient.Failure(String why) -> new Result(why, true);
+            case PeerHttpClient.Failure(String reason) -> new Result(reason, true);
             case PeerHttpClient.Response response ->
                 switch (response.status()) {
                     case 200 -> sendParts(source, manifest, response.text(), budget);
                     case 204 -> new Result(null, false);
-                    case 409, 503 -> new Result(PostResponse.line(response.text()), response.status() == 503);
+                    case 409, 503 -> new Result(PostResponse.stripNewline(response.text()), response.status() == 503);
                     default -> new Result(sendDatabase().failure, false);
                 };
         };
@@ -110,29 +110,31 @@ final class SnapshotDelivery {
 
     private PeerHttpClient.Outcome requestOffset(TransferManifest manifest) throws InterruptedException {
         var outcome = new ArrayBlockingQueue<PeerHttpClient.Outcome>(1);
-        var to = url;
-        long timeout = peerContext.options().dialNanos() + peerContext.options().silenceNanos();
-        loop.execute(() -> client.sendOnce(to, peerContext.requests().offset(to, manifest), timeout, outcome::add));
-        var received = outcome.poll(2 * timeout, TimeUnit.NANOSECONDS); // the event loop may have shut down
-        return received == null ? new PeerHttpClient.Failure("i/o timeout") : received;
+        var targetUrl = url;
+        long timeout =
+                peerContext.options().dialTimeoutNanos() + peerContext.options().idleTimeoutNanos();
+        loop.execute(() -> client.sendOnce(
+                targetUrl, peerContext.requestFactory().offset(targetUrl, manifest), timeout, outcome::add));
+        var result = outcome.poll(2 * timeout, TimeUnit.NANOSECONDS); // the event loop may have shut down
+        return result == null ? new PeerHttpClient.Failure("i/o timeout") : result;
     }
 
     private Result sendParts(ResumableSource source, TransferManifest manifest, String offset, ResumeBudget budget)
             throws IOException, InterruptedException {
-        if (!offset.matches("[0-9]{1,18}") || Long.parseLong(offset) > manifest.bytes()) {
+        if (!offset.matches("[0-9]{1,18}") || Long.parseLong(offset) > manifest.totalBytes()) {
             return new Result("the receiver named an invalid offset", false);
         }
         position = Long.parseLong(offset);
         if (position > 0) {
-            log("resuming", "after " + GoHumanize.bytes(position) + " of " + GoHumanize.bytes(manifest.bytes()));
+            log("resuming", "after " + GoHumanize.bytes(position) + " of " + GoHumanize.bytes(manifest.totalBytes()));
         }
         budget.begin(position, peerContext.time().nanos());
-        var head = peerContext.requests().parts(url, manifest, position);
-        var result = post(head, into -> source.readParts(position, into), manifest.bytes());
+        var head = peerContext.requestFactory().parts(url, manifest, position);
+        var result = post(head, buffer -> source.readParts(position, buffer), manifest.totalBytes());
         budget.interrupted(peerContext.time().nanos());
         if (result.retry) {
             log("interrupted while sending", result.failure);
-        } else if (result.failure != null && position == manifest.bytes()) {
+        } else if (result.failure != null && position == manifest.totalBytes()) {
             // That protocol depends on no annotation, and stops this member if the damage is in its own file.
             log("falling back to etcd's protocol for", result.failure);
             return new Result(sendDatabase().failure, false);
@@ -161,12 +163,11 @@ final class SnapshotDelivery {
             }
             peerContext.log().info("wrote database snapshot out [total bytes: " + size + "]");
             var response = request.finish(size);
-            var failure = PostResponse.failure(
+            var failure = PostResponse.failureReason(
                     response, url, head.uri(), snapshot.message().to(), peerContext);
             return new Result(failure, !request.hasFinalResponse());
-        } catch (PeerException failed) {
-            return new Result(
-                    String.valueOf(failed.getMessage()), !request.hasFinalResponse() && closed.getCount() > 0);
+        } catch (PeerException e) {
+            return new Result(String.valueOf(e.getMessage()), !request.hasFinalResponse() && closed.getCount() > 0);
         } finally {
             upload = null;
             request.close();
@@ -174,26 +175,26 @@ final class SnapshotDelivery {
     }
 
     private void yieldToReplication(TransferThrottle throttle) throws InterruptedException {
-        var raft = peerContext.inbound().status();
+        var raftStatus = peerContext.raftReceiver().status();
         while (throttle.mustPause(
-                raft.lastIndex(), raft.commit(), peerContext.time().nanos())) {
+                raftStatus.lastIndex(), raftStatus.commit(), peerContext.time().nanos())) {
             TimeUnit.MILLISECONDS.sleep(1);
-            raft = peerContext.inbound().status();
+            raftStatus = peerContext.raftReceiver().status();
         }
     }
 
     private void writeMessage(SnapshotUpload request) throws PeerException, InterruptedException {
         int size = MessageCodec.size(snapshot.message());
         var framed = request.allocate(Long.BYTES + size).writeLong(size);
-        MessageFrameWriter.writeBare(snapshot.message(), size, framed);
+        MessageFrameWriter.writeUnframed(snapshot.message(), size, framed);
         request.write(framed);
     }
 
-    private void log(String what, @Nullable String detail) {
+    private void log(String action, @Nullable String detail) {
         var message = snapshot.message();
         peerContext
                 .log()
-                .info(what + " database snapshot [index: "
+                .info(action + " database snapshot [index: "
                         + message.snapshot().meta().index() + ", to: " + Long.toHexString(message.to()) + "] (" + detail
                         + ")");
     }

@@ -40,18 +40,18 @@ final class SnapshotExchange implements Exchange {
     private final HandlerContext context;
     private final PeerContext peerContext;
     private final Responder responder;
-    private final SinkFactory sinks;
+    private final SinkFactory sinkFactory;
     private final long offset;
     private final Channel channel;
     private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
     private final AtomicInteger queuedBytes = new AtomicInteger();
     private final long startNanos;
-    private MessageFrameReader frames = new MessageFrameReader();
+    private MessageFrameReader frameReader = new MessageFrameReader();
     /// The bytes reserved from the limit on posted messages. The message is held while its database is received.
     private int reservedBytes;
 
     /// The bytes that are not queued yet, fewer than [#WRITE_BYTES].
-    private @Nullable ByteBuf gathered;
+    private @Nullable ByteBuf writeBuffer;
 
     private boolean receiving;
     private boolean ended;
@@ -70,9 +70,13 @@ final class SnapshotExchange implements Exchange {
     ///
     /// @param offset the number of bytes that earlier requests of this transfer have delivered
     SnapshotExchange(
-            HandlerContext context, PeerContext peerContext, Responder responder, SinkFactory sinks, long offset) {
+            HandlerContext context,
+            PeerContext peerContext,
+            Responder responder,
+            SinkFactory sinkFactory,
+            long offset) {
         this.offset = offset;
-        this.sinks = sinks;
+        this.sinkFactory = sinkFactory;
         this.context = context;
         this.peerContext = peerContext;
         this.responder = responder;
@@ -81,7 +85,7 @@ final class SnapshotExchange implements Exchange {
     }
 
     @Override
-    public void content(ByteBuf bytes, End end) {
+    public void onContent(ByteBuf bytes, End end) {
         if (ended) {
             return;
         }
@@ -89,104 +93,104 @@ final class SnapshotExchange implements Exchange {
             readMessage(bytes);
         }
         while (receiving && bytes.isReadable()) {
-            gather(bytes);
+            bufferBytes(bytes);
         }
-        if (end == End.BROKEN) {
-            cut();
+        if (end == End.MALFORMED) {
+            abort();
             var _ = channel.close();
         } else if (end == End.LAST && !ended) {
             ended = true;
             if (receiving) {
-                queueGathered();
+                queueWriteBuffer();
                 parts.add(new Part.End());
             } else {
-                refuse(400, "failed to decode raft message (unexpected EOF)");
+                reject(400, "failed to decode raft message (unexpected EOF)");
             }
         }
     }
 
-    private void gather(ByteBuf bytes) {
-        if (gathered == null) {
-            gathered = channel.alloc().directBuffer(WRITE_BYTES, WRITE_BYTES);
+    private void bufferBytes(ByteBuf bytes) {
+        if (writeBuffer == null) {
+            writeBuffer = channel.alloc().directBuffer(WRITE_BYTES, WRITE_BYTES);
         }
-        gathered.writeBytes(bytes, Math.min(bytes.readableBytes(), gathered.writableBytes()));
-        if (!gathered.isWritable()) {
-            queueGathered();
+        writeBuffer.writeBytes(bytes, Math.min(bytes.readableBytes(), writeBuffer.writableBytes()));
+        if (!writeBuffer.isWritable()) {
+            queueWriteBuffer();
         }
     }
 
-    private void queueGathered() {
-        if (gathered != null) {
-            if (queuedBytes.addAndGet(gathered.readableBytes()) > HIGH_WATERMARK) {
+    private void queueWriteBuffer() {
+        if (writeBuffer != null) {
+            if (queuedBytes.addAndGet(writeBuffer.readableBytes()) > HIGH_WATERMARK) {
                 channel.config().setAutoRead(false);
             }
-            parts.add(new Part.Bytes(gathered));
-            gathered = null;
+            parts.add(new Part.Bytes(writeBuffer));
+            writeBuffer = null;
         }
     }
 
     private void readMessage(ByteBuf bytes) {
-        int more = bytes.readableBytes();
-        if (!context.take(more)) {
-            refuse(400, "failed to decode raft message (too many bytes are being received concurrently)");
+        int length = bytes.readableBytes();
+        if (!context.tryReserve(length)) {
+            reject(400, "failed to decode raft message (too many bytes are being received concurrently)");
             return;
         }
-        reservedBytes += more;
+        reservedBytes += length;
         try {
-            var decoded = frames.next(bytes);
+            var decoded = frameReader.next(bytes);
             if (decoded == null) {
                 return;
             }
-            if (!(decoded instanceof Decoded.RaftMessage(Message.InstallSnapshot install))) {
-                peerContext.log().merged("unexpected raft message type on snapshot path");
-                refuse(400, "wrong raft message type");
-            } else if (!peerContext.incoming().accepts(install)) {
-                refuse(500, "failed to process raft message (addressed to another member)");
+            if (!(decoded instanceof Decoded.RaftMessage(Message.InstallSnapshot snapshotMessage))) {
+                peerContext.log().logMerged("unexpected raft message type on snapshot path");
+                reject(400, "wrong raft message type");
+            } else if (!peerContext.messageReceiver().accepts(snapshotMessage)) {
+                reject(500, "failed to process raft message (addressed to another member)");
             } else if (!context.tryAcquireDatabase()) {
-                refuse(500, "failed to save KV snapshot (too many concurrent snapshots)");
+                reject(500, "failed to save KV snapshot (too many concurrent snapshots)");
             } else {
-                begin(install);
+                begin(snapshotMessage);
             }
-        } catch (MalformedException malformed) {
-            refuse(400, "failed to decode raft message (" + malformed.getMessage() + ")");
+        } catch (MalformedException e) {
+            reject(400, "failed to decode raft message (" + e.getMessage() + ")");
         }
     }
 
-    private void refuse(int status, String line) {
+    private void reject(int status, String line) {
         ended = true;
         releaseMessage();
-        peerContext.log().merged(line);
+        peerContext.log().logMerged(line);
         peerContext.metrics().peers.receiveFailed(0);
-        responder.refuse(status, line);
+        responder.reject(status, line);
     }
 
     /// Releases the partly received message now, because the rest of the request may be slow to arrive.
     private void releaseMessage() {
-        frames = new MessageFrameReader();
+        frameReader = new MessageFrameReader();
         context.release(reservedBytes);
     }
 
-    private void begin(Message.InstallSnapshot install) {
+    private void begin(Message.InstallSnapshot snapshotMessage) {
         receiving = true;
-        int size = frames.messageLength();
-        peerContext.metrics().peers.received(install.from(), size);
+        int size = frameReader.messageLength();
+        peerContext.metrics().peers.received(snapshotMessage.from(), size);
         try {
-            peerContext.files().execute(() -> receive(install, size));
-        } catch (RejectedExecutionException stopping) {
+            peerContext.fileExecutor().execute(() -> receive(snapshotMessage, size));
+        } catch (RejectedExecutionException e) {
             receiving = false;
             context.releaseDatabase();
-            refuse(503, "the member is not serving");
+            reject(503, "the member is not serving");
         }
     }
 
     @Override
-    public void cut() {
+    public void abort() {
         if (ended) {
             return;
         }
         ended = true;
         if (receiving) {
-            queueGathered();
+            queueWriteBuffer();
             parts.add(new Part.Aborted());
         } else {
             releaseMessage();
@@ -195,38 +199,38 @@ final class SnapshotExchange implements Exchange {
 
     // Writing thread
 
-    private void receive(Message.InstallSnapshot install, int messageSize) {
-        var description = "index: " + install.snapshot().meta().index() + ", from: " + Long.toHexString(install.from())
-                + ", raft message size: " + GoHumanize.bytes(messageSize);
+    private void receive(Message.InstallSnapshot snapshotMessage, int messageSize) {
+        var description = "index: " + snapshotMessage.snapshot().meta().index() + ", from: "
+                + Long.toHexString(snapshotMessage.from()) + ", raft message size: " + GoHumanize.bytes(messageSize);
         peerContext.log().info("receiving database snapshot [" + description + "]");
-        peerContext.metrics().peers.snapshotReceiveBegan(install.from());
+        peerContext.metrics().peers.snapshotReceiveStarted(snapshotMessage.from());
         @Nullable String failure = null;
         boolean aborted = false;
         long bytes = 0;
-        try (var sink = sinks.open(install)) {
+        try (var sink = sinkFactory.open(snapshotMessage)) {
             bytes = write(sink);
             aborted = bytes < 0;
             if (!aborted) {
                 sink.finish();
             }
-        } catch (IOException failed) {
-            failure = String.valueOf(failed.getMessage());
-        } catch (InterruptedException interrupted) {
+        } catch (IOException e) {
+            failure = String.valueOf(e.getMessage());
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             failure = "stopped";
         } finally {
             context.releaseDatabase();
             context.release(reservedBytes);
         }
-        long took = peerContext.time().nanos() - startNanos;
+        long elapsedNanos = peerContext.time().nanos() - startNanos;
         boolean saved = failure == null && !aborted;
-        peerContext.metrics().peers.snapshotReceived(install.from(), saved, took);
+        peerContext.metrics().peers.snapshotReceived(snapshotMessage.from(), saved, elapsedNanos);
         if (saved) {
-            peerContext.metrics().peers.received(install.from(), bytes);
+            peerContext.metrics().peers.received(snapshotMessage.from(), bytes);
             peerContext
                     .log()
                     .info("successfully received and saved database snapshot [" + description + ", db size: "
-                            + GoHumanize.bytes(offset + bytes) + ", took: " + GoDuration.text(took) + "]");
+                            + GoHumanize.bytes(offset + bytes) + ", took: " + GoDuration.format(elapsedNanos) + "]");
         }
         end(failure, aborted);
     }
@@ -239,12 +243,12 @@ final class SnapshotExchange implements Exchange {
                 case Part.Bytes(ByteBuf bytes) -> {
                     int length = bytes.readableBytes();
                     try {
-                        for (var piece : bytes.nioBuffers()) {
-                            sink.write(piece);
+                        for (var buffer : bytes.nioBuffers()) {
+                            sink.write(buffer);
                         }
                     } finally {
                         bytes.release();
-                        written(length);
+                        onWritten(length);
                     }
                     total += length;
                 }
@@ -258,9 +262,9 @@ final class SnapshotExchange implements Exchange {
         }
     }
 
-    private void written(int length) {
-        int left = queuedBytes.addAndGet(-length);
-        if (left < LOW_WATERMARK && left + length >= LOW_WATERMARK) {
+    private void onWritten(int length) {
+        int remainingBytes = queuedBytes.addAndGet(-length);
+        if (remainingBytes < LOW_WATERMARK && remainingBytes + length >= LOW_WATERMARK) {
             onEventLoop(() -> channel.config().setAutoRead(true));
         }
     }
@@ -270,16 +274,16 @@ final class SnapshotExchange implements Exchange {
         onEventLoop(() -> {
             ended = true;
             receiving = false;
-            queueGathered();
+            queueWriteBuffer();
             releaseQueued();
             channel.config().setAutoRead(true);
             if (failure != null) {
                 var line = "failed to save KV snapshot (" + failure + ")";
                 peerContext.log().error(line);
                 // A member that is stopping may continue the transfer after its restart.
-                responder.refuse(context.peerContext() == null ? 503 : 500, line);
+                responder.reject(context.peerContext() == null ? 503 : 500, line);
             } else if (!aborted) {
-                responder.noContent();
+                responder.sendNoContent();
             } else {
                 peerContext.log().warning("the transfer of an incoming database snapshot was aborted");
             }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotSender {
     private static final String CHANNEL_NAME = "sendMsgSnap";
 
-    private final long peer;
+    private final long peerId;
     private final PeerStatus status;
     private final UrlPicker picker;
     private final PeerContext peerContext;
@@ -23,8 +23,8 @@ final class SnapshotSender {
     private volatile @Nullable SnapshotDelivery delivery;
     private volatile boolean closed;
 
-    SnapshotSender(long peer, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
-        this.peer = peer;
+    SnapshotSender(long peerId, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
+        this.peerId = peerId;
         this.status = status;
         this.picker = picker;
         this.peerContext = peerContext;
@@ -33,15 +33,15 @@ final class SnapshotSender {
 
     void send(OutgoingSnapshot snapshot) {
         try {
-            peerContext.files().execute(() -> sendNow(snapshot));
-        } catch (RejectedExecutionException stopped) {
-            refuse(snapshot, "stopped");
+            peerContext.fileExecutor().execute(() -> sendNow(snapshot));
+        } catch (RejectedExecutionException e) {
+            reject(snapshot, "stopped");
         }
     }
 
     private void sendNow(OutgoingSnapshot snapshot) {
         if (!busy.compareAndSet(false, true)) {
-            refuse(snapshot, "another snapshot is in flight");
+            reject(snapshot, "another snapshot is in flight");
             return;
         }
         try {
@@ -51,28 +51,28 @@ final class SnapshotSender {
         }
     }
 
-    private void refuse(OutgoingSnapshot snapshot, String why) {
+    private void reject(OutgoingSnapshot snapshot, String reason) {
         long index = snapshot.message().snapshot().meta().index();
         peerContext
                 .log()
-                .warning("database snapshot [index: " + index + ", to: " + idText() + "] failed to be sent out (" + why
-                        + ")");
+                .warning("database snapshot [index: " + index + ", to: " + idText() + "] failed to be sent out ("
+                        + reason + ")");
         closeSource(snapshot);
-        peerContext.inbound().snapshotDelivered(peer, false);
+        peerContext.raftReceiver().snapshotDelivered(peerId, false);
     }
 
     private void run(OutgoingSnapshot snapshot) {
         long start = peerContext.time().nanos();
-        peerContext.metrics().peers.snapshotSendBegan(peer);
+        peerContext.metrics().peers.snapshotSendStarted(peerId);
         long index = snapshot.message().snapshot().meta().index();
         int messageSize = MessageCodec.size(snapshot.message());
-        long total = messageSize + snapshot.database().size();
+        long totalBytes = messageSize + snapshot.database().size();
         peerContext
                 .log()
                 .info(
                         "start to send database snapshot [index: " + index + ", to " + idText() + ", size "
-                                + GoHumanize.bytes(total) + "]...",
-                        event("sending database snapshot", index, total));
+                                + GoHumanize.bytes(totalBytes) + "]...",
+                        event("sending database snapshot", index, totalBytes));
         var url = picker.pick();
         var failure = url == null
                 ? "no usable peer URL"
@@ -81,80 +81,78 @@ final class SnapshotSender {
         peerContext
                 .metrics()
                 .peers
-                .snapshotSent(peer, failure == null, peerContext.time().nanos() - start);
+                .snapshotSent(peerId, failure == null, peerContext.time().nanos() - start);
         if (failure == null) {
             status.activate();
-            peerContext.metrics().peers.sent(peer, total);
-            peerContext.inbound().snapshotDelivered(peer, true);
+            peerContext.metrics().peers.sent(peerId, totalBytes);
+            peerContext.raftReceiver().snapshotDelivered(peerId, true);
             peerContext
                     .log()
                     .info(
                             "database snapshot [index: " + index + ", to: " + idText() + "] sent out successfully",
-                            event("sent database snapshot", index, total));
+                            event("sent database snapshot", index, totalBytes));
             return;
         }
         peerContext
                 .log()
                 .warning("database snapshot [index: " + index + ", to: " + idText() + "] failed to be sent out ("
                         + failure + ")");
-        if (failure.equals(PostResponse.REMOVED)) {
-            peerContext.inbound().removed();
+        if (failure.equals(PostResponse.MEMBER_REMOVED)) {
+            peerContext.raftReceiver().removed();
         }
         if (url != null) {
             picker.unreachable(url);
         }
         status.deactivate(CHANNEL_NAME, "post", failure);
-        peerContext.metrics().peers.sendFailed(peer);
-        peerContext.inbound().unreachable(peer);
-        peerContext.inbound().snapshotDelivered(peer, false);
+        peerContext.metrics().peers.sendFailed(peerId);
+        peerContext.raftReceiver().unreachable(peerId);
+        peerContext.raftReceiver().snapshotDelivered(peerId, false);
     }
 
     /// Delivers a snapshot. Returns null on success, and the error text otherwise.
-    private @Nullable String deliver(SnapshotDelivery next) {
-        delivery = next;
+    private @Nullable String deliver(SnapshotDelivery newDelivery) {
+        delivery = newDelivery;
         try {
-            return closed ? "stopped" : next.run();
-        } catch (IOException failed) {
-            return "failed to read the database: " + failed.getMessage();
-        } catch (InterruptedException interrupted) {
+            return closed ? "stopped" : newDelivery.run();
+        } catch (IOException e) {
+            return "failed to read the database: " + e.getMessage();
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return "stopped";
-        } catch (RuntimeException | Error broken) {
+        } catch (RuntimeException | Error e) {
             // Always report an outcome: raft pauses replication to the peer until it gets one.
-            return String.valueOf(broken);
+            return String.valueOf(e);
         } finally {
             delivery = null;
-            next.close();
+            newDelivery.close();
         }
     }
 
     private void closeSource(OutgoingSnapshot snapshot) {
         try {
             snapshot.database().close();
-        } catch (IOException failed) {
-            peerContext
-                    .log()
-                    .warning("failed to close the database snapshot sent to " + idText() + " (" + failed + ")");
+        } catch (IOException e) {
+            peerContext.log().warning("failed to close the database snapshot sent to " + idText() + " (" + e + ")");
         }
     }
 
     void close() {
         closed = true;
-        var current = delivery;
-        if (current != null) {
-            current.close();
+        var currentDelivery = delivery;
+        if (currentDelivery != null) {
+            currentDelivery.close();
         }
     }
 
     private LogEvent event(String message, long index, long bytes) {
         return LogEvent.of(message)
-                .withId("remote-peer-id", peer)
+                .withId("remote-peer-id", peerId)
                 .with("snapshot-index", index)
                 .with("bytes", bytes)
                 .with("size", GoHumanize.bytes(bytes));
     }
 
     private String idText() {
-        return Long.toHexString(peer);
+        return Long.toHexString(peerId);
     }
 }

@@ -31,11 +31,11 @@ final class SnapshotUpload {
     /// The source of the body, like [dev.cetera.node.SnapshotSource#read].
     @FunctionalInterface
     interface Reader {
-        int read(ByteBuffer into) throws IOException;
+        int read(ByteBuffer buffer) throws IOException;
     }
 
     /// How long the channel may stay unwritable. The receiver's disk may be slow, but it must make some progress.
-    private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long STALL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /// The base response timeout, which is extended per byte at the rate of a slow disk. The receiver syncs the
     /// database and reads it several times before it responds. TCP keepalive detects a dead receiver earlier; see
@@ -63,15 +63,15 @@ final class SnapshotUpload {
 
     /// Connects and sends the head of the request.
     void open(PeerUrl url, HttpRequest head) throws PeerException, InterruptedException {
-        var dialing = peerContext.dialer().dial(loop, url, this::setUp);
-        dialing.await();
-        if (!dialing.isSuccess()) {
-            throw dialing.cause() instanceof PeerException known
-                    ? known
-                    : new PeerException(String.valueOf(dialing.cause()));
+        var dialFuture = peerContext.dialer().dial(loop, url, this::setUp);
+        dialFuture.await();
+        if (!dialFuture.isSuccess()) {
+            throw dialFuture.cause() instanceof PeerException peerError
+                    ? peerError
+                    : new PeerException(String.valueOf(dialFuture.cause()));
         }
         synchronized (this) {
-            channel = dialing.getNow();
+            channel = dialFuture.getNow();
             if (failure != null) {
                 var _ = channel.close();
                 throw new PeerException(failure);
@@ -80,8 +80,9 @@ final class SnapshotUpload {
         }
     }
 
-    private void setUp(Channel opened) {
-        opened.pipeline()
+    private void setUp(Channel newChannel) {
+        newChannel
+                .pipeline()
                 .addLast(new HttpClientCodec())
                 .addLast(new HttpObjectAggregator(MAX_RESPONSE_BYTES, true))
                 .addLast(new ResponseHandler());
@@ -92,11 +93,11 @@ final class SnapshotUpload {
     }
 
     /// Copies the next chunk from the source to the connection. Returns its size, or -1 at the end.
-    int copy(Reader from) throws IOException, InterruptedException {
+    int copy(Reader source) throws IOException, InterruptedException {
         var chunk = allocate(CHUNK_BYTES);
         boolean transferred = false;
         try {
-            int read = from.read(chunk.nioBuffer(0, CHUNK_BYTES));
+            int read = source.read(chunk.nioBuffer(0, CHUNK_BYTES));
             if (read > 0) {
                 chunk.writerIndex(read);
                 transferred = true;
@@ -112,28 +113,28 @@ final class SnapshotUpload {
 
     /// Waits until the channel is writable and writes `chunk`. Takes ownership of the buffer even on failure.
     void write(ByteBuf chunk) throws PeerException, InterruptedException {
-        Channel to;
+        Channel target;
         try {
-            to = awaitWritable();
-        } catch (PeerException | InterruptedException failed) {
+            target = awaitWritable();
+        } catch (PeerException | InterruptedException e) {
             chunk.release();
-            throw failed;
+            throw e;
         }
-        var _ = to.writeAndFlush(new DefaultHttpContent(chunk));
+        var _ = target.writeAndFlush(new DefaultHttpContent(chunk));
     }
 
     private synchronized Channel awaitWritable() throws PeerException, InterruptedException {
-        var to = open();
+        var target = open();
         long start = System.nanoTime();
-        while (!to.isWritable() || failure != null || receivedResponse != null) {
+        while (!target.isWritable() || failure != null || receivedResponse != null) {
             throwIfFailed();
-            long left = STALL_NANOS - (System.nanoTime() - start);
-            if (left <= 0) {
+            long remainingNanos = STALL_TIMEOUT_NANOS - (System.nanoTime() - start);
+            if (remainingNanos <= 0) {
                 throw new PeerException("i/o timeout");
             }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
-        return to;
+        return target;
     }
 
     /// Throws if the upload has failed. A response before the end of the body is a rejection.
@@ -144,7 +145,7 @@ final class SnapshotUpload {
         }
         if (receivedResponse != null) {
             throw new PeerException("received status " + receivedResponse.status() + " before the upload finished: "
-                    + PostResponse.line(receivedResponse.text()));
+                    + PostResponse.stripNewline(receivedResponse.text()));
         }
     }
 
@@ -154,22 +155,22 @@ final class SnapshotUpload {
     }
 
     /// Returns the response timeout for a body of the given size.
-    static long answerNanos(long bytes) {
+    static long responseTimeoutNanos(long bytes) {
         return BASE_RESPONSE_TIMEOUT_NANOS + TimeUnit.SECONDS.toNanos(bytes / CHECKED_BYTES_PER_SECOND);
     }
 
     /// Ends a body of the given size and waits for the response.
     synchronized PeerHttpClient.Response finish(long bytes) throws PeerException, InterruptedException {
-        long timeoutNanos = answerNanos(bytes);
+        long timeoutNanos = responseTimeoutNanos(bytes);
         var _ = open().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT);
         long start = System.nanoTime();
         while (receivedResponse == null) {
             throwIfFailed();
-            long left = timeoutNanos - (System.nanoTime() - start);
-            if (left <= 0) {
-                throw new PeerException("no response within " + GoDuration.text(timeoutNanos));
+            long remainingNanos = timeoutNanos - (System.nanoTime() - start);
+            if (remainingNanos <= 0) {
+                throw new PeerException("no response within " + GoDuration.format(timeoutNanos));
             }
-            TimeUnit.NANOSECONDS.timedWait(this, left);
+            TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
         }
         return receivedResponse;
     }
@@ -189,9 +190,9 @@ final class SnapshotUpload {
         }
     }
 
-    private synchronized void fail(String why) {
+    private synchronized void fail(String reason) {
         if (failure == null) {
-            failure = why;
+            failure = reason;
         }
         notifyAll();
     }

@@ -35,20 +35,25 @@ final class StreamReader {
     /// A pause lasts at most this fraction of the time after which either side gives up the connection.
     private static final int PAUSE_DIVISOR = 4;
 
-    private final long peer;
-    private final StreamType kind;
+    private final long peerId;
+    private final StreamType type;
     private final PeerStatus status;
     private final UrlPicker picker;
     private final PeerContext peerContext;
     private final EventLoop loop;
-    private @Nullable Attempt current;
+    private @Nullable Attempt currentAttempt;
     private boolean closed;
     private volatile boolean established;
 
     StreamReader(
-            long peer, StreamType kind, PeerStatus status, UrlPicker picker, PeerContext peerContext, EventLoop loop) {
-        this.peer = peer;
-        this.kind = kind;
+            long peerId,
+            StreamType type,
+            PeerStatus status,
+            UrlPicker picker,
+            PeerContext peerContext,
+            EventLoop loop) {
+        this.peerId = peerId;
+        this.type = type;
         this.status = status;
         this.picker = picker;
         this.peerContext = peerContext;
@@ -56,7 +61,7 @@ final class StreamReader {
     }
 
     void start() {
-        peerContext.log().info("started streaming with peer " + idText() + " (" + kind.shown + " reader)");
+        peerContext.log().info("started streaming with peer " + idText() + " (" + type.logName + " reader)");
         dial();
     }
 
@@ -70,38 +75,39 @@ final class StreamReader {
         }
         var url = picker.pick();
         var attempt = new Attempt(url, System.nanoTime());
-        current = attempt;
+        currentAttempt = attempt;
         if (url == null) {
             attempt.dialFailed("no usable peer URL");
             return;
         }
-        peerContext.dialer().dial(loop, url, attempt::setUp).addListener(done -> {
-            if (!done.isSuccess()) {
-                attempt.dialFailed(String.valueOf(done.cause().getMessage()));
+        peerContext.dialer().dial(loop, url, attempt::setUp).addListener(future -> {
+            if (!future.isSuccess()) {
+                attempt.dialFailed(String.valueOf(future.cause().getMessage()));
             } else {
-                attempt.connected((Channel) done.getNow(), url);
+                attempt.connected((Channel) future.getNow(), url);
             }
         });
     }
 
     /// Schedules the next attempt, at least one retry interval after the start of the last.
-    private void scheduleRetry(long lastNanos) {
+    private void scheduleRetry(long lastAttemptNanos) {
         if (!closed) {
-            long wait = Math.max(0, lastNanos + peerContext.options().retryNanos() - System.nanoTime());
-            var _ = loop.schedule(this::dial, wait, TimeUnit.NANOSECONDS);
+            long delayNanos =
+                    Math.max(0, lastAttemptNanos + peerContext.options().retryDelayNanos() - System.nanoTime());
+            var _ = loop.schedule(this::dial, delayNanos, TimeUnit.NANOSECONDS);
         }
     }
 
     void close() {
         closed = true;
-        if (current != null) {
-            current.stop();
+        if (currentAttempt != null) {
+            currentAttempt.stop();
         }
-        peerContext.log().info("stopped streaming with peer " + idText() + " (" + kind.shown + " reader)");
+        peerContext.log().info("stopped streaming with peer " + idText() + " (" + type.logName + " reader)");
     }
 
     private String idText() {
-        return Long.toHexString(peer);
+        return Long.toHexString(peerId);
     }
 
     /// One connection attempt, from the dial to the end of the stream. It is sharable because the dialer sets up a
@@ -111,7 +117,7 @@ final class StreamReader {
         private final @Nullable PeerUrl url;
         private final long startNanos;
         private @Nullable Channel channel;
-        private @Nullable FrameReader frames;
+        private @Nullable FrameReader frameReader;
         private int statusCode;
         private String clusterId = "";
         private final StringBuilder errorBody = new StringBuilder();
@@ -125,21 +131,22 @@ final class StreamReader {
             this.startNanos = startNanos;
         }
 
-        void setUp(Channel opened) {
-            long silence = peerContext.options().silenceNanos();
-            opened.pipeline()
-                    .addLast(new IdleStateHandler(silence, 0, 0, TimeUnit.NANOSECONDS))
+        void setUp(Channel newChannel) {
+            long idleTimeoutNanos = peerContext.options().idleTimeoutNanos();
+            newChannel
+                    .pipeline()
+                    .addLast(new IdleStateHandler(idleTimeoutNanos, 0, 0, TimeUnit.NANOSECONDS))
                     .addLast(new HttpClientCodec())
                     .addLast(this);
         }
 
-        void connected(Channel opened, PeerUrl to) {
-            channel = opened;
+        void connected(Channel newChannel, PeerUrl targetUrl) {
+            channel = newChannel;
             if (closed || finished) {
-                var _ = opened.close();
+                var _ = newChannel.close();
                 return;
             }
-            var _ = opened.writeAndFlush(peerContext.requests().stream(to, kind, peer));
+            var _ = newChannel.writeAndFlush(peerContext.requestFactory().stream(targetUrl, type, peerId));
         }
 
         @Override
@@ -149,53 +156,53 @@ final class StreamReader {
                     return;
                 }
                 if (message instanceof HttpResponse response) {
-                    response(response);
+                    handleResponse(response);
                 }
                 if (!finished && message instanceof HttpContent content) {
-                    content(content);
+                    handleContent(content);
                 }
             } finally {
                 ReferenceCountUtil.release(message);
             }
         }
 
-        private void response(HttpResponse response) {
+        private void handleResponse(HttpResponse response) {
             if (response.decoderResult().isFailure()) {
                 dialFailed("malformed HTTP response");
                 return;
             }
             var version = Version.parse(response.headers().get(RequestFactory.SERVER_VERSION, "2.0.0"));
             if (!Feature.PEER_STREAMS.in(version)) {
-                unsupported();
+                handleUnsupportedVersion();
                 return;
             }
             statusCode = response.status().code();
             clusterId = response.headers().get(RequestFactory.CLUSTER_ID, "");
             if (statusCode == 200) {
-                frames = kind.reader(peerContext.inbound().memberId(), peer);
+                frameReader = type.reader(peerContext.raftReceiver().memberId(), peerId);
                 established = true;
                 status.activate();
                 peerContext
                         .log()
-                        .merged(
+                        .logMerged(
                                 LogLevel.INFO,
-                                "established a TCP streaming connection with peer " + idText() + " (" + kind.shown
+                                "established a TCP streaming connection with peer " + idText() + " (" + type.logName
                                         + " reader)",
                                 LogEvent.of("established TCP streaming connection with remote peer")
-                                        .with("stream-reader-type", kind.shown)
+                                        .with("stream-reader-type", type.logName)
                                         .withId(
                                                 "local-member-id",
-                                                peerContext.inbound().memberId())
-                                        .withId("remote-peer-id", peer));
+                                                peerContext.raftReceiver().memberId())
+                                        .withId("remote-peer-id", peerId));
             }
         }
 
-        private void content(HttpContent content) {
-            var reader = frames;
+        private void handleContent(HttpContent content) {
+            var reader = frameReader;
             if (content.decoderResult().isFailure()) {
                 end("read", "malformed HTTP chunk");
             } else if (reader != null) {
-                frames(reader, content.content());
+                readFrames(reader, content.content());
                 if (content instanceof LastHttpContent) {
                     end("read", null);
                 }
@@ -204,19 +211,19 @@ final class StreamReader {
                     errorBody.append(content.content().toString(StandardCharsets.UTF_8));
                 }
                 if (content instanceof LastHttpContent) {
-                    refused();
+                    handleErrorStatus();
                 }
             }
         }
 
-        private void frames(FrameReader reader, ByteBuf bytes) {
-            peerContext.metrics().peers.received(peer, bytes.readableBytes());
+        private void readFrames(FrameReader reader, ByteBuf bytes) {
+            peerContext.metrics().peers.received(peerId, bytes.readableBytes());
             try {
                 reader.read(bytes, this::deliver);
-            } catch (MalformedException malformed) {
-                end("read", String.valueOf(malformed.getMessage()));
+            } catch (MalformedException e) {
+                end("read", String.valueOf(e.getMessage()));
             }
-            if (kind == StreamType.APPEND && channel != null) {
+            if (type == StreamType.APPEND && channel != null) {
                 pauseIfCongested(channel);
             }
         }
@@ -224,11 +231,11 @@ final class StreamReader {
         /// Stops reading appends while the WAL is behind. After one dropped append, all others in flight are rejected
         /// and sent again, and etcd sends up to 512 MiB at once. Heartbeats use the other stream.
         private void pauseIfCongested(Channel stream) {
-            if (!peerContext.inbound().isCongested()) {
+            if (!peerContext.raftReceiver().isCongested()) {
                 pauseExpired = false;
             } else if (!pauseExpired && stream.config().isAutoRead()) {
                 stream.config().setAutoRead(false);
-                resumeLater(stream, System.nanoTime() + peerContext.options().silenceNanos() / PAUSE_DIVISOR);
+                resumeLater(stream, System.nanoTime() + peerContext.options().idleTimeoutNanos() / PAUSE_DIVISOR);
             }
         }
 
@@ -241,7 +248,7 @@ final class StreamReader {
                 return;
             }
             pauseExpired = System.nanoTime() - deadlineNanos >= 0;
-            if (pauseExpired || !peerContext.inbound().isCongested()) {
+            if (pauseExpired || !peerContext.raftReceiver().isCongested()) {
                 stream.config().setAutoRead(true);
             } else {
                 resumeLater(stream, deadlineNanos);
@@ -249,60 +256,61 @@ final class StreamReader {
         }
 
         private void deliver(Decoded decoded) {
-            if (peerContext.incoming().fromStream(decoded, peer) == MessageReceiver.Outcome.NOT_TAKEN
+            if (peerContext.messageReceiver().receiveFromStream(decoded, peerId) == MessageReceiver.Outcome.DROPPED
                     && status.isActive()) {
                 peerContext
                         .log()
-                        .merged("dropped internal raft message from " + idText()
+                        .logMerged("dropped internal raft message from " + idText()
                                 + " since receiving buffer is full (overloaded network)");
             }
         }
 
-        private void refused() {
+        private void handleErrorStatus() {
             switch (statusCode) {
                 case 410 -> {
-                    dialFailed(PostResponse.REMOVED);
-                    peerContext.inbound().removed();
+                    dialFailed(PostResponse.MEMBER_REMOVED);
+                    peerContext.raftReceiver().removed();
                 }
                 case 404 ->
                     dialFailed("peer " + idText() + " failed to find local node "
-                            + Long.toHexString(peerContext.inbound().memberId()));
+                            + Long.toHexString(peerContext.raftReceiver().memberId()));
                 case 412 -> {
-                    dialFailed(PostResponse.precondition(errorBody.toString(), clusterId, peer, peerContext, "peer"));
+                    dialFailed(PostResponse.logPreconditionFailure(
+                            errorBody.toString(), clusterId, peerId, peerContext, "peer"));
                 }
                 default -> dialFailed("unhandled http status " + statusCode);
             }
         }
 
         /// Retries without logging, because the peer's version is too old to support streams.
-        private void unsupported() {
+        private void handleUnsupportedVersion() {
             if (finish()) {
                 scheduleRetry(startNanos);
             }
         }
 
-        void dialFailed(String why) {
+        void dialFailed(String reason) {
             if (finish()) {
-                status.deactivate(kind.shown, "dial", why);
+                status.deactivate(type.logName, "dial", reason);
                 scheduleRetry(startNanos);
             }
         }
 
         /// Ends the attempt and schedules the next.
         ///
-        /// @param why the error, or null if the peer ended the stream cleanly
-        private void end(String action, @Nullable String why) {
-            if (frames == null) {
-                dialFailed(why == null ? "EOF" : why);
+        /// @param reason the error, or null if the peer ended the stream cleanly
+        private void end(String action, @Nullable String reason) {
+            if (frameReader == null) {
+                dialFailed(reason == null ? "EOF" : reason);
                 return;
             }
             if (finish()) {
                 peerContext
                         .log()
-                        .merged("lost the TCP streaming connection with peer " + idText() + " (" + kind.shown
+                        .logMerged("lost the TCP streaming connection with peer " + idText() + " (" + type.logName
                                 + " reader)");
-                if (why != null) {
-                    status.deactivate(kind.shown, action, why);
+                if (reason != null) {
+                    status.deactivate(type.logName, action, reason);
                 }
                 scheduleRetry(startNanos);
             }
@@ -313,7 +321,7 @@ final class StreamReader {
                 return false;
             }
             stop();
-            if (frames == null && url != null) {
+            if (frameReader == null && url != null) {
                 picker.unreachable(url);
             }
             return true;
@@ -336,7 +344,7 @@ final class StreamReader {
 
         @Override
         public void channelInactive(ChannelHandlerContext ctx) {
-            end("read", frames == null ? "EOF" : "unexpected EOF");
+            end("read", frameReader == null ? "EOF" : "unexpected EOF");
         }
 
         @Override

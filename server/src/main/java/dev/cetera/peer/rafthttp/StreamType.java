@@ -18,15 +18,15 @@ enum StreamType {
     final String path;
 
     /// The name in log messages about connections.
-    final String shown;
+    final String logName;
 
     /// The name in log messages about dropped messages.
-    final String buffer;
+    final String bufferName;
 
-    StreamType(String path, String shown, String buffer) {
+    StreamType(String path, String logName, String bufferName) {
         this.path = path;
-        this.shown = shown;
-        this.buffer = buffer;
+        this.logName = logName;
+        this.bufferName = bufferName;
     }
 
     FrameWriter writer() {
@@ -35,9 +35,9 @@ enum StreamType {
 
     /// Returns a new frame reader.
     ///
-    /// @param local this member's ID
-    /// @param remote the ID of the peer that writes the stream
-    FrameReader reader(long local, long remote) {
-        return this == MESSAGE ? new MessageFrameReader() : new AppendFrameReader(local, remote);
+    /// @param localId this member's ID
+    /// @param remoteId the ID of the peer that writes the stream
+    FrameReader reader(long localId, long remoteId) {
+        return this == MESSAGE ? new MessageFrameReader() : new AppendFrameReader(localId, remoteId);
     }
 }

@@ -9,26 +9,26 @@ import org.jspecify.annotations.Nullable;
 /// Writes messages to the most recent [OutgoingStream] that a peer has requested, if there is one. Thread-safe: the
 /// stream is replaced under the lock and read without it.
 final class StreamWriter {
-    private final long peer;
-    private final StreamType kind;
+    private final long peerId;
+    private final StreamType type;
     private final PeerStatus status;
     private final PeerContext peerContext;
-    private volatile @Nullable OutgoingStream attached;
+    private volatile @Nullable OutgoingStream attachedStream;
 
     @GuardedBy("this")
     private boolean closed;
 
     /// The result of offering a message to the stream.
     enum OfferResult {
-        TAKEN,
+        QUEUED,
         FULL,
         /// No stream is attached.
         DETACHED
     }
 
-    StreamWriter(long peer, StreamType kind, PeerStatus status, PeerContext peerContext) {
-        this.peer = peer;
-        this.kind = kind;
+    StreamWriter(long peerId, StreamType type, PeerStatus status, PeerContext peerContext) {
+        this.peerId = peerId;
+        this.type = type;
         this.status = status;
         this.peerContext = peerContext;
         peerContext.log().info("started streaming with peer " + idText() + " (writer)");
@@ -37,109 +37,114 @@ final class StreamWriter {
     /// Attaches a stream whose request was accepted; called on its connection's event loop. Closes the previous
     /// stream, whose reader has abandoned it or is another process with the same member ID.
     void attach(OutgoingStream stream) {
-        OutgoingStream before;
+        OutgoingStream previous;
         synchronized (this) {
             if (closed) {
                 stream.close();
                 return;
             }
-            before = attached;
-            attached = stream;
+            previous = attachedStream;
+            attachedStream = stream;
         }
         status.activate();
-        if (before != null) {
-            reportLostMessages(before);
-            before.close();
+        if (previous != null) {
+            reportLostMessages(previous);
+            previous.close();
             peerContext
                     .log()
-                    .merged("closed an existing TCP streaming connection with peer " + idText() + " (" + kind.shown
+                    .logMerged("closed an existing TCP streaming connection with peer " + idText() + " (" + type.logName
                             + " writer)");
         }
         peerContext
                 .log()
-                .merged(
+                .logMerged(
                         LogLevel.INFO,
-                        "established a TCP streaming connection with peer " + idText() + " (" + kind.shown + " writer)",
+                        "established a TCP streaming connection with peer " + idText() + " (" + type.logName
+                                + " writer)",
                         LogEvent.of("established TCP streaming connection with remote peer")
-                                .with("stream-writer-type", kind.shown)
-                                .withId("local-member-id", peerContext.inbound().memberId())
+                                .with("stream-writer-type", type.logName)
+                                .withId(
+                                        "local-member-id",
+                                        peerContext.raftReceiver().memberId())
                                 .with("remote-peer-id", idText()));
         stream.start(new OutgoingStream.Sink() {
             @Override
             public void written(long bytes) {
-                peerContext.metrics().peers.sent(peer, bytes);
+                peerContext.metrics().peers.sent(peerId, bytes);
             }
 
             @Override
             public void appendsWritten(int count, long bytes, long nanos) {
-                peerContext.metrics().v2.appends.appendsSent(peer, count, bytes, nanos);
+                peerContext.metrics().v2.appends.appendsSent(peerId, count, bytes, nanos);
             }
 
             @Override
-            public void lost(String why) {
-                detach(stream, why);
+            public void connectionLost(String reason) {
+                detach(stream, reason);
             }
         });
     }
 
     boolean isAttached() {
-        return attached != null;
+        return attachedStream != null;
     }
 
-    private void detach(OutgoingStream stream, String why) {
+    private void detach(OutgoingStream stream, String reason) {
         synchronized (this) {
-            if (attached != stream) {
+            if (attachedStream != stream) {
                 return;
             }
-            attached = null;
+            attachedStream = null;
         }
-        status.deactivate(kind.shown, "write", why);
+        status.deactivate(type.logName, "write", reason);
         peerContext
                 .log()
-                .merged("lost the TCP streaming connection with peer " + idText() + " (" + kind.shown + " writer)");
+                .logMerged(
+                        "lost the TCP streaming connection with peer " + idText() + " (" + type.logName + " writer)");
         reportLostMessages(stream);
     }
 
     /// Reports the peer as unreachable if the stream still has queued messages, which are lost.
     private void reportLostMessages(OutgoingStream stream) {
         if (stream.hasQueued()) {
-            peerContext.inbound().unreachable(peer);
+            peerContext.raftReceiver().unreachable(peerId);
         }
     }
 
     /// Queues a message on the attached stream. Nothing is written until [#wake].
     OfferResult offer(Message message) {
-        var stream = attached;
+        var stream = attachedStream;
         if (stream == null) {
             return OfferResult.DETACHED;
         }
-        return stream.offer(message) ? OfferResult.TAKEN : OfferResult.FULL;
+        return stream.offer(message) ? OfferResult.QUEUED : OfferResult.FULL;
     }
 
     void wake() {
-        var stream = attached;
+        var stream = attachedStream;
         if (stream != null) {
             stream.wake();
         }
     }
 
     void close() {
-        @Nullable OutgoingStream last;
+        @Nullable OutgoingStream lastStream;
         synchronized (this) {
             closed = true;
-            last = attached;
-            attached = null;
+            lastStream = attachedStream;
+            attachedStream = null;
         }
-        if (last != null) {
-            last.close();
+        if (lastStream != null) {
+            lastStream.close();
             peerContext
                     .log()
-                    .info("closed the TCP streaming connection with peer " + idText() + " (" + kind.shown + " writer)");
+                    .info("closed the TCP streaming connection with peer " + idText() + " (" + type.logName
+                            + " writer)");
         }
         peerContext.log().info("stopped streaming with peer " + idText() + " (writer)");
     }
 
     private String idText() {
-        return Long.toHexString(peer);
+        return Long.toHexString(peerId);
     }
 }

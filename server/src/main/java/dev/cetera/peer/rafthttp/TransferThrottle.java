@@ -18,9 +18,9 @@ final class TransferThrottle {
     private static final int SENDING_PER_PAUSE = 2;
 
     /// The entry that is being timed, or 0.
-    private long index;
+    private long timedIndex;
 
-    private long sinceNanos;
+    private long timedSinceNanos;
     private long fastestNanos = STALLED_NANOS;
 
     /// The time for which the transfer may still pause.
@@ -39,16 +39,16 @@ final class TransferThrottle {
         lastNanos = nowNanos;
         creditNanos =
                 paused ? creditNanos - elapsed : Math.min(MAX_CREDIT_NANOS, creditNanos + elapsed / SENDING_PER_PAUSE);
-        if (index != 0 && index <= commit) {
-            fastestNanos = Math.min(fastestNanos, nowNanos - sinceNanos);
-            index = 0;
+        if (timedIndex != 0 && timedIndex <= commit) {
+            fastestNanos = Math.min(fastestNanos, nowNanos - timedSinceNanos);
+            timedIndex = 0;
         }
-        if (index == 0 && lastIndex > commit) {
-            index = lastIndex;
-            sinceNanos = nowNanos;
+        if (timedIndex == 0 && lastIndex > commit) {
+            timedIndex = lastIndex;
+            timedSinceNanos = nowNanos;
         }
-        long age = nowNanos - sinceNanos;
-        paused = index != 0 && age > fastestNanos + TOLERANCE_NANOS && age < STALLED_NANOS && creditNanos > 0;
+        long age = nowNanos - timedSinceNanos;
+        paused = timedIndex != 0 && age > fastestNanos + TOLERANCE_NANOS && age < STALLED_NANOS && creditNanos > 0;
         return paused;
     }
 }

@@ -11,7 +11,7 @@ final class UrlPicker {
     private List<PeerUrl> urls;
 
     @GuardedBy("this")
-    private int picked;
+    private int pickedIndex;
 
     UrlPicker(List<PeerUrl> urls) {
         this.urls = List.copyOf(urls);
@@ -19,7 +19,7 @@ final class UrlPicker {
 
     synchronized void update(List<PeerUrl> newUrls) {
         urls = List.copyOf(newUrls);
-        picked = 0;
+        pickedIndex = 0;
     }
 
     synchronized List<PeerUrl> urls() {
@@ -28,13 +28,13 @@ final class UrlPicker {
 
     /// Returns the current URL, or null if the peer has no usable URL.
     synchronized @Nullable PeerUrl pick() {
-        return urls.isEmpty() ? null : urls.get(picked);
+        return urls.isEmpty() ? null : urls.get(pickedIndex);
     }
 
     /// Advances to the next URL, unless another caller has already advanced past `url`.
     synchronized void unreachable(PeerUrl url) {
-        if (!urls.isEmpty() && urls.get(picked).equals(url)) {
-            picked = (picked + 1) % urls.size();
+        if (!urls.isEmpty() && urls.get(pickedIndex).equals(url)) {
+            pickedIndex = (pickedIndex + 1) % urls.size();
         }
     }
 }

@@ -26,8 +26,8 @@ public final class ClientRequest {
     private final Message message;
     private final long startNanos = System.nanoTime();
 
-    private @Nullable StageListener stages;
-    private @Nullable Consumer<List<KeyValue>> chunks;
+    private @Nullable StageListener stageListener;
+    private @Nullable Consumer<List<KeyValue>> chunkObserver;
     private long endNanos;
     private Status status = Status.OK;
     private @Nullable Object response;
@@ -52,23 +52,23 @@ public final class ClientRequest {
             complete(refusal, null);
             return refusal;
         }
-        var reporting = new Callback<A>() {
+        var reportingCallback = new Callback<A>() {
             @Override
-            public void done(A value) {
+            public void onSuccess(A value) {
                 complete(Status.OK, value);
-                callback.done(chunks == null ? value : ObservedRange.in(value, chunks));
+                callback.onSuccess(chunkObserver == null ? value : ObservedRange.wrap(value, chunkObserver));
             }
 
             @Override
-            public void refused(Refusal why) {
-                complete(why.status(), null);
-                callback.refused(why);
+            public void onError(Refusal error) {
+                complete(error.status(), null);
+                callback.onError(error);
             }
         };
-        if (stages == null) {
-            operation.accept(reporting);
+        if (stageListener == null) {
+            operation.accept(reportingCallback);
         } else {
-            ScopedValue.where(StageListener.CURRENT, stages).run(() -> operation.accept(reporting));
+            ScopedValue.where(StageListener.CURRENT, stageListener).run(() -> operation.accept(reportingCallback));
         }
         return null;
     }
@@ -108,11 +108,11 @@ public final class ClientRequest {
 
     /// Sets the receiver of the times of the request's stages. Only [RequestInterceptor#admit] may call it.
     public void reportStagesTo(StageListener listener) {
-        stages = listener;
+        stageListener = listener;
     }
 
     public @Nullable StageListener stageListener() {
-        return stages;
+        return stageListener;
     }
 
     // The result
@@ -140,7 +140,7 @@ public final class ClientRequest {
     /// Adds an observer of the key-values that [#response] lacks, which it receives while they are sent. Only
     /// [RequestInterceptor#completed] may call it.
     public void observeStreamed(Consumer<List<KeyValue>> observer) {
-        chunks = chunks == null ? observer : chunks.andThen(observer);
+        chunkObserver = chunkObserver == null ? observer : chunkObserver.andThen(observer);
     }
 
     /// Returns the encoded size of the response, or 0 if that is unknown.
@@ -151,11 +151,11 @@ public final class ClientRequest {
     static long encodedSize(@Nullable Object response) {
         return switch (response) {
             case StreamedResponse<?> streamed ->
-                streamed.rest() == null
+                streamed.stream() == null
                         ? streamed.message().getSerializedSize()
                         : ResponseLayout.of(streamed.outline()).size();
             case RangeEncoder range -> range.size();
-            case Message other -> other.getSerializedSize();
+            case Message responseMessage -> responseMessage.getSerializedSize();
             case null, default -> 0;
         };
     }

@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
 ///
 /// @param clientRequest the request, which has completed when this callback is called
 /// @param slowNanos the duration above which the line is a warning
-/// @param answer the callback that receives the response
-record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<A> answer) implements Callback<A> {
+/// @param delegate the callback that receives the response
+record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<A> delegate) implements Callback<A> {
     private static final Log LOG = Log.of("etcdserver/api/v3rpc");
     private static final DateTimeFormatter START_TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSSSSSSSS xx zzz", Locale.ROOT);
@@ -44,39 +44,39 @@ record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<
     }
 
     @Override
-    public void done(A value) {
+    public void onSuccess(A value) {
         log(value);
-        answer.done(value);
+        delegate.onSuccess(value);
     }
 
     @Override
-    public void refused(Refusal why) {
-        log(why);
-        answer.refused(why);
+    public void onError(Refusal error) {
+        log(error);
+        delegate.onError(error);
     }
 
     private void log(Object response) {
         long elapsedNanos = clientRequest.elapsedNanos();
-        boolean slow = elapsedNanos > slowNanos && WARNINGS.admit(System.nanoTime());
-        if (!slow && !LOG.isDebug()) {
+        boolean isSlow = elapsedNanos > slowNanos && WARNINGS.admit(System.nanoTime());
+        if (!isSlow && !LOG.isDebug()) {
             return;
         }
         var call = clientRequest.call();
-        var client = Log.shown(clientRequest.client().name());
+        var client = Log.sanitize(clientRequest.client().name());
         var start = ZonedDateTime.now(ZoneId.systemDefault()).minusNanos(elapsedNanos);
         var address =
                 Objects.toString(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), "No remote client info.");
         var remote = address.substring(address.indexOf('/') + 1);
         var method = "/" + call.getMethodDescriptor().getFullMethodName();
-        var figures = figures(response);
-        var content = RequestFormatter.shown(clientRequest.message());
+        var stats = requestStats(response);
+        var content = RequestFormatter.formatKvRequest(clientRequest.message());
         LOG.log(
-                slow ? LogLevel.WARNING : LogLevel.DEBUG,
+                isSlow ? LogLevel.WARNING : LogLevel.DEBUG,
                 "start time = " + START_TIME.format(start)
-                        + ", time spent = " + GoDuration.text(elapsedNanos)
+                        + ", time spent = " + GoDuration.format(elapsedNanos)
                         + ", remote = " + remote
                         + ", response type = " + method
-                        + ", " + figures.text()
+                        + ", " + stats.text()
                         + ", request content = " + content
                         + ", client = " + client,
                 LogEvent.of("request stats")
@@ -84,42 +84,48 @@ record LoggingCallback<A>(ClientRequest clientRequest, long slowNanos, Callback<
                         .withDuration("time spent", elapsedNanos)
                         .with("remote", remote)
                         .with("response type", method)
-                        .with("request count", figures.requests())
-                        .with("request size", figures.requestBytes())
-                        .with("response count", figures.responses())
-                        .with("response size", figures.responseBytes())
+                        .with("request count", stats.requests())
+                        .with("request size", stats.requestBytes())
+                        .with("response count", stats.responses())
+                        .with("response size", stats.responseBytes())
                         .with("request content", content)
                         .with("client", client));
     }
 
     /// Returns the counts and sizes that etcd logs, which are -1 for requests other than KV reads and writes.
-    private Figures figures(Object response) {
+    private RequestStats requestStats(Object response) {
         var request = clientRequest.message();
         long requestSize = request.getSerializedSize();
         long responseSize = clientRequest.responseBytes();
         return switch (request) {
             case RangeRequest _ ->
-                new Figures(
+                new RequestStats(
                         0,
                         requestSize,
-                        response instanceof RangeEncoder it ? it.answer().count() : 0,
+                        response instanceof RangeEncoder typedResponse
+                                ? typedResponse.response().count()
+                                : 0,
                         responseSize);
-            case PutRequest _ -> new Figures(1, requestSize, 0, responseSize);
+            case PutRequest _ -> new RequestStats(1, requestSize, 0, responseSize);
             case DeleteRangeRequest _ ->
-                new Figures(
-                        0, requestSize, response instanceof DeleteRangeResponse it ? it.getDeleted() : 0, responseSize);
+                new RequestStats(
+                        0,
+                        requestSize,
+                        response instanceof DeleteRangeResponse typedResponse ? typedResponse.getDeleted() : 0,
+                        responseSize);
             case TxnRequest txn -> {
-                boolean succeeded = response instanceof TxnResponse it && it.getSucceeded();
-                var done = succeeded ? txn.getSuccessList() : txn.getFailureList();
-                long size =
-                        done.stream().mapToLong(RequestOp::getSerializedSize).sum();
-                yield new Figures(done.size(), size, 0, responseSize);
+                boolean succeeded = response instanceof TxnResponse typedResponse && typedResponse.getSucceeded();
+                var executedOps = succeeded ? txn.getSuccessList() : txn.getFailureList();
+                long size = executedOps.stream()
+                        .mapToLong(RequestOp::getSerializedSize)
+                        .sum();
+                yield new RequestStats(executedOps.size(), size, 0, responseSize);
             }
-            default -> new Figures(-1, -1, -1, -1);
+            default -> new RequestStats(-1, -1, -1, -1);
         };
     }
 
-    private record Figures(long requests, long requestBytes, long responses, long responseBytes) {
+    private record RequestStats(long requests, long requestBytes, long responses, long responseBytes) {
         String text() {
             return "request count = " + requests + ", request size = " + requestBytes + ", response count = "
                     + responses + ", response size = " + responseBytes;

@@ -12,21 +12,23 @@ import java.util.function.Consumer;
 record ObservedRange(StreamedRange range, Consumer<List<KeyValue>> observer) implements StreamedRange {
     /// Returns a response whose streamed part, if it has one, is observed.
     @SuppressWarnings("unchecked") // the response keeps its type
-    static <A> A in(A response, Consumer<List<KeyValue>> observer) {
-        if (response instanceof RangeEncoder(var header, var answer) && answer.rest() != null) {
-            var rest = new ObservedRange(answer.rest(), observer);
+    static <A> A wrap(A response, Consumer<List<KeyValue>> observer) {
+        if (response instanceof RangeEncoder(var header, var rawResponse) && rawResponse.stream() != null) {
+            var rest = new ObservedRange(rawResponse.stream(), observer);
             return (A) new RangeEncoder(
-                    header, new RawRangeResponse(answer.revision(), answer.kvs(), rest, answer.more(), answer.count()));
+                    header,
+                    new RawRangeResponse(
+                            rawResponse.revision(), rawResponse.kvs(), rest, rawResponse.more(), rawResponse.count()));
         }
-        if (response instanceof StreamedResponse<?> streamed && streamed.rest() != null) {
-            return (A) new StreamedResponse<>(streamed.outline(), new ObservedRange(streamed.rest(), observer));
+        if (response instanceof StreamedResponse<?> streamed && streamed.stream() != null) {
+            return (A) new StreamedResponse<>(streamed.outline(), new ObservedRange(streamed.stream(), observer));
         }
         return response;
     }
 
     @Override
-    public long number() {
-        return range.number();
+    public long kvCount() {
+        return range.kvCount();
     }
 
     @Override
@@ -35,19 +37,19 @@ record ObservedRange(StreamedRange range, Consumer<List<KeyValue>> observer) imp
     }
 
     @Override
-    public void next(long bytes, Callback<List<KeyValue>> callback) {
-        range.next(bytes, observing(callback));
+    public void readNext(long bytes, Callback<List<KeyValue>> callback) {
+        range.readNext(bytes, observing(callback));
     }
 
     @Override
-    public void all(Callback<List<KeyValue>> callback) {
-        range.all(observing(callback));
+    public void readAll(Callback<List<KeyValue>> callback) {
+        range.readAll(observing(callback));
     }
 
     private Callback<List<KeyValue>> observing(Callback<List<KeyValue>> callback) {
-        return Callback.onTheWayTo(callback, kvs -> {
+        return Callback.andThen(callback, kvs -> {
             observer.accept(kvs);
-            callback.done(kvs);
+            callback.onSuccess(kvs);
         });
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Encodes a `RangeResponse` without building the message: the header, the stored key-values, `more` and `count` are
 /// written in order directly into the transport's buffers. Immutable, except for the data that it reads incrementally.
-public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
+public record RangeEncoder(ResponseHeader header, RawRangeResponse response) {
     private static final int HEADER_TAG = 1 << 3 | 2;
     private static final int KV_TAG = 2 << 3 | 2;
 
@@ -38,22 +38,23 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
 
     /// Returns the part of the range that has yet to be read, or null if it is all in memory.
     public @Nullable StreamedRange rest() {
-        return answer.rest();
+        return response.stream();
     }
 
     /// Returns this response with the given key-values, once the whole range has been read.
-    RangeEncoder with(List<KeyValue> kvs) {
-        return new RangeEncoder(header, new RawRangeResponse(answer.revision(), kvs, answer.more(), answer.count()));
+    RangeEncoder withKeyValues(List<KeyValue> kvs) {
+        return new RangeEncoder(
+                header, new RawRangeResponse(response.revision(), kvs, response.more(), response.count()));
     }
 
     /// Returns this response without the key-values that have yet to be read.
     ResponseOutline<RangeResponse> outline(StreamedRange rest) {
         var message = RangeResponse.newBuilder()
                 .setHeader(header)
-                .setMore(answer.more())
-                .setCount(answer.count())
+                .setMore(response.more())
+                .setCount(response.count())
                 .build();
-        var gap = new ResponseOutline.Gap(0, rest.number(), rest.bytes());
+        var gap = new ResponseOutline.Gap(0, rest.kvCount(), rest.bytes());
         return new ResponseOutline<>(message, List.of(gap));
     }
 
@@ -61,37 +62,37 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
     long size() {
         int header = header().getSerializedSize();
         long size = 1L + CodedOutputStream.computeUInt32SizeNoTag(header) + header;
-        for (KeyValue kv : answer.kvs()) {
-            size += kv.listedBytes();
+        for (KeyValue kv : response.kvs()) {
+            size += kv.repeatedFieldBytes();
         }
-        var rest = answer.rest();
+        var rest = response.stream();
         if (rest != null) {
             size += rest.bytes();
         }
-        if (answer.more()) {
+        if (response.more()) {
             size += CodedOutputStream.computeBoolSize(RangeResponse.MORE_FIELD_NUMBER, true);
         }
-        if (answer.count() != 0) {
-            size += CodedOutputStream.computeInt64Size(RangeResponse.COUNT_FIELD_NUMBER, answer.count());
+        if (response.count() != 0) {
+            size += CodedOutputStream.computeInt64Size(RangeResponse.COUNT_FIELD_NUMBER, response.count());
         }
         return size;
     }
 
     private void writeTo(OutputStream out) throws IOException {
         var coded = CodedOutputStream.newInstance(out, 512);
-        writeBeginning(coded);
-        writeList(coded, answer.kvs());
-        writeEnd(coded);
+        writeHeader(coded);
+        writeKeyValues(coded, response.kvs());
+        writeMoreAndCount(coded);
         coded.flush();
     }
 
-    public void writeBeginning(CodedOutputStream coded) throws IOException {
+    public void writeHeader(CodedOutputStream coded) throws IOException {
         coded.writeUInt32NoTag(HEADER_TAG);
         coded.writeUInt32NoTag(header.getSerializedSize());
         header.writeTo(coded);
     }
 
-    public static void writeList(CodedOutputStream coded, List<KeyValue> kvs) throws IOException {
+    public static void writeKeyValues(CodedOutputStream coded, List<KeyValue> kvs) throws IOException {
         for (KeyValue kv : kvs) {
             var bytes = kv.encoded();
             coded.writeUInt32NoTag(KV_TAG);
@@ -100,30 +101,30 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
         }
     }
 
-    public void writeEnd(CodedOutputStream coded) throws IOException {
-        if (answer.more()) {
+    public void writeMoreAndCount(CodedOutputStream coded) throws IOException {
+        if (response.more()) {
             coded.writeBool(RangeResponse.MORE_FIELD_NUMBER, true);
         }
-        if (answer.count() != 0) {
-            coded.writeInt64(RangeResponse.COUNT_FIELD_NUMBER, answer.count());
+        if (response.count() != 0) {
+            coded.writeInt64(RangeResponse.COUNT_FIELD_NUMBER, response.count());
         }
     }
 
     /// The message as a stream for grpc-java, which asks for the size and then drains it. Plain reads, which a
     /// compressing transport uses, also work but make a copy. Confined to the call.
     private static final class Encoded extends InputStream implements KnownLength, Drainable {
-        private @Nullable RangeEncoder reply;
+        private @Nullable RangeEncoder encoder;
         private @Nullable InputStream copy;
         private final int size;
 
-        Encoded(RangeEncoder reply) {
-            this.reply = reply;
-            this.size = Math.toIntExact(reply.size());
+        Encoded(RangeEncoder encoder) {
+            this.encoder = encoder;
+            this.size = Math.toIntExact(encoder.size());
         }
 
         @Override
         public int available() throws IOException {
-            return copy != null ? copy.available() : reply != null ? size : 0;
+            return copy != null ? copy.available() : encoder != null ? size : 0;
         }
 
         @Override
@@ -131,31 +132,31 @@ public record RangeEncoder(ResponseHeader header, RawRangeResponse answer) {
             if (copy != null) {
                 return (int) copy.transferTo(target);
             }
-            if (reply == null) {
+            if (encoder == null) {
                 return 0;
             }
-            reply.writeTo(target);
-            reply = null;
+            encoder.writeTo(target);
+            encoder = null;
             return size;
         }
 
         @Override
         public int read() throws IOException {
-            return copied().read();
+            return bufferedCopy().read();
         }
 
         @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-            return copied().read(into, offset, length);
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            return bufferedCopy().read(buffer, offset, length);
         }
 
-        private InputStream copied() throws IOException {
+        private InputStream bufferedCopy() throws IOException {
             var current = copy;
             if (current == null) {
                 var out = new ByteArrayOutputStream(size);
-                if (reply != null) {
-                    reply.writeTo(out);
-                    reply = null;
+                if (encoder != null) {
+                    encoder.writeTo(out);
+                    encoder = null;
                 }
                 current = new ByteArrayInputStream(out.toByteArray());
                 copy = current;

@@ -27,8 +27,8 @@ record ResponseLayout(List<Section> sections, long size) {
     /// Encoded fields, followed by key-values.
     ///
     /// @param field the field number of the key-values
-    /// @param number the number of key-values; may be 0
-    record Section(ByteString fields, int field, long number) {}
+    /// @param keyValueCount the number of key-values; may be 0
+    record Section(ByteString fields, int field, long keyValueCount) {}
 
     static ResponseLayout of(ResponseOutline<?> outline) {
         return new Builder(outline.gaps()).layout(outline.message());
@@ -55,8 +55,8 @@ record ResponseLayout(List<Section> sections, long size) {
         try {
             coded.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
             coded.writeUInt64NoTag(size);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("a field's start exceeds its computed size", impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException("a field's start exceeds its computed size", e);
         }
         return join(List.of(of(UnsafeByteOperations.unsafeWrap(start)), this));
     }
@@ -64,7 +64,7 @@ record ResponseLayout(List<Section> sections, long size) {
     /// Visits the operations of a response in order.
     private static final class Builder {
         private final Queue<ResponseOutline.Gap> gaps;
-        private int operation;
+        private int operationIndex;
 
         Builder(List<ResponseOutline.Gap> gaps) {
             this.gaps = new ArrayDeque<>(gaps);
@@ -74,9 +74,9 @@ record ResponseLayout(List<Section> sections, long size) {
             if (response instanceof TxnResponse txn) {
                 return txn(txn);
             }
-            int current = operation++;
+            int current = operationIndex++;
             return !gaps.isEmpty() && gaps.element().operation() == current
-                    ? around(gaps.remove(), response)
+                    ? layoutAroundGap(gaps.remove(), response)
                     : of(response.toByteString());
         }
 
@@ -95,7 +95,7 @@ record ResponseLayout(List<Section> sections, long size) {
         }
 
         /// Fields stay in the order of their numbers, which the gateway relies on.
-        private static ResponseLayout around(ResponseOutline.Gap gap, Message response) {
+        private static ResponseLayout layoutAroundGap(ResponseOutline.Gap gap, Message response) {
             int field = switch (response) {
                 case RangeResponse _ -> RangeResponse.KVS_FIELD_NUMBER;
                 case DeleteRangeResponse _ -> DeleteRangeResponse.PREV_KVS_FIELD_NUMBER;
@@ -107,7 +107,7 @@ record ResponseLayout(List<Section> sections, long size) {
             int split = response instanceof RangeResponse range
                     ? range.toBuilder().clearMore().clearCount().build().getSerializedSize()
                     : encoded.size();
-            var start = new Section(encoded.substring(0, split), field, gap.number());
+            var start = new Section(encoded.substring(0, split), field, gap.count());
             return join(List.of(new ResponseLayout(List.of(start), split + gap.bytes()), of(encoded.substring(split))));
         }
     }

@@ -19,18 +19,18 @@ import java.util.List;
 public final class ServiceBuilder {
     private final ServiceDescriptor service;
     private final List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
-    private final int limit;
+    private final int maxRequestBytes;
     private final Node node;
     private final RequestInterceptor interceptor;
 
     /// Creates a builder for one service.
     ///
-    /// @param limit the maximum request size in bytes
+    /// @param maxRequestBytes the maximum request size in bytes
     /// @param node the node, which each call uses with its caller's identity
-    public ServiceBuilder(ServiceDescriptor service, int limit, Node node, RequestInterceptor interceptor) {
+    public ServiceBuilder(ServiceDescriptor service, int maxRequestBytes, Node node, RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.service = service;
-        this.limit = limit;
+        this.maxRequestBytes = maxRequestBytes;
         this.node = node;
     }
 
@@ -41,10 +41,11 @@ public final class ServiceBuilder {
 
     public <Q extends Message, A> ServiceBuilder unary(
             MethodDescriptor<Q, ?> method,
-            MethodDescriptor.Marshaller<A> answers,
+            MethodDescriptor.Marshaller<A> responseMarshaller,
             Parser<Q> parser,
             UnaryHandler.Operation<Q, A> operation) {
-        return add(method, answers, new UnaryHandler<>(parser, limit, node, interceptor, operation));
+        return add(
+                method, responseMarshaller, new UnaryHandler<>(parser, maxRequestBytes, node, interceptor, operation));
     }
 
     /// Adds a unary method whose key-values may be read while the response is sent.
@@ -52,8 +53,8 @@ public final class ServiceBuilder {
             MethodDescriptor<Q, A> method, Parser<Q> parser, UnaryHandler.Operation<Q, StreamedResponse<A>> operation) {
         var marshaller = new MethodDescriptor.Marshaller<StreamedResponse<A>>() {
             @Override
-            public InputStream stream(StreamedResponse<A> complete) {
-                return method.streamResponse(complete.message());
+            public InputStream stream(StreamedResponse<A> response) {
+                return method.streamResponse(response.message());
             }
 
             @Override
@@ -70,17 +71,17 @@ public final class ServiceBuilder {
 
     public <A> ServiceBuilder stream(
             MethodDescriptor<?, ?> method,
-            MethodDescriptor.Marshaller<A> answers,
+            MethodDescriptor.Marshaller<A> responseMarshaller,
             ServerCallHandler<InputStream, A> handler) {
-        return add(method, answers, handler);
+        return add(method, responseMarshaller, handler);
     }
 
     private <A> ServiceBuilder add(
             MethodDescriptor<?, ?> method,
-            MethodDescriptor.Marshaller<A> answers,
+            MethodDescriptor.Marshaller<A> responseMarshaller,
             ServerCallHandler<InputStream, A> handler) {
         methods.add(ServerMethodDefinition.create(
-                method.toBuilder(RequestParser.BYTES, answers).build(), handler));
+                method.toBuilder(RequestParser.BYTES, responseMarshaller).build(), handler));
         return this;
     }
 

@@ -17,36 +17,36 @@ import org.jspecify.annotations.Nullable;
 
 /// The listener of a call with a single request. The call starts once its connection has drained enough of the earlier
 /// responses, and the part of its own response that grpc-java buffers delays later calls. Confined to the call's event
-/// loop, except for [#refused] and [#unsent].
+/// loop, except for [#onError] and [#setUnsentBytes].
 ///
 /// @param <Q> the request type
 /// @param <A> the type of a response message
 public abstract class SingleRequestListener<Q extends Message, A> extends ServerCall.Listener<InputStream>
         implements ChunkedResponseSink.ScheduledCall {
     /// The minimum size of the buffer that grpc-java allocates for a message.
-    public static final int LEAST_BYTES = 4 * 1024;
+    public static final int MIN_BUFFER_BYTES = 4 * 1024;
 
     public final ServerCall<InputStream, A> call;
-    final @Nullable ChunkedResponseSink outlet;
+    final @Nullable ChunkedResponseSink sink;
     final CallMemory memory;
     private final Parser<Q> parser;
-    private final int limit;
-    private final AtomicInteger unsent = new AtomicInteger();
+    private final int maxRequestBytes;
+    private final AtomicInteger unsentBytes = new AtomicInteger();
     /// The unparsed request, until the call starts. A client can delay the start indefinitely, and a parsed message
     /// can be many times larger than its encoding.
     private byte @Nullable [] request;
     /// Whether further listener events are ignored, because the call has been rejected or scheduled.
-    private boolean settled;
+    private boolean ignoresEvents;
 
     /// Creates the listener of a call.
     ///
-    /// @param limit the maximum request size in bytes
-    public SingleRequestListener(ServerCall<InputStream, A> call, Parser<Q> parser, int limit) {
+    /// @param maxRequestBytes the maximum request size in bytes
+    public SingleRequestListener(ServerCall<InputStream, A> call, Parser<Q> parser, int maxRequestBytes) {
         this.call = call;
-        this.outlet = ChunkedResponseSink.of(call);
+        this.sink = ChunkedResponseSink.of(call);
         this.memory = CallMemory.of(call);
         this.parser = parser;
-        this.limit = limit;
+        this.maxRequestBytes = maxRequestBytes;
     }
 
     /// Starts processing the request. Must not block.
@@ -54,7 +54,7 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
 
     @Override
     public void onMessage(InputStream message) {
-        if (settled) {
+        if (ignoresEvents) {
             return;
         }
         if (request != null) {
@@ -62,96 +62,96 @@ public abstract class SingleRequestListener<Q extends Message, A> extends Server
             return;
         }
         try {
-            var bytes = RequestParser.read(message, limit);
-            long messages = bytes.length > LEAST_BYTES ? RequestParser.countMessages(bytes, parser) : 0;
+            var bytes = RequestParser.read(message, maxRequestBytes);
+            long messages = bytes.length > MIN_BUFFER_BYTES ? RequestParser.countMessages(bytes, parser) : 0;
             if (memory.admit(bytes.length + ClientMemory.MESSAGE_BYTES * messages)) {
                 request = bytes;
             } else {
                 refuse(Refusal.TOO_MANY_REQUESTS.status());
             }
-        } catch (StatusException unreadable) {
-            refuse(unreadable.getStatus());
+        } catch (StatusException e) {
+            refuse(e.getStatus());
         }
     }
 
     @Override
     public void onHalfClose() {
-        if (settled) {
+        if (ignoresEvents) {
             return;
         }
         if (request == null) {
             refuse(Status.INTERNAL.withDescription("Half-closed without a request"));
             return;
         }
-        settled = true;
-        if (outlet == null) {
+        ignoresEvents = true;
+        if (sink == null) {
             begin();
         } else {
-            outlet.whenRoom(this);
+            sink.startWhenWritable(this);
         }
     }
 
     @Override
     public long bytes() {
-        var complete = request;
-        return complete == null ? 0 : complete.length;
+        var requestBytes = request;
+        return requestBytes == null ? 0 : requestBytes.length;
     }
 
     @Override
     public void begin() {
-        var complete = request;
+        var requestBytes = request;
         request = null; // not needed while the response is pending
-        if (complete == null || call.isCancelled()) {
+        if (requestBytes == null || call.isCancelled()) {
             return;
         }
         if (!memory.pin()) {
-            refuse();
+            reject();
             return;
         }
         Q parsed;
         try {
-            parsed = RequestParser.parse(complete, parser);
-        } catch (StatusException malformed) {
-            refuse(malformed.getStatus());
+            parsed = RequestParser.parse(requestBytes, parser);
+        } catch (StatusException e) {
+            refuse(e.getStatus());
             return;
         }
         begin(parsed);
     }
 
     @Override
-    public void refuse() {
+    public void reject() {
         request = null;
-        refused(Refusal.TOO_MANY_REQUESTS);
+        onError(Refusal.TOO_MANY_REQUESTS);
     }
 
     public final void refuse(Status status) {
-        settled = true;
+        ignoresEvents = true;
         call.close(status, new Metadata());
     }
 
-    public void refused(Refusal why) {
+    public void onError(Refusal error) {
         if (!call.isCancelled()) {
-            call.close(why.status(), new Metadata());
+            call.close(error.status(), new Metadata());
         }
     }
 
     @Override
     public void onComplete() {
-        unsent(0);
+        setUnsentBytes(0);
     }
 
     @Override
     public void onCancel() {
         request = null;
-        unsent(0);
+        setUnsentBytes(0);
     }
 
     /// Sets the number of response bytes that grpc-java buffers. Must be called before they are sent, so that they
     /// are already counted when grpc-java reports the end of the call.
-    public final void unsent(int bytes) {
-        int before = unsent.getAndSet(bytes);
-        if (outlet != null && before != bytes) {
-            outlet.unsent(bytes - before);
+    public final void setUnsentBytes(int bytes) {
+        int previousBytes = unsentBytes.getAndSet(bytes);
+        if (sink != null && previousBytes != bytes) {
+            sink.adjustUnsentBytes(bytes - previousBytes);
         }
     }
 }

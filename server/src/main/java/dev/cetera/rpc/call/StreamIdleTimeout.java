@@ -10,35 +10,35 @@ import org.jspecify.annotations.Nullable;
 /// reuse freed pages while the view is open. Guarded by the lock of the stream's sender.
 public final class StreamIdleTimeout {
     /// The status with which a stalled stream is closed.
-    public static final Status LOST =
+    public static final Status TIMED_OUT =
             Status.RESOURCE_EXHAUSTED.withDescription("the client did not read the stream in time");
 
-    private final long millis;
-    private final Runnable whenLost;
+    private final long timeoutMillis;
+    private final Runnable onTimeout;
     private @Nullable CompletableFuture<Boolean> timer;
 
     /// Creates a stopped timer.
     ///
-    /// @param whenLost run on expiry, without the lock held
-    public StreamIdleTimeout(long millis, Runnable whenLost) {
-        this.millis = millis;
-        this.whenLost = whenLost;
+    /// @param onTimeout run on expiry, without the lock held
+    public StreamIdleTimeout(long timeoutMillis, Runnable onTimeout) {
+        this.timeoutMillis = timeoutMillis;
+        this.onTimeout = onTimeout;
     }
 
     /// Starts the timer, unless it is already running.
-    public void begin() {
-        if (timer == null && millis != RpcLimits.FOR_EVER) {
-            timer = new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
-            var _ = timer.thenAccept(lost -> {
-                if (lost) {
-                    whenLost.run();
+    public void start() {
+        if (timer == null && timeoutMillis != RpcLimits.NO_TIMEOUT) {
+            timer = new CompletableFuture<Boolean>().completeOnTimeout(true, timeoutMillis, TimeUnit.MILLISECONDS);
+            var _ = timer.thenAccept(expired -> {
+                if (expired) {
+                    onTimeout.run();
                 }
             });
         }
     }
 
     /// Stops the timer, because the client has read something or nothing is left to send.
-    public void end() {
+    public void stop() {
         if (timer != null) {
             var _ = timer.complete(false);
             timer = null;

@@ -17,7 +17,7 @@ import java.util.Queue;
 /// from any thread.
 final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
     private final StreamedRange rest;
-    private final Runnable whenSent;
+    private final Runnable sentCallback;
 
     /// The sections that have not been started.
     private final Queue<Section> sections;
@@ -28,29 +28,29 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
     private long remaining;
 
     /// @param rest the key-values of all sections
-    /// @param whenSent closes the call
-    StreamedResponseEncoder(ResponseLayout layout, StreamedRange rest, Runnable whenSent) {
+    /// @param sentCallback closes the call
+    StreamedResponseEncoder(ResponseLayout layout, StreamedRange rest, Runnable sentCallback) {
         this.sections = new ArrayDeque<>(layout.sections());
         this.rest = rest;
-        this.whenSent = whenSent;
+        this.sentCallback = sentCallback;
     }
 
     @Override
-    public void next(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
-        rest.next(bytes, new Callback<>() {
+    public void dependent(int bytes, ChunkedResponseSink.ChunkConsumer chunkConsumer) {
+        rest.readNext(bytes, new Callback<>() {
             @Override
-            public void done(List<KeyValue> kvs) {
+            public void onSuccess(List<KeyValue> kvs) {
                 if (kvs.isEmpty()) {
-                    chunkConsumer.none(); // the range was closed in the meantime
+                    chunkConsumer.onFailure(); // the range was closed in the meantime
                 } else {
                     var chunk = encode(kvs);
-                    chunkConsumer.piece(chunk, chunk.length, remaining == 0);
+                    chunkConsumer.onChunk(chunk, chunk.length, remaining == 0);
                 }
             }
 
             @Override
-            public void refused(Refusal why) {
-                chunkConsumer.none();
+            public void onError(Refusal error) {
+                chunkConsumer.onFailure();
             }
         });
     }
@@ -66,8 +66,8 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
                 remaining--;
                 startSections(coded);
             }
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("the chunk exceeds its computed size", impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException("the chunk exceeds its computed size", e);
         }
         return chunk;
     }
@@ -77,14 +77,14 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
             var section = sections.remove();
             coded.writeRawBytes(section.fields());
             field = section.field();
-            remaining = section.number();
+            remaining = section.keyValueCount();
         }
     }
 
     private int size(List<KeyValue> kvs) {
         int size = 0;
         for (var kv : kvs) {
-            size += kv.listedBytes();
+            size += kv.repeatedFieldBytes();
         }
         long preceding = remaining;
         for (var section : sections) {
@@ -92,18 +92,18 @@ final class StreamedResponseEncoder implements ChunkedResponseSink.Source {
                 break;
             }
             size += section.fields().size();
-            preceding += section.number();
+            preceding += section.keyValueCount();
         }
         return size;
     }
 
     @Override
-    public void sent() {
-        whenSent.run();
+    public void onSent() {
+        sentCallback.run();
     }
 
     @Override
-    public void dropped() {
+    public void onDropped() {
         rest.close();
     }
 }

@@ -38,16 +38,20 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
     }
 
     private final Parser<Q> parser;
-    private final int limit;
+    private final int maxRequestBytes;
     private final Node node;
     private final RequestInterceptor interceptor;
     private final Operation<Q, A> operation;
 
     public UnaryHandler(
-            Parser<Q> parser, int limit, Node node, RequestInterceptor interceptor, Operation<Q, A> operation) {
+            Parser<Q> parser,
+            int maxRequestBytes,
+            Node node,
+            RequestInterceptor interceptor,
+            Operation<Q, A> operation) {
         this.interceptor = interceptor;
         this.parser = parser;
-        this.limit = limit;
+        this.maxRequestBytes = maxRequestBytes;
         this.node = node;
         this.operation = operation;
     }
@@ -60,62 +64,62 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
     /// One call. Its callback is completed once, from any thread.
     private final class Exchange extends SingleRequestListener<Q, A> implements Callback<A> {
-        private final int stream;
+        private final int streamId;
         private final Metadata headers;
 
         Exchange(ServerCall<InputStream, A> call, Metadata headers) {
-            super(call, parser, limit);
+            super(call, parser, maxRequestBytes);
             this.headers = headers;
-            this.stream = ChunkedResponseSink.stream(call);
+            this.streamId = ChunkedResponseSink.streamId(call);
         }
 
         @Override
         public void begin(Q parsed) {
             if (!memory.detach()) {
-                refuse();
+                reject();
                 return;
             }
             try {
                 var request = new ClientRequest(interceptor, call, headers, CallerContext.of(call), parsed);
                 var refusal = request.start(
-                        callback -> operation.start(node.as(request.caller()), parsed, callback),
+                        callback -> operation.start(node.asCaller(request.caller()), parsed, callback),
                         LoggingCallback.of(request, node.slowCallNanos(), this));
                 if (refusal != null) {
                     memory.release();
                     refuse(refusal);
                 }
-            } catch (RuntimeException broken) {
+            } catch (RuntimeException e) {
                 memory.release();
-                throw broken;
+                throw e;
             }
         }
 
         @Override
-        public void refused(Refusal why) {
+        public void onError(Refusal error) {
             memory.release();
-            if (why == Refusal.NOT_SUPPORTED_FOR_LEARNER && !call.isCancelled()) {
+            if (error == Refusal.NOT_SUPPORTED_FOR_LEARNER && !call.isCancelled()) {
                 call.close(LearnerInterceptor.status(node), new Metadata());
             } else {
-                super.refused(why);
+                super.onError(error);
             }
         }
 
         /// Returns the memory that grpc-java needs for a response. Serialization needs the size anyway, so this
         /// adds little cost.
         private static int size(Object response) {
-            return Math.max(LEAST_BYTES, (int) ClientRequest.encodedSize(response));
+            return Math.max(MIN_BUFFER_BYTES, (int) ClientRequest.encodedSize(response));
         }
 
         @Override
-        public void done(A value) {
+        public void onSuccess(A value) {
             memory.release();
-            if (value instanceof RangeEncoder reply && reply.rest() != null) {
-                var rest = Objects.requireNonNull(reply.rest());
-                sendStreamed(reply.outline(rest), rest, reply::with);
+            if (value instanceof RangeEncoder encoder && encoder.rest() != null) {
+                var rest = Objects.requireNonNull(encoder.rest());
+                sendStreamed(encoder.outline(rest), rest, encoder::withKeyValues);
                 return;
             }
-            if (value instanceof StreamedResponse<?> response && response.rest() != null) {
-                var rest = Objects.requireNonNull(response.rest());
+            if (value instanceof StreamedResponse<?> response && response.stream() != null) {
+                var rest = Objects.requireNonNull(response.stream());
                 var outline = response.outline();
                 sendStreamed(outline, rest, kvs -> StreamedResponse.complete(outline.fill(kvs)));
                 return;
@@ -123,18 +127,18 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             if (call.isCancelled()) {
                 return;
             }
-            if (outlet == null) {
+            if (sink == null) {
                 send(value);
                 return;
             }
             int size = size(value);
-            if (size > LEAST_BYTES && isRead(value) && outlet.isOverloaded()) {
-                refused(Refusal.TOO_MANY_REQUESTS);
+            if (size > MIN_BUFFER_BYTES && isRead(value) && sink.isOverloaded()) {
+                onError(Refusal.TOO_MANY_REQUESTS);
                 return;
             }
-            unsent(size);
-            if (size == LEAST_BYTES) {
-                outlet.together(() -> send(value));
+            setUnsentBytes(size);
+            if (size == MIN_BUFFER_BYTES) {
+                sink.runBatched(() -> send(value));
             } else {
                 send(value); // serialize a large response off the event loop
             }
@@ -154,14 +158,15 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
                 call.close(Status.OK, new Metadata());
             }
             if (call.isCancelled()) {
-                unsent(0); // the call may have been cancelled before the response was counted
+                setUnsentBytes(0); // the call may have been cancelled before the response was counted
             }
         }
 
         /// Sends a response in chunks. [dev.cetera.rpc.service.Services] declares the methods that allow this.
         ///
-        /// @param filled returns the response, of this method's type, with all key-values
-        private void sendStreamed(ResponseOutline<?> outline, StreamedRange rest, Function<List<KeyValue>, ?> filled) {
+        /// @param responseFactory returns the response, of this method's type, with all key-values
+        private void sendStreamed(
+                ResponseOutline<?> outline, StreamedRange rest, Function<List<KeyValue>, ?> responseFactory) {
             var layout = ResponseLayout.of(outline);
             long size = layout.size();
             if (call.isCancelled()) {
@@ -169,12 +174,12 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
             } else if (size > Integer.MAX_VALUE) {
                 rest.close();
                 call.close(tooLarge(size), new Metadata());
-            } else if (outlet == null || stream == 0) {
-                sendWhole(rest, filled);
+            } else if (sink == null || streamId == 0) {
+                sendWhole(rest, responseFactory);
             } else {
                 call.sendHeaders(new Metadata());
-                outlet.send(
-                        stream,
+                sink.send(
+                        streamId,
                         (int) size,
                         new StreamedResponseEncoder(layout, rest, () -> call.close(Status.OK, new Metadata())));
             }
@@ -182,17 +187,17 @@ public final class UnaryHandler<Q extends Message, A> implements ServerCallHandl
 
         /// Reads the whole range and sends it as one message, for an in-process caller that holds it in memory anyway.
         @SuppressWarnings("unchecked") // see sendStreamed
-        private void sendWhole(StreamedRange rest, Function<List<KeyValue>, ?> filled) {
-            rest.all(new Callback<>() {
+        private void sendWhole(StreamedRange rest, Function<List<KeyValue>, ?> responseFactory) {
+            rest.readAll(new Callback<>() {
                 @Override
-                public void done(List<KeyValue> kvs) {
-                    Exchange.this.done((A) filled.apply(kvs));
+                public void onSuccess(List<KeyValue> kvs) {
+                    Exchange.this.onSuccess((A) responseFactory.apply(kvs));
                 }
 
                 @Override
-                public void refused(Refusal why) {
+                public void onError(Refusal error) {
                     rest.close();
-                    Exchange.this.refused(why);
+                    Exchange.this.onError(error);
                 }
             });
         }

@@ -11,11 +11,11 @@ public final class ConcurrencyServices {
 
     /// Returns the services for the client port. etcd does not serve them on the peer port.
     ///
-    /// @param calls the channel to the member's own services
-    public static List<ServerServiceDefinition> definitions(InProcessChannel calls) {
-        var named = InProcessClient.callerInterceptor(calls);
+    /// @param channel the channel to the member's own services
+    public static List<ServerServiceDefinition> definitions(InProcessChannel channel) {
+        var callerInterceptor = InProcessClient.callerInterceptor(channel);
         return List.of(
-                ServerInterceptors.intercept(new LockService(), named),
-                ServerInterceptors.intercept(new ElectionService(), named));
+                ServerInterceptors.intercept(new LockService(), callerInterceptor),
+                ServerInterceptors.intercept(new ElectionService(), callerInterceptor));
     }
 }

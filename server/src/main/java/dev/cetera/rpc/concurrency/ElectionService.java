@@ -12,10 +12,10 @@ import dev.cetera.api.v3electionpb.ProclaimRequest;
 import dev.cetera.api.v3electionpb.ProclaimResponse;
 import dev.cetera.api.v3electionpb.ResignRequest;
 import dev.cetera.api.v3electionpb.ResignResponse;
-import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Callbacks;
 import dev.cetera.rpc.concurrency.QueueWaiter.AcquireRequest;
 import dev.cetera.rpc.concurrency.QueueWaiter.Acquired;
-import dev.cetera.rpc.concurrency.QueueWaiter.Existing;
+import dev.cetera.rpc.concurrency.QueueWaiter.ExistingValuePolicy;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -28,75 +28,75 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> observer) {
-        var calls = InProcessClient.current();
+        var client = InProcessClient.current();
         var pendingCall = new PendingCall<>(observer);
-        calls.lease(
+        client.ensureLease(
                 request.getLease(),
-                new Outcome<>(
+                new Callbacks<>(
                         lease -> {
                             var acquireRequest = new AcquireRequest(
                                     request.getName(),
                                     lease,
                                     request.getLease() != 0,
                                     request.getValue(),
-                                    Existing.REPLACE,
+                                    ExistingValuePolicy.REPLACE,
                                     NOT_LEADER);
                             pendingCall.start(new QueueWaiter(
-                                    calls,
+                                    client,
                                     acquireRequest,
-                                    new Outcome<>(
-                                            acquired -> pendingCall.answer(elected(acquireRequest, acquired)),
-                                            pendingCall::refuse)));
+                                    new Callbacks<>(
+                                            acquired -> pendingCall.respond(campaignResponse(acquireRequest, acquired)),
+                                            pendingCall::fail)));
                         },
-                        pendingCall::refuse));
+                        pendingCall::fail));
     }
 
-    private static CampaignResponse elected(AcquireRequest acquireRequest, Acquired acquired) {
+    private static CampaignResponse campaignResponse(AcquireRequest acquireRequest, Acquired acquired) {
         var key = LeaderKey.newBuilder()
                 .setName(acquireRequest.name())
                 .setKey(acquired.key())
                 .setRev(acquired.revision())
                 .setLease(acquireRequest.lease());
         return CampaignResponse.newBuilder()
-                .setHeader(acquired.entered())
+                .setHeader(acquired.writeHeader())
                 .setLeader(key)
                 .build();
     }
 
     @Override
     public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> observer) {
-        var calls = InProcessClient.current();
+        var client = InProcessClient.current();
         var pendingCall = new PendingCall<>(observer);
         if (!request.hasLeader()) {
-            pendingCall.refuse(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
+            pendingCall.fail(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
             return;
         }
         var leader = request.getLeader();
-        calls.lease(
+        client.ensureLease(
                 leader.getLease(),
-                new Outcome<>(lease -> proclaim(calls, pendingCall, request, lease), pendingCall::refuse));
+                new Callbacks<>(lease -> proclaim(client, pendingCall, request, lease), pendingCall::fail));
     }
 
     private static void proclaim(
-            InProcessClient calls, PendingCall<ProclaimResponse> pendingCall, ProclaimRequest request, long lease) {
+            InProcessClient client, PendingCall<ProclaimResponse> pendingCall, ProclaimRequest request, long lease) {
         var leader = request.getLeader();
         var txn = TxnRequest.newBuilder()
                 .addCompare(QueueKeys.createdAt(leader.getKey(), leader.getRev()))
                 .addSuccess(QueueKeys.put(leader.getKey(), request.getValue(), lease))
                 .build();
-        calls.txn(
+        client.txn(
                 txn,
-                new Outcome<>(
-                        done -> {
-                            if (done.getSucceeded()) {
-                                pendingCall.answer(ProclaimResponse.newBuilder()
-                                        .setHeader(done.getHeader())
+                new Callbacks<>(
+                        response -> {
+                            if (response.getSucceeded()) {
+                                pendingCall.respond(ProclaimResponse.newBuilder()
+                                        .setHeader(response.getHeader())
                                         .build());
                             } else {
-                                pendingCall.refuse(Status.UNKNOWN.withDescription(NOT_LEADER));
+                                pendingCall.fail(Status.UNKNOWN.withDescription(NOT_LEADER));
                             }
                         },
-                        pendingCall::refuse));
+                        pendingCall::fail));
     }
 
     @Override
@@ -104,17 +104,17 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         var pendingCall = new PendingCall<>(observer);
         InProcessClient.current()
                 .range(
-                        QueueKeys.first(request.getName()),
-                        new Outcome<>(found -> answer(pendingCall, found), pendingCall::refuse));
+                        QueueKeys.firstCreated(request.getName()),
+                        new Callbacks<>(response -> respondWithLeader(pendingCall, response), pendingCall::fail));
     }
 
-    private static void answer(PendingCall<LeaderResponse> pendingCall, RangeResponse found) {
-        if (found.getKvsCount() == 0) {
-            pendingCall.refuse(Status.UNKNOWN.withDescription(NO_LEADER));
+    private static void respondWithLeader(PendingCall<LeaderResponse> pendingCall, RangeResponse response) {
+        if (response.getKvsCount() == 0) {
+            pendingCall.fail(Status.UNKNOWN.withDescription(NO_LEADER));
         } else {
-            pendingCall.answer(LeaderResponse.newBuilder()
-                    .setHeader(found.getHeader())
-                    .setKv(found.getKvs(0))
+            pendingCall.respond(LeaderResponse.newBuilder()
+                    .setHeader(response.getHeader())
+                    .setKv(response.getKvs(0))
                     .build());
         }
     }
@@ -130,7 +130,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     public void resign(ResignRequest request, StreamObserver<ResignResponse> observer) {
         var pendingCall = new PendingCall<>(observer);
         if (!request.hasLeader()) {
-            pendingCall.refuse(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
+            pendingCall.fail(Status.UNKNOWN.withDescription(NO_LEADER_KEY));
             return;
         }
         var leader = request.getLeader();
@@ -141,10 +141,10 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         InProcessClient.current()
                 .txn(
                         txn,
-                        new Outcome<>(
-                                done -> pendingCall.answer(ResignResponse.newBuilder()
-                                        .setHeader(done.getHeader())
+                        new Callbacks<>(
+                                response -> pendingCall.respond(ResignResponse.newBuilder()
+                                        .setHeader(response.getHeader())
                                         .build()),
-                                pendingCall::refuse));
+                                pendingCall::fail));
     }
 }

@@ -36,7 +36,7 @@ final class InProcessClient {
     private static final Context.Key<InProcessClient> CURRENT = Context.key("calls in the client's name");
 
     /// The metadata keys that identify a client and its trace.
-    private static final String[] IDENTITY = {
+    private static final String[] IDENTITY_KEYS = {
         "token", "authorization", "grpcgateway-accept", "traceparent", "tracestate"
     };
 
@@ -45,7 +45,7 @@ final class InProcessClient {
     private static final String HAS_LEADER = "hasleader";
 
     /// The TTL of the lease granted to a client that supplies none. It is never renewed.
-    private static final long LEASE_SECONDS = 60;
+    private static final long DEFAULT_LEASE_TTL_SECONDS = 60;
 
     private final Channel channel;
 
@@ -54,16 +54,16 @@ final class InProcessClient {
     }
 
     /// Returns an interceptor that gives each call a client with its caller's identity, available through [#current].
-    static ServerInterceptor callerInterceptor(InProcessChannel calls) {
+    static ServerInterceptor callerInterceptor(InProcessChannel inProcessChannel) {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-                var identity = copyOf(headers, IDENTITY);
+                var identity = copyOf(headers, IDENTITY_KEYS);
                 if (call.getMethodDescriptor().getType() == MethodType.SERVER_STREAMING) {
                     identity.merge(copyOf(headers, HAS_LEADER));
                 }
-                var inProcessClient = new InProcessClient(calls.as(identity, call.getAttributes()));
+                var inProcessClient = new InProcessClient(inProcessChannel.onBehalfOf(identity, call.getAttributes()));
                 return Contexts.interceptCall(
                         Context.current().withValue(CURRENT, inProcessClient), call, headers, next);
             }
@@ -89,39 +89,40 @@ final class InProcessClient {
 
     /// The callbacks of a unary call.
     ///
-    /// @param done receives the response
-    /// @param failed receives the error
-    record Outcome<A>(Consumer<A> done, Consumer<Status> failed) {}
+    /// @param onResponse receives the response
+    /// @param onError receives the error
+    record Callbacks<A>(Consumer<A> onResponse, Consumer<Status> onError) {}
 
-    void txn(TxnRequest request, Outcome<TxnResponse> outcome) {
-        unaryCall(KVGrpc.getTxnMethod(), request, outcome);
+    void txn(TxnRequest request, Callbacks<TxnResponse> callbacks) {
+        unaryCall(KVGrpc.getTxnMethod(), request, callbacks);
     }
 
-    void range(RangeRequest request, Outcome<RangeResponse> outcome) {
-        unaryCall(KVGrpc.getRangeMethod(), request, outcome);
+    void range(RangeRequest request, Callbacks<RangeResponse> callbacks) {
+        unaryCall(KVGrpc.getRangeMethod(), request, callbacks);
     }
 
-    void delete(ByteString key, Outcome<DeleteRangeResponse> outcome) {
+    void delete(ByteString key, Callbacks<DeleteRangeResponse> callbacks) {
         var request = DeleteRangeRequest.newBuilder().setKey(key).build();
-        unaryCall(KVGrpc.getDeleteRangeMethod(), request, outcome);
+        unaryCall(KVGrpc.getDeleteRangeMethod(), request, callbacks);
     }
 
     /// Completes with the given lease ID, or grants a new lease if it is 0.
-    void lease(long given, Outcome<Long> outcome) {
-        if (given != 0) {
-            outcome.done().accept(given);
+    void ensureLease(long leaseId, Callbacks<Long> callbacks) {
+        if (leaseId != 0) {
+            callbacks.onResponse().accept(leaseId);
             return;
         }
-        var request = LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build();
+        var request =
+                LeaseGrantRequest.newBuilder().setTTL(DEFAULT_LEASE_TTL_SECONDS).build();
         unaryCall(
                 LeaseGrpc.getLeaseGrantMethod(),
                 request,
-                new Outcome<>(granted -> outcome.done().accept(granted.getID()), outcome.failed()));
+                new Callbacks<>(granted -> callbacks.onResponse().accept(granted.getID()), callbacks.onError()));
     }
 
-    private <Q, A> void unaryCall(MethodDescriptor<Q, A> method, Q request, Outcome<A> outcome) {
+    private <Q, A> void unaryCall(MethodDescriptor<Q, A> method, Q request, Callbacks<A> callbacks) {
         var call = channel.newCall(method, CallOptions.DEFAULT);
-        call.start(new UnaryListener<>(outcome), new Metadata());
+        call.start(new UnaryListener<>(callbacks), new Metadata());
         call.request(1);
         call.sendMessage(request);
         call.halfClose();
@@ -129,11 +130,11 @@ final class InProcessClient {
 
     /// Receives the response or the error of a unary call.
     private static final class UnaryListener<A> extends ClientCall.Listener<A> {
-        private final Outcome<A> outcome;
+        private final Callbacks<A> callbacks;
         private @Nullable A response;
 
-        UnaryListener(Outcome<A> outcome) {
-            this.outcome = outcome;
+        UnaryListener(Callbacks<A> callbacks) {
+            this.callbacks = callbacks;
         }
 
         @Override
@@ -145,11 +146,11 @@ final class InProcessClient {
         public void onClose(Status status, Metadata trailers) {
             var received = response;
             if (!status.isOk()) {
-                outcome.failed().accept(status);
+                callbacks.onError().accept(status);
             } else if (received == null) {
-                outcome.failed().accept(Status.UNKNOWN.withDescription("the call ended without a response"));
+                callbacks.onError().accept(Status.UNKNOWN.withDescription("the call ended without a response"));
             } else {
-                outcome.done().accept(received);
+                callbacks.onResponse().accept(received);
             }
         }
     }
@@ -160,14 +161,14 @@ final class InProcessClient {
         void stop();
 
         /// Requests the next response.
-        void next();
+        void requestNext();
     }
 
-    /// Starts a watch. Each call to [Watch#next] delivers one response, and none is delivered before the first.
-    /// `ended` receives the reason when the watch ends.
-    Watch watch(WatchCreateRequest.Builder createRequest, Consumer<WatchResponse> responses, Consumer<Status> ended) {
+    /// Starts a watch. Each call to [Watch#requestNext] delivers one response, and none is delivered before the first.
+    /// `onEnd` receives the reason when the watch ends.
+    Watch watch(WatchCreateRequest.Builder createRequest, Consumer<WatchResponse> onResponse, Consumer<Status> onEnd) {
         var call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-        var watchListener = new WatchListener(call, responses, ended);
+        var watchListener = new WatchListener(call, onResponse, onEnd);
         call.start(watchListener, new Metadata());
         call.sendMessage(
                 WatchRequest.newBuilder().setCreateRequest(createRequest).build());
@@ -179,7 +180,7 @@ final class InProcessClient {
             }
 
             @Override
-            public void next() {
+            public void requestNext() {
                 call.request(1);
             }
         };
@@ -188,14 +189,14 @@ final class InProcessClient {
     /// Receives the responses of a watch call.
     private static final class WatchListener extends ClientCall.Listener<WatchResponse> {
         private final ClientCall<?, ?> call;
-        private final Consumer<WatchResponse> responses;
-        private final Consumer<Status> ended;
+        private final Consumer<WatchResponse> onResponse;
+        private final Consumer<Status> onEnd;
         private volatile boolean finished;
 
-        WatchListener(ClientCall<?, ?> call, Consumer<WatchResponse> responses, Consumer<Status> ended) {
+        WatchListener(ClientCall<?, ?> call, Consumer<WatchResponse> onResponse, Consumer<Status> onEnd) {
             this.call = call;
-            this.responses = responses;
-            this.ended = ended;
+            this.onResponse = onResponse;
+            this.onEnd = onEnd;
         }
 
         @Override
@@ -206,9 +207,9 @@ final class InProcessClient {
             if (message.getCanceled()) {
                 finished = true;
                 call.cancel("the watch ended", null);
-                ended.accept(cancelStatus(message));
+                onEnd.accept(cancelStatus(message));
             } else {
-                responses.accept(message);
+                onResponse.accept(message);
             }
         }
 
@@ -222,7 +223,7 @@ final class InProcessClient {
         public void onClose(Status status, Metadata trailers) {
             if (!finished) {
                 finished = true;
-                ended.accept(
+                onEnd.accept(
                         status.isOk() ? Status.UNKNOWN.withDescription("lost watcher waiting for delete") : status);
             }
         }

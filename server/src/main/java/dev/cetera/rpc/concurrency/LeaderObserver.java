@@ -10,7 +10,7 @@ import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event.EventType;
 import dev.cetera.api.mvccpb.KeyValue;
 import dev.cetera.api.v3electionpb.LeaderResponse;
-import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Callbacks;
 import dev.cetera.rpc.concurrency.InProcessClient.Watch;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class LeaderObserver {
     private static final String NO_LEADER = Refusal.NO_LEADER.text();
 
-    private final InProcessClient calls;
+    private final InProcessClient client;
     private final ByteString name;
     private final ServerCallStreamObserver<LeaderResponse> observer;
 
@@ -40,12 +40,12 @@ final class LeaderObserver {
     @GuardedBy("this")
     private boolean finished;
 
-    LeaderObserver(InProcessClient calls, ByteString name, ServerCallStreamObserver<LeaderResponse> observer) {
-        this.calls = calls;
+    LeaderObserver(InProcessClient client, ByteString name, ServerCallStreamObserver<LeaderResponse> observer) {
+        this.client = client;
         this.name = name;
         this.observer = observer;
         observer.setOnCancelHandler(this::stop);
-        observer.setOnReadyHandler(this::ready);
+        observer.setOnReadyHandler(this::onReady);
     }
 
     void begin() {
@@ -53,19 +53,19 @@ final class LeaderObserver {
     }
 
     private void findLeader() {
-        calls.range(QueueKeys.first(name), new Outcome<>(this::onLeaderLookup, this::end));
+        client.range(QueueKeys.firstCreated(name), new Callbacks<>(this::onLeaderLookup, this::end));
     }
 
-    private void onLeaderLookup(RangeResponse found) {
-        if (found.getKvsCount() == 0) {
+    private void onLeaderLookup(RangeResponse response) {
+        if (response.getKvsCount() == 0) {
             var prefix = QueueKeys.prefix(name);
             var request = WatchCreateRequest.newBuilder()
                     .setKey(prefix)
-                    .setRangeEnd(QueueKeys.end(prefix))
-                    .setStartRevision(found.getHeader().getRevision());
+                    .setRangeEnd(QueueKeys.rangeEnd(prefix))
+                    .setStartRevision(response.getHeader().getRevision());
             watch(request, this::onCandidateEvent);
         } else {
-            follow(found.getHeader(), found.getKvs(0));
+            follow(response.getHeader(), response.getKvs(0));
         }
     }
 
@@ -77,17 +77,17 @@ final class LeaderObserver {
         watch(request, this::onLeaderEvent);
     }
 
-    private void watch(WatchCreateRequest.Builder request, Consumer<WatchResponse> responses) {
-        var started = calls.watch(request, responses, this::end);
+    private void watch(WatchCreateRequest.Builder request, Consumer<WatchResponse> onResponse) {
+        var newWatch = client.watch(request, onResponse, this::end);
         boolean alreadyFinished;
         synchronized (this) {
             alreadyFinished = finished;
-            watch = started;
+            watch = newWatch;
         }
         if (alreadyFinished) {
-            started.stop();
+            newWatch.stop();
         } else {
-            next();
+            requestNext();
         }
     }
 
@@ -102,7 +102,7 @@ final class LeaderObserver {
                 return;
             }
         }
-        next();
+        requestNext();
     }
 
     private void onLeaderEvent(WatchResponse response) {
@@ -114,7 +114,7 @@ final class LeaderObserver {
             }
             sendLeader(response.getHeader(), event.getKv());
         }
-        next();
+        requestNext();
     }
 
     private void sendLeader(ResponseHeader header, KeyValue leader) {
@@ -125,36 +125,36 @@ final class LeaderObserver {
     }
 
     /// Requests the next watch response, now or when the client is ready.
-    private void next() {
-        Watch active;
+    private void requestNext() {
+        Watch activeWatch;
         synchronized (this) {
             paused = !observer.isReady();
-            active = paused ? null : watch;
+            activeWatch = paused ? null : watch;
         }
-        if (active != null) {
-            active.next();
+        if (activeWatch != null) {
+            activeWatch.requestNext();
         }
     }
 
-    private void ready() {
-        Watch active;
+    private void onReady() {
+        Watch activeWatch;
         synchronized (this) {
-            active = paused ? watch : null;
+            activeWatch = paused ? watch : null;
             paused = false;
         }
-        if (active != null) {
-            active.next();
+        if (activeWatch != null) {
+            activeWatch.requestNext();
         }
     }
 
     private void unwatch() {
-        Watch stopped;
+        Watch stoppedWatch;
         synchronized (this) {
-            stopped = watch;
+            stoppedWatch = watch;
             watch = null;
         }
-        if (stopped != null) {
-            stopped.stop();
+        if (stoppedWatch != null) {
+            stoppedWatch.stop();
         }
     }
 
@@ -165,15 +165,15 @@ final class LeaderObserver {
         unwatch();
     }
 
-    private void end(Status why) {
+    private void end(Status status) {
         synchronized (this) {
             if (finished) {
                 return;
             }
             finished = true;
         }
-        if (NO_LEADER.equals(why.getDescription())) {
-            observer.onError(why.asRuntimeException());
+        if (NO_LEADER.equals(status.getDescription())) {
+            observer.onError(status.asRuntimeException());
         } else {
             observer.onCompleted();
         }

@@ -6,42 +6,43 @@ import dev.cetera.api.v3lockpb.LockRequest;
 import dev.cetera.api.v3lockpb.LockResponse;
 import dev.cetera.api.v3lockpb.UnlockRequest;
 import dev.cetera.api.v3lockpb.UnlockResponse;
-import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Callbacks;
 import dev.cetera.rpc.concurrency.QueueWaiter.AcquireRequest;
-import dev.cetera.rpc.concurrency.QueueWaiter.Existing;
+import dev.cetera.rpc.concurrency.QueueWaiter.ExistingValuePolicy;
 import io.grpc.stub.StreamObserver;
 
 /// Implements `v3lockpb.Lock`. Immutable.
 final class LockService extends LockGrpc.LockImplBase {
-    private static final String LOST = "mutex: session is expired";
+    private static final String SESSION_EXPIRED = "mutex: session is expired";
 
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> observer) {
-        var calls = InProcessClient.current();
+        var client = InProcessClient.current();
         var pendingCall = new PendingCall<>(observer);
-        calls.lease(
+        client.ensureLease(
                 request.getLease(),
-                new Outcome<>(
+                new Callbacks<>(
                         lease -> {
                             var acquireRequest = new AcquireRequest(
                                     request.getName(),
                                     lease,
                                     request.getLease() != 0,
                                     ByteString.EMPTY,
-                                    Existing.KEEP,
-                                    LOST);
+                                    ExistingValuePolicy.KEEP,
+                                    SESSION_EXPIRED);
                             pendingCall.start(new QueueWaiter(
-                                    calls,
+                                    client,
                                     acquireRequest,
-                                    new Outcome<>(
-                                            acquired -> pendingCall.answer(held(acquired)), pendingCall::refuse)));
+                                    new Callbacks<>(
+                                            acquired -> pendingCall.respond(lockResponse(acquired)),
+                                            pendingCall::fail)));
                         },
-                        pendingCall::refuse));
+                        pendingCall::fail));
     }
 
-    private static LockResponse held(QueueWaiter.Acquired acquired) {
+    private static LockResponse lockResponse(QueueWaiter.Acquired acquired) {
         return LockResponse.newBuilder()
-                .setHeader(acquired.checked())
+                .setHeader(acquired.checkHeader())
                 .setKey(acquired.key())
                 .build();
     }
@@ -52,10 +53,10 @@ final class LockService extends LockGrpc.LockImplBase {
         InProcessClient.current()
                 .delete(
                         request.getKey(),
-                        new Outcome<>(
-                                done -> pendingCall.answer(UnlockResponse.newBuilder()
-                                        .setHeader(done.getHeader())
+                        new Callbacks<>(
+                                response -> pendingCall.respond(UnlockResponse.newBuilder()
+                                        .setHeader(response.getHeader())
                                         .build()),
-                                pendingCall::refuse));
+                                pendingCall::fail));
     }
 }

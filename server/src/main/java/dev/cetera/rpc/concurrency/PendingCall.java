@@ -47,22 +47,22 @@ final class PendingCall<A> {
         waiter.begin();
     }
 
-    void answer(A answer) {
+    void respond(A response) {
         if (!observer.isCancelled()) {
-            observer.onNext(answer);
+            observer.onNext(response);
             observer.onCompleted();
         }
     }
 
     /// Fails the call. As in etcd, errors of these services keep their message but have the code `UNKNOWN`. That of
     /// a limit, which etcd does not have, keeps its code too.
-    void refuse(Status why) {
+    void fail(Status error) {
         if (!observer.isCancelled()) {
-            var text = why.getDescription();
+            var text = error.getDescription();
             var status = text != null && text.startsWith(Refusal.LIMIT_EXCEEDED)
-                    ? why
+                    ? error
                     : Status.UNKNOWN.withDescription(
-                            text == null ? why.getCode().toString() : text);
+                            text == null ? error.getCode().toString() : text);
             observer.onError(status.asException());
         }
     }

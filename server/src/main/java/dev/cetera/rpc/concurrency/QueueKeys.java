@@ -25,26 +25,28 @@ final class QueueKeys {
     }
 
     /// Returns the range end of a prefix. `prefix` ends in a slash, so its last byte can be incremented.
-    static ByteString end(ByteString prefix) {
+    static ByteString rangeEnd(ByteString prefix) {
         int last = prefix.size() - 1;
         return prefix.substring(0, last).concat(ByteString.copyFrom(new byte[] {(byte) (prefix.byteAt(last) + 1)}));
     }
 
     /// Returns a request for the key with the lowest create revision, which is the owner's.
-    static RangeRequest first(ByteString name) {
-        return one(name, SortOrder.ASCEND).build();
+    static RangeRequest firstCreated(ByteString name) {
+        return singleKeyRange(name, SortOrder.ASCEND).build();
     }
 
     /// Returns a request for the last key created before a revision.
     static RangeRequest lastBefore(ByteString name, long revision) {
-        return one(name, SortOrder.DESCEND).setMaxCreateRevision(revision - 1).build();
+        return singleKeyRange(name, SortOrder.DESCEND)
+                .setMaxCreateRevision(revision - 1)
+                .build();
     }
 
-    private static RangeRequest.Builder one(ByteString name, SortOrder order) {
+    private static RangeRequest.Builder singleKeyRange(ByteString name, SortOrder order) {
         var prefix = prefix(name);
         return RangeRequest.newBuilder()
                 .setKey(prefix)
-                .setRangeEnd(end(prefix))
+                .setRangeEnd(rangeEnd(prefix))
                 .setLimit(1)
                 .setSortOrder(order)
                 .setSortTarget(SortTarget.CREATE);
@@ -64,7 +66,7 @@ final class QueueKeys {
     }
 
     /// Returns a compare that succeeds if the key's mod revision equals `revision`.
-    static Compare changedAt(ByteString key, long revision) {
+    static Compare modifiedAt(ByteString key, long revision) {
         return Compare.newBuilder()
                 .setResult(Compare.CompareResult.EQUAL)
                 .setTarget(Compare.CompareTarget.MOD)

@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.TxnResponse;
 import dev.cetera.api.etcdserverpb.WatchCreateRequest;
 import dev.cetera.api.etcdserverpb.WatchResponse;
 import dev.cetera.api.mvccpb.Event.EventType;
-import dev.cetera.rpc.concurrency.InProcessClient.Outcome;
+import dev.cetera.rpc.concurrency.InProcessClient.Callbacks;
 import dev.cetera.rpc.concurrency.InProcessClient.Watch;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// Guarded by its own lock, because the client may cancel at any time. Its own steps run sequentially.
 final class QueueWaiter {
     /// What to do with the value of an existing key for the same lease. That key then represents this contender.
-    enum Existing {
+    enum ExistingValuePolicy {
         KEEP,
         REPLACE
     }
@@ -33,9 +33,14 @@ final class QueueWaiter {
     /// @param lease the lease that the key is attached to
     /// @param ownsLease whether the client supplied the lease, in which case it may have called before and may
     ///     retry
-    /// @param lost the error to report if the key is deleted during the wait
+    /// @param keyDeletedError the error to report if the key is deleted during the wait
     record AcquireRequest(
-            ByteString name, long lease, boolean ownsLease, ByteString value, Existing existing, String lost) {
+            ByteString name,
+            long lease,
+            boolean ownsLease,
+            ByteString value,
+            ExistingValuePolicy existingValuePolicy,
+            String keyDeletedError) {
         ByteString key() {
             return QueueKeys.of(name, lease);
         }
@@ -44,35 +49,35 @@ final class QueueWaiter {
     /// The result of a successful acquisition.
     ///
     /// @param revision the create revision of the key
-    /// @param entered the header of the response that wrote the key
-    /// @param checked the header of the response that showed no earlier key
-    record Acquired(ByteString key, long revision, ResponseHeader entered, ResponseHeader checked) {}
+    /// @param writeHeader the header of the response that wrote the key
+    /// @param checkHeader the header of the response that showed no earlier key
+    record Acquired(ByteString key, long revision, ResponseHeader writeHeader, ResponseHeader checkHeader) {}
 
-    private final InProcessClient calls;
+    private final InProcessClient client;
     private final AcquireRequest acquireRequest;
-    private final Outcome<Acquired> outcome;
+    private final Callbacks<Acquired> callbacks;
 
     // State of the sequential steps
     /// The create revision of the key, which is its position in the queue.
     private long revision;
     /// The header of the response in which this call wrote the key.
-    private ResponseHeader entered = ResponseHeader.getDefaultInstance();
+    private ResponseHeader writeHeader = ResponseHeader.getDefaultInstance();
 
     @GuardedBy("this")
-    private @Nullable Watch waiting;
+    private @Nullable Watch predecessorWatch;
 
     @GuardedBy("this")
     private boolean cancelled;
 
-    QueueWaiter(InProcessClient calls, AcquireRequest acquireRequest, Outcome<Acquired> outcome) {
-        this.calls = calls;
+    QueueWaiter(InProcessClient client, AcquireRequest acquireRequest, Callbacks<Acquired> callbacks) {
+        this.client = client;
         this.acquireRequest = acquireRequest;
-        this.outcome = outcome;
+        this.callbacks = callbacks;
     }
 
     void begin() {
         var key = acquireRequest.key();
-        var owner = QueueKeys.op(QueueKeys.first(acquireRequest.name()));
+        var owner = QueueKeys.op(QueueKeys.firstCreated(acquireRequest.name()));
         var put = QueueKeys.put(key, acquireRequest.value(), acquireRequest.lease());
         var request = TxnRequest.newBuilder()
                 .addCompare(QueueKeys.createdAt(key, 0))
@@ -80,21 +85,24 @@ final class QueueWaiter {
                 .addSuccess(owner)
                 .addFailure(QueueKeys.op(QueueKeys.key(key)))
                 .addFailure(owner)
-                .addFailure(acquireRequest.existing() == Existing.REPLACE ? put : QueueKeys.touch(key))
+                .addFailure(
+                        acquireRequest.existingValuePolicy() == ExistingValuePolicy.REPLACE
+                                ? put
+                                : QueueKeys.touch(key))
                 .build();
-        calls.txn(request, new Outcome<>(this::onKeyWritten, outcome.failed()));
+        client.txn(request, new Callbacks<>(this::onKeyWritten, callbacks.onError()));
     }
 
     /// Stops waiting, because the client has cancelled.
     void cancel() {
-        Watch stopped;
+        Watch stoppedWatch;
         synchronized (this) {
             cancelled = true;
-            stopped = waiting;
-            waiting = null;
+            stoppedWatch = predecessorWatch;
+            predecessorWatch = null;
         }
-        if (stopped != null) {
-            stopped.stop();
+        if (stoppedWatch != null) {
+            stoppedWatch.stop();
             deleteKey();
         }
     }
@@ -106,25 +114,25 @@ final class QueueWaiter {
     /// Handles the result of writing the key. A cancelled call keeps an existing key that owns the lock if the
     /// client supplied the lease, because another call with that lease may have reported success. In all other
     /// cases it deletes the key.
-    private void onKeyWritten(TxnResponse done) {
-        entered = done.getHeader();
-        revision = done.getSucceeded()
-                ? entered.getRevision()
-                : done.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
-        var owner = done.getResponses(1).getResponseRange();
+    private void onKeyWritten(TxnResponse response) {
+        writeHeader = response.getHeader();
+        revision = response.getSucceeded()
+                ? writeHeader.getRevision()
+                : response.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+        var owner = response.getResponses(1).getResponseRange();
         boolean isOwner = owner.getKvsCount() == 0 || owner.getKvs(0).getCreateRevision() == revision;
-        boolean mayBeHeldByOtherCall = isOwner && acquireRequest.ownsLease() && !done.getSucceeded();
+        boolean mayBeHeldByOtherCall = isOwner && acquireRequest.ownsLease() && !response.getSucceeded();
         if (isCancelled() && !mayBeHeldByOtherCall) {
             deleteKey();
         } else if (isOwner) {
-            succeed(entered);
+            succeed(writeHeader);
         } else {
             checkPredecessor();
         }
     }
 
-    private void succeed(ResponseHeader checked) {
-        outcome.done().accept(new Acquired(acquireRequest.key(), revision, entered, checked));
+    private void succeed(ResponseHeader checkHeader) {
+        callbacks.onResponse().accept(new Acquired(acquireRequest.key(), revision, writeHeader, checkHeader));
     }
 
     /// Reads the predecessor and this contender's own key in one transaction.
@@ -133,22 +141,22 @@ final class QueueWaiter {
                 .addSuccess(QueueKeys.op(QueueKeys.lastBefore(acquireRequest.name(), revision)))
                 .addSuccess(QueueKeys.op(QueueKeys.key(acquireRequest.key())))
                 .build();
-        calls.txn(request, new Outcome<>(this::onPredecessorChecked, this::fail));
+        client.txn(request, new Callbacks<>(this::onPredecessorChecked, this::fail));
     }
 
-    private void onPredecessorChecked(TxnResponse seen) {
+    private void onPredecessorChecked(TxnResponse response) {
         if (isCancelled()) {
             deleteKey();
             return;
         }
-        var before = seen.getResponses(0).getResponseRange();
-        var own = seen.getResponses(1).getResponseRange();
-        if (own.getKvsCount() == 0 || own.getKvs(0).getCreateRevision() != revision) {
-            lost();
-        } else if (before.getKvsCount() > 0) {
-            await(before.getKvs(0).getKey(), seen.getHeader().getRevision());
-        } else if (own.getKvs(0).getModRevision() == entered.getRevision()) {
-            succeed(seen.getHeader());
+        var predecessor = response.getResponses(0).getResponseRange();
+        var ownKey = response.getResponses(1).getResponseRange();
+        if (ownKey.getKvsCount() == 0 || ownKey.getKvs(0).getCreateRevision() != revision) {
+            failKeyDeleted();
+        } else if (predecessor.getKvsCount() > 0) {
+            awaitDeletion(predecessor.getKvs(0).getKey(), response.getHeader().getRevision());
+        } else if (ownKey.getKvs(0).getModRevision() == writeHeader.getRevision()) {
+            succeed(response.getHeader());
         } else {
             claim();
         }
@@ -161,72 +169,72 @@ final class QueueWaiter {
                 .addCompare(QueueKeys.createdAt(key, revision))
                 .addSuccess(QueueKeys.touch(key))
                 .build();
-        calls.txn(
+        client.txn(
                 request,
-                new Outcome<>(
-                        done -> {
-                            if (done.getSucceeded()) {
-                                succeed(done.getHeader());
+                new Callbacks<>(
+                        response -> {
+                            if (response.getSucceeded()) {
+                                succeed(response.getHeader());
                             } else {
-                                lost();
+                                failKeyDeleted();
                             }
                         },
                         this::fail));
     }
 
-    private void await(ByteString key, long from) {
-        var createRequest = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(from);
-        var started = calls.watch(createRequest, this::onWatchResponse, this::watchEnded);
+    private void awaitDeletion(ByteString key, long startRevision) {
+        var createRequest = WatchCreateRequest.newBuilder().setKey(key).setStartRevision(startRevision);
+        var newWatch = client.watch(createRequest, this::onWatchResponse, this::watchEnded);
         boolean alreadyCancelled;
         synchronized (this) {
             alreadyCancelled = cancelled;
-            waiting = alreadyCancelled ? null : started;
+            predecessorWatch = alreadyCancelled ? null : newWatch;
         }
         if (alreadyCancelled) {
-            started.stop();
+            newWatch.stop();
             deleteKey();
         } else {
-            started.next();
+            newWatch.requestNext();
         }
     }
 
     private void onWatchResponse(WatchResponse response) {
         boolean deleted = response.getEventsList().stream().anyMatch(event -> event.getType() == EventType.DELETE);
-        Watch active;
+        Watch activeWatch;
         synchronized (this) {
-            active = waiting;
+            activeWatch = predecessorWatch;
             if (deleted) {
-                waiting = null;
+                predecessorWatch = null;
             }
         }
-        if (active == null) {
+        if (activeWatch == null) {
             return; // the client has cancelled
         }
         if (deleted) {
-            active.stop();
+            activeWatch.stop();
             checkPredecessor();
         } else {
-            active.next();
+            activeWatch.requestNext();
         }
     }
 
-    private void watchEnded(Status why) {
+    private void watchEnded(Status status) {
         synchronized (this) {
-            waiting = null;
+            predecessorWatch = null;
             if (cancelled) {
                 return;
             }
         }
-        fail(why);
+        fail(status);
     }
 
-    private void lost() {
-        outcome.failed().accept(Status.UNKNOWN.withDescription(acquireRequest.lost()));
+    private void failKeyDeleted() {
+        callbacks.onError().accept(Status.UNKNOWN.withDescription(acquireRequest.keyDeletedError()));
     }
 
     /// Deletes the key and then reports the error, so that a retry does not find the key.
-    private void fail(Status why) {
-        deleteKey(() -> outcome.failed().accept(why));
+    private void fail(Status status) {
+        deleteKey(() -> callbacks.onError().accept(status));
     }
 
     private void deleteKey() {
@@ -234,12 +242,12 @@ final class QueueWaiter {
     }
 
     /// Deletes the key unless another call has written it since. If that fails, the key expires with its lease.
-    private void deleteKey(Runnable then) {
+    private void deleteKey(Runnable onComplete) {
         var key = acquireRequest.key();
         var request = TxnRequest.newBuilder()
-                .addCompare(QueueKeys.changedAt(key, entered.getRevision()))
+                .addCompare(QueueKeys.modifiedAt(key, writeHeader.getRevision()))
                 .addSuccess(QueueKeys.delete(key))
                 .build();
-        calls.txn(request, new Outcome<>(_ -> then.run(), _ -> then.run()));
+        client.txn(request, new Callbacks<>(_ -> onComplete.run(), _ -> onComplete.run()));
     }
 }

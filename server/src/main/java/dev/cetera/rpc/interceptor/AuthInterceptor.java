@@ -23,49 +23,50 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     private final ServerCallHandler<Q, A> next;
     private final Node node;
     private final AuthPolicy authPolicy;
-    private final CertificateAuth certificates;
+    private final CertificateAuth certificateAuth;
 
     private AuthInterceptor(
-            ServerCallHandler<Q, A> next, Node node, AuthPolicy authPolicy, CertificateAuth certificates) {
+            ServerCallHandler<Q, A> next, Node node, AuthPolicy authPolicy, CertificateAuth certificateAuth) {
         this.next = next;
         this.node = node;
         this.authPolicy = authPolicy;
-        this.certificates = certificates;
+        this.certificateAuth = certificateAuth;
     }
 
     /// Returns the service with this interceptor in front of every method.
     public static ServerServiceDefinition service(
-            ServerServiceDefinition plain, Node node, CertificateAuth certificates) {
-        var guarded = ServerServiceDefinition.builder(plain.getServiceDescriptor());
-        for (var method : plain.getMethods()) {
-            guarded.addMethod(method(method, node, certificates));
+            ServerServiceDefinition original, Node node, CertificateAuth certificateAuth) {
+        var builder = ServerServiceDefinition.builder(original.getServiceDescriptor());
+        for (var method : original.getMethods()) {
+            builder.addMethod(method(method, node, certificateAuth));
         }
-        return guarded.build();
+        return builder.build();
     }
 
     private static <Q, A> ServerMethodDefinition<Q, A> method(
-            ServerMethodDefinition<Q, A> plain, Node node, CertificateAuth certificates) {
-        var authPolicy = MethodTraits.of(plain.getMethodDescriptor()).auth();
-        var next = plain.getServerCallHandler();
+            ServerMethodDefinition<Q, A> original, Node node, CertificateAuth certificateAuth) {
+        var authPolicy = MethodTraits.of(original.getMethodDescriptor()).auth();
+        var next = original.getServerCallHandler();
         return authPolicy == AuthPolicy.NEVER
-                ? plain
-                : plain.withServerCallHandler(new AuthInterceptor<>(next, node, authPolicy, certificates));
+                ? original
+                : original.withServerCallHandler(new AuthInterceptor<>(next, node, authPolicy, certificateAuth));
     }
 
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
-        var policy = authPolicy.at(node.release());
-        if (policy == AuthPolicy.NEVER || (policy.appliesOnlyWhenEnabled() && !node.asksWho())) {
+        var policy = authPolicy.atRelease(node.release());
+        if (policy == AuthPolicy.NEVER || (policy.appliesOnlyWhenEnabled() && !node.isAuthEnabled())) {
             return next.startCall(call, headers);
         }
-        var callCredential = CallCredential.of(call, headers, node.asksWho() ? certificates : CertificateAuth.IGNORE);
+        var callCredential =
+                CallCredential.of(call, headers, node.isAuthEnabled() ? certificateAuth : CertificateAuth.IGNORE);
         if (authPolicy == AuthPolicy.PER_MESSAGE) {
             return next.startCall(CallerContext.withCredential(call, callCredential), headers);
         }
         var token = callCredential.token();
         if (token != null) {
             var authenticating = new AuthenticatingListener(call, headers);
-            node.identify(token, authenticating);
+            node.resolveToken(token, authenticating);
             return authenticating.listener();
         }
         var name = callCredential.name();
@@ -77,7 +78,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     private final class AuthenticatingListener extends ServerCall.Listener<Q> implements Callback<Caller> {
         private final ServerCall<Q, A> call;
         private final Metadata headers;
-        private final int stream;
+        private final int streamId;
 
         @GuardedBy("this")
         private final List<Runnable> bufferedEvents = new ArrayList<>();
@@ -88,7 +89,7 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         AuthenticatingListener(ServerCall<Q, A> call, Metadata headers) {
             this.call = call;
             this.headers = headers;
-            this.stream = ChunkedResponseSink.stream(call);
+            this.streamId = ChunkedResponseSink.streamId(call);
         }
 
         /// Returns the service's listener if the token has been verified, and otherwise this one.
@@ -99,24 +100,25 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         /// Starts the call while holding the lock, which blocks [#onMessage]. A service requests its first
         /// message before its listener exists, and a message's bytes are released once `onMessage` returns.
         @Override
-        public synchronized void done(Caller caller) {
-            serve(next.startCall(CallerContext.with(call, caller, stream), headers));
+        public synchronized void onSuccess(Caller caller) {
+            setDelegate(next.startCall(CallerContext.with(call, caller, streamId), headers));
         }
 
         @Override
-        public void refused(Refusal why) {
+        public void onError(Refusal error) {
             if (authPolicy == AuthPolicy.LENIENT) {
-                done(new Caller.Unknown());
+                onSuccess(new Caller.Unknown());
                 return;
             }
             if (!call.isCancelled()) {
                 call.close(
-                        (authPolicy.at(node.release()) == AuthPolicy.RAW ? why.raw() : why).status(), new Metadata());
+                        (authPolicy.atRelease(node.release()) == AuthPolicy.RAW ? error.raw() : error).status(),
+                        new Metadata());
             }
-            serve(new ServerCall.Listener<>() {});
+            setDelegate(new ServerCall.Listener<>() {});
         }
 
-        private synchronized void serve(ServerCall.Listener<Q> listener) {
+        private synchronized void setDelegate(ServerCall.Listener<Q> listener) {
             delegate = listener;
             bufferedEvents.forEach(Runnable::run);
             bufferedEvents.clear();
@@ -125,9 +127,9 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         private synchronized void dispatch(ListenerEvent<Q> event) {
             var listener = delegate;
             if (listener != null) {
-                event.on(listener);
+                event.deliverTo(listener);
             } else {
-                bufferedEvents.add(() -> event.on(listener()));
+                bufferedEvents.add(() -> event.deliverTo(listener()));
             }
         }
 
@@ -159,6 +161,6 @@ public final class AuthInterceptor<Q, A> implements ServerCallHandler<Q, A> {
 
     @FunctionalInterface
     private interface ListenerEvent<Q> {
-        void on(ServerCall.Listener<Q> listener);
+        void deliverTo(ServerCall.Listener<Q> listener);
     }
 }

@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
 /// @param name the common name, or null
 public record CallCredential(
         @Nullable String token, @Nullable String name) {
-    static final CallCredential NOTHING = new CallCredential(null, null);
+    static final CallCredential NONE = new CallCredential(null, null);
 
     private static final String BEARER = "Bearer ";
     private static final Log LOG = Log.of("auth");
 
-    static CallCredential of(ServerCall<?, ?> call, Metadata headers, CertificateAuth certificates) {
+    static CallCredential of(ServerCall<?, ?> call, Metadata headers, CertificateAuth certificateAuth) {
         var token = tokenOf(headers);
         if (token != null) {
             return new CallCredential(token, null);
         }
-        if (certificates == CertificateAuth.IGNORE) {
-            return NOTHING;
+        if (certificateAuth == CertificateAuth.IGNORE) {
+            return NONE;
         }
         var session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
         var name = session == null ? null : commonName(session);
@@ -35,19 +35,19 @@ public record CallCredential(
             LOG.warning("ignoring common name in gRPC-gateway proxy request " + name);
             name = null;
         }
-        return name == null ? NOTHING : new CallCredential(null, name);
+        return name == null ? NONE : new CallCredential(null, name);
     }
 
     /// Returns the token in a call's metadata without the prefix `Bearer`, or null.
     public static @Nullable String tokenOf(Metadata headers) {
-        var token = first(headers, MetadataKeys.TOKEN);
-        token = token == null ? first(headers, MetadataKeys.AUTHORIZATION) : token;
+        var token = firstValue(headers, MetadataKeys.TOKEN);
+        token = token == null ? firstValue(headers, MetadataKeys.AUTHORIZATION) : token;
         return token != null && token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
     }
 
-    private static @Nullable String first(Metadata headers, Metadata.Key<String> key) {
-        var all = headers.getAll(key);
-        return all == null ? null : all.iterator().next();
+    private static @Nullable String firstValue(Metadata headers, Metadata.Key<String> key) {
+        var values = headers.getAll(key);
+        return values == null ? null : values.iterator().next();
     }
 
     private static @Nullable String commonName(SSLSession session) {

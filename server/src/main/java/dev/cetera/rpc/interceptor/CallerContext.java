@@ -31,29 +31,29 @@ public final class CallerContext {
 
     /// Returns the call with a caller that may have been resolved asynchronously.
     ///
-    /// @param stream the stream ID that [ChunkedResponseSink#stream] returned when the call started
-    static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Caller caller, int stream) {
+    /// @param streamId the stream ID that [ChunkedResponseSink#streamId] returned when the call started
+    static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Caller caller, int streamId) {
         var attributes = call.getAttributes().toBuilder();
-        return with(call, attributes.set(CALLER, caller).set(ChunkedResponseSink.STREAM, stream));
+        return with(call, attributes.set(CALLER, caller).set(ChunkedResponseSink.STREAM, streamId));
     }
 
     /// Returns the call's credential, for a service that authenticates each request on a stream.
-    public static CallCredential proof(ServerCall<?, ?> call) {
+    public static CallCredential credential(ServerCall<?, ?> call) {
         var callCredential = call.getAttributes().get(CREDENTIAL);
-        return callCredential == null ? CallCredential.NOTHING : callCredential;
+        return callCredential == null ? CallCredential.NONE : callCredential;
     }
 
     /// Returns the call with its credential attached.
     static <Q, A> ServerCall<Q, A> withCredential(ServerCall<Q, A> call, CallCredential callCredential) {
-        return callCredential.equals(CallCredential.NOTHING) ? call : with(call, CREDENTIAL, callCredential);
+        return callCredential.equals(CallCredential.NONE) ? call : with(call, CREDENTIAL, callCredential);
     }
 
     private static <Q, A, T> ServerCall<Q, A> with(ServerCall<Q, A> call, Attributes.Key<T> key, T value) {
         return with(call, call.getAttributes().toBuilder().set(key, value));
     }
 
-    private static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Attributes.Builder changed) {
-        var attributes = changed.build();
+    private static <Q, A> ServerCall<Q, A> with(ServerCall<Q, A> call, Attributes.Builder builder) {
+        var attributes = builder.build();
         return new SimpleForwardingServerCall<>(call) {
             @Override
             public Attributes getAttributes() {

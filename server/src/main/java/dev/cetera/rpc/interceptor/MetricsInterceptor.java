@@ -63,34 +63,34 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     ///
     /// @param unaryInFlight tracks the number of unary calls in flight
     public static ServerServiceDefinition service(
-            ServerServiceDefinition plain, Node node, GrpcMetrics metrics, LongAdder unaryInFlight) {
-        var counted = ServerServiceDefinition.builder(plain.getServiceDescriptor());
-        for (var method : plain.getMethods()) {
+            ServerServiceDefinition original, Node node, GrpcMetrics metrics, LongAdder unaryInFlight) {
+        var builder = ServerServiceDefinition.builder(original.getServiceDescriptor());
+        for (var method : original.getMethods()) {
             boolean unary = method.getMethodDescriptor().getType() == MethodType.UNARY;
-            counted.addMethod(method(method, node, metrics, unary ? unaryInFlight : new LongAdder()));
+            builder.addMethod(method(method, node, metrics, unary ? unaryInFlight : new LongAdder()));
         }
-        return counted.build();
+        return builder.build();
     }
 
     private static <Q, A> ServerMethodDefinition<Q, A> method(
-            ServerMethodDefinition<Q, A> plain, Node node, GrpcMetrics metrics, LongAdder inFlight) {
-        var counters = metrics.of(plain.getMethodDescriptor());
-        return plain.withServerCallHandler(new MetricsInterceptor<>(
-                plain.getServerCallHandler(),
+            ServerMethodDefinition<Q, A> original, Node node, GrpcMetrics metrics, LongAdder inFlight) {
+        var counters = metrics.of(original.getMethodDescriptor());
+        return original.withServerCallHandler(new MetricsInterceptor<>(
+                original.getServerCallHandler(),
                 node,
                 metrics,
                 counters,
-                plain.getMethodDescriptor().getType(),
+                original.getMethodDescriptor().getType(),
                 inFlight));
     }
 
     /// Returns whether the client requires the member to have a leader.
-    public static boolean needsLeader(Metadata headers) {
+    public static boolean requiresLeader(Metadata headers) {
         return "true".equals(headers.get(MetadataKeys.HAS_LEADER));
     }
 
     /// Returns the counter for messages that are sent on a call's stream without going through the call.
-    public static Counter sent(ServerCall<?, ?> call) {
+    public static Counter sentCounter(ServerCall<?, ?> call) {
         var counter = call.getAttributes().get(SENT);
         return counter == null ? new Counter() : counter; // the call has no metrics
     }
@@ -103,13 +103,13 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
     @Override
     public ServerCall.Listener<Q> startCall(ServerCall<Q, A> call, Metadata headers) {
         counters.started.increment();
-        metrics.request(type, headers.get(MetadataKeys.CLIENT_VERSION));
-        var counting = new CountingCall<>(call, node, metrics, counters, type == MethodType.UNARY, inFlight);
-        if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && needsLeader(headers)) {
-            counting.close(Refusal.NO_LEADER.status(), new Metadata());
+        metrics.recordRequest(type, headers.get(MetadataKeys.CLIENT_VERSION));
+        var countingCall = new CountingCall<>(call, node, metrics, counters, type == MethodType.UNARY, inFlight);
+        if (type != MethodType.BIDI_STREAMING && !node.hasLeader() && requiresLeader(headers)) {
+            countingCall.close(Refusal.NO_LEADER.status(), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        return new CountingListener<>(next.startCall(counting, headers), counting);
+        return new CountingListener<>(next.startCall(countingCall, headers), countingCall);
     }
 
     private static final class CountingCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
@@ -134,7 +134,7 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
             this.inFlight = inFlight;
             inFlight.increment();
             this.counters = counters;
-            this.startNanos = counters.now();
+            this.startNanos = counters.startTimer();
             this.attributes = unary
                     ? call.getAttributes()
                     : call.getAttributes().toBuilder()
@@ -169,7 +169,7 @@ public final class MetricsInterceptor<Q, A> implements ServerCallHandler<Q, A> {
         void end(Status.Code code) {
             if (ended.compareAndSet(false, true)) {
                 inFlight.decrement();
-                counters.handled(code, startNanos);
+                counters.recordHandled(code, startNanos);
             }
         }
     }

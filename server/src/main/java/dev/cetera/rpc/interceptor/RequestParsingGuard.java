@@ -20,16 +20,16 @@ import java.io.InputStream;
 /// rejected with etcd's error message. grpc-java would treat it as a service failure and log a 30-line stack trace each
 /// time. Thread-safe.
 public final class RequestParsingGuard implements ServerInterceptor {
-    private final int limit;
+    private final int maxRequestBytes;
 
-    private RequestParsingGuard(int limit) {
-        this.limit = limit;
+    private RequestParsingGuard(int maxRequestBytes) {
+        this.maxRequestBytes = maxRequestBytes;
     }
 
-    /// Wraps a service whose requests may have at most `limit` bytes.
-    public static ServerServiceDefinition service(ServerServiceDefinition generated, int limit) {
+    /// Wraps a service whose requests may have at most `maxRequestBytes` bytes.
+    public static ServerServiceDefinition service(ServerServiceDefinition generated, int maxRequestBytes) {
         return ServerInterceptors.intercept(
-                ServerInterceptors.useInputStreamMessages(generated), new RequestParsingGuard(limit));
+                ServerInterceptors.useInputStreamMessages(generated), new RequestParsingGuard(maxRequestBytes));
     }
 
     /// Intercepts a call whose requests are input streams, because [#service] wraps the service that way.
@@ -43,7 +43,7 @@ public final class RequestParsingGuard implements ServerInterceptor {
     private final class ParsingListener<Q> extends SimpleForwardingServerCallListener<Q> {
         private final ServerCall<Q, ?> call;
         private final CallMemory memory;
-        private boolean refused;
+        private boolean rejected;
 
         ParsingListener(ServerCall.Listener<Q> listener, ServerCall<Q, ?> call) {
             super(listener);
@@ -54,38 +54,38 @@ public final class RequestParsingGuard implements ServerInterceptor {
         @Override
         @SuppressWarnings("unchecked")
         public void onMessage(Q message) {
-            if (refused) {
+            if (rejected) {
                 return;
             }
             try {
-                var bytes = RequestParser.read((InputStream) message, limit);
+                var bytes = RequestParser.read((InputStream) message, maxRequestBytes);
                 if (memory.admit(bytes.length)) {
                     super.onMessage((Q) new ByteArrayMessage(bytes));
                 } else {
-                    refuse(Refusal.TOO_MANY_REQUESTS.status());
+                    reject(Refusal.TOO_MANY_REQUESTS.status());
                 }
-            } catch (StatusException tooLarge) {
-                refuse(tooLarge.getStatus());
-            } catch (StatusRuntimeException unreadable) {
-                var why = unreadable.getCause();
-                refuse(RequestParser.malformed(why == null ? unreadable : why));
+            } catch (StatusException e) {
+                reject(e.getStatus());
+            } catch (StatusRuntimeException e) {
+                var cause = e.getCause();
+                reject(RequestParser.malformed(cause == null ? e : cause));
             }
         }
 
-        private void refuse(Status why) {
-            refused = true;
-            call.close(why, new Metadata());
+        private void reject(Status status) {
+            rejected = true;
+            call.close(status, new Metadata());
         }
 
         @Override
         public void onHalfClose() {
-            if (refused) {
+            if (rejected) {
                 return;
             }
             if (memory.pin()) {
                 super.onHalfClose();
             } else {
-                refuse(Refusal.TOO_MANY_REQUESTS.status());
+                reject(Refusal.TOO_MANY_REQUESTS.status());
             }
         }
     }

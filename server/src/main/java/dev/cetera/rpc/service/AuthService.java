@@ -66,7 +66,8 @@ final class AuthService {
     }
 
     /// Sets a request in a raft entry.
-    private interface Entry<Q> extends BiFunction<InternalRaftRequest.Builder, Q, InternalRaftRequest.Builder> {}
+    private interface RequestSetter<Q>
+            extends BiFunction<InternalRaftRequest.Builder, Q, InternalRaftRequest.Builder> {}
 
     /// Adds the header to a response.
     private interface HeaderSetter<A> extends BiFunction<A, ResponseHeader, A> {}
@@ -75,131 +76,131 @@ final class AuthService {
         var serviceBuilder = new ServiceBuilder(
                         AuthGrpc.getServiceDescriptor(), limits.maxMessageBytes(), member, interceptor)
                 .unary(AuthGrpc.getAuthenticateMethod(), AuthenticateRequest.parser(), this::authenticate);
-        administration(serviceBuilder);
-        users(serviceBuilder);
-        roles(serviceBuilder);
+        addAdminMethods(serviceBuilder);
+        addUserMethods(serviceBuilder);
+        addRoleMethods(serviceBuilder);
         return serviceBuilder.build();
     }
 
-    private void administration(ServiceBuilder serviceBuilder) {
+    private void addAdminMethods(ServiceBuilder serviceBuilder) {
         add(
                 serviceBuilder,
                 AuthGrpc.getAuthStatusMethod(),
                 AuthStatusRequest.parser(),
                 AuthStatusResponse.class,
                 InternalRaftRequest.Builder::setAuthStatus,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getAuthEnableMethod(),
                 AuthEnableRequest.parser(),
                 AuthEnableResponse.class,
                 InternalRaftRequest.Builder::setAuthEnable,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getAuthDisableMethod(),
                 AuthDisableRequest.parser(),
                 AuthDisableResponse.class,
                 InternalRaftRequest.Builder::setAuthDisable,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
     }
 
-    private void users(ServiceBuilder serviceBuilder) {
+    private void addUserMethods(ServiceBuilder serviceBuilder) {
         add(
                 serviceBuilder,
                 AuthGrpc.getUserAddMethod(),
                 AuthUserAddRequest.parser(),
                 AuthUserAddResponse.class,
                 InternalRaftRequest.Builder::setAuthUserAdd,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getUserGetMethod(),
                 AuthUserGetRequest.parser(),
                 AuthUserGetResponse.class,
                 InternalRaftRequest.Builder::setAuthUserGet,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getUserListMethod(),
                 AuthUserListRequest.parser(),
                 AuthUserListResponse.class,
                 InternalRaftRequest.Builder::setAuthUserList,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getUserDeleteMethod(),
                 AuthUserDeleteRequest.parser(),
                 AuthUserDeleteResponse.class,
                 InternalRaftRequest.Builder::setAuthUserDelete,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getUserChangePasswordMethod(),
                 AuthUserChangePasswordRequest.parser(),
                 AuthUserChangePasswordResponse.class,
                 InternalRaftRequest.Builder::setAuthUserChangePassword,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getUserGrantRoleMethod(),
                 AuthUserGrantRoleRequest.parser(),
                 AuthUserGrantRoleResponse.class,
                 InternalRaftRequest.Builder::setAuthUserGrantRole,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getUserRevokeRoleMethod(),
                 AuthUserRevokeRoleRequest.parser(),
                 AuthUserRevokeRoleResponse.class,
                 InternalRaftRequest.Builder::setAuthUserRevokeRole,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
     }
 
-    private void roles(ServiceBuilder serviceBuilder) {
+    private void addRoleMethods(ServiceBuilder serviceBuilder) {
         add(
                 serviceBuilder,
                 AuthGrpc.getRoleAddMethod(),
                 AuthRoleAddRequest.parser(),
                 AuthRoleAddResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleAdd,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getRoleGetMethod(),
                 AuthRoleGetRequest.parser(),
                 AuthRoleGetResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleGet,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getRoleListMethod(),
                 AuthRoleListRequest.parser(),
                 AuthRoleListResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleList,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getRoleDeleteMethod(),
                 AuthRoleDeleteRequest.parser(),
                 AuthRoleDeleteResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleDelete,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getRoleGrantPermissionMethod(),
                 AuthRoleGrantPermissionRequest.parser(),
                 AuthRoleGrantPermissionResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleGrantPermission,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
         add(
                 serviceBuilder,
                 AuthGrpc.getRoleRevokePermissionMethod(),
                 AuthRoleRevokePermissionRequest.parser(),
                 AuthRoleRevokePermissionResponse.class,
                 InternalRaftRequest.Builder::setAuthRoleRevokePermission,
-                (done, header) -> done.toBuilder().setHeader(header).build());
+                (response, header) -> response.toBuilder().setHeader(header).build());
     }
 
     private <Q extends Message, A extends Message> void add(
@@ -207,15 +208,15 @@ final class AuthService {
             MethodDescriptor<Q, A> method,
             Parser<Q> parser,
             Class<A> type,
-            Entry<Q> entry,
+            RequestSetter<Q> requestSetter,
             HeaderSetter<A> headerSetter) {
         serviceBuilder.unary(
                 method,
                 parser,
-                (node, request, callback) -> node.account(
-                        entry.apply(InternalRaftRequest.newBuilder(), request),
+                (node, request, callback) -> node.authRequest(
+                        requestSetter.apply(InternalRaftRequest.newBuilder(), request),
                         type,
-                        new MappingCallback<>(callback, done -> headerSetter.apply(done, headers.at(0)))));
+                        new MappingCallback<>(callback, response -> headerSetter.apply(response, headers.at(0)))));
     }
 
     private void authenticate(Node node, AuthenticateRequest request, Callback<AuthenticateResponse> callback) {
@@ -223,6 +224,7 @@ final class AuthService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder().setHeader(headers.at(0)).build()));
+                        response ->
+                                response.toBuilder().setHeader(headers.at(0)).build()));
     }
 }

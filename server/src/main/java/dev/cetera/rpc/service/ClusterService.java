@@ -56,7 +56,7 @@ final class ClusterService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
+                        response -> response.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
@@ -66,7 +66,7 @@ final class ClusterService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
+                        response -> response.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
@@ -76,7 +76,7 @@ final class ClusterService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
+                        response -> response.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
@@ -90,7 +90,7 @@ final class ClusterService {
                         limits.maxMessageBytes(),
                         node,
                         interceptor,
-                        (asCaller, request, callback) -> promote(asCaller, request, token, callback))
+                        (callerNode, request, callback) -> promote(callerNode, request, token, callback))
                 .startCall(call, metadata);
     }
 
@@ -101,14 +101,14 @@ final class ClusterService {
                 token,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
+                        response -> response.toBuilder()
                                 .setHeader(headers.withoutRevision())
                                 .build()));
     }
 
     private void list(Node node, MemberListRequest request, Callback<MemberListResponse> callback) {
         if (request.getLinearizable()) {
-            node.linearize(Callback.onTheWayTo(callback, _ -> listLocal(node, callback)));
+            node.linearize(Callback.andThen(callback, _ -> listLocal(node, callback)));
         } else {
             listLocal(node, callback);
         }
@@ -117,6 +117,8 @@ final class ClusterService {
     private void listLocal(Node node, Callback<MemberListResponse> callback) {
         node.memberList(new MappingCallback<>(
                 callback,
-                done -> done.toBuilder().setHeader(headers.withoutRevision()).build()));
+                response -> response.toBuilder()
+                        .setHeader(headers.withoutRevision())
+                        .build()));
     }
 }

@@ -35,13 +35,13 @@ final class HealthService {
     private static final byte[] UNKNOWN = {1 << 3, 3};
 
     private static final int SERVICE_TAG = WireFormat.FieldType.STRING.getWireType() | 1 << 3;
-    private static final int MAX_REQUEST = 4096;
+    private static final int MAX_REQUEST_BYTES = 4096;
 
     private static final MethodDescriptor<InputStream, InputStream> CHECK = method("Check", MethodType.UNARY);
     private static final MethodDescriptor<InputStream, InputStream> WATCH =
             method("Watch", MethodType.SERVER_STREAMING);
 
-    private enum After {
+    private enum AfterResponse {
         CLOSE,
         STAY_OPEN
     }
@@ -60,14 +60,14 @@ final class HealthService {
     }
 
     /// Counts a defragmentation until its future completes.
-    synchronized void defragmenting(CompletableFuture<?> finished) {
-        if (!reportsDefragmentation || finished.isDone()) {
+    synchronized void defragmenting(CompletableFuture<?> completion) {
+        if (!reportsDefragmentation || completion.isDone()) {
             return;
         }
         if (defragmentations++ == 0) {
             publish();
         }
-        var _ = finished.thenRun(this::defragmented);
+        var _ = completion.thenRun(this::defragmented);
     }
 
     private synchronized void defragmented() {
@@ -102,8 +102,8 @@ final class HealthService {
 
     ServerServiceDefinition definition() {
         return ServerServiceDefinition.builder(descriptor())
-                .addMethod(CHECK, handler(After.CLOSE))
-                .addMethod(WATCH, handler(After.STAY_OPEN))
+                .addMethod(CHECK, handler(AfterResponse.CLOSE))
+                .addMethod(WATCH, handler(AfterResponse.STAY_OPEN))
                 .build();
     }
 
@@ -114,13 +114,13 @@ final class HealthService {
                 .build();
     }
 
-    private ServerCallHandler<InputStream, InputStream> handler(After after) {
+    private ServerCallHandler<InputStream, InputStream> handler(AfterResponse afterResponse) {
         return (call, _) -> {
             call.request(1);
             return new ServerCall.Listener<>() {
                 @Override
                 public void onMessage(InputStream message) {
-                    respond(call, message, after);
+                    respond(call, message, afterResponse);
                 }
 
                 @Override
@@ -131,29 +131,30 @@ final class HealthService {
         };
     }
 
-    private synchronized void respond(ServerCall<InputStream, InputStream> call, InputStream message, After after) {
-        boolean known;
+    private synchronized void respond(
+            ServerCall<InputStream, InputStream> call, InputStream message, AfterResponse afterResponse) {
+        boolean isKnownService;
         try {
-            known = service(message).isEmpty();
-        } catch (IOException malformed) {
+            isKnownService = parseServiceName(message).isEmpty();
+        } catch (IOException e) {
             call.close(Status.INTERNAL.withDescription("grpc: error unmarshalling request"), new Metadata());
             return;
         }
-        if (!known && after == After.CLOSE) {
+        if (!isKnownService && afterResponse == AfterResponse.CLOSE) {
             call.close(Status.NOT_FOUND.withDescription("unknown service"), new Metadata());
             return;
         }
         call.sendHeaders(new Metadata());
-        call.sendMessage(new ByteArrayInputStream(known ? status() : UNKNOWN));
-        if (after == After.CLOSE) {
+        call.sendMessage(new ByteArrayInputStream(isKnownService ? status() : UNKNOWN));
+        if (afterResponse == AfterResponse.CLOSE) {
             call.close(Status.OK, new Metadata());
-        } else if (known) {
+        } else if (isKnownService) {
             watches.add(call);
         }
     }
 
-    private static String service(InputStream message) throws IOException {
-        var in = CodedInputStream.newInstance(message.readNBytes(MAX_REQUEST));
+    private static String parseServiceName(InputStream message) throws IOException {
+        var in = CodedInputStream.newInstance(message.readNBytes(MAX_REQUEST_BYTES));
         var service = "";
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (tag == SERVICE_TAG) {

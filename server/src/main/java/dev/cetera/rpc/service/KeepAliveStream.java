@@ -30,28 +30,28 @@ import org.jspecify.annotations.Nullable;
 final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepAliveResponse> {
     /// The maximum number of requests accepted ahead of unsent responses. grpc-java holds 4 KiB per unread
     /// response, so the total equals the buffer limit of a watch client.
-    static final int AT_ONCE = 16;
+    static final int MAX_IN_FLIGHT = 16;
 
     private final Node node;
     private final ResponseHeaders headers;
-    private final int limit;
+    private final int maxRequestBytes;
     private final RequestInterceptor interceptor;
 
-    KeepAliveStream(Node node, int limit, RequestInterceptor interceptor) {
+    KeepAliveStream(Node node, int maxRequestBytes, RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.node = node;
         this.headers = new ResponseHeaders(node);
-        this.limit = limit;
+        this.maxRequestBytes = maxRequestBytes;
     }
 
     @Override
     public ServerCall.Listener<InputStream> startCall(
             ServerCall<InputStream, LeaseKeepAliveResponse> call, Metadata metadata) {
         call.setOnReadyThreshold(1); // ready only when all responses have been written
-        call.request(AT_ONCE);
-        var stream = new Stream(call, node.as(CallerContext.of(call)));
-        if (MetricsInterceptor.needsLeader(metadata)) {
-            node.whenLeaderless(stream.leaderless);
+        call.request(MAX_IN_FLIGHT);
+        var stream = new Stream(call, node.asCaller(CallerContext.of(call)));
+        if (MetricsInterceptor.requiresLeader(metadata)) {
+            node.addNoLeaderListener(stream.noLeaderListener);
         }
         return stream;
     }
@@ -61,19 +61,19 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
     private final class Stream extends ServerCall.Listener<InputStream> {
         private final ServerCall<InputStream, LeaseKeepAliveResponse> call;
         /// The node, bound to the caller's identity.
-        private final Node view;
-        private final Runnable leaderless = this::endWithoutLeader;
+        private final Node callerNode;
+        private final Runnable noLeaderListener = this::endWithoutLeader;
 
         /// The requests whose responses have not been sent, in order. Only the first incomplete request of each
         /// lease has been submitted to the node. The initial capacity is small, because most clients have one
         /// lease.
         @GuardedBy("this")
-        private final Queue<Renewal> waiting = new ArrayDeque<>(1);
+        private final Queue<Renewal> pendingRenewals = new ArrayDeque<>(1);
 
         /// The number of responses sent since more requests were last requested, which happens once all
         /// responses are written.
         @GuardedBy("this")
-        private int sent;
+        private int sentCount;
 
         @GuardedBy("this")
         private boolean halfClosed;
@@ -84,9 +84,9 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         @GuardedBy("this")
         private boolean closed;
 
-        Stream(ServerCall<InputStream, LeaseKeepAliveResponse> call, Node view) {
+        Stream(ServerCall<InputStream, LeaseKeepAliveResponse> call, Node callerNode) {
             this.call = call;
-            this.view = view;
+            this.callerNode = callerNode;
         }
 
         /// One renewal request and its result. Guarded by the lock of its stream.
@@ -111,15 +111,15 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
             }
 
             @Override
-            public void done(LeaseKeepAliveResponse value) {
+            public void onSuccess(LeaseKeepAliveResponse value) {
                 request.complete(Status.OK, value);
-                end(this, value, null);
+                completeRenewal(this, value, null);
             }
 
             @Override
-            public void refused(Refusal why) {
-                request.complete(why.status(), null);
-                end(this, null, why);
+            public void onError(Refusal error) {
+                request.complete(error.status(), null);
+                completeRenewal(this, null, error);
             }
         }
 
@@ -131,25 +131,25 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                     return;
                 }
                 try {
-                    var request = RequestParser.parse(message, LeaseKeepAliveRequest.parser(), limit);
+                    var request = RequestParser.parse(message, LeaseKeepAliveRequest.parser(), maxRequestBytes);
                     renewal = new Renewal(request.getID());
-                } catch (StatusException unreadable) {
-                    close(unreadable.getStatus());
+                } catch (StatusException e) {
+                    close(e.getStatus());
                     return;
                 }
-                boolean first = firstIncomplete(renewal.lease) == null;
-                waiting.add(renewal);
-                if (!first) {
+                boolean isFirstForLease = firstIncomplete(renewal.lease) == null;
+                pendingRenewals.add(renewal);
+                if (!isFirstForLease) {
                     return;
                 }
             }
-            view.leaseRenew(renewal.lease, renewal);
+            callerNode.leaseRenew(renewal.lease, renewal);
         }
 
         /// Returns the first incomplete request for a lease, or null.
         @GuardedBy("this")
         private @Nullable Renewal firstIncomplete(long lease) {
-            for (var renewal : waiting) {
+            for (var renewal : pendingRenewals) {
                 if (renewal.lease == lease && !renewal.isComplete()) {
                     return renewal;
                 }
@@ -158,7 +158,8 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         }
 
         /// Records the result of a renewal. Exactly one of the response and the refusal is non-null.
-        private void end(Renewal renewal, @Nullable LeaseKeepAliveResponse response, @Nullable Refusal refusal) {
+        private void completeRenewal(
+                Renewal renewal, @Nullable LeaseKeepAliveResponse response, @Nullable Refusal refusal) {
             Renewal next;
             synchronized (this) {
                 if (closed) {
@@ -170,7 +171,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                 sendInOrder();
             }
             if (next != null) {
-                view.leaseRenew(next.lease, next);
+                callerNode.leaseRenew(next.lease, next);
             }
             requestMore();
         }
@@ -179,15 +180,17 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         /// is reached.
         @GuardedBy("this")
         private void sendInOrder() {
-            while (!closed && !waiting.isEmpty() && waiting.element().isComplete()) {
-                var first = waiting.remove();
+            while (!closed
+                    && !pendingRenewals.isEmpty()
+                    && pendingRenewals.element().isComplete()) {
+                var first = pendingRenewals.remove();
                 if (first.response != null) {
                     send(first.response);
                 } else if (first.refusal != null) {
                     close(first.refusal.status());
                 }
             }
-            if (halfClosed && waiting.isEmpty()) {
+            if (halfClosed && pendingRenewals.isEmpty()) {
                 close(Status.OK);
             }
         }
@@ -198,7 +201,7 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
                 headersSent = true;
                 call.sendHeaders(new Metadata());
             }
-            sent++;
+            sentCount++;
             call.sendMessage(value.toBuilder()
                     .setHeader(headers.complete(value.getHeader()))
                     .build());
@@ -211,15 +214,15 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
 
         /// Requests more messages, outside the lock because they may be delivered synchronously.
         private void requestMore() {
-            int more;
+            int count;
             synchronized (this) {
-                if (sent == 0 || !call.isReady()) {
+                if (sentCount == 0 || !call.isReady()) {
                     return;
                 }
-                more = sent;
-                sent = 0;
+                count = sentCount;
+                sentCount = 0;
             }
-            call.request(more);
+            call.request(count);
         }
 
         private synchronized void endWithoutLeader() {
@@ -235,14 +238,14 @@ final class KeepAliveStream implements ServerCallHandler<InputStream, LeaseKeepA
         @Override
         public synchronized void onCancel() {
             closed = true;
-            node.notWhenLeaderless(leaderless);
+            node.removeNoLeaderListener(noLeaderListener);
         }
 
         @GuardedBy("this")
         private void close(Status status) {
             if (!closed) {
                 closed = true;
-                node.notWhenLeaderless(leaderless);
+                node.removeNoLeaderListener(noLeaderListener);
                 call.close(status, new Metadata());
             }
         }

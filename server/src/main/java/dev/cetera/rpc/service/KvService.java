@@ -55,64 +55,65 @@ final class KvService {
 
     /// Serves a range. The key-values of the response may not have been read yet.
     void range(Node node, RangeRequest request, Callback<RangeEncoder> callback) {
-        var why = !request.getSerializable() && node.isLearner()
+        var error = !request.getSerializable() && node.isLearner()
                 ? Refusal.NOT_SUPPORTED_FOR_LEARNER
-                : RequestValidator.range(request);
-        if (why != null) {
-            callback.refused(why);
+                : RequestValidator.validateRange(request);
+        if (error != null) {
+            callback.onError(error);
             return;
         }
         node.range(
                 request,
-                new MappingCallback<>(callback, found -> new RangeEncoder(headers.at(found.revision()), found)));
+                new MappingCallback<>(
+                        callback, response -> new RangeEncoder(headers.at(response.revision()), response)));
     }
 
     private void put(Node node, PutRequest request, Callback<PutResponse> callback) {
-        var why = orTooLarge(RequestValidator.put(request), request);
-        if (why != null) {
-            callback.refused(why);
+        var error = orTooLarge(RequestValidator.validatePut(request), request);
+        if (error != null) {
+            callback.onError(error);
             return;
         }
         node.put(
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
+                        response -> response.toBuilder()
+                                .setHeader(headers.complete(response.getHeader()))
                                 .build()));
     }
 
     private void deleteRange(
             Node node, DeleteRangeRequest request, Callback<StreamedResponse<DeleteRangeResponse>> callback) {
-        var why = orTooLarge(RequestValidator.deleteRange(request), request);
-        if (why != null) {
-            callback.refused(why);
+        var error = orTooLarge(RequestValidator.validateDeleteRange(request), request);
+        if (error != null) {
+            callback.onError(error);
             return;
         }
         node.deleteRange(
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.with(done.message().toBuilder()
-                                .setHeader(headers.complete(done.message().getHeader()))
+                        response -> response.withMessage(response.message().toBuilder()
+                                .setHeader(headers.complete(response.message().getHeader()))
                                 .build())));
     }
 
     private void txn(Node node, TxnRequest request, Callback<StreamedResponse<TxnResponse>> callback) {
-        var why = RequestValidator.txn(request, limits.maxTxnOps());
-        if (why == null && !(isRead(request.getSuccessList()) && isRead(request.getFailureList()))) {
-            why = orTooLarge(null, request); // a read-only txn is not proposed, so it has no size limit
+        var error = RequestValidator.validateTxn(request, limits.maxTxnOps());
+        if (error == null && !(isRead(request.getSuccessList()) && isRead(request.getFailureList()))) {
+            error = orTooLarge(null, request); // a read-only txn is not proposed, so it has no size limit
         }
-        if (why != null) {
-            callback.refused(why);
+        if (error != null) {
+            callback.onError(error);
             return;
         }
         node.txn(
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.with(done.message().toBuilder()
-                                .setHeader(headers.complete(done.message().getHeader()))
+                        response -> response.withMessage(response.message().toBuilder()
+                                .setHeader(headers.complete(response.message().getHeader()))
                                 .build())));
     }
 
@@ -125,14 +126,14 @@ final class KvService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
+                        response -> response.toBuilder()
+                                .setHeader(headers.complete(response.getHeader()))
                                 .build()));
     }
 
-    private @Nullable Refusal orTooLarge(@Nullable Refusal why, MessageLite request) {
+    private @Nullable Refusal orTooLarge(@Nullable Refusal error, MessageLite request) {
         boolean tooLarge =
-                why == null && RequestValidator.isTooLarge(request.getSerializedSize(), limits.maxRequestBytes());
-        return tooLarge ? Refusal.REQUEST_TOO_LARGE : why;
+                error == null && RequestValidator.isTooLarge(request.getSerializedSize(), limits.maxRequestBytes());
+        return tooLarge ? Refusal.REQUEST_TOO_LARGE : error;
     }
 }

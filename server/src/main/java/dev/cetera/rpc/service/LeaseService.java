@@ -51,8 +51,8 @@ final class LeaseService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
+                        response -> response.toBuilder()
+                                .setHeader(headers.complete(response.getHeader()))
                                 .build()));
     }
 
@@ -61,8 +61,8 @@ final class LeaseService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
+                        response -> response.toBuilder()
+                                .setHeader(headers.complete(response.getHeader()))
                                 .build()));
     }
 
@@ -72,16 +72,16 @@ final class LeaseService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.with(done.message().toBuilder()
-                                .setHeader(headers.complete(done.message().getHeader()))
+                        response -> response.withMessage(response.message().toBuilder()
+                                .setHeader(headers.complete(response.message().getHeader()))
                                 .build())));
     }
 
     private void leases(Node node, LeaseLeasesRequest request, Callback<LeaseLeasesResponse> callback) {
         node.leaseLeases(new MappingCallback<>(
                 callback,
-                done -> done.toBuilder()
-                        .setHeader(headers.complete(done.getHeader()))
+                response -> response.toBuilder()
+                        .setHeader(headers.complete(response.getHeader()))
                         .build()));
     }
 }

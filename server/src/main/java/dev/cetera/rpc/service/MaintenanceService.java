@@ -40,17 +40,17 @@ final class MaintenanceService {
     private final RpcLimits limits;
     private final RequestInterceptor interceptor;
     private final Histogram snapshotDurations;
-    private final Executor senders;
+    private final Executor snapshotExecutor;
     private final HealthService health;
 
     /// Creates the service.
     ///
-    /// @param senders the executor for tasks that may block on the disk
+    /// @param snapshotExecutor the executor for tasks that may block on the disk
     MaintenanceService(
             Node node,
             RpcLimits limits,
             Histogram snapshotDurations,
-            Executor senders,
+            Executor snapshotExecutor,
             HealthService health,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
@@ -59,7 +59,7 @@ final class MaintenanceService {
         this.headers = new ResponseHeaders(node);
         this.limits = limits;
         this.snapshotDurations = snapshotDurations;
-        this.senders = senders;
+        this.snapshotExecutor = snapshotExecutor;
     }
 
     ServerServiceDefinition definition() {
@@ -73,7 +73,12 @@ final class MaintenanceService {
                         .unary(MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade)
                         .stream(
                                 MaintenanceGrpc.getSnapshotMethod(),
-                                new SnapshotStream(node, snapshotDurations, senders, limits.readMillis(), interceptor))
+                                new SnapshotStream(
+                                        node,
+                                        snapshotDurations,
+                                        snapshotExecutor,
+                                        limits.readTimeoutMillis(),
+                                        interceptor))
                         .build();
     }
 
@@ -82,18 +87,18 @@ final class MaintenanceService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> Feature.ALARM_HEADER.in(node.release())
-                                ? done.toBuilder()
-                                        .setHeader(headers.complete(done.getHeader()))
+                        response -> Feature.ALARM_HEADER.in(node.release())
+                                ? response.toBuilder()
+                                        .setHeader(headers.complete(response.getHeader()))
                                         .build()
-                                : done.toBuilder().clearHeader().build()));
+                                : response.toBuilder().clearHeader().build()));
     }
 
     private void status(Node node, StatusRequest request, Callback<StatusResponse> callback) {
         node.status(new MappingCallback<>(
                 callback,
-                done -> done.toBuilder()
-                        .setHeader(headers.complete(done.getHeader()))
+                response -> response.toBuilder()
+                        .setHeader(headers.complete(response.getHeader()))
                         .setVersion(node.reportedRelease().text())
                         .build()));
     }
@@ -103,46 +108,46 @@ final class MaintenanceService {
                 request,
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
+                        response -> response.toBuilder()
+                                .setHeader(headers.complete(response.getHeader()))
                                 .build()));
     }
 
     private void defragment(Node node, DefragmentRequest request, Callback<DefragmentResponse> callback) {
         LOG.notice("starting to defragment the storage backend...");
-        var finished = new CompletableFuture<@Nullable Void>();
+        var completion = new CompletableFuture<@Nullable Void>();
         node.defragment(new Callback<>() {
             @Override
-            public void done(DefragmentResponse value) {
-                finished.complete(null);
+            public void onSuccess(DefragmentResponse value) {
+                completion.complete(null);
                 LOG.notice("finished defragmenting the storage backend");
-                callback.done(DefragmentResponse.getDefaultInstance());
+                callback.onSuccess(DefragmentResponse.getDefaultInstance());
             }
 
             @Override
-            public void refused(Refusal why) {
-                finished.complete(null);
-                LOG.error("failed to defragment the storage backend (" + why.text() + ")");
-                callback.refused(why);
+            public void onError(Refusal error) {
+                completion.complete(null);
+                LOG.error("failed to defragment the storage backend (" + error.text() + ")");
+                callback.onError(error);
             }
         });
         // Report it only now, so that an unauthorized caller, which is rejected immediately, cannot change the health
         // status.
-        health.defragmenting(finished);
+        health.defragmenting(completion);
     }
 
     private void moveLeader(Node node, MoveLeaderRequest request, Callback<MoveLeaderResponse> callback) {
         node.moveLeader(
                 request,
                 new MappingCallback<>(
-                        callback, done -> done.toBuilder().clearHeader().build()));
+                        callback, response -> response.toBuilder().clearHeader().build()));
     }
 
     private void hash(Node node, HashRequest request, Callback<HashResponse> callback) {
         node.hash(new MappingCallback<>(
                 callback,
-                done -> done.toBuilder()
-                        .setHeader(headers.complete(done.getHeader()))
+                response -> response.toBuilder()
+                        .setHeader(headers.complete(response.getHeader()))
                         .build()));
     }
 
@@ -151,8 +156,8 @@ final class MaintenanceService {
                 request.getRevision(),
                 new MappingCallback<>(
                         callback,
-                        done -> done.toBuilder()
-                                .setHeader(headers.complete(done.getHeader()))
+                        response -> response.toBuilder()
+                                .setHeader(headers.complete(response.getHeader()))
                                 .build()));
     }
 }

@@ -36,27 +36,27 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     /// The approximate size of the key-values in one message, well below the default receive limit of clients.
     static final int CHUNK_BYTES = 256 * 1024;
 
-    private static final Status SORTED =
+    private static final Status SORT_UNSUPPORTED =
             Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
-    private static final Status FILTERED =
+    private static final Status FILTERS_UNSUPPORTED =
             Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters");
 
     private final Node node;
     private final RpcLimits limits;
-    private final KvService service;
+    private final KvService kvService;
     private final RequestInterceptor interceptor;
 
-    RangeStream(Node node, RpcLimits limits, KvService service, RequestInterceptor interceptor) {
+    RangeStream(Node node, RpcLimits limits, KvService kvService, RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.node = node;
         this.limits = limits;
-        this.service = service;
+        this.kvService = kvService;
     }
 
     /// A partial response.
     ///
-    /// @param end the source of the header, `more` and `count` in the last chunk; null in all others
-    record Chunk(List<KeyValue> kvs, @Nullable RangeEncoder end) {
+    /// @param lastChunkFields the source of the header, `more` and `count` in the last chunk; null in all others
+    record Chunk(List<KeyValue> kvs, @Nullable RangeEncoder lastChunkFields) {
         static final MethodDescriptor.Marshaller<Chunk> MARSHALLER = new MethodDescriptor.Marshaller<>() {
             @Override
             public InputStream stream(Chunk value) {
@@ -76,12 +76,12 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             try {
                 var partial = new ByteArrayOutputStream();
                 var coded = CodedOutputStream.newInstance(partial);
-                if (end != null) {
-                    end.writeBeginning(coded);
+                if (lastChunkFields != null) {
+                    lastChunkFields.writeHeader(coded);
                 }
-                RangeEncoder.writeList(coded, kvs);
-                if (end != null) {
-                    end.writeEnd(coded);
+                RangeEncoder.writeKeyValues(coded, kvs);
+                if (lastChunkFields != null) {
+                    lastChunkFields.writeMoreAndCount(coded);
                 }
                 coded.flush();
                 var message = new ByteArrayOutputStream(partial.size() + 6);
@@ -91,8 +91,8 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 outer.flush();
                 partial.writeTo(message);
                 return message.toByteArray();
-            } catch (IOException impossible) {
-                throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot write to an in-memory buffer", e);
             }
         }
     }
@@ -104,21 +104,21 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
     }
 
     private static @Nullable Status validate(RangeRequest request) {
-        var why = RequestValidator.range(request);
-        if (why != null) {
-            return why.status();
+        var error = RequestValidator.validateRange(request);
+        if (error != null) {
+            return error.status();
         }
-        boolean sorted = request.getSortOrder() != RangeRequest.SortOrder.NONE
+        boolean hasCustomSort = request.getSortOrder() != RangeRequest.SortOrder.NONE
                 && !(request.getSortOrder() == RangeRequest.SortOrder.ASCEND
                         && request.getSortTarget() == RangeRequest.SortTarget.KEY);
-        if (sorted) {
-            return SORTED;
+        if (hasCustomSort) {
+            return SORT_UNSUPPORTED;
         }
-        boolean filtered = request.getMinModRevision() != 0
+        boolean hasRevisionFilter = request.getMinModRevision() != 0
                 || request.getMaxModRevision() != 0
                 || request.getMinCreateRevision() != 0
                 || request.getMaxCreateRevision() != 0;
-        return filtered ? FILTERED : null;
+        return hasRevisionFilter ? FILTERS_UNSUPPORTED : null;
     }
 
     /// One call. State that the event loop and the reader share is guarded by its own lock.
@@ -133,7 +133,7 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         @GuardedBy("this")
         private final StreamIdleTimeout streamIdleTimeout =
-                new StreamIdleTimeout(limits.readMillis(), this::onIdleTimeout);
+                new StreamIdleTimeout(limits.readTimeoutMillis(), this::onIdleTimeout);
 
         private final Metadata headers;
 
@@ -144,19 +144,20 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         @Override
         public void begin(RangeRequest parsed) {
-            var why = validate(parsed);
-            if (why == null) {
+            var error = validate(parsed);
+            if (error == null) {
                 var request = new ClientRequest(interceptor, call, headers, CallerContext.of(call), parsed);
-                why = request.start(callback -> service.range(node.as(request.caller()), parsed, callback), this);
+                error = request.start(
+                        callback -> kvService.range(node.asCaller(request.caller()), parsed, callback), this);
             }
-            if (why != null) {
-                refuse(why);
+            if (error != null) {
+                refuse(error);
             }
         }
 
         @Override
-        public void done(RangeEncoder reply) {
-            var rest = reply.rest();
+        public void onSuccess(RangeEncoder encoder) {
+            var rest = encoder.rest();
             if (call.isCancelled()) {
                 if (rest != null) {
                     rest.close();
@@ -165,13 +166,13 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             }
             call.sendHeaders(new Metadata());
             if (rest == null) {
-                var kvs = reply.answer().kvs();
-                send(new Chunk(kvs, reply), listedBytes(kvs));
+                var kvs = encoder.response().kvs();
+                send(new Chunk(kvs, encoder), listedBytes(kvs));
                 call.close(Status.OK, new Metadata());
                 return;
             }
             synchronized (this) {
-                remainder = new Remainder(reply, rest);
+                remainder = new Remainder(encoder, rest);
             }
             readNextChunk();
             if (call.isCancelled()) {
@@ -189,12 +190,12 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
             super.onCancel();
             Remainder pending;
             synchronized (this) {
-                streamIdleTimeout.end();
+                streamIdleTimeout.stop();
                 pending = remainder;
                 remainder = null;
             }
             if (pending != null) {
-                pending.answer.close();
+                pending.range.close();
             }
         }
 
@@ -207,8 +208,8 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                 }
                 remainder = null;
             }
-            pending.answer.close();
-            call.close(StreamIdleTimeout.LOST, new Metadata());
+            pending.range.close();
+            call.close(StreamIdleTimeout.TIMED_OUT, new Metadata());
         }
 
         /// Reads the next chunk if the client is ready. Readiness is checked under the lock, and `onReady`
@@ -221,48 +222,48 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
                     return;
                 }
                 if (!call.isReady()) {
-                    streamIdleTimeout.begin();
+                    streamIdleTimeout.start();
                     return;
                 }
-                streamIdleTimeout.end();
+                streamIdleTimeout.stop();
                 reading = true;
             }
-            unsent(0);
-            next.answer.next(CHUNK_BYTES, new Callback<>() {
+            setUnsentBytes(0);
+            next.range.readNext(CHUNK_BYTES, new Callback<>() {
                 @Override
-                public void done(List<KeyValue> kvs) {
+                public void onSuccess(List<KeyValue> kvs) {
                     send(next, kvs);
                 }
 
                 @Override
-                public void refused(Refusal why) {
+                public void onError(Refusal error) {
                     onCancel();
-                    Exchange.this.refused(why);
+                    Exchange.this.onError(error);
                 }
             });
         }
 
-        private void send(Remainder from, List<KeyValue> kvs) {
+        private void send(Remainder source, List<KeyValue> kvs) {
             if (kvs.isEmpty()) {
                 onCancel();
                 if (!call.isCancelled()) {
-                    call.close(StreamIdleTimeout.LOST, new Metadata());
+                    call.close(StreamIdleTimeout.TIMED_OUT, new Metadata());
                 }
                 return;
             }
             int bytes = listedBytes(kvs);
-            from.remainingBytes -= bytes;
-            boolean last = from.remainingBytes == 0;
+            source.remainingBytes -= bytes;
+            boolean isLast = source.remainingBytes == 0;
             synchronized (this) {
                 if (remainder == null) {
                     return; // cancelled in the meantime
                 }
-                if (last) {
+                if (isLast) {
                     remainder = null;
                 }
             }
-            send(new Chunk(kvs, last ? from.reply : null), bytes);
-            if (last) {
+            send(new Chunk(kvs, isLast ? source.encoder : null), bytes);
+            if (isLast) {
                 call.close(Status.OK, new Metadata());
                 return;
             }
@@ -274,28 +275,28 @@ final class RangeStream implements ServerCallHandler<InputStream, RangeStream.Ch
 
         /// Sends a chunk, which counts as unsent until the call is ready for the next one.
         private void send(Chunk chunk, int bytes) {
-            unsent(Math.max(LEAST_BYTES, bytes));
+            setUnsentBytes(Math.max(MIN_BUFFER_BYTES, bytes));
             call.sendMessage(chunk);
             if (call.isCancelled()) {
-                unsent(0); // the cancellation may have been reported earlier
+                setUnsentBytes(0); // the cancellation may have been reported earlier
             }
         }
 
         private static int listedBytes(List<KeyValue> kvs) {
-            return kvs.stream().mapToInt(KeyValue::listedBytes).sum();
+            return kvs.stream().mapToInt(KeyValue::repeatedFieldBytes).sum();
         }
     }
 
     /// The part of a call's range that has not been read yet. Confined to one reader at a time.
     private static final class Remainder {
-        final RangeEncoder reply;
-        final StreamedRange answer;
+        final RangeEncoder encoder;
+        final StreamedRange range;
         long remainingBytes;
 
-        Remainder(RangeEncoder reply, StreamedRange answer) {
-            this.reply = reply;
-            this.answer = answer;
-            this.remainingBytes = answer.bytes();
+        Remainder(RangeEncoder encoder, StreamedRange range) {
+            this.encoder = encoder;
+            this.range = range;
+            this.remainingBytes = range.bytes();
         }
     }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestValidator {
     /// The size of a proposal's header: its tag (2), its length (1) and a full-length ID (11). The request field's
     /// own tag (at most 2 bytes) and length are counted separately.
-    private static final int PROPOSAL_HEADER = 14;
+    private static final int PROPOSAL_HEADER_BYTES = 14;
 
     /// The limit on all operations and compares of a request, as a multiple of the limit per branch. Each path
     /// through nested transactions is short, but there could be hundreds of thousands of paths, which would delay
@@ -25,7 +25,7 @@ final class RequestValidator {
 
     /// Validates a range. An unknown sort option is rejected because the range may be part of a transaction: etcd
     /// members crash when they apply it, and again on every restart.
-    static @Nullable Refusal range(RangeRequest request) {
+    static @Nullable Refusal validateRange(RangeRequest request) {
         if (request.getKey().isEmpty()) {
             return Refusal.EMPTY_KEY;
         }
@@ -34,7 +34,7 @@ final class RequestValidator {
         return isKnown ? null : Refusal.INVALID_SORT_OPTION;
     }
 
-    static @Nullable Refusal put(PutRequest request) {
+    static @Nullable Refusal validatePut(PutRequest request) {
         if (request.getKey().isEmpty()) {
             return Refusal.EMPTY_KEY;
         }
@@ -47,25 +47,25 @@ final class RequestValidator {
         return null;
     }
 
-    static @Nullable Refusal deleteRange(DeleteRangeRequest request) {
+    static @Nullable Refusal validateDeleteRange(DeleteRangeRequest request) {
         return request.getKey().isEmpty() ? Refusal.EMPTY_KEY : null;
     }
 
     /// Validates a transaction.
     ///
     /// @param maxOps the operation limit of one branch; a nested transaction gets what its parent leaves unused
-    static @Nullable Refusal txn(TxnRequest request, int maxOps) {
-        var why = operations(request, maxOps);
-        if (why == null && count(request) > (long) TOTAL_OPS_FACTOR * maxOps) {
-            why = Refusal.TOO_MANY_OPS;
+    static @Nullable Refusal validateTxn(TxnRequest request, int maxOps) {
+        var error = validateOps(request, maxOps);
+        if (error == null && countOps(request) > (long) TOTAL_OPS_FACTOR * maxOps) {
+            error = Refusal.TOO_MANY_OPS;
         }
-        if (why == null && !TxnKeyValidator.areDistinct(request)) {
-            why = Refusal.DUPLICATE_KEY;
+        if (error == null && !TxnKeyValidator.areDistinct(request)) {
+            error = Refusal.DUPLICATE_KEY;
         }
-        return why;
+        return error;
     }
 
-    private static @Nullable Refusal operations(TxnRequest request, int maxOps) {
+    private static @Nullable Refusal validateOps(TxnRequest request, int maxOps) {
         int largestCount =
                 Math.max(request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
         if (largestCount > maxOps) {
@@ -76,36 +76,36 @@ final class RequestValidator {
                 return Refusal.EMPTY_KEY;
             }
         }
-        var why = branch(request.getSuccessList(), maxOps - largestCount);
-        return why != null ? why : branch(request.getFailureList(), maxOps - largestCount);
+        var error = validateBranch(request.getSuccessList(), maxOps - largestCount);
+        return error != null ? error : validateBranch(request.getFailureList(), maxOps - largestCount);
     }
 
-    private static @Nullable Refusal branch(List<RequestOp> branch, int budget) {
+    private static @Nullable Refusal validateBranch(List<RequestOp> branch, int budget) {
         for (var op : branch) {
-            var why = switch (op.getRequestCase()) {
-                case REQUEST_RANGE -> range(op.getRequestRange());
-                case REQUEST_PUT -> put(op.getRequestPut());
-                case REQUEST_DELETE_RANGE -> deleteRange(op.getRequestDeleteRange());
-                case REQUEST_TXN -> operations(op.getRequestTxn(), budget);
+            var error = switch (op.getRequestCase()) {
+                case REQUEST_RANGE -> validateRange(op.getRequestRange());
+                case REQUEST_PUT -> validatePut(op.getRequestPut());
+                case REQUEST_DELETE_RANGE -> validateDeleteRange(op.getRequestDeleteRange());
+                case REQUEST_TXN -> validateOps(op.getRequestTxn(), budget);
                 case REQUEST_NOT_SET -> Refusal.KEY_NOT_FOUND;
             };
-            if (why != null) {
-                return why;
+            if (error != null) {
+                return error;
             }
         }
         return null;
     }
 
     /// Counts the operations and compares of both branches, at all depths.
-    private static int count(TxnRequest request) {
-        return request.getCompareCount() + count(request.getSuccessList()) + count(request.getFailureList());
+    private static int countOps(TxnRequest request) {
+        return request.getCompareCount() + countOps(request.getSuccessList()) + countOps(request.getFailureList());
     }
 
-    private static int count(List<RequestOp> branch) {
+    private static int countOps(List<RequestOp> branch) {
         int sum = branch.size();
         for (var op : branch) {
             if (op.hasRequestTxn()) {
-                sum += count(op.getRequestTxn());
+                sum += countOps(op.getRequestTxn());
             }
         }
         return sum;
@@ -114,6 +114,6 @@ final class RequestValidator {
     /// Returns whether a request of this size would exceed the proposal size limit.
     static boolean isTooLarge(int requestBytes, int maxBytes) {
         int lengthBytes = (38 - Integer.numberOfLeadingZeros(requestBytes | 1)) / 7;
-        return (long) requestBytes + 1 + lengthBytes + PROPOSAL_HEADER > maxBytes;
+        return (long) requestBytes + 1 + lengthBytes + PROPOSAL_HEADER_BYTES > maxBytes;
     }
 }

@@ -37,70 +37,75 @@ public final class Services extends HandlerRegistry {
     private final List<ServerServiceDefinition> services;
     private final LongAdder unaryInFlight = new LongAdder();
     private final HealthService health = new HealthService();
-    private final int limit;
+    private final int maxMessageBytes;
     private final RequestInterceptor interceptor;
 
     /// Creates all services of one member.
     ///
-    /// @param others services that are created elsewhere, chiefly the watch service
-    /// @param certificates whether client certificates identify users
+    /// @param extraServices services that are created elsewhere, chiefly the watch service
+    /// @param certificateAuth whether client certificates identify users
     public Services(
             Node node,
             RpcLimits limits,
             Metrics metrics,
-            List<ServerServiceDefinition> others,
-            CertificateAuth certificates,
+            List<ServerServiceDefinition> extraServices,
+            CertificateAuth certificateAuth,
             RequestInterceptor interceptor) {
         this(
                 node,
                 limits,
                 metrics,
-                others,
+                extraServices,
                 task -> Thread.ofVirtual().name("snapshot").start(task),
-                certificates,
+                certificateAuth,
                 interceptor);
     }
 
     /// Creates services that ignore client certificates.
-    public Services(Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others) {
-        this(node, limits, metrics, others, CertificateAuth.IGNORE, RequestInterceptor.NONE);
+    public Services(Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> extraServices) {
+        this(node, limits, metrics, extraServices, CertificateAuth.IGNORE, RequestInterceptor.NONE);
     }
 
     /// Creates services that ignore client certificates and send snapshots on the given executor.
     ///
-    /// @param senders the executor for tasks that may block on the disk between messages
+    /// @param snapshotExecutor the executor for tasks that may block on the disk between messages
     public Services(
-            Node node, RpcLimits limits, Metrics metrics, List<ServerServiceDefinition> others, Executor senders) {
-        this(node, limits, metrics, others, senders, CertificateAuth.IGNORE, RequestInterceptor.NONE);
+            Node node,
+            RpcLimits limits,
+            Metrics metrics,
+            List<ServerServiceDefinition> extraServices,
+            Executor snapshotExecutor) {
+        this(node, limits, metrics, extraServices, snapshotExecutor, CertificateAuth.IGNORE, RequestInterceptor.NONE);
     }
 
     private Services(
             Node node,
             RpcLimits limits,
             Metrics metrics,
-            List<ServerServiceDefinition> others,
-            Executor senders,
-            CertificateAuth certificates,
+            List<ServerServiceDefinition> extraServices,
+            Executor snapshotExecutor,
+            CertificateAuth certificateAuth,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
-        limit = limits.maxMessageBytes();
-        var own = Stream.of(
+        maxMessageBytes = limits.maxMessageBytes();
+        var coreServices = Stream.of(
                 new KvService(node, limits, interceptor).definition(),
                 new LeaseService(node, limits, interceptor).definition(),
                 new ClusterService(node, limits, interceptor).definition(),
-                new MaintenanceService(node, limits, metrics.disk.backendSnapshot, senders, health, interceptor)
+                new MaintenanceService(
+                                node, limits, metrics.disk.backendSnapshot, snapshotExecutor, health, interceptor)
                         .definition(),
                 new AuthService(node, limits, interceptor).definition(),
-                new ServiceBuilder(ReleaseGrpc.getServiceDescriptor(), limit, node, interceptor)
+                new ServiceBuilder(ReleaseGrpc.getServiceDescriptor(), maxMessageBytes, node, interceptor)
                         .unary(ReleaseGrpc.getChangeMethod(), ChangeReleaseRequest.parser(), Node::changeRelease)
                         .build(),
-                new ServiceBuilder(ClusterStatusGrpc.getServiceDescriptor(), limit, node, interceptor)
+                new ServiceBuilder(ClusterStatusGrpc.getServiceDescriptor(), maxMessageBytes, node, interceptor)
                         .unary(ClusterStatusGrpc.getGetMethod(), ClusterStatusRequest.parser(), Node::clusterStatus)
                         .build(),
                 health.definition());
-        services = Stream.concat(own, others.stream())
-                .map(service ->
-                        counted(AuthInterceptor.service(service, node, certificates), node, metrics, unaryInFlight))
+        services = Stream.concat(coreServices, extraServices.stream())
+                .map(service -> withInterceptors(
+                        AuthInterceptor.service(service, node, certificateAuth), node, metrics, unaryInFlight))
                 .toList();
         for (var service : services) {
             for (var method : service.getMethods()) {
@@ -122,22 +127,22 @@ public final class Services extends HandlerRegistry {
                 method.getServerCallHandler());
     }
 
-    private ServerServiceDefinition counted(
+    private ServerServiceDefinition withInterceptors(
             ServerServiceDefinition service, Node node, Metrics metrics, LongAdder unaryInFlight) {
         MethodTraits.registerMetrics(service.getServiceDescriptor(), metrics.grpc);
-        var guarded =
+        var intercepted =
                 ServerInterceptors.intercept(service, new LearnerInterceptor(node), new DivergenceInterceptor(node));
-        return interceptor.wrap(MetricsInterceptor.service(guarded, node, metrics.grpc, unaryInFlight));
+        return interceptor.wrap(MetricsInterceptor.service(intercepted, node, metrics.grpc, unaryInFlight));
     }
 
     /// Returns a registry with these services and additional generated ones. Their calls may block indefinitely, so
     /// they are excluded from [#unaryInFlight].
-    public HandlerRegistry and(List<ServerServiceDefinition> more, Node node, Metrics metrics) {
+    public HandlerRegistry withServices(List<ServerServiceDefinition> extraServices, Node node, Metrics metrics) {
         return new ExtendedRegistry(
                 this,
-                more.stream()
-                        .map(service ->
-                                counted(RequestParsingGuard.service(service, limit), node, metrics, new LongAdder()))
+                extraServices.stream()
+                        .map(service -> withInterceptors(
+                                RequestParsingGuard.service(service, maxMessageBytes), node, metrics, new LongAdder()))
                         .toList());
     }
 
@@ -163,14 +168,14 @@ public final class Services extends HandlerRegistry {
 
     /// A registry that adds further services to a [Services] registry. Immutable.
     private static final class ExtendedRegistry extends HandlerRegistry {
-        private final Services first;
-        private final List<ServerServiceDefinition> more;
+        private final Services base;
+        private final List<ServerServiceDefinition> extraServices;
         private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
 
-        ExtendedRegistry(Services first, List<ServerServiceDefinition> more) {
-            this.first = first;
-            this.more = more;
-            for (var service : more) {
+        ExtendedRegistry(Services base, List<ServerServiceDefinition> extraServices) {
+            this.base = base;
+            this.extraServices = extraServices;
+            for (var service : extraServices) {
                 for (var method : service.getMethods()) {
                     methods.put(method.getMethodDescriptor().getFullMethodName(), method);
                 }
@@ -179,13 +184,14 @@ public final class Services extends HandlerRegistry {
 
         @Override
         public List<ServerServiceDefinition> getServices() {
-            return Stream.concat(first.getServices().stream(), more.stream()).toList();
+            return Stream.concat(base.getServices().stream(), extraServices.stream())
+                    .toList();
         }
 
         @Override
         public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
             var method = methods.get(methodName);
-            return method == null ? first.lookupMethod(methodName, authority) : method;
+            return method == null ? base.lookupMethod(methodName, authority) : method;
         }
     }
 }

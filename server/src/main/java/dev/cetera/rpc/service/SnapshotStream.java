@@ -38,20 +38,21 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
 
     private final Node node;
     private final Histogram durations;
-    private final Executor senders;
-    private final long readMillis;
+    private final Executor executor;
+    private final long readTimeoutMillis;
     private final RequestInterceptor interceptor;
 
     /// Creates the handler.
     ///
-    /// @param senders the executor for tasks that may block on the disk
-    /// @param readMillis the timeout for a client that reads nothing
-    SnapshotStream(Node node, Histogram durations, Executor senders, long readMillis, RequestInterceptor interceptor) {
+    /// @param executor the executor for tasks that may block on the disk
+    /// @param readTimeoutMillis the timeout for a client that reads nothing
+    SnapshotStream(
+            Node node, Histogram durations, Executor executor, long readTimeoutMillis, RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.node = node;
         this.durations = durations;
-        this.senders = senders;
-        this.readMillis = readMillis;
+        this.executor = executor;
+        this.readTimeoutMillis = readTimeoutMillis;
     }
 
     @Override
@@ -78,7 +79,8 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         private boolean cancelled;
 
         @GuardedBy("this")
-        private final StreamIdleTimeout streamIdleTimeout = new StreamIdleTimeout(readMillis, this::onIdleTimeout);
+        private final StreamIdleTimeout streamIdleTimeout =
+                new StreamIdleTimeout(readTimeoutMillis, this::onIdleTimeout);
 
         Download(ServerCall<InputStream, SnapshotResponse> call, Metadata headers) {
             this.headers = headers;
@@ -89,7 +91,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         public void onHalfClose() {
             var caller = CallerContext.of(call);
             var refusal = new ClientRequest(interceptor, call, headers, caller, SnapshotRequest.getDefaultInstance())
-                    .start(node.as(caller)::snapshot, this);
+                    .start(node.asCaller(caller)::snapshot, this);
             if (refusal != null) {
                 call.close(refusal, new Metadata());
             }
@@ -109,14 +111,14 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         }
 
         @Override
-        public void refused(Refusal why) {
+        public void onError(Refusal error) {
             if (!call.isCancelled()) {
-                call.close(why.status(), new Metadata());
+                call.close(error.status(), new Metadata());
             }
         }
 
         @Override
-        public void done(SnapshotSource source) {
+        public void onSuccess(SnapshotSource source) {
             call.sendHeaders(new Metadata());
             synchronized (this) {
                 transfer = new Transfer(source);
@@ -125,33 +127,33 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         }
 
         private void scheduleSend() {
-            Transfer next;
+            Transfer activeTransfer;
             synchronized (this) {
-                next = transfer;
-                if (next == null || sending) {
+                activeTransfer = transfer;
+                if (activeTransfer == null || sending) {
                     return;
                 }
                 sending = true;
             }
-            senders.execute(() -> send(next));
+            executor.execute(() -> send(activeTransfer));
         }
 
         /// Sends chunks for as long as the client is ready.
-        private void send(Transfer next) {
+        private void send(Transfer activeTransfer) {
             try {
                 while (shouldSendMore()) {
-                    var response = next.next();
+                    var response = activeTransfer.nextResponse();
                     call.sendMessage(response);
-                    if (next.isFinished()) {
-                        LOG.info("successfully sent database snapshot to client " + next.sizeText);
-                        durations.observeNanos(System.nanoTime() - next.startNanos);
-                        end(next, Status.OK);
+                    if (activeTransfer.isFinished()) {
+                        LOG.info("successfully sent database snapshot to client " + activeTransfer.sizeText);
+                        durations.observeNanos(System.nanoTime() - activeTransfer.startNanos);
+                        end(activeTransfer, Status.OK);
                     }
                 }
-            } catch (IOException | RuntimeException | Error broken) {
+            } catch (IOException | RuntimeException | Error e) {
                 // Close the snapshot on any failure, because the backend file grows while it is open.
-                LOG.error("failed to send database snapshot (" + broken.getMessage() + ")");
-                end(next, Status.UNKNOWN.withDescription(broken.getMessage()));
+                LOG.error("failed to send database snapshot (" + e.getMessage() + ")");
+                end(activeTransfer, Status.UNKNOWN.withDescription(e.getMessage()));
             }
         }
 
@@ -167,10 +169,10 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                 }
                 sending = cancelled || call.isReady();
                 if (!sending) {
-                    streamIdleTimeout.begin();
+                    streamIdleTimeout.start();
                     return false;
                 }
-                streamIdleTimeout.end();
+                streamIdleTimeout.stop();
                 if (!cancelled) {
                     return true;
                 }
@@ -181,21 +183,21 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         }
 
         private void onIdleTimeout() {
-            Transfer stalled;
+            Transfer stalledTransfer;
             synchronized (this) {
-                stalled = transfer;
-                if (stalled == null || sending) {
+                stalledTransfer = transfer;
+                if (stalledTransfer == null || sending) {
                     return; // the client has cancelled, or has resumed reading
                 }
                 sending = true;
             }
-            senders.execute(() -> {
-                LOG.warning("failed to send database snapshot (" + StreamIdleTimeout.LOST.getDescription() + ")");
-                end(stalled, StreamIdleTimeout.LOST);
+            executor.execute(() -> {
+                LOG.warning("failed to send database snapshot (" + StreamIdleTimeout.TIMED_OUT.getDescription() + ")");
+                end(stalledTransfer, StreamIdleTimeout.TIMED_OUT);
             });
         }
 
-        private void end(Transfer ended, Status status) {
+        private void end(Transfer endedTransfer, Status status) {
             synchronized (this) {
                 if (transfer == null) {
                     return; // the call has already ended
@@ -203,7 +205,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                 transfer = null;
             }
             try {
-                ended.source.close();
+                endedTransfer.source.close();
             } catch (IOException failure) {
                 LOG.warning("failed to close a database snapshot (" + failure.getMessage() + ")");
             }
@@ -223,14 +225,14 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
         final long startNanos = System.nanoTime();
         private final MessageDigest digest = sha256();
         private final byte[] chunk = new byte[CHUNK_BYTES];
-        private long remaining;
+        private long remainingBytes;
         private @Nullable String version;
         private boolean finished;
 
         Transfer(SnapshotSource source) {
             this.source = source;
-            this.remaining = source.size();
-            this.sizeText = bytes(remaining);
+            this.remainingBytes = source.size();
+            this.sizeText = formatSize(remainingBytes);
             LOG.info("sending database snapshot to client " + sizeText);
         }
 
@@ -240,20 +242,20 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
 
         /// Returns the next response. It aliases a buffer that the next call overwrites, by which time sending
         /// has copied it.
-        SnapshotResponse next() throws IOException {
-            if (remaining == 0) {
+        SnapshotResponse nextResponse() throws IOException {
+            if (remainingBytes == 0) {
                 finished = true;
                 return response(ByteString.copyFrom(digest.digest()));
             }
-            var buffer = ByteBuffer.wrap(chunk, 0, (int) Math.min(CHUNK_BYTES, remaining));
+            var buffer = ByteBuffer.wrap(chunk, 0, (int) Math.min(CHUNK_BYTES, remainingBytes));
             while (buffer.hasRemaining()) {
                 if (source.read(buffer) < 0) {
-                    throw new EOFException("the snapshot ended " + remaining + " bytes early");
+                    throw new EOFException("the snapshot ended " + remainingBytes + " bytes early");
                 }
             }
             int length = buffer.position();
             digest.update(chunk, 0, length);
-            remaining -= length;
+            remainingBytes -= length;
             return response(UnsafeByteOperations.unsafeWrap(chunk, 0, length));
         }
 
@@ -262,7 +264,7 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
                 version = source.storageVersion();
             }
             return SnapshotResponse.newBuilder()
-                    .setRemainingBytes(remaining)
+                    .setRemainingBytes(remainingBytes)
                     .setBlob(blob)
                     .setVersion(version)
                     .build();
@@ -272,13 +274,13 @@ final class SnapshotStream implements ServerCallHandler<InputStream, SnapshotRes
     private static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException absent) {
-            throw new IllegalStateException("SHA-256 is not available", absent);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("SHA-256 is not available", e);
         }
     }
 
     /// Formats a size in decimal units, such as `20 kB [20480 bytes]`.
-    static String bytes(long size) {
+    static String formatSize(long size) {
         var units = "kMGTPE";
         double value = size;
         int unit = -1;

@@ -34,10 +34,10 @@ final class TxnKeyValidator {
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
 
-    private static final class Duplicate extends Exception {
+    private static final class DuplicateKeyException extends Exception {
         private static final long serialVersionUID = 1;
 
-        Duplicate() {
+        DuplicateKeyException() {
             super(null, null, false, false); // used only for control flow, so no stack trace
         }
     }
@@ -45,7 +45,7 @@ final class TxnKeyValidator {
     /// The keys that are put. A sorted set, because clients could choose keys with colliding hashes.
     private final SortedSet<byte[]> puts = new TreeSet<>(ORDER);
     /// The deleted key ranges, as disjoint intervals from start to end.
-    private final TreeMap<byte[], byte[]> deleted = new TreeMap<>(ORDER);
+    private final TreeMap<byte[], byte[]> deletedRanges = new TreeMap<>(ORDER);
     /// The lowest start key of an open-ended deletion, or null if there is none.
     private byte @Nullable [] deletedFrom;
     /// The highest key of a put that keeps the current value or lease, or null if there is none.
@@ -56,30 +56,30 @@ final class TxnKeyValidator {
     static boolean areDistinct(TxnRequest request) {
         try {
             if (mayConflict(request.getSuccessList())) {
-                branch(request.getSuccessList());
+                collectBranch(request.getSuccessList());
             }
             if (mayConflict(request.getFailureList())) {
-                branch(request.getFailureList());
+                collectBranch(request.getFailureList());
             }
             return true;
-        } catch (Duplicate _) {
+        } catch (DuplicateKeyException _) {
             return false;
         }
     }
 
     /// Returns whether a branch could modify a key more than once. Most branches have at most one write.
     private static boolean mayConflict(List<RequestOp> branch) {
-        int changes = 0;
+        int writes = 0;
         for (var op : branch) {
             if (op.hasRequestTxn()) {
                 return true;
             }
-            changes += op.hasRequestRange() ? 0 : 1;
+            writes += op.hasRequestRange() ? 0 : 1;
         }
-        return changes > 1;
+        return writes > 1;
     }
 
-    private static TxnKeyValidator branch(List<RequestOp> ops) throws Duplicate {
+    private static TxnKeyValidator collectBranch(List<RequestOp> ops) throws DuplicateKeyException {
         var keys = new TxnKeyValidator();
         for (var op : ops) {
             if (op.hasRequestDeleteRange()) {
@@ -88,9 +88,9 @@ final class TxnKeyValidator {
         }
         for (var op : ops) {
             if (op.hasRequestTxn()) {
-                keys.nest(
-                        branch(op.getRequestTxn().getSuccessList()),
-                        branch(op.getRequestTxn().getFailureList()));
+                keys.addNestedTxn(
+                        collectBranch(op.getRequestTxn().getSuccessList()),
+                        collectBranch(op.getRequestTxn().getFailureList()));
             }
         }
         for (var op : ops) {
@@ -99,43 +99,43 @@ final class TxnKeyValidator {
                 var key = put.getKey().toByteArray();
                 keys.put(key);
                 if (put.getIgnoreValue() || put.getIgnoreLease()) {
-                    keys.keep(key);
+                    keys.addPreservingPut(key);
                 }
             }
         }
         return keys;
     }
 
-    private void nest(TxnKeyValidator then, TxnKeyValidator otherwise) throws Duplicate {
-        var eitherBranch = new TreeSet<>(then.puts);
-        eitherBranch.addAll(otherwise.puts);
+    private void addNestedTxn(TxnKeyValidator success, TxnKeyValidator failure) throws DuplicateKeyException {
+        var eitherBranch = new TreeSet<>(success.puts);
+        eitherBranch.addAll(failure.puts);
         for (var key : eitherBranch) {
             put(key);
         }
-        keep(then.maxPreservingPut);
-        keep(otherwise.maxPreservingPut);
-        then.deleted.forEach(this::cover);
-        otherwise.deleted.forEach(this::cover);
-        coverFrom(then.deletedFrom);
-        coverFrom(otherwise.deletedFrom);
+        addPreservingPut(success.maxPreservingPut);
+        addPreservingPut(failure.maxPreservingPut);
+        success.deletedRanges.forEach(this::addDeletedRange);
+        failure.deletedRanges.forEach(this::addDeletedRange);
+        addOpenEndedDelete(success.deletedFrom);
+        addOpenEndedDelete(failure.deletedFrom);
     }
 
-    private void put(byte[] key) throws Duplicate {
-        var covering = deleted.floorEntry(key);
+    private void put(byte[] key) throws DuplicateKeyException {
+        var covering = deletedRanges.floorEntry(key);
         if ((covering != null && ORDER.compare(key, covering.getValue()) < 0) || !puts.add(key)) {
-            throw new Duplicate();
+            throw new DuplicateKeyException();
         }
     }
 
     /// Records a put that keeps the current value or lease.
     ///
     /// @param key the key of the put, or null for none
-    private void keep(byte @Nullable [] key) throws Duplicate {
+    private void addPreservingPut(byte @Nullable [] key) throws DuplicateKeyException {
         if (key == null) {
             return;
         }
         if (deletedFrom != null && ORDER.compare(key, deletedFrom) >= 0) {
-            throw new Duplicate();
+            throw new DuplicateKeyException();
         }
         if (maxPreservingPut == null || ORDER.compare(key, maxPreservingPut) > 0) {
             maxPreservingPut = key;
@@ -145,7 +145,7 @@ final class TxnKeyValidator {
     /// Records an open-ended deletion.
     ///
     /// @param key the start key of the deletion, or null for none
-    private void coverFrom(byte @Nullable [] key) {
+    private void addOpenEndedDelete(byte @Nullable [] key) {
         if (key != null && (deletedFrom == null || ORDER.compare(key, deletedFrom) < 0)) {
             deletedFrom = key;
         }
@@ -155,30 +155,30 @@ final class TxnKeyValidator {
         var key = request.getKey().toByteArray();
         var end = request.getRangeEnd();
         if (end.equals(NO_END)) {
-            coverFrom(key);
+            addOpenEndedDelete(key);
         }
-        cover(key, end.isEmpty() ? Arrays.copyOf(key, key.length + 1) : end.toByteArray());
+        addDeletedRange(key, end.isEmpty() ? Arrays.copyOf(key, key.length + 1) : end.toByteArray());
     }
 
     /// Adds `[begin, end)`, and merges it with overlapping and adjacent intervals.
-    private void cover(byte[] begin, byte[] end) {
+    private void addDeletedRange(byte[] begin, byte[] end) {
         if (ORDER.compare(begin, end) >= 0) {
             return;
         }
         var from = begin;
         var to = end;
-        var before = deleted.floorEntry(from);
-        if (before != null && ORDER.compare(before.getValue(), from) >= 0) {
-            from = before.getKey();
+        var preceding = deletedRanges.floorEntry(from);
+        if (preceding != null && ORDER.compare(preceding.getValue(), from) >= 0) {
+            from = preceding.getKey();
         }
-        for (var next = deleted.ceilingEntry(from);
+        for (var next = deletedRanges.ceilingEntry(from);
                 next != null && ORDER.compare(next.getKey(), to) <= 0;
-                next = deleted.ceilingEntry(from)) {
+                next = deletedRanges.ceilingEntry(from)) {
             if (ORDER.compare(next.getValue(), to) > 0) {
                 to = next.getValue();
             }
-            deleted.remove(next.getKey());
+            deletedRanges.remove(next.getKey());
         }
-        deleted.put(from, to);
+        deletedRanges.put(from, to);
     }
 }

@@ -14,14 +14,14 @@ public final class MessageFramer extends OutputStream {
     private static final int MIN_BUFFER_BYTES = 512;
 
     /// The large shared arrays, each preceded by the bytes written before it.
-    private List<byte[]> before = List.of();
+    private List<byte[]> leadingArrays = List.of();
 
-    private int beforeBytes;
+    private int leadingBytes;
     private byte[] bytes = {};
-    private int filled;
-    private int messages;
+    private int filledBytes;
+    private int messageCount;
     /// The initial buffer size. A batch is usually about as large as the previous one.
-    private int expected = MIN_BUFFER_BYTES;
+    private int expectedBytes = MIN_BUFFER_BYTES;
 
     void add(WatchMessage message) throws IOException {
         if (message.isFirst()) {
@@ -34,60 +34,60 @@ public final class MessageFramer extends OutputStream {
     public void begin(int length) {
         boolean isCopied = length < Events.SHARED_BYTES;
         ensureCapacity(DirectConnection.Frames.PREFIX_BYTES + (isCopied ? length : 0));
-        bytes[filled++] = 0;
+        bytes[filledBytes++] = 0;
         for (int shift = 24; shift >= 0; shift -= 8) {
-            bytes[filled++] = (byte) (length >>> shift);
+            bytes[filledBytes++] = (byte) (length >>> shift);
         }
-        messages++;
+        messageCount++;
     }
 
     /// Returns the number of bytes added since the last [#take].
     public int size() {
-        return beforeBytes + filled;
+        return leadingBytes + filledBytes;
     }
 
     /// Returns the accumulated messages and resets the framer.
     public DirectConnection.Frames take() {
-        var taken = new DirectConnection.Frames(before, bytes, filled, messages);
-        expected = Math.max(MIN_BUFFER_BYTES, filled);
-        before = List.of();
-        beforeBytes = 0;
+        var frames = new DirectConnection.Frames(leadingArrays, bytes, filledBytes, messageCount);
+        expectedBytes = Math.max(MIN_BUFFER_BYTES, filledBytes);
+        leadingArrays = List.of();
+        leadingBytes = 0;
         bytes = new byte[0];
-        filled = 0;
-        messages = 0;
-        return taken;
+        filledBytes = 0;
+        messageCount = 0;
+        return frames;
     }
 
-    private void ensureCapacity(int more) {
-        int needed = Math.addExact(filled, more);
+    private void ensureCapacity(int extraBytes) {
+        int needed = Math.addExact(filledBytes, extraBytes);
         if (bytes.length < needed) {
-            bytes = Arrays.copyOf(bytes, Math.max(needed, Math.max(expected, filled * 2)));
+            bytes = Arrays.copyOf(bytes, Math.max(needed, Math.max(expectedBytes, filledBytes * 2)));
         }
     }
 
     @Override
-    public void write(int one) {
-        write(new byte[] {(byte) one}, 0, 1);
+    public void write(int value) {
+        write(new byte[] {(byte) value}, 0, 1);
     }
 
     @Override
-    public void write(byte[] from, int first, int length) {
-        if (length >= Events.SHARED_BYTES && length == from.length) {
-            share(from);
+    public void write(byte[] source, int offset, int length) {
+        if (length >= Events.SHARED_BYTES && length == source.length) {
+            share(source);
             return;
         }
         ensureCapacity(length);
-        System.arraycopy(from, first, bytes, filled, length);
-        filled += length;
+        System.arraycopy(source, offset, bytes, filledBytes, length);
+        filledBytes += length;
     }
 
-    private void share(byte[] large) {
-        if (before.isEmpty()) {
-            before = new ArrayList<>();
+    private void share(byte[] array) {
+        if (leadingArrays.isEmpty()) {
+            leadingArrays = new ArrayList<>();
         }
-        before.add(Arrays.copyOf(bytes, filled));
-        before.add(large);
-        beforeBytes = Math.addExact(beforeBytes + filled, large.length);
-        filled = 0;
+        leadingArrays.add(Arrays.copyOf(bytes, filledBytes));
+        leadingArrays.add(array);
+        leadingBytes = Math.addExact(leadingBytes + filledBytes, array.length);
+        filledBytes = 0;
     }
 }

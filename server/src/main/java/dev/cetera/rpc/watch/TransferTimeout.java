@@ -12,16 +12,16 @@ final class TransferTimeout {
     /// The time that each sent byte adds to the total, which corresponds to 250 KB/s.
     private static final long NANOS_PER_BYTE = 4_000;
 
-    private final long readNanos;
+    private final long readTimeoutNanos;
     private long checkedAtNanos;
     private long stalledNanos;
     private long remainingNanos;
 
-    /// @param readMillis how long a client may read nothing
-    TransferTimeout(long readMillis, long nowNanos) {
-        this.readNanos = TimeUnit.MILLISECONDS.toNanos(readMillis);
+    /// @param readTimeoutMillis how long a client may read nothing
+    TransferTimeout(long readTimeoutMillis, long nowNanos) {
+        this.readTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(readTimeoutMillis);
         this.checkedAtNanos = nowNanos;
-        this.remainingNanos = TIMEOUTS_IN_TOTAL * readNanos;
+        this.remainingNanos = TIMEOUTS_IN_TOTAL * readTimeoutNanos;
     }
 
     void sent(long bytes) {
@@ -32,10 +32,10 @@ final class TransferTimeout {
     /// Accounts for the time since the last call, and returns whether the client has taken too long.
     boolean isExpired(boolean clientIsReading, long nowNanos) {
         // A pause of this process is not the client's delay.
-        long waited = clientIsReading ? 0 : Math.min(nowNanos - checkedAtNanos, readNanos / 2);
+        long waitedNanos = clientIsReading ? 0 : Math.min(nowNanos - checkedAtNanos, readTimeoutNanos / 2);
         checkedAtNanos = nowNanos;
-        stalledNanos += waited;
-        remainingNanos -= waited;
-        return stalledNanos > readNanos || remainingNanos < 0;
+        stalledNanos += waitedNanos;
+        remainingNanos -= waitedNanos;
+        return stalledNanos > readTimeoutNanos || remainingNanos < 0;
     }
 }

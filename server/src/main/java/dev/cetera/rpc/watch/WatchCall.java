@@ -35,19 +35,19 @@ import org.jspecify.annotations.Nullable;
 /// A half-close by the client is ignored: events flow until the call is cancelled.
 final class WatchCall extends ServerCall.Listener<InputStream> implements WatchSink {
     private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
-    private static final String TOO_MANY =
+    private static final String TOO_MANY_WATCHERS =
             "rpc error: code = ResourceExhausted desc = etcdserver: too many watchers; cancel some, or raise -Xmx";
 
     /// Whether a call ends when the cluster loses its leader.
-    enum Leader {
-        NEEDED,
-        NOT_NEEDED
+    enum LeaderRequirement {
+        REQUIRED,
+        NOT_REQUIRED
     }
 
     private final ServerCall<InputStream, WatchMessage> call;
     private final RpcLimits limits;
     private final WatchDispatcher dispatcher;
-    private final Leader leader;
+    private final LeaderRequirement leaderRequirement;
     private final WatchSender sender;
     private final RequestInterceptor interceptor;
 
@@ -61,23 +61,23 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Null unless a large revision is being sent.
     private @Nullable TransferTimeout transferTimeout;
 
-    private boolean flushing;
+    private boolean flushScheduled;
     private boolean ended;
 
     WatchCall(
             ServerCall<InputStream, WatchMessage> call,
             RpcLimits limits,
             WatchDispatcher dispatcher,
-            Leader leader,
+            LeaderRequirement leaderRequirement,
             RequestInterceptor interceptor) {
         this.interceptor = interceptor;
         this.client = Client.of(caller, ClientConnection.of(call.getAttributes()));
         this.call = call;
         this.limits = limits;
         this.dispatcher = dispatcher;
-        this.leader = leader;
-        this.sender =
-                WatchSender.of(call, limits.unreadBytes(), this::onReady, dispatcher.onTheWay(), dispatcher.memory());
+        this.leaderRequirement = leaderRequirement;
+        this.sender = WatchSender.of(
+                call, limits.maxUnreadBytes(), this::onReady, dispatcher.inFlightBytesCounter(), dispatcher.memory());
     }
 
     /// Sends the headers and opens the call. Runs on the event loop, before any other thread has the call.
@@ -93,18 +93,18 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         WatchRequest request;
         try {
             request = RequestParser.parse(message, WatchRequest.parser(), limits.maxMessageBytes());
-        } catch (StatusException unreadable) {
-            dispatcher.execute(hub -> end(hub, unreadable.getStatus()));
+        } catch (StatusException e) {
+            dispatcher.execute(hub -> end(hub, e.getStatus()));
             return;
         }
         switch (request.getRequestUnionCase()) {
             case CREATE_REQUEST -> create(request.getCreateRequest());
             case CANCEL_REQUEST -> {
                 long id = request.getCancelRequest().getWatchId();
-                command((hub, open) -> hub.cancel(open, id));
+                submit((hub, openStream) -> hub.cancel(openStream, id));
             }
-            case PROGRESS_REQUEST -> command(WatchHub::progress);
-            case REQUESTUNION_NOT_SET -> command(WatchHub::ignore);
+            case PROGRESS_REQUEST -> submit(WatchHub::requestProgress);
+            case REQUESTUNION_NOT_SET -> submit(WatchHub::skipRequest);
         }
     }
 
@@ -113,71 +113,71 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     private void create(WatchCreateRequest request) {
         if (request.getStartRevision() < 0
                 && Feature.NEGATIVE_WATCH_REVISION_REJECTED.in(
-                        dispatcher.member().release())) {
-            command((hub, open) -> hub.refuse(open, Refusal.COMPACTED.text()));
+                        dispatcher.context().release())) {
+            submit((hub, openStream) -> hub.rejectCreate(openStream, Refusal.COMPACTED.text()));
             return;
         }
-        var callCredential = CallerContext.proof(call);
+        var callCredential = CallerContext.credential(call);
         var token = callCredential.token();
         var name = callCredential.name();
         if (token == null) {
             create(request, name == null ? new Caller.Anonymous() : new Caller.User(name));
             return;
         }
-        dispatcher.member().identify(token, new Callback<>() {
+        dispatcher.context().identify(token, new Callback<>() {
             @Override
-            public void done(Caller authenticated) {
-                create(request, authenticated);
+            public void onSuccess(Caller authenticatedCaller) {
+                create(request, authenticatedCaller);
             }
 
             @Override
-            public void refused(Refusal why) {
-                clientRequest(request, new Caller.Unknown()).complete(why.status(), null);
-                command((hub, open) -> hub.refuse(open, reason(why)));
+            public void onError(Refusal error) {
+                clientRequest(request, new Caller.Unknown()).complete(error.status(), null);
+                submit((hub, openStream) -> hub.rejectCreate(openStream, cancelReason(error)));
             }
         });
     }
 
     /// Authorizes and creates a watch. The range is checked exactly as sent, because its end distinguishes a single
     /// key from an open-ended range.
-    private void create(WatchCreateRequest request, Caller authenticated) {
+    private void create(WatchCreateRequest request, Caller authenticatedCaller) {
         var spec = spec(request);
-        var clientRequest = clientRequest(request, authenticated);
-        command((hub, open) -> {
-            var why = checkPermission(authenticated, spec.range());
-            clientRequest.complete(why == null ? Status.OK : why.status(), null);
-            if (why != null) {
-                hub.refuse(open, reason(why));
+        var clientRequest = clientRequest(request, authenticatedCaller);
+        submit((hub, openStream) -> {
+            var error = checkPermission(authenticatedCaller, spec.range());
+            clientRequest.complete(error == null ? Status.OK : error.status(), null);
+            if (error != null) {
+                hub.rejectCreate(openStream, cancelReason(error));
             } else if (spec.range().isEmpty()
-                    && Feature.EMPTY_WATCH_RANGE_REASON.in(dispatcher.member().release())) {
-                hub.refuse(open, EMPTY_RANGE);
-            } else if (!dispatcher.memory().admits(open, spec)) {
-                hub.refuse(open, TOO_MANY);
+                    && Feature.EMPTY_WATCH_RANGE_REASON.in(dispatcher.context().release())) {
+                hub.rejectCreate(openStream, EMPTY_RANGE);
+            } else if (!dispatcher.memory().admits(openStream, spec)) {
+                hub.rejectCreate(openStream, TOO_MANY_WATCHERS);
             } else {
-                caller = authenticated;
+                caller = authenticatedCaller;
                 client = clientRequest.client();
-                hub.create(open, spec);
+                hub.create(openStream, spec);
             }
         });
     }
 
-    private ClientRequest clientRequest(WatchCreateRequest request, Caller authenticated) {
-        return new ClientRequest(interceptor, call, new Metadata(), authenticated, request);
+    private ClientRequest clientRequest(WatchCreateRequest request, Caller authenticatedCaller) {
+        return new ClientRequest(interceptor, call, new Metadata(), authenticatedCaller, request);
     }
 
-    private String reason(Refusal why) {
-        return ReleaseErrors.watchCancelReason(why, dispatcher.member().release());
+    private String cancelReason(Refusal error) {
+        return ReleaseErrors.watchCancelReason(error, dispatcher.context().release());
     }
 
     private @Nullable Refusal checkPermission(Caller user, KeyRange range) {
-        return dispatcher.member().refusesWatch(user, range.key(), range.rangeEnd());
+        return dispatcher.context().checkWatchPermission(user, range.key(), range.rangeEnd());
     }
 
     @Override
     public void onReady() {
-        command((hub, open) -> {
+        submit((hub, openStream) -> {
             sender.flush();
-            hub.ready(open);
+            hub.onWritable(openStream);
         });
     }
 
@@ -211,7 +211,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
                 request.getFragment());
     }
 
-    private void command(WatchDispatcher.StreamCommand command) {
+    private void submit(WatchDispatcher.StreamCommand command) {
         dispatcher.execute(hub -> {
             if (stream != null) {
                 command.run(hub, stream);
@@ -229,14 +229,14 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     /// Cancels the watches that the caller may no longer read after a permission change. The auth revision of its
     /// token is ignored for existing watches.
     void reauthorize(WatchHub hub) {
-        var user = caller.ofNow();
+        var user = caller.atCurrentRevision();
         if (stream != null) {
-            hub.revoke(stream, range -> checkPermission(user, range) == null, reason(Refusal.PERMISSION_DENIED));
+            hub.revoke(stream, range -> checkPermission(user, range) == null, cancelReason(Refusal.PERMISSION_DENIED));
         }
     }
 
-    boolean needsLeader() {
-        return leader == Leader.NEEDED;
+    boolean requiresLeader() {
+        return leaderRequirement == LeaderRequirement.REQUIRED;
     }
 
     /// Ends the call from the server side.
@@ -253,12 +253,12 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             hub.close(stream);
             stream = null;
         }
-        sender.drop();
-        dispatcher.forget(this);
+        sender.discardQueued();
+        dispatcher.unregister(this);
     }
 
     @Override
-    public boolean ready() {
+    public boolean isReady() {
         if (ended || !sender.isReady()) {
             return false;
         }
@@ -291,7 +291,7 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
     }
 
     @Override
-    public void tooLarge(long revision) {
+    public void onRevisionTooLarge(long revision) {
         dispatcher.memory().revisionTooLarge(revision, maxEventBytes());
     }
 
@@ -309,8 +309,8 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
             dispatcher.endTransfer(this);
         } else if (transferTimeout != null) {
             transferTimeout.sent(message.size());
-        } else if (limits.readMillis() != RpcLimits.FOR_EVER) {
-            transferTimeout = new TransferTimeout(limits.readMillis(), dispatcher.beginTransfer(this));
+        } else if (limits.readTimeoutMillis() != RpcLimits.NO_TIMEOUT) {
+            transferTimeout = new TransferTimeout(limits.readTimeoutMillis(), dispatcher.beginTransfer(this));
         }
     }
 
@@ -325,19 +325,19 @@ final class WatchCall extends ServerCall.Listener<InputStream> implements WatchS
         }
         if (response.created()) {
             sender.flush(); // some clients do not expect later events in the same frame
-        } else if (!flushing) {
-            flushing = true;
+        } else if (!flushScheduled) {
+            flushScheduled = true;
             dispatcher.flushLater(this);
         }
     }
 
     void flush() {
-        flushing = false;
+        flushScheduled = false;
         sender.flush();
     }
 
     @Override
-    public void nextRequest() {
+    public void requestNext() {
         call.request(1);
     }
 }

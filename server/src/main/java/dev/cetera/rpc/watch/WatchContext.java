@@ -29,10 +29,10 @@ public interface WatchContext {
 
     /// Returns why a caller may not watch a range, or null if it may. The range is given as in the request.
     @Nullable
-    Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd);
+    Refusal checkWatchPermission(Caller caller, byte[] key, byte[] rangeEnd);
 
     /// Returns a value that changes whenever permissions may have changed.
-    long rightsMoment();
+    long permissionsRevision();
 
     static WatchContext of(Node node) {
         return new WatchContext() {
@@ -58,7 +58,7 @@ public interface WatchContext {
 
             @Override
             public void identify(String token, Callback<Caller> callback) {
-                node.identify(token, callback);
+                node.resolveToken(token, callback);
             }
 
             @Override
@@ -67,13 +67,13 @@ public interface WatchContext {
             }
 
             @Override
-            public @Nullable Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd) {
-                return node.as(caller).mayWatch(key, rangeEnd);
+            public @Nullable Refusal checkWatchPermission(Caller caller, byte[] key, byte[] rangeEnd) {
+                return node.asCaller(caller).checkWatchPermission(key, rangeEnd);
             }
 
             @Override
-            public long rightsMoment() {
-                return node.asksWho() ? node.authRevision() : 0;
+            public long permissionsRevision() {
+                return node.isAuthEnabled() ? node.authRevision() : 0;
             }
         };
     }

@@ -24,12 +24,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /// The watch state machine, which has no thread or clock of its own. It owns the [WatchHub] and all watch calls, and
-/// does a bounded amount of work in each [#turn]. [WatchLoop] drives it from a dedicated thread, and the simulator in
+/// does a bounded amount of work in each [#runBatch]. [WatchLoop] drives it from a dedicated thread, and the simulator
+/// in
 /// an order that it chooses.
 ///
 /// Thread-safe for producers: the applier calls [#publish] and event loops submit commands, and neither blocks. The
 /// inbox needs no bound, because each call has at most one request in it (the next is requested after the response) and
-/// a few signals. [#turn] and [#end] are confined to the driving thread.
+/// a few signals. [#runBatch] and [#endAllCalls] are confined to the driving thread.
 public final class WatchDispatcher {
     /// A command for the hub.
     interface Command {
@@ -43,9 +44,9 @@ public final class WatchDispatcher {
 
     /// The dispatcher's dependencies.
     ///
-    /// @param past runs reads of history pages, at most [#MAX_CONCURRENT_PAGES] at a time, on any thread
+    /// @param historyExecutor runs reads of history pages, at most [#MAX_CONCURRENT_PAGES] at a time, on any thread
     /// @param wake called by a producer after it has submitted work; must not block
-    public record Environment(TimeSource time, Executor past, Runnable wake) {}
+    public record Environment(TimeSource time, Executor historyExecutor, Runnable wake) {}
 
     /// The maximum number of history pages read concurrently. These reads have lower priority than writes.
     static final int MAX_CONCURRENT_PAGES = 2;
@@ -59,15 +60,15 @@ public final class WatchDispatcher {
     private static final long MIN_PREV_KV_BUDGET_BYTES = 4 << 20;
 
     /// The maximum number of commands run between two dispatches from the ring.
-    private static final int COMMANDS_PER_TURN = 256;
+    private static final int COMMANDS_PER_BATCH = 256;
 
     private static final long TICK_NANOS = 100_000_000L;
 
     /// The number of consecutive leaderless checks after which calls that require a leader end, as in etcd.
-    private static final int CHECKS_WITHOUT_LEADER = 3;
+    private static final int MAX_CHECKS_WITHOUT_LEADER = 3;
 
     private final EventRing ring;
-    private final WatchContext member;
+    private final WatchContext context;
     private final long electionTimeoutNanos;
     private final TimeSource time;
     private final Executor historyReaders;
@@ -81,28 +82,29 @@ public final class WatchDispatcher {
     /// Whether there are any watchers. A turn writes this before it reads the ring, and the applier reads it after
     /// writing the ring. An append that skips the wakeup is therefore seen by the turn that sets the flag; while it
     /// is unset, the next regular turn is soon enough.
-    private volatile boolean watched;
+    private volatile boolean hasWatchers;
 
-    /// The value of [WatchHub#needed] at the last turn. If it is now too high, watchers catch up from the store.
-    private volatile long needed;
+    /// The value of [WatchHub#firstNeededRevision] at the last turn. If it is now too high, watchers catch up from the
+    /// store.
+    private volatile long neededRevision;
 
     // State confined to the dispatcher thread
     private final WatchHub hub;
     private final WatchHeaders headers;
     private final Set<WatchCall> calls = new LinkedHashSet<>();
     /// The calls that were given messages in this turn.
-    private final List<WatchCall> toFlush = new ArrayList<>();
+    private final List<WatchCall> callsToFlush = new ArrayList<>();
     /// Calls that were sent nothing because unread events filled their budget.
-    private final Set<WatchCall> throttled = new LinkedHashSet<>();
+    private final Set<WatchCall> throttledCalls = new LinkedHashSet<>();
     /// Calls that have been sent a part of a response, but not its end.
-    private final Set<WatchCall> transferring = new LinkedHashSet<>();
+    private final Set<WatchCall> transferringCalls = new LinkedHashSet<>();
 
     private int pagesInFlight;
     private long nextTickNanos;
     private long nextLeaderCheckNanos;
     private int checksWithoutLeader;
-    /// The value of [WatchContext#rightsMoment] at which all watches were last authorized.
-    private long authorizedAt;
+    /// The value of [WatchContext#permissionsRevision] at which all watches were last authorized.
+    private long authorizedRevision;
 
     /// Creates a dispatcher.
     ///
@@ -111,19 +113,19 @@ public final class WatchDispatcher {
     WatchDispatcher(
             EventRing ring,
             HistorySource store,
-            WatchContext member,
+            WatchContext context,
             WatchLimits limits,
             long electionTimeoutNanos,
             Environment environment) {
         this.ring = ring;
-        this.member = member;
+        this.context = context;
         this.electionTimeoutNanos = electionTimeoutNanos;
         this.time = environment.time();
-        this.historyReaders = environment.past();
+        this.historyReaders = environment.historyExecutor();
         this.wake = environment.wake();
         this.memory = new WatchMemory(HeapPlan.CURRENT, counters, time);
         this.hub = new WatchHub(ring, store, limits, counters);
-        this.headers = new WatchHeaders(member);
+        this.headers = new WatchHeaders(context);
         this.nextTickNanos = time.nanos();
         this.nextLeaderCheckNanos = nextTickNanos + electionTimeoutNanos;
     }
@@ -135,8 +137,8 @@ public final class WatchDispatcher {
     public void publish(Changes changes) {
         if (!changes.events().isEmpty()) {
             ring.append(changes);
-            if (watched) {
-                ring.trim(needed);
+            if (hasWatchers) {
+                ring.trim(neededRevision);
                 wake.run();
             } else {
                 ring.trim(changes.revision());
@@ -146,7 +148,7 @@ public final class WatchDispatcher {
 
     /// Continues after `revision`, up to which watchers read from the store. Only the applier may call this.
     public void restart(long revision) {
-        ring.restart(revision);
+        ring.reset(revision);
         wake.run();
     }
 
@@ -158,7 +160,7 @@ public final class WatchDispatcher {
         return counters;
     }
 
-    /// Stops accepting calls. The driving thread must then [#end] the open ones. May be called from any thread.
+    /// Stops accepting calls. The driving thread must then [#endAllCalls] the open ones. May be called from any thread.
     public void stop() {
         stopping = true;
         wake.run();
@@ -171,19 +173,19 @@ public final class WatchDispatcher {
     // Methods for calls, on any thread
 
     void open(WatchCall call) {
-        execute(target -> {
+        execute(watchHub -> {
             calls.add(call);
-            call.open(target, time.nanos());
+            call.open(watchHub, time.nanos());
         });
     }
 
     /// Returns the bytes that have been sent to clients but not yet consumed.
-    public long bytesOnTheWay() {
+    public long inFlightBytes() {
         return inFlightBytes.get();
     }
 
-    /// Returns the counter behind [#bytesOnTheWay], which the calls update.
-    AtomicLong onTheWay() {
+    /// Returns the counter behind [#inFlightBytes], which the calls update.
+    AtomicLong inFlightBytesCounter() {
         return inFlightBytes;
     }
 
@@ -194,100 +196,100 @@ public final class WatchDispatcher {
 
     // Dispatcher thread methods
 
-    /// See [WatchHub#ranges].
+    /// See [WatchHub#rangeCount].
     public int ranges() {
-        return hub.ranges();
+        return hub.rangeCount();
     }
 
-    /// See [WatchHub#asking].
-    public int asking() {
-        return hub.asking();
+    /// See [WatchHub#pendingProgressRequests].
+    public int pendingProgressRequests() {
+        return hub.pendingProgressRequests();
     }
 
     byte[] header(long revision) {
         return headers.at(revision);
     }
 
-    void forget(WatchCall call) {
+    void unregister(WatchCall call) {
         calls.remove(call);
-        throttled.remove(call);
-        transferring.remove(call);
+        throttledCalls.remove(call);
+        transferringCalls.remove(call);
     }
 
     /// Runs [WatchCall#checkTransfer] at each tick from now on, and returns the current time.
     long beginTransfer(WatchCall call) {
-        transferring.add(call);
+        transferringCalls.add(call);
         return time.nanos();
     }
 
     void endTransfer(WatchCall call) {
-        transferring.remove(call);
+        transferringCalls.remove(call);
     }
 
     /// Notifies the call that it is ready once unread events fit their budget again.
     void throttle(WatchCall call) {
-        throttled.add(call);
+        throttledCalls.add(call);
     }
 
     /// Flushes the call at the end of this turn.
     void flushLater(WatchCall call) {
-        toFlush.add(call);
+        callsToFlush.add(call);
     }
 
     /// Does a bounded amount of each kind of pending work.
     ///
     /// @return whether there was any work
     /// @throws IOException if history cannot be read, in which case the member must stop
-    public boolean turn() throws IOException {
-        boolean worked = false;
-        for (int i = 0; i < COMMANDS_PER_TURN; i++) {
+    public boolean runBatch() throws IOException {
+        boolean didWork = false;
+        for (int i = 0; i < COMMANDS_PER_BATCH; i++) {
             var command = inbox.poll();
             if (command == null) {
                 break;
             }
             command.run(hub);
-            worked = true;
+            didWork = true;
         }
-        watched = hub.isWatched();
-        long newest = hub.newest();
+        hasWatchers = hub.isWatched();
+        long newestRevision = hub.newestRevision();
         reauthorizeIfNeeded();
-        worked |= hub.dispatch(newest, prevKvBudget());
-        needed = hub.needed();
-        worked |= startPageReads();
+        didWork |= hub.dispatch(newestRevision, prevKvBudget());
+        neededRevision = hub.firstNeededRevision();
+        didWork |= startPageReads();
         long now = time.nanos();
         if (now - nextTickNanos >= 0) {
             nextTickNanos = now + TICK_NANOS;
             hub.tick(now);
             checkLeader(now);
-            List.copyOf(transferring).forEach(call -> call.checkTransfer(hub, now));
+            List.copyOf(transferringCalls).forEach(call -> call.checkTransfer(hub, now));
             if (memory.isFull()) {
                 calls.forEach(WatchCall::evictIfStalled);
             }
         }
-        if (!throttled.isEmpty() && !memory.isFull()) {
-            throttled.forEach(WatchCall::onReady);
-            throttled.clear();
-            worked = true;
+        if (!throttledCalls.isEmpty() && !memory.isFull()) {
+            throttledCalls.forEach(WatchCall::onReady);
+            throttledCalls.clear();
+            didWork = true;
         }
-        toFlush.forEach(WatchCall::flush);
-        toFlush.clear();
-        return worked;
+        callsToFlush.forEach(WatchCall::flush);
+        callsToFlush.clear();
+        return didWork;
     }
 
     /// Returns whether no work has arrived since the last idle turn.
     boolean isIdle() {
-        return inbox.isEmpty() && (!watched || ring.newest() == hub.dispatched()) && !stopping;
+        return inbox.isEmpty() && (!hasWatchers || ring.newestRevision() == hub.dispatchedRevision()) && !stopping;
     }
 
     /// Returns how long the driving thread may sleep if no work arrives. Zero or negative if a tick is due.
-    long restNanos() {
+    long idleWaitNanos() {
         long now = time.nanos();
         // Without calls, a tick has only the leader to check.
         return calls.isEmpty() ? Math.max(nextTickNanos - now, nextLeaderCheckNanos - now) : nextTickNanos - now;
     }
 
     /// Ends every call with "server stopped".
-    public void end() {
+    public void endAllCalls() {
         stopping = true;
         List.copyOf(calls).forEach(call -> call.end(hub, Refusal.STOPPED.status()));
     }
@@ -295,15 +297,15 @@ public final class WatchDispatcher {
     /// Reauthorizes all watches if permissions have changed. Must run after the revision to dispatch up to is fixed
     /// and before dispatching, so that an event applied after a revocation never reaches the user who lost access.
     private void reauthorizeIfNeeded() {
-        long authRevision = member.rightsMoment();
-        if (authRevision != authorizedAt) {
-            authorizedAt = authRevision;
+        long authRevision = context.permissionsRevision();
+        if (authRevision != authorizedRevision) {
+            authorizedRevision = authRevision;
             List.copyOf(calls).forEach(call -> call.reauthorize(hub));
         }
     }
 
-    WatchContext member() {
-        return member;
+    WatchContext context() {
+        return context;
     }
 
     /// Returns the byte budget for previous values in the next responses.
@@ -317,17 +319,17 @@ public final class WatchDispatcher {
     }
 
     private boolean startPageReads() {
-        boolean any = false;
+        boolean startedAny = false;
         while (pagesInFlight < MAX_CONCURRENT_PAGES) {
             var page = nextPage();
             if (page == null) {
                 break;
             }
             pagesInFlight++;
-            any = true;
+            startedAny = true;
             historyReaders.execute(() -> read(page));
         }
-        return any;
+        return startedAny;
     }
 
     private void checkLeader(long now) {
@@ -335,10 +337,10 @@ public final class WatchDispatcher {
             return;
         }
         nextLeaderCheckNanos = now + electionTimeoutNanos;
-        checksWithoutLeader = member.hasLeader() ? 0 : checksWithoutLeader + 1;
-        if (checksWithoutLeader >= CHECKS_WITHOUT_LEADER) {
+        checksWithoutLeader = context.hasLeader() ? 0 : checksWithoutLeader + 1;
+        if (checksWithoutLeader >= MAX_CHECKS_WITHOUT_LEADER) {
             for (var call : List.copyOf(calls)) {
-                if (call.needsLeader()) {
+                if (call.requiresLeader()) {
                     call.end(hub, Refusal.NO_LEADER.status());
                 }
             }
@@ -351,16 +353,16 @@ public final class WatchDispatcher {
         @Nullable Throwable failure = null;
         try {
             page.read();
-        } catch (IOException | RuntimeException | Error broken) {
-            failure = broken;
+        } catch (IOException | RuntimeException | Error error) {
+            failure = error;
         }
-        var broken = failure;
-        execute(target -> {
+        var error = failure;
+        execute(watchHub -> {
             pagesInFlight--;
-            if (broken != null) {
-                throw new IOException("cannot read history for watchers", broken);
+            if (error != null) {
+                throw new IOException("cannot read history for watchers", error);
             }
-            target.caughtUp(page);
+            watchHub.onCatchUpRead(page);
         });
     }
 }

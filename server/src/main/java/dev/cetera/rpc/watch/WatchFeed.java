@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Receives each revision's changes from the applier. It is created before the store, because the applier starts
 /// together with the store; the watch service joins later, once the store can be read.
 ///
-/// Guarded by its own lock, which only the applier (for each revision) and [#join] (once) acquire.
+/// Guarded by its own lock, which only the applier (for each revision) and [#attach] (once) acquire.
 ///
 /// No revision is lost or duplicated at the join, because the applier makes a revision visible in the store before
 /// publishing it here. Every revision published before the join is thus already in the store and is not above the
@@ -23,13 +23,13 @@ public final class WatchFeed implements ChangeListener {
     private @Nullable WatchDispatcher dispatcher;
 
     @GuardedBy("this")
-    private long joinedAt;
+    private long attachedRevision;
 
     /// Publishes a revision. Only the applier calls this, in order, after the revision is visible in the store and
     /// before any client response.
     @Override
     public synchronized void accept(Changes changes) {
-        if (dispatcher != null && changes.revision() > joinedAt) {
+        if (dispatcher != null && changes.revision() > attachedRevision) {
             dispatcher.publish(changes);
         }
     }
@@ -37,7 +37,7 @@ public final class WatchFeed implements ChangeListener {
     /// Restarts the dispatcher, if one has joined; one that joins later starts from the new contents anyway. Only
     /// the applier calls this.
     @Override
-    public synchronized void restart(long revision) {
+    public synchronized void onResync(long revision) {
         if (dispatcher != null) {
             dispatcher.restart(revision);
         }
@@ -45,19 +45,24 @@ public final class WatchFeed implements ChangeListener {
 
     /// Creates the dispatcher that receives all later changes. The caller must drive it.
     ///
-    /// @param ring creates an empty ring that starts after the given revision
+    /// @param ringFactory creates an empty ring that starts after the given revision
     /// @param electionTimeoutNanos the interval between leader checks
-    public synchronized WatchDispatcher join(
+    public synchronized WatchDispatcher attach(
             Store store,
-            LongFunction<EventRing> ring,
-            WatchContext member,
+            LongFunction<EventRing> ringFactory,
+            WatchContext context,
             WatchLimits limits,
             long electionTimeoutNanos,
-            WatchDispatcher.Environment around) {
-        joinedAt = store.view().revision();
-        var created = new WatchDispatcher(
-                ring.apply(joinedAt), HistorySource.of(store), member, limits, electionTimeoutNanos, around);
-        dispatcher = created;
-        return created;
+            WatchDispatcher.Environment environment) {
+        attachedRevision = store.view().revision();
+        var newDispatcher = new WatchDispatcher(
+                ringFactory.apply(attachedRevision),
+                HistorySource.of(store),
+                context,
+                limits,
+                electionTimeoutNanos,
+                environment);
+        dispatcher = newDispatcher;
+        return newDispatcher;
     }
 }

@@ -5,24 +5,24 @@ import dev.cetera.api.etcdserverpb.ResponseHeader;
 /// Encodes response headers and caches the latest, because a revision's events go to many watchers in a row. Confined
 /// to the thread that drives the [WatchDispatcher].
 final class WatchHeaders {
-    private final WatchContext member;
+    private final WatchContext context;
     private long revision = -1;
     private long term = -1;
     private byte[] encoded = {};
 
-    WatchHeaders(WatchContext member) {
-        this.member = member;
+    WatchHeaders(WatchContext context) {
+        this.context = context;
     }
 
-    byte[] at(long wantedRevision) {
-        long currentTerm = member.term();
-        if (wantedRevision != revision || currentTerm != term) {
-            revision = wantedRevision;
+    byte[] at(long headerRevision) {
+        long currentTerm = context.term();
+        if (headerRevision != revision || currentTerm != term) {
+            revision = headerRevision;
             term = currentTerm;
             encoded = ResponseHeader.newBuilder()
-                    .setClusterId(member.clusterId())
-                    .setMemberId(member.memberId())
-                    .setRevision(wantedRevision)
+                    .setClusterId(context.clusterId())
+                    .setMemberId(context.memberId())
+                    .setRevision(headerRevision)
                     .setRaftTerm(currentTerm)
                     .build()
                     .toByteArray();

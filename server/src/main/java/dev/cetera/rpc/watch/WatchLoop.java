@@ -13,26 +13,28 @@ import java.util.function.Function;
 /// for watchers that are behind, one page at a time and in turn. Thread-safe.
 public final class WatchLoop {
     private final WatchDispatcher dispatcher;
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatalError;
     private final ExecutorService historyReaders;
     private final Thread thread;
     private final Parker parker = new Parker();
 
     /// Creates the dispatcher and its threads, without starting them.
     ///
-    /// @param watching creates the dispatcher from its environment
-    /// @param fatal called once if the dispatcher fails, in which case the member must stop
-    public WatchLoop(Function<WatchDispatcher.Environment, WatchDispatcher> watching, Consumer<Throwable> fatal) {
-        this.fatal = fatal;
+    /// @param dispatcherFactory creates the dispatcher from its environment
+    /// @param onFatalError called once if the dispatcher fails, in which case the member must stop
+    public WatchLoop(
+            Function<WatchDispatcher.Environment, WatchDispatcher> dispatcherFactory,
+            Consumer<Throwable> onFatalError) {
+        this.onFatalError = onFatalError;
         this.historyReaders = Executors.newFixedThreadPool(
                 WatchDispatcher.MAX_CONCURRENT_PAGES,
                 Thread.ofPlatform().daemon(true).name("watch-past-", 0).factory());
         this.thread = new BatchingThread("watch", this::run);
-        this.dispatcher =
-                watching.apply(new WatchDispatcher.Environment(TimeSource.system(), historyReaders, parker::endSoon));
+        this.dispatcher = dispatcherFactory.apply(
+                new WatchDispatcher.Environment(TimeSource.system(), historyReaders, parker::unparkAfterBatch));
     }
 
-    public WatchDispatcher turns() {
+    public WatchDispatcher dispatcher() {
         return dispatcher;
     }
 
@@ -43,7 +45,7 @@ public final class WatchLoop {
     /// Ends every call with "server stopped" and waits for the threads to exit.
     public void stop() throws InterruptedException {
         dispatcher.stop();
-        parker.end();
+        parker.unpark();
         if (thread.getState() != Thread.State.NEW && thread != Thread.currentThread()) {
             thread.join();
         }
@@ -54,16 +56,16 @@ public final class WatchLoop {
     private void run(BatchingThread worker) {
         try {
             while (!dispatcher.isStopping()) {
-                boolean worked = dispatcher.turn();
-                worker.endRound();
-                if (!worked) {
-                    parker.take(dispatcher::isIdle, dispatcher.restNanos());
+                boolean didWork = dispatcher.runBatch();
+                worker.endBatch();
+                if (!didWork) {
+                    parker.park(dispatcher::isIdle, dispatcher.idleWaitNanos());
                 }
             }
-            dispatcher.end();
-        } catch (Throwable broken) {
+            dispatcher.endAllCalls();
+        } catch (Throwable e) {
             dispatcher.stop();
-            fatal.accept(broken);
+            onFatalError.accept(e);
         }
     }
 }

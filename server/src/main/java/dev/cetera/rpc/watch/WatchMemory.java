@@ -30,11 +30,11 @@ public final class WatchMemory {
     private final AtomicLong oversizedRevisions = new AtomicLong();
     private final TimeSource time;
     /// Confined to the dispatcher thread.
-    private long nextLineNanos;
+    private long nextLogNanos;
 
     /// The number of unsent responses that contain each large array, by identity. Streams share these arrays, so each
     /// counts once.
-    private final ConcurrentHashMap<Object, Integer> references = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Object, Integer> referenceCounts = new ConcurrentHashMap<>();
 
     WatchMemory(HeapPlan plan, WatchCounters counters, TimeSource time) {
         this.watcherShare = plan.newShare(Budget.WATCHERS);
@@ -47,37 +47,38 @@ public final class WatchMemory {
     }
 
     /// Makes both budgets borrow from a pool.
-    public void join(HeapPool pool) {
+    public void attach(HeapPool pool) {
         pool.add(watcherShare, counters::watcherBytes);
         pool.add(eventShare, eventBytes::get);
     }
 
     /// Returns whether another watcher fits. One stream leaves an eighth of the limit to the others.
     boolean admits(WatchStream stream, WatchSpec spec) {
-        long used = counters.watcherBytes();
+        long usedBytes = counters.watcherBytes();
         long bytes = spec.heapBytes();
         long watcherLimitBytes = watcherShare.limitBytes();
-        if (used + bytes <= watcherLimitBytes && stream.watcherBytes() + bytes <= watcherLimitBytes / 8 * 7) {
+        if (usedBytes + bytes <= watcherLimitBytes && stream.watcherBytes() + bytes <= watcherLimitBytes / 8 * 7) {
             return true;
         }
-        watcherRefusals.refused(used, watcherLimitBytes);
+        watcherRefusals.recordRefusal(usedBytes, watcherLimitBytes);
         return false;
     }
 
     /// Accounts for messages that are passed to a connection; [#sent] must follow.
     void sending(Frames frames) {
         long bytes = frames.bytes().length;
-        for (var array : frames.before()) {
-            bytes += references.merge(array, 1, Integer::sum) == 1 ? HeapSize.ofArray(array.length) : 0;
+        for (var array : frames.leadingArrays()) {
+            bytes += referenceCounts.merge(array, 1, Integer::sum) == 1 ? HeapSize.ofArray(array.length) : 0;
         }
         eventBytes.addAndGet(bytes);
     }
 
     void sent(Frames frames) {
         long bytes = frames.bytes().length;
-        for (var array : frames.before()) {
-            var left = references.computeIfPresent(array, (_, count) -> count == 1 ? null : count - 1);
-            bytes += left == null ? HeapSize.ofArray(array.length) : 0;
+        for (var array : frames.leadingArrays()) {
+            var remainingReferences =
+                    referenceCounts.computeIfPresent(array, (_, count) -> count == 1 ? null : count - 1);
+            bytes += remainingReferences == null ? HeapSize.ofArray(array.length) : 0;
         }
         eventBytes.addAndGet(-bytes);
     }
@@ -85,8 +86,8 @@ public final class WatchMemory {
     /// Returns whether unread events exceed their budget, so that no stream may be sent more. Watchers then fall
     /// behind and catch up later.
     boolean isFull() {
-        long used = eventBytes.get();
-        return used > eventLimitBytes || !eventShare.allows(used);
+        long usedBytes = eventBytes.get();
+        return usedBytes > eventLimitBytes || !eventShare.allows(usedBytes);
     }
 
     /// Returns the current limit on unread events together with those that are being prepared.
@@ -96,15 +97,15 @@ public final class WatchMemory {
 
     /// Records that a stream was reset to free its unread events.
     void evicted() {
-        eventRefusals.refused(eventBytes.get(), Math.min(eventLimitBytes, eventShare.limitBytes()));
+        eventRefusals.recordRefusal(eventBytes.get(), Math.min(eventLimitBytes, eventShare.limitBytes()));
     }
 
     /// Records that a watch was canceled because one revision does not fit in a message.
     void revisionTooLarge(long revision, long limitBytes) {
         long total = oversizedRevisions.incrementAndGet();
         long now = time.nanos();
-        if (total == 1 || now - nextLineNanos >= 0) {
-            nextLineNanos = now + LOG_INTERVAL_NANOS;
+        if (total == 1 || now - nextLogNanos >= 0) {
+            nextLogNanos = now + LOG_INTERVAL_NANOS;
             LOG.warning("canceled a watch: its events of revision " + revision + " exceed the message limit of "
                     + limitBytes + " bytes (" + total + " canceled since the start); watch with fragments, or delete"
                     + " fewer keys at once");

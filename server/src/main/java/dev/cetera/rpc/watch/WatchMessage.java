@@ -101,8 +101,8 @@ final class WatchMessage {
                 out.writeBool(FRAGMENT, true);
             }
             out.checkNoSpaceLeft();
-        } catch (IOException wrongSize) {
-            throw new IllegalStateException("the watch response differs from its computed size", wrongSize);
+        } catch (IOException e) {
+            throw new IllegalStateException("the watch response differs from its computed size", e);
         }
         return new WatchMessage(head, response, 0);
     }
@@ -143,8 +143,8 @@ final class WatchMessage {
         var out = new ByteArrayOutputStream(size());
         try {
             writeTo(out);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write to an in-memory buffer", e);
         }
         return out.toByteArray();
     }
@@ -178,8 +178,8 @@ final class WatchMessage {
         public int available() {
             try {
                 return copy == null && !drained ? message.size() : bytes().available();
-            } catch (IOException impossible) {
-                throw new UncheckedIOException(impossible);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
             }
         }
 
@@ -189,8 +189,8 @@ final class WatchMessage {
         }
 
         @Override
-        public int read(byte[] into, int from, int length) throws IOException {
-            return bytes().read(into, from, length);
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            return bytes().read(buffer, offset, length);
         }
 
         private InputStream bytes() {

@@ -41,7 +41,7 @@ sealed interface WatchSender {
     }
 
     /// Discards the queued messages when either side ends the call.
-    void drop();
+    void discardQueued();
 
     /// Called at each tick while unread events exceed their budget. Resets the stream if its client has not read a
     /// response for ten such ticks.
@@ -55,17 +55,28 @@ sealed interface WatchSender {
 
     /// Returns the most efficient sender that the call supports.
     ///
-    /// @param room the number of unsent bytes at which the sender stops being ready
-    /// @param ready run when the sender becomes ready again
-    /// @param onTheWay the unsent bytes of all clients, which the sender updates
+    /// @param maxUnsentBytes the number of unsent bytes at which the sender stops being ready
+    /// @param onReady run when the sender becomes ready again
+    /// @param inFlightBytes the unsent bytes of all clients, which the sender updates
     static WatchSender of(
-            ServerCall<?, WatchMessage> call, int room, Runnable ready, AtomicLong onTheWay, WatchMemory memory) {
+            ServerCall<?, WatchMessage> call,
+            int maxUnsentBytes,
+            Runnable onReady,
+            AtomicLong inFlightBytes,
+            WatchMemory memory) {
         if (ChunkedResponseSink.of(call) instanceof DirectConnection directConnection
-                && directConnection.beginning() != 0) {
-            return new Batched(call, directConnection, room, MetricsInterceptor.sent(call), ready, onTheWay, memory);
+                && directConnection.startingStreamId() != 0) {
+            return new Batched(
+                    call,
+                    directConnection,
+                    maxUnsentBytes,
+                    MetricsInterceptor.sentCounter(call),
+                    onReady,
+                    inFlightBytes,
+                    memory);
         }
-        call.setOnReadyThreshold(room);
-        return new Unbatched(call, room, onTheWay);
+        call.setOnReadyThreshold(maxUnsentBytes);
+        return new Unbatched(call, maxUnsentBytes, inFlightBytes);
     }
 
     /// Sends messages one at a time: to an in-process caller, which requests each after handling the previous one,
@@ -80,14 +91,14 @@ sealed interface WatchSender {
         private final int maxUnsentBytes;
         private final AtomicLong inFlightBytes;
         /// Non-empty only while the call is not ready.
-        private final Queue<WatchMessage> waiting = new ArrayDeque<>();
+        private final Queue<WatchMessage> queue = new ArrayDeque<>();
 
         /// Null if the caller needs whole messages.
         private final @Nullable PartialMessageSink partSink;
         /// The parts so far of a message for such a caller.
-        private final List<WatchMessage> gathered = new ArrayList<>();
+        private final List<WatchMessage> pendingParts = new ArrayList<>();
 
-        private long unsent;
+        private long unsentBytes;
         /// Set when the limit is reached, and cleared only when the queue is empty. Watchers that fall behind
         /// need a history page, which costs the same however few of its messages can be sent.
         private boolean full;
@@ -117,44 +128,44 @@ sealed interface WatchSender {
                 enqueue(message);
                 return;
             }
-            gathered.add(message);
+            pendingParts.add(message);
             if (message.isLast()) {
-                enqueue(WatchMessage.join(gathered));
-                gathered.clear();
+                enqueue(WatchMessage.join(pendingParts));
+                pendingParts.clear();
             }
         }
 
         private void enqueue(WatchMessage message) {
-            waiting.add(message);
-            count(MESSAGE_OVERHEAD_BYTES + message.size());
-            full |= unsent >= maxUnsentBytes;
+            queue.add(message);
+            adjustUnsentBytes(MESSAGE_OVERHEAD_BYTES + message.size());
+            full |= unsentBytes >= maxUnsentBytes;
             flush();
         }
 
-        private void count(long change) {
-            unsent += change;
-            inFlightBytes.addAndGet(change);
+        private void adjustUnsentBytes(long deltaBytes) {
+            unsentBytes += deltaBytes;
+            inFlightBytes.addAndGet(deltaBytes);
         }
 
         @Override
         public void flush() {
-            while (!waiting.isEmpty() && call.isReady()) {
-                var next = waiting.remove();
-                count(-MESSAGE_OVERHEAD_BYTES - next.size());
+            while (!queue.isEmpty() && call.isReady()) {
+                var next = queue.remove();
+                adjustUnsentBytes(-MESSAGE_OVERHEAD_BYTES - next.size());
                 if (partSink == null || next.isLast()) {
                     call.sendMessage(next);
                 } else {
                     partSink.sendPart(next.toByteArray());
                 }
             }
-            full &= !waiting.isEmpty();
+            full &= !queue.isEmpty();
         }
 
         @Override
-        public void drop() {
-            waiting.clear();
-            gathered.clear();
-            count(-unsent);
+        public void discardQueued() {
+            queue.clear();
+            pendingParts.clear();
+            adjustUnsentBytes(-unsentBytes);
         }
 
         @Override
@@ -179,13 +190,13 @@ sealed interface WatchSender {
 
         private final ServerCall<?, WatchMessage> call;
         private final DirectConnection directConnection;
-        private final int stream;
+        private final int streamId;
         private final int maxUnsentBytes;
-        private final Counter sent;
-        private final Runnable ready;
+        private final Counter sentCounter;
+        private final Runnable onReady;
         private final AtomicLong inFlightBytes;
         /// The bytes that are batched or in flight. Increased by the dispatcher thread and decreased on the event loop.
-        private final AtomicInteger unsent = new AtomicInteger();
+        private final AtomicInteger unsentBytes = new AtomicInteger();
 
         private final WatchMemory memory;
         private final AtomicInteger stalledTicks = new AtomicInteger();
@@ -198,38 +209,38 @@ sealed interface WatchSender {
                 ServerCall<?, WatchMessage> call,
                 DirectConnection directConnection,
                 int maxUnsentBytes,
-                Counter sent,
-                Runnable ready,
+                Counter sentCounter,
+                Runnable onReady,
                 AtomicLong inFlightBytes,
                 WatchMemory memory) {
             this.memory = memory;
             this.call = call;
             this.directConnection = directConnection;
-            this.stream = directConnection.beginning();
+            this.streamId = directConnection.startingStreamId();
             this.maxUnsentBytes = maxUnsentBytes;
-            this.sent = sent;
+            this.sentCounter = sentCounter;
             this.metrics = MetricsInterceptor.watchSends(call);
-            this.ready = ready;
+            this.onReady = onReady;
             this.inFlightBytes = inFlightBytes;
         }
 
         @Override
         public boolean isReady() {
-            return unsent.get() < maxUnsentBytes;
+            return unsentBytes.get() < maxUnsentBytes;
         }
 
         @Override
         public void send(WatchMessage message) {
-            int before = batch.size();
+            int sizeBefore = batch.size();
             try {
                 batch.add(message);
-            } catch (IOException impossible) {
-                throw new UncheckedIOException("cannot write to an in-memory buffer", impossible);
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot write to an in-memory buffer", e);
             }
-            int more = batch.size() - before;
-            unsent.addAndGet(before == 0 ? BATCH_OVERHEAD_BYTES + more : more);
+            int addedBytes = batch.size() - sizeBefore;
+            unsentBytes.addAndGet(sizeBefore == 0 ? BATCH_OVERHEAD_BYTES + addedBytes : addedBytes);
             if (message.isFirst()) {
-                sent.increment();
+                sentCounter.increment();
             }
             if (metrics != null) {
                 if (timing == null) {
@@ -250,12 +261,12 @@ sealed interface WatchSender {
             if (length > 0) {
                 inFlightBytes.addAndGet(BATCH_OVERHEAD_BYTES + length);
                 var frames = batch.take();
-                var timed = timing;
+                var batchTiming = timing;
                 timing = null;
                 memory.sending(frames);
-                directConnection.pass(stream, frames, () -> {
-                    if (timed != null) {
-                        timed.written();
+                directConnection.sendFrames(streamId, frames, () -> {
+                    if (batchTiming != null) {
+                        batchTiming.recordWritten();
                     }
                     memory.sent(frames);
                     stalledTicks.set(0);
@@ -266,7 +277,7 @@ sealed interface WatchSender {
 
         @Override
         public void evictIfStalled() {
-            if (unsent.get() > 0 && stalledTicks.incrementAndGet() == MAX_STALLED_TICKS) {
+            if (unsentBytes.get() > 0 && stalledTicks.incrementAndGet() == MAX_STALLED_TICKS) {
                 memory.evicted();
                 abort();
             }
@@ -274,26 +285,26 @@ sealed interface WatchSender {
 
         @Override
         public void abort() {
-            directConnection.abort(stream);
+            directConnection.abort(streamId);
         }
 
         /// Does nothing, because no message stays here for longer than a turn.
         @Override
-        public void drop() {}
+        public void discardQueued() {}
 
         private void onWritten(int length) {
-            int held = BATCH_OVERHEAD_BYTES + length;
-            inFlightBytes.addAndGet(-held);
-            int left = unsent.addAndGet(-held);
-            if (left < maxUnsentBytes && left + held >= maxUnsentBytes) {
-                ready.run();
+            int releasedBytes = BATCH_OVERHEAD_BYTES + length;
+            inFlightBytes.addAndGet(-releasedBytes);
+            int remainingBytes = unsentBytes.addAndGet(-releasedBytes);
+            if (remainingBytes < maxUnsentBytes && remainingBytes + releasedBytes >= maxUnsentBytes) {
+                onReady.run();
             }
         }
 
         @Override
         public void close(Status status) {
             flush();
-            directConnection.after(() -> call.close(status, new Metadata()));
+            directConnection.runAfterWrites(() -> call.close(status, new Metadata()));
         }
     }
 }

@@ -19,37 +19,39 @@ import java.util.List;
 /// encoded. Immutable.
 public final class WatchService {
     private static final MethodDescriptor<InputStream, WatchMessage> WATCH = WatchGrpc.getWatchMethod().toBuilder(
-                    RequestParser.BYTES, new Bytes())
+                    RequestParser.BYTES, new WatchMessageMarshaller())
             .build();
 
-    private final WatchDispatcher watching;
+    private final WatchDispatcher dispatcher;
     private final RpcLimits limits;
     private final RequestInterceptor interceptor;
 
-    public WatchService(WatchDispatcher watching, RpcLimits limits, RequestInterceptor interceptor) {
+    public WatchService(WatchDispatcher dispatcher, RpcLimits limits, RequestInterceptor interceptor) {
         this.interceptor = interceptor;
-        this.watching = watching;
+        this.dispatcher = dispatcher;
         this.limits = limits;
     }
 
     /// The service, for a server whose executor is direct.
     public ServerServiceDefinition definition() {
         return ServiceBuilder.definition(
-                WatchGrpc.getServiceDescriptor(), List.of(ServerMethodDefinition.create(WATCH, this::begin)));
+                WatchGrpc.getServiceDescriptor(), List.of(ServerMethodDefinition.create(WATCH, this::startCall)));
     }
 
-    private ServerCall.Listener<InputStream> begin(ServerCall<InputStream, WatchMessage> call, Metadata metadata) {
-        if (watching.isStopping()) {
+    private ServerCall.Listener<InputStream> startCall(ServerCall<InputStream, WatchMessage> call, Metadata metadata) {
+        if (dispatcher.isStopping()) {
             call.close(Refusal.STOPPED.status(), new Metadata());
             return new ServerCall.Listener<>() {};
         }
-        var leader = MetricsInterceptor.needsLeader(metadata) ? WatchCall.Leader.NEEDED : WatchCall.Leader.NOT_NEEDED;
-        var watch = new WatchCall(call, limits, watching, leader, interceptor);
+        var leader = MetricsInterceptor.requiresLeader(metadata)
+                ? WatchCall.LeaderRequirement.REQUIRED
+                : WatchCall.LeaderRequirement.NOT_REQUIRED;
+        var watch = new WatchCall(call, limits, dispatcher, leader, interceptor);
         watch.begin();
         return watch;
     }
 
-    private static final class Bytes implements MethodDescriptor.Marshaller<WatchMessage> {
+    private static final class WatchMessageMarshaller implements MethodDescriptor.Marshaller<WatchMessage> {
         @Override
         public InputStream stream(WatchMessage message) {
             return message.stream();

@@ -47,8 +47,8 @@ final class GatewayTest {
     }
 
     private static String send(String line, String headers, String body) throws IOException {
-        var answer = member.raw(request(line, "Connection: close\r\n" + headers, body));
-        return answer.replaceFirst("Date: .*\r\n", "")
+        var response = member.sendRaw(request(line, "Connection: close\r\n" + headers, body));
+        return response.replaceFirst("Date: .*\r\n", "")
                 .replaceFirst("Connection: close\r\n", "")
                 .replaceAll("\"(cluster_id|member_id|raft_term|revision)\":\"\\d+\",?", "")
                 .replace("\r\n", "\n");
@@ -58,8 +58,8 @@ final class GatewayTest {
         return send("POST " + path, "", body);
     }
 
-    private static String body(String answer) {
-        return answer.substring(answer.indexOf("\n\n") + 2);
+    private static String body(String response) {
+        return response.substring(response.indexOf("\n\n") + 2);
     }
 
     private static String base64(String text) {
@@ -67,7 +67,7 @@ final class GatewayTest {
     }
 
     @Test
-    void aPutAndARangeAreObjects() throws IOException {
+    void putAndRangeReturnJsonObjects() throws IOException {
         assertThat(post("/v3beta/kv/put", "{\"key\":\"YQ==\",\"value\":\"PD4=\"}"))
                 .matches("""
                         HTTP/1.1 200 OK
@@ -82,7 +82,7 @@ final class GatewayTest {
     }
 
     @Test
-    void aRefusalIsChunkedAndHasATrailer() throws IOException {
+    void serviceErrorIsChunkedAndHasATrailer() throws IOException {
         assertThat(post("/v3beta/kv/range", "{}")).isEqualTo("""
                         HTTP/1.1 400 Bad Request
                         Content-Type: application/json
@@ -101,7 +101,7 @@ final class GatewayTest {
     }
 
     @Test
-    void whatCantBeReadNeverBecomesACall() throws IOException {
+    void malformedRequestIsRejectedBeforeTheGrpcCall() throws IOException {
         assertThat(post("/v3beta/kv/range", "{\"key\":\"Zm9\"}")).isEqualTo("""
                         HTTP/1.1 400 Bad Request
                         Content-Type: application/json
@@ -143,46 +143,46 @@ final class GatewayTest {
     }
 
     @Test
-    void codesBecomeStatusesAsInEachRelease() throws IOException {
+    void grpcCodeMapsToTheHttpStatusOfEachRelease() throws IOException {
         post("/v3beta/lease/grant", "{\"ID\":77,\"TTL\":60}");
         assertThat(post("/v3beta/lease/grant", "{\"ID\":77,\"TTL\":60}")).startsWith("HTTP/1.1 412 ");
         assertThat(post("/v3/lease/grant", "{\"ID\":77,\"TTL\":60}")).startsWith("HTTP/1.1 400 ");
     }
 
     @Test
-    void aStreamIsALineForEachAnswer() throws IOException {
-        var answer = post("/v3beta/lease/keepalive", "{\"ID\":\"5\"}\n{\"ID\":6}");
-        assertThat(answer)
+    void streamHasOneLinePerResponse() throws IOException {
+        var response = post("/v3beta/lease/keepalive", "{\"ID\":\"5\"}\n{\"ID\":6}");
+        assertThat(response)
                 .contains("{\"result\":{\"header\":{},\"ID\":\"5\"}}\n", "{\"result\":{\"header\":{},\"ID\":\"6\"}}\n");
-        assertThat(answer).startsWith("HTTP/1.1 200 OK\n").endsWith("\n0\n\n");
+        assertThat(response).startsWith("HTTP/1.1 200 OK\n").endsWith("\n0\n\n");
     }
 
     /// Patroni does not reauthenticate for a renewal, and steps down when it loses its lease.
     @Test
-    void aLeaseIsRenewedWithATokenThatIsNotKnown(@TempDir Path dir) throws Exception {
-        try (var guarded = new RunningMember(dir)) {
-            assertThat(post(guarded, "/v3beta/lease/grant", "", "{\"ID\":7,\"TTL\":60}"))
+    void leaseKeepAliveAcceptsAnUnknownAuthToken(@TempDir Path dir) throws Exception {
+        try (var authMember = new RunningMember(dir)) {
+            assertThat(post(authMember, "/v3beta/lease/grant", "", "{\"ID\":7,\"TTL\":60}"))
                     .startsWith("HTTP/1.1 200 ");
-            assertThat(post(guarded, "/v3beta/auth/user/add", "", "{\"name\":\"root\",\"password\":\"pw\"}"))
+            assertThat(post(authMember, "/v3beta/auth/user/add", "", "{\"name\":\"root\",\"password\":\"pw\"}"))
                     .startsWith("HTTP/1.1 200 ");
-            assertThat(post(guarded, "/v3beta/auth/user/grant", "", "{\"user\":\"root\",\"role\":\"root\"}"))
+            assertThat(post(authMember, "/v3beta/auth/user/grant", "", "{\"user\":\"root\",\"role\":\"root\"}"))
                     .startsWith("HTTP/1.1 200 ");
-            assertThat(post(guarded, "/v3beta/auth/enable", "", "{}")).startsWith("HTTP/1.1 200 ");
+            assertThat(post(authMember, "/v3beta/auth/enable", "", "{}")).startsWith("HTTP/1.1 200 ");
             for (var version : new String[] {"/v3beta", "/v3alpha", "/v3"}) {
                 var path = version + "/lease/keepalive";
-                assertThat(post(guarded, path, "Authorization: letters.1\r\n", "{\"ID\":7}"))
+                assertThat(post(authMember, path, "Authorization: letters.1\r\n", "{\"ID\":7}"))
                         .contains("\"TTL\":\"60\"");
-                assertThat(post(guarded, path, "", "{\"ID\":7}")).contains("etcdserver: user name is empty");
+                assertThat(post(authMember, path, "", "{\"ID\":7}")).contains("etcdserver: user name is empty");
             }
         }
     }
 
-    private static String post(RunningMember to, String path, String headers, String body) throws IOException {
-        return to.raw(request("POST " + path, "Connection: close\r\n" + headers, body));
+    private static String post(RunningMember target, String path, String headers, String body) throws IOException {
+        return target.sendRaw(request("POST " + path, "Connection: close\r\n" + headers, body));
     }
 
     @Test
-    void aWatchTellsWhatHappensUntilTheClientGoes() throws IOException {
+    void watchStreamsEventsAfterTheRequestBodyEnds() throws IOException {
         try (var socket = member.connect()) {
             socket.getOutputStream()
                     .write(request(
@@ -191,13 +191,14 @@ final class GatewayTest {
                                     "{\"create_request\":{\"key\":\"" + base64("watched") + "\"}}")
                             .getBytes(StandardCharsets.ISO_8859_1));
             var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1));
-            assertThat(lineWith("created", lines)).contains("\"created\":true");
+            assertThat(readLineContaining("created", lines)).contains("\"created\":true");
             post("/v3beta/kv/put", "{\"key\":\"" + base64("watched") + "\",\"value\":\"eA==\"}");
-            assertThat(lineWith("events", lines)).contains("\"events\":[{\"kv\":{\"key\":\"" + base64("watched"));
+            assertThat(readLineContaining("events", lines))
+                    .contains("\"events\":[{\"kv\":{\"key\":\"" + base64("watched"));
         }
     }
 
-    private static String lineWith(String text, BufferedReader lines) throws IOException {
+    private static String readLineContaining(String text, BufferedReader lines) throws IOException {
         for (var line = lines.readLine(); line != null; line = lines.readLine()) {
             if (line.contains(text)) {
                 return line;
@@ -217,15 +218,17 @@ final class GatewayTest {
                     .write(request("POST /v3beta/watch", "", create).getBytes(StandardCharsets.ISO_8859_1));
             var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.ISO_8859_1));
             while (!Objects.requireNonNull(in.readLine()).isEmpty()) {} // the head
-            for (var told : List.of("created", "events")) {
-                var message = JsonParser.parseString(chunk(in)).getAsJsonObject();
-                assertThat(message.getAsJsonObject("result").has(told)).as(told).isTrue();
+            for (var field : List.of("created", "events")) {
+                var message = JsonParser.parseString(readChunk(in)).getAsJsonObject();
+                assertThat(message.getAsJsonObject("result").has(field))
+                        .as(field)
+                        .isTrue();
             }
         }
     }
 
     /// Reads the next HTTP chunk, including its trailing CRLF.
-    private static String chunk(BufferedReader in) throws IOException {
+    private static String readChunk(BufferedReader in) throws IOException {
         int length = Integer.parseInt(Objects.requireNonNull(in.readLine()), 16) + 2;
         var chunk = new StringBuilder();
         while (chunk.length() < length) {
@@ -235,7 +238,7 @@ final class GatewayTest {
     }
 
     @Test
-    void aCallEndsWhenItsTimeIsOver() throws IOException {
+    void grpcTimeoutHeaderSetsTheDeadline() throws IOException {
         var create = "{\"create_request\":{\"key\":\"YQ==\"}}";
         assertThat(send("POST /v3beta/watch", "Grpc-Timeout: 50m\r\n", create))
                 .contains("{\"error\":{\"grpc_code\":4,\"http_code\":408,\"message\":\"rpc error: code = "
@@ -247,15 +250,15 @@ final class GatewayTest {
     }
 
     @Test
-    void requestsOnOneConnectionAreAnsweredInTurn() throws IOException {
-        var last = "Connection: close\r\n";
-        var answers = member.raw(request("POST /v3beta/kv/put", "", "{\"key\":\"dHVybg==\"}")
+    void pipelinedRequestsGetResponsesInOrder() throws IOException {
+        var closeHeader = "Connection: close\r\n";
+        var responses = member.sendRaw(request("POST /v3beta/kv/put", "", "{\"key\":\"dHVybg==\"}")
                 + request("GET /version", "", "")
                 + request("POST /v3beta/kv/range", "", "{\"key\":\"dHVybg==\"}")
                 + request("POST /v3beta/kv/range", "", "{")
-                + request("GET /nix", last, ""));
-        var order = Pattern.compile("etcdcluster|\"count\":\"1\"|unexpected EOF|page not found|HTTP/1.1 \\d+");
-        assertThat(order.matcher(answers).results().map(found -> found.group()))
+                + request("GET /nix", closeHeader, ""));
+        var markers = Pattern.compile("etcdcluster|\"count\":\"1\"|unexpected EOF|page not found|HTTP/1.1 \\d+");
+        assertThat(markers.matcher(responses).results().map(match -> match.group()))
                 .containsExactly(
                         "HTTP/1.1 200",
                         "HTTP/1.1 200",
@@ -269,19 +272,19 @@ final class GatewayTest {
     }
 
     @Test
-    void aLargeAnswerComesInChunks() throws IOException {
+    void largeResponseIsChunked() throws IOException {
         var value = "x".repeat(300_000);
         post("/v3beta/kv/put", "{\"key\":\"bGFyZ2U=\",\"value\":\"" + base64(value) + "\"}");
-        var answer = post("/v3beta/kv/range", "{\"key\":\"bGFyZ2U=\"}");
-        assertThat(answer).contains("Transfer-Encoding: chunked");
-        assertThat(answer.replaceAll("\n[0-9a-f]+\n", ""))
+        var response = post("/v3beta/kv/range", "{\"key\":\"bGFyZ2U=\"}");
+        assertThat(response).contains("Transfer-Encoding: chunked");
+        assertThat(response.replaceAll("\n[0-9a-f]+\n", ""))
                 .contains(base64(value).substring(0, 100));
-        assertThat(answer).hasSizeGreaterThan(400_000);
+        assertThat(response).hasSizeGreaterThan(400_000);
     }
 
     /// The connection becomes writable again while the first chunk is written, and the last chunk fills its buffer.
     @Test
-    void anAnswerThatFillsTheConnectionIsWhole() throws Exception {
+    void responseIsCompleteWhenItFillsTheWriteBuffer() throws Exception {
         var lengths = List.of(60_000, 36_000, 20_000);
         for (int i = 0; i < lengths.size(); i++) {
             var value = base64("x".repeat(lengths.get(i)));
@@ -295,26 +298,26 @@ final class GatewayTest {
                 .POST(BodyPublishers.ofString(range))
                 .build();
         try (var http = HttpClient.newHttpClient()) {
-            var answer = http.send(request, BodyHandlers.ofString()).body();
-            assertThat(JsonParser.parseString(answer).getAsJsonObject().getAsJsonArray("kvs"))
+            var response = http.send(request, BodyHandlers.ofString()).body();
+            assertThat(JsonParser.parseString(response).getAsJsonObject().getAsJsonArray("kvs"))
                     .hasSize(3);
         }
     }
 
     @Test
-    void whatIsTooLongIsRefusedUnread() throws IOException {
+    void oversizedRequestIsRejected() throws IOException {
         var tooLong = "{\"key\":\"" + "A".repeat(5_000_000) + "\"}";
         assertThat(body(post("/v3beta/kv/put", tooLong))).contains("grpc: received message larger than max");
     }
 
     @Test
-    void blanksWithoutEndAreTooLongToo() throws IOException {
+    void leadingWhitespaceCountsTowardTheSizeLimit() throws IOException {
         assertThat(body(post("/v3beta/kv/put", " ".repeat(4_400_000))))
                 .contains("grpc: received message larger than max");
     }
 
     @Test
-    void whoGoesOnAfterTheAnswerIsHungUpOn() throws IOException {
+    void clientThatKeepsSendingAfterTheResponseIsDisconnected() throws IOException {
         try (var socket = member.connect()) {
             var out = socket.getOutputStream();
             var head = "POST /v3beta/kv/put HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n";
@@ -329,10 +332,10 @@ final class GatewayTest {
     }
 
     @Test
-    void theDatabaseComesInBlobs() throws IOException {
-        var answer = post("/v3beta/maintenance/snapshot", "{}");
-        assertThat(answer).startsWith("HTTP/1.1 200 OK\n");
-        assertThat(answer.lines()
+    void snapshotIsStreamedInBlobsAndEndsWithItsHash() throws IOException {
+        var response = post("/v3beta/maintenance/snapshot", "{}");
+        assertThat(response).startsWith("HTTP/1.1 200 OK\n");
+        assertThat(response.lines()
                         .filter(line -> line.startsWith("{\"result\":{"))
                         .reduce((_, last) -> last)
                         .orElse(""))
@@ -342,8 +345,8 @@ final class GatewayTest {
     @Test
     void everyRouteLeadsToAMethodThatIsServed() throws IOException {
         for (var path : Routes.all().keySet()) {
-            var stays = Map.of("watch", "", "observe", "");
-            if (stays.containsKey(path.substring(path.lastIndexOf('/') + 1)) || path.contains("/auth/")) {
+            var endlessStreams = Map.of("watch", "", "observe", "");
+            if (endlessStreams.containsKey(path.substring(path.lastIndexOf('/') + 1)) || path.contains("/auth/")) {
                 continue;
             }
             assertThat(post(path, "{\"name\":\"" + base64(path) + "\"}"))
@@ -355,7 +358,7 @@ final class GatewayTest {
     // Browsers
 
     @Test
-    void cve20181098PagesOfOtherSitesDontCall() throws IOException {
+    void cve20181098CrossOriginPostIsForbidden() throws IOException {
         var put = "{\"key\":\"Y3ZlMTA5OA==\"}";
         for (var path : new String[] {"/v3beta/kv/put", "/v3alpha/kv/put", "/v3/kv/put", "/v3%62eta/kv/put"}) {
             assertThat(send("POST " + path, "Origin: http://evil.example\r\nContent-Type: text/plain\r\n", put))
@@ -371,7 +374,7 @@ final class GatewayTest {
     }
 
     @Test
-    void originsThatAreAllowedAreToldSo() throws IOException {
+    void allowedOriginsGetCorsHeaders() throws IOException {
         assertThat(send("GET /version", "Origin: http://good.example\r\n", "")).startsWith("""
                         HTTP/1.1 200 OK
                         Access-Control-Allow-Headers: accept, content-type, authorization

@@ -14,21 +14,21 @@ import org.junit.jupiter.api.Test;
 
 /// Compares the syntax check with Gson's strict parser.
 final class JsonSyntaxTest {
-    private static final String SOUND =
+    private static final String VALID_JSON =
             "{\"a\":[1,-2.5e+3,0,true,false,null,\"x\\n\\u00e9\\\\\"],\"b\":{\"c\":{},\"d\":[]},\"e\":[[{\"f\":\"\"}]]}";
-    private static final String PIECES = "{}[]:,\"\\truefalsn0123456789.eE+- u\n\u0001";
+    private static final String MUTATION_CHARS = "{}[]:,\"\\truefalsn0123456789.eE+- u\n\u0001";
 
-    private static boolean takes(String text) {
+    private static boolean accepts(String text) {
         var bytes = text.getBytes(ISO_8859_1);
         try {
-            int end = JsonSyntax.pass(bytes, 0, bytes.length, "ended");
-            return JsonSyntax.afterBlanks(bytes, end, bytes.length) == bytes.length;
-        } catch (MalformedRequestException no) {
+            int end = JsonSyntax.validateValue(bytes, 0, bytes.length, "ended");
+            return JsonSyntax.skipWhitespace(bytes, end, bytes.length) == bytes.length;
+        } catch (MalformedRequestException e) {
             return false;
         }
     }
 
-    private static boolean twinTakes(String text) {
+    private static boolean gsonAccepts(String text) {
         var reader = new JsonReader(new StringReader(text));
         reader.setStrictness(Strictness.STRICT);
         try {
@@ -67,30 +67,30 @@ final class JsonSyntaxTest {
                 }
             } while (depth > 0);
             return reader.peek() == JsonToken.END_DOCUMENT;
-        } catch (IOException | IllegalStateException | NumberFormatException no) {
+        } catch (IOException | IllegalStateException | NumberFormatException e) {
             return false;
         }
     }
 
     @Test
-    void itTakesWhatAnotherReaderTakes() {
-        int taken = 0;
+    void acceptsExactlyWhatStrictGsonAccepts() {
+        int acceptedCount = 0;
         for (long seed : Seeds.range(0, 30_000)) {
             var random = new Random(seed);
-            var text = new StringBuilder(SOUND);
+            var text = new StringBuilder(VALID_JSON);
             for (int i = random.nextInt(3); i >= 0; i--) {
-                int at = random.nextInt(text.length());
-                var piece = String.valueOf(PIECES.charAt(random.nextInt(PIECES.length())));
+                int index = random.nextInt(text.length());
+                var replacement = String.valueOf(MUTATION_CHARS.charAt(random.nextInt(MUTATION_CHARS.length())));
                 switch (random.nextInt(3)) {
-                    case 0 -> text.deleteCharAt(at);
-                    case 1 -> text.insert(at, piece);
-                    default -> text.replace(at, at + 1, piece);
+                    case 0 -> text.deleteCharAt(index);
+                    case 1 -> text.insert(index, replacement);
+                    default -> text.replace(index, index + 1, replacement);
                 }
             }
-            boolean takes = takes(text.toString());
-            taken += takes ? 1 : 0;
-            assertThat(takes).as("seed %s: %s", seed, text).isEqualTo(twinTakes(text.toString()));
+            boolean accepted = accepts(text.toString());
+            acceptedCount += accepted ? 1 : 0;
+            assertThat(accepted).as("seed %s: %s", seed, text).isEqualTo(gsonAccepts(text.toString()));
         }
-        assertThat(taken).isBetween(1_000, 29_000);
+        assertThat(acceptedCount).isBetween(1_000, 29_000);
     }
 }

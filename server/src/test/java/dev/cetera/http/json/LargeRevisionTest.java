@@ -37,7 +37,7 @@ final class LargeRevisionTest {
     private static long revision;
 
     @BeforeAll
-    static void deleteMuch(@TempDir Path dir) throws Exception {
+    static void startWithLargeDelete(@TempDir Path dir) throws Exception {
         member = new RunningMember(dir, "--unsafe-no-fsync");
         http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         var kv = KVGrpc.newBlockingStub(member.channel());
@@ -91,7 +91,7 @@ final class LargeRevisionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void overHttp(boolean fragment) throws Exception {
+    void httpWatchDeliversAllEventsOfALargeRevision(boolean fragment) throws Exception {
         var request = HttpRequest.newBuilder(uri("http")).POST(HttpRequest.BodyPublishers.ofString(request(fragment)));
         try (var lines =
                 http.send(request.build(), HttpResponse.BodyHandlers.ofLines()).body()) {
@@ -101,7 +101,7 @@ final class LargeRevisionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void overAWebSocket(boolean fragment) throws Exception {
+    void webSocketWatchDeliversAllEventsOfALargeRevision(boolean fragment) throws Exception {
         var messages = new LinkedBlockingQueue<String>();
         var listener = new WebSocket.Listener() {
             private final StringBuilder message = new StringBuilder();
@@ -126,8 +126,8 @@ final class LargeRevisionTest {
     private static String take(LinkedBlockingQueue<String> messages) {
         try {
             return messages.take();
-        } catch (InterruptedException interrupted) {
-            throw new AssertionError("no message arrived", interrupted);
+        } catch (InterruptedException e) {
+            throw new AssertionError("no message arrived", e);
         }
     }
 }

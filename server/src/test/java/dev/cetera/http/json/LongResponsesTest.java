@@ -29,23 +29,23 @@ import org.junit.jupiter.api.Test;
 
 /// Responses that are too large to buffer for every client, and are therefore streamed.
 final class LongResponsesTest {
-    private static final String ALL = "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
+    private static final String ALL_KEYS_REQUEST = "{\"key\":\"AA==\",\"range_end\":\"AA==\"}";
     private static final Pattern KEY = Pattern.compile("\"key\":");
 
     /// The gateway in front of a fake node.
-    private static final class Served implements AutoCloseable {
+    private static final class GatewayServer implements AutoCloseable {
         final TestServer server;
-        final MemoryBudget chunks;
+        final MemoryBudget chunkBudget;
         private final HttpClient client = HttpClient.newHttpClient();
 
-        Served(long patienceMillis) throws Exception {
+        GatewayServer(long ioTimeoutMillis) throws Exception {
             var memory = ClientMemory.of(8 << 20, 8 << 20, 8 << 20, () -> 0);
-            chunks = memory.chunks();
-            var calls = new InProcessChannel();
-            var gateway = new Gateway(calls, TestServer.LIMITS.maxMessageBytes(), patienceMillis, memory);
+            chunkBudget = memory.chunks();
+            var channel = new InProcessChannel();
+            var gateway = new Gateway(channel, TestServer.LIMITS.maxMessageBytes(), ioTimeoutMillis, memory);
             server = new TestServer(
                     ConnectionTimeouts.DEFAULT, ListenerSecurity.NONE, () -> List.of(gateway.newHandler()));
-            calls.serve(server.services);
+            channel.serve(server.services);
         }
 
         String post(String path, String body) throws IOException, InterruptedException {
@@ -58,12 +58,12 @@ final class LongResponsesTest {
         }
 
         /// Sends a range over all keys, and does not read the response.
-        Socket asks() throws IOException {
+        Socket sendRangeWithoutReading() throws IOException {
             var socket = new Socket(
                     InetAddress.getLoopbackAddress(), server.address().getPort());
             var head = "POST /v3beta/kv/range HTTP/1.1\r\nHost: x\r\nConnection: close\r\n" + "Content-Length: "
-                    + ALL.length() + "\r\n\r\n";
-            socket.getOutputStream().write((head + ALL).getBytes(StandardCharsets.US_ASCII));
+                    + ALL_KEYS_REQUEST.length() + "\r\n\r\n";
+            socket.getOutputStream().write((head + ALL_KEYS_REQUEST).getBytes(StandardCharsets.US_ASCII));
             return socket;
         }
 
@@ -75,13 +75,13 @@ final class LongResponsesTest {
     }
 
     @Test
-    void aListIsOneObjectThoughItIsMadeInPieces() throws Exception {
-        try (var served = new Served(60_000)) {
-            served.server.node.list = new LazyValues(5_000, 1_000);
-            var answer =
-                    JsonParser.parseString(served.post("/v3beta/kv/range", ALL)).getAsJsonObject();
-            assertThat(answer.get("count").getAsString()).isEqualTo("5000");
-            var kvs = answer.getAsJsonArray("kvs");
+    void streamedRangeIsOneJsonObject() throws Exception {
+        try (var fixture = new GatewayServer(60_000)) {
+            fixture.server.node.streamedRange = new LazyValues(5_000, 1_000);
+            var response = JsonParser.parseString(fixture.post("/v3beta/kv/range", ALL_KEYS_REQUEST))
+                    .getAsJsonObject();
+            assertThat(response.get("count").getAsString()).isEqualTo("5000");
+            var kvs = response.getAsJsonArray("kvs");
             assertThat(kvs).hasSize(5_000);
             assertThat(kvs.get(4_999).getAsJsonObject().get("key").getAsString())
                     .isEqualTo("azAwMDQ5OTk=");
@@ -89,49 +89,51 @@ final class LongResponsesTest {
     }
 
     @Test
-    void aListLacksNothingWhenItIsReadLate() throws Exception {
-        try (var served = new Served(60_000)) {
-            var list = new LazyValues(400, 50_000);
-            served.server.node.list = list;
-            try (var socket = served.asks()) {
+    void streamedRangeIsCompleteAfterBackpressure() throws Exception {
+        try (var fixture = new GatewayServer(60_000)) {
+            var values = new LazyValues(400, 50_000);
+            fixture.server.node.streamedRange = values;
+            try (var socket = fixture.sendRangeWithoutReading()) {
                 socket.setSoTimeout(30_000);
-                var made = new Object() {
+                var progress = new Object() {
                     long bytes;
-                    int looks;
+                    int unchangedPolls;
                 };
                 await("the connection takes no more", Duration.ofSeconds(30), () -> {
-                    long now = list.given.get();
-                    made.looks = now > 0 && now == made.bytes ? made.looks + 1 : 0;
-                    made.bytes = now;
-                    return made.looks == 20;
+                    long producedBytes = values.producedBytes.get();
+                    progress.unchangedPolls =
+                            producedBytes > 0 && producedBytes == progress.bytes ? progress.unchangedPolls + 1 : 0;
+                    progress.bytes = producedBytes;
+                    return progress.unchangedPolls == 20;
                 });
-                var answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-                assertThat(KEY.matcher(answer).results().count()).isEqualTo(400);
+                var response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+                assertThat(KEY.matcher(response).results().count()).isEqualTo(400);
             }
         }
     }
 
     @Test
     void largeChunksWaitForMemoryAndReturnIt() throws Exception {
-        try (var served = new Served(60_000);
-                var account = served.chunks.open();
+        try (var fixture = new GatewayServer(60_000);
+                var account = fixture.chunkBudget.open();
                 var caller = Executors.newSingleThreadExecutor()) {
-            var list = new LazyValues(30, 400_000);
-            served.server.node.list = list;
-            var other = account.reserve(() -> {});
-            assertThat(other.pin() && other.growTo(5 << 20)).isTrue();
+            var values = new LazyValues(30, 400_000);
+            fixture.server.node.streamedRange = values;
+            var blockingReservation = account.reserve(() -> {});
+            assertThat(blockingReservation.pin() && blockingReservation.growTo(5 << 20))
+                    .isTrue();
 
-            var answer = caller.submit(() -> served.post("/v3beta/kv/range", ALL));
+            var response = caller.submit(() -> fixture.post("/v3beta/kv/range", ALL_KEYS_REQUEST));
             try {
-                await("the response waits", Duration.ofSeconds(30), () -> hasWaiter(served.chunks));
-                assertThat(list.given.get()).isZero();
+                await("the response waits", Duration.ofSeconds(30), () -> hasWaiter(fixture.chunkBudget));
+                assertThat(values.producedBytes.get()).isZero();
             } finally {
-                other.release();
+                blockingReservation.release();
             }
 
-            var json = JsonParser.parseString(answer.get(30, TimeUnit.SECONDS));
+            var json = JsonParser.parseString(response.get(30, TimeUnit.SECONDS));
             assertThat(json.getAsJsonObject().getAsJsonArray("kvs")).hasSize(30);
-            await("the memory is returned", Duration.ofSeconds(30), () -> served.chunks.usedBytes() == 0);
+            await("the memory is returned", Duration.ofSeconds(30), () -> fixture.chunkBudget.usedBytes() == 0);
         }
     }
 
@@ -146,27 +148,29 @@ final class LongResponsesTest {
     }
 
     @Test
-    void aListThatCannotBeReadEndsItsCall() throws Exception {
-        try (var served = new Served(60_000)) {
-            var list = new LazyValues(5_000, 1_000);
-            list.close();
-            served.server.node.list = list;
-            assertThat(served.post("/v3beta/kv/range", ALL)).contains("too many requests");
+    void closedRangeSourceFailsItsCall() throws Exception {
+        try (var fixture = new GatewayServer(60_000)) {
+            var values = new LazyValues(5_000, 1_000);
+            values.close();
+            fixture.server.node.streamedRange = values;
+            assertThat(fixture.post("/v3beta/kv/range", ALL_KEYS_REQUEST)).contains("too many requests");
             await(
                     "nobody is asked any more",
                     Duration.ofSeconds(30),
-                    () -> served.server.services.unaryInFlight() == 0);
+                    () -> fixture.server.services.unaryInFlight() == 0);
         }
     }
 
     @Test
-    void whatIsNotReadIsNotMadeAndWhoReadsNothingIsCutOff() throws Exception {
-        try (var served = new Served(300)) {
-            var list = new LazyValues(100_000, 1_000);
-            served.server.node.list = list;
-            try (var socket = served.asks()) {
-                list.closed.get(30, TimeUnit.SECONDS);
-                assertThat(list.given.get()).isPositive().isLessThan(list.bytes() / 2); // sockets' buffers take some
+    void stalledReaderStopsTheRangeAndIsDisconnected() throws Exception {
+        try (var fixture = new GatewayServer(300)) {
+            var values = new LazyValues(100_000, 1_000);
+            fixture.server.node.streamedRange = values;
+            try (var socket = fixture.sendRangeWithoutReading()) {
+                values.closed.get(30, TimeUnit.SECONDS);
+                assertThat(values.producedBytes.get())
+                        .isPositive()
+                        .isLessThan(values.bytes() / 2); // sockets' buffers take some
                 assertThat(socket.isConnected()).isTrue();
             }
         }
@@ -174,17 +178,18 @@ final class LongResponsesTest {
 
     @Test
     void theReadsOfATransactionAndThePreviousValuesOfADeleteAreStreamed() throws Exception {
-        try (var served = new Served(60_000)) {
-            served.server.node.list = new LazyValues(2_000, 1_000);
+        try (var fixture = new GatewayServer(60_000)) {
+            fixture.server.node.streamedRange = new LazyValues(2_000, 1_000);
             var put = "{\"request_put\":{\"key\":\"YQ==\"}}";
-            var txn = served.post("/v3beta/kv/txn", "{\"success\":[{\"request_range\":" + ALL + "}," + put + "]}");
+            var txn = fixture.post(
+                    "/v3beta/kv/txn", "{\"success\":[{\"request_range\":" + ALL_KEYS_REQUEST + "}," + put + "]}");
             var responses = JsonParser.parseString(txn).getAsJsonObject().getAsJsonArray("responses");
             var range = responses.get(0).getAsJsonObject().getAsJsonObject("response_range");
             assertThat(range.getAsJsonArray("kvs")).hasSize(2_000);
             assertThat(responses.get(1).getAsJsonObject().keySet()).containsExactly("response_put");
 
-            served.server.node.list = new LazyValues(2_000, 1_000);
-            var deleted = JsonParser.parseString(served.post("/v3beta/kv/deleterange", ALL));
+            fixture.server.node.streamedRange = new LazyValues(2_000, 1_000);
+            var deleted = JsonParser.parseString(fixture.post("/v3beta/kv/deleterange", ALL_KEYS_REQUEST));
             assertThat(deleted.getAsJsonObject().getAsJsonArray("prev_kvs")).hasSize(2_000);
         }
     }

@@ -27,18 +27,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class RequestReaderTest {
     private static final RequestReader READER = new RequestReader(Dialect.V3_3);
 
-    private static <M extends Message> M read(String text, M empty) throws MalformedRequestException {
-        return READER.read(text.getBytes(StandardCharsets.UTF_8), empty);
+    private static <M extends Message> M read(String text, M prototype) throws MalformedRequestException {
+        return READER.read(text.getBytes(StandardCharsets.UTF_8), prototype);
     }
 
     private static RangeRequest range(String text) throws MalformedRequestException {
         return read(text, RangeRequest.getDefaultInstance());
     }
 
-    private static String complaint(String text, Message empty) {
-        var why = catchThrowableOfType(
-                MalformedRequestException.class, () -> READER.read(text.getBytes(ISO_8859_1), empty));
-        return why == null ? "none" : String.valueOf(why.getMessage());
+    private static String errorMessage(String text, Message prototype) {
+        var error = catchThrowableOfType(
+                MalformedRequestException.class, () -> READER.read(text.getBytes(ISO_8859_1), prototype));
+        return error == null ? "none" : String.valueOf(error.getMessage());
     }
 
     /// Requests, and the errors that etcd 3.3.27 returns for them.
@@ -93,29 +93,29 @@ final class RequestReaderTest {
             {"sort_order":2.5}~json: cannot unmarshal number 2.5 into Go value of type etcdserverpb.RangeRequest_SortOrder
             {"sort_order":[]}~json: cannot unmarshal array into Go value of type etcdserverpb.RangeRequest_SortOrder
             """)
-    void whatIsWrongIsSaidInEtcdsWords(String text, String complaint) {
-        assertThat(complaint(text, RangeRequest.getDefaultInstance())).isEqualTo(complaint);
+    void malformedRequestGetsEtcdErrorText(String text, String expectedError) {
+        assertThat(errorMessage(text, RangeRequest.getDefaultInstance())).isEqualTo(expectedError);
     }
 
     @Test
-    void listsAndNumbersOfOtherMessagesAreCheckedToo() {
+    void invalidRepeatedAndUnsignedFieldsGetEtcdErrorText() {
         var txn = TxnRequest.getDefaultInstance();
-        assertThat(complaint("{\"compare\":{}}", txn))
+        assertThat(errorMessage("{\"compare\":{}}", txn))
                 .isEqualTo("json: cannot unmarshal object into Go value of type []json.RawMessage");
-        assertThat(complaint("{\"compare\":[null]}", txn))
+        assertThat(errorMessage("{\"compare\":[null]}", txn))
                 .isEqualTo("json: cannot unmarshal null into Go value of type etcdserverpb.Compare");
-        assertThat(complaint("{\"success\":[[]]}", txn))
+        assertThat(errorMessage("{\"success\":[[]]}", txn))
                 .isEqualTo("json: cannot unmarshal array into Go value of type map[string]json.RawMessage");
-        assertThat(complaint("{\"filters\":\"x\"}", WatchCreateRequest.getDefaultInstance()))
+        assertThat(errorMessage("{\"filters\":\"x\"}", WatchCreateRequest.getDefaultInstance()))
                 .isEqualTo("unknown value \"x\" for enum etcdserverpb.WatchCreateRequest_FilterType");
-        assertThat(complaint("{\"ID\":-1}", MemberRemoveRequest.getDefaultInstance()))
+        assertThat(errorMessage("{\"ID\":-1}", MemberRemoveRequest.getDefaultInstance()))
                 .isEqualTo("json: cannot unmarshal number -1 into Go value of type uint64");
-        assertThat(complaint("{\"ID\":18446744073709551616}", MemberRemoveRequest.getDefaultInstance()))
+        assertThat(errorMessage("{\"ID\":18446744073709551616}", MemberRemoveRequest.getDefaultInstance()))
                 .isEqualTo("json: cannot unmarshal number 18446744073709551616 into Go value of type uint64");
     }
 
     @Test
-    void fieldsGoByEitherName() throws MalformedRequestException {
+    void fieldsAcceptOriginalAndCamelCaseNames() throws MalformedRequestException {
         assertThat(range("{\"range_end\":\"AA==\"}")).isEqualTo(range("{\"rangeEnd\":\"AA==\"}"));
         assertThat(range("{\"RANGE_END\":\"AA==\",\"nix\":{\"a\":[1,{\"b\":\"}\\\"\"}]}}"))
                 .isEqualTo(RangeRequest.getDefaultInstance());
@@ -144,13 +144,13 @@ final class RequestReaderTest {
     }
 
     @Test
-    void enumsGoByNameOrNumber() throws MalformedRequestException {
+    void enumsAcceptNameOrNumber() throws MalformedRequestException {
         assertThat(range("{\"sort_order\":\"DESCEND\"}")).isEqualTo(range("{\"sort_order\":2}"));
         assertThat(range("{\"sort_order\":9}").getSortOrderValue()).isEqualTo(9);
     }
 
     @Test
-    void theLastOfSeveralCounts() throws MalformedRequestException {
+    void lastDuplicateFieldWins() throws MalformedRequestException {
         assertThat(range("{\"key\":\"YQ==\",\"key\":\"Yg==\"}").getKey()).isEqualTo(ByteString.copyFromUtf8("b"));
         assertThat(read("{\"success\":[{}],\"success\":[]}", TxnRequest.getDefaultInstance()))
                 .isEqualTo(TxnRequest.getDefaultInstance());
@@ -159,7 +159,7 @@ final class RequestReaderTest {
     }
 
     @Test
-    void nullIsNothingButChoosesANumber() throws MalformedRequestException {
+    void nullIsTheDefaultValueButSelectsAScalarOneof() throws MalformedRequestException {
         assertThat(range("null")).isEqualTo(RangeRequest.getDefaultInstance());
         assertThat(range("{\"key\":null,\"limit\":null,\"serializable\":null}"))
                 .isEqualTo(RangeRequest.getDefaultInstance());
@@ -172,36 +172,39 @@ final class RequestReaderTest {
     }
 
     @Test
-    void aPermissionsKeyWasAStringOnce() throws MalformedRequestException {
-        var empty = AuthRoleRevokePermissionRequest.getDefaultInstance();
+    void revokePermissionKeyIsAStringIn33AndBase64Later() throws MalformedRequestException {
+        var prototype = AuthRoleRevokePermissionRequest.getDefaultInstance();
         var text = "{\"key\":\"Zm9v\"}".getBytes(ISO_8859_1);
-        assertThat(READER.read(text, empty).getKey().toStringUtf8()).isEqualTo("Zm9v");
-        assertThat(new RequestReader(Dialect.V3_4).read(text, empty).getKey().toStringUtf8())
+        assertThat(READER.read(text, prototype).getKey().toStringUtf8()).isEqualTo("Zm9v");
+        assertThat(new RequestReader(Dialect.V3_4)
+                        .read(text, prototype)
+                        .getKey()
+                        .toStringUtf8())
                 .isEqualTo("foo");
     }
 
     @Test
     void depthIsBounded() {
         var txn = "{\"success\":[{\"request_txn\":";
-        assertThat(complaint(txn.repeat(60) + "{}" + "}]}".repeat(60), TxnRequest.getDefaultInstance()))
+        assertThat(errorMessage(txn.repeat(60) + "{}" + "}]}".repeat(60), TxnRequest.getDefaultInstance()))
                 .isEqualTo("exceeded max depth");
-        assertThat(complaint("{\"nix\":" + "[".repeat(20_000), TxnRequest.getDefaultInstance()))
+        assertThat(errorMessage("{\"nix\":" + "[".repeat(20_000), TxnRequest.getDefaultInstance()))
                 .isEqualTo("exceeded max depth");
-        assertThat(complaint(
+        assertThat(errorMessage(
                         "{\"nix\":" + "[".repeat(9_999) + "]".repeat(9_999) + "}", TxnRequest.getDefaultInstance()))
                 .isEqualTo("none");
-        assertThat(complaint("{\"limit\":" + "9".repeat(100_000) + "}", RangeRequest.getDefaultInstance()))
+        assertThat(errorMessage("{\"limit\":" + "9".repeat(100_000) + "}", RangeRequest.getDefaultInstance()))
                 .hasSizeLessThan(200);
     }
 
     @Test
-    void whatIsWrittenReadsTheSameAgain() throws MalformedRequestException {
+    void writtenJsonParsesToTheSameMessage() throws MalformedRequestException {
         for (long seed : Seeds.range(0, 300)) {
             var random = new Random(seed);
-            var message = someRange(random);
+            var message = randomRangeResponse(random);
             var out = Unpooled.buffer();
             var writer = new JsonMessageWriter(message.getDescriptorForType(), message.toByteArray());
-            while (!writer.isOver()) {
+            while (!writer.isFinished()) {
                 writer.writeNext(out);
             }
             var text = out.toString(StandardCharsets.UTF_8);
@@ -211,7 +214,7 @@ final class RequestReaderTest {
         }
     }
 
-    private static RangeResponse someRange(Random random) {
+    private static RangeResponse randomRangeResponse(Random random) {
         var message = RangeResponse.newBuilder().setMore(random.nextBoolean()).setCount(random.nextLong(3));
         if (random.nextBoolean()) {
             message.getHeaderBuilder().setClusterId(random.nextLong()).setRevision(random.nextLong());
@@ -228,25 +231,25 @@ final class RequestReaderTest {
     }
 
     @Test
-    void theSplitterCutsWhatComesInPieces() {
+    void splitterFindsValuesAcrossChunkBoundaries() {
         var texts = "{\"a\":\"}\\\"{\"} [1,[2]] null 5 \"x y\" {}";
         for (int size = 1; size < texts.length(); size++) {
             var splitter = new JsonSplitter(1000);
             var values = new StringBuilder();
-            for (int at = 0; at < texts.length(); at += size) {
-                var piece = Unpooled.copiedBuffer(
-                        texts.substring(at, Math.min(texts.length(), at + size)), StandardCharsets.UTF_8);
-                for (var value = splitter.next(piece); value != null; value = splitter.next(piece)) {
+            for (int offset = 0; offset < texts.length(); offset += size) {
+                var chunk = Unpooled.copiedBuffer(
+                        texts.substring(offset, Math.min(texts.length(), offset + size)), StandardCharsets.UTF_8);
+                for (var value = splitter.next(chunk); value != null; value = splitter.next(chunk)) {
                     values.append(new String(value, StandardCharsets.UTF_8)).append('|');
                 }
             }
             assertThat(values.toString()).isEqualTo("{\"a\":\"}\\\"{\"}|[1,[2]]|null|5|\"x y\"|{}|");
-            assertThat(splitter.rest()).isNull();
+            assertThat(splitter.remainder()).isNull();
         }
     }
 
     @Test
-    void putsOfAllFieldsAreRead() throws MalformedRequestException {
+    void allFieldsOfAPutAreParsed() throws MalformedRequestException {
         var put = read(
                 "{\"key\":\"YQ==\",\"value\":\"Yg==\",\"lease\":\"-1\",\"prev_kv\":true,\"ignoreValue\":true,"
                         + "\"ignore_lease\":false}",
@@ -274,16 +277,16 @@ final class RequestReaderTest {
     })
     void from36AWholeNumberMayHaveAFractionOrAnExponent(String number, Long expected) throws Exception {
         var json = ("{\"ID\":" + number + "}").getBytes(ISO_8859_1);
-        var empty = LeaseGrantRequest.getDefaultInstance();
+        var prototype = LeaseGrantRequest.getDefaultInstance();
         var reader = new RequestReader(Dialect.V3_6);
         if (expected == null) {
-            assertThat(catchThrowableOfType(MalformedRequestException.class, () -> reader.read(json, empty)))
+            assertThat(catchThrowableOfType(MalformedRequestException.class, () -> reader.read(json, prototype)))
                     .hasMessageContaining(number);
         } else {
-            assertThat(reader.read(json, empty).getID()).isEqualTo(expected);
+            assertThat(reader.read(json, prototype).getID()).isEqualTo(expected);
         }
         assertThat(catchThrowableOfType(
-                        MalformedRequestException.class, () -> new RequestReader(Dialect.V3_5).read(json, empty)))
+                        MalformedRequestException.class, () -> new RequestReader(Dialect.V3_5).read(json, prototype)))
                 .isNotNull();
     }
 }

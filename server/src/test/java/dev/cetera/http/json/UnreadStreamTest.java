@@ -30,16 +30,16 @@ import org.junit.jupiter.api.Test;
 
 /// The memory that a watch holds while its client does not read. Everything runs on the test's thread.
 final class UnreadStreamTest {
-    private static final int LONG_BYTES = 300_000;
-    private static final int MESSAGES = 3;
+    private static final int MESSAGE_BYTES = 300_000;
+    private static final int MESSAGE_COUNT = 3;
     private static final String WATCH = "{\"create_request\":{\"key\":\"YQ==\"}}";
 
     /// Sends a fixed number of messages on each watch stream.
-    private static final class Watching extends HandlerRegistry {
+    private static final class FakeWatchService extends HandlerRegistry {
         private final WatchResponse message;
-        boolean ended;
+        boolean cancelled;
 
-        Watching(WatchResponse message) {
+        FakeWatchService(WatchResponse message) {
             this.message = message;
         }
 
@@ -49,25 +49,26 @@ final class UnreadStreamTest {
         }
 
         private ServerCall.Listener<WatchRequest> begin(ServerCall<WatchRequest, WatchResponse> call) {
-            for (int i = 0; i < MESSAGES; i++) {
+            for (int i = 0; i < MESSAGE_COUNT; i++) {
                 call.sendMessage(message);
             }
             return new ServerCall.Listener<>() {
                 @Override
                 public void onCancel() {
-                    ended = true;
+                    cancelled = true;
                 }
             };
         }
     }
 
-    private final Watching service = new Watching(
-            WatchResponse.newBuilder().setCancelReason("x".repeat(LONG_BYTES)).build());
+    private final FakeWatchService service = new FakeWatchService(WatchResponse.newBuilder()
+            .setCancelReason("x".repeat(MESSAGE_BYTES))
+            .build());
 
     private static EmbeddedChannel connect(HandlerRegistry services, ResponseMemoryBudget budget) {
-        var calls = new InProcessChannel();
-        calls.serve(services);
-        var channel = new EmbeddedChannel(new Gateway(calls, 1 << 20, 60_000, budget).newHandler());
+        var inProcessChannel = new InProcessChannel();
+        inProcessChannel.serve(services);
+        var channel = new EmbeddedChannel(new Gateway(inProcessChannel, 1 << 20, 60_000, budget).newHandler());
         channel.freezeTime();
         return channel;
     }
@@ -82,12 +83,12 @@ final class UnreadStreamTest {
     }
 
     /// Sets whether the connection is writable.
-    private static void takesMore(EmbeddedChannel channel, boolean more) {
-        channel.unsafe().outboundBuffer().setUserDefinedWritability(1, more);
+    private static void setWritable(EmbeddedChannel channel, boolean writable) {
+        channel.unsafe().outboundBuffer().setUserDefinedWritability(1, writable);
         channel.runPendingTasks();
     }
 
-    private static void passMinutes(EmbeddedChannel channel, int minutes) {
+    private static void advanceMinutes(EmbeddedChannel channel, int minutes) {
         channel.advanceTimeBy(minutes, TimeUnit.MINUTES);
         channel.runScheduledPendingTasks();
         channel.runPendingTasks();
@@ -101,51 +102,51 @@ final class UnreadStreamTest {
     }
 
     @Test
-    void whoReadsNothingHoldsOneMessageAndNotForLong() {
+    void stalledReaderBuffersOneMessageUntilTheWriteTimeout() {
         var budget = new ResponseMemoryBudget(Long.MAX_VALUE);
         var channel = connect(service, budget);
-        takesMore(channel, false);
+        setWritable(channel, false);
         watch(channel);
         assertThat(chunks(channel).size()).isOne();
-        assertThat(budget.taken()).isBetween((long) LONG_BYTES, 2L * LONG_BYTES);
-        passMinutes(channel, 1);
+        assertThat(budget.reservedBytes()).isBetween((long) MESSAGE_BYTES, 2L * MESSAGE_BYTES);
+        advanceMinutes(channel, 1);
         assertThat(channel.isOpen()).isTrue(); // it may read slowly
-        passMinutes(channel, 1);
+        advanceMinutes(channel, 1);
         assertThat(channel.isOpen()).isFalse();
-        assertThat(service.ended).isTrue();
-        assertThat(budget.taken()).isZero();
+        assertThat(service.cancelled).isTrue();
+        assertThat(budget.reservedBytes()).isZero();
         channel.finishAndReleaseAll();
     }
 
     @Test
-    void aStreamThatIsRefusedWhenItHasBegunEnds() {
+    void oversizedMessageCancelsAStartedStream() {
         var channel = connect(service, new ResponseMemoryBudget(Long.MAX_VALUE));
         post(channel, WATCH + " ".repeat(16 << 20));
-        assertThat(service.ended).isTrue();
+        assertThat(service.cancelled).isTrue();
         assertThat(String.join("", chunks(channel))).contains("received message larger than max");
         channel.finishAndReleaseAll();
     }
 
     @Test
-    void whoHasReadAllHoldsNothingHoweverLongNothingHappens() {
+    void idleWatchHoldsNoMemoryAndDoesNotTimeOut() {
         var budget = new ResponseMemoryBudget(Long.MAX_VALUE);
         var channel = connect(service, budget);
-        takesMore(channel, false);
+        setWritable(channel, false);
         watch(channel);
-        takesMore(channel, true);
-        assertThat(chunks(channel).size()).isEqualTo(MESSAGES);
-        assertThat(budget.taken()).isZero();
-        passMinutes(channel, 60);
+        setWritable(channel, true);
+        assertThat(chunks(channel).size()).isEqualTo(MESSAGE_COUNT);
+        assertThat(budget.reservedBytes()).isZero();
+        advanceMinutes(channel, 60);
         assertThat(channel.isOpen()).isTrue();
         channel.finishAndReleaseAll();
     }
 
     @Test
-    void aMessageForWhichThereIsNoRoomEndsTheStream() {
-        var channel = connect(service, new ResponseMemoryBudget(LONG_BYTES / 2));
+    void messageAboveTheResponseBudgetEndsTheStream() {
+        var channel = connect(service, new ResponseMemoryBudget(MESSAGE_BYTES / 2));
         watch(channel);
         assertThat(chunks(channel).getFirst()).contains("answer is too large to be held");
-        assertThat(service.ended).isTrue();
+        assertThat(service.cancelled).isTrue();
         channel.finishAndReleaseAll();
     }
 
@@ -155,7 +156,7 @@ final class UnreadStreamTest {
     }
 
     @Test
-    void ofThePingsOfWhoReadsNothingTheLastIsAnswered() {
+    void stalledReaderGetsAPongOnlyForItsLastPing() {
         var channel = connect(service, new ResponseMemoryBudget(Long.MAX_VALUE));
         channel.pipeline().addFirst(new HttpServerCodec());
         var upgrade = """
@@ -169,12 +170,12 @@ final class UnreadStreamTest {
                 """.replace("\n", "\r\n");
         channel.writeInbound(Unpooled.copiedBuffer(upgrade, StandardCharsets.US_ASCII));
         channel.releaseOutbound();
-        takesMore(channel, false);
+        setWritable(channel, false);
         for (int i = 1; i <= 100; i++) {
             channel.writeInbound(ping(i));
         }
         assertThat(channel.outboundMessages()).isEmpty();
-        takesMore(channel, true);
+        setWritable(channel, true);
         assertThat(channel.outboundMessages())
                 .containsExactly(Unpooled.wrappedBuffer(new byte[] {(byte) 0x8a, 1, 100}));
         channel.finishAndReleaseAll();
@@ -187,7 +188,7 @@ final class UnreadStreamTest {
                 .build();
         var unknown = UnknownFieldSet.newBuilder().addField(1000, field).build();
         var message = WatchResponse.newBuilder().setUnknownFields(unknown).build();
-        var channel = connect(new Watching(message), new ResponseMemoryBudget(0));
+        var channel = connect(new FakeWatchService(message), new ResponseMemoryBudget(0));
         assertThatThrownBy(() -> watch(channel)).isInstanceOf(UncheckedIOException.class);
         assertThat(channel.isOpen()).isFalse();
     }

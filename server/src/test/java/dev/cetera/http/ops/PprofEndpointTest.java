@@ -23,7 +23,7 @@ final class PprofEndpointTest {
     }
 
     @Test
-    void theIndexNamesThePages() throws Exception {
+    void indexLinksToTheProfiles() throws Exception {
         assertThat(get("", "").body().toStringUtf8())
                 .contains("href=\"profile?seconds=30\"")
                 .contains("href=\"heap?debug=1\"");
@@ -31,13 +31,13 @@ final class PprofEndpointTest {
 
     @Test
     void theCommandLineHidesPasswords() {
-        var words = List.of("--join-password=a=b", "-discovery-password", "-password", "--name", "password");
-        assertThat(PprofEndpoint.withoutPasswords(words))
+        var args = List.of("--join-password=a=b", "-discovery-password", "-password", "--name", "password");
+        assertThat(PprofEndpoint.withoutPasswords(args))
                 .containsExactly("--join-password=[hidden]", "-discovery-password", "[hidden]", "--name", "password");
     }
 
     @Test
-    void stacksAndObjectsAreText() throws Exception {
+    void goroutineHeapAndCmdlineProfilesAreText() throws Exception {
         assertThat(get("goroutine", "debug=2").body().toStringUtf8()).contains("java.lang.Thread.State");
         assertThat(get("heap", "debug=1").body().toStringUtf8()).contains("java.lang.String");
         assertThat(get("cmdline", "").body().toStringUtf8()).contains("java");
@@ -52,7 +52,7 @@ final class PprofEndpointTest {
     }
 
     @Test
-    void whatIsAskedForWronglyIsRefused() throws Exception {
+    void unknownProfileAndInvalidDurationAreRejected() throws Exception {
         assertThat(get("nosuch", "").status()).isEqualTo(404);
         assertThat(get("nosuch", "").body().toStringUtf8()).isEqualTo("Unknown profile\n");
         assertThat(get("profile", "seconds=-1").status()).isEqualTo(400);

@@ -12,34 +12,35 @@ import org.junit.jupiter.api.Test;
 final class BodyTest {
     /// Encodes each chunk separately, as a connection does.
     private static String drain(Body body, int chars) {
-        var all = new StringBuilder();
+        var text = new StringBuilder();
         while (!body.isEmpty()) {
-            var piece = new StringBuilder();
-            body.drainTo(piece, chars);
-            assertThat(piece.length()).isLessThanOrEqualTo(6 * (chars + 1));
-            all.append(new String(piece.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
+            var chunk = new StringBuilder();
+            body.drainTo(chunk, chars);
+            assertThat(chunk.length()).isLessThanOrEqualTo(6 * (chars + 1));
+            text.append(new String(chunk.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.UTF_8));
         }
-        return all.toString();
+        return text.toString();
     }
 
     @Test
-    void piecesNeverSplitACharacter() {
+    void chunksNeverSplitASurrogatePair() {
         var text = "a😀<😀😀\n世".repeat(5);
         for (int chars = 1; chars < 10; chars++) {
-            assertThat(drain(new Body().raw("😀").string(text), chars)).isEqualTo("😀" + GoJson.quote(text));
+            assertThat(drain(new Body().appendRaw("😀").appendString(text), chars))
+                    .isEqualTo("😀" + GoJson.quote(text));
         }
     }
 
     @Test
-    void aListingIsTheSameInPiecesOfAnySize() {
+    void listingJsonIsIndependentOfChunkSize() {
         var store = new V2Store();
         for (int i = 0; i < 30; i++) {
             var _ = store.set("/1/" + i % 3 + "/" + i, "v".repeat(i));
         }
         var listing = ((V2Outcome.Listed) store.read("/1", V2Store.Depth.TREE, 0)).listing();
-        var whole = drain(KeysJson.listing(listing, _ -> {}), 1 << 20);
-        var root = JsonParser.parseString(whole).getAsJsonObject().getAsJsonObject("node");
+        var expected = drain(KeysJson.listing(listing, _ -> {}), 1 << 20);
+        var root = JsonParser.parseString(expected).getAsJsonObject().getAsJsonObject("node");
         assertThat(root.getAsJsonArray("nodes")).hasSize(3);
-        assertThat(drain(KeysJson.listing(listing, _ -> {}), 7)).isEqualTo(whole);
+        assertThat(drain(KeysJson.listing(listing, _ -> {}), 7)).isEqualTo(expected);
     }
 }

@@ -16,22 +16,22 @@ import org.junit.jupiter.api.Test;
 
 /// Names that clients choose are logged as one short line, whatever they contain.
 class AuthLoggerTest {
-    private static final String LONG = "x\n".repeat(15_000);
+    private static final String LONG_NAME = "x\n".repeat(15_000);
 
-    private AuthFixture member;
+    private AuthFixture fixture;
 
     @BeforeEach
     void open() throws Exception {
-        member = new AuthFixture();
+        fixture = new AuthFixture();
     }
 
     @AfterEach
     void close() throws Exception {
-        member.close();
+        fixture.close();
     }
 
-    private String told(String method, MessageLite request, Metadata headers) throws Exception {
-        return member.call(method, request, headers).text();
+    private String callForError(String method, MessageLite request, Metadata headers) throws Exception {
+        return fixture.call(method, request, headers).errorText();
     }
 
     private static void assertOneShortLine(LogLines log) {
@@ -39,22 +39,23 @@ class AuthLoggerTest {
     }
 
     @Test
-    void aFailedLoginIsAShortLineWhateverNameWasAskedFor() throws Exception {
-        member.enable();
-        var asks = AuthenticateRequest.newBuilder().setName(LONG).setPassword("guess");
+    void failedLoginWithLongNameLogsOneShortLine() throws Exception {
+        fixture.enableAuth();
+        var request = AuthenticateRequest.newBuilder().setName(LONG_NAME).setPassword("guess");
         try (var auth = new LogLines("auth");
                 var server = new LogLines("etcdserver")) {
-            assertThat(told("Auth/Authenticate", asks.build(), AuthFixture.nobody()))
+            assertThat(callForError("Auth/Authenticate", request.build(), AuthFixture.anonymous()))
                     .isEqualTo(Refusal.AUTH_FAILED.text());
             List.of(auth, server).forEach(AuthLoggerTest::assertOneShortLine);
         }
     }
 
     @Test
-    void aNewRoleIsAShortLineWhateverItsName() throws Exception {
-        var add = AuthRoleAddRequest.newBuilder().setName(LONG).build();
+    void addingRoleWithLongNameLogsOneShortLine() throws Exception {
+        var add = AuthRoleAddRequest.newBuilder().setName(LONG_NAME).build();
         try (var auth = new LogLines("auth")) {
-            assertThat(told("Auth/RoleAdd", add, AuthFixture.nobody())).isEmpty();
+            assertThat(callForError("Auth/RoleAdd", add, AuthFixture.anonymous()))
+                    .isEmpty();
             assertOneShortLine(auth);
         }
     }

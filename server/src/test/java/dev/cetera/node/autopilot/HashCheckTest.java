@@ -11,9 +11,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HashCheckTest {
-    private static final KvHash OWN = new KvHash(1, 10, 5);
+    private static final KvHash LOCAL_HASH = new KvHash(1, 10, 5);
 
-    private static PeerHash peer(int hash, long compactRevision) {
+    private static PeerHash peerHash(int hash, long compactRevision) {
         var response = HashKVResponse.newBuilder().setHash(hash).setCompactRevision(compactRevision);
         return new PeerHash(Member.of(2, List.of("http://b:1"), "b"), response.build(), null);
     }
@@ -23,15 +23,15 @@ class HashCheckTest {
     }
 
     @Test
-    void onlyAMajorityWithAnotherComparableHashCounts() {
-        var other = peer(2, 5);
-        assertThat(verdict(OWN, List.of(other, other), 3)).isEqualTo(HashCheck.Verdict.MINORITY);
-        assertThat(verdict(OWN, List.of(other, peer(1, 5)), 3)).isEqualTo(HashCheck.Verdict.AGREES);
+    void minorityVerdictNeedsMajorityWithSameOtherComparableHash() {
+        var differing = peerHash(2, 5);
+        assertThat(verdict(LOCAL_HASH, List.of(differing, differing), 3)).isEqualTo(HashCheck.Verdict.MINORITY);
+        assertThat(verdict(LOCAL_HASH, List.of(differing, peerHash(1, 5)), 3)).isEqualTo(HashCheck.Verdict.AGREES);
         assertThat(List.of(
-                        verdict(OWN, List.of(other, other), 5),
-                        verdict(OWN, List.of(other, peer(3, 5)), 3),
-                        verdict(OWN, List.of(other, peer(2, 6)), 3),
-                        verdict(new KvHash(1, 10, 5, true), List.of(other, other), 3)))
+                        verdict(LOCAL_HASH, List.of(differing, differing), 5),
+                        verdict(LOCAL_HASH, List.of(differing, peerHash(3, 5)), 3),
+                        verdict(LOCAL_HASH, List.of(differing, peerHash(2, 6)), 3),
+                        verdict(new KvHash(1, 10, 5, true), List.of(differing, differing), 3)))
                 .containsOnly(HashCheck.Verdict.INCONCLUSIVE);
     }
 }

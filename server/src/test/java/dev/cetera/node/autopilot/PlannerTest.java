@@ -42,12 +42,12 @@ class PlannerTest {
         return member(id, false, report(), 0);
     }
 
-    private static ObservedMember down(long id) {
+    private static ObservedMember unreachableVoter(long id) {
         return member(id, false, null, -1);
     }
 
-    private void request(long id, String name, long host, boolean patient) {
-        candidates.add(new Candidate(id, name, List.of(url(host)), true, patient, true));
+    private void addCandidate(long id, String name, long host, boolean gracePeriodElapsed) {
+        candidates.add(new Candidate(id, name, List.of(url(host)), true, gracePeriodElapsed, true));
     }
 
     private Observation observation() {
@@ -60,8 +60,8 @@ class PlannerTest {
 
     @Test
     void aWipedMemberIsRemovedAndThenAddedAsALearner() {
-        members.set(2, down(3));
-        request(30, "m3", 3, false);
+        members.set(2, unreachableVoter(3));
+        addCandidate(30, "m3", 3, false);
         assertThat(plan().step())
                 .isInstanceOfSatisfying(
                         Plan.Remove.class, step -> assertThat(step.member()).isEqualTo(3));
@@ -75,28 +75,28 @@ class PlannerTest {
     }
 
     @Test
-    void aRunningMemberAndARemovedIdAreRefused() {
-        request(30, "m3", 7, true);
-        request(9, "m9", 9, true);
+    void joinWithRunningMembersNameOrRemovedIdIsRejected() {
+        addCandidate(30, "m3", 7, true);
+        addCandidate(9, "m9", 9, true);
 
         assertThat(plan().step()).isNull();
         assertThat(plan().responses().values()).hasSize(2).allMatch(JoinResponse::getRefused);
     }
 
     @Test
-    void aMemberAtAnotherUrlGetsTimeToReturn() {
-        members.set(2, down(3));
-        request(30, "m3", 7, false);
+    void candidateAtAnotherUrlReplacesMemberOnlyAfterGracePeriod() {
+        members.set(2, unreachableVoter(3));
+        addCandidate(30, "m3", 7, false);
         assertThat(plan().step()).isNull();
 
         candidates.clear();
-        request(30, "m3", 7, true);
+        addCandidate(30, "m3", 7, true);
         assertThat(plan().step()).isInstanceOf(Plan.Remove.class);
     }
 
     @Test
     void aCandidateThatDescribesAnotherClusterReplacesNoMember() {
-        members.set(2, down(3));
+        members.set(2, unreachableVoter(3));
         candidates.add(new Candidate(30, "test", List.of(url(3)), true, true, false));
 
         assertThat(plan().step()).isNull();
@@ -104,12 +104,12 @@ class PlannerTest {
     }
 
     @Test
-    void aMemberThatDoesNotServeIsNeitherPromotedNorToleratedAsAFailure() {
-        for (var idle : List.of(
+    void nonServingMemberIsNotPromotedAndAddsNoFailureTolerance() {
+        for (var notServing : List.of(
                 member(3, false, report().setStarting(true), 0),
                 member(3, false, report().setStalled(true), 0),
                 new ObservedMember(voter(3).member(), report().build(), -1, true))) {
-            members.set(2, idle);
+            members.set(2, notServing);
             assertThat(observation().failureTolerance()).isZero();
         }
         members.set(2, member(3, true, report().setStarting(true), 0));
@@ -121,27 +121,30 @@ class PlannerTest {
         candidates.add(new Candidate(40, "m4", List.of(url(4)), false, true, true));
 
         assertThat(plan().step()).isNull();
-        assertThat(plan().waits()).singleElement().asString().contains("to respond at that peer URL");
+        assertThat(plan().waitReasons()).singleElement().asString().contains("to respond at that peer URL");
     }
 
     @Test
-    void nothingHappensWithoutAQuorum() {
-        members.set(1, down(2));
-        members.set(2, down(3));
-        request(30, "m3", 3, true);
+    void noStepIsPlannedWithoutQuorum() {
+        members.set(1, unreachableVoter(2));
+        members.set(2, unreachableVoter(3));
+        addCandidate(30, "m3", 3, true);
 
         assertThat(plan().step()).isNull();
-        assertThat(plan().waits()).singleElement().asString().contains("2 (m2) is unreachable", "--force-new-cluster");
+        assertThat(plan().waitReasons())
+                .singleElement()
+                .asString()
+                .contains("2 (m2) is unreachable", "--force-new-cluster");
     }
 
     @Test
-    void aFormerMemberStaysWhileItsSuccessorCannotBeAdded() {
-        members.set(2, down(3));
+    void memberIsNotRemovedWhileItsReplacementCannotBeAdded() {
+        members.set(2, unreachableVoter(3));
         members.add(member(4, true, report().setAutopilot(false), 0));
-        request(30, "m3", 3, true);
+        addCandidate(30, "m3", 3, true);
 
         assertThat(plan().step()).isNull();
-        assertThat(plan().waits()).singleElement().asString().contains("cluster leave 4");
+        assertThat(plan().waitReasons()).singleElement().asString().contains("cluster leave 4");
     }
 
     @Test
@@ -156,13 +159,13 @@ class PlannerTest {
     @Test
     void aVoterIsNotAddedIfTheQuorumWouldDependOnIt() {
         learnerLimit = 0;
-        request(40, "m4", 4, true);
+        addCandidate(40, "m4", 4, true);
         assertThat(plan().step())
                 .isInstanceOfSatisfying(
                         Plan.Add.class,
                         step -> assertThat(step.member().learner()).isFalse());
 
-        members.set(2, down(3));
+        members.set(2, unreachableVoter(3));
         assertThat(plan().step()).isNull();
     }
 
@@ -175,26 +178,26 @@ class PlannerTest {
         self = 4;
         assertThat(plan().step()).isInstanceOf(Plan.StopForRepair.class);
 
-        members.set(2, down(3));
+        members.set(2, unreachableVoter(3));
         assertThat(plan().step()).isNull();
     }
 
     @Test
-    void noSpaceIsDisarmedWhenAllMembersHaveSpace() {
+    void noSpaceAlarmIsDisarmedWhenAllMembersHaveSpace() {
         alarms.add(NO_SPACE);
         assertThat(plan().step()).isInstanceOf(Plan.Disarm.class);
 
-        for (var lacking : List.of(
-                down(3),
+        for (var withoutSpace : List.of(
+                unreachableVoter(3),
                 member(3, false, report().setBackendBytes(960), 0),
                 member(3, false, report().setOutOfMemory(true), 0))) {
-            members.set(2, lacking);
+            members.set(2, withoutSpace);
             assertThat(plan().step()).isNull();
         }
     }
 
     @Test
-    void corruptIsDisarmedOnlyForARemovedMember() {
+    void corruptAlarmIsDisarmedOnlyForRemovedMember() {
         alarms.add(NO_SPACE.toBuilder().setAlarm(AlarmType.CORRUPT).build());
         assertThat(plan().step()).isNull();
 

@@ -10,9 +10,17 @@ class QuotaPlannerTest {
 
     /// Plans for a leader with a quota of 64 MiB and a compaction at revision 100.
     private static QuotaPlanner.@Nullable Step plan(
-            long file, long inUse, long lowest, long revision, boolean defragmented, boolean alarm) {
+            long fileMib, long inUseMib, long lowestInUseMib, long revision, boolean defragmented, boolean alarm) {
         return QuotaPlanner.plan(new QuotaPlanner.Usage(
-                64 * MIB, file * MIB, inUse * MIB, lowest * MIB, revision, 100, defragmented, alarm, true));
+                64 * MIB,
+                fileMib * MIB,
+                inUseMib * MIB,
+                lowestInUseMib * MIB,
+                revision,
+                100,
+                defragmented,
+                alarm,
+                true));
     }
 
     @Test
@@ -22,7 +30,7 @@ class QuotaPlannerTest {
     }
 
     @Test
-    void manyLiveKeysDoNotCostAllHistory() {
+    void compactionThresholdRisesWithLiveData() {
         assertThat(plan(50, 50, 48, 300, false, false)).isNull();
         assertThat(plan(53, 53, 48, 300, false, false)).isEqualTo(new QuotaPlanner.Compact(200));
     }
@@ -35,7 +43,7 @@ class QuotaPlannerTest {
     }
 
     @Test
-    void noQuotaNeedsNothing() {
+    void unlimitedQuotaPlansNoStep() {
         assertThat(QuotaPlanner.plan(
                         new QuotaPlanner.Usage(Long.MAX_VALUE, 1L << 40, 1L << 40, 0, 300, 0, false, false, false)))
                 .isNull();

@@ -12,7 +12,7 @@ import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.node.StartException;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.HardState;
@@ -26,22 +26,22 @@ import org.junit.jupiter.api.Test;
 
 /// Bootstrap, join, restart and `--force-new-cluster` in a cluster.
 class BootstrapInClusterTest {
-    private static final String THREE = "a=http://a:2380,b=http://b:2380,c=http://c:2380";
+    private static final String THREE_MEMBERS = "a=http://a:2380,b=http://b:2380,c=http://c:2380";
 
-    private static Wal.Replay log(InMemoryCluster.One one) throws Exception {
-        return Wal.read(one.disk, SteppedEngine.WAL, Wal.SnapshotMark.NONE);
+    private static Wal.Replay readWal(InMemoryCluster.TestMember member) throws Exception {
+        return Wal.read(member.disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE);
     }
 
     // Bootstrap
 
     @Test
-    void allFoundersBeginWithTheSameEntries() throws Exception {
+    void initialMembersBootstrapWithIdenticalEntries() throws Exception {
         try (var cluster = new InMemoryCluster("a", "b", "c")) {
-            for (var one : cluster.all.values()) {
-                one.start();
-                one.stop();
+            for (var member : cluster.members.values()) {
+                member.start();
+                member.stop();
             }
-            var first = log(cluster.one("a"));
+            var first = readWal(cluster.member("a"));
             assertThat(first.hardState()).isEqualTo(new HardState(1, 0, 3));
             assertThat(first.entries()).hasSize(3).allSatisfy(entry -> {
                 assertThat(entry.term()).isEqualTo(1);
@@ -52,43 +52,43 @@ class BootstrapInClusterTest {
                 ids.add(RaftCodec.decodeConfChange(entry.data()).nodeId());
             }
             assertThat(ids).isSortedAccordingTo(Long::compareUnsigned);
-            for (var one : cluster.all.values()) {
-                assertThat(log(one).entries()).usingRecursiveComparison().isEqualTo(first.entries());
-                assertThat(ids).contains(log(one).metadata().nodeId());
-                assertThat(log(one).metadata().clusterId())
+            for (var member : cluster.members.values()) {
+                assertThat(readWal(member).entries()).usingRecursiveComparison().isEqualTo(first.entries());
+                assertThat(ids).contains(readWal(member).metadata().nodeId());
+                assertThat(readWal(member).metadata().clusterId())
                         .isEqualTo(first.metadata().clusterId());
             }
         }
     }
 
     @Test
-    void aFounderThatHasLostItsDataDoesNotBeginAgain() throws Exception {
+    void wipedInitialMemberCannotBootstrapAgain() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var lost = cluster.follower();
-            long id = lost.id();
-            lost.engine = null;
-            lost.disk = new dev.cetera.disk.FakeDisk(2);
-            assertThatThrownBy(lost::start)
+            var wiped = cluster.follower();
+            long id = wiped.id();
+            wiped.engine = null;
+            wiped.disk = new dev.cetera.disk.FakeDisk(2);
+            assertThatThrownBy(wiped::start)
                     .isInstanceOf(StartException.class)
                     .hasMessage("member " + Long.toHexString(id) + " has already been bootstrapped");
         }
     }
 
     @Test
-    void afterAPowerLossOfAllTheClusterGoesOn() throws Exception {
+    void clusterRecoversFromPowerLossOfAllMembers() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var put = cluster.leader().put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
-            for (var one : cluster.all.values()) {
-                one.kill();
+            for (var member : cluster.members.values()) {
+                member.kill();
             }
-            for (var one : cluster.all.values()) {
-                one.start();
+            for (var member : cluster.members.values()) {
+                member.start();
             }
-            cluster.untilLed();
-            for (var one : cluster.all.values()) {
-                assertThat(one.get("key")).isEqualTo("value");
+            cluster.awaitReady();
+            for (var member : cluster.members.values()) {
+                assertThat(member.get("key")).isEqualTo("value");
             }
         }
     }
@@ -96,120 +96,121 @@ class BootstrapInClusterTest {
     // Join
 
     /// Adds a member to the cluster, and prepares its start.
-    private static InMemoryCluster.One newcomer(InMemoryCluster cluster, String flag) throws Exception {
+    private static InMemoryCluster.TestMember addJoiner(InMemoryCluster cluster, String initialCluster)
+            throws Exception {
         var member = Member.of(77, List.of("http://d:2380"), "");
-        var added = new Kept<ConfChangeResult>();
-        cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, member), added);
-        cluster.pass(200);
-        assertThat(added.values).hasSize(1);
-        var one = cluster.add("d", flag);
-        one.config = one.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
-        return one;
+        var result = new RecordingCallback<ConfChangeResult>();
+        cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, member), result);
+        cluster.advanceTime(200);
+        assertThat(result.values).hasSize(1);
+        var joiner = cluster.add("d", initialCluster);
+        joiner.config = joiner.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
+        return joiner;
     }
 
     @Test
-    void aMemberThatWasAddedJoinsUnderTheIdentityThatItWasGiven() throws Exception {
+    void addedMemberJoinsWithItsAssignedId() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             cluster.leader().put("key", "value");
-            cluster.settle();
-            var joins = newcomer(cluster, THREE + ",d=http://d:2380");
-            joins.start();
-            assertThat(joins.id()).isEqualTo(77);
-            assertThat(joins.state().clusterId())
+            cluster.runUntilIdle();
+            var joiner = addJoiner(cluster, THREE_MEMBERS + ",d=http://d:2380");
+            joiner.start();
+            assertThat(joiner.id()).isEqualTo(77);
+            assertThat(joiner.state().clusterId())
                     .isEqualTo(cluster.leader().state().clusterId());
-            assertThat(joins.remotes).extracting(Member::id).hasSize(3).doesNotContain(77L);
+            assertThat(joiner.remotes).extracting(Member::id).hasSize(3).doesNotContain(77L);
 
-            cluster.untilLed();
-            assertThat(joins.get("key")).isEqualTo("value");
-            cluster.pass(200);
+            cluster.awaitReady();
+            assertThat(joiner.get("key")).isEqualTo("value");
+            cluster.advanceTime(200);
             assertThat(cluster.leader().state().membership().member(77))
                     .satisfies(member -> assertThat(member.name()).isEqualTo("d"));
         }
     }
 
     @Test
-    void joiningThatIsCutShortAnywhereIsTakenUpAgain() throws Exception {
+    void joinResumesAfterCrashAtAnyDiskOperation() throws Exception {
         long operations;
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var joins = newcomer(cluster, THREE + ",d=http://d:2380");
-            joins.start();
-            operations = joins.disk.operations();
+            var joiner = addJoiner(cluster, THREE_MEMBERS + ",d=http://d:2380");
+            joiner.start();
+            operations = joiner.disk.operations();
         }
         for (long operation = 1; operation <= operations; operation++) {
             try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-                var joins = newcomer(cluster, THREE + ",d=http://d:2380");
-                joins.disk.failAt(operation, Fault.CRASH);
+                var joiner = addJoiner(cluster, THREE_MEMBERS + ",d=http://d:2380");
+                joiner.disk.failAt(operation, Fault.CRASH);
                 try {
-                    joins.start();
+                    joiner.start();
                 } catch (SimulatedCrash expected) {
                     // the injected crash
                 }
-                joins.kill();
-                joins.start();
-                cluster.untilLed();
-                assertThat(joins.id()).as("cut at operation " + operation).isEqualTo(77);
+                joiner.kill();
+                joiner.start();
+                cluster.awaitReady();
+                assertThat(joiner.id()).as("cut at operation " + operation).isEqualTo(77);
             }
         }
     }
 
     @Test
-    void aMemberThatStoppedBeforeItWasGivenAnythingKnowsWhomToAnswer() throws Exception {
+    void joinerRestartedWithEmptyLogFetchesItsPeersAgain() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
             cluster.leader().put("key", "value");
-            cluster.settle();
-            var joins = newcomer(cluster, "a=http://a:2380,d=http://d:2380");
-            joins.start();
-            joins.kill();
-            joins.remotes.clear();
-            joins.start();
-            assertThat(joins.remotes)
+            cluster.runUntilIdle();
+            var joiner = addJoiner(cluster, "a=http://a:2380,d=http://d:2380");
+            joiner.start();
+            joiner.kill();
+            joiner.remotes.clear();
+            joiner.start();
+            assertThat(joiner.remotes)
                     .extracting(Member::id)
-                    .containsExactly(cluster.one("a").id());
-            cluster.untilLed();
-            assertThat(joins.get("key")).isEqualTo("value");
+                    .containsExactly(cluster.member("a").id());
+            cluster.awaitReady();
+            assertThat(joiner.get("key")).isEqualTo("value");
 
-            joins.kill();
-            joins.remotes.clear();
-            joins.start();
-            assertThat(joins.remotes).as("its log says who is there").isEmpty();
+            joiner.kill();
+            joiner.remotes.clear();
+            joiner.start();
+            assertThat(joiner.remotes).as("its log says who is there").isEmpty();
         }
     }
 
     @Test
     void membersAreMatchedByAddressEvenIfTheirNamesSortDifferently() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var joins = newcomer(cluster, "a=http://zone:2380,b=http://b:2380,c=http://c:2380,d=http://d:2380");
-            joins.resolve = url -> url.replace("zone", "a");
-            joins.start();
-            cluster.untilLed();
+            var joiner = addJoiner(cluster, "a=http://zone:2380,b=http://b:2380,c=http://c:2380,d=http://d:2380");
+            joiner.resolve = url -> url.replace("zone", "a");
+            joiner.start();
+            cluster.awaitReady();
 
-            assertThat(joins.id()).isEqualTo(77);
+            assertThat(joiner.id()).isEqualTo(77);
         }
     }
 
     @Test
     void theStrictJoinCheckRefusesOnlyAMemberThatHasRunBefore() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var first = newcomer(cluster, THREE + ",d=http://d:2380");
+            var first = addJoiner(cluster, THREE_MEMBERS + ",d=http://d:2380");
             first.config = first.config.withSettings(first.config.settings().with("strict-join-check", "true"));
             first.start();
-            cluster.untilLed();
-            cluster.pass(2_000);
+            cluster.awaitReady();
+            cluster.advanceTime(2_000);
             first.kill();
 
-            var empty = cluster.add("d", THREE + ",d=http://d:2380");
-            empty.config = first.config;
-            assertThatThrownBy(empty::start)
+            var wiped = cluster.add("d", THREE_MEMBERS + ",d=http://d:2380");
+            wiped.config = first.config;
+            assertThatThrownBy(wiped::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageStartingWith("member 4d has already been bootstrapped");
         }
     }
 
     @Test
-    void nobodyJoinsAClusterThatTheFlagsDoNotDescribe() throws Exception {
+    void joinFailsIfInitialClusterDoesNotMatchMembership() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var fewer = newcomer(cluster, "a=http://a:2380,b=http://b:2380,d=http://d:2380");
-            assertThatThrownBy(fewer::start)
+            var missingMember = addJoiner(cluster, "a=http://a:2380,b=http://b:2380,d=http://d:2380");
+            assertThatThrownBy(missingMember::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageStartingWith("error validating peerURLs {ClusterID:"
                             + Long.toHexString(cluster.leader().state().clusterId()) + " Members:[&{ID:")
@@ -218,8 +219,8 @@ class BootstrapInClusterTest {
                     .hasMessageEndingWith("] RemovedMemberIDs:[]}: member count is unequal");
         }
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var other = newcomer(cluster, "a=http://a:2380,b=http://b:2380,x=http://x:2380,d=http://d:2380");
-            assertThatThrownBy(other::start)
+            var mismatched = addJoiner(cluster, "a=http://a:2380,b=http://b:2380,x=http://x:2380,d=http://d:2380");
+            assertThatThrownBy(mismatched::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageEndingWith("unmatched member while checking PeerURLs (\"http://c:2380\"(resolved from"
                             + " \"http://c:2380\") != \"http://d:2380\"(resolved from \"http://d:2380\"))");
@@ -227,11 +228,11 @@ class BootstrapInClusterTest {
     }
 
     @Test
-    void nobodyJoinsWhereNobodyAnswers() throws Exception {
+    void joinFailsIfNoPeerResponds() throws Exception {
         try (var cluster = new InMemoryCluster("a")) {
-            var alone = cluster.add("d", "a=http://a:2380,d=http://d:2380");
-            alone.config = alone.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
-            assertThatThrownBy(alone::start)
+            var member = cluster.add("d", "a=http://a:2380,d=http://d:2380");
+            member.config = member.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
+            assertThatThrownBy(member::start)
                     .isInstanceOf(StartException.class)
                     .hasMessage("cannot fetch cluster info from peer urls: could not retrieve cluster information"
                             + " from the given urls");
@@ -239,257 +240,260 @@ class BootstrapInClusterTest {
     }
 
     @Test
-    void nobodyJoinsAClusterOfANewerVersion() throws Exception {
+    void joinFailsIfClusterVersionIsTooNewOrUndecided() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var joins = newcomer(cluster, THREE + ",d=http://d:2380");
+            var joiner = addJoiner(cluster, THREE_MEMBERS + ",d=http://d:2380");
             cluster.clusterVersion = "3.8.0";
-            assertThatThrownBy(joins::start)
+            assertThatThrownBy(joiner::start)
                     .isInstanceOf(StartException.class)
                     .hasMessage("incompatible with current running cluster");
             cluster.clusterVersion = "not_decided";
-            assertThatThrownBy(joins::start)
+            assertThatThrownBy(joiner::start)
                     .isInstanceOf(StartException.class)
                     .hasMessage("incompatible with current running cluster");
             cluster.clusterVersion = "3.2.0";
-            joins.start();
+            joiner.start();
         }
     }
 
     // --force-new-cluster
 
     @Test
-    void aMemberForcedToBeAloneKeepsWhatWasCommittedAndItsIdentity() throws Exception {
+    void forceNewClusterKeepsCommittedEntriesAndIds() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var put = cluster.leader().put("key", "value");
-            cluster.pass(100);
+            cluster.advanceTime(100);
             assertThat(put.values).hasSize(1);
             var survivor = cluster.leader();
-            cluster.cutOff(survivor);
+            cluster.partition(survivor);
             survivor.put("key", "uncommitted");
-            survivor.turn();
+            survivor.runBatches();
             long clusterId = survivor.state().clusterId();
             long id = survivor.id();
-            for (var one : cluster.all.values()) {
-                one.stop();
+            for (var member : cluster.members.values()) {
+                member.stop();
             }
 
             survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
             survivor.start();
-            cluster.untilLed();
+            cluster.awaitReady();
 
             assertThat(survivor.id()).isEqualTo(id);
             assertThat(survivor.state().clusterId()).isEqualTo(clusterId);
             assertThat(survivor.get("key")).isEqualTo("value");
             assertThat(survivor.state().membership().ids()).containsExactly(id);
             assertThat(survivor.state().confState().voters()).containsExactly(id);
-            var more = survivor.put("more", "value");
-            cluster.settle();
-            assertThat(more.values).hasSize(1);
+            var secondPut = survivor.put("more", "value");
+            cluster.runUntilIdle();
+            assertThat(secondPut.values).hasSize(1);
 
             survivor.kill();
             survivor.config = survivor.config.withClustering(Clustering.DEFAULTS);
             survivor.start();
-            cluster.untilLed();
+            cluster.awaitReady();
             assertThat(survivor.state().membership().ids()).containsExactly(id);
             assertThat(survivor.get("more")).isEqualTo("value");
         }
     }
 
     /// Recovers member `a` with the flag, and lets `d` join it.
-    private static InMemoryCluster regrown() throws Exception {
+    private static InMemoryCluster recoveredClusterWithNewMember() throws Exception {
         var cluster = InMemoryCluster.started("a", "b", "c");
-        for (var one : cluster.all.values()) {
-            one.stop();
+        for (var member : cluster.members.values()) {
+            member.stop();
         }
-        var survivor = cluster.one("a");
+        var survivor = cluster.member("a");
         survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
         survivor.start();
-        cluster.untilLed();
-        newcomer(cluster, "a=http://a:2380,d=http://d:2380").start();
-        cluster.untilLed();
+        cluster.awaitReady();
+        addJoiner(cluster, "a=http://a:2380,d=http://d:2380").start();
+        cluster.awaitReady();
         return cluster;
     }
 
     @Test
-    void aForgottenFlagIsIgnoredWhileTheOtherMembersRespond() throws Exception {
-        try (var cluster = regrown()) {
-            var survivor = cluster.one("a");
+    void repeatedForceNewClusterIsIgnoredWhileQuorumResponds() throws Exception {
+        try (var cluster = recoveredClusterWithNewMember()) {
+            var survivor = cluster.member("a");
             survivor.kill();
 
             survivor.start();
-            cluster.untilLed();
+            cluster.awaitReady();
 
             assertThat(survivor.state().confState().voters()).containsExactlyInAnyOrder(survivor.id(), 77L);
         }
     }
 
     @Test
-    void aSecondRecoveryWorksWhenTheOtherMembersDoNotRespond() throws Exception {
-        try (var cluster = regrown()) {
-            var survivor = cluster.one("a");
+    void repeatedForceNewClusterTakesEffectWithoutQuorum() throws Exception {
+        try (var cluster = recoveredClusterWithNewMember()) {
+            var survivor = cluster.member("a");
             survivor.kill();
-            cluster.one("d").paused = true;
+            cluster.member("d").paused = true;
             cluster.reportsVersion = _ -> {
                 cluster.time.skip(6_000);
                 return false;
             };
 
             survivor.start();
-            cluster.one("d").kill();
-            cluster.untilLed();
+            cluster.member("d").kill();
+            cluster.awaitReady();
 
             assertThat(survivor.state().confState().voters()).containsExactly(survivor.id());
         }
     }
 
     @Test
-    void theFlagTakesEffectAgainAfterAStartWithoutIt() throws Exception {
-        try (var cluster = regrown()) {
-            var survivor = cluster.one("a");
-            var forced = survivor.config;
+    void forceNewClusterTakesEffectAgainAfterStartWithoutIt() throws Exception {
+        try (var cluster = recoveredClusterWithNewMember()) {
+            var survivor = cluster.member("a");
+            var forcedConfig = survivor.config;
             survivor.stop();
-            survivor.config = forced.withClustering(Clustering.DEFAULTS);
+            survivor.config = forcedConfig.withClustering(Clustering.DEFAULTS);
             survivor.start();
             survivor.kill();
 
-            survivor.config = forced;
+            survivor.config = forcedConfig;
             survivor.start();
-            cluster.one("d").kill();
-            cluster.untilLed();
+            cluster.member("d").kill();
+            cluster.awaitReady();
 
             assertThat(survivor.state().confState().voters()).containsExactly(survivor.id());
         }
     }
 
     @Test
-    void aMemberForcedToBeAloneKeepsWhatOnlyItsDatabaseKnowsToBeCommitted() throws Exception {
+    void forceNewClusterKeepsEntriesUpToConsistentIndex() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            cluster.pass(1_000);
+            cluster.advanceTime(1_000);
             var survivor = cluster.leader();
             survivor.put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             survivor.engine().timers().commit();
-            cluster.settle();
-            for (var one : cluster.all.values()) {
-                one.kill();
+            cluster.runUntilIdle();
+            for (var member : cluster.members.values()) {
+                member.kill();
             }
-            var left = log(survivor);
-            assertThat(left.hardState().commit())
-                    .isLessThan(left.entries().getLast().index());
+            var walAfterCrash = readWal(survivor);
+            assertThat(walAfterCrash.hardState().commit())
+                    .isLessThan(walAfterCrash.entries().getLast().index());
 
             survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
             survivor.start();
-            cluster.untilLed();
-            var joins = newcomer(cluster, survivor.name + "=" + survivor.peerUrl + ",d=http://d:2380");
-            joins.start();
-            cluster.untilLed();
-            assertThat(joins.get("key")).isEqualTo("value");
-            assertThat(joins.engine().machine().store().view().revision())
+            cluster.awaitReady();
+            var joiner = addJoiner(cluster, survivor.name + "=" + survivor.peerUrl + ",d=http://d:2380");
+            joiner.start();
+            cluster.awaitReady();
+            assertThat(joiner.get("key")).isEqualTo("value");
+            assertThat(joiner.engine().machine().store().view().revision())
                     .isEqualTo(survivor.engine().machine().store().view().revision());
         }
     }
 
     @Test
-    void whatAMemberHasAcknowledgedAloneSurvivesThatItIsForcedAgain() throws Exception {
+    void soleMembersAcknowledgedWritesSurviveRepeatedForceNewCluster() throws Exception {
         try (var cluster = new InMemoryCluster("a")) {
-            var alone = cluster.one("a");
-            alone.config = alone.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
-            alone.start();
-            cluster.untilLed();
+            var member = cluster.member("a");
+            member.config = member.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+            member.start();
+            cluster.awaitReady();
             // The rejected change is in the log nevertheless.
-            var refused = new Kept<ConfChangeResult>();
-            alone.engine()
+            var rejectedChange = new RecordingCallback<ConfChangeResult>();
+            member.engine()
                     .proposer()
-                    .reconfigure(id -> Members.add(id, Member.of(7, List.of(alone.peerUrl), "")), refused);
-            cluster.pass(1_000);
-            assertThat(refused.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.PEER_URL_EXISTS));
-            var put = alone.put("key", "value");
-            cluster.settle();
+                    .reconfigure(id -> Members.add(id, Member.of(7, List.of(member.peerUrl), "")), rejectedChange);
+            cluster.advanceTime(1_000);
+            assertThat(rejectedChange.values)
+                    .containsExactly(new ConfChangeResult.Rejected(MembershipRefusal.PEER_URL_EXISTS));
+            var put = member.put("key", "value");
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
 
-            alone.kill();
-            assertThat(log(alone).hardState().commit())
+            member.kill();
+            assertThat(readWal(member).hardState().commit())
                     .as("etcd's tools discard what follows the commit index")
-                    .isEqualTo(log(alone).entries().getLast().index());
-            alone.start();
-            cluster.untilLed();
-            assertThat(alone.get("key")).isEqualTo("value");
+                    .isEqualTo(readWal(member).entries().getLast().index());
+            member.start();
+            cluster.awaitReady();
+            assertThat(member.get("key")).isEqualTo("value");
         }
     }
 
     @Test
-    void forcingKeepsOfAnUncommittedTailWhatNeededNobodyElse() throws Exception {
+    void forceNewClusterKeepsTailWrittenAsSoleVoter() throws Exception {
         var entries = List.of(
-                change(1, Members.add(0, Member.of(5, List.of("http://m5:1"), ""))),
+                confChangeEntry(1, Members.add(0, Member.of(5, List.of("http://m5:1"), ""))),
                 new dev.cetera.raft.Entry(1, 2, EntryType.NORMAL, new byte[] {1}),
-                change(3, Members.add(0, Member.of(3, List.of("http://m3:1"), ""))),
+                confChangeEntry(3, Members.add(0, Member.of(3, List.of("http://m3:1"), ""))),
                 new dev.cetera.raft.Entry(1, 4, EntryType.NORMAL, new byte[] {2}));
         var before = new RecoveredState(new HardState(1, 5, 1), dev.cetera.raft.SnapshotMeta.NONE, entries, 0);
 
         var forced = ForceNewCluster.force(5, before, 0, new Members(new V2Store()), 0);
 
         assertThat(forced.recovered().entries()).hasSize(4).startsWith(entries.get(0), entries.get(1), entries.get(2));
-        assertThat(forced.appended()).containsExactly(change(4, Members.remove(0, 3)));
+        assertThat(forced.appended()).containsExactly(confChangeEntry(4, Members.remove(0, 3)));
     }
 
-    private static dev.cetera.raft.Entry change(long index, dev.cetera.raft.ConfChange change) {
+    private static dev.cetera.raft.Entry confChangeEntry(long index, dev.cetera.raft.ConfChange change) {
         return new dev.cetera.raft.Entry(1, index, EntryType.CONF_CHANGE, RaftCodec.encode(change));
     }
 
     /// Stops all members, and leaves one with a WAL that ends before its backend, as after copying two volumes at
     /// different times.
-    private static void stopWithOlderLog(InMemoryCluster cluster, InMemoryCluster.One one) throws Exception {
-        one.stop();
-        var segment = SteppedEngine.WAL.resolve(one.disk.list(SteppedEngine.WAL).getFirst());
-        var older = one.disk.bytes(segment);
-        one.start();
-        cluster.untilLed();
+    private static void stopWithStaleWal(InMemoryCluster cluster, InMemoryCluster.TestMember member) throws Exception {
+        member.stop();
+        var segment = SteppedEngine.WAL_DIR.resolve(
+                member.disk.list(SteppedEngine.WAL_DIR).getFirst());
+        var staleSegment = member.disk.bytes(segment);
+        member.start();
+        cluster.awaitReady();
         for (int i = 0; i < 20; i++) {
             cluster.leader().put("key" + i, "value");
-            cluster.settle();
+            cluster.runUntilIdle();
         }
-        cluster.pass(200);
-        for (var each : cluster.all.values()) {
-            each.stop();
+        cluster.advanceTime(200);
+        for (var other : cluster.members.values()) {
+            other.stop();
         }
-        one.disk.put(segment, older);
+        member.disk.put(segment, staleSegment);
     }
 
-    private static void joinsWithAllKeys(InMemoryCluster cluster, InMemoryCluster.One alone) throws Exception {
-        alone.start();
-        cluster.untilLed();
-        var joins = newcomer(cluster, alone.name + "=" + alone.peerUrl + ",d=http://d:2380");
-        joins.start();
-        cluster.untilLed();
+    private static void assertJoinerGetsAllKeys(InMemoryCluster cluster, InMemoryCluster.TestMember member)
+            throws Exception {
+        member.start();
+        cluster.awaitReady();
+        var joiner = addJoiner(cluster, member.name + "=" + member.peerUrl + ",d=http://d:2380");
+        joiner.start();
+        cluster.awaitReady();
         for (int i = 0; i < 20; i++) {
-            assertThat(joins.get("key" + i)).isEqualTo("value");
+            assertThat(joiner.get("key" + i)).isEqualTo("value");
         }
-        assertThat(joins.engine().machine().store().view().revision())
-                .isEqualTo(alone.engine().machine().store().view().revision());
+        assertThat(joiner.engine().machine().store().view().revision())
+                .isEqualTo(member.engine().machine().store().view().revision());
     }
 
     @Test
-    void whoJoinsAMemberThatWentOnBehindItsDatabaseGetsWhatTheLogHadLost() throws Exception {
+    void joinerGetsKeysMissingFromSoleMembersStaleWal() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
-            var alone = cluster.one("a");
-            stopWithOlderLog(cluster, alone);
-            joinsWithAllKeys(cluster, alone);
+            var member = cluster.member("a");
+            stopWithStaleWal(cluster, member);
+            assertJoinerGetsAllKeys(cluster, member);
         }
     }
 
     @Test
-    void whoJoinsAMemberThatWasForcedToBeAloneGetsWhatTheLogHadLost() throws Exception {
+    void joinerGetsKeysMissingFromStaleWalAfterForceNewCluster() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var survivor = cluster.follower();
-            stopWithOlderLog(cluster, survivor);
+            stopWithStaleWal(cluster, survivor);
             survivor.config = survivor.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
-            joinsWithAllKeys(cluster, survivor);
+            assertJoinerGetsAllKeys(cluster, survivor);
             assertThat(survivor.state().membership().ids()).containsExactlyInAnyOrder(survivor.id(), 77L);
         }
     }
 
     @Test
-    void forcingDropsTheUncommittedTailAndRemovesTheOthersInOrder() throws Exception {
+    void forceNewClusterDropsUncommittedTailAndRemovesPeersInIdOrder() throws Exception {
         var entries = new ArrayList<dev.cetera.raft.Entry>();
         for (long id : List.of(-1L, 5L, 3L)) {
             var change = Members.add(0, Member.of(id, List.of("http://m" + id + ":1"), ""));
@@ -511,8 +515,8 @@ class BootstrapInClusterTest {
         assertThat(forced.recovered().entries().get(4).index()).isEqualTo(5);
         assertThat(forced.recovered().hardState()).isEqualTo(new HardState(4, 3, 6));
 
-        var stranger = ForceNewCluster.force(9, before, 0, new Members(new V2Store()), 0);
-        var added = RaftCodec.decodeConfChange(stranger.appended().getLast().data());
-        assertThat(added).isEqualTo(Members.add(0, Member.of(9, List.of("http://localhost:2380"), "")));
+        var nonMember = ForceNewCluster.force(9, before, 0, new Members(new V2Store()), 0);
+        var result = RaftCodec.decodeConfChange(nonMember.appended().getLast().data());
+        assertThat(result).isEqualTo(Members.add(0, Member.of(9, List.of("http://localhost:2380"), "")));
     }
 }

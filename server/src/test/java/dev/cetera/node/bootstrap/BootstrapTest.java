@@ -44,37 +44,37 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class BootstrapTest {
-    private static final Settings SNAPPING = Settings.DEFAULTS.withSnapshotCount(10);
+    private static final Settings FREQUENT_SNAPSHOTS = Settings.DEFAULTS.withSnapshotCount(10);
 
     /// Returns a cleanly closed directory with snapshots and their WAL.
-    private static FakeDisk withSnapshots() throws Exception {
+    private static FakeDisk diskWithSnapshots() throws Exception {
         var disk = new FakeDisk(1);
-        var member = SteppedEngine.started(disk, SNAPPING);
+        var member = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS);
         for (int i = 0; i < 40; i++) {
             member.put("key", "value" + i);
-            member.settle();
+            member.runUntilIdle();
         }
         member.close();
         return disk.kill();
     }
 
     private static List<String> files(FakeDisk disk) throws IOException {
-        var all = new ArrayList<String>();
-        for (var dir : List.of(SteppedEngine.SNAP, SteppedEngine.WAL)) {
+        var listing = new ArrayList<String>();
+        for (var dir : List.of(SteppedEngine.SNAP_DIR, SteppedEngine.WAL_DIR)) {
             for (var name : disk.list(dir)) {
-                all.add(dir.resolve(name) + " " + disk.size(dir.resolve(name)));
+                listing.add(dir.resolve(name) + " " + disk.size(dir.resolve(name)));
             }
         }
-        return all;
+        return listing;
     }
 
     // Bootstrap
 
     @Test
-    void foundingThatIsCutShortAnywhereIsTakenUpAgain() throws Exception {
-        var whole = new FakeDisk(1);
-        SteppedEngine.started(whole).close();
-        for (long operation = 1; operation <= whole.operations(); operation++) {
+    void bootstrapResumesAfterCrashAtAnyDiskOperation() throws Exception {
+        var cleanRun = new FakeDisk(1);
+        SteppedEngine.started(cleanRun).close();
+        for (long operation = 1; operation <= cleanRun.operations(); operation++) {
             var disk = new FakeDisk(operation);
             disk.failAt(operation, Fault.CRASH);
             try {
@@ -82,50 +82,51 @@ class BootstrapTest {
             } catch (SimulatedCrash expected) {
                 // the injected crash
             }
-            for (var after : List.of(disk.crash(), disk.kill())) {
-                try (var member = SteppedEngine.started(after)) {
-                    assertThat(member.published)
+            for (var recoveredDisk : List.of(disk.crash(), disk.kill())) {
+                try (var member = SteppedEngine.started(recoveredDisk)) {
+                    assertThat(member.publishCount)
                             .as("cut at operation " + operation)
                             .isEqualTo(1);
                     var put = member.put("a", "1");
-                    member.settle();
+                    member.runUntilIdle();
                     assertThat(put.values).hasSize(1);
-                } catch (Exception | Error failed) {
-                    throw new AssertionError("cut at operation " + operation, failed);
+                } catch (Exception | Error e) {
+                    throw new AssertionError("cut at operation " + operation, e);
                 }
             }
         }
     }
 
     @Test
-    void aLogThatWasNeverFinishedIsNotFinishedForAnotherCluster() throws Exception {
+    void incompleteBootstrapOfAnotherClusterIsRejected() throws Exception {
         var disk = new FakeDisk(1);
-        Wal.create(durable(disk), SteppedEngine.WAL, new Wal.Metadata(1, 2)).close();
+        Wal.create(withSnapDir(disk), SteppedEngine.WAL_DIR, new Wal.Metadata(1, 2))
+                .close();
         assertThatThrownBy(() -> SteppedEngine.started(disk))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("was created for member 1 of cluster 2 but bootstrap never finished");
     }
 
-    private static FakeDisk durable(FakeDisk disk) throws IOException {
-        disk.createDirectories(SteppedEngine.SNAP);
+    private static FakeDisk withSnapDir(FakeDisk disk) throws IOException {
+        disk.createDirectories(SteppedEngine.SNAP_DIR);
         return disk;
     }
 
     @Test
-    void aDirectoryMayStandOnAFileSystemThatCanOnlyBeRead() throws Exception {
+    void dataDirMayHaveReadOnlyParent() throws Exception {
         var disk = new FakeDisk(1);
         disk.mode(Path.of("/"), "dr-xr-xr-x");
         try (var member = SteppedEngine.started(disk)) {
-            assertThat(member.published).isEqualTo(1);
+            assertThat(member.publishCount).isEqualTo(1);
         }
     }
 
     @Test
-    void aPowerLossLeavesTheDirectoriesAboveALogOfItsOwn() throws Exception {
+    void parentsOfDedicatedWalDirSurvivePowerLoss() throws Exception {
         var disk = new FakeDisk(1);
-        var log = Path.of("/logs/etcd/one");
-        var config = Settings.DEFAULTS.config("one", "http://127.0.0.1:2380", log);
-        var around = NodeEnvironment.of(
+        var walDir = Path.of("/logs/etcd/one");
+        var config = Settings.DEFAULTS.config("one", "http://127.0.0.1:2380", walDir);
+        var environment = NodeEnvironment.of(
                         TimeSource.system(),
                         RaftTransport.NONE,
                         PeerClient.NONE,
@@ -133,16 +134,18 @@ class BootstrapTest {
                         1,
                         _ -> {})
                 .withWalOptions(new WalOptions(20_000));
-        Bootstrap.open(disk, config, _ -> {}, around).close();
-        for (int outcome = 0; outcome < 20; outcome++) {
-            assertThat(Wal.exists(disk.crash(), log)).as("outcome " + outcome).isTrue();
+        Bootstrap.open(disk, config, _ -> {}, environment).close();
+        for (int attempt = 0; attempt < 20; attempt++) {
+            assertThat(Wal.exists(disk.crash(), walDir))
+                    .as("outcome " + attempt)
+                    .isTrue();
         }
     }
 
     @Test
-    void aBackendWithEntriesAndNoLogIsRefused() throws Exception {
+    void nonEmptyBackendWithoutWalIsRejected() throws Exception {
         var disk = new FakeDisk(1);
-        try (var backend = Backend.open(durable(disk), SteppedEngine.DB)) {
+        try (var backend = Backend.open(withSnapDir(disk), SteppedEngine.DB_FILE)) {
             backend.consistentIndex(5);
             backend.commit();
         }
@@ -154,9 +157,9 @@ class BootstrapTest {
     /// CVE-2020-15113: etcd used an existing directory regardless of its permissions. Rejecting it would stop members
     /// that have run for years, so it only causes a warning.
     @Test
-    void cve2020_15113ADirectoryThatOthersMayEnterIsNamed() throws Exception {
-        var disk = durable(new FakeDisk(1));
-        disk.mode(SteppedEngine.DATA, "drwxr-xr-x");
+    void cve2020_15113DataDirAccessibleToOthersLogsWarning() throws Exception {
+        var disk = withSnapDir(new FakeDisk(1));
+        disk.mode(SteppedEngine.DATA_DIR, "drwxr-xr-x");
         try (var log = new LogLines("pkg/fileutil")) {
             SteppedEngine.started(disk).close();
             assertThat(log.lines)
@@ -173,58 +176,59 @@ class BootstrapTest {
     // Restart
 
     @Test
-    void anExistingMemberKeepsItsIdentityWhateverTheFlagsSay() throws Exception {
+    void restartKeepsMemberAndClusterIdDespiteNewToken() throws Exception {
         var disk = new FakeDisk(1);
-        long member;
-        long cluster;
+        long memberId;
+        long clusterId;
         try (var first = SteppedEngine.started(disk)) {
-            member = first.engine.state().memberId();
-            cluster = first.engine.state().clusterId();
+            memberId = first.engine.state().memberId();
+            clusterId = first.engine.state().clusterId();
         }
-        try (var again = SteppedEngine.started(disk, Settings.DEFAULTS.withToken("other"))) {
-            assertThat(again.engine.state().memberId()).isEqualTo(member);
-            assertThat(again.engine.state().clusterId()).isEqualTo(cluster);
+        try (var restarted = SteppedEngine.started(disk, Settings.DEFAULTS.withToken("other"))) {
+            assertThat(restarted.engine.state().memberId()).isEqualTo(memberId);
+            assertThat(restarted.engine.state().clusterId()).isEqualTo(clusterId);
         }
     }
 
     @Test
-    void everythingIsReplayedWithoutTheBackendWhenTheLogIsWhole() throws Exception {
+    void missingBackendIsRebuiltFromCompleteWal() throws Exception {
         var disk = new FakeDisk(1);
         try (var first = SteppedEngine.started(disk)) {
             first.put("a", "1");
-            first.settle();
+            first.runUntilIdle();
         }
-        disk.delete(SteppedEngine.DB);
-        try (var again = SteppedEngine.started(disk)) {
-            assertThat(again.get("a")).isEqualTo("1");
-            assertThat(again.engine.machine().store().view().revision()).isEqualTo(2);
+        disk.delete(SteppedEngine.DB_FILE);
+        try (var restarted = SteppedEngine.started(disk)) {
+            assertThat(restarted.get("a")).isEqualTo("1");
+            assertThat(restarted.engine.machine().store().view().revision()).isEqualTo(2);
         }
     }
 
     /// Returns a directory whose WAL is older than its backend, as after copying two volumes at different times.
-    private static FakeDisk withOlderLog() throws Exception {
+    private static FakeDisk diskWithStaleWal() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
-        var segment = SteppedEngine.WAL.resolve(disk.list(SteppedEngine.WAL).getFirst());
-        var older = disk.bytes(segment);
+        var segment =
+                SteppedEngine.WAL_DIR.resolve(disk.list(SteppedEngine.WAL_DIR).getFirst());
+        var staleSegment = disk.bytes(segment);
         try (var member = SteppedEngine.started(disk)) {
             for (int i = 0; i < 20; i++) {
                 member.put("key", "value" + i);
-                member.settle();
+                member.runUntilIdle();
             }
         }
-        disk.put(segment, older);
+        disk.put(segment, staleSegment);
         return disk;
     }
 
     @Test
-    void aMemberThatIsAloneGoesOnBehindItsDatabaseWhenTheLogIsOlder() throws Exception {
-        var disk = withOlderLog();
+    void soleMemberAdvancesStaleWalToConsistentIndex() throws Exception {
+        var disk = diskWithStaleWal();
         for (int i = 0; i < 2; i++) {
             try (var member = SteppedEngine.started(disk)) {
                 assertThat(member.get("key")).isEqualTo(i == 0 ? "value19" : "new");
                 var put = member.put("key", "new");
-                member.settle();
+                member.runUntilIdle();
                 assertThat(put.values).hasSize(1);
                 assertThat(member.get("key")).isEqualTo("new");
             }
@@ -232,52 +236,52 @@ class BootstrapTest {
     }
 
     @Test
-    void goingOnBehindTheDatabaseIsTakenUpAgainWhereverItWasCutShort() throws Exception {
-        var left = withOlderLog();
-        var whole = left.copy();
-        SteppedEngine.started(whole).close();
-        for (long operation = 1; operation <= whole.operations(); operation++) {
-            var disk = left.copy();
+    void advancingStaleWalResumesAfterCrashAtAnyDiskOperation() throws Exception {
+        var staleDisk = diskWithStaleWal();
+        var cleanRun = staleDisk.copy();
+        SteppedEngine.started(cleanRun).close();
+        for (long operation = 1; operation <= cleanRun.operations(); operation++) {
+            var disk = staleDisk.copy();
             disk.failAt(operation, Fault.CRASH);
             try {
                 SteppedEngine.started(disk).close();
             } catch (SimulatedCrash expected) {
                 // the injected crash
             }
-            for (var after : List.of(disk.crash(), disk.kill())) {
-                try (var member = SteppedEngine.started(after)) {
+            for (var recoveredDisk : List.of(disk.crash(), disk.kill())) {
+                try (var member = SteppedEngine.started(recoveredDisk)) {
                     var put = member.put("more", "value");
-                    member.settle();
+                    member.runUntilIdle();
                     assertThat(put.values).as("cut at operation " + operation).hasSize(1);
                     assertThat(member.get("key")).isEqualTo("value19");
-                } catch (Exception | Error failed) {
-                    throw new AssertionError("cut at operation " + operation, failed);
+                } catch (Exception | Error e) {
+                    throw new AssertionError("cut at operation " + operation, e);
                 }
             }
         }
     }
 
     @Test
-    void whereTheDatabaseKnowsOfOthersAnOlderLogStaysAsItIs() throws Exception {
-        var disk = withOlderLog();
-        long last = Wal.read(disk, SteppedEngine.WAL, Wal.SnapshotMark.NONE)
+    void staleWalIsNotAdvancedIfBackendListsOtherMembers() throws Exception {
+        var disk = diskWithStaleWal();
+        long lastIndex = Wal.read(disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE)
                 .entries()
                 .getLast()
                 .index();
-        try (var backend = Backend.open(disk, SteppedEngine.DB)) {
+        try (var backend = Backend.open(disk, SteppedEngine.DB_FILE)) {
             backend.put(Bucket.MEMBERS, "4d".getBytes(StandardCharsets.US_ASCII), new byte[] {'{', '}'});
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
         }
         try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
-            assertThat(member.engine.state().status().lastIndex()).isEqualTo(last);
+            assertThat(member.engine.state().status().lastIndex()).isEqualTo(lastIndex);
         }
     }
 
     @Test
-    void aLogThatEndsLongBeforeItsDatabaseIsRefused() throws Exception {
-        var disk = withOlderLog();
-        backendAt(disk, 1L << 40);
+    void walFarBehindBackendIsRejected() throws Exception {
+        var disk = diskWithStaleWal();
+        setConsistentIndex(disk, 1L << 40);
         assertThatThrownBy(() -> SteppedEngine.started(disk))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("/data/member/snap/db holds entries up to index 1099511627776: they do not");
@@ -287,7 +291,8 @@ class BootstrapTest {
     private static FakeDisk restoredWithoutSnapshotFile() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
-        try (var wal = Wal.open(disk, SteppedEngine.WAL, Wal.SnapshotMark.NONE, (_, _) -> {}, new WalOptions(20_000))
+        try (var wal = Wal.open(
+                        disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE, (_, _) -> {}, new WalOptions(20_000))
                 .wal()) {
             wal.saveSnapshot(new Wal.SnapshotMark(1, 1));
         }
@@ -298,15 +303,16 @@ class BootstrapTest {
     void theLostSnapshotOfARestoreIsRecreatedSoThatNewMembersReceiveTheBackend() throws Exception {
         var disk = restoredWithoutSnapshotFile();
         SteppedEngine.started(disk).close();
-        var snapshot = Snapshots.load(disk, SteppedEngine.DB.resolveSibling("0000000000000001-0000000000000001.snap"));
+        var snapshot =
+                Snapshots.load(disk, SteppedEngine.DB_FILE.resolveSibling("0000000000000001-0000000000000001.snap"));
         assertThat(snapshot.meta().conf().voters()).hasSize(1);
         SteppedEngine.started(disk).close();
     }
 
     @Test
-    void aRestoredMemberOfWhichOnlyTheLogIsLeftIsRefused() throws Exception {
+    void restoredMemberWithoutBackendAndSnapshotIsRejected() throws Exception {
         var disk = restoredWithoutSnapshotFile();
-        disk.delete(SteppedEngine.DB);
+        disk.delete(SteppedEngine.DB_FILE);
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> SteppedEngine.started(disk))
                     .isInstanceOf(StartException.class)
@@ -317,7 +323,7 @@ class BootstrapTest {
     }
 
     @Test
-    void aDirectoryInUseIsRefusedAndItsLocksAreLetGoOfAtTheEnd() throws Exception {
+    void dataDirIsLockedUntilMemberCloses() throws Exception {
         var disk = new FakeDisk(1);
         try (var _ = SteppedEngine.started(disk)) {
             assertThatThrownBy(() -> SteppedEngine.started(disk)).isInstanceOf(LockedException.class);
@@ -326,10 +332,10 @@ class BootstrapTest {
     }
 
     @Test
-    void aRefusedStartLetsGoOfItsLocks() throws Exception {
+    void failedStartReleasesFileLocks() throws Exception {
         var disk = new FakeDisk(1);
         SteppedEngine.started(disk).close();
-        try (var backend = Backend.open(disk, SteppedEngine.DB)) {
+        try (var backend = Backend.open(disk, SteppedEngine.DB_FILE)) {
             backend.put(Bucket.AUTH_USERS, "u".getBytes(StandardCharsets.US_ASCII), new byte[] {10, 5});
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
@@ -339,17 +345,17 @@ class BootstrapTest {
                     .isInstanceOf(CorruptionException.class)
                     .hasMessageContaining("cannot decode a lease, alarm, user or role");
         }
-        Backend.open(disk, SteppedEngine.DB).close();
+        Backend.open(disk, SteppedEngine.DB_FILE).close();
     }
 
     @Test
-    void aSnapshotWithoutTheBackendIsRefusedAndNothingIsTouched() throws Exception {
-        var disk = withSnapshots();
-        disk.delete(SteppedEngine.DB);
-        var before = files(disk);
+    void snapshotWithoutBackendIsRejectedAndFilesAreUnchanged() throws Exception {
+        var disk = diskWithSnapshots();
+        disk.delete(SteppedEngine.DB_FILE);
+        var filesBefore = files(disk);
         for (int i = 0; i < 2; i++) {
             try (var log = new LogLines("etcdserver")) {
-                assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+                assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                         .isInstanceOf(StartException.class)
                         .hasMessage("recovering backend from snapshot error: database snapshot file path error:"
                                 + " snap: snapshot file doesn't exist (/data/member/snap/db is missing, and the snapshot"
@@ -360,23 +366,23 @@ class BootstrapTest {
                                 "failed to find database snapshot file (snap: snapshot file doesn't exist)");
             }
         }
-        assertThat(files(disk)).isEqualTo(before);
+        assertThat(files(disk)).isEqualTo(filesBefore);
     }
 
     @Test
-    void whereTheLogHasForgottenWhatADamagedSnapshotCoversTheSnapshotIsNamed() throws Exception {
-        var disk = withSnapshots();
-        for (var name : disk.list(SteppedEngine.SNAP)) {
+    void errorNamesCorruptSnapshotIfWalWasPurged() throws Exception {
+        var disk = diskWithSnapshots();
+        for (var name : disk.list(SteppedEngine.SNAP_DIR)) {
             if (name.endsWith(".snap")) {
-                disk.flipBit(SteppedEngine.SNAP.resolve(name), 20, 0);
+                disk.flipBit(SteppedEngine.SNAP_DIR.resolve(name), 20, 0);
             }
         }
-        var first = disk.list(SteppedEngine.WAL).getFirst();
+        var first = disk.list(SteppedEngine.WAL_DIR).getFirst();
         disk.rename(
-                SteppedEngine.WAL.resolve(first),
-                SteppedEngine.WAL.resolve(first.substring(0, 17) + "0000000000000005.wal"));
+                SteppedEngine.WAL_DIR.resolve(first),
+                SteppedEngine.WAL_DIR.resolve(first.substring(0, 17) + "0000000000000005.wal"));
         for (int i = 0; i < 2; i++) {
-            assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+            assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                     .isInstanceOf(IOException.class)
                     .hasMessageStartingWith(
                             "open wal error: wal: file not found; damaged snapshots: [/data/member/snap/")
@@ -386,9 +392,10 @@ class BootstrapTest {
 
     /// etcd 3.5 and later put it in every such record.
     @Test
-    void aSnapshotRecordHoldsTheConfiguration() throws Exception {
-        var disk = withSnapshots();
-        var newest = Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {}).newest(_ -> true))
+    void walSnapshotRecordContainsConfState() throws Exception {
+        var disk = diskWithSnapshots();
+        var newest = Objects.requireNonNull(
+                        new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true))
                 .meta();
         byte[] expected = new ProtoWriter(64)
                 .varint(1, newest.index())
@@ -396,35 +403,37 @@ class BootstrapTest {
                 .bytes(3, RaftCodec.encode(newest.conf()))
                 .toBytes();
         var wal = new ByteArrayOutputStream();
-        for (var name : disk.list(SteppedEngine.WAL)) {
-            wal.writeBytes(disk.bytes(SteppedEngine.WAL.resolve(name)));
+        for (var name : disk.list(SteppedEngine.WAL_DIR)) {
+            wal.writeBytes(disk.bytes(SteppedEngine.WAL_DIR.resolve(name)));
         }
         assertThat(HexFormat.of().formatHex(wal.toByteArray()))
                 .contains(HexFormat.of().formatHex(expected));
     }
 
     @Test
-    void whereTheLogBeginsWithAReceivedSnapshotThatIsDamagedTheSnapshotIsNamed() throws Exception {
-        var disk = withSnapshots();
-        var newest = Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {}).newest(_ -> true))
+    void errorNamesCorruptSnapshotIfWalStartsAtReceivedSnapshot() throws Exception {
+        var disk = diskWithSnapshots();
+        var newest = Objects.requireNonNull(
+                        new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true))
                 .meta();
-        var metadata = Wal.read(disk, SteppedEngine.WAL, Wal.SnapshotMark.NONE).metadata();
-        for (var name : disk.list(SteppedEngine.WAL)) {
-            disk.delete(SteppedEngine.WAL.resolve(name));
+        var metadata =
+                Wal.read(disk, SteppedEngine.WAL_DIR, Wal.SnapshotMark.NONE).metadata();
+        for (var name : disk.list(SteppedEngine.WAL_DIR)) {
+            disk.delete(SteppedEngine.WAL_DIR.resolve(name));
         }
-        try (var wal = Wal.create(disk, SteppedEngine.WAL, metadata)) {
+        try (var wal = Wal.create(disk, SteppedEngine.WAL_DIR, metadata)) {
             var mark = new Wal.SnapshotMark(newest.index(), newest.term());
             var state = new HardState(newest.term(), 0, newest.index());
-            wal.goOnFrom(mark, newest.conf(), state);
+            wal.resetToSnapshot(mark, newest.conf(), state);
             wal.append(state, List.of(new Entry(newest.term(), newest.index() + 1, EntryType.NORMAL, new byte[] {1})));
             wal.sync();
         }
-        for (var name : disk.list(SteppedEngine.SNAP)) {
+        for (var name : disk.list(SteppedEngine.SNAP_DIR)) {
             if (name.endsWith(".snap")) {
-                disk.flipBit(SteppedEngine.SNAP.resolve(name), 20, 0);
+                disk.flipBit(SteppedEngine.SNAP_DIR.resolve(name), 20, 0);
             }
         }
-        assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+        assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("damaged snapshots: [/data/member/snap/")
                 .hasMessageContaining(".snap.broken");
@@ -432,124 +441,126 @@ class BootstrapTest {
 
     @Test
     void aBackendOlderThanTheSnapshotIsRefused() throws Exception {
-        var disk = withSnapshots();
-        disk.delete(SteppedEngine.DB);
-        backendAt(disk, 5);
-        assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+        var disk = diskWithSnapshots();
+        disk.delete(SteppedEngine.DB_FILE);
+        setConsistentIndex(disk, 5);
+        assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("snap: snapshot file doesn't exist (/data/member/snap/db holds entries up to"
                         + " index 5, and the snapshot is of index");
     }
 
-    private static void backendAt(FakeDisk disk, long index) throws IOException {
-        try (var backend = Backend.open(disk, SteppedEngine.DB)) {
+    private static void setConsistentIndex(FakeDisk disk, long index) throws IOException {
+        try (var backend = Backend.open(disk, SteppedEngine.DB_FILE)) {
             backend.consistentIndex(index);
             backend.commit();
         }
     }
 
     @Test
-    void aBackendThatCameWithTheSnapshotIsPutInItsPlace() throws Exception {
-        var disk = withSnapshots();
-        disk.rename(SteppedEngine.DB, received(disk));
-        backendAt(disk, 5);
-        try (var member = SteppedEngine.started(disk, SNAPPING)) {
+    void receivedSnapDbReplacesStaleBackend() throws Exception {
+        var disk = diskWithSnapshots();
+        disk.rename(SteppedEngine.DB_FILE, receivedDbPath(disk));
+        setConsistentIndex(disk, 5);
+        try (var member = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS)) {
             assertThat(member.get("key")).isEqualTo("value39");
         }
     }
 
     @Test
-    void aBackendThatCameWithTheSnapshotServesWhereThereIsNoOther() throws Exception {
-        var disk = withSnapshots();
-        disk.rename(SteppedEngine.DB, received(disk));
-        try (var member = SteppedEngine.started(disk, SNAPPING)) {
+    void receivedSnapDbReplacesMissingBackend() throws Exception {
+        var disk = diskWithSnapshots();
+        disk.rename(SteppedEngine.DB_FILE, receivedDbPath(disk));
+        try (var member = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS)) {
             assertThat(member.get("key")).isEqualTo("value39");
         }
     }
 
     @Test
-    void whatAnEarlierRunHasLeftIsRemovedButNotFromUnderAMemberThatRuns() throws Exception {
-        var disk = withSnapshots();
-        var left = List.of("tmp0", "db.tmp.1", "0000000000000003.snap.db");
-        for (var name : left) {
-            disk.put(SteppedEngine.SNAP.resolve(name), new byte[1]);
+    void leftoverFilesAreRemovedUnlessDataDirIsLocked() throws Exception {
+        var disk = diskWithSnapshots();
+        var leftovers = List.of("tmp0", "db.tmp.1", "0000000000000003.snap.db");
+        for (var name : leftovers) {
+            disk.put(SteppedEngine.SNAP_DIR.resolve(name), new byte[1]);
         }
-        try (var _ = SteppedEngine.started(disk, SNAPPING)) {
-            assertThat(disk.list(SteppedEngine.SNAP)).doesNotContainAnyElementsOf(left);
-            for (var name : left) {
-                disk.put(SteppedEngine.SNAP.resolve(name), new byte[1]);
+        try (var _ = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS)) {
+            assertThat(disk.list(SteppedEngine.SNAP_DIR)).doesNotContainAnyElementsOf(leftovers);
+            for (var name : leftovers) {
+                disk.put(SteppedEngine.SNAP_DIR.resolve(name), new byte[1]);
             }
-            assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING)).isInstanceOf(LockedException.class);
-            assertThat(disk.list(SteppedEngine.SNAP)).containsAll(left);
+            assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
+                    .isInstanceOf(LockedException.class);
+            assertThat(disk.list(SteppedEngine.SNAP_DIR)).containsAll(leftovers);
         }
     }
 
     @Test
-    void entriesOfAnOlderTermThanTheSnapshotAreLeftBehindIt() throws Exception {
+    void walEntriesWithOlderTermThanSnapshotAreDropped() throws Exception {
         // etcd leaves the earlier entries in the WAL when it receives a snapshot.
-        var disk = withSnapshots();
-        var newest = Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {}).newest(_ -> true));
+        var disk = diskWithSnapshots();
+        var newest =
+                Objects.requireNonNull(new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).loadNewest(_ -> true));
         long index = newest.meta().index();
         var meta = new SnapshotMeta(
                 index + 5, newest.meta().term() + 7, newest.meta().conf());
-        new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {}).save(new Snapshot(meta, newest.data()));
-        long last;
+        new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {}).save(new Snapshot(meta, newest.data()));
+        long lastIndex;
         try (var wal = Wal.open(
                         disk,
-                        SteppedEngine.WAL,
+                        SteppedEngine.WAL_DIR,
                         new Wal.SnapshotMark(index, newest.meta().term()),
                         (_, _) -> {},
                         new dev.cetera.wal.WalOptions(20_000))
                 .wal()) {
-            last = index + 10;
+            lastIndex = index + 10;
             var entries = new ArrayList<Entry>();
-            for (long at = index + 1; at <= last; at++) {
-                entries.add(new Entry(newest.meta().term(), at, EntryType.NORMAL, new byte[0]));
+            for (long entryIndex = index + 1; entryIndex <= lastIndex; entryIndex++) {
+                entries.add(new Entry(newest.meta().term(), entryIndex, EntryType.NORMAL, new byte[0]));
             }
             wal.append(HardState.NONE, entries);
             wal.saveSnapshot(new Wal.SnapshotMark(meta.index(), meta.term()));
             wal.append(new HardState(meta.term(), 0, meta.index()), List.of());
             wal.sync();
         }
-        try (var backend = Backend.open(disk, SteppedEngine.DB)) {
+        try (var backend = Backend.open(disk, SteppedEngine.DB_FILE)) {
             backend.consistentIndex(meta.index());
             backend.commit();
         }
-        try (var member = new SteppedEngine(disk, SNAPPING)) {
+        try (var member = new SteppedEngine(disk, FREQUENT_SNAPSHOTS)) {
             assertThat(member.engine.state().status().lastIndex()).isEqualTo(meta.index());
         }
     }
 
     @Test
-    void aReceivedBackendThatIsOldItselfIsRefused() throws Exception {
-        var disk = withSnapshots();
-        disk.delete(SteppedEngine.DB);
-        backendAt(disk, 7);
-        disk.rename(SteppedEngine.DB, received(disk));
-        backendAt(disk, 5);
-        assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+    void receivedSnapDbOlderThanSnapshotIsRejected() throws Exception {
+        var disk = diskWithSnapshots();
+        disk.delete(SteppedEngine.DB_FILE);
+        setConsistentIndex(disk, 7);
+        disk.rename(SteppedEngine.DB_FILE, receivedDbPath(disk));
+        setConsistentIndex(disk, 5);
+        assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                 .isInstanceOf(StartException.class)
                 .hasMessageContaining("index 7) does not match with snapshot (index ");
     }
 
     /// Returns the path of a received database for the newest snapshot.
-    private static java.nio.file.Path received(FakeDisk disk) throws IOException {
-        var newest = disk.list(SteppedEngine.SNAP).stream()
+    private static java.nio.file.Path receivedDbPath(FakeDisk disk) throws IOException {
+        var newest = disk.list(SteppedEngine.SNAP_DIR).stream()
                 .filter(name -> name.endsWith(".snap"))
                 .sorted()
                 .reduce((_, later) -> later)
                 .orElseThrow();
-        return SteppedEngine.SNAP.resolve(newest.substring(17, 33) + ".snap.db");
+        return SteppedEngine.SNAP_DIR.resolve(newest.substring(17, 33) + ".snap.db");
     }
 
     @Test
-    void aSnapshotThatTheLogDoesNotNameIsPassedOver() throws Exception {
-        var disk = withSnapshots();
-        var snapshots = new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {});
-        var newest = Objects.requireNonNull(snapshots.newest(_ -> true));
+    void snapshotNotRecordedInWalIsIgnored() throws Exception {
+        var disk = diskWithSnapshots();
+        var snapshots = new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {});
+        var newest = Objects.requireNonNull(snapshots.loadNewest(_ -> true));
         var meta = newest.meta();
         snapshots.save(new Snapshot(new SnapshotMeta(meta.index() + 1_000, meta.term(), meta.conf()), newest.data()));
-        try (var member = SteppedEngine.started(disk, SNAPPING)) {
+        try (var member = SteppedEngine.started(disk, FREQUENT_SNAPSHOTS)) {
             assertThat(member.get("key")).isEqualTo("value39");
         }
     }
@@ -557,22 +568,22 @@ class BootstrapTest {
     // Versions
 
     @Test
-    void aClusterThatHasGoneBeyondThisReleaseIsRefused() throws Exception {
-        var disk = withSnapshots();
-        var snapshots = new Snapshots(disk, SteppedEngine.SNAP, (_, _) -> {});
-        var newest = Objects.requireNonNull(snapshots.newest(_ -> true));
-        var legacy = new V2Store();
-        legacy.recover(newest.data());
-        var members = new Members(legacy);
+    void clusterVersionNewerThanSupportedIsRejected() throws Exception {
+        var disk = diskWithSnapshots();
+        var snapshots = new Snapshots(disk, SteppedEngine.SNAP_DIR, (_, _) -> {});
+        var newest = Objects.requireNonNull(snapshots.loadNewest(_ -> true));
+        var v2Store = new V2Store();
+        v2Store.recover(newest.data());
+        var members = new Members(v2Store);
         members.load();
         members.apply(Members.setVersion(1, new Version(3, 8, 0)));
-        snapshots.save(new Snapshot(newest.meta(), legacy.save()));
-        var before = files(disk);
+        snapshots.save(new Snapshot(newest.meta(), v2Store.save()));
+        var filesBefore = files(disk);
 
-        assertThatThrownBy(() -> SteppedEngine.started(disk, SNAPPING))
+        assertThatThrownBy(() -> SteppedEngine.started(disk, FREQUENT_SNAPSHOTS))
                 .isInstanceOf(IncompatibleVersionException.class)
                 .hasMessage("cluster cannot be downgraded (current version: 3.7.5 is lower than determined cluster"
                         + " version: 3.8).");
-        assertThat(files(disk)).isEqualTo(before);
+        assertThat(files(disk)).isEqualTo(filesBefore);
     }
 }

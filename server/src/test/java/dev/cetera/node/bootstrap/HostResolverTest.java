@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 final class HostResolverTest {
     /// Advances by 31 seconds at each read.
-    private static final class Hasty implements TimeSource {
+    private static final class FastClock implements TimeSource {
         private long nanos;
 
         @Override
@@ -26,10 +26,10 @@ final class HostResolverTest {
         }
     }
 
-    private final List<String> asked = new ArrayList<>();
+    private final List<String> lookups = new ArrayList<>();
 
-    private InetAddress address(String name) throws UnknownHostException {
-        asked.add(name);
+    private InetAddress lookUp(String name) throws UnknownHostException {
+        lookups.add(name);
         return switch (name) {
             case "http" -> InetAddress.ofLiteral("10.0.0.1");
             case "six" -> InetAddress.ofLiteral("fd00::1");
@@ -38,26 +38,26 @@ final class HostResolverTest {
     }
 
     @Test
-    void aNameStandsForItsAddressAndIsAskedForOnce() {
-        var names = new HostResolver(this::address, TimeSource.system());
-        assertThat(names.apply("http://http:2380")).isEqualTo("http://10.0.0.1:2380");
-        assertThat(names.apply("http://http:2380")).isEqualTo("http://10.0.0.1:2380");
-        assertThat(names.apply("https://six:1")).isEqualTo("https://[fd00:0:0:0:0:0:0:1]:1");
-        assertThat(asked).containsExactly("http", "six");
+    void hostNameIsResolvedOnceAndCached() {
+        var resolver = new HostResolver(this::lookUp, TimeSource.system());
+        assertThat(resolver.apply("http://http:2380")).isEqualTo("http://10.0.0.1:2380");
+        assertThat(resolver.apply("http://http:2380")).isEqualTo("http://10.0.0.1:2380");
+        assertThat(resolver.apply("https://six:1")).isEqualTo("https://[fd00:0:0:0:0:0:0:1]:1");
+        assertThat(lookups).containsExactly("http", "six");
     }
 
     @Test
-    void addressesAndLocalhostStandForThemselves() {
-        var names = new HostResolver(this::address, TimeSource.system());
+    void ipLiteralsAndLocalhostAreNotResolved() {
+        var resolver = new HostResolver(this::lookUp, TimeSource.system());
         for (var url : List.of("http://127.0.0.1:1", "http://[::1]:1", "http://localhost:1", "unix://file:1")) {
-            assertThat(names.apply(url)).isEqualTo(url);
+            assertThat(resolver.apply(url)).isEqualTo(url);
         }
-        assertThat(asked).isEmpty();
+        assertThat(lookups).isEmpty();
     }
 
     @Test
-    void aNameThatIsNotFoundInTimeStaysOne() {
-        var names = new HostResolver(this::address, new Hasty());
-        assertThat(names.apply("http://nowhere:1")).isEqualTo("http://nowhere:1");
+    void unresolvableHostIsUnchangedAfterTimeout() {
+        var resolver = new HostResolver(this::lookUp, new FastClock());
+        assertThat(resolver.apply("http://nowhere:1")).isEqualTo("http://nowhere:1");
     }
 }

@@ -12,35 +12,36 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class RemoteClusterTest {
-    private static final long NANOS = 1_000_000;
+    private static final long TIMEOUT_NANOS = 1_000_000;
 
     @Test
-    void everyUrlThatFailedIsALineOfItsOwn() throws Exception {
+    void reportsOneErrorPerFailedPeerUrl() throws Exception {
         var line = "could not get cluster response from http://a: Get http://a/members: EOF";
-        var silent = new CompletableFuture<PeerClient.ClusterView>();
-        var cluster = new RemoteCluster(answering(
-                Map.of("http://a", CompletableFuture.failedFuture(new PeerException(line)), "http://b", silent)));
-        assertThat(cluster.ask(List.of("http://a", "http://b"), NANOS))
+        var neverCompletes = new CompletableFuture<PeerClient.ClusterView>();
+        var cluster = new RemoteCluster(stubPeerClient(Map.of(
+                "http://a", CompletableFuture.failedFuture(new PeerException(line)), "http://b", neverCompletes)));
+        assertThat(cluster.fetchCluster(List.of("http://a", "http://b"), TIMEOUT_NANOS))
                 .isEqualTo(new RemoteCluster.NotFound(
                         List.of(line, "could not get cluster response from http://b: request timed out")));
     }
 
     @Test
-    void theFirstThatAnswersIsTaken() throws Exception {
+    void usesFirstPeerUrlThatResponds() throws Exception {
         var view = new PeerClient.ClusterView(7, List.of());
-        var cluster = new RemoteCluster(answering(Map.of(
+        var cluster = new RemoteCluster(stubPeerClient(Map.of(
                 "http://a",
                 CompletableFuture.failedFuture(new PeerException("refused")),
                 "http://b",
                 CompletableFuture.completedFuture(view))));
-        assertThat(cluster.ask(List.of("http://a", "http://b"), NANOS)).isEqualTo(new RemoteCluster.Found(view));
+        assertThat(cluster.fetchCluster(List.of("http://a", "http://b"), TIMEOUT_NANOS))
+                .isEqualTo(new RemoteCluster.Found(view));
     }
 
     /// Returns a client that responds to member list requests by URL, and supports no other request.
-    private static PeerClient answering(Map<String, CompletableFuture<PeerClient.ClusterView>> answers) {
+    private static PeerClient stubPeerClient(Map<String, CompletableFuture<PeerClient.ClusterView>> responses) {
         return (PeerClient) Proxy.newProxyInstance(
                 PeerClient.class.getClassLoader(),
                 new Class<?>[] {PeerClient.class},
-                (_, _, asked) -> Objects.requireNonNull(answers.get((String) asked[0])));
+                (_, _, args) -> Objects.requireNonNull(responses.get((String) args[0])));
     }
 }

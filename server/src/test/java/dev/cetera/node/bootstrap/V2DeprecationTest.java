@@ -42,8 +42,8 @@ final class V2DeprecationTest {
             3.6.18 | write-only-skip-check | /1/a       | PUT /1/b    | starts
             3.7.5  | not-yet               | /1/a       | QGET /1/a   | starts
             """)
-    void contentIsRefusedByStageAndRelease(String release, String stage, String key, String request, String expected)
-            throws IOException {
+    void v2ContentIsRejectedByDeprecationStageAndRelease(
+            String release, String stage, String key, String request, String expected) throws IOException {
         var store = new V2Store();
         var _ = store.set(key, "v");
         var words = request.split(" ", -1);
@@ -64,14 +64,14 @@ final class V2DeprecationTest {
                             store.hasUserKeys(),
                             log,
                             wal.reader());
-        } catch (StartException refused) {
-            outcome = String.valueOf(refused.getMessage()).replace("detected disallowed ", "");
+        } catch (StartException e) {
+            outcome = String.valueOf(e.getMessage()).replace("detected disallowed ", "");
         }
         assertThat(outcome).isEqualTo(expected);
     }
 
     @Test
-    void theApiCannotBeEnabledAtALaterStage() {
+    void enableV2ConflictsWithWriteOnlyStage() {
         var settings = Settings.DEFAULTS.with("v2-deprecation", "write-only").with("enable-v2", "true");
         assertThatThrownBy(() -> new V2Deprecation(settings))
                 .hasMessage("--enable-v2 and --v2-deprecation=write-only are mutually exclusive");

@@ -10,38 +10,38 @@ import dev.cetera.apply.StateLimits;
 import dev.cetera.index.IndexLimits;
 import dev.cetera.mvcc.StoreLimits;
 import dev.cetera.node.engine.Engine.Stage;
-import dev.cetera.node.engine.InMemoryCluster.One;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.NodeLimits;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// Committed entries whose changes do not fit in memory.
 class ApplyBackpressureTest {
-    private static final IndexLimits INDEX = new IndexLimits(32, 2_000, 4096, 1 << 20, 1_000, 256);
+    private static final IndexLimits INDEX_LIMITS = new IndexLimits(32, 2_000, 4096, 1 << 20, 1_000, 256);
     private static final int PREFIXES = 10;
     private static final int KEYS_PER_PREFIX = 20;
 
     private final InMemoryCluster cluster = new InMemoryCluster("a", "b", "c");
 
     private void start(long txnBytes) throws Exception {
-        for (var member : cluster.all.values()) {
-            member.sizes = NodeLimits.DEFAULTS.withState(StateLimits.DEFAULTS.withStore(
-                    StoreLimits.DEFAULTS.withIndex(INDEX).withTxnBytes(txnBytes)));
+        for (var member : cluster.members.values()) {
+            member.limits = NodeLimits.DEFAULTS.withState(StateLimits.DEFAULTS.withStore(
+                    StoreLimits.DEFAULTS.withIndex(INDEX_LIMITS).withTxnBytes(txnBytes)));
             member.start();
         }
-        cluster.untilLed();
+        cluster.awaitReady();
         for (int i = 0; i < PREFIXES * KEYS_PER_PREFIX; i++) {
             cluster.leader().put(i / KEYS_PER_PREFIX + "/" + i, "value");
-            cluster.settle();
-            cluster.all.values().forEach(member -> member.engine().timers().commit());
-            cluster.settle();
+            cluster.runUntilIdle();
+            cluster.members.values().forEach(member -> member.engine().timers().commit());
+            cluster.runUntilIdle();
         }
     }
 
     @AfterEach
     void close() throws Exception {
-        for (var member : cluster.all.values()) {
-            member.stuck.clear();
+        for (var member : cluster.members.values()) {
+            member.stalledStages.clear();
             member.disk.limitCapacity(Long.MAX_VALUE);
         }
         cluster.close();
@@ -54,7 +54,7 @@ class ApplyBackpressureTest {
                         .setRangeEnd(ByteString.copyFromUtf8(end)));
     }
 
-    private static long revision(One member) {
+    private static long revision(TestMember member) {
         return member.engine().machine().store().view().revision();
     }
 
@@ -62,48 +62,48 @@ class ApplyBackpressureTest {
     void committedEntriesWaitWhileTheIndexIsNotFlushed() throws Exception {
         start(Long.MAX_VALUE);
         var leader = cluster.leader();
-        long before = revision(leader);
-        leader.stuck.add(Stage.BOLT);
+        long startRevision = revision(leader);
+        leader.stalledStages.add(Stage.BOLT);
         for (int prefix = 0; prefix < PREFIXES; prefix++) {
             leader.propose(delete(prefix + "/", prefix + "0"));
         }
-        cluster.pass(1_000);
-        assertThat(revision(cluster.follower())).isEqualTo(before + PREFIXES);
-        assertThat(revision(leader)).isBetween(before + 1, before + PREFIXES / 2);
+        cluster.advanceTime(1_000);
+        assertThat(revision(cluster.follower())).isEqualTo(startRevision + PREFIXES);
+        assertThat(revision(leader)).isBetween(startRevision + 1, startRevision + PREFIXES / 2);
 
-        leader.stuck.clear();
-        cluster.settle(); // without a tick or a periodic commit
+        leader.stalledStages.clear();
+        cluster.runUntilIdle(); // without a tick or a periodic commit
 
-        assertThat(revision(leader)).isEqualTo(before + PREFIXES);
+        assertThat(revision(leader)).isEqualTo(startRevision + PREFIXES);
     }
 
     @Test
     void aLeaderWithoutDiskSpaceForALargeEntryStepsDownAndAppliesItLater() throws Exception {
         start(5_000);
-        var full = cluster.leader();
-        long before = revision(full);
-        full.disk.limitCapacity(full.disk.usedBytes());
-        var deleted = full.propose(delete("0", "a"));
-        cluster.settle();
+        var fullMember = cluster.leader();
+        long startRevision = revision(fullMember);
+        fullMember.disk.limitCapacity(fullMember.disk.usedBytes());
+        var deleteResult = fullMember.propose(delete("0", "a"));
+        cluster.runUntilIdle();
 
-        assertThat(revision(full)).isEqualTo(before);
-        assertThat(full.get("0/0")).isEqualTo("value");
-        assertThat(full.put("refused", "").refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
-        cluster.pass(8_000);
-        assertThat(deleted.refusals).hasSize(1);
-        assertThat(full.leads()).isFalse();
+        assertThat(revision(fullMember)).isEqualTo(startRevision);
+        assertThat(fullMember.get("0/0")).isEqualTo("value");
+        assertThat(fullMember.put("refused", "").refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
+        cluster.advanceTime(8_000);
+        assertThat(deleteResult.refusals).hasSize(1);
+        assertThat(fullMember.isLeader()).isFalse();
         assertThat(cluster.leader().get("0/0")).isNull();
 
-        full.disk.limitCapacity(Long.MAX_VALUE);
-        cluster.pass(2_000);
+        fullMember.disk.limitCapacity(Long.MAX_VALUE);
+        cluster.advanceTime(2_000);
 
-        assertThat(revision(full)).isEqualTo(before + 1);
-        assertThat(full.get("0/0")).isNull();
-        assertThat(full.fatal).isEmpty();
+        assertThat(revision(fullMember)).isEqualTo(startRevision + 1);
+        assertThat(fullMember.get("0/0")).isNull();
+        assertThat(fullMember.fatalErrors).isEmpty();
     }
 
     /// Applies a large delete that makes no progress for `seconds`, and returns whether the leader has kept its role.
-    private boolean leadsAfterStalledSpill(int seconds) throws Exception {
+    private boolean isLeaderAfterStalledSpill(int seconds) throws Exception {
         start(5_000);
         var leader = cluster.leader();
         leader.engine().machine().onSpill(_ -> {
@@ -112,18 +112,18 @@ class ApplyBackpressureTest {
             leader.engine().timers().sweep();
         });
         leader.propose(delete("0", "a"));
-        cluster.pass(1_000);
+        cluster.advanceTime(1_000);
         assertThat(leader.get("0/0")).isNull();
-        return leader.leads();
+        return leader.isLeader();
     }
 
     @Test
     void aLeaderStepsDownIfItsDiskHangsDuringALargeEntry() throws Exception {
-        assertThat(leadsAfterStalledSpill(61)).isFalse();
+        assertThat(isLeaderAfterStalledSpill(61)).isFalse();
     }
 
     @Test
-    void aLeaderStaysThroughASlowStepOfALargeEntry() throws Exception {
-        assertThat(leadsAfterStalledSpill(30)).isTrue();
+    void leaderDoesNotStepDownDuringSlowSpillStep() throws Exception {
+        assertThat(isLeaderAfterStalledSpill(30)).isTrue();
     }
 }

@@ -19,42 +19,42 @@ import org.junit.jupiter.api.Test;
 
 /// Writes that follow a delete of more keys than the memtables of the key index hold.
 class BackpressureTest {
-    private static final IndexLimits INDEX = new IndexLimits(32, 5_000, 4096, 1 << 20, 1_000, 256);
+    private static final IndexLimits INDEX_LIMITS = new IndexLimits(32, 5_000, 4096, 1 << 20, 1_000, 256);
 
     private final InMemoryCluster cluster = new InMemoryCluster("a", "b", "c");
-    private InMemoryCluster.One leader;
+    private InMemoryCluster.TestMember leader;
 
     @BeforeEach
     void deleteManyKeys() throws Exception {
-        for (var member : cluster.all.values()) {
-            member.sizes = NodeLimits.DEFAULTS.withState(
-                    StateLimits.DEFAULTS.withStore(StoreLimits.DEFAULTS.withIndex(INDEX)));
+        for (var member : cluster.members.values()) {
+            member.limits = NodeLimits.DEFAULTS.withState(
+                    StateLimits.DEFAULTS.withStore(StoreLimits.DEFAULTS.withIndex(INDEX_LIMITS)));
             member.start();
         }
-        cluster.untilLed();
+        cluster.awaitReady();
         leader = cluster.leader();
         for (int i = 0; i < 100; i++) {
             leader.put("key" + i, "value");
             commit();
         }
-        leader.stuck.add(Stage.BOLT);
+        leader.stalledStages.add(Stage.BOLT);
         leader.propose(InternalRaftRequest.newBuilder()
                 .setDeleteRange(DeleteRangeRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("k"))
                         .setRangeEnd(ByteString.copyFromUtf8("l"))));
-        cluster.settle();
+        cluster.runUntilIdle();
         assertThat(leader.engine().machine().store().isIndexBehind()).isTrue();
     }
 
     private void commit() throws Exception {
-        cluster.settle();
-        cluster.all.values().forEach(member -> member.engine().timers().commit());
-        cluster.settle();
+        cluster.runUntilIdle();
+        cluster.members.values().forEach(member -> member.engine().timers().commit());
+        cluster.runUntilIdle();
     }
 
     @AfterEach
     void close() throws Exception {
-        leader.stuck.clear();
+        leader.stalledStages.clear();
         cluster.close();
     }
 
@@ -62,12 +62,12 @@ class BackpressureTest {
     void localAndForwardedWritesWaitForTheFlushAndThenSucceed() throws Exception {
         var local = leader.put("local", "1");
         var forwarded = cluster.follower().put("forwarded", "2");
-        cluster.pass(1_000);
-        assertThat(local.isOpen()).isTrue();
-        assertThat(forwarded.isOpen()).isTrue();
+        cluster.advanceTime(1_000);
+        assertThat(local.isPending()).isTrue();
+        assertThat(forwarded.isPending()).isTrue();
 
-        leader.stuck.clear();
-        cluster.settle(); // without a tick or a periodic commit
+        leader.stalledStages.clear();
+        cluster.runUntilIdle(); // without a tick or a periodic commit
 
         assertThat(local.values).hasSize(1);
         assertThat(forwarded.values).hasSize(1);
@@ -77,28 +77,28 @@ class BackpressureTest {
     void writesThatWaitTooLongAreRejectedAndNeverApplied() throws Exception {
         var local = leader.put("local", "1");
         cluster.follower().put("forwarded", "2");
-        cluster.pass(3_000);
-        assertThat(local.isOpen()).isTrue();
+        cluster.advanceTime(3_000);
+        assertThat(local.isPending()).isTrue();
 
-        cluster.pass(1_000);
+        cluster.advanceTime(1_000);
         assertThat(local.refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
 
-        leader.stuck.clear();
-        cluster.pass(1_000);
+        leader.stalledStages.clear();
+        cluster.advanceTime(1_000);
         assertThat(leader.get("local")).isNull();
         assertThat(leader.get("forwarded")).isNull();
-        assertThat(leader.engine().outstanding().messages()).isZero();
+        assertThat(leader.engine().inFlightCounts().messages()).isZero();
     }
 
     @Test
-    void anAlarmDoesNotWait() throws Exception {
-        var raised = leader.propose(InternalRaftRequest.newBuilder()
+    void alarmRequestBypassesBackpressure() throws Exception {
+        var alarmResult = leader.propose(InternalRaftRequest.newBuilder()
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                         .setAlarm(AlarmType.NOSPACE)
                         .setMemberID(leader.state().memberId())));
-        cluster.settle();
+        cluster.runUntilIdle();
 
-        assertThat(raised.values).hasSize(1);
+        assertThat(alarmResult.values).hasSize(1);
     }
 }

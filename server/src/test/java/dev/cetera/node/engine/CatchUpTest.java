@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.cetera.node.engine.Engine.Stage;
-import dev.cetera.node.engine.InMemoryCluster.One;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.raft.Message;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /// Catch-up from the WAL. A segment holds 20 kB, and a write has 1 kB.
 class CatchUpTest {
-    private static final long PLENTY = 10 << 20;
+    private static final long LARGE_WAL_BYTES = 10 << 20;
 
     private final InMemoryCluster cluster = new InMemoryCluster("a", "b", "c");
     private int writes;
@@ -27,19 +27,19 @@ class CatchUpTest {
     }
 
     /// Starts the cluster, and returns a follower.
-    private One start(long walBytes) throws Exception {
-        for (var one : cluster.all.values()) {
-            one.logLimits = LogLimits.DEFAULTS
+    private TestMember start(long walBytes) throws Exception {
+        for (var member : cluster.members.values()) {
+            member.logLimits = LogLimits.DEFAULTS
                     .withCatchUpEntries(5)
                     .withSnapshotBytes(15_000)
                     .withMemoryBytes(10_000)
                     .withUnappliedBytes(5_000)
                     .withAppendBytes(3_000)
                     .withWalBytes(walBytes);
-            one.start();
+            member.start();
         }
-        cluster.untilLed();
-        cluster.pass(1_000);
+        cluster.awaitReady();
+        cluster.advanceTime(1_000);
         return cluster.follower();
     }
 
@@ -48,264 +48,268 @@ class CatchUpTest {
         for (int i = 0; i < count; i++) {
             cluster.leader().put("key", "x".repeat(1_000));
             writes++;
-            cluster.settle();
+            cluster.runUntilIdle();
         }
         purge();
     }
 
     private void purge() throws Exception {
-        cluster.pass(500);
-        running().forEach(one -> one.engine().timers().purge());
-        cluster.pass(200);
+        cluster.advanceTime(500);
+        runningMembers().forEach(member -> member.engine().timers().purge());
+        cluster.advanceTime(200);
     }
 
-    private List<One> running() {
-        return cluster.all.values().stream().filter(one -> one.engine != null).toList();
-    }
-
-    private static List<Path> segments(One one) throws IOException {
-        return one.disk.list(one.config.logDir()).stream()
-                .filter(name -> name.endsWith(".wal"))
-                .map(one.config.logDir()::resolve)
+    private List<TestMember> runningMembers() {
+        return cluster.members.values().stream()
+                .filter(member -> member.engine != null)
                 .toList();
     }
 
-    private static long entriesInMemory(One one) {
-        return one.state().status().lastIndex() - one.state().firstIndexInMemory() + 1;
+    private static List<Path> segments(TestMember member) throws IOException {
+        return member.disk.list(member.config.effectiveWalDir()).stream()
+                .filter(name -> name.endsWith(".wal"))
+                .map(member.config.effectiveWalDir()::resolve)
+                .toList();
     }
 
-    private void assertCatchesUp(One behind, int snapshots) throws Exception {
+    private static long entriesInMemory(TestMember member) {
+        return member.state().status().lastIndex() - member.state().firstIndexInMemory() + 1;
+    }
+
+    private void assertCatchesUp(TestMember lagging, int expectedSnapshots) throws Exception {
         cluster.heal();
-        cluster.pass(5_000);
-        assertThat(behind.versionOf("key")).isEqualTo(writes);
-        assertThat(cluster.databasesDelivered).isEqualTo(snapshots);
+        cluster.advanceTime(5_000);
+        assertThat(lagging.versionOf("key")).isEqualTo(writes);
+        assertThat(cluster.snapshotsDelivered).isEqualTo(expectedSnapshots);
     }
 
     /// Returns a follower that was stopped during 300 writes, with the cluster's other members still running.
-    private One stoppedDuringWrites(long walBytes) throws Exception {
-        var behind = start(walBytes);
-        behind.stop();
+    private TestMember stoppedDuringWrites(long walBytes) throws Exception {
+        var lagging = start(walBytes);
+        lagging.stop();
         write(300);
-        return behind;
+        return lagging;
     }
 
     private void restartRunning() throws Exception {
-        for (var one : running()) {
-            one.stop();
-            one.start();
+        for (var member : runningMembers()) {
+            member.stop();
+            member.start();
         }
-        cluster.untilLed();
+        cluster.awaitReady();
     }
 
     @Test
-    void aMemberReturnsWithoutASnapshotAndTheSegmentsAreThenPurged() throws Exception {
-        var behind = stoppedDuringWrites(PLENTY);
+    void followerCatchesUpFromWalAndSegmentsAreThenPurged() throws Exception {
+        var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
         assertThat(entriesInMemory(cluster.leader())).isLessThan(12);
         assertThat(segments(cluster.leader())).hasSizeGreaterThan(14);
-        behind.start();
-        assertCatchesUp(behind, 0);
+        lagging.start();
+        assertCatchesUp(lagging, 0);
 
         purge();
         assertThat(segments(cluster.leader())).hasSize(5);
-        cluster.pass(61_000);
+        cluster.advanceTime(61_000);
         purge();
-        for (var one : running()) {
-            assertThat(segments(one)).hasSize(5);
+        for (var member : runningMembers()) {
+            assertThat(segments(member)).hasSize(5);
         }
     }
 
     @Test
-    void aNewLeaderServesFromItsWal() throws Exception {
-        var behind = start(PLENTY);
-        cluster.pass(61_000);
-        behind.stop();
+    void newLeaderServesCatchUpFromItsWal() throws Exception {
+        var lagging = start(LARGE_WAL_BYTES);
+        cluster.advanceTime(61_000);
+        lagging.stop();
         write(300);
         cluster.leader().stop();
-        behind.start();
-        assertCatchesUp(behind, 0);
+        lagging.start();
+        assertCatchesUp(lagging, 0);
     }
 
     @Test
-    void aRestartedLeaderServesFromItsWal() throws Exception {
-        var behind = stoppedDuringWrites(PLENTY);
+    void restartedLeaderServesCatchUpFromItsWal() throws Exception {
+        var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
         restartRunning();
         write(20);
-        behind.start();
-        assertCatchesUp(behind, 0);
+        lagging.start();
+        assertCatchesUp(lagging, 0);
     }
 
     @Test
     void entriesBeforeASnapshotOfUnknownOriginAreNotServed() throws Exception {
-        var behind = start(PLENTY);
+        var lagging = start(LARGE_WAL_BYTES);
         write(30);
-        behind.stop();
-        var file = behind.config.memberDir().resolve("wal-history");
+        lagging.stop();
+        var file = lagging.config.memberDir().resolve("wal-history");
         var stale = cluster.leader().disk.bytes(file);
         write(300);
         // etcd takes snapshots without updating the file.
-        running().forEach(one -> one.disk.put(file, stale));
+        runningMembers().forEach(member -> member.disk.put(file, stale));
         restartRunning();
-        behind.start();
-        assertCatchesUp(behind, 1);
+        lagging.start();
+        assertCatchesUp(lagging, 1);
     }
 
     @Test
-    void beyondTheLimitTheOldestSegmentsArePurged() throws Exception {
-        var behind = stoppedDuringWrites(70_000);
+    void oldestSegmentsBeyondWalRetentionLimitArePurged() throws Exception {
+        var lagging = stoppedDuringWrites(70_000);
         assertThat(segments(cluster.leader())).hasSize(5 + 3);
-        behind.start();
-        assertCatchesUp(behind, 1);
+        lagging.start();
+        assertCatchesUp(lagging, 1);
     }
 
     @Test
     void retainedSegmentsArePurgedWhenDiskSpaceRunsLow() throws Exception {
-        stoppedDuringWrites(PLENTY);
+        stoppedDuringWrites(LARGE_WAL_BYTES);
         var leader = cluster.leader();
         leader.disk.limitCapacity(100 << 20);
-        cluster.pass(1_000);
+        cluster.advanceTime(1_000);
         leader.engine().timers().commit();
-        cluster.settle();
+        cluster.runUntilIdle();
         assertThat(segments(leader)).hasSize(5);
     }
 
     @Test
-    void aSmallCatchUpCountStillForcesASnapshot() throws Exception {
-        var behind = stoppedDuringWrites(0);
+    void followerGetsSnapshotIfWalRetentionIsOff() throws Exception {
+        var lagging = stoppedDuringWrites(0);
         assertThat(segments(cluster.leader())).hasSize(5);
-        behind.start();
-        assertCatchesUp(behind, 1);
+        lagging.start();
+        assertCatchesUp(lagging, 1);
     }
 
     @Test
     void aCorruptSegmentLeadsToASnapshot() throws Exception {
-        var behind = stoppedDuringWrites(PLENTY);
+        var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
         cluster.leader().disk.flipBit(segments(cluster.leader()).get(3), 5_000, 0);
-        behind.start();
-        assertCatchesUp(behind, 1);
+        lagging.start();
+        assertCatchesUp(lagging, 1);
     }
 
     @Test
-    void oneSnapshotSufficesHoweverLongItTakes() throws Exception {
-        var behind = stoppedDuringWrites(PLENTY);
+    void slowSnapshotTransferNeedsNoSecondSnapshot() throws Exception {
+        var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
         cluster.leader().disk.flipBit(segments(cluster.leader()).getFirst(), 5_000, 0);
-        cluster.databasesHeld = true;
-        behind.start();
-        cluster.pass(61_000);
+        cluster.snapshotsPaused = true;
+        lagging.start();
+        cluster.advanceTime(61_000);
         write(300);
-        cluster.databasesHeld = false;
-        assertCatchesUp(behind, 1);
+        cluster.snapshotsPaused = false;
+        assertCatchesUp(lagging, 1);
     }
 
     @Test
     void fewAppendsFromTheWalAreInFlightAndLostOnesAreRepeated() throws Exception {
-        var behind = stoppedDuringWrites(PLENTY);
-        behind.start();
-        var lost = new ArrayList<Long>();
-        cluster.weather = messages -> {
+        var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
+        lagging.start();
+        var droppedIndexes = new ArrayList<Long>();
+        cluster.messageFilter = messages -> {
             if (messages.getFirst() instanceof Message.Append append
-                    && append.to() == behind.id()
+                    && append.to() == lagging.id()
                     && !append.entries().isEmpty()) {
-                lost.add(append.prevIndex());
+                droppedIndexes.add(append.prevIndex());
                 return List.of();
             }
             return messages;
         };
-        cluster.pass(1_000);
-        assertThat(lost).hasSizeGreaterThan(4);
-        assertThat(lost.stream().distinct()).hasSize(4);
-        cluster.weather = messages -> messages;
-        assertCatchesUp(behind, 0);
+        cluster.advanceTime(1_000);
+        assertThat(droppedIndexes).hasSizeGreaterThan(4);
+        assertThat(droppedIndexes.stream().distinct()).hasSize(4);
+        cluster.messageFilter = messages -> messages;
+        assertCatchesUp(lagging, 0);
     }
 
     @Test
-    void aReadIsDiscardedIfThePeerNeedsOtherEntriesByThen() throws Exception {
-        var behind = stoppedDuringWrites(PLENTY);
+    void walReadIsDiscardedIfPeersNextIndexChanged() throws Exception {
+        var lagging = stoppedDuringWrites(LARGE_WAL_BYTES);
         var leader = cluster.leader();
-        behind.start();
+        lagging.start();
         // The first append is lost, and the read for the second one hangs.
-        cluster.weather = messages -> {
+        cluster.messageFilter = messages -> {
             if (messages.getFirst() instanceof Message.Append append
                     && !append.entries().isEmpty()) {
-                leader.stuck.add(Stage.WAL_READ);
+                leader.stalledStages.add(Stage.WAL_READ);
                 return List.of();
             }
             return messages;
         };
-        cluster.pass(500);
-        leader.engine().receiver().unreachable(behind.id());
-        cluster.pass(500);
-        cluster.weather = messages -> {
+        cluster.advanceTime(500);
+        leader.engine().receiver().unreachable(lagging.id());
+        cluster.advanceTime(500);
+        cluster.messageFilter = messages -> {
             if (messages.getFirst() instanceof Message.Append append
                     && !append.entries().isEmpty()) {
                 assertThat(append.entries().getFirst().index()).isEqualTo(append.prevIndex() + 1);
             }
             return messages;
         };
-        leader.stuck.clear();
-        assertCatchesUp(behind, 0);
+        leader.stalledStages.clear();
+        assertCatchesUp(lagging, 0);
     }
 
     @Test
     void aFollowerStoresEntriesWhileItCannotApplyThem() throws Exception {
-        var busy = start(PLENTY);
-        busy.stuck.add(Stage.APPLY);
+        var stalled = start(LARGE_WAL_BYTES);
+        stalled.stalledStages.add(Stage.APPLY);
         write(300);
-        assertThat(busy.state().status().lastIndex())
+        assertThat(stalled.state().status().lastIndex())
                 .isEqualTo(cluster.leader().state().status().lastIndex());
-        assertThat(entriesInMemory(busy)).isLessThan(12);
-        busy.stuck.clear();
-        cluster.settle();
-        assertThat(busy.versionOf("key"))
+        assertThat(entriesInMemory(stalled)).isLessThan(12);
+        stalled.stalledStages.clear();
+        cluster.runUntilIdle();
+        assertThat(stalled.versionOf("key"))
                 .as("applied without waiting for a tick")
                 .isEqualTo(300);
     }
 
     @Test
-    void aFollowerStoresNoMoreThanTheLimit() throws Exception {
-        var busy = start(100_000);
-        busy.stuck.add(Stage.APPLY);
+    void followersUnappliedEntriesAreBoundedByWalLimit() throws Exception {
+        var stalled = start(100_000);
+        stalled.stalledStages.add(Stage.APPLY);
         write(150);
-        assertThat(busy.engine().outstanding().unappliedBytes()).isBetween(100_000L, 115_000L);
-        busy.stuck.clear();
-        assertCatchesUp(busy, 0);
+        assertThat(stalled.engine().inFlightCounts().unappliedBytes()).isBetween(100_000L, 115_000L);
+        stalled.stalledStages.clear();
+        assertCatchesUp(stalled, 0);
     }
 
     @Test
-    void aStartLeavesUnappliedEntriesInTheWal() throws Exception {
-        var busy = start(PLENTY);
-        busy.stuck.add(Stage.APPLY);
+    void restartDoesNotLoadAllUnappliedEntriesIntoMemory() throws Exception {
+        var stalled = start(LARGE_WAL_BYTES);
+        stalled.stalledStages.add(Stage.APPLY);
         write(300);
-        busy.kill();
-        busy.start();
-        cluster.settle();
-        cluster.pass(200);
-        assertThat(entriesInMemory(busy)).isLessThan(12);
-        busy.stuck.clear();
-        assertCatchesUp(busy, 0);
+        stalled.kill();
+        stalled.start();
+        cluster.runUntilIdle();
+        cluster.advanceTime(200);
+        assertThat(entriesInMemory(stalled)).isLessThan(12);
+        stalled.stalledStages.clear();
+        assertCatchesUp(stalled, 0);
     }
 
     @Test
-    void aMemberWithABacklogLetsAnotherCampaignFirst() throws Exception {
-        var busy = start(PLENTY);
-        busy.stuck.add(Stage.APPLY);
+    void memberWithApplyBacklogDelaysItsCampaign() throws Exception {
+        var stalled = start(LARGE_WAL_BYTES);
+        stalled.stalledStages.add(Stage.APPLY);
         write(100);
-        long term = busy.state().status().term();
-        cluster.cutOff(busy);
-        cluster.pass(3_500);
-        assertThat(busy.state().status().leader()).isNotZero();
-        assertThat(busy.state().status().term()).isEqualTo(term);
-        cluster.pass(2_000);
-        assertThat(busy.state().status().leader()).isZero();
+        long term = stalled.state().status().term();
+        cluster.partition(stalled);
+        cluster.advanceTime(3_500);
+        assertThat(stalled.state().status().leader()).isNotZero();
+        assertThat(stalled.state().status().term()).isEqualTo(term);
+        cluster.advanceTime(2_000);
+        assertThat(stalled.state().status().leader()).isZero();
     }
 
     @Test
     void anUnreadableUnappliedEntryStopsTheMember() throws Exception {
-        var busy = start(PLENTY);
-        busy.stuck.add(Stage.APPLY);
+        var stalled = start(LARGE_WAL_BYTES);
+        stalled.stalledStages.add(Stage.APPLY);
         write(100);
-        var segment = segments(busy).get(2);
-        busy.disk.flipBit(segment, 5_000, 0);
-        busy.stuck.clear();
-        assertThatThrownBy(cluster::settle).isInstanceOf(IOException.class).hasMessageContaining(segment.toString());
+        var segment = segments(stalled).get(2);
+        stalled.disk.flipBit(segment, 5_000, 0);
+        stalled.stalledStages.clear();
+        assertThatThrownBy(cluster::runUntilIdle)
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining(segment.toString());
     }
 }

@@ -2,7 +2,7 @@ package dev.cetera.node.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.node.engine.InMemoryCluster.One;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -10,110 +10,110 @@ import org.junit.jupiter.api.Test;
 class DivergenceTest {
     private static final long DETECTION_MILLIS = 8_000;
 
-    private static InMemoryCluster cluster(String... flags) throws Exception {
+    private static InMemoryCluster startCluster(String... flags) throws Exception {
         return InMemoryCluster.startedAt("3.7", List.of("a", "b", "c"), flags);
     }
 
     /// Changes a member's keys outside of the log.
-    private static void deleteLocally(One one, String key) throws Exception {
-        var txn = one.engine().machine().store().begin();
+    private static void deleteLocally(TestMember member, String key) throws Exception {
+        var txn = member.engine().machine().store().begin();
         txn.deleteRange(key.getBytes(StandardCharsets.UTF_8), new byte[0]);
         var _ = txn.end();
     }
 
     private static void write(InMemoryCluster cluster, String key) throws Exception {
         var _ = cluster.leader().put(key, "value");
-        cluster.settle();
+        cluster.runUntilIdle();
     }
 
-    private static List<String> diverged(InMemoryCluster cluster) {
-        return cluster.all.values().stream()
-                .filter(one -> one.state().divergence() != null)
-                .map(one -> one.name)
+    private static List<String> divergedNames(InMemoryCluster cluster) {
+        return cluster.members.values().stream()
+                .filter(member -> member.state().divergence() != null)
+                .map(member -> member.name)
                 .toList();
     }
 
     @Test
-    void aLeaderWithAHigherRevisionStopsAndStepsDown() throws Exception {
-        try (var cluster = cluster()) {
-            var odd = cluster.leader();
+    void leaderWithHigherRevisionIsDivergedAndStepsDown() throws Exception {
+        try (var cluster = startCluster()) {
+            var divergent = cluster.leader();
             write(cluster, "first");
-            deleteLocally(odd, "first");
+            deleteLocally(divergent, "first");
             write(cluster, "second");
-            cluster.pass(DETECTION_MILLIS);
+            cluster.advanceTime(DETECTION_MILLIS);
 
-            assertThat(diverged(cluster)).containsExactly(odd.name);
-            assertThat(odd.state().divergence()).contains("this member has revision 4 ", "has revision 3 ");
-            assertThat(cluster.leader()).isNotSameAs(odd);
+            assertThat(divergedNames(cluster)).containsExactly(divergent.name);
+            assertThat(divergent.state().divergence()).contains("this member has revision 4 ", "has revision 3 ");
+            assertThat(cluster.leader()).isNotSameAs(divergent);
         }
     }
 
     @Test
-    void aMemberWithALowerAuthRevisionStopsWhileWritesGoOn() throws Exception {
-        try (var cluster = cluster()) {
-            var odd = cluster.follower();
-            for (var one : cluster.all.values()) {
-                if (one != odd) {
-                    assertThat(one.engine().machine().accounts().addRole("role"))
+    void authRevisionDivergenceIsDetectedUnderWriteLoad() throws Exception {
+        try (var cluster = startCluster()) {
+            var divergent = cluster.follower();
+            for (var member : cluster.members.values()) {
+                if (member != divergent) {
+                    assertThat(member.engine().machine().authStore().addRole("role"))
                             .isNull();
                 }
             }
-            for (long passed = 0; passed < DETECTION_MILLIS; passed += 100) {
+            for (long elapsedMillis = 0; elapsedMillis < DETECTION_MILLIS; elapsedMillis += 100) {
                 var _ = cluster.leader().put("key", "value");
-                cluster.pass(100);
+                cluster.advanceTime(100);
             }
 
-            assertThat(diverged(cluster)).containsExactly(odd.name);
-            assertThat(odd.state().divergence()).contains("auth revision 1 ", "auth revision 2 ");
+            assertThat(divergedNames(cluster)).containsExactly(divergent.name);
+            assertThat(divergent.state().divergence()).contains("auth revision 1 ", "auth revision 2 ");
         }
     }
 
     @Test
-    void noMemberStopsWithoutAMajorityAgainstIt() throws Exception {
-        try (var cluster = cluster()) {
-            var odd = cluster.leader();
+    void noDivergenceIsDeclaredWithoutMajority() throws Exception {
+        try (var cluster = startCluster()) {
+            var divergent = cluster.leader();
             var unreachable = cluster.follower();
-            cluster.asking = one -> one != unreachable;
+            cluster.respondsToPeers = member -> member != unreachable;
             write(cluster, "first");
-            deleteLocally(odd, "first");
-            cluster.cutOff(unreachable);
+            deleteLocally(divergent, "first");
+            cluster.partition(unreachable);
             write(cluster, "second");
-            cluster.pass(4 * DETECTION_MILLIS);
+            cluster.advanceTime(4 * DETECTION_MILLIS);
 
             assertThat(cluster.progressRequests).isPositive();
-            assertThat(diverged(cluster)).isEmpty();
+            assertThat(divergedNames(cluster)).isEmpty();
         }
     }
 
     @Test
-    void aMemberThatLagsDoesNotStop() throws Exception {
-        try (var cluster = cluster()) {
-            var slow = cluster.follower();
-            slow.stuck.add(Engine.Stage.APPLY);
+    void laggingMemberIsNotDeclaredDiverged() throws Exception {
+        try (var cluster = startCluster()) {
+            var lagging = cluster.follower();
+            lagging.stalledStages.add(Engine.Stage.APPLY);
             write(cluster, "key");
-            cluster.pass(4 * DETECTION_MILLIS);
-            slow.stuck.clear();
-            cluster.pass(DETECTION_MILLIS);
+            cluster.advanceTime(4 * DETECTION_MILLIS);
+            lagging.stalledStages.clear();
+            cluster.advanceTime(DETECTION_MILLIS);
 
-            assertThat(diverged(cluster)).isEmpty();
+            assertThat(divergedNames(cluster)).isEmpty();
         }
     }
 
     @Test
     void anIdleClusterIsComparedOnce() throws Exception {
-        try (var cluster = cluster()) {
-            cluster.pass(2 * DETECTION_MILLIS);
+        try (var cluster = startCluster()) {
+            cluster.advanceTime(2 * DETECTION_MILLIS);
             int requests = cluster.progressRequests;
-            cluster.pass(4 * DETECTION_MILLIS);
+            cluster.advanceTime(4 * DETECTION_MILLIS);
 
             assertThat(cluster.progressRequests).isPositive().isEqualTo(requests);
         }
     }
 
     @Test
-    void theFeatureGateTurnsTheCheckOff() throws Exception {
-        try (var cluster = cluster("feature-gates", "DivergenceCheck=false")) {
-            cluster.pass(DETECTION_MILLIS);
+    void featureGateDisablesDivergenceCheck() throws Exception {
+        try (var cluster = startCluster("feature-gates", "DivergenceCheck=false")) {
+            cluster.advanceTime(DETECTION_MILLIS);
 
             assertThat(cluster.progressRequests).isZero();
         }

@@ -16,7 +16,7 @@ import dev.cetera.disk.Fault;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.engine.Engine.Stage;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.engine.SteppedEngine.Settings;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.wal.WalOptions;
@@ -29,10 +29,10 @@ class EngineTest {
     private final FakeDisk disk = new FakeDisk(1);
 
     @Test
-    void aNewMemberLeadsPublishesItselfAndSetsTheVersion() throws Exception {
+    void newMemberBecomesLeaderPublishesAndSetsClusterVersion() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            assertThat(member.published).isEqualTo(1);
-            var members = member.engine.machine().members().now();
+            assertThat(member.publishCount).isEqualTo(1);
+            var members = member.engine.machine().members().current();
             assertThat(members.ids()).containsExactly(member.engine.state().memberId());
             assertThat(members.members().getFirst().name()).isEqualTo("one");
             assertThat(members.version()).hasToString("3.3.0");
@@ -42,21 +42,21 @@ class EngineTest {
     }
 
     @Test
-    void aPutIsAnsweredOnceWhenItIsDurableAndApplied() throws Exception {
+    void putGetsOneResponseAfterWalSyncAndApply() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var answer = member.put("a", "1");
-            assertThat(member.engine.turn(Stage.RAFT)).isTrue();
-            member.engine.turn(Stage.APPLY);
-            assertThat(answer.isOpen()).as("nothing is synced yet").isTrue();
+            var response = member.put("a", "1");
+            assertThat(member.engine.runBatch(Stage.RAFT)).isTrue();
+            member.engine.runBatch(Stage.APPLY);
+            assertThat(response.isPending()).as("nothing is synced yet").isTrue();
 
-            member.settle();
+            member.runUntilIdle();
 
-            assertThat(answer.refusals).isEmpty();
-            assertThat(answer.values).hasSize(1);
-            assertThat(answer.values.getFirst())
+            assertThat(response.refusals).isEmpty();
+            assertThat(response.values).hasSize(1);
+            assertThat(response.values.getFirst())
                     .isInstanceOfSatisfying(
-                            Outcome.Done.class,
-                            done -> assertThat(((PutResponse) done.value())
+                            Outcome.Success.class,
+                            success -> assertThat(((PutResponse) success.value())
                                             .getHeader()
                                             .getRevision())
                                     .isEqualTo(2));
@@ -65,121 +65,121 @@ class EngineTest {
     }
 
     @Test
-    void whatIsAcknowledgedIsThereAfterAPowerLoss() throws Exception {
+    void acknowledgedWriteSurvivesPowerLoss() throws Exception {
         var member = SteppedEngine.started(disk);
-        var answer = member.put("a", "1");
-        member.settle();
-        assertThat(answer.values).hasSize(1);
+        var response = member.put("a", "1");
+        member.runUntilIdle();
+        assertThat(response.values).hasSize(1);
 
-        try (var again = SteppedEngine.started(disk.crash())) {
-            assertThat(again.get("a")).isEqualTo("1");
+        try (var restarted = SteppedEngine.started(disk.crash())) {
+            assertThat(restarted.get("a")).isEqualTo("1");
         }
     }
 
     @Test
-    void beforeThereIsALeaderProposalsAndReadsWait() throws Exception {
+    void proposalsAndReadsWaitForLeaderAndTimeOut() throws Exception {
         try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
             var put = member.put("a", "1");
-            var read = new Kept<Long>();
+            var read = new RecordingCallback<Long>();
             member.engine.consensus().linearize(read);
-            member.engine.turn(Stage.RAFT);
-            assertThat(put.isOpen()).isTrue();
-            assertThat(read.isOpen()).isTrue();
+            member.engine.runBatch(Stage.RAFT);
+            assertThat(put.isPending()).isTrue();
+            assertThat(read.isPending()).isTrue();
 
-            member.pass(7_001);
+            member.advanceTime(7_001);
             member.engine.timers().sweep();
             assertThat(put.refusals).containsExactly(Refusal.TIMED_OUT);
             assertThat(read.refusals).containsExactly(Refusal.TIMED_OUT);
 
-            member.settle();
+            member.runUntilIdle();
             assertThat(member.get("a")).as("what was given up is not proposed").isNull();
         }
     }
 
     @Test
-    void readsOfALoneLeaderAreAnsweredAtOnce() throws Exception {
+    void soleVoterServesLinearizableReadsImmediately() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var read = new Kept<Long>();
+            var read = new RecordingCallback<Long>();
             member.engine.consensus().linearize(read);
             assertThat(read.values).containsExactly(member.engine.state().appliedIndex());
         }
     }
 
     @Test
-    void onceEverythingIsDoneNothingIsCounted() throws Exception {
+    void inFlightCountsReturnToZeroWhenIdle() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.propose(SteppedEngine.grant(7, 50));
             member.put("a", "1");
-            assertThat(member.engine.outstanding().requests()).isEqualTo(2);
-            assertThat(member.engine.outstanding().requestBytes()).isPositive();
-            member.settle();
-            assertThat(member.engine.outstanding().shownChanges())
+            assertThat(member.engine.inFlightCounts().requests()).isEqualTo(2);
+            assertThat(member.engine.inFlightCounts().requestBytes()).isPositive();
+            member.runUntilIdle();
+            assertThat(member.engine.inFlightCounts().overlaySize())
                     .as("the lease")
                     .isPositive();
             try (var _ = member.engine.machine().backend().snapshot()) {
-                assertThat(member.engine.outstanding().transactions()).isEqualTo(1);
+                assertThat(member.engine.inFlightCounts().transactions()).isEqualTo(1);
                 member.engine.timers().commit();
-                member.settle();
-                assertThat(member.engine.outstanding().transactions())
+                member.runUntilIdle();
+                assertThat(member.engine.inFlightCounts().transactions())
                         .as("a view of the file before the commit")
                         .isEqualTo(1);
             }
-            assertThat(member.engine.outstanding()).isEqualTo(InFlightCounts.NOTHING);
+            assertThat(member.engine.inFlightCounts()).isEqualTo(InFlightCounts.ZERO);
         }
     }
 
     @Test
-    void aRequestThatIsTooLargeIsRefused() throws Exception {
+    void requestAboveMaxRequestBytesIsRejected() throws Exception {
         try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withMaxRequestBytes(200))) {
             assertThat(member.put("a", "x".repeat(200)).refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
-            var small = member.put("a", "x");
-            member.settle();
-            assertThat(small.values).hasSize(1);
+            var smallPut = member.put("a", "x");
+            member.runUntilIdle();
+            assertThat(smallPut.values).hasSize(1);
         }
     }
 
     @Test
-    void aRequestThatIsTooLargeForTheLogIsRefusedWhateverIsAllowed() throws Exception {
+    void requestAboveWalEntryLimitIsRejectedDespiteMaxRequestBytes() throws Exception {
         try (var log = new LogLines("etcdserver");
                 var member = SteppedEngine.started(disk, Settings.DEFAULTS.withMaxRequestBytes(32 << 20))) {
             assertThat(log.lines)
                     .contains("MaxRequestBytes 33554432 exceeds maximum recommended size 10485696;"
                             + " requests beyond that are refused");
             assertThat(member.put("a", "x".repeat(11 << 20)).refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
-            var small = member.put("a", "x");
-            member.settle();
-            assertThat(small.values).hasSize(1);
+            var smallPut = member.put("a", "x");
+            member.runUntilIdle();
+            assertThat(smallPut.values).hasSize(1);
         }
     }
 
     @Test
-    void beyondTheQuotaTheAlarmIsRaisedBeforeTheClientIsToldThatThereIsNoSpace() throws Exception {
+    void noSpaceAlarmIsRaisedBeforeClientGetsQuotaError() throws Exception {
         try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withQuotaBytes(50_000))) {
-            var answer = member.put("a", "x".repeat(50_000));
-            assertThat(answer.isOpen()).isTrue();
-            member.settle();
-            assertThat(answer.refusals).containsExactly(Refusal.NO_SPACE);
-            assertThat(member.engine.machine().alarms().raised(AlarmType.NOSPACE))
+            var response = member.put("a", "x".repeat(50_000));
+            assertThat(response.isPending()).isTrue();
+            member.runUntilIdle();
+            assertThat(response.refusals).containsExactly(Refusal.NO_SPACE);
+            assertThat(member.engine.machine().alarms().isActive(AlarmType.NOSPACE))
                     .isTrue();
 
-            long applied = member.engine.state().appliedIndex();
+            long appliedIndex = member.engine.state().appliedIndex();
             assertThat(member.put("a", "x".repeat(50_000)).refusals)
                     .as("at once, the alarm is known")
                     .containsExactly(Refusal.NO_SPACE);
-            member.settle();
+            member.runUntilIdle();
             assertThat(member.engine.state().appliedIndex())
                     .as("and raised only once")
-                    .isEqualTo(applied);
+                    .isEqualTo(appliedIndex);
 
-            var small = member.put("a", "x");
-            member.settle();
-            assertThat(small.values).containsExactly(new Outcome.Refused<>(Refusal.NO_SPACE));
+            var smallPut = member.put("a", "x");
+            member.runUntilIdle();
+            assertThat(smallPut.values).containsExactly(new Outcome.Refused<>(Refusal.NO_SPACE));
             assertThat(member.get("a")).isNull();
         }
     }
 
     @Test
-    void anUnusualQuotaIsSaidAtTheStart() throws Exception {
+    void disabledOrOversizedQuotaIsLoggedAtStartup() throws Exception {
         try (var log = new LogLines("etcdserver")) {
             SteppedEngine.started(disk, Settings.DEFAULTS.withQuotaBytes(-1)).close();
             SteppedEngine.started(new FakeDisk(2), Settings.DEFAULTS.withQuotaBytes(33L << 30))
@@ -192,16 +192,16 @@ class EngineTest {
     }
 
     @Test
-    void aRequestThatIsRefusedWhenItIsAppliedIsToldOfOnceASecond() throws Exception {
+    void failedApplyIsLoggedAtMostOncePerSecond() throws Exception {
         try (var member = SteppedEngine.started(disk);
                 var log = new LogLines("etcdserver")) {
             for (int i = 0; i < 3; i++) {
                 member.propose(SteppedEngine.put("key", "secret", 9));
-                member.settle();
+                member.runUntilIdle();
             }
-            member.pass(1_000);
+            member.advanceTime(1_000);
             member.propose(SteppedEngine.put("key", "secret", 9));
-            member.settle();
+            member.runUntilIdle();
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("failed to apply request,took 0s,request header:<ID:"))
                     .hasSize(2)
@@ -211,100 +211,101 @@ class EngineTest {
     }
 
     @Test
-    void aRequestThatTakesTooLongIsGivenUpAndItsLateResultIsNotTold() throws Exception {
+    void timedOutProposalGetsNoSecondResponseWhenApplied() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var answer = member.put("a", "1");
-            member.pass(6_999);
+            var response = member.put("a", "1");
+            member.advanceTime(6_999);
             member.engine.timers().sweep();
-            assertThat(answer.isOpen()).isTrue();
-            member.pass(1);
+            assertThat(response.isPending()).isTrue();
+            member.advanceTime(1);
             member.engine.timers().sweep();
-            assertThat(answer.refusals).containsExactly(Refusal.TIMED_OUT);
+            assertThat(response.refusals).containsExactly(Refusal.TIMED_OUT);
 
-            member.settle();
+            member.runUntilIdle();
 
             assertThat(member.get("a")).isEqualTo("1");
-            assertThat(answer.values).isEmpty();
-            assertThat(answer.refusals).hasSize(1);
+            assertThat(response.values).isEmpty();
+            assertThat(response.refusals).hasSize(1);
         }
     }
 
     @Test
-    void anEndedLeaseIsRevokedWithItsKeysAndItsLateKeepAliveHearsOfItThen() throws Exception {
+    void keepAliveOfExpiredLeaseReturnsZeroTtlAfterRevocation() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.propose(SteppedEngine.grant(7, 5));
             member.propose(SteppedEngine.put("a", "1", 7));
-            member.settle();
-            var early = new Kept<Long>();
-            member.pass(4_000);
-            member.engine.tasks().leaseKeeper().renew(7, early);
-            assertThat(early.values).containsExactly(5L);
+            member.runUntilIdle();
+            var earlyRenewal = new RecordingCallback<Long>();
+            member.advanceTime(4_000);
+            member.engine.tasks().leaseRouter().renew(7, earlyRenewal);
+            assertThat(earlyRenewal.values).containsExactly(5L);
 
-            member.pass(5_001);
-            var late = new Kept<Long>();
-            member.engine.tasks().leaseKeeper().renew(7, late);
-            assertThat(late.isOpen()).isTrue();
+            member.advanceTime(5_001);
+            var lateRenewal = new RecordingCallback<Long>();
+            member.engine.tasks().leaseRouter().renew(7, lateRenewal);
+            assertThat(lateRenewal.isPending()).isTrue();
             member.engine.timers().sweep();
             member.engine.timers().sweep();
-            assertThat(late.isOpen()).isTrue();
-            member.settle();
+            assertThat(lateRenewal.isPending()).isTrue();
+            member.runUntilIdle();
 
-            assertThat(late.values).containsExactly(0L);
+            assertThat(lateRenewal.values).containsExactly(0L);
             assertThat(member.get("a")).isNull();
             assertThat(member.engine.machine().store().view().revision())
                     .as("revoked once")
                     .isEqualTo(3);
-            var unknown = new Kept<Long>();
-            member.engine.tasks().leaseKeeper().renew(7, unknown);
-            assertThat(unknown.values).containsExactly(0L);
+            var unknownLeaseRenewal = new RecordingCallback<Long>();
+            member.engine.tasks().leaseRouter().renew(7, unknownLeaseRenewal);
+            assertThat(unknownLeaseRenewal.values).containsExactly(0L);
         }
     }
 
     @Test
-    void aLateKeepAliveIsGivenUpWhenTheRevocationHangs() throws Exception {
+    void keepAliveOfExpiredLeaseTimesOutIfRevocationHangs() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.propose(SteppedEngine.grant(7, 5));
-            member.settle();
-            member.pass(5_001);
-            var late = new Kept<Long>();
-            member.engine.tasks().leaseKeeper().renew(7, late);
-            member.pass(7_000);
+            member.runUntilIdle();
+            member.advanceTime(5_001);
+            var lateRenewal = new RecordingCallback<Long>();
+            member.engine.tasks().leaseRouter().renew(7, lateRenewal);
+            member.advanceTime(7_000);
             member.engine.timers().sweep();
-            assertThat(late.refusals).containsExactly(Refusal.TIMED_OUT);
+            assertThat(lateRenewal.refusals).containsExactly(Refusal.TIMED_OUT);
         }
     }
 
     @Test
-    void aPhysicalCompactionIsAnsweredAtItsEndHoweverLongItTakes() throws Exception {
+    void physicalCompactionRespondsWhenDoneAndNeverTimesOut() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.put("a", "1");
             member.put("a", "2");
-            member.settle();
-            var answer = member.propose(InternalRaftRequest.newBuilder()
+            member.runUntilIdle();
+            var response = member.propose(InternalRaftRequest.newBuilder()
                     .setCompaction(CompactionRequest.newBuilder().setRevision(3).setPhysical(true)));
             while (member.engine.machine().store().view().compactRevision() < 3) {
-                member.engine.turn(Stage.RAFT);
-                member.engine.turn(Stage.WAL);
-                member.engine.turn(Stage.APPLY);
+                member.engine.runBatch(Stage.RAFT);
+                member.engine.runBatch(Stage.WAL);
+                member.engine.runBatch(Stage.APPLY);
             }
-            member.pass(60_000);
+            member.advanceTime(60_000);
             member.engine.timers().sweep();
-            assertThat(answer.isOpen()).isTrue();
-            member.engine.turn(Stage.BOLT);
-            member.settle();
-            assertThat(answer.values).hasSize(1);
-            assertThat(((Outcome.Done<?>) answer.values.getFirst()).value()).isInstanceOf(CompactionResponse.class);
+            assertThat(response.isPending()).isTrue();
+            member.engine.runBatch(Stage.BOLT);
+            member.runUntilIdle();
+            assertThat(response.values).hasSize(1);
+            assertThat(((Outcome.Success<?>) response.values.getFirst()).value())
+                    .isInstanceOf(CompactionResponse.class);
         }
     }
 
     @Test
-    void whatWaitsAtTheEndIsRefusedAndSoIsWhatComesLater() throws Exception {
+    void shutdownFailsPendingAndLaterRequestsWithStopped() throws Exception {
         var member = SteppedEngine.started(disk);
         member.propose(SteppedEngine.grant(7, 5));
-        member.settle();
-        member.pass(5_001);
-        var keepAlive = new Kept<Long>();
-        member.engine.tasks().leaseKeeper().renew(7, keepAlive);
+        member.runUntilIdle();
+        member.advanceTime(5_001);
+        var keepAlive = new RecordingCallback<Long>();
+        member.engine.tasks().leaseRouter().renew(7, keepAlive);
         var put = member.put("a", "1");
 
         member.engine.shutdown().rejectRequests();
@@ -312,151 +313,156 @@ class EngineTest {
         assertThat(put.refusals).containsExactly(Refusal.STOPPED);
         assertThat(keepAlive.refusals).containsExactly(Refusal.STOPPED);
         assertThat(member.put("a", "2").refusals).containsExactly(Refusal.STOPPED);
-        var read = new Kept<Long>();
+        var read = new RecordingCallback<Long>();
         member.engine.consensus().linearize(read);
         assertThat(read.refusals).containsExactly(Refusal.STOPPED);
         member.engine.close();
     }
 
     @Test
-    void afterASnapshotTheMemberGoesOnFromIt() throws Exception {
+    void restartRecoversFromNewestSnapshot() throws Exception {
         var settings = Settings.DEFAULTS.withSnapshotCount(20);
         var member = SteppedEngine.started(disk, settings);
         member.propose(SteppedEngine.grant(7, 50));
         for (int i = 0; i < 100; i++) {
             member.propose(SteppedEngine.put("key" + i % 10, "value" + i, i % 2 == 0 ? 7 : 0));
-            member.settle();
-            member.pass(100);
+            member.runUntilIdle();
+            member.advanceTime(100);
             member.engine.timers().commit();
         }
         member.engine.timers().purge();
-        member.settle();
-        assertThat(disk.list(SteppedEngine.SNAP).stream().filter(name -> name.endsWith(".snap")))
+        member.runUntilIdle();
+        assertThat(disk.list(SteppedEngine.SNAP_DIR).stream().filter(name -> name.endsWith(".snap")))
                 .hasSizeBetween(2, 5);
 
-        var after = disk.crash();
-        try (var again = new SteppedEngine(after, settings)) {
-            assertThat(again.engine.state().appliedIndex())
+        var recoveredDisk = disk.crash();
+        try (var restarted = new SteppedEngine(recoveredDisk, settings)) {
+            assertThat(restarted.engine.state().appliedIndex())
                     .as("from the snapshot")
                     .isGreaterThan(80);
-            again.engine.timers().tick();
-            again.settle();
-            assertThat(again.get("key9")).isEqualTo("value99");
-            assertThat(again.engine.machine().store().view().revision()).isEqualTo(101);
-            assertThat(again.engine.machine().leases().timeToLiveWithKeys(7, 0).keys())
+            restarted.engine.timers().tick();
+            restarted.runUntilIdle();
+            assertThat(restarted.get("key9")).isEqualTo("value99");
+            assertThat(restarted.engine.machine().store().view().revision()).isEqualTo(101);
+            assertThat(restarted
+                            .engine
+                            .machine()
+                            .lessor()
+                            .timeToLiveWithKeys(7, 0)
+                            .keys())
                     .hasSize(5);
-            var more = again.put("more", "1");
-            again.settle();
-            assertThat(more.values).hasSize(1);
+            var laterPut = restarted.put("more", "1");
+            restarted.runUntilIdle();
+            assertThat(laterPut.values).hasSize(1);
         }
     }
 
     @Test
-    void filesThatCouldNotBeDeletedGoTheNextTime() throws Exception {
+    void failedPurgeIsRetriedByNextPurge() throws Exception {
         try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withSnapshotCount(10))) {
             for (int i = 0; i < 100; i++) {
                 member.put("key", "value" + i);
-                member.settle();
+                member.runUntilIdle();
             }
-            int before = disk.list(SteppedEngine.SNAP).size();
+            int fileCount = disk.list(SteppedEngine.SNAP_DIR).size();
             disk.failAt(disk.operations() + 1, Fault.IO_ERROR);
             member.engine.timers().purge();
-            member.settle();
-            assertThat(disk.list(SteppedEngine.SNAP)).hasSize(before);
+            member.runUntilIdle();
+            assertThat(disk.list(SteppedEngine.SNAP_DIR)).hasSize(fileCount);
 
             member.engine.timers().purge();
-            member.settle();
-            assertThat(disk.list(SteppedEngine.SNAP)).hasSizeLessThan(before);
+            member.runUntilIdle();
+            assertThat(disk.list(SteppedEngine.SNAP_DIR)).hasSizeLessThan(fileCount);
         }
     }
 
     @Test
-    void aSyncOfTheLogThatFailsEndsTheMemberAndAcknowledgesNothing() throws Exception {
+    void walFsyncFailureIsFatalAndAcknowledgesNothing() throws Exception {
         var member = SteppedEngine.started(disk);
-        var before = member.put("a", "1");
-        member.settle();
-        assertThat(before.values).hasSize(1);
-        var answer = member.put("b", "1");
-        member.engine.turn(Stage.RAFT);
+        var earlierPut = member.put("a", "1");
+        member.runUntilIdle();
+        assertThat(earlierPut.values).hasSize(1);
+        var response = member.put("b", "1");
+        member.engine.runBatch(Stage.RAFT);
         disk.failAt(disk.operations() + 2, Fault.IO_ERROR); // the write, then the sync
 
-        assertThatThrownBy(() -> member.engine.turn(Stage.WAL)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> member.engine.runBatch(Stage.WAL)).isInstanceOf(IOException.class);
         member.engine.shutdown().fail(new IOException("sync"));
-        member.settle();
+        member.runUntilIdle();
 
-        assertThat(answer.values).isEmpty();
-        assertThat(answer.refusals).containsExactly(Refusal.STOPPED);
+        assertThat(response.values).isEmpty();
+        assertThat(response.refusals).containsExactly(Refusal.STOPPED);
         assertThat(member.put("c", "1").refusals).containsExactly(Refusal.STOPPED);
-        assertThat(member.fatal).hasSize(1);
+        assertThat(member.fatalErrors).hasSize(1);
         member.engine.close();
     }
 
     @Test
-    void aSyncOfTheLogThatTakesLongerThanASecondIsToldOf() throws Exception {
+    void walFsyncSlowerThanOneSecondIsLogged() throws Exception {
         try (var member = SteppedEngine.started(disk);
                 var log = new LogLines("wal")) {
-            var millis = new AtomicLong(900);
+            var syncMillis = new AtomicLong(900);
             disk.skipSyncs(_ -> {
-                member.pass(millis.get());
+                member.advanceTime(syncMillis.get());
                 return false;
             });
             member.put("a", "1");
-            member.settle();
+            member.runUntilIdle();
             assertThat(log.lines).isEmpty();
 
-            millis.set(1_500);
+            syncMillis.set(1_500);
             member.put("a", "2");
-            member.engine.turn(Stage.RAFT);
-            member.engine.turn(Stage.WAL);
+            member.engine.runBatch(Stage.RAFT);
+            member.engine.runBatch(Stage.WAL);
             assertThat(log.lines).containsExactly("sync duration of 1.5s, expected less than 1s");
         }
     }
 
     @Test
-    void aFailureIsToldOnceAndNothingAppliedLaterIsAcknowledged() throws Exception {
+    void fatalErrorIsReportedOnceAndStopsAcknowledgements() throws Exception {
         var member = SteppedEngine.started(disk);
-        var answer = member.put("a", "1");
-        member.engine.turn(Stage.RAFT);
-        member.engine.turn(Stage.WAL);
-        member.engine.turn(Stage.RAFT);
+        var response = member.put("a", "1");
+        member.engine.runBatch(Stage.RAFT);
+        member.engine.runBatch(Stage.WAL);
+        member.engine.runBatch(Stage.RAFT);
 
         member.engine.shutdown().fail(new IOException("first"));
         member.engine.shutdown().fail(new IOException("second"));
-        member.engine.turn(Stage.APPLY);
+        member.engine.runBatch(Stage.APPLY);
 
-        assertThat(member.fatal).singleElement().hasToString("java.io.IOException: first");
-        assertThat(answer.values).isEmpty();
-        assertThat(answer.refusals).containsExactly(Refusal.STOPPED);
+        assertThat(member.fatalErrors).singleElement().hasToString("java.io.IOException: first");
+        assertThat(response.values).isEmpty();
+        assertThat(response.refusals).containsExactly(Refusal.STOPPED);
         long operations = disk.operations();
         member.engine.close();
         assertThat(disk.operations()).as("nothing is written after a failure").isLessThanOrEqualTo(operations + 1);
     }
 
     @Test
-    void aFullDiskDelaysTheBackendAndLosesNothing() throws Exception {
+    void fullDiskDelaysBackendCommitWithoutDataLoss() throws Exception {
         var member = SteppedEngine.started(disk);
         member.engine.timers().commit();
-        member.settle();
-        var answer = member.put("a", "1");
-        member.settle();
+        member.runUntilIdle();
+        var response = member.put("a", "1");
+        member.runUntilIdle();
         disk.failAt(disk.operations() + 1, Fault.NO_SPACE);
         member.engine.timers().commit();
-        member.settle();
-        assertThat(member.fatal).isEmpty();
-        assertThat(answer.values).hasSize(1);
+        member.runUntilIdle();
+        assertThat(member.fatalErrors).isEmpty();
+        assertThat(response.values).hasSize(1);
 
-        member.pass(1_000);
+        member.advanceTime(1_000);
         member.engine.timers().commit();
-        member.settle();
+        member.runUntilIdle();
         var backend = member.engine.machine().backend();
         assertThat(backend.committedIndex()).isEqualTo(backend.consistentIndex());
     }
 
     @Test
-    void aRequestWhoseTimeIsOverCountsAsFailed() throws Exception {
+    void timedOutProposalCountsAsFailedInMetrics() throws Exception {
         try (var member = new SteppedEngine(disk, Settings.DEFAULTS)) {
             var put = member.put("key", "value");
-            member.pass(8_000);
+            member.advanceTime(8_000);
             member.engine.timers().sweep();
             assertThat(put.refusals).hasSize(1);
             assertThat(member.engine
@@ -470,21 +476,21 @@ class EngineTest {
     }
 
     @Test
-    void aFullDiskIsTriedOnceInAWhileAndToldOfOnce() throws Exception {
+    void commitOnFullDiskBacksOffAndLogsOnce() throws Exception {
         var settings = Settings.DEFAULTS.withSnapshotCount(100_000);
         try (var member = new SteppedEngine(
-                        disk, settings, _ -> {}, around -> around.withWalOptions(new WalOptions(16 << 20)));
+                        disk, settings, _ -> {}, environment -> environment.withWalOptions(new WalOptions(16 << 20)));
                 var log = new LogLines("etcdserver")) {
             member.engine.timers().tick();
-            member.settle();
+            member.runUntilIdle();
             disk.limitCapacity(disk.usedBytes());
             for (int i = 0; i <= 10_000; i++) {
                 member.put("key" + i, "x");
             }
-            member.settle();
+            member.runUntilIdle();
             for (int i = 0; i < 50; i++) {
                 member.put("key", "x");
-                member.settle();
+                member.runUntilIdle();
             }
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("failed to write"))
@@ -492,185 +498,189 @@ class EngineTest {
 
             disk.limitCapacity(Long.MAX_VALUE);
             var backend = member.engine.machine().backend();
-            long before = backend.committedIndex();
+            long committedIndex = backend.committedIndex();
             member.engine.timers().commit();
-            member.settle();
-            assertThat(backend.committedIndex()).as("it rests").isEqualTo(before);
-            member.pass(1_000);
+            member.runUntilIdle();
+            assertThat(backend.committedIndex()).as("it rests").isEqualTo(committedIndex);
+            member.advanceTime(1_000);
             member.engine.timers().commit();
-            member.settle();
+            member.runUntilIdle();
             assertThat(backend.committedIndex()).isEqualTo(backend.consistentIndex());
         }
     }
 
     @Test
-    void whatTheFileLacksWhileTheDiskIsFullIsToldAtOnceAndEveryMinute() throws Exception {
+    void entriesMissingFromBackendAreLoggedEveryMinuteWhileDiskIsFull() throws Exception {
         try (var member = new SteppedEngine(
-                        disk, Settings.DEFAULTS, _ -> {}, around -> around.withWalOptions(new WalOptions(16 << 20)));
+                        disk,
+                        Settings.DEFAULTS,
+                        _ -> {},
+                        environment -> environment.withWalOptions(new WalOptions(16 << 20)));
                 var log = new LogLines("etcdserver")) {
             member.engine.timers().tick();
-            member.settle();
+            member.runUntilIdle();
             commit(member);
             var backend = member.engine.machine().backend();
-            long end = backend.committedIndex();
+            long committedIndex = backend.committedIndex();
             disk.limitCapacity(disk.usedBytes());
             member.put("key", "x".repeat(1_000_000));
-            member.settle();
+            member.runUntilIdle();
             commit(member);
-            var told = SteppedEngine.DB + " is out of disk space: it ends at index " + end
+            var expectedLine = SteppedEngine.DB_FILE + " is out of disk space: it ends at index " + committedIndex
                     + ", and later entries up to index " + backend.consistentIndex()
                     + " are only in the WAL. Free disk space; a copy of this file lacks them";
-            assertThat(lacking(log)).containsExactly(told);
-            member.pass(59_000);
+            assertThat(diskFullLines(log)).containsExactly(expectedLine);
+            member.advanceTime(59_000);
             commit(member);
-            assertThat(lacking(log)).hasSize(1);
-            member.pass(1_000);
+            assertThat(diskFullLines(log)).hasSize(1);
+            member.advanceTime(1_000);
             commit(member);
-            assertThat(lacking(log)).containsExactly(told, told);
+            assertThat(diskFullLines(log)).containsExactly(expectedLine, expectedLine);
 
             disk.limitCapacity(Long.MAX_VALUE);
-            member.pass(60_000);
+            member.advanceTime(60_000);
             commit(member);
-            assertThat(backend.committedIndex()).isGreaterThan(end).isEqualTo(backend.consistentIndex());
-            assertThat(lacking(log)).hasSize(2);
+            assertThat(backend.committedIndex()).isGreaterThan(committedIndex).isEqualTo(backend.consistentIndex());
+            assertThat(diskFullLines(log)).hasSize(2);
         }
     }
 
     @Test
-    void whatTheFileLacksAfterAStopOnAFullDiskIsTold() throws Exception {
+    void entriesMissingFromBackendAreLoggedAtShutdownOnFullDisk() throws Exception {
         var member = SteppedEngine.started(disk);
         member.put("key", "x".repeat(1_000_000));
-        member.settle();
+        member.runUntilIdle();
         disk.limitCapacity(disk.usedBytes());
         try (var log = new LogLines("etcdserver")) {
             assertThatThrownBy(member::close).isInstanceOf(DiskFullException.class);
-            assertThat(lacking(log)).hasSize(1);
+            assertThat(diskFullLines(log)).hasSize(1);
         }
     }
 
     @Test
-    void aSegmentOfTheLogThatFindsNoRoomIsNotTriedAgainSoon() throws Exception {
+    void walPreallocationBacksOffOnFullDisk() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             disk.limitCapacity(disk.usedBytes());
             commit(member);
             long operations = disk.operations();
             for (int i = 0; i < 9; i++) {
-                member.pass(100);
+                member.advanceTime(100);
                 commit(member);
             }
             assertThat(disk.operations()).isEqualTo(operations);
-            assertThat(disk.list(SteppedEngine.WAL)).hasSize(1);
+            assertThat(disk.list(SteppedEngine.WAL_DIR)).hasSize(1);
 
             disk.limitCapacity(Long.MAX_VALUE);
-            member.pass(10_000);
+            member.advanceTime(10_000);
             commit(member);
-            assertThat(disk.list(SteppedEngine.WAL)).hasSize(2);
+            assertThat(disk.list(SteppedEngine.WAL_DIR)).hasSize(2);
         }
     }
 
     private static void commit(SteppedEngine member) throws Exception {
         member.engine.timers().commit();
-        member.settle();
+        member.runUntilIdle();
     }
 
-    private static List<String> lacking(LogLines log) {
+    private static List<String> diskFullLines(LogLines log) {
         return log.lines.stream()
                 .filter(line -> line.contains("out of disk space"))
                 .toList();
     }
 
     @Test
-    void clientsAreRefusedWhileTooMuchWaitsForAFullDisk() throws Exception {
+    void writesAreRejectedAtPendingBytesLimitOnFullDisk() throws Exception {
         try (var member = new SteppedEngine(
                 disk,
                 Settings.DEFAULTS,
                 _ -> {},
-                around -> around.withWalOptions(new WalOptions(16 << 20))
+                environment -> environment
+                        .withWalOptions(new WalOptions(16 << 20))
                         .withLogLimits(LogLimits.DEFAULTS.withPendingBytes(1_000_000)))) {
             member.engine.timers().tick();
-            member.settle();
+            member.runUntilIdle();
             disk.limitCapacity(disk.usedBytes());
             for (int i = 0; i < 10; i++) {
-                var taken = member.put("key", "x".repeat(100_000));
-                member.settle();
-                assertThat(taken.values).hasSize(1);
+                var accepted = member.put("key", "x".repeat(100_000));
+                member.runUntilIdle();
+                assertThat(accepted.values).hasSize(1);
             }
             assertThat(member.put("key", "x").refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
 
             disk.limitCapacity(Long.MAX_VALUE);
-            member.pass(1_000);
+            member.advanceTime(1_000);
             member.engine.timers().commit();
-            member.settle();
-            var after = member.put("key", "x");
-            member.settle();
-            assertThat(after.values).hasSize(1);
+            member.runUntilIdle();
+            var laterPut = member.put("key", "x");
+            member.runUntilIdle();
+            assertThat(laterPut.values).hasSize(1);
         }
     }
 
     @Test
-    void aCompactionRestsOnAFullDiskToo() throws Exception {
+    void compactionBacksOffOnFullDisk() throws Exception {
         try (var member = new SteppedEngine(
-                        disk, Settings.DEFAULTS, _ -> {}, around -> around.withContinueSoon(_ -> {}));
+                        disk, Settings.DEFAULTS, _ -> {}, environment -> environment.withCompactionScheduler(_ -> {}));
                 var log = new LogLines("etcdserver")) {
             member.engine.timers().tick();
-            member.settle();
+            member.runUntilIdle();
             member.put("key", "x".repeat(100_000));
             member.compact(2);
-            member.settle();
+            member.runUntilIdle();
             disk.limitCapacity(disk.usedBytes());
-            long before = disk.operations();
+            long operationsBefore = disk.operations();
             member.engine.timers().continueCompaction();
-            member.settle();
-            long once = disk.operations();
-            assertThat(once).isGreaterThan(before);
+            member.runUntilIdle();
+            long operationsAfterFirstAttempt = disk.operations();
+            assertThat(operationsAfterFirstAttempt).isGreaterThan(operationsBefore);
             for (int i = 0; i < 50; i++) {
                 member.engine.timers().continueCompaction();
-                member.settle();
+                member.runUntilIdle();
             }
-            assertThat(disk.operations()).isEqualTo(once);
+            assertThat(disk.operations()).isEqualTo(operationsAfterFirstAttempt);
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("failed to write"))
                     .hasSize(1);
 
             disk.limitCapacity(Long.MAX_VALUE);
-            member.pass(1_000);
+            member.advanceTime(1_000);
             member.engine.timers().continueCompaction();
-            member.settle();
+            member.runUntilIdle();
             var backend = member.engine.machine().backend();
             assertThat(backend.committedIndex()).isEqualTo(backend.consistentIndex());
         }
     }
 
     @Test
-    void memoryLetsGoOfWhatTheFileHas() throws Exception {
+    void backendCommitReleasesRevisionsFromMemory() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.put("key", "1");
-            member.settle();
-            assertThat(member.engine.machine().store().remembered()).isEqualTo(1);
+            member.runUntilIdle();
+            assertThat(member.engine.machine().store().tailSize()).isEqualTo(1);
             member.engine.timers().commit();
-            member.settle();
-            assertThat(member.engine.machine().store().remembered()).isZero();
+            member.runUntilIdle();
+            assertThat(member.engine.machine().store().tailSize()).isZero();
         }
     }
 
     @Test
-    void memoryLetsGoOfWhatTheLastCompactionHasRemoved() throws Exception {
+    void compactionReleasesRemovedRevisionsFromIndex() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.put("key", "1");
             member.put("key", "2");
             member.compact(3);
-            member.settle();
-            assertThat(member.engine.machine().store().indexed()).isEqualTo(1);
+            member.runUntilIdle();
+            assertThat(member.engine.machine().store().countIndexedRevisions()).isEqualTo(1);
         }
     }
 
     @Test
-    void aRevocationOfALeaseThatIsGoneIsRefused() throws Exception {
+    void revokingUnknownLeaseFailsWithLeaseNotFound() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var answer = member.propose(InternalRaftRequest.newBuilder()
+            var response = member.propose(InternalRaftRequest.newBuilder()
                     .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(9)));
-            member.settle();
-            assertThat(answer.values).containsExactly(new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND));
+            member.runUntilIdle();
+            assertThat(response.values).containsExactly(new Outcome.Refused<>(Refusal.LEASE_NOT_FOUND));
         }
     }
 }

@@ -20,7 +20,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Node;
 import dev.cetera.node.Progress;
 import dev.cetera.node.SnapshotSource;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.node.spi.LogLimits;
 import dev.cetera.node.spi.MemberConfig;
@@ -52,11 +52,11 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Members connected by an in-memory network. All run on the test's thread and advance only through [#settle] and
-/// [#pass]. Confined to the test thread.
+/// Members connected by an in-memory network. All run on the test's thread and advance only through [#runUntilIdle] and
+/// [#advanceTime]. Confined to the test thread.
 public final class InMemoryCluster implements AutoCloseable {
     /// A member, running or not.
-    public final class One {
+    public final class TestMember {
         public final String name;
         public final String peerUrl;
         public FakeDisk disk = new FakeDisk(1);
@@ -65,31 +65,31 @@ public final class InMemoryCluster implements AutoCloseable {
 
         public @Nullable Engine engine;
 
-        int published;
-        int removed;
+        int publishCount;
+        int removalCount;
         public boolean paused;
-        final List<Changes> changed = new ArrayList<>();
+        final List<Changes> appliedChanges = new ArrayList<>();
 
         /// Runs while each change is being applied.
-        Runnable meanwhile = () -> {};
+        Runnable onChange = () -> {};
 
-        final List<Long> restartedAt = new ArrayList<>();
+        final List<Long> restartRevisions = new ArrayList<>();
         LogLimits logLimits = LogLimits.DEFAULTS.withCatchUpEntries(10);
-        NodeLimits sizes = NodeLimits.DEFAULTS;
+        NodeLimits limits = NodeLimits.DEFAULTS;
         WalOptions walOptions = new WalOptions(20_000);
 
         /// The loops that are not run.
-        public final Set<Engine.Stage> stuck = new HashSet<>();
+        public final Set<Engine.Stage> stalledStages = new HashSet<>();
 
-        public final List<Throwable> fatal = new ArrayList<>();
-        final List<Membership> told = new ArrayList<>();
+        public final List<Throwable> fatalErrors = new ArrayList<>();
+        final List<Membership> membershipUpdates = new ArrayList<>();
         public final List<dev.cetera.cluster.Member> remotes = new ArrayList<>();
         private boolean compactionDue;
 
         /// While true, its compactions make no progress.
-        boolean compactionsHeld;
+        boolean compactionsPaused;
 
-        One(String name, String initialCluster) {
+        TestMember(String name, String initialCluster) {
             this.name = name;
             this.peerUrl = "http://" + name + ":2380";
             this.config = SteppedEngine.Settings.DEFAULTS
@@ -107,7 +107,7 @@ public final class InMemoryCluster implements AutoCloseable {
 
         /// The member's operations, with blocking work on the test's thread.
         public Node node() {
-            return new LocalNode(engine(), new BlockingExecutor(Runnable::run, fatal::add));
+            return new LocalNode(engine(), new BlockingExecutor(Runnable::run, fatalErrors::add));
         }
 
         /// Sets flags for the next start, given as names and values in turn.
@@ -124,26 +124,31 @@ public final class InMemoryCluster implements AutoCloseable {
                     new ChangeListener() {
                         @Override
                         public void accept(Changes changes) {
-                            changed.add(changes);
-                            meanwhile.run();
+                            appliedChanges.add(changes);
+                            onChange.run();
                         }
 
                         @Override
-                        public void restart(long revision) {
-                            restartedAt.add(revision);
+                        public void onResync(long revision) {
+                            restartRevisions.add(revision);
                         }
                     },
                     NodeEnvironment.of(
-                                    time, new Wire(this), peerClient, new Metrics(Metrics.Detail.BASIC), 1, fatal::add)
-                            .withResolve(resolve)
+                                    time,
+                                    new InMemoryTransport(this),
+                                    peerClient,
+                                    new Metrics(Metrics.Detail.BASIC),
+                                    1,
+                                    fatalErrors::add)
+                            .withUrlResolver(resolve)
                             .withWalOptions(walOptions)
                             .withLogLimits(logLimits)
-                            .withSizes(sizes)
+                            .withLimits(limits)
                             .withTokens(new SimpleTokenProvider(Long.MAX_VALUE / 4, time::nanos, new Random(1)))
-                            .withContinueSoon(_ -> compactionDue = true)
-                            .withPublished(() -> published++)
-                            .withRemoved(() -> removed++));
-            published = 0;
+                            .withCompactionScheduler(_ -> compactionDue = true)
+                            .withOnPublished(() -> publishCount++)
+                            .withOnRemoved(() -> removalCount++));
+            publishCount = 0;
         }
 
         public void kill() {
@@ -162,115 +167,115 @@ public final class InMemoryCluster implements AutoCloseable {
             return engine().state().memberId();
         }
 
-        public boolean leads() {
+        public boolean isLeader() {
             return engine != null && engine.state().status().role() == Role.LEADER;
         }
 
-        public Kept<Outcome<?>> put(String key, String value) {
+        public RecordingCallback<Outcome<?>> put(String key, String value) {
             return propose(SteppedEngine.put(key, value, 0));
         }
 
-        public Kept<Outcome<?>> propose(InternalRaftRequest.Builder request) {
-            var kept = new Kept<Outcome<?>>();
-            engine().proposer().propose(request, kept);
-            return kept;
+        public RecordingCallback<Outcome<?>> propose(InternalRaftRequest.Builder request) {
+            var callback = new RecordingCallback<Outcome<?>>();
+            engine().proposer().propose(request, callback);
+            return callback;
         }
 
-        public Kept<Long> linearize() {
-            var kept = new Kept<Long>();
-            engine().consensus().linearize(kept);
-            return kept;
+        public RecordingCallback<Long> linearize() {
+            var callback = new RecordingCallback<Long>();
+            engine().consensus().linearize(callback);
+            return callback;
         }
 
         public @Nullable String get(String key) throws IOException {
             var query = RangeQuery.between(key.getBytes(StandardCharsets.UTF_8), new byte[0]);
-            if (!(engine().machine().store().range(query) instanceof Outcome.Done<RangeResult>(var found))) {
+            if (!(engine().machine().store().range(query) instanceof Outcome.Success<RangeResult>(var result))) {
                 throw new AssertionError("the newest revision can't be read");
             }
-            return found.kvs().isEmpty()
+            return result.kvs().isEmpty()
                     ? null
-                    : new String(found.kvs().getFirst().value(), StandardCharsets.UTF_8);
+                    : new String(result.kvs().getFirst().value(), StandardCharsets.UTF_8);
         }
 
         /// Returns the version of a key, or 0 if it does not exist.
         long versionOf(String key) throws IOException {
             var query = RangeQuery.between(key.getBytes(StandardCharsets.UTF_8), new byte[0]);
-            if (!(engine().machine().store().range(query) instanceof Outcome.Done<RangeResult>(var found))) {
+            if (!(engine().machine().store().range(query) instanceof Outcome.Success<RangeResult>(var result))) {
                 throw new AssertionError("the newest revision can't be read");
             }
-            return found.kvs().isEmpty()
+            return result.kvs().isEmpty()
                     ? 0
-                    : KeyValue.parseFrom(found.kvs().getFirst().encoded()).getVersion();
+                    : KeyValue.parseFrom(result.kvs().getFirst().encoded()).getVersion();
         }
 
-        public boolean turn() throws Exception {
+        public boolean runBatches() throws Exception {
             if (engine == null || paused) {
                 return false;
             }
-            boolean moved = false;
+            boolean progressed = false;
             for (var stage : Engine.Stage.values()) {
-                moved |= !stuck.contains(stage) && engine.turn(stage);
+                progressed |= !stalledStages.contains(stage) && engine.runBatch(stage);
             }
-            if (compactionDue && !compactionsHeld) {
+            if (compactionDue && !compactionsPaused) {
                 compactionDue = false;
                 engine.timers().continueCompaction();
-                moved = true;
+                progressed = true;
             }
-            return moved;
+            return progressed;
         }
     }
 
     /// Queues one member's messages until they are delivered.
-    private final class Wire implements RaftTransport {
-        private final One from;
+    private final class InMemoryTransport implements RaftTransport {
+        private final TestMember from;
 
-        Wire(One from) {
+        InMemoryTransport(TestMember from) {
             this.from = from;
         }
 
         @Override
         public void send(List<dev.cetera.raft.Message> messages) {
-            messages.forEach(message -> underway.add(new Sent(from, message)));
+            messages.forEach(message -> inFlight.add(new SentMessage(from, message)));
         }
 
         @Override
         public void sendSnapshot(OutgoingSnapshot snapshot) {
-            databases.add(new SentDatabase(from, snapshot));
+            snapshotsInFlight.add(new SentSnapshot(from, snapshot));
         }
 
         @Override
-        public void members(Membership now) {
-            from.told.add(now);
+        public void updateMembers(Membership membership) {
+            from.membershipUpdates.add(membership);
         }
 
         @Override
-        public void remotes(List<dev.cetera.cluster.Member> others) {
+        public void addRemotes(List<dev.cetera.cluster.Member> others) {
             from.remotes.addAll(others);
         }
 
         @Override
         public boolean receivesFrom(long member) {
             var other = byId(member);
-            return other != null && passes.test(new Way(other, from));
+            return other != null && isLinkOpen.test(new Link(other, from));
         }
 
         @Override
         public OptionalLong activeSince(long member) {
             var other = byId(member);
-            return other != null && other.engine != null && passes.test(new Way(from, other))
+            return other != null && other.engine != null && isLinkOpen.test(new Link(from, other))
                     ? OptionalLong.of(connectedNanos)
                     : OptionalLong.empty();
         }
     }
 
-    private record SentDatabase(One from, OutgoingSnapshot snapshot) {}
+    private record SentSnapshot(TestMember from, OutgoingSnapshot snapshot) {}
 
-    private record Sent(One from, dev.cetera.raft.Message message) {}
+    private record SentMessage(TestMember from, dev.cetera.raft.Message message) {}
 
     /// From one member to another.
-    record Way(One from, One to) {}
+    record Link(TestMember from, TestMember to) {}
 
-    public static final class OwnTime implements TimeSource {
+    public static final class ManualClock implements TimeSource {
         private long nanos = 1_000_000_000_000L;
 
         @Override
@@ -293,26 +298,26 @@ public final class InMemoryCluster implements AutoCloseable {
         }
     }
 
-    public final OwnTime time = new OwnTime();
-    public final Map<String, One> all = new LinkedHashMap<>();
-    private final List<Sent> underway = new ArrayList<>();
-    private final ArrayDeque<SentDatabase> databases = new ArrayDeque<>();
+    public final ManualClock time = new ManualClock();
+    public final Map<String, TestMember> members = new LinkedHashMap<>();
+    private final List<SentMessage> inFlight = new ArrayList<>();
+    private final ArrayDeque<SentSnapshot> snapshotsInFlight = new ArrayDeque<>();
 
     /// Databases that were delivered.
-    int databasesDelivered;
+    int snapshotsDelivered;
 
     /// The number of next snapshots to drop.
-    int databasesLost;
+    int snapshotsToDrop;
 
     /// While true, snapshots stay in flight.
-    boolean databasesHeld;
+    boolean snapshotsPaused;
     private long connectedNanos = time.nanos();
 
     /// Selects the links that deliver messages.
-    private Predicate<Way> passes = _ -> true;
+    private Predicate<Link> isLinkOpen = _ -> true;
 
     /// Maps each message to those that are delivered in its place, possibly none.
-    public UnaryOperator<List<dev.cetera.raft.Message>> weather = messages -> messages;
+    public UnaryOperator<List<dev.cetera.raft.Message>> messageFilter = messages -> messages;
 
     /// The cluster version that members report.
     public String clusterVersion = "3.3.0";
@@ -324,24 +329,24 @@ public final class InMemoryCluster implements AutoCloseable {
     public String program = "";
 
     /// Whether members report their own versions instead of the ones above.
-    boolean reportsTruly;
+    boolean reportsOwnVersions;
 
     /// The members that respond to a request for their version.
-    public Predicate<One> reportsVersion = _ -> true;
+    public Predicate<TestMember> reportsVersion = _ -> true;
 
     /// By member ID, the etcd releases that are reported instead of a member's own.
-    final Map<Long, String> fixedReleases = new LinkedHashMap<>();
+    final Map<Long, String> releaseOverrides = new LinkedHashMap<>();
 
-    public final PeerClient peerClient = new Questions();
+    public final PeerClient peerClient = new InMemoryPeerClient();
 
     /// The members that respond to peer requests.
-    public Predicate<One> asking = _ -> true;
+    public Predicate<TestMember> respondsToPeers = _ -> true;
 
     /// Whether version requests to stopped members hang instead of failing.
-    boolean silence;
+    boolean versionRequestsHang;
 
     /// The number of peer requests about leases.
-    public int questions;
+    public int leaseRequests;
 
     int progressRequests;
 
@@ -351,17 +356,17 @@ public final class InMemoryCluster implements AutoCloseable {
                 .map(name -> name + "=http://" + name + ":2380")
                 .collect(java.util.stream.Collectors.joining(","));
         for (var name : names) {
-            all.put(name, new One(name, cluster));
+            members.put(name, new TestMember(name, cluster));
         }
     }
 
     /// A cluster that has a leader.
     public static InMemoryCluster started(String... names) throws Exception {
         var inMemoryCluster = new InMemoryCluster(names);
-        for (var one : inMemoryCluster.all.values()) {
-            one.start();
+        for (var testMember : inMemoryCluster.members.values()) {
+            testMember.start();
         }
-        inMemoryCluster.untilLed();
+        inMemoryCluster.awaitReady();
         return inMemoryCluster;
     }
 
@@ -370,194 +375,197 @@ public final class InMemoryCluster implements AutoCloseable {
     /// @param flags names and values in turn
     public static InMemoryCluster startedAt(String release, List<String> names, String... flags) throws Exception {
         var cluster = new InMemoryCluster(names.toArray(String[]::new));
-        cluster.release = Objects.requireNonNull(Releases.named(release)).text();
+        cluster.release = Objects.requireNonNull(Releases.byName(release)).text();
         cluster.clusterVersion = release + ".0";
-        for (var one : cluster.all.values()) {
-            one.configure("initial-cluster-release", release);
-            one.configure(flags);
-            one.start();
+        for (var testMember : cluster.members.values()) {
+            testMember.configure("initial-cluster-release", release);
+            testMember.configure(flags);
+            testMember.start();
         }
-        cluster.untilLed();
+        cluster.awaitReady();
         return cluster;
     }
 
-    public One one(String name) {
-        return Objects.requireNonNull(all.get(name), name);
+    public TestMember member(String name) {
+        return Objects.requireNonNull(members.get(name), name);
     }
 
-    public One add(String name, String initialCluster) {
-        var one = new One(name, initialCluster);
-        all.put(name, one);
-        return one;
+    public TestMember add(String name, String initialCluster) {
+        var testMember = new TestMember(name, initialCluster);
+        members.put(name, testMember);
+        return testMember;
     }
 
-    private @Nullable One byId(long id) {
-        for (var one : all.values()) {
-            if (one.engine != null && one.engine.state().memberId() == id) {
-                return one;
+    private @Nullable TestMember byId(long id) {
+        for (var testMember : members.values()) {
+            if (testMember.engine != null && testMember.engine.state().memberId() == id) {
+                return testMember;
             }
         }
         return null;
     }
 
-    private List<One> leaders() {
-        return all.values().stream().filter(One::leads).toList();
+    private List<TestMember> leaders() {
+        return members.values().stream().filter(TestMember::isLeader).toList();
     }
 
     /// Returns the leader with the highest term.
-    public One leader() {
+    public TestMember leader() {
         return leaders().stream()
                 .max(java.util.Comparator.comparingLong(
-                        one -> one.state().status().term()))
+                        testMember -> testMember.state().status().term()))
                 .orElseThrow(() -> new AssertionError("nobody leads"));
     }
 
-    public One follower() {
+    public TestMember follower() {
         var leader = leader();
-        return all.values().stream()
-                .filter(one -> one.engine != null && one != leader)
+        return members.values().stream()
+                .filter(testMember -> testMember.engine != null && testMember != leader)
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("nobody follows"));
     }
 
     /// Advances time until every running member has published itself.
-    public void untilLed() throws Exception {
+    public void awaitReady() throws Exception {
         for (int i = 0; i < 100; i++) {
-            if (all.values().stream().allMatch(one -> one.engine == null || one.published > 0)) {
+            if (members.values().stream()
+                    .allMatch(testMember -> testMember.engine == null || testMember.publishCount > 0)) {
                 return;
             }
-            pass(100);
+            advanceTime(100);
         }
         throw new AssertionError("no leader after 10 s");
     }
 
-    void passOnly(Predicate<Way> ways) {
-        passes = ways;
+    void allowLinks(Predicate<Link> isOpen) {
+        isLinkOpen = isOpen;
         connectedNanos = time.nanos();
     }
 
-    public void cutOff(One... some) {
-        var apart = Set.of(some);
-        passOnly(way -> apart.contains(way.from()) == apart.contains(way.to()));
+    public void partition(TestMember... isolatedMembers) {
+        var isolated = Set.of(isolatedMembers);
+        allowLinks(link -> isolated.contains(link.from()) == isolated.contains(link.to()));
     }
 
     public void heal() {
-        passOnly(_ -> true);
+        allowLinks(_ -> true);
     }
 
     /// Lets time pass in ticks.
-    public void pass(long millis) throws Exception {
-        for (long passed = 0; passed < millis; passed += 100) {
+    public void advanceTime(long millis) throws Exception {
+        for (long elapsedMillis = 0; elapsedMillis < millis; elapsedMillis += 100) {
             time.nanos += 100_000_000;
-            for (var one : all.values()) {
-                if (one.engine != null && !one.paused) {
-                    one.engine.timers().tick();
+            for (var testMember : members.values()) {
+                if (testMember.engine != null && !testMember.paused) {
+                    testMember.engine.timers().tick();
                     if ((time.nanos / 100_000_000) % 5 == 0) {
-                        one.engine.timers().sweep();
+                        testMember.engine.timers().sweep();
                     }
                 }
             }
-            settle();
+            runUntilIdle();
         }
     }
 
     /// Runs the loops and delivers messages until all are idle.
-    public void settle() throws Exception {
-        while (turnOnce()) {
+    public void runUntilIdle() throws Exception {
+        while (runOnce()) {
             // until nothing has moved
         }
     }
 
     /// If not null, receives the snapshots instead of their addressees.
     @Nullable
-    Interceptor intercept;
+    SnapshotInterceptor snapshotInterceptor;
 
-    interface Interceptor {
-        void sees(OutgoingSnapshot snapshot) throws IOException;
+    interface SnapshotInterceptor {
+        void onSnapshot(OutgoingSnapshot snapshot) throws IOException;
     }
 
-    private void deliver(SentDatabase sent) throws IOException {
-        if (intercept != null) {
+    private void deliver(SentSnapshot sent) throws IOException {
+        if (snapshotInterceptor != null) {
             try (var _ = sent.snapshot().database()) {
-                intercept.sees(sent.snapshot());
+                snapshotInterceptor.onSnapshot(sent.snapshot());
             }
             return;
         }
         var message = sent.snapshot().message();
         var to = byId(message.to());
-        boolean arrived = false;
+        boolean delivered = false;
         try (var database = sent.snapshot().database()) {
-            if (databasesLost > 0) {
-                databasesLost--;
-            } else if (to != null && passes.test(new Way(sent.from(), to))) {
+            if (snapshotsToDrop > 0) {
+                snapshotsToDrop--;
+            } else if (to != null && isLinkOpen.test(new Link(sent.from(), to))) {
                 receive(to.engine(), message, database);
-                arrived = true;
-                databasesDelivered++;
+                delivered = true;
+                snapshotsDelivered++;
             }
         }
         if (sent.from().engine != null) {
-            sent.from().engine().receiver().snapshotDelivered(message.to(), arrived);
+            sent.from().engine().receiver().snapshotDelivered(message.to(), delivered);
         }
     }
 
     static void receive(Engine engine, dev.cetera.raft.Message.InstallSnapshot message, SnapshotSource database)
             throws IOException {
-        try (var inlet = engine.receiver().receiveSnapshot(message)) {
-            var piece = java.nio.ByteBuffer.allocate(10_000);
-            while (database.read(piece) > 0) {
-                inlet.write(piece.flip());
-                piece.clear();
+        try (var sink = engine.receiver().receiveSnapshot(message)) {
+            var chunk = java.nio.ByteBuffer.allocate(10_000);
+            while (database.read(chunk) > 0) {
+                sink.write(chunk.flip());
+                chunk.clear();
             }
-            inlet.finish();
+            sink.finish();
         }
     }
 
     /// Delivers the messages in flight, and runs one batch of every loop.
-    boolean turnOnce() throws Exception {
-        boolean moved = deliver();
-        for (var one : all.values()) {
-            moved |= one.turn();
+    boolean runOnce() throws Exception {
+        boolean progressed = deliver();
+        for (var testMember : members.values()) {
+            progressed |= testMember.runBatches();
         }
-        return moved;
+        return progressed;
     }
 
     private boolean deliver() throws IOException {
-        boolean moved = !(databases.isEmpty() || databasesHeld);
-        while (!databases.isEmpty() && !databasesHeld) {
-            deliver(databases.remove());
+        boolean progressed = !(snapshotsInFlight.isEmpty() || snapshotsPaused);
+        while (!snapshotsInFlight.isEmpty() && !snapshotsPaused) {
+            deliver(snapshotsInFlight.remove());
         }
-        var sentBefore = List.copyOf(underway);
-        underway.clear();
-        for (var sent : sentBefore) {
-            for (var message : weather.apply(List.of(sent.message()))) {
+        var batch = List.copyOf(inFlight);
+        inFlight.clear();
+        for (var sent : batch) {
+            for (var message : messageFilter.apply(List.of(sent.message()))) {
                 var to = byId(message.to());
-                if (to != null && passes.test(new Way(sent.from(), to))) {
+                if (to != null && isLinkOpen.test(new Link(sent.from(), to))) {
                     boolean _ = to.engine().receiver().receive(message);
                 } else if (sent.from().engine != null) {
                     sent.from().engine().receiver().unreachable(message.to());
                 }
             }
         }
-        return moved || !sentBefore.isEmpty();
+        return progressed || !batch.isEmpty();
     }
 
     /// Serves peer requests from the target member's state.
-    private final class Questions implements PeerClient {
-        private <T> CompletableFuture<T> nobody() {
+    private final class InMemoryPeerClient implements PeerClient {
+        private <T> CompletableFuture<T> noResponse() {
             return CompletableFuture.failedFuture(new PeerException("nobody answers"));
         }
 
         @Override
         public CompletableFuture<Versions> versions(dev.cetera.cluster.Member member) {
-            var one = byId(member.id());
-            if (one == null || !reportsVersion.test(one)) {
-                return silence ? new CompletableFuture<>() : nobody();
+            var testMember = byId(member.id());
+            if (testMember == null || !reportsVersion.test(testMember)) {
+                return versionRequestsHang ? new CompletableFuture<>() : noResponse();
             }
-            if (reportsTruly) {
-                var own = one.state().versions();
-                var fixed = fixedReleases.get(member.id());
+            if (reportsOwnVersions) {
+                var ownVersions = testMember.state().versions();
+                var override = releaseOverrides.get(member.id());
                 return CompletableFuture.completedFuture(
-                        fixed != null ? new Versions(fixed, own.cluster()) : own.withProgram(program));
+                        override != null
+                                ? new Versions(override, ownVersions.cluster())
+                                : ownVersions.withProgram(program));
             }
             return CompletableFuture.completedFuture(new Versions(release, clusterVersion, program));
         }
@@ -565,100 +573,101 @@ public final class InMemoryCluster implements AutoCloseable {
         @Override
         public CompletableFuture<Progress> progress(dev.cetera.cluster.Member member) {
             progressRequests++;
-            var one = reachable(member);
-            return one == null
-                    ? nobody()
-                    : CompletableFuture.completedFuture(one.state().progress());
+            var testMember = reachable(member);
+            return testMember == null
+                    ? noResponse()
+                    : CompletableFuture.completedFuture(testMember.state().progress());
         }
 
         @Override
         public CompletableFuture<ClusterView> members(String peerUrl) {
-            for (var one : all.values()) {
-                if (one.engine != null && one.peerUrl.equals(peerUrl)) {
+            for (var testMember : members.values()) {
+                if (testMember.engine != null && testMember.peerUrl.equals(peerUrl)) {
                     return CompletableFuture.completedFuture(new ClusterView(
-                            one.state().clusterId(), one.state().membership().members()));
+                            testMember.state().clusterId(),
+                            testMember.state().membership().members()));
                 }
             }
-            return nobody();
+            return noResponse();
         }
 
         @Override
-        public CompletableFuture<Long> renew(dev.cetera.cluster.Member leader, long lease) {
-            questions++;
-            var one = reachable(leader);
-            if (one == null) {
-                return nobody();
+        public CompletableFuture<Long> renew(dev.cetera.cluster.Member leader, long leaseId) {
+            leaseRequests++;
+            var testMember = reachable(leader);
+            if (testMember == null) {
+                return noResponse();
             }
-            var renewed = new CompletableFuture<Long>();
-            one.engine().tasks().renewAsPrimary(lease, Told.by(renewed::complete, renewed));
-            return renewed;
+            var future = new CompletableFuture<Long>();
+            testMember.engine().tasks().renewAsPrimary(leaseId, FutureCallback.of(future::complete, future));
+            return future;
         }
 
         @Override
         public CompletableFuture<LeaseTimeToLiveResponse> timeToLive(
                 dev.cetera.cluster.Member leader, LeaseTimeToLiveRequest request) {
-            questions++;
-            var one = reachable(leader);
-            return one == null
-                    ? nobody()
-                    : answered(
-                            one,
-                            callback -> callback.done(
-                                    one.engine().tasks().leaseKeeper().timeToLiveHere(request)));
+            leaseRequests++;
+            var testMember = reachable(leader);
+            return testMember == null
+                    ? noResponse()
+                    : afterCatchUp(
+                            testMember,
+                            callback -> callback.onSuccess(
+                                    testMember.engine().tasks().leaseRouter().localTimeToLive(request)));
         }
 
         @Override
         public CompletableFuture<List<dev.cetera.cluster.Member>> promote(
                 dev.cetera.cluster.Member leader, long learner, @Nullable String token) {
-            var one = reachable(leader);
-            if (one == null) {
-                return nobody();
+            var testMember = reachable(leader);
+            if (testMember == null) {
+                return noResponse();
             }
-            var promoted = new CompletableFuture<List<dev.cetera.cluster.Member>>();
-            one.node().promoteAsLeader(learner, token, Told.by(promoted::complete, promoted));
-            return promoted;
+            var future = new CompletableFuture<List<dev.cetera.cluster.Member>>();
+            testMember.node().promoteAsLeader(learner, token, FutureCallback.of(future::complete, future));
+            return future;
         }
 
-        private @Nullable One reachable(dev.cetera.cluster.Member member) {
-            var one = byId(member.id());
-            return one == null || !asking.test(one) ? null : one;
+        private @Nullable TestMember reachable(dev.cetera.cluster.Member member) {
+            var testMember = byId(member.id());
+            return testMember == null || !respondsToPeers.test(testMember) ? null : testMember;
         }
 
-        private <T> CompletableFuture<T> answered(One one, Consumer<Callback<T>> asked) {
+        private <T> CompletableFuture<T> afterCatchUp(TestMember testMember, Consumer<Callback<T>> handler) {
             var future = new CompletableFuture<T>();
-            var answer = Told.by(future::complete, future);
-            one.engine().tasks().caughtUp(Told.by(_ -> asked.accept(answer), future));
+            var responseCallback = FutureCallback.of(future::complete, future);
+            testMember.engine().tasks().caughtUp(FutureCallback.of(_ -> handler.accept(responseCallback), future));
             return future;
         }
 
         @Override
         public CompletableFuture<HashKVResponse> hashKv(dev.cetera.cluster.Member member, long revision) {
-            return nobody();
+            return noResponse();
         }
     }
 
     /// Passes the result of a peer request to a future.
-    private record Told<T>(Consumer<T> then, CompletableFuture<?> refused) implements Callback<T> {
-        static <T> Told<T> by(Consumer<T> then, CompletableFuture<?> refused) {
-            return new Told<>(then, refused);
+    private record FutureCallback<T>(Consumer<T> onValue, CompletableFuture<?> future) implements Callback<T> {
+        static <T> FutureCallback<T> of(Consumer<T> onValue, CompletableFuture<?> future) {
+            return new FutureCallback<>(onValue, future);
         }
 
         @Override
-        public void done(T value) {
-            then.accept(value);
+        public void onSuccess(T value) {
+            onValue.accept(value);
         }
 
         @Override
-        public void refused(Refusal why) {
-            refused.completeExceptionally(new PeerException(why.text(), why));
+        public void onError(Refusal refusal) {
+            future.completeExceptionally(new PeerException(refusal.text(), refusal));
         }
     }
 
     @Override
     public void close() throws IOException {
-        for (var one : all.values()) {
-            if (one.engine != null) {
-                one.stop();
+        for (var testMember : members.values()) {
+            if (testMember.engine != null) {
+                testMember.stop();
             }
         }
     }

@@ -17,8 +17,8 @@ import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.config.Clustering;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.InMemoryCluster.One;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.raft.Role;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -29,40 +29,42 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Learners from their addition to their promotion.
 class LearnersInClusterTest {
-    private static Kept<MemberAddResponse> register(InMemoryCluster cluster, String name) throws Exception {
-        cluster.pass(5_100); // the strict check needs steady connections
-        var added = new Kept<MemberAddResponse>();
+    private static RecordingCallback<MemberAddResponse> callMemberAdd(InMemoryCluster cluster, String name)
+            throws Exception {
+        cluster.advanceTime(5_100); // the strict check needs steady connections
+        var response = new RecordingCallback<MemberAddResponse>();
         var request = MemberAddRequest.newBuilder()
                 .addPeerURLs("http://" + name + ":2380")
                 .setIsLearner(true);
-        cluster.leader().node().memberAdd(request.build(), added);
-        cluster.pass(200);
-        return added;
+        cluster.leader().node().memberAdd(request.build(), response);
+        cluster.advanceTime(200);
+        return response;
     }
 
     /// Adds a learner, and prepares its start.
-    private static One addLearner(InMemoryCluster cluster, String name) throws Exception {
-        assertThat(register(cluster, name).values).hasSize(1);
-        var initialCluster = Stream.concat(cluster.all.keySet().stream(), Stream.of(name))
-                .map(each -> each + "=http://" + each + ":2380")
+    private static TestMember addLearner(InMemoryCluster cluster, String name) throws Exception {
+        assertThat(callMemberAdd(cluster, name).values).hasSize(1);
+        var initialCluster = Stream.concat(cluster.members.keySet().stream(), Stream.of(name))
+                .map(memberName -> memberName + "=http://" + memberName + ":2380")
                 .collect(Collectors.joining(","));
         var learner = cluster.add(name, initialCluster);
         learner.config = learner.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
         return learner;
     }
 
-    private static One joinLearner(InMemoryCluster cluster, String name) throws Exception {
+    private static TestMember joinLearner(InMemoryCluster cluster, String name) throws Exception {
         var learner = addLearner(cluster, name);
         learner.start();
-        cluster.untilLed();
+        cluster.awaitReady();
         return learner;
     }
 
-    private static Kept<MemberPromoteResponse> promote(InMemoryCluster cluster, One through, long id) throws Exception {
-        var promoted = new Kept<MemberPromoteResponse>();
-        through.node().memberPromote(MemberPromoteRequest.newBuilder().setID(id).build(), null, promoted);
-        cluster.pass(300);
-        return promoted;
+    private static RecordingCallback<MemberPromoteResponse> promote(InMemoryCluster cluster, TestMember via, long id)
+            throws Exception {
+        var response = new RecordingCallback<MemberPromoteResponse>();
+        via.node().memberPromote(MemberPromoteRequest.newBuilder().setID(id).build(), null, response);
+        cluster.advanceTime(300);
+        return response;
     }
 
     @ParameterizedTest
@@ -70,10 +72,10 @@ class LearnersInClusterTest {
     void aLearnerJoinsASingleMemberAndIsPromoted(String release) throws Exception {
         try (var cluster = InMemoryCluster.startedAt(release, List.of("a"))) {
             var learner = joinLearner(cluster, "b");
-            var status = new Kept<StatusResponse>();
+            var status = new RecordingCallback<StatusResponse>();
             learner.node().status(status);
             assertThat(status.values.getFirst().getIsLearner()).isTrue();
-            assertThat(cluster.leader().state().membership().members()).allMatch(Member::started);
+            assertThat(cluster.leader().state().membership().members()).allMatch(Member::isStarted);
 
             assertThat(promote(cluster, cluster.leader(), learner.id()).values).hasSize(1);
             assertThat(learner.node().isLearner()).isFalse();
@@ -95,59 +97,60 @@ class LearnersInClusterTest {
             }
             assertThat(promote(cluster, follower, learner.id()).refusals).containsExactly(Refusal.LEARNER_NOT_READY);
             learner.paused = false;
-            cluster.pass(300);
+            cluster.advanceTime(300);
 
-            cluster.asking = _ -> false;
-            var promoted = promote(cluster, follower, learner.id());
-            assertThat(promoted.isOpen())
+            cluster.respondsToPeers = _ -> false;
+            var response = promote(cluster, follower, learner.id());
+            assertThat(response.isPending())
                     .as("retried while the leader is unreachable")
                     .isTrue();
-            cluster.asking = _ -> true;
-            cluster.pass(300);
-            assertThat(promoted.values.getFirst().getMembersList()).hasSize(4).noneMatch(each -> each.getIsLearner());
+            cluster.respondsToPeers = _ -> true;
+            cluster.advanceTime(300);
+            assertThat(response.values.getFirst().getMembersList())
+                    .hasSize(4)
+                    .noneMatch(member -> member.getIsLearner());
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.4", "3.6"})
-    void anUpdateKeepsTheLearnerMark(String release) throws Exception {
+    void memberUpdateKeepsIsLearner(String release) throws Exception {
         try (var cluster = InMemoryCluster.startedAt(release, List.of("a"))) {
-            long id = register(cluster, "b").values.getFirst().getMember().getID();
-            var updated = new Kept<MemberUpdateResponse>();
+            long id = callMemberAdd(cluster, "b").values.getFirst().getMember().getID();
+            var response = new RecordingCallback<MemberUpdateResponse>();
             var request = MemberUpdateRequest.newBuilder().setID(id).addPeerURLs("http://c:2380");
-            cluster.leader().node().memberUpdate(request.build(), updated);
-            cluster.pass(200);
-            assertThat(updated.values).hasSize(1);
+            cluster.leader().node().memberUpdate(request.build(), response);
+            cluster.advanceTime(200);
+            assertThat(response.values).hasSize(1);
             assertThat(cluster.leader().state().membership().isLearner(id)).isTrue();
 
             // As etcd proposes it.
             cluster.leader()
                     .engine()
                     .proposer()
-                    .reconfigure(
-                            requestId -> Members.update(requestId, id, List.of("http://d:2380")), Callback.ignoring());
-            cluster.pass(200);
+                    .reconfigure(requestId -> Members.update(requestId, id, List.of("http://d:2380")), Callback.noop());
+            cluster.advanceTime(200);
             assertThat(cluster.leader().state().membership().isLearner(id)).isEqualTo(!release.equals("3.4"));
         }
     }
 
     @Test
-    void theLimitIsOneBefore36() throws Exception {
+    void maxLearnersIsOneBefore36() throws Exception {
         try (var cluster = InMemoryCluster.startedAt("3.5", List.of("a"), "max-learners", "2")) {
-            assertThat(register(cluster, "b").values).hasSize(1);
-            assertThat(register(cluster, "c").refusals).containsExactly(Refusal.TOO_MANY_LEARNERS);
+            assertThat(callMemberAdd(cluster, "b").values).hasSize(1);
+            assertThat(callMemberAdd(cluster, "c").refusals).containsExactly(Refusal.TOO_MANY_LEARNERS);
         }
     }
 
     @Test
-    void aMemberWithALowerLimitNeitherJoinsNorRestarts() throws Exception {
+    void memberWithLowerMaxLearnersCannotJoinOrRestart() throws Exception {
         try (var cluster = InMemoryCluster.startedAt("3.6", List.of("a"), "max-learners", "2")) {
             addLearner(cluster, "b");
             var second = addLearner(cluster, "c");
-            assertThat(register(cluster, "d").refusals).containsExactly(Refusal.TOO_MANY_LEARNERS);
+            assertThat(callMemberAdd(cluster, "d").refusals).containsExactly(Refusal.TOO_MANY_LEARNERS);
             assertThatThrownBy(second::start).hasMessageContaining("too many learner members in cluster");
 
-            var first = cluster.one("a");
+            var first = cluster.member("a");
             first.stop();
             first.configure("max-learners", "1");
             assertThatThrownBy(first::start).hasMessageContaining("too many learner members in cluster");
@@ -161,51 +164,51 @@ class LearnersInClusterTest {
         try (var cluster = InMemoryCluster.startedAt("3.6", List.of("a"))) {
             var learner = joinLearner(cluster, "b");
             var leader = cluster.leader();
-            var moved = new Kept<MoveLeaderResponse>();
+            var response = new RecordingCallback<MoveLeaderResponse>();
             leader.node()
                     .moveLeader(
                             MoveLeaderRequest.newBuilder()
                                     .setTargetID(learner.id())
                                     .build(),
-                            moved);
-            assertThat(moved.refusals).containsExactly(Refusal.BAD_TRANSFEREE);
+                            response);
+            assertThat(response.refusals).containsExactly(Refusal.BAD_TRANSFEREE);
             leader.stop();
-            cluster.pass(5_000);
+            cluster.advanceTime(5_000);
             assertThat(learner.state().status().role()).isEqualTo(Role.FOLLOWER);
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.4", "3.6"})
-    void aLearnerForcedIntoANewClusterBecomesItsVoter(String release) throws Exception {
+    void forceNewClusterPromotesLearnerToVoter(String release) throws Exception {
         try (var cluster = InMemoryCluster.startedAt(release, List.of("a"))) {
             var learner = joinLearner(cluster, "b");
             cluster.leader().put("key", "value");
-            cluster.pass(300);
-            cluster.one("a").stop();
+            cluster.advanceTime(300);
+            cluster.member("a").stop();
             learner.stop();
             learner.config = learner.config.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
             learner.start();
-            cluster.untilLed();
-            assertThat(learner.leads()).isTrue();
+            cluster.awaitReady();
+            assertThat(learner.isLeader()).isTrue();
             assertThat(learner.state().membership().members()).singleElement().matches(self -> !self.learner());
             assertThat(learner.get("key")).isEqualTo("value");
         }
     }
 
     @Test
-    void aRefusedAdditionOfALearnersIdIsNoPromotionAtARestart() throws Exception {
+    void rejectedAddNodeOfLearnerIdDoesNotPromoteItAtRestart() throws Exception {
         try (var cluster = InMemoryCluster.startedAt("3.6", List.of("a"))) {
-            var one = cluster.leader();
-            var learner = register(cluster, "b").values.getFirst().getMember();
+            var leader = cluster.leader();
+            var learner = callMemberAdd(cluster, "b").values.getFirst().getMember();
             var voter = Member.of(learner.getID(), learner.getPeerURLsList(), "");
-            one.engine().proposer().reconfigure(id -> Members.add(id, voter), new Kept<>());
-            cluster.pass(200);
-            one.stop();
-            one.start();
-            cluster.untilLed();
+            leader.engine().proposer().reconfigure(id -> Members.add(id, voter), new RecordingCallback<>());
+            cluster.advanceTime(200);
+            leader.stop();
+            leader.start();
+            cluster.awaitReady();
 
-            assertThat(one.state().confState().learners()).containsExactly(learner.getID());
+            assertThat(leader.state().confState().learners()).containsExactly(learner.getID());
         }
     }
 }

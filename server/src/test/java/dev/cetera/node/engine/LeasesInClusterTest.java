@@ -7,7 +7,7 @@ import dev.cetera.api.etcdserverpb.AlarmRequest.AlarmAction;
 import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.raft.EntryType;
 import dev.cetera.raft.Message.Payload;
 import dev.cetera.raft.Message.Propose;
@@ -16,38 +16,42 @@ import org.junit.jupiter.api.Test;
 
 /// Leases over changes of leader: none is lost, and none ends before its time.
 class LeasesInClusterTest {
-    private static void grantTo(InMemoryCluster cluster, long lease, long seconds, String key) throws Exception {
-        var granted = new Kept<Outcome<?>>();
-        cluster.leader().engine().proposer().propose(SteppedEngine.grant(lease, seconds), granted);
-        cluster.settle();
-        cluster.leader().engine().proposer().propose(SteppedEngine.put(key, "value", lease), new Kept<>());
-        cluster.settle();
+    private static void grantAndAttachKey(InMemoryCluster cluster, long leaseId, long ttlSeconds, String key)
+            throws Exception {
+        var granted = new RecordingCallback<Outcome<?>>();
+        cluster.leader().engine().proposer().propose(SteppedEngine.grant(leaseId, ttlSeconds), granted);
+        cluster.runUntilIdle();
+        cluster.leader()
+                .engine()
+                .proposer()
+                .propose(SteppedEngine.put(key, "value", leaseId), new RecordingCallback<>());
+        cluster.runUntilIdle();
         assertThat(granted.values).hasSize(1);
         assertThat(cluster.leader().get(key)).isEqualTo("value");
     }
 
-    private static boolean has(InMemoryCluster.One one, long lease) {
-        return one.engine().machine().leases().exists(lease);
+    private static boolean hasLease(InMemoryCluster.TestMember member, long leaseId) {
+        return member.engine().machine().lessor().exists(leaseId);
     }
 
     @Test
-    void onlyTheLeaderCountsAndEverybodyRevokes() throws Exception {
+    void onlyLeaderExpiresLeasesAndAllMembersRevoke() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 5, "key");
-            for (var one : cluster.all.values()) {
-                assertThat(one.engine().machine().leases().isPrimary()).isEqualTo(one.leads());
+            grantAndAttachKey(cluster, 7, 5, "key");
+            for (var member : cluster.members.values()) {
+                assertThat(member.engine().machine().lessor().isPrimary()).isEqualTo(member.isLeader());
             }
-            cluster.pass(4_500);
-            assertThat(has(cluster.follower(), 7)).isTrue();
-            cluster.pass(1_500);
-            for (var one : cluster.all.values()) {
-                assertThat(has(one, 7)).isFalse();
-                assertThat(one.get("key")).isNull();
+            cluster.advanceTime(4_500);
+            assertThat(hasLease(cluster.follower(), 7)).isTrue();
+            cluster.advanceTime(1_500);
+            for (var member : cluster.members.values()) {
+                assertThat(hasLease(member, 7)).isFalse();
+                assertThat(member.get("key")).isNull();
             }
         }
     }
 
-    private static InternalRaftRequest.Builder corrupt(AlarmAction action) {
+    private static InternalRaftRequest.Builder corruptAlarm(AlarmAction action) {
         return InternalRaftRequest.newBuilder()
                 .setAlarm(AlarmRequest.newBuilder()
                         .setAction(action)
@@ -56,114 +60,114 @@ class LeasesInClusterTest {
     }
 
     @Test
-    void whileRevocationsWouldBeRefusedNoneIsProposed() throws Exception {
+    void noRevocationIsProposedDuringCorruptAlarm() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 5, "key");
+            grantAndAttachKey(cluster, 7, 5, "key");
             var leader = cluster.leader();
-            leader.propose(corrupt(AlarmAction.ACTIVATE));
-            cluster.pass(1_000);
+            leader.propose(corruptAlarm(AlarmAction.ACTIVATE));
+            cluster.advanceTime(1_000);
             assertThat(leader.engine().machine().alarms().list()).hasSize(1);
-            long applied = leader.state().appliedIndex();
-            cluster.pass(10_000);
-            assertThat(has(leader, 7)).isTrue();
-            assertThat(leader.state().appliedIndex()).isEqualTo(applied);
+            long appliedIndex = leader.state().appliedIndex();
+            cluster.advanceTime(10_000);
+            assertThat(hasLease(leader, 7)).isTrue();
+            assertThat(leader.state().appliedIndex()).isEqualTo(appliedIndex);
 
-            leader.propose(corrupt(AlarmAction.DEACTIVATE));
-            cluster.pass(1_000);
-            assertThat(has(leader, 7)).isFalse();
+            leader.propose(corruptAlarm(AlarmAction.DEACTIVATE));
+            cluster.advanceTime(1_000);
+            assertThat(hasLease(leader, 7)).isFalse();
         }
     }
 
     @Test
-    void aNewLeaderStartsEveryLeaseAfreshWithAnElectionTimeoutMore() throws Exception {
+    void newLeaderResetsLeaseTtlsPlusElectionTimeout() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 5, "key");
-            cluster.pass(4_000);
-            var next = cluster.follower();
-            var moved = new Kept<Long>();
-            cluster.leader().engine().consensus().transferLeader(next.id(), moved);
-            cluster.settle();
-            assertThat(next.leads()).isTrue();
+            grantAndAttachKey(cluster, 7, 5, "key");
+            cluster.advanceTime(4_000);
+            var newLeader = cluster.follower();
+            var transfer = new RecordingCallback<Long>();
+            cluster.leader().engine().consensus().transferLeader(newLeader.id(), transfer);
+            cluster.runUntilIdle();
+            assertThat(newLeader.isLeader()).isTrue();
 
-            cluster.pass(5_900);
-            assertThat(has(next, 7)).isTrue();
-            cluster.pass(1_000);
-            assertThat(has(next, 7)).isFalse();
+            cluster.advanceTime(5_900);
+            assertThat(hasLease(newLeader, 7)).isTrue();
+            cluster.advanceTime(1_000);
+            assertThat(hasLease(newLeader, 7)).isFalse();
         }
     }
 
     @Test
-    void anEmptyEntryInTheMiddleOfATermStartsNoLeaseAfresh() throws Exception {
+    void emptyEntryMidTermDoesNotResetLeaseTtls() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 5, "key");
-            cluster.pass(3_000);
+            grantAndAttachKey(cluster, 7, 5, "key");
+            cluster.advanceTime(3_000);
             var leader = cluster.leader();
-            var empty = new Payload(EntryType.NORMAL, new byte[0]);
+            var emptyEntry = new Payload(EntryType.NORMAL, new byte[0]);
             leader.engine()
                     .receiver()
-                    .receive(new Propose(leader.id(), cluster.follower().id(), List.of(empty)));
-            cluster.pass(3_500);
-            assertThat(has(leader, 7)).isFalse();
+                    .receive(new Propose(leader.id(), cluster.follower().id(), List.of(emptyEntry)));
+            cluster.advanceTime(3_500);
+            assertThat(hasLease(leader, 7)).isFalse();
         }
     }
 
     @Test
-    void aLeaderThatIsOneNoMoreStopsCountingAtOnce() throws Exception {
+    void deposedLeaderIsDemotedAsLeasePrimaryImmediately() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 50, "key");
-            var old = cluster.leader();
-            var next = cluster.follower();
-            old.engine().consensus().transferLeader(next.id(), new Kept<>());
-            cluster.settle();
-            assertThat(old.engine().machine().leases().isPrimary()).isFalse();
-            assertThat(next.engine().machine().leases().isPrimary()).isTrue();
+            grantAndAttachKey(cluster, 7, 50, "key");
+            var oldLeader = cluster.leader();
+            var newLeader = cluster.follower();
+            oldLeader.engine().consensus().transferLeader(newLeader.id(), new RecordingCallback<>());
+            cluster.runUntilIdle();
+            assertThat(oldLeader.engine().machine().lessor().isPrimary()).isFalse();
+            assertThat(newLeader.engine().machine().lessor().isPrimary()).isTrue();
         }
     }
 
     @Test
-    void aLeaderThatWasStoppedRevokesNothingByItsOldClock() throws Exception {
+    void pausedStaleLeaderDoesNotRevokeRenewedLease() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 5, "key");
-            var old = cluster.leader();
-            old.paused = true;
+            grantAndAttachKey(cluster, 7, 5, "key");
+            var oldLeader = cluster.leader();
+            oldLeader.paused = true;
             for (int i = 0; i < 20; i++) {
-                cluster.pass(1_000);
-                var next = cluster.leader();
-                if (next != old) {
-                    next.engine().tasks().leaseKeeper().renew(7, new Kept<>());
+                cluster.advanceTime(1_000);
+                var newLeader = cluster.leader();
+                if (newLeader != oldLeader) {
+                    newLeader.engine().tasks().leaseRouter().renew(7, new RecordingCallback<>());
                 }
             }
-            assertThat(has(cluster.leader(), 7)).isTrue();
+            assertThat(hasLease(cluster.leader(), 7)).isTrue();
 
             // It resumes, still acts as the leader, and by its clock the lease expired long ago.
-            old.paused = false;
-            assertThat(old.leads()).isTrue();
-            assertThat(old.engine().machine().leases().isPrimary()).isTrue();
-            old.engine().timers().sweep();
-            cluster.pass(500);
-            old.engine().timers().sweep();
-            cluster.pass(2_000);
+            oldLeader.paused = false;
+            assertThat(oldLeader.isLeader()).isTrue();
+            assertThat(oldLeader.engine().machine().lessor().isPrimary()).isTrue();
+            oldLeader.engine().timers().sweep();
+            cluster.advanceTime(500);
+            oldLeader.engine().timers().sweep();
+            cluster.advanceTime(2_000);
 
-            for (var one : cluster.all.values()) {
-                assertThat(has(one, 7)).isTrue();
-                assertThat(one.get("key")).isEqualTo("value");
+            for (var member : cluster.members.values()) {
+                assertThat(hasLease(member, 7)).isTrue();
+                assertThat(member.get("key")).isEqualTo("value");
             }
         }
     }
 
     @Test
-    void aRevocationThatComesTooLateForItsTermGoesNowhere() throws Exception {
+    void leaseRevocationFromPreviousTermIsDropped() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            grantTo(cluster, 7, 5, "key");
-            var old = cluster.leader();
-            var next = cluster.follower();
+            grantAndAttachKey(cluster, 7, 5, "key");
+            var oldLeader = cluster.leader();
+            var newLeader = cluster.follower();
             // It is asked for while this member leads, and comes to be proposed when it follows.
-            old.engine().consensus().transferLeader(next.id(), new Kept<>());
+            oldLeader.engine().consensus().transferLeader(newLeader.id(), new RecordingCallback<>());
             cluster.time.advance(5_100);
-            old.engine().timers().sweep();
-            cluster.settle();
-            assertThat(next.leads()).isTrue();
-            assertThat(has(next, 7)).isTrue();
+            oldLeader.engine().timers().sweep();
+            cluster.runUntilIdle();
+            assertThat(newLeader.isLeader()).isTrue();
+            assertThat(hasLease(newLeader, 7)).isTrue();
         }
     }
 }

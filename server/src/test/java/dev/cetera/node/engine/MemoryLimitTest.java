@@ -9,7 +9,7 @@ import dev.cetera.api.etcdserverpb.AuthUserAddRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.api.etcdserverpb.LeaseRevokeRequest;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.InMemoryCluster.One;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.NodeLimits;
 import dev.cetera.v2.V2Outcome;
 import dev.cetera.v2.V2Store;
@@ -34,18 +34,18 @@ class MemoryLimitTest {
     private void start(long... limits) throws Exception {
         var defaults = NodeLimits.DEFAULTS;
         int i = 0;
-        for (var member : cluster.all.values()) {
-            member.sizes = new NodeLimits(
+        for (var member : cluster.members.values()) {
+            member.limits = new NodeLimits(
                     defaults.inflightAppends(),
-                    defaults.arrivingBytes(),
-                    defaults.compactingNanos(),
+                    defaults.inboundMessageBytes(),
+                    defaults.maxCompactionWaitNanos(),
                     defaults.state().withMemoryBytes(limits[i++]));
             member.start();
         }
-        cluster.untilLed();
+        cluster.awaitReady();
     }
 
-    private static long used(One member) {
+    private static long usedBytes(TestMember member) {
         return member.engine().machine().memory().usedBytes();
     }
 
@@ -54,10 +54,10 @@ class MemoryLimitTest {
     }
 
     /// Returns the refusals at admission.
-    private List<Refusal> ask(One member, InternalRaftRequest.Builder request) throws Exception {
+    private List<Refusal> propose(TestMember member, InternalRaftRequest.Builder request) throws Exception {
         var result = member.propose(request);
-        cluster.settle();
-        assertThat(result.isOpen()).isFalse();
+        cluster.runUntilIdle();
+        assertThat(result.isPending()).isFalse();
         return result.refusals;
     }
 
@@ -67,21 +67,21 @@ class MemoryLimitTest {
     }
 
     /// Returns the refusal at admission, or the outcome.
-    private Object askV2(One member, String method, String key, int valueLength) throws Exception {
+    private Object proposeV2(TestMember member, String method, String key, int valueLength) throws Exception {
         var result = new CompletableFuture<Object>();
         var request = V2Store.request(0, method).setPath("/1/" + key).setVal("v".repeat(valueLength));
         member.engine().proposer().proposeV2(request.build(), new Callback<>() {
             @Override
-            public void done(V2Outcome outcome) {
+            public void onSuccess(V2Outcome outcome) {
                 result.complete(outcome);
             }
 
             @Override
-            public void refused(Refusal why) {
-                result.complete(why);
+            public void onError(Refusal refusal) {
+                result.complete(refusal);
             }
         });
-        cluster.settle();
+        cluster.runUntilIdle();
         return result.getNow("no response");
     }
 
@@ -89,37 +89,37 @@ class MemoryLimitTest {
     void v2KeysShareTheLimitAndCanBeOverwrittenAndDeletedAtIt() throws Exception {
         start(LIMIT, LIMIT, LIMIT);
         var follower = cluster.follower();
-        assertThat(askV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Done.class);
-        assertThat(used(follower)).isBetween(90_000L, LIMIT);
-        assertThat(askV2(follower, "PUT", "b", 30_000)).isEqualTo(Refusal.NO_MEMORY);
-        assertThat(ask(follower, addRole("r".repeat(10_000)))).containsExactly(Refusal.NO_MEMORY);
-        assertThat(askV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Done.class);
-        assertThat(askV2(follower, "DELETE", "a", 0)).isInstanceOf(V2Outcome.Done.class);
-        assertThat(askV2(follower, "PUT", "b", 30_000)).isInstanceOf(V2Outcome.Done.class);
+        assertThat(proposeV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Success.class);
+        assertThat(usedBytes(follower)).isBetween(90_000L, LIMIT);
+        assertThat(proposeV2(follower, "PUT", "b", 30_000)).isEqualTo(Refusal.NO_MEMORY);
+        assertThat(propose(follower, addRole("r".repeat(10_000)))).containsExactly(Refusal.NO_MEMORY);
+        assertThat(proposeV2(follower, "PUT", "a", 30_000)).isInstanceOf(V2Outcome.Success.class);
+        assertThat(proposeV2(follower, "DELETE", "a", 0)).isInstanceOf(V2Outcome.Success.class);
+        assertThat(proposeV2(follower, "PUT", "b", 30_000)).isInstanceOf(V2Outcome.Success.class);
     }
 
     @Test
     void leasesUsersAndRolesAreRefusedAtTheLimitButKeysAreNot() throws Exception {
         start(10_000, 10_000, 10_000);
         var follower = cluster.follower();
-        for (int id = 1; ask(follower, SteppedEngine.grant(id, 600)).isEmpty(); id++) {
+        for (int id = 1; propose(follower, SteppedEngine.grant(id, 600)).isEmpty(); id++) {
             assertThat(id).isLessThan(1000);
         }
         var user = InternalRaftRequest.newBuilder()
                 .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName("u".repeat(100)));
-        for (var member : cluster.all.values()) {
+        for (var member : cluster.members.values()) {
             for (var request : List.of(SteppedEngine.grant(1000, 600), user, addRole("r".repeat(100)))) {
-                assertThat(ask(member, request)).containsExactly(Refusal.NO_MEMORY);
+                assertThat(propose(member, request)).containsExactly(Refusal.NO_MEMORY);
             }
         }
-        for (long id : follower.engine().machine().leases().list()) {
-            assertThat(ask(follower, revoke(id))).isEmpty();
+        for (long id : follower.engine().machine().lessor().list()) {
+            assertThat(propose(follower, revoke(id))).isEmpty();
         }
-        assertThat(used(follower)).isZero();
-        assertThat(ask(follower, user)).isEmpty();
+        assertThat(usedBytes(follower)).isZero();
+        assertThat(propose(follower, user)).isEmpty();
 
         for (int i = 0; i < 100; i++) {
-            assertThat(ask(follower, SteppedEngine.put(key(i), "", 0))).isEmpty();
+            assertThat(propose(follower, SteppedEngine.put(key(i), "", 0))).isEmpty();
         }
         assertThat(follower.engine().machine().alarms().list()).isEmpty();
     }
@@ -133,36 +133,38 @@ class MemoryLimitTest {
     void aBurstThroughAllMembersStaysWithinTheLimit() throws Exception {
         start(LIMIT, LIMIT, LIMIT);
         var refusals = new ArrayList<Refusal>();
-        for (var member : cluster.all.values()) {
+        for (var member : cluster.members.values()) {
             IntStream.range(0, 200)
                     .forEach(i -> refusals.addAll(member.propose(addRole(member.name + key(i))).refusals));
         }
-        cluster.settle();
+        cluster.runUntilIdle();
         assertThat(refusals).containsOnly(Refusal.TOO_MANY_REQUESTS);
-        assertThat(used(cluster.leader())).isBetween(LIMIT / 2, LIMIT + 1000);
+        assertThat(usedBytes(cluster.leader())).isBetween(LIMIT / 2, LIMIT + 1000);
     }
 
     @Test
-    void aMemberWithLessMemoryStopsWritesThroughTheOthers() throws Exception {
+    void memberWithLowerMemoryLimitRaisesNoSpaceAlarmOnAll() throws Exception {
         start(LIMIT, 100 * LIMIT, 100 * LIMIT);
         for (int i = 0; i < 1000; i++) {
-            var _ = ask(cluster.one("b"), SteppedEngine.grant(i + 1, 600));
+            var _ = propose(cluster.member("b"), SteppedEngine.grant(i + 1, 600));
         }
-        for (var member : cluster.all.values()) {
-            assertThat(member.engine().machine().alarms().raised(AlarmType.NOSPACE))
+        for (var member : cluster.members.values()) {
+            assertThat(member.engine().machine().alarms().isActive(AlarmType.NOSPACE))
                     .isTrue();
-            assertThat(used(member)).isEqualTo(used(cluster.one("a"))).isLessThan(LIMIT * 13 / 10);
+            assertThat(usedBytes(member))
+                    .isEqualTo(usedBytes(cluster.member("a")))
+                    .isLessThan(LIMIT * 13 / 10);
         }
     }
 
     @Test
     void theKeysOfALeaseDoNotCountTowardTheLimit() throws Exception {
         start(10 * LIMIT, 100 * LIMIT, 100 * LIMIT);
-        assertThat(ask(cluster.one("a"), SteppedEngine.grant(7, 600))).isEmpty();
+        assertThat(propose(cluster.member("a"), SteppedEngine.grant(7, 600))).isEmpty();
         for (int i = 0; i < 700; i++) {
-            assertThat(ask(cluster.one(i % 2 == 0 ? "a" : "b"), SteppedEngine.put(key(i), "", 7)))
+            assertThat(propose(cluster.member(i % 2 == 0 ? "a" : "b"), SteppedEngine.put(key(i), "", 7)))
                     .isEmpty();
         }
-        assertThat(cluster.one("a").engine().machine().alarms().list()).isEmpty();
+        assertThat(cluster.member("a").engine().machine().alarms().list()).isEmpty();
     }
 }

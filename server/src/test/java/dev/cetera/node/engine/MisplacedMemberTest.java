@@ -19,19 +19,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MisplacedMemberTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aFollowerWhoseDiskIsEmptyOrAnOldCopyEnds(boolean empty) throws Exception {
+    void followerWithWipedOrStaleDiskFailsWithLostLogError(boolean empty) throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
             var id = MemberId.text(follower.id());
-            var copy = follower.disk.copy();
+            var staleDisk = follower.disk.copy();
             cluster.leader().put("key", "value");
-            cluster.pass(200);
+            cluster.advanceTime(200);
             follower.kill();
-            follower.disk = empty ? new FakeDisk(2) : copy.kill();
+            follower.disk = empty ? new FakeDisk(2) : staleDisk.kill();
             follower.config =
                     follower.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
             follower.start();
-            assertThatThrownBy(() -> cluster.pass(900))
+            assertThatThrownBy(() -> cluster.advanceTime(900))
                     .isInstanceOf(IOException.class)
                     .hasMessageContainingAll("raft log was lost", "member remove " + id, "member add");
             follower.kill();
@@ -39,21 +39,21 @@ class MisplacedMemberTest {
     }
 
     @Test
-    void strayHeartbeatsBeyondTheLogDoNotEndAFollower() throws Exception {
+    void strayHeartbeatsWithCommitBeyondLogDoNotStopFollower() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            cluster.weather = messages -> messages.getFirst() instanceof Message.Heartbeat real
-                    ? List.of(real, beyond(real), beyond(real))
+            cluster.messageFilter = messages -> messages.getFirst() instanceof Message.Heartbeat heartbeat
+                    ? List.of(heartbeat, withCommitBeyondLog(heartbeat), withCommitBeyondLog(heartbeat))
                     : messages;
-            cluster.pass(2_000);
+            cluster.advanceTime(2_000);
             var put = follower.put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
         }
     }
 
-    private static Message beyond(Message.Heartbeat real) {
-        return new Message.Heartbeat(real.to(), real.from(), real.term(), 1_000, real.context());
+    private static Message withCommitBeyondLog(Message.Heartbeat heartbeat) {
+        return new Message.Heartbeat(heartbeat.to(), heartbeat.from(), heartbeat.term(), 1_000, heartbeat.context());
     }
 
     @ParameterizedTest
@@ -61,7 +61,7 @@ class MisplacedMemberTest {
     void aMemberAtAnotherPeerUrlWarns(Clustering.Restart restart) throws Exception {
         try (var cluster = InMemoryCluster.started("a");
                 var log = new LogLines("etcdserver")) {
-            var member = cluster.one("a");
+            var member = cluster.member("a");
             var id = MemberId.text(member.id());
             for (var url : List.of("http://a:2380", "http://moved:2380")) {
                 assertThat(log.lines).noneMatch(line -> line.contains("member update"));
@@ -70,7 +70,7 @@ class MisplacedMemberTest {
                         .config("a", url)
                         .withClustering(Clustering.DEFAULTS.withRestart(restart));
                 member.start();
-                cluster.untilLed();
+                cluster.awaitReady();
             }
             assertThat(log.lines)
                     .filteredOn(line -> line.contains("member update " + id + " --peer-urls=http://moved:2380"))

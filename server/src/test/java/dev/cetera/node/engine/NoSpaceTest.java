@@ -16,7 +16,7 @@ import dev.cetera.api.etcdserverpb.TxnRequest;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.Outcome;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
@@ -52,45 +52,48 @@ class NoSpaceTest {
                 .build();
     }
 
-    private static Kept<Outcome<?>> ask(SteppedEngine member, InternalRaftRequest.Builder request) throws Exception {
-        var kept = member.propose(request);
-        member.settle();
-        assertThat(kept.isOpen()).isFalse();
-        return kept;
+    private static RecordingCallback<Outcome<?>> propose(SteppedEngine member, InternalRaftRequest.Builder request)
+            throws Exception {
+        var result = member.propose(request);
+        member.runUntilIdle();
+        assertThat(result.isPending()).isFalse();
+        return result;
     }
 
-    private static boolean hasRoom(Kept<Outcome<?>> kept) {
-        boolean refusedLater = kept.values.stream()
-                .anyMatch(outcome -> outcome instanceof Outcome.Refused<?>(var why) && why == Refusal.NO_SPACE);
-        return !refusedLater && !kept.refusals.contains(Refusal.NO_SPACE);
+    private static boolean passedQuota(RecordingCallback<Outcome<?>> result) {
+        boolean rejectedAtApply = result.values.stream()
+                .anyMatch(outcome -> outcome instanceof Outcome.Refused<?>(var refusal) && refusal == Refusal.NO_SPACE);
+        return !rejectedAtApply && !result.refusals.contains(Refusal.NO_SPACE);
     }
 
-    private static void expectThatOnlyGrowthIsRefused(SteppedEngine member) throws Exception {
-        assertThat(hasRoom(ask(member, SteppedEngine.put("key", "value", 0)))).isFalse();
-        assertThat(hasRoom(ask(member, SteppedEngine.grant(7, 60)))).isFalse();
-        assertThat(hasRoom(ask(member, txn(delete(), put())))).isFalse();
-        assertThat(hasRoom(ask(member, txn(nested(put()))))).isFalse();
-        assertThat(hasRoom(ask(member, txn(nested(read(), nested(put())))))).isFalse();
+    private static void assertOnlyGrowthIsRejected(SteppedEngine member) throws Exception {
+        assertThat(passedQuota(propose(member, SteppedEngine.put("key", "value", 0))))
+                .isFalse();
+        assertThat(passedQuota(propose(member, SteppedEngine.grant(7, 60)))).isFalse();
+        assertThat(passedQuota(propose(member, txn(delete(), put())))).isFalse();
+        assertThat(passedQuota(propose(member, txn(nested(put()))))).isFalse();
+        assertThat(passedQuota(propose(member, txn(nested(read(), nested(put()))))))
+                .isFalse();
 
-        assertThat(hasRoom(ask(member, txn(delete(), read())))).isTrue();
-        assertThat(hasRoom(ask(member, txn(nested(delete()))))).isTrue();
-        assertThat(hasRoom(ask(
+        assertThat(passedQuota(propose(member, txn(delete(), read())))).isTrue();
+        assertThat(passedQuota(propose(member, txn(nested(delete()))))).isTrue();
+        assertThat(passedQuota(propose(
                         member,
                         InternalRaftRequest.newBuilder()
                                 .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(KEY)))))
                 .isTrue();
-        var compacted = member.compact(2);
-        member.settle();
-        assertThat(hasRoom(compacted)).isTrue();
+        var compaction = member.compact(2);
+        member.runUntilIdle();
+        assertThat(passedQuota(compaction)).isTrue();
     }
 
     @Test
-    void underTheAlarmOnlyGrowthIsRefused() throws Exception {
+    void noSpaceAlarmRejectsOnlyRequestsThatGrowTheStore() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
-            assertThat(hasRoom(ask(member, SteppedEngine.put("key", "value", 0))))
+            assertThat(passedQuota(propose(member, SteppedEngine.put("key", "value", 0))))
                     .isTrue();
-            assertThat(ask(member, alarm(AlarmAction.ACTIVATE)).values).hasSize(1);
-            expectThatOnlyGrowthIsRefused(member);
+            assertThat(propose(member, alarm(AlarmAction.ACTIVATE)).values).hasSize(1);
+            assertOnlyGrowthIsRejected(member);
         }
     }
 
@@ -103,11 +106,11 @@ class NoSpaceTest {
     }
 
     @Test
-    void thatAnAlarmIsOverIsSaidInEtcdsWords() throws Exception {
+    void alarmDisarmIsLoggedWithEtcdMessage() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1));
                 var log = new LogLines("etcdserver")) {
-            ask(member, alarm(AlarmAction.ACTIVATE));
-            ask(member, alarm(AlarmAction.DEACTIVATE));
+            propose(member, alarm(AlarmAction.ACTIVATE));
+            propose(member, alarm(AlarmAction.DEACTIVATE));
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("alarm disarmed"))
                     .containsExactly("alarm disarmed action:DEACTIVATE memberID:18446744073709551611 alarm:NOSPACE ");
@@ -115,10 +118,10 @@ class NoSpaceTest {
     }
 
     @Test
-    void beyondTheQuotaOnlyGrowthIsRefusedAndTheAlarmIsRaised() throws Exception {
+    void exceededQuotaRejectsOnlyGrowthAndRaisesNoSpaceAlarm() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1), Settings.DEFAULTS.withQuotaBytes(1))) {
-            expectThatOnlyGrowthIsRefused(member);
-            assertThat(member.engine.machine().alarms().raised(AlarmType.NOSPACE))
+            assertOnlyGrowthIsRejected(member);
+            assertThat(member.engine.machine().alarms().isActive(AlarmType.NOSPACE))
                     .isTrue();
         }
     }

@@ -9,8 +9,8 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.engine.Engine.Stage;
-import dev.cetera.node.engine.ScriptedFollower.Lagging;
-import dev.cetera.node.engine.ScriptedFollower.Scene;
+import dev.cetera.node.engine.ScriptedFollower.FormerRole;
+import dev.cetera.node.engine.ScriptedFollower.Scenario;
 import dev.cetera.raft.Message.InstallSnapshot;
 import dev.cetera.raft.Snapshot;
 import dev.cetera.raft.SnapshotMeta;
@@ -26,216 +26,217 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReceivedSnapshotTest {
-    private final Scene scene;
+    private final Scenario scene;
     private final FakeDisk disk;
     private final ScriptedFollower member;
 
     ReceivedSnapshotTest() throws Exception {
-        scene = Scene.of(Lagging.FOLLOWED);
+        scene = Scenario.of(FormerRole.FOLLOWER);
         disk = scene.disk().kill();
         member = new ScriptedFollower(scene, disk);
-        member.settle();
+        member.runUntilIdle();
     }
 
-    private static InstallSnapshot at(InstallSnapshot message, long index) {
+    private static InstallSnapshot withIndex(InstallSnapshot message, long index) {
         var meta = message.snapshot().meta();
-        return with(
+        return withSnapshot(
                 message,
                 new Snapshot(
                         new SnapshotMeta(index, meta.term(), meta.conf()),
                         message.snapshot().data()));
     }
 
-    private static InstallSnapshot with(InstallSnapshot message, Snapshot snapshot) {
+    private static InstallSnapshot withSnapshot(InstallSnapshot message, Snapshot snapshot) {
         return new InstallSnapshot(message.to(), message.from(), message.term(), snapshot);
     }
 
-    private List<String> arrived() throws IOException {
-        return disk.list(SteppedEngine.SNAP).stream()
+    private List<String> receivedFiles() throws IOException {
+        return disk.list(SteppedEngine.SNAP_DIR).stream()
                 .filter(name -> name.startsWith("tmp") || name.endsWith(".snap.db"))
                 .toList();
     }
 
-    private void turn(Stage stage) throws Exception {
-        while (member.engine.turn(stage)) {}
+    private void drain(Stage stage) throws Exception {
+        while (member.engine.runBatch(stage)) {}
     }
 
     private void assertInstalled() throws IOException {
         assertThat(member.engine.state().appliedIndex()).isGreaterThanOrEqualTo(scene.index());
         assertThat(member.get("key59")).isEqualTo("value59");
-        assertThat(member.fatal).isEmpty();
+        assertThat(member.fatalErrors).isEmpty();
     }
 
     // Invalid snapshots
 
     @Test
-    void whatIsNoDatabaseIsRefusedAndTheMemberGoesOn() throws Exception {
-        var whole = scene.database();
-        var flipped = whole.clone();
-        for (int at = 8192; at < flipped.length; at += 512) {
-            flipped[at] ^= 1;
+    void corruptDatabaseIsRejectedAndMemberKeepsRunning() throws Exception {
+        var intact = scene.database();
+        var flipped = intact.clone();
+        for (int offset = 8192; offset < flipped.length; offset += 512) {
+            flipped[offset] ^= 1;
         }
-        for (var bad : List.of(
-                new byte[0], new byte[100], new byte[100_000], Arrays.copyOf(whole, whole.length - 4096), flipped)) {
-            assertThatThrownBy(() -> member.receive(scene.message(), bad)).isInstanceOf(IOException.class);
-            assertThat(arrived()).isEmpty();
+        for (var invalid : List.of(
+                new byte[0], new byte[100], new byte[100_000], Arrays.copyOf(intact, intact.length - 4096), flipped)) {
+            assertThatThrownBy(() -> member.receive(scene.message(), invalid)).isInstanceOf(IOException.class);
+            assertThat(receivedFiles()).isEmpty();
         }
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertInstalled();
     }
 
     @Test
-    void aDatabaseBehindItsSnapshotIsRefused() throws Exception {
-        long beyond = scene.index() + 1_000;
-        assertThatThrownBy(() -> member.receive(at(scene.message(), beyond), scene.database()))
-                .hasMessageContaining("below the snapshot index " + beyond);
-        assertThat(arrived()).isEmpty();
+    void databaseBelowSnapshotIndexIsRejected() throws Exception {
+        long laterIndex = scene.index() + 1_000;
+        assertThatThrownBy(() -> member.receive(withIndex(scene.message(), laterIndex), scene.database()))
+                .hasMessageContaining("below the snapshot index " + laterIndex);
+        assertThat(receivedFiles()).isEmpty();
     }
 
     @Test
-    void aSnapshotWhoseTreeCannotBeReadIsRefused() throws Exception {
-        var broken = new Snapshot(scene.message().snapshot().meta(), "{\"Root\":7}".getBytes(StandardCharsets.UTF_8));
-        assertThatThrownBy(() -> member.receive(with(scene.message(), broken), scene.database()))
+    void snapshotWithMalformedV2StoreIsRejected() throws Exception {
+        var invalidSnapshot =
+                new Snapshot(scene.message().snapshot().meta(), "{\"Root\":7}".getBytes(StandardCharsets.UTF_8));
+        assertThatThrownBy(() -> member.receive(withSnapshot(scene.message(), invalidSnapshot), scene.database()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("v2 store");
-        assertThat(arrived()).isEmpty();
+        assertThat(receivedFiles()).isEmpty();
     }
 
     @Test
-    void aSnapshotForSomebodyElseIsRefused() {
-        var other = new InstallSnapshot(
+    void snapshotAddressedToAnotherMemberIsRejected() {
+        var misaddressed = new InstallSnapshot(
                 77,
                 scene.message().from(),
                 scene.message().term(),
                 scene.message().snapshot());
-        assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(other))
+        assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(misaddressed))
                 .isInstanceOf(IOException.class);
     }
 
     @Test
-    void onlySoManyArriveAtOnceAndOneThatIsGivenUpMakesRoom() throws Exception {
+    void concurrentSnapshotReceivesAreLimitedAndAbortFreesSlot() throws Exception {
         var first = member.engine.receiver().receiveSnapshot(scene.message());
         var second = member.engine.receiver().receiveSnapshot(scene.message());
-        assertThat(arrived()).hasSize(2);
+        assertThat(receivedFiles()).hasSize(2);
         assertThatThrownBy(() -> member.engine.receiver().receiveSnapshot(scene.message()))
                 .hasMessage("too many database snapshots at once");
         first.close();
         first.close();
         second.close();
-        assertThat(arrived()).isEmpty();
+        assertThat(receivedFiles()).isEmpty();
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertInstalled();
     }
 
     /// Raft accepts both, and only the newer one is installed.
     @Test
-    void ofTwoThatRaftTakesAtOnceNeitherStays() throws Exception {
-        member.receive(at(scene.message(), scene.index() - 1), scene.database());
+    void twoSnapshotsInOneRaftBatchLeaveNoDatabaseFiles() throws Exception {
+        member.receive(withIndex(scene.message(), scene.index() - 1), scene.database());
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertInstalled();
-        assertThat(arrived()).isEmpty();
+        assertThat(receivedFiles()).isEmpty();
     }
 
     @Test
-    void aDiskThatFailsWhileADatabaseArrivesLeavesNothingAndTheMemberGoesOn() throws Exception {
+    void diskErrorDuringReceiveLeavesNoFilesAndIsNotFatal() throws Exception {
         for (var fault : List.of(Fault.NO_SPACE, Fault.IO_ERROR)) {
             int failures = 0;
-            for (long n = 1; ; n++) {
+            for (long operation = 1; ; operation++) {
                 long start = disk.operations();
-                disk.failAt(start + n, fault);
+                disk.failAt(start + operation, fault);
                 try {
-                    member.receive(at(scene.message(), 1), scene.database());
+                    member.receive(withIndex(scene.message(), 1), scene.database());
                     break;
                 } catch (IOException expected) {
                     failures++;
                 }
-                assertThat(arrived()).as(fault + " at " + n).isEmpty();
+                assertThat(receivedFiles()).as(fault + " at " + operation).isEmpty();
             }
             assertThatThrownBy(() -> disk.createDirectories(Path.of("/elsewhere" + fault)))
                     .as("takes the fault that nothing came to")
                     .isInstanceOf(IOException.class);
-            member.settle();
-            assertThat(arrived()).as("raft had no use for it").isEmpty();
+            member.runUntilIdle();
+            assertThat(receivedFiles()).as("raft had no use for it").isEmpty();
             assertThat(failures).isGreaterThanOrEqualTo(6);
         }
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertInstalled();
     }
 
     // Duplicate, late and concurrent snapshots
 
     @Test
-    void aSnapshotThatComesAgainIsIgnoredAndItsDatabaseDeleted() throws Exception {
+    void duplicateSnapshotIsIgnoredAndItsDatabaseDeleted() throws Exception {
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertInstalled();
-        for (long back = 0; back < 3; back++) {
-            member.receive(at(scene.message(), scene.index() - back), scene.database());
-            assertThat(arrived()).hasSize(1);
-            member.settle();
-            assertThat(arrived()).isEmpty();
+        for (long indexOffset = 0; indexOffset < 3; indexOffset++) {
+            member.receive(withIndex(scene.message(), scene.index() - indexOffset), scene.database());
+            assertThat(receivedFiles()).hasSize(1);
+            member.runUntilIdle();
+            assertThat(receivedFiles()).isEmpty();
         }
         assertInstalled();
     }
 
     @Test
-    void twoOfTheSameAtOnceShareOneFile() throws Exception {
+    void concurrentIdenticalSnapshotsShareOneDatabaseFile() throws Exception {
         var first = member.engine.receiver().receiveSnapshot(scene.message());
         var second = member.engine.receiver().receiveSnapshot(scene.message());
-        for (var inlet : List.of(first, second)) {
-            inlet.write(java.nio.ByteBuffer.wrap(scene.database()));
+        for (var sink : List.of(first, second)) {
+            sink.write(java.nio.ByteBuffer.wrap(scene.database()));
         }
         first.finish();
         first.close();
-        turn(Stage.RAFT);
-        turn(Stage.BOLT);
+        drain(Stage.RAFT);
+        drain(Stage.BOLT);
         second.finish();
         second.close();
-        turn(Stage.RAFT);
-        turn(Stage.BOLT);
-        assertThat(arrived()).as("the first one needs it still").hasSize(1);
-        member.settle();
+        drain(Stage.RAFT);
+        drain(Stage.BOLT);
+        assertThat(receivedFiles()).as("the first one needs it still").hasSize(1);
+        member.runUntilIdle();
         assertInstalled();
-        assertThat(arrived()).isEmpty();
+        assertThat(receivedFiles()).isEmpty();
     }
 
     @Test
-    void theSameOneWhileItIsInstalledLeavesNothing() throws Exception {
+    void duplicateSnapshotDuringInstallLeavesNoFiles() throws Exception {
         member.receive();
-        turn(Stage.RAFT);
-        turn(Stage.WAL);
-        turn(Stage.APPLY);
+        drain(Stage.RAFT);
+        drain(Stage.WAL);
+        drain(Stage.APPLY);
         member.receive();
-        assertThat(arrived()).hasSize(1);
-        member.settle();
-        assertThat(arrived()).isEmpty();
+        assertThat(receivedFiles()).hasSize(1);
+        member.runUntilIdle();
+        assertThat(receivedFiles()).isEmpty();
         assertInstalled();
     }
 
     @Test
-    void aNewerOneWhileOneIsOnItsWayIsInstalledAfterIt() throws Exception {
-        member.receive(at(scene.message(), scene.index() - 1), scene.database());
-        turn(Stage.RAFT);
+    void newerSnapshotIsInstalledAfterPendingOne() throws Exception {
+        member.receive(withIndex(scene.message(), scene.index() - 1), scene.database());
+        drain(Stage.RAFT);
         member.receive();
-        turn(Stage.RAFT);
-        turn(Stage.WAL);
-        assertThat(arrived()).hasSize(2);
-        member.settle();
+        drain(Stage.RAFT);
+        drain(Stage.WAL);
+        assertThat(receivedFiles()).hasSize(2);
+        member.runUntilIdle();
         assertInstalled();
         assertThat(member.engine.state().appliedIndex()).isEqualTo(scene.index());
-        assertThat(arrived()).isEmpty();
+        assertThat(receivedFiles()).isEmpty();
     }
 
     @Test
-    void entriesThatComeRightBehindItAreAppliedAfterIt() throws Exception {
+    void entriesFollowingSnapshotAreAppliedAfterInstall() throws Exception {
         member.receive();
-        turn(Stage.RAFT);
-        member.follow(5);
-        member.settle();
+        drain(Stage.RAFT);
+        member.appendAfterSnapshot(5);
+        member.runUntilIdle();
         assertInstalled();
         assertThat(member.get("after5")).isEqualTo("value");
     }
@@ -243,20 +244,20 @@ class ReceivedSnapshotTest {
     // Interaction with other work
 
     @Test
-    void defragmentationsAndImagesBeforeAndAfterDoNoHarm() throws Exception {
+    void installWorksWithDefragmentationAndOpenBackendSnapshot() throws Exception {
         var backend = member.engine.machine().backend();
         backend.defragment();
         member.receive();
-        try (var old = backend.snapshot()) {
-            long size = old.size();
-            member.settle();
+        try (var oldImage = backend.snapshot()) {
+            long size = oldImage.size();
+            member.runUntilIdle();
             assertInstalled();
             var bytes = new byte[(int) size];
-            assertThat(old.readCopy(0, bytes, 0, bytes.length)).isEqualTo(bytes.length);
+            assertThat(oldImage.readCopy(0, bytes, 0, bytes.length)).isEqualTo(bytes.length);
         }
         backend.defragment();
-        member.follow(3);
-        member.settle();
+        member.appendAfterSnapshot(3);
+        member.runUntilIdle();
         assertThat(member.get("after3")).isEqualTo("value");
         assertThat(backend.committedIndex()).isLessThanOrEqualTo(backend.consistentIndex());
         backend.commit();
@@ -264,110 +265,111 @@ class ReceivedSnapshotTest {
     }
 
     @Test
-    void whatWasAppliedButNotCommittedIsDroppedWithTheOldFile() throws Exception {
+    void installDropsPendingChangesOfOldBackend() throws Exception {
         var backend = member.engine.machine().backend();
-        long applied = member.engine.state().appliedIndex();
-        assertThat(backend.consistentIndex()).isEqualTo(applied);
+        long appliedIndex = member.engine.state().appliedIndex();
+        assertThat(backend.consistentIndex()).isEqualTo(appliedIndex);
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertThat(backend.pendingChanges()).isZero();
         assertThat(backend.committedIndex()).isGreaterThanOrEqualTo(scene.index());
     }
 
     @Test
-    void aSnapshotOfItsOwnThatIsOvertakenDoesNotCount() throws Exception {
+    void localSnapshotSupersededByReceivedOneIsIgnored() throws Exception {
         member.append(25);
         for (int i = 0; i < 3; i++) {
-            turn(Stage.RAFT);
-            turn(Stage.WAL);
-            turn(Stage.APPLY);
+            drain(Stage.RAFT);
+            drain(Stage.WAL);
+            drain(Stage.APPLY);
         }
         assertThat(member.engine.state().appliedIndex()).isLessThan(scene.index());
         member.receive();
-        turn(Stage.RAFT);
-        turn(Stage.WAL);
-        turn(Stage.APPLY);
-        assertThat(disk.list(SteppedEngine.SNAP))
+        drain(Stage.RAFT);
+        drain(Stage.WAL);
+        drain(Stage.APPLY);
+        assertThat(disk.list(SteppedEngine.SNAP_DIR))
                 .filteredOn(name -> name.endsWith(".snap"))
                 .hasSize(1);
-        member.settle();
-        assertThat(disk.list(SteppedEngine.SNAP))
+        member.runUntilIdle();
+        assertThat(disk.list(SteppedEngine.SNAP_DIR))
                 .as("its own was waiting to be saved")
                 .filteredOn(name -> name.endsWith(".snap"))
                 .hasSize(2);
-        member.follow(3);
-        member.settle();
+        member.appendAfterSnapshot(3);
+        member.runUntilIdle();
         assertThat(member.get("after3")).isEqualTo("value");
         member.engine.timers().purge();
-        member.settle();
-        try (var again = new ScriptedFollower(scene, disk.kill())) {
-            again.settle();
-            assertThat(again.get("after3")).isEqualTo("value");
+        member.runUntilIdle();
+        try (var restarted = new ScriptedFollower(scene, disk.kill())) {
+            restarted.runUntilIdle();
+            assertThat(restarted.get("after3")).isEqualTo("value");
         }
     }
 
     @Test
-    void readersOfTheOldStateEndWithItAndLaterOnesSeeTheNew() throws Exception {
+    void installInvalidatesOldViewsAndNewViewsSeeNewState() throws Exception {
         var store = member.engine.machine().store();
-        var before = store.view();
-        assertThat(before.isCurrent()).isTrue();
+        var oldView = store.view();
+        assertThat(oldView.isCurrent()).isTrue();
         member.receive();
-        member.settle();
-        assertThat(before.isCurrent()).isFalse();
+        member.runUntilIdle();
+        assertThat(oldView.isCurrent()).isFalse();
         assertThat(store.view().isCurrent()).isTrue();
-        assertThat(store.view().revision()).isGreaterThan(before.revision());
+        assertThat(store.view().revision()).isGreaterThan(oldView.revision());
         assertThat(store.range(
                         dev.cetera.mvcc.RangeQuery.between("before".getBytes(StandardCharsets.UTF_8), new byte[0])
-                                .at(before.revision())))
-                .isInstanceOf(Outcome.Done.class);
+                                .atRevision(oldView.revision())))
+                .isInstanceOf(Outcome.Success.class);
     }
 
     @Test
-    void theMetersAreToldWhenItIsInstalled() throws Exception {
+    void installIsReportedToMetrics() throws Exception {
         member.receive();
-        assertThat(member.installing).containsOnly(0.0);
-        member.settle();
-        assertThat(member.installing).endsWith(1.0);
+        assertThat(member.installEvents).containsOnly(0.0);
+        member.runUntilIdle();
+        assertThat(member.installEvents).endsWith(1.0);
         assertThat(member.metrics.server.snapshotApplyInProgress.value()).isZero();
     }
 
     @Test
-    void theLinkIsToldOfTheMembers() throws Exception {
-        int told = member.told.size();
+    void installUpdatesTransportMembership() throws Exception {
+        int updatesBefore = member.membershipUpdates.size();
         member.receive();
-        member.settle();
-        assertThat(member.told).hasSizeGreaterThan(told);
-        assertThat(member.told.getLast()).isEqualTo(scene.leader().state().membership());
+        member.runUntilIdle();
+        assertThat(member.membershipUpdates).hasSizeGreaterThan(updatesBefore);
+        assertThat(member.membershipUpdates.getLast())
+                .isEqualTo(scene.leader().state().membership());
     }
 
     // Cluster version and authentication
 
     @Test
-    void aClusterThatHasGoneBeyondThisReleaseEndsTheMember() throws Exception {
-        var legacy = new V2Store();
-        legacy.recover(scene.message().snapshot().data());
-        var members = new Members(legacy);
+    void snapshotWithUnsupportedClusterVersionIsFatal() throws Exception {
+        var v2Store = new V2Store();
+        v2Store.recover(scene.message().snapshot().data());
+        var members = new Members(v2Store);
         members.load();
         members.apply(Members.setVersion(1, new Version(3, 9, 0)));
-        var newer = new Snapshot(scene.message().snapshot().meta(), legacy.save());
-        member.receive(with(scene.message(), newer), scene.database());
-        assertThatThrownBy(member::settle)
+        var newer = new Snapshot(scene.message().snapshot().meta(), v2Store.save());
+        member.receive(withSnapshot(scene.message(), newer), scene.database());
+        assertThatThrownBy(member::runUntilIdle)
                 .isInstanceOf(IncompatibleVersionException.class)
                 .hasMessageContaining("cluster cannot be downgraded");
     }
 
     @Test
-    void aDatabaseWithAuthenticationIsTakenOverWithIt() throws Exception {
-        var other = new FakeDisk(1);
+    void installRestoresAuthEnabledFromDatabase() throws Exception {
+        var scratchDisk = new FakeDisk(1);
         var path = Path.of("/x/db");
-        other.put(path, scene.database());
-        try (var backend = Backend.open(other, path)) {
+        scratchDisk.put(path, scene.database());
+        try (var backend = Backend.open(scratchDisk, path)) {
             backend.put(Bucket.AUTH, "authEnabled".getBytes(StandardCharsets.US_ASCII), new byte[] {1});
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
         }
-        member.receive(scene.message(), other.bytes(path));
-        member.settle();
-        assertThat(member.engine.machine().accounts().now().enabled()).isTrue();
+        member.receive(scene.message(), scratchDisk.bytes(path));
+        member.runUntilIdle();
+        assertThat(member.engine.machine().authStore().current().isEnabled()).isTrue();
     }
 }

@@ -7,7 +7,7 @@ import dev.cetera.api.Refusal;
 import dev.cetera.cluster.Member;
 import dev.cetera.cluster.Members;
 import dev.cetera.cluster.MembershipRefusal;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.raft.ConfChangeResult;
 import dev.cetera.raft.ConfChange;
 import java.util.ArrayList;
@@ -17,186 +17,196 @@ import org.junit.jupiter.api.Test;
 
 /// Membership changes, and how they reach raft and the transport.
 class ReconfigurationInClusterTest {
-    private static Kept<ConfChangeResult> change(InMemoryCluster.One at, LongFunction<ConfChange> change) {
-        var answer = new Kept<ConfChangeResult>();
-        at.engine().proposer().reconfigure(change, answer);
-        return answer;
+    private static RecordingCallback<ConfChangeResult> proposeConfChange(
+            InMemoryCluster.TestMember via, LongFunction<ConfChange> change) {
+        var result = new RecordingCallback<ConfChangeResult>();
+        via.engine().proposer().reconfigure(change, result);
+        return result;
     }
 
-    private static Kept<ConfChangeResult> remove(InMemoryCluster.One at, long member) {
-        return change(at, id -> Members.remove(id, member));
+    private static RecordingCallback<ConfChangeResult> remove(InMemoryCluster.TestMember via, long memberId) {
+        return proposeConfChange(via, id -> Members.remove(id, memberId));
     }
 
     @Test
-    void aChangeThroughAnyMemberIsAnsweredWithTheMembersAfterItAndEverybodyIsTold() throws Exception {
+    void confChangeViaFollowerReturnsNewMembershipAndUpdatesAllMembers() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            var added = change(follower, id -> Members.add(id, Member.of(77, List.of("http://d:2380"), "")));
-            cluster.settle();
-            assertThat(added.values)
+            var addition =
+                    proposeConfChange(follower, id -> Members.add(id, Member.of(77, List.of("http://d:2380"), "")));
+            cluster.runUntilIdle();
+            assertThat(addition.values)
                     .singleElement()
                     .isInstanceOfSatisfying(
-                            ConfChangeResult.Done.class,
-                            done -> assertThat(done.now().ids()).contains(77L).hasSize(4));
-            cluster.pass(100);
-            for (var one : cluster.all.values()) {
-                assertThat(one.told.getLast().member(77)).isNotNull();
-                assertThat(one.state().confState().voters()).hasSize(4).contains(77L);
+                            ConfChangeResult.Applied.class,
+                            success -> assertThat(success.membership().ids())
+                                    .contains(77L)
+                                    .hasSize(4));
+            cluster.advanceTime(100);
+            for (var member : cluster.members.values()) {
+                assertThat(member.membershipUpdates.getLast().member(77)).isNotNull();
+                assertThat(member.state().confState().voters()).hasSize(4).contains(77L);
             }
         }
     }
 
     @Test
-    void aChangeThatAllRefuseIsAnsweredWithTheReasonAndChangesNothing() throws Exception {
+    void rejectedConfChangeReturnsReasonAndChangesNothing() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
-            var twice = change(leader, id -> Members.add(id, Member.of(77, List.of("http://a:2380"), "")));
-            cluster.settle();
-            assertThat(twice.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.PEER_URL_EXISTS));
+            var duplicateUrl =
+                    proposeConfChange(leader, id -> Members.add(id, Member.of(77, List.of("http://a:2380"), "")));
+            cluster.runUntilIdle();
+            assertThat(duplicateUrl.values)
+                    .containsExactly(new ConfChangeResult.Rejected(MembershipRefusal.PEER_URL_EXISTS));
             var unknown = remove(leader, 99);
-            cluster.settle();
-            assertThat(unknown.values).containsExactly(new ConfChangeResult.Refused(MembershipRefusal.ID_NOT_FOUND));
-            cluster.pass(100);
-            for (var one : cluster.all.values()) {
-                assertThat(one.state().confState().voters()).hasSize(3);
-                assertThat(one.told).hasSameSizeAs(cluster.one("a").told);
+            cluster.runUntilIdle();
+            assertThat(unknown.values).containsExactly(new ConfChangeResult.Rejected(MembershipRefusal.ID_NOT_FOUND));
+            cluster.advanceTime(100);
+            for (var member : cluster.members.values()) {
+                assertThat(member.state().confState().voters()).hasSize(3);
+                assertThat(member.membershipUpdates).hasSameSizeAs(cluster.member("a").membershipUpdates);
             }
             var put = leader.put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
         }
     }
 
     @Test
-    void aRemovedMemberStopsASecondAfterItHasLearnedSoAndTheOthersNoLongerListen() throws Exception {
+    void removedMemberStopsAfterOneSecondAndItsMessagesAreDropped() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var gone = cluster.follower();
-            var removed = remove(cluster.leader(), gone.id());
-            cluster.settle();
-            assertThat(removed.values).hasSize(1);
-            cluster.pass(500);
-            assertThat(gone.removed).isZero();
-            cluster.pass(1_000);
-            assertThat(gone.removed).isEqualTo(1);
-            cluster.pass(5_000);
-            assertThat(gone.removed).isEqualTo(1);
+            var removedMember = cluster.follower();
+            var removal = remove(cluster.leader(), removedMember.id());
+            cluster.runUntilIdle();
+            assertThat(removal.values).hasSize(1);
+            cluster.advanceTime(500);
+            assertThat(removedMember.removalCount).isZero();
+            cluster.advanceTime(1_000);
+            assertThat(removedMember.removalCount).isEqualTo(1);
+            cluster.advanceTime(5_000);
+            assertThat(removedMember.removalCount).isEqualTo(1);
             var message =
-                    new dev.cetera.raft.Message.TimeoutNow(cluster.leader().id(), gone.id(), 99);
+                    new dev.cetera.raft.Message.TimeoutNow(cluster.leader().id(), removedMember.id(), 99);
             assertThat(cluster.leader().engine().receiver().receive(message)).isFalse();
         }
     }
 
     @Test
-    void aRemovedMemberThatWasNotThereLearnsItFromTheOthersAndWhenItStartsAgainFromItsOwnLog() throws Exception {
+    void removedMemberStopsOnPeerNoticeAndAgainAfterRestart() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var gone = cluster.follower();
-            gone.engine().receiver().removed();
-            gone.engine().receiver().removed();
-            assertThat(gone.removed).isEqualTo(1);
+            var removedMember = cluster.follower();
+            removedMember.engine().receiver().removed();
+            removedMember.engine().receiver().removed();
+            assertThat(removedMember.removalCount).isEqualTo(1);
 
-            remove(cluster.leader(), gone.id());
-            cluster.pass(1_500);
-            gone.removed = 0;
-            gone.stop();
-            gone.start();
-            cluster.pass(1_500);
-            assertThat(gone.removed).isEqualTo(1);
+            remove(cluster.leader(), removedMember.id());
+            cluster.advanceTime(1_500);
+            removedMember.removalCount = 0;
+            removedMember.stop();
+            removedMember.start();
+            cluster.advanceTime(1_500);
+            assertThat(removedMember.removalCount).isEqualTo(1);
         }
     }
 
     @Test
-    void aLeaderThatIsRemovedHandsOverAndStops() throws Exception {
+    void removedLeaderTransfersLeadershipAndStops() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var gone = cluster.leader();
-            var removed = remove(gone, gone.id());
-            cluster.settle();
-            assertThat(removed.values).hasSize(1);
-            cluster.pass(3_000);
-            assertThat(gone.removed).isEqualTo(1);
-            assertThat(cluster.leader()).isNotSameAs(gone);
+            var removedMember = cluster.leader();
+            var removal = remove(removedMember, removedMember.id());
+            cluster.runUntilIdle();
+            assertThat(removal.values).hasSize(1);
+            cluster.advanceTime(3_000);
+            assertThat(removedMember.removalCount).isEqualTo(1);
+            assertThat(cluster.leader()).isNotSameAs(removedMember);
             var put = cluster.leader().put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
         }
     }
 
     @Test
-    void oneOfTwoCanBeRemovedAndTheOtherGoesOnAlone() throws Exception {
+    void twoMemberClusterKeepsServingAfterRemovingOne() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b")) {
-            var stays = cluster.leader();
-            var gone = cluster.follower();
-            var removed = remove(stays, gone.id());
-            cluster.pass(3_000);
-            assertThat(removed.values).hasSize(1);
-            assertThat(gone.removed).isEqualTo(1);
-            assertThat(stays.linearize().values).as("it answers by itself now").hasSize(1);
+            var survivor = cluster.leader();
+            var removedMember = cluster.follower();
+            var removal = remove(survivor, removedMember.id());
+            cluster.advanceTime(3_000);
+            assertThat(removal.values).hasSize(1);
+            assertThat(removedMember.removalCount).isEqualTo(1);
+            assertThat(survivor.linearize().values)
+                    .as("it answers by itself now")
+                    .hasSize(1);
         }
     }
 
     /// The removed member may have applied and acknowledged everything that was committed with its removal.
     @Test
-    void whoGoesOnAloneAnswersNoReadBeforeItHasAppliedWhatTheOtherMayHaveAcknowledged() throws Exception {
+    void newSoleVoterDelaysReadsUntilCommittedEntriesAreApplied() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b")) {
-            var stays = cluster.leader();
-            long before = stays.state().appliedIndex();
-            var reads = new ArrayList<Kept<Long>>();
-            stays.meanwhile = () -> {
-                assertThatCode(() -> stays.engine().turn(Engine.Stage.RAFT)).doesNotThrowAnyException();
-                reads.add(stays.linearize());
+            var survivor = cluster.leader();
+            long appliedIndex = survivor.state().appliedIndex();
+            var reads = new ArrayList<RecordingCallback<Long>>();
+            survivor.onChange = () -> {
+                assertThatCode(() -> survivor.engine().runBatch(Engine.Stage.RAFT))
+                        .doesNotThrowAnyException();
+                reads.add(survivor.linearize());
             };
-            remove(stays, cluster.follower().id());
-            stays.put("x", "1");
-            stays.put("y", "1");
-            cluster.settle();
+            remove(survivor, cluster.follower().id());
+            survivor.put("x", "1");
+            survivor.put("y", "1");
+            cluster.runUntilIdle();
             assertThat(reads)
                     .hasSize(2)
-                    .allSatisfy(read -> assertThat(read.values).containsExactly(before + 3));
+                    .allSatisfy(read -> assertThat(read.values).containsExactly(appliedIndex + 3));
         }
     }
 
     @Test
-    void aSecondChangeWhileOneIsUnderWayIsRefused() throws Exception {
+    void confChangeIsRejectedWhileAnotherIsPending() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
-            var first = change(leader, id -> Members.add(id, Member.of(77, List.of("http://d:2380"), "")));
-            var second = change(leader, id -> Members.add(id, Member.of(78, List.of("http://e:2380"), "")));
-            cluster.settle();
+            var first = proposeConfChange(leader, id -> Members.add(id, Member.of(77, List.of("http://d:2380"), "")));
+            var second = proposeConfChange(leader, id -> Members.add(id, Member.of(78, List.of("http://e:2380"), "")));
+            cluster.runUntilIdle();
             assertThat(first.values).hasSize(1);
             assertThat(second.refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
         }
     }
 
     @Test
-    void aChangeWaitsForALeaderAndIsGivenUpWithoutOne() throws Exception {
+    void confChangeWaitsForLeaderAndTimesOutWithoutOne() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            cluster.passOnly(_ -> false);
-            cluster.pass(3_000);
-            var late = change(follower, id -> Members.update(id, follower.id(), List.of("http://x:2380")));
-            cluster.pass(7_500);
-            assertThat(late.refusals).containsExactly(Refusal.TIMED_OUT);
-            var inTime = change(follower, id -> Members.update(id, follower.id(), List.of("http://y:2380")));
+            cluster.allowLinks(_ -> false);
+            cluster.advanceTime(3_000);
+            var timedOut =
+                    proposeConfChange(follower, id -> Members.update(id, follower.id(), List.of("http://x:2380")));
+            cluster.advanceTime(7_500);
+            assertThat(timedOut.refusals).containsExactly(Refusal.TIMED_OUT);
+            var inTime = proposeConfChange(follower, id -> Members.update(id, follower.id(), List.of("http://y:2380")));
             cluster.heal();
-            cluster.pass(3_000);
+            cluster.advanceTime(3_000);
             assertThat(inTime.values).hasSize(1);
             assertThat(cluster.leader().state().membership().member(follower.id()))
                     .satisfies(member -> assertThat(member.peerUrls()).containsExactly("http://y:2380"));
-            assertThat(cluster.leader().told.getLast().member(follower.id()))
+            assertThat(cluster.leader().membershipUpdates.getLast().member(follower.id()))
                     .as("where the leader sends to")
                     .satisfies(member -> assertThat(member.peerUrls()).containsExactly("http://y:2380"));
         }
     }
 
     @Test
-    void aSnapshotHoldsRaftsOwnConfiguration() throws Exception {
+    void snapshotPreservesConfStateWithLearners() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
-            var first = cluster.one("a");
+            var first = cluster.member("a");
             var learner = new Member(77, List.of("http://b:2380"), "", List.of(), true);
-            change(first, id -> Members.add(id, learner));
+            proposeConfChange(first, id -> Members.add(id, learner));
             for (int i = 0; i < 1_100; i++) {
                 first.put("key", "value" + i);
             }
-            cluster.settle();
+            cluster.runUntilIdle();
             first.kill();
             first.start();
             assertThat(first.state().appliedIndex()).as("from a snapshot").isGreaterThan(1_000);
@@ -206,7 +216,7 @@ class ReconfigurationInClusterTest {
     }
 
     @Test
-    void messagesThatMakeNoSenseHereDoNotComeIn() throws Exception {
+    void misaddressedAndSelfSentMessagesAreDropped() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var follower = cluster.follower();
@@ -218,8 +228,8 @@ class ReconfigurationInClusterTest {
                             .receiver()
                             .receive(new dev.cetera.raft.Message.TimeoutNow(leader.id(), leader.id(), 50)))
                     .isFalse();
-            cluster.settle();
-            assertThat(leader.leads()).isTrue();
+            cluster.runUntilIdle();
+            assertThat(leader.isLeader()).isTrue();
         }
     }
 }

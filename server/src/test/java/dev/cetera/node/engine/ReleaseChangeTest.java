@@ -20,8 +20,8 @@ import dev.cetera.cluster.Members;
 import dev.cetera.entry.EntryPayload;
 import dev.cetera.logs.LogLines;
 import dev.cetera.node.Callback;
-import dev.cetera.node.engine.InMemoryCluster.One;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.snapshot.WalHistoryFile;
 import dev.cetera.raft.Message;
 import dev.cetera.schema.Bucket;
@@ -42,21 +42,21 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Online changes of a cluster's release.
 class ReleaseChangeTest {
-    private static final List<String> ONE = List.of("a");
-    private static final List<String> THREE = List.of("a", "b", "c");
+    private static final List<String> ONE_MEMBER = List.of("a");
+    private static final List<String> THREE_MEMBERS = List.of("a", "b", "c");
 
     private static InMemoryCluster started(String release, List<String> names) throws Exception {
         var cluster = InMemoryCluster.startedAt(release, names);
-        cluster.reportsTruly = true;
+        cluster.reportsOwnVersions = true;
         return cluster;
     }
 
     private static Version version(String release) {
-        return Objects.requireNonNull(Releases.named(release)).withoutPatch();
+        return Objects.requireNonNull(Releases.byName(release)).withoutPatch();
     }
 
-    private static Version version(One one) {
-        return Objects.requireNonNull(one.state().membership().version());
+    private static Version version(TestMember member) {
+        return Objects.requireNonNull(member.state().membership().version());
     }
 
     private static ChangeReleaseRequest.Builder request(InMemoryCluster cluster, String target) {
@@ -67,56 +67,57 @@ class ReleaseChangeTest {
 
     private static ChangeReleaseResponse call(InMemoryCluster cluster, ChangeReleaseRequest.Builder request)
             throws Exception {
-        var response = new Kept<ChangeReleaseResponse>();
+        var response = new RecordingCallback<ChangeReleaseResponse>();
         cluster.leader().node().changeRelease(request.build(), response);
-        cluster.pass(200);
+        cluster.advanceTime(200);
         assertThat(response.refusals).isEmpty();
         return response.values.getFirst();
     }
 
-    private static void change(InMemoryCluster cluster, String target) throws Exception {
+    private static void changeRelease(InMemoryCluster cluster, String target) throws Exception {
         var request = request(cluster, target);
         assertThat(call(cluster, request).getStep()).isEqualTo("set the cluster version to " + target);
         assertThat(call(cluster, request).getComplete()).isTrue();
     }
 
-    private static void proposeChange(One one, String target) {
-        var request = Members.setVersionIf(one.state().membership(), version(target));
-        one.engine().proposer().proposeInternal(request, Callback.ignoring());
+    private static void proposeChange(TestMember member, String target) {
+        var request = Members.setVersionIf(member.state().membership(), version(target));
+        member.engine().proposer().proposeInternal(request, Callback.noop());
     }
 
-    private static Kept<V2Outcome> v2(One one, Request.Builder request) {
-        var outcome = new Kept<V2Outcome>();
-        one.engine().proposer().proposeV2(request.build(), outcome);
+    private static RecordingCallback<V2Outcome> proposeV2(TestMember member, Request.Builder request) {
+        var outcome = new RecordingCallback<V2Outcome>();
+        member.engine().proposer().proposeV2(request.build(), outcome);
         return outcome;
     }
 
     private static Request.Builder v2Put() {
-        return V2Store.request(0, "PUT").setPath(V2Store.KEYS + "/key").setVal("value");
+        return V2Store.request(0, "PUT").setPath(V2Store.KEYS_PREFIX + "/key").setVal("value");
     }
 
-    private static void restart(InMemoryCluster cluster, One one) throws Exception {
-        one.kill();
-        one.stuck.clear();
-        one.start();
-        cluster.untilLed();
+    private static void restart(InMemoryCluster cluster, TestMember member) throws Exception {
+        member.kill();
+        member.stalledStages.clear();
+        member.start();
+        cluster.awaitReady();
     }
 
-    private static List<String> pending(ChangeReleaseResponse response) {
+    private static List<String> pendingReasons(ChangeReleaseResponse response) {
         return response.getMembersList().stream()
                 .map(MemberRelease::getPending)
                 .filter(text -> !text.isEmpty())
                 .toList();
     }
 
-    private static void restartWithAutoUpgrade(InMemoryCluster cluster, One one, String release) throws Exception {
-        one.configure("auto-upgrade-release", release);
-        restart(cluster, one);
-        cluster.pass(9_000);
+    private static void restartWithAutoUpgrade(InMemoryCluster cluster, TestMember member, String release)
+            throws Exception {
+        member.configure("auto-upgrade-release", release);
+        restart(cluster, member);
+        cluster.advanceTime(9_000);
     }
 
     private static void downgrade(InMemoryCluster cluster, DowngradeAction action, String target) throws Exception {
-        var response = new Kept<DowngradeResponse>();
+        var response = new RecordingCallback<DowngradeResponse>();
         cluster.leader()
                 .node()
                 .downgrade(
@@ -125,68 +126,70 @@ class ReleaseChangeTest {
                                 .setVersion(target)
                                 .build(),
                         response);
-        cluster.pass(9_000);
+        cluster.advanceTime(9_000);
         assertThat(response.values).hasSize(1);
     }
 
     /// Returns each member's cluster version and the server version that its clients see, such as `3.6/3.7`.
     private static List<String> versions(InMemoryCluster cluster) {
-        return cluster.all.values().stream()
-                .map(one -> version(one).shortText() + "/"
-                        + one.state().reportedRelease().shortText())
+        return cluster.members.values().stream()
+                .map(member -> version(member).shortText() + "/"
+                        + member.state().reportedRelease().shortText())
                 .toList();
     }
 
-    static List<Arguments> pairs() {
-        var pairs = new ArrayList<Arguments>();
+    static List<Arguments> releasePairs() {
+        var releasePairs = new ArrayList<Arguments>();
         for (var from : Releases.ALL) {
             Releases.ALL.stream()
                     .filter(to -> !to.equals(from))
-                    .forEach(to -> pairs.add(Arguments.of(from.shortText(), to.shortText())));
+                    .forEach(to -> releasePairs.add(Arguments.of(from.shortText(), to.shortText())));
         }
-        return pairs;
+        return releasePairs;
     }
 
     @Test
     void entriesOfTheOldReleaseAreNotServedFromTheWal() throws Exception {
-        try (var cluster = started("3.5", ONE)) {
-            var one = cluster.leader();
-            one.stop();
-            one.logLimits = one.logLimits.withWalBytes(1 << 20).withSnapshotBytes(1_000);
-            one.start();
-            cluster.untilLed();
-            long before = one.state().appliedIndex();
-            change(cluster, "3.4");
+        try (var cluster = started("3.5", ONE_MEMBER)) {
+            var member = cluster.leader();
+            member.stop();
+            member.logLimits = member.logLimits.withWalBytes(1 << 20).withSnapshotBytes(1_000);
+            member.start();
+            cluster.awaitReady();
+            long appliedIndex = member.state().appliedIndex();
+            changeRelease(cluster, "3.4");
             for (int i = 0; i < 20; i++) {
-                one.put("key", "x".repeat(1_000));
-                cluster.settle();
+                member.put("key", "x".repeat(1_000));
+                cluster.runUntilIdle();
             }
-            long first = one.state().firstIndex();
-            assertThat(first).isGreaterThan(before + 1).isLessThan(one.state().firstIndexInMemory());
+            long firstIndex = member.state().firstIndex();
+            assertThat(firstIndex)
+                    .isGreaterThan(appliedIndex + 1)
+                    .isLessThan(member.state().firstIndexInMemory());
 
             var history = new WalHistoryFile(
-                    one.disk, one.config.memberDir(), one.state().appliedIndex(), () -> 0);
-            assertThat(history.floorAtStart()).as("after a restart").isEqualTo(first - 1);
+                    member.disk, member.config.memberDir(), member.state().appliedIndex(), () -> 0);
+            assertThat(history.floorAtStart()).as("after a restart").isEqualTo(firstIndex - 1);
         }
     }
 
     @ParameterizedTest
-    @MethodSource("pairs")
-    void aChangeLeavesNothingOfTheOldReleaseToReplayAndSurvivesRestarts(String from, String to) throws Exception {
-        try (var cluster = started(from, THREE)) {
+    @MethodSource("releasePairs")
+    void releaseChangeTruncatesLogAndSurvivesRestart(String from, String to) throws Exception {
+        try (var cluster = started(from, THREE_MEMBERS)) {
             cluster.leader().put("key", "value");
-            cluster.settle();
-            long before = cluster.leader().state().appliedIndex();
-            change(cluster, to);
-            for (var one : cluster.all.values()) {
-                assertThat(one.state().release()).isEqualTo(Releases.named(to));
-                assertThat(one.state().firstIndex()).isGreaterThan(before + 1);
-                one.kill();
-                one.start();
-                assertThat(one.state().appliedIndex()).as("the snapshot").isGreaterThan(before);
-                assertThat(one.state().release()).isEqualTo(Releases.named(to));
-                assertThat(one.get("key")).isEqualTo("value");
-                try (var file = one.engine().machine().backend().snapshot()) {
+            cluster.runUntilIdle();
+            long appliedIndex = cluster.leader().state().appliedIndex();
+            changeRelease(cluster, to);
+            for (var member : cluster.members.values()) {
+                assertThat(member.state().release()).isEqualTo(Releases.byName(to));
+                assertThat(member.state().firstIndex()).isGreaterThan(appliedIndex + 1);
+                member.kill();
+                member.start();
+                assertThat(member.state().appliedIndex()).as("the snapshot").isGreaterThan(appliedIndex);
+                assertThat(member.state().release()).isEqualTo(Releases.byName(to));
+                assertThat(member.get("key")).isEqualTo("value");
+                try (var file = member.engine().machine().backend().snapshot()) {
                     var stored = new StoredCluster(file);
                     assertThat(stored.version()).isEqualTo(version(to));
                     assertThat(stored.storageVersion() != null).isEqualTo(Feature.STORAGE_VERSION.in(version(to)));
@@ -194,35 +197,35 @@ class ReleaseChangeTest {
                             .isEqualTo(Feature.RAFT_META_KEYS.in(version(to)));
                 }
             }
-            cluster.untilLed();
-            cluster.pass(9_000);
+            cluster.awaitReady();
+            cluster.advanceTime(9_000);
             assertThat(version(cluster.leader())).isEqualTo(version(to));
-            assertThat(cluster.databasesDelivered).isZero();
+            assertThat(cluster.snapshotsDelivered).isZero();
         }
     }
 
     @Test
     void aDryRunABadTargetAndTheWrongDirectionChangeNothing() throws Exception {
-        try (var cluster = started("3.5", ONE)) {
+        try (var cluster = started("3.5", ONE_MEMBER)) {
             var leader = cluster.leader();
-            long before = leader.state().appliedIndex();
+            long appliedIndex = leader.state().appliedIndex();
             assertThat(call(cluster, request(cluster, "3.7").setDryRun(true)).getStep())
                     .isEqualTo("set the cluster version to 3.7");
             assertThat(call(cluster, request(cluster, "3.4").setDowngrade(false))
                             .getObstaclesList())
                     .containsExactly("the cluster version is 3.5, so 3.4 is a downgrade");
-            var unknown = new Kept<ChangeReleaseResponse>();
+            var unknown = new RecordingCallback<ChangeReleaseResponse>();
             leader.node().changeRelease(request(cluster, "3.7").setTarget("3.2").build(), unknown);
             assertThat(unknown.refusals).containsExactly(Refusal.UNKNOWN_RELEASE);
-            assertThat(leader.state().appliedIndex()).isEqualTo(before);
+            assertThat(leader.state().appliedIndex()).isEqualTo(appliedIndex);
         }
     }
 
     @Test
-    void v2KeysAndLearnersAreObstacles() throws Exception {
-        try (var cluster = started("3.3", ONE)) {
-            v2(cluster.leader(), v2Put());
-            cluster.settle();
+    void v2KeysBlockUpgradeAndLearnersBlockDowngrade() throws Exception {
+        try (var cluster = started("3.3", ONE_MEMBER)) {
+            proposeV2(cluster.leader(), v2Put());
+            cluster.runUntilIdle();
             assertThat(call(cluster, request(cluster, "3.6")).getObstaclesList())
                     .singleElement()
                     .asString()
@@ -233,8 +236,8 @@ class ReleaseChangeTest {
                     .contains("--enable-v2");
 
             var learner = new Member(7, List.of("http://d:2380"), "", List.of(), true);
-            cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, learner), Callback.ignoring());
-            cluster.settle();
+            cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, learner), Callback.noop());
+            cluster.runUntilIdle();
             assertThat(call(cluster, request(cluster, "3.3")).getObstaclesList())
                     .singleElement()
                     .asString()
@@ -244,68 +247,68 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void aV2WriteThatOvertakesTheUpgradeStopsIt() throws Exception {
-        try (var cluster = started("3.5", ONE)) {
-            var one = cluster.leader();
-            one.stuck.add(Engine.Stage.BOLT);
-            var write = v2(one, v2Put());
-            proposeChange(one, "3.6");
-            cluster.settle();
-            assertThat(write.values).singleElement().isInstanceOf(V2Outcome.Done.class);
-            restart(cluster, one);
-            assertThat(version(one)).isEqualTo(version("3.5"));
-            assertThat(one.engine().machine().v2().hasUserKeys()).isTrue();
+    void v2WriteCommittedBeforeUpgradeEntryAbortsUpgrade() throws Exception {
+        try (var cluster = started("3.5", ONE_MEMBER)) {
+            var member = cluster.leader();
+            member.stalledStages.add(Engine.Stage.BOLT);
+            var write = proposeV2(member, v2Put());
+            proposeChange(member, "3.6");
+            cluster.runUntilIdle();
+            assertThat(write.values).singleElement().isInstanceOf(V2Outcome.Success.class);
+            restart(cluster, member);
+            assertThat(version(member)).isEqualTo(version("3.5"));
+            assertThat(member.engine().machine().v2().hasUserKeys()).isTrue();
         }
     }
 
     @Test
-    void aV2WriteBehindTheUpgradeFailsAndDoesNotPreventARestart() throws Exception {
-        try (var cluster = started("3.5", ONE)) {
-            var one = cluster.leader();
-            one.stuck.add(Engine.Stage.BOLT);
-            proposeChange(one, "3.6");
-            var write = v2(one, v2Put());
-            cluster.settle();
+    void v2WriteAfterUpgradeEntryFailsAndDoesNotPreventRestart() throws Exception {
+        try (var cluster = started("3.5", ONE_MEMBER)) {
+            var member = cluster.leader();
+            member.stalledStages.add(Engine.Stage.BOLT);
+            proposeChange(member, "3.6");
+            var write = proposeV2(member, v2Put());
+            cluster.runUntilIdle();
             assertThat(write.values).singleElement().isInstanceOf(V2Outcome.Refused.class);
-            one.engine().machine().backend().commit();
-            restart(cluster, one);
-            assertThat(version(one)).isEqualTo(version("3.6"));
+            member.engine().machine().backend().commit();
+            restart(cluster, member);
+            assertThat(version(member)).isEqualTo(version("3.6"));
 
-            one.stuck.add(Engine.Stage.BOLT);
-            one.engine().proposer().legacy(id -> v2Put().setID(id).build());
-            cluster.settle();
-            assertThat(one.state().readyVersion())
+            member.stalledStages.add(Engine.Stage.BOLT);
+            member.engine().proposer().proposeV2Internal(id -> v2Put().setID(id).build());
+            cluster.runUntilIdle();
+            assertThat(member.state().readyVersion())
                     .as("etcd would crash at the entry")
                     .isNull();
-            restart(cluster, one);
-            assertThat(one.engine().machine().v2().hasUserKeys()).isFalse();
-            assertThat(one.state().readyVersion()).isEqualTo(version("3.6"));
+            restart(cluster, member);
+            assertThat(member.engine().machine().v2().hasUserKeys()).isFalse();
+            assertThat(member.state().readyVersion()).isEqualTo(version("3.6"));
         }
     }
 
     @Test
-    void aMemberThatIsAddedMeanwhileStopsTheChange() throws Exception {
-        try (var cluster = started("3.5", THREE)) {
+    void concurrentMemberAddAbortsReleaseChange() throws Exception {
+        try (var cluster = started("3.5", THREE_MEMBERS)) {
             var leader = cluster.leader();
             var added = Member.of(7, List.of("http://d:2380"), "");
-            leader.engine().proposer().reconfigure(id -> Members.add(id, added), Callback.ignoring());
+            leader.engine().proposer().reconfigure(id -> Members.add(id, added), Callback.noop());
             proposeChange(leader, "3.7");
-            cluster.pass(200);
+            cluster.advanceTime(200);
             assertThat(leader.state().membership().members()).hasSize(4);
             assertThat(version(leader)).isEqualTo(version("3.5"));
-            assertThat(pending(call(cluster, request(cluster, "3.7")))).containsExactly("does not respond");
+            assertThat(pendingReasons(call(cluster, request(cluster, "3.7")))).containsExactly("does not respond");
             assertThat(version(leader)).isEqualTo(version("3.5"));
         }
     }
 
     @Test
     void v2IndexesAgreeAfterADowngradeFrom36() throws Exception {
-        try (var cluster = started("3.6", THREE)) {
+        try (var cluster = started("3.6", THREE_MEMBERS)) {
             restart(cluster, cluster.follower());
-            change(cluster, "3.3");
+            changeRelease(cluster, "3.3");
             var indexes = new ArrayList<Long>();
-            for (var one : cluster.all.values()) {
-                var read = one.engine().machine().v2().read(V2Store.KEYS, V2Store.Depth.TREE, 0);
+            for (var member : cluster.members.values()) {
+                var read = member.engine().machine().v2().read(V2Store.KEYS_PREFIX, V2Store.Depth.TREE, 0);
                 indexes.add(((V2Outcome.Listed) read).index());
             }
             assertThat(indexes).containsOnly(indexes.getFirst());
@@ -314,21 +317,21 @@ class ReleaseChangeTest {
 
     @Test
     void aMemberThatMissedTheUpgradeNeitherUndoesItNorProposesAV2Entry() throws Exception {
-        try (var cluster = started("3.4", THREE)) {
-            var behind = cluster.follower();
-            behind.stuck.add(Engine.Stage.APPLY);
+        try (var cluster = started("3.4", THREE_MEMBERS)) {
+            var lagging = cluster.follower();
+            lagging.stalledStages.add(Engine.Stage.APPLY);
             call(cluster, request(cluster, "3.5"));
-            cluster.pass(9_000);
-            assertThat(behind.state().release()).isEqualTo(Releases.named("3.4"));
+            cluster.advanceTime(9_000);
+            assertThat(lagging.state().release()).isEqualTo(Releases.byName("3.4"));
             assertThat(version(cluster.leader())).isEqualTo(version("3.5"));
-            assertThat(pending(call(cluster, request(cluster, "3.5")))).containsExactly("is saving a snapshot");
+            assertThat(pendingReasons(call(cluster, request(cluster, "3.5")))).containsExactly("is saving a snapshot");
 
-            behind.kill();
-            behind.stuck.clear();
+            lagging.kill();
+            lagging.stalledStages.clear();
             proposeChange(cluster.leader(), "3.7");
-            cluster.pass(6_000);
+            cluster.advanceTime(6_000);
             var proposed = new ArrayList<byte[]>();
-            cluster.weather = messages -> {
+            cluster.messageFilter = messages -> {
                 for (var message : messages) {
                     if (message instanceof Message.Propose propose) {
                         propose.payloads().forEach(payload -> proposed.add(payload.data()));
@@ -336,8 +339,8 @@ class ReleaseChangeTest {
                 }
                 return messages;
             };
-            behind.start();
-            cluster.untilLed();
+            lagging.start();
+            cluster.awaitReady();
             assertThat(proposed).isNotEmpty().allSatisfy(data -> {
                 assertThat(EntryPayload.decode(data)).isInstanceOf(EntryPayload.V3.class);
             });
@@ -345,54 +348,54 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void theLeaderKeepsEntriesThatAFollowerLacksForAMoment() throws Exception {
-        try (var cluster = started("3.3", THREE)) {
-            var behind = cluster.follower();
-            cluster.cutOff(behind);
+    void leaderDelaysLogTruncationForBrieflyLaggingFollower() throws Exception {
+        try (var cluster = started("3.3", THREE_MEMBERS)) {
+            var lagging = cluster.follower();
+            cluster.partition(lagging);
             proposeChange(cluster.leader(), "3.7");
-            cluster.pass(500);
+            cluster.advanceTime(500);
             assertThat(cluster.leader().state().readyVersion()).isNull();
             cluster.heal();
-            cluster.pass(500);
-            assertThat(behind.state().readyVersion()).isEqualTo(version("3.7"));
+            cluster.advanceTime(500);
+            assertThat(lagging.state().readyVersion()).isEqualTo(version("3.7"));
             assertThat(cluster.leader().state().readyVersion()).isEqualTo(version("3.7"));
-            assertThat(cluster.databasesDelivered).isZero();
+            assertThat(cluster.snapshotsDelivered).isZero();
         }
     }
 
     @Test
-    void aSnapshotThatFoundNoSpaceIsRepeated() throws Exception {
-        try (var cluster = started("3.7", ONE)) {
-            var one = cluster.leader();
-            one.stuck.add(Engine.Stage.BOLT);
+    void requiredSnapshotIsRetriedAfterDiskFull() throws Exception {
+        try (var cluster = started("3.7", ONE_MEMBER)) {
+            var member = cluster.leader();
+            member.stalledStages.add(Engine.Stage.BOLT);
             call(cluster, request(cluster, "3.3"));
-            one.disk.limitCapacity(one.disk.usedBytes());
-            one.stuck.clear();
-            cluster.pass(1_000);
+            member.disk.limitCapacity(member.disk.usedBytes());
+            member.stalledStages.clear();
+            cluster.advanceTime(1_000);
             assertThat(call(cluster, request(cluster, "3.3")).getComplete()).isFalse();
-            one.disk.limitCapacity(Long.MAX_VALUE);
-            cluster.pass(6_000);
+            member.disk.limitCapacity(Long.MAX_VALUE);
+            cluster.advanceTime(6_000);
             assertThat(call(cluster, request(cluster, "3.3")).getComplete()).isTrue();
         }
     }
 
     @Test
-    void aCheckpointDoesNotOutliveARoundTripThrough33() throws Exception {
-        try (var cluster = started("3.6", ONE)) {
-            var one = cluster.leader();
-            one.propose(InternalRaftRequest.newBuilder()
+    void leaseCheckpointIsDroppedByRoundTripThrough33() throws Exception {
+        try (var cluster = started("3.6", ONE_MEMBER)) {
+            var member = cluster.leader();
+            member.propose(InternalRaftRequest.newBuilder()
                     .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(1_000)));
-            one.propose(InternalRaftRequest.newBuilder()
+            member.propose(InternalRaftRequest.newBuilder()
                     .setLeaseCheckpoint(LeaseCheckpointRequest.newBuilder()
                             .addCheckpoints(
                                     LeaseCheckpoint.newBuilder().setID(1).setRemainingTTL(20))));
-            cluster.settle();
-            change(cluster, "3.3");
-            change(cluster, "3.6");
-            restart(cluster, one);
-            assertThat(one.engine()
+            cluster.runUntilIdle();
+            changeRelease(cluster, "3.3");
+            changeRelease(cluster, "3.6");
+            restart(cluster, member);
+            assertThat(member.engine()
                             .machine()
-                            .leases()
+                            .lessor()
                             .timeToLive(1, cluster.time.nanos())
                             .remainingSeconds())
                     .isGreaterThan(900);
@@ -401,17 +404,17 @@ class ReleaseChangeTest {
 
     @Test
     void anUpgradeFollowsEtcdMembersThroughEachMinorVersion() throws Exception {
-        try (var cluster = started("3.4", THREE)) {
-            long etcd = cluster.follower().id();
+        try (var cluster = started("3.4", THREE_MEMBERS)) {
+            long etcdMemberId = cluster.follower().id();
             var request = request(cluster, "3.7");
             for (var releases : List.of("3.4 3.5", "3.5 3.6", "3.6 3.7")) {
                 var running = releases.substring(0, 3);
                 var next = releases.substring(4);
-                cluster.fixedReleases.put(etcd, running + ".9");
-                assertThat(pending(call(cluster, request)))
+                cluster.releaseOverrides.put(etcdMemberId, running + ".9");
+                assertThat(pendingReasons(call(cluster, request)))
                         .containsExactly("must be restarted with etcd " + next + " or with Cetera");
                 assertThat(version(cluster.leader())).isEqualTo(version(running));
-                cluster.fixedReleases.put(etcd, next + ".9");
+                cluster.releaseOverrides.put(etcdMemberId, next + ".9");
                 assertThat(call(cluster, request).getStep()).isEqualTo("set the cluster version to " + next);
             }
             assertThat(call(cluster, request).getComplete()).isTrue();
@@ -419,10 +422,10 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void beyondEtcdsOwnDowngradeAnEtcdMemberIsAnObstacle() throws Exception {
-        try (var cluster = started("3.6", THREE)) {
-            long etcd = cluster.follower().id();
-            cluster.fixedReleases.put(etcd, "3.6.18");
+    void etcdMemberBlocksDowngradeThatEtcdDoesNotSupport() throws Exception {
+        try (var cluster = started("3.6", THREE_MEMBERS)) {
+            long etcdMemberId = cluster.follower().id();
+            cluster.releaseOverrides.put(etcdMemberId, "3.6.18");
             assertThat(call(cluster, request(cluster, "3.4")).getObstaclesList())
                     .singleElement()
                     .asString()
@@ -430,9 +433,9 @@ class ReleaseChangeTest {
 
             var request = request(cluster, "3.5");
             assertThat(call(cluster, request).getStep()).isEqualTo("enable etcd's downgrade to 3.5");
-            cluster.pass(5_000);
-            assertThat(pending(call(cluster, request))).containsExactly("must be restarted with etcd 3.5");
-            cluster.fixedReleases.put(etcd, "3.5.37");
+            cluster.advanceTime(5_000);
+            assertThat(pendingReasons(call(cluster, request))).containsExactly("must be restarted with etcd 3.5");
+            cluster.releaseOverrides.put(etcdMemberId, "3.5.37");
             assertThat(call(cluster, request).getStep()).isEqualTo("cancel the downgrade that is enabled");
             assertThat(call(cluster, request).getComplete()).isTrue();
             assertThat(call(cluster, request(cluster, "3.4")).getObstaclesList())
@@ -441,66 +444,66 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void theVersionRisesToTheLowestSettingOnceEveryMemberHasOne() throws Exception {
-        try (var cluster = started("3.4", THREE);
+    void autoUpgradeRisesToLowestReleaseOnceAllMembersSetIt() throws Exception {
+        try (var cluster = started("3.4", THREE_MEMBERS);
                 var log = new LogLines("etcdserver")) {
-            restartWithAutoUpgrade(cluster, cluster.one("a"), "latest");
-            restartWithAutoUpgrade(cluster, cluster.one("b"), "3.6");
+            restartWithAutoUpgrade(cluster, cluster.member("a"), "latest");
+            restartWithAutoUpgrade(cluster, cluster.member("b"), "3.6");
             assertThat(versions(cluster)).containsExactly("3.4/3.7", "3.4/3.6", "3.4/3.4");
-            assertThat(cluster.one("a").state().versions().server())
+            assertThat(cluster.member("a").state().versions().server())
                     .as("what an etcd leader sees")
                     .startsWith("3.4.");
             assertThat(log.lines)
                     .contains("the cluster version stays at 3.4: member c has no higher --auto-upgrade-release");
 
-            cluster.reportsVersion = one -> !one.name.equals("b");
-            restartWithAutoUpgrade(cluster, cluster.one("c"), "latest");
+            cluster.reportsVersion = member -> !member.name.equals("b");
+            restartWithAutoUpgrade(cluster, cluster.member("c"), "latest");
             assertThat(version(cluster.leader())).isEqualTo(version("3.4"));
             cluster.reportsVersion = _ -> true;
-            cluster.pass(5_000);
+            cluster.advanceTime(5_000);
             assertThat(versions(cluster)).containsExactly("3.6/3.7", "3.6/3.6", "3.6/3.7");
         }
     }
 
     @Test
     void anAutomaticUpgradeWaitsForAnEtcdMember() throws Exception {
-        try (var cluster = started("3.6", THREE)) {
-            long etcd = cluster.one("c").id();
-            cluster.fixedReleases.put(etcd, "3.6.18");
-            restartWithAutoUpgrade(cluster, cluster.one("a"), "latest");
-            restartWithAutoUpgrade(cluster, cluster.one("b"), "latest");
+        try (var cluster = started("3.6", THREE_MEMBERS)) {
+            long etcdMemberId = cluster.member("c").id();
+            cluster.releaseOverrides.put(etcdMemberId, "3.6.18");
+            restartWithAutoUpgrade(cluster, cluster.member("a"), "latest");
+            restartWithAutoUpgrade(cluster, cluster.member("b"), "latest");
             assertThat(version(cluster.leader())).isEqualTo(version("3.6"));
-            cluster.fixedReleases.put(etcd, "3.7.5");
-            cluster.pass(5_000);
+            cluster.releaseOverrides.put(etcdMemberId, "3.7.5");
+            cluster.advanceTime(5_000);
             assertThat(versions(cluster)).containsOnly("3.7/3.7");
         }
     }
 
     @Test
     void anAutomaticUpgradeKeepsV2KeysAndWarnsOnce() throws Exception {
-        try (var cluster = started("3.5", ONE);
+        try (var cluster = started("3.5", ONE_MEMBER);
                 var log = new LogLines("etcdserver")) {
-            var one = cluster.leader();
-            v2(one, v2Put());
-            cluster.pass(200);
-            restartWithAutoUpgrade(cluster, one, "latest");
-            assertThat(version(one)).isEqualTo(version("3.5"));
+            var member = cluster.leader();
+            proposeV2(member, v2Put());
+            cluster.advanceTime(200);
+            restartWithAutoUpgrade(cluster, member, "latest");
+            assertThat(version(member)).isEqualTo(version("3.5"));
             assertThat(log.lines)
                     .filteredOn(line -> line.startsWith("the cluster version stays at 3.5: the v2 store has keys"))
                     .hasSize(1);
 
-            v2(one, V2Store.request(0, "DELETE").setPath(V2Store.KEYS + "/key"));
-            cluster.pass(5_000);
-            assertThat(version(one)).isEqualTo(version("3.7"));
+            proposeV2(member, V2Store.request(0, "DELETE").setPath(V2Store.KEYS_PREFIX + "/key"));
+            cluster.advanceTime(5_000);
+            assertThat(version(member)).isEqualTo(version("3.7"));
         }
     }
 
     @Test
-    void aMemberWithoutTheSettingNamesTheCommandOnce() throws Exception {
+    void memberWithoutAutoUpgradeLogsUpgradeHintOnce() throws Exception {
         try (var log = new LogLines("etcdserver")) {
             for (var release : List.of("3.6", "3.7")) {
-                try (var cluster = started(release, ONE)) {
-                    cluster.pass(20_000);
+                try (var cluster = started(release, ONE_MEMBER)) {
+                    cluster.advanceTime(20_000);
                 }
             }
             assertThat(log.lines)
@@ -512,42 +515,42 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void theSettingIsAnObstacleToARequestedDowngrade() throws Exception {
-        try (var cluster = started("3.7", THREE)) {
-            restartWithAutoUpgrade(cluster, cluster.one("b"), "3.6");
+    void autoUpgradeReleaseBlocksDowngradeBelowIt() throws Exception {
+        try (var cluster = started("3.7", THREE_MEMBERS)) {
+            restartWithAutoUpgrade(cluster, cluster.member("b"), "3.6");
             assertThat(call(cluster, request(cluster, "3.5")).getObstaclesList())
                     .singleElement()
                     .asString()
                     .startsWith("member b has --auto-upgrade-release=3.6");
-            change(cluster, "3.6");
+            changeRelease(cluster, "3.6");
         }
     }
 
     @Test
     void cancellingADowngradeRestoresTheVersionUnderAnotherLeader() throws Exception {
-        try (var cluster = started("3.7", THREE)) {
+        try (var cluster = started("3.7", THREE_MEMBERS)) {
             downgrade(cluster, DowngradeAction.ENABLE, "3.6");
             var leader = cluster.leader();
-            cluster.cutOff(leader);
-            cluster.pass(5_000);
+            cluster.partition(leader);
+            cluster.advanceTime(5_000);
             cluster.heal();
-            cluster.pass(5_000);
+            cluster.advanceTime(5_000);
             assertThat(cluster.leader()).isNotSameAs(leader);
             assertThat(versions(cluster)).containsOnly("3.6/3.7");
 
             downgrade(cluster, DowngradeAction.CANCEL, "");
             assertThat(versions(cluster)).containsOnly("3.7/3.7");
-            change(cluster, "3.6");
-            cluster.pass(9_000);
+            changeRelease(cluster, "3.6");
+            cluster.advanceTime(9_000);
             assertThat(versions(cluster)).containsOnly("3.6/3.6");
         }
     }
 
     @Test
     void cancellingADowngradeKeepsTheLowerVersionOnceAMemberHasRestarted() throws Exception {
-        try (var cluster = started("3.7", THREE)) {
+        try (var cluster = started("3.7", THREE_MEMBERS)) {
             downgrade(cluster, DowngradeAction.ENABLE, "3.6");
-            restart(cluster, cluster.one("b"));
+            restart(cluster, cluster.member("b"));
             assertThat(versions(cluster)).containsExactly("3.6/3.7", "3.6/3.6", "3.6/3.7");
             downgrade(cluster, DowngradeAction.CANCEL, "");
             assertThat(versions(cluster)).containsOnly("3.6/3.6");
@@ -555,8 +558,8 @@ class ReleaseChangeTest {
     }
 
     @Test
-    void withTheSettingADowngradeOutlastsRestartsUntilItIsCancelled() throws Exception {
-        try (var cluster = started("3.7", ONE)) {
+    void downgradeSurvivesRestartWithAutoUpgradeUntilCanceled() throws Exception {
+        try (var cluster = started("3.7", ONE_MEMBER)) {
             downgrade(cluster, DowngradeAction.ENABLE, "3.6");
             restartWithAutoUpgrade(cluster, cluster.leader(), "3.7");
             assertThat(versions(cluster)).containsOnly("3.6/3.7");
@@ -567,12 +570,12 @@ class ReleaseChangeTest {
 
     @Test
     void aRequestedDowngradeCompletesAnEnabledOne() throws Exception {
-        try (var cluster = started("3.7", THREE)) {
+        try (var cluster = started("3.7", THREE_MEMBERS)) {
             downgrade(cluster, DowngradeAction.ENABLE, "3.6");
             var request = request(cluster, "3.6").setDowngrade(true);
             assertThat(call(cluster, request).getStep()).isEqualTo("cancel the downgrade that is enabled");
             assertThat(call(cluster, request).getComplete()).isTrue();
-            cluster.pass(9_000);
+            cluster.advanceTime(9_000);
             assertThat(versions(cluster)).containsOnly("3.6/3.6");
         }
     }

@@ -16,7 +16,7 @@ import dev.cetera.config.Clustering;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.Callback;
 import dev.cetera.node.StartException;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.request.LocalNode;
 import dev.cetera.schema.Backend;
 import dev.cetera.schema.Bucket;
@@ -32,63 +32,63 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// The release that members present, and what they store and propose at each cluster version.
 class ReleaseInClusterTest {
-    private static final String THREE = "a=http://a:2380,b=http://b:2380,c=http://c:2380";
+    private static final String THREE_MEMBERS = "a=http://a:2380,b=http://b:2380,c=http://c:2380";
 
-    private static void initialRelease(InMemoryCluster.One one, String release) {
-        one.config = one.config.withSettings(one.config.settings().with("initial-cluster-release", release));
+    private static void setInitialRelease(InMemoryCluster.TestMember member, String release) {
+        member.config = member.config.withSettings(member.config.settings().with("initial-cluster-release", release));
     }
 
     private static InMemoryCluster started(String... releases) throws Exception {
         var cluster = new InMemoryCluster(
                 List.of("a", "b", "c").subList(0, releases.length).toArray(String[]::new));
-        cluster.reportsTruly = true;
-        int next = 0;
-        for (var one : cluster.all.values()) {
-            one.config = SteppedEngine.Settings.DEFAULTS
-                    .withInitialCluster(one.config.initialCluster())
+        cluster.reportsOwnVersions = true;
+        int index = 0;
+        for (var member : cluster.members.values()) {
+            member.config = SteppedEngine.Settings.DEFAULTS
+                    .withInitialCluster(member.config.initialCluster())
                     .withSnapshotCount(100)
-                    .config(one.name, one.peerUrl);
-            initialRelease(one, releases[next++]);
-            one.start();
+                    .config(member.name, member.peerUrl);
+            setInitialRelease(member, releases[index++]);
+            member.start();
         }
-        cluster.untilLed();
-        cluster.pass(1_000);
+        cluster.awaitReady();
+        cluster.advanceTime(1_000);
         return cluster;
     }
 
     private static void assertPresents(InMemoryCluster cluster, String release) {
-        for (var one : cluster.all.values()) {
-            assertThat(one.state().release()).as(one.name).hasToString(release);
-            assertThat(one.state().membership().version())
-                    .isEqualTo(one.state().release().withoutPatch());
+        for (var member : cluster.members.values()) {
+            assertThat(member.state().release()).as(member.name).hasToString(release);
+            assertThat(member.state().membership().version())
+                    .isEqualTo(member.state().release().withoutPatch());
         }
     }
 
-    private static Kept<DowngradeResponse> downgrade(InMemoryCluster cluster, DowngradeAction action, String version)
-            throws Exception {
-        var one = cluster.leader();
-        var response = new Kept<DowngradeResponse>();
-        new LocalNode(one.engine(), new BlockingExecutor(Runnable::run, one.fatal::add))
+    private static RecordingCallback<DowngradeResponse> downgrade(
+            InMemoryCluster cluster, DowngradeAction action, String version) throws Exception {
+        var member = cluster.leader();
+        var response = new RecordingCallback<DowngradeResponse>();
+        new LocalNode(member.engine(), new BlockingExecutor(Runnable::run, member.fatalErrors::add))
                 .downgrade(
                         DowngradeRequest.newBuilder()
                                 .setAction(action)
                                 .setVersion(version)
                                 .build(),
                         response);
-        cluster.pass(200);
+        cluster.advanceTime(200);
         return response;
     }
 
     /// Changes the backend of a stopped member.
-    private static void edit(InMemoryCluster.One one, Consumer<Backend> change) throws IOException {
-        try (var backend = Backend.open(one.disk, one.config.backendFile())) {
+    private static void editBackend(InMemoryCluster.TestMember member, Consumer<Backend> change) throws IOException {
+        try (var backend = Backend.open(member.disk, member.config.backendFile())) {
             change.accept(backend);
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
         }
     }
 
-    private static void putRow(Backend backend, Member member) {
+    private static void putMemberRow(Backend backend, Member member) {
         backend.put(
                 Bucket.MEMBERS,
                 MemberId.text(member.id()).getBytes(UTF_8),
@@ -104,24 +104,24 @@ class ReleaseInClusterTest {
         "latest,3.7.5,true,3.7.0"
     })
     void aNewClusterHasTheRequestedReleaseAndKeepsItWithoutTheFlag(
-            String flag, String release, boolean hasTerm, String storage) throws Exception {
+            String flag, String release, boolean hasTerm, String storageVersion) throws Exception {
         try (var cluster = started(flag, flag, flag)) {
             assertPresents(cluster, release);
-            for (var one : cluster.all.values()) {
-                one.kill();
-                initialRelease(one, release.startsWith("3.3") ? "latest" : "3.3");
-                one.start();
-                assertThat(one.state().release()).hasToString(release);
+            for (var member : cluster.members.values()) {
+                member.kill();
+                setInitialRelease(member, release.startsWith("3.3") ? "latest" : "3.3");
+                member.start();
+                assertThat(member.state().release()).hasToString(release);
             }
-            cluster.untilLed();
-            cluster.pass(10_000);
+            cluster.awaitReady();
+            cluster.advanceTime(10_000);
             assertPresents(cluster, release);
 
             var backend = cluster.leader().engine().machine().backend();
             backend.commit();
             try (var file = backend.snapshot()) {
                 assertThat(new StoredCluster(file).storageVersion())
-                        .isEqualTo(storage == null ? null : Version.parse(storage));
+                        .isEqualTo(storageVersion == null ? null : Version.parse(storageVersion));
                 assertThat(file.get(Bucket.META, MetaKey.TERM.bytes()) != null).isEqualTo(hasTerm);
             }
         }
@@ -130,7 +130,7 @@ class ReleaseInClusterTest {
     @Test
     void initialMembersAgreeOnTheLowestReleaseAndItNeverRises() throws Exception {
         try (var cluster = started("3.7", "3.5", "3.6")) {
-            cluster.pass(20_000);
+            cluster.advanceTime(20_000);
             assertPresents(cluster, "3.5.37");
         }
     }
@@ -139,15 +139,15 @@ class ReleaseInClusterTest {
     void aJoiningMemberPresentsTheClustersReleaseEvenIfItRestartsBeforeItHasAnyEntry() throws Exception {
         try (var cluster = started("3.6", "3.6", "3.6")) {
             var member = Member.of(77, List.of("http://d:2380"), "");
-            cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, member), Callback.ignoring());
-            cluster.pass(200);
-            var joins = cluster.add("d", THREE + ",d=http://d:2380");
-            joins.config = joins.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
-            joins.start();
-            joins.kill();
-            joins.start();
-            assertThat(joins.state().release()).hasToString("3.6.18");
-            cluster.untilLed();
+            cluster.leader().engine().proposer().reconfigure(id -> Members.add(id, member), Callback.noop());
+            cluster.advanceTime(200);
+            var joiner = cluster.add("d", THREE_MEMBERS + ",d=http://d:2380");
+            joiner.config = joiner.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
+            joiner.start();
+            joiner.kill();
+            joiner.start();
+            assertThat(joiner.state().release()).hasToString("3.6.18");
+            cluster.awaitReady();
             assertPresents(cluster, "3.6.18");
         }
     }
@@ -167,27 +167,27 @@ class ReleaseInClusterTest {
             assertPresents(cluster, "3.7.5");
 
             for (var release : List.of("3.6.18", "3.5.37")) {
-                long before = cluster.leader().state().appliedIndex();
-                var earlier = cluster.leader().state().release();
+                long appliedIndex = cluster.leader().state().appliedIndex();
+                var previousRelease = cluster.leader().state().release();
                 assertThat(downgrade(cluster, DowngradeAction.ENABLE, release).values)
                         .hasSize(1);
-                cluster.pass(15_000);
+                cluster.advanceTime(15_000);
                 assertPresents(cluster, release);
-                for (var one : cluster.all.values()) {
-                    assertThat(one.state().membership().downgradeTarget()).isNotNull();
-                    assertThat(one.state().reportedRelease()).isEqualTo(earlier);
-                    assertThat(one.state().firstIndex())
+                for (var member : cluster.members.values()) {
+                    assertThat(member.state().membership().downgradeTarget()).isNotNull();
+                    assertThat(member.state().reportedRelease()).isEqualTo(previousRelease);
+                    assertThat(member.state().firstIndex())
                             .as("entries of the higher version are gone")
-                            .isGreaterThan(before);
-                    one.kill();
-                    one.start();
-                    assertThat(one.state().appliedIndex())
+                            .isGreaterThan(appliedIndex);
+                    member.kill();
+                    member.start();
+                    assertThat(member.state().appliedIndex())
                             .as("index of the snapshot")
-                            .isGreaterThan(before);
-                    assertThat(one.state().reportedRelease()).hasToString(release);
+                            .isGreaterThan(appliedIndex);
+                    assertThat(member.state().reportedRelease()).hasToString(release);
                 }
-                cluster.untilLed();
-                cluster.pass(10_000);
+                cluster.awaitReady();
+                cluster.advanceTime(10_000);
                 assertThat(cluster.leader().state().membership().downgradeTarget())
                         .isNull();
                 assertPresents(cluster, release);
@@ -200,21 +200,21 @@ class ReleaseInClusterTest {
     @Test
     void aDowngradeWaitsForAMemberThatIsDownAndSurvivesRestarts() throws Exception {
         try (var cluster = started("3.6", "3.6", "3.6")) {
-            var down = cluster.follower();
-            down.stop();
+            var stoppedFollower = cluster.follower();
+            stoppedFollower.stop();
             downgrade(cluster, DowngradeAction.ENABLE, "3.5");
             var other = cluster.follower();
             other.stop();
             other.start();
-            cluster.pass(10_000);
+            cluster.advanceTime(10_000);
             assertThat(other.state().membership().downgradeTarget()).hasToString("3.5.0");
             assertThat(other.state().release()).hasToString("3.6.18");
             assertThat(downgrade(cluster, DowngradeAction.ENABLE, "3.5").refusals)
                     .containsExactly(Refusal.DOWNGRADE_IN_PROGRESS);
 
             downgrade(cluster, DowngradeAction.CANCEL, "");
-            down.start();
-            cluster.pass(10_000);
+            stoppedFollower.start();
+            cluster.advanceTime(10_000);
             assertPresents(cluster, "3.6.18");
         }
     }
@@ -224,10 +224,10 @@ class ReleaseInClusterTest {
         try (var cluster = new InMemoryCluster("a", "b", "c")) {
             cluster.release = "3.6.18";
             for (var name : List.of("a", "b")) {
-                cluster.one(name).configure("initial-cluster-release", "3.6");
-                cluster.one(name).start();
+                cluster.member(name).configure("initial-cluster-release", "3.6");
+                cluster.member(name).start();
             }
-            cluster.untilLed();
+            cluster.awaitReady();
 
             assertThat(downgrade(cluster, DowngradeAction.CANCEL, "").values)
                     .extracting(DowngradeResponse::getVersion)
@@ -239,23 +239,23 @@ class ReleaseInClusterTest {
     void aSnapshotForAnotherMemberDescribesExactlyItsBackend() throws Exception {
         try (var cluster = started("3.7", "3.7", "3.7")) {
             var leader = cluster.leader();
-            var behind = cluster.follower();
-            cluster.cutOff(behind);
+            var lagging = cluster.follower();
+            cluster.partition(lagging);
             for (int i = 0; i < 300; i++) {
                 leader.put("k", "v" + i);
-                cluster.settle();
+                cluster.runUntilIdle();
             }
             var indexes = new ArrayList<Long>();
-            cluster.intercept =
+            cluster.snapshotInterceptor =
                     snapshot -> indexes.add(snapshot.message().snapshot().meta().index());
             // The applier creates the message, and goes on before the committer opens the backend.
-            leader.stuck.add(Engine.Stage.BOLT);
+            leader.stalledStages.add(Engine.Stage.BOLT);
             cluster.heal();
-            cluster.pass(500);
+            cluster.advanceTime(500);
             leader.put("k", "later");
-            cluster.settle();
-            leader.stuck.clear();
-            cluster.settle();
+            cluster.runUntilIdle();
+            leader.stalledStages.clear();
+            cluster.runUntilIdle();
             assertThat(indexes).containsExactly(leader.state().appliedIndex());
         }
     }
@@ -264,22 +264,24 @@ class ReleaseInClusterTest {
     void upTo35ASnapshotIsNotSentWithABackendThatHasOtherMembers() throws Exception {
         try (var cluster = started("3.5", "3.5", "3.5")) {
             var leader = cluster.leader();
-            cluster.cutOff(cluster.follower());
+            cluster.partition(cluster.follower());
             for (int i = 0; i < 300; i++) {
                 leader.put("k", "v" + i);
-                cluster.settle();
+                cluster.runUntilIdle();
             }
             var learners = new ArrayList<List<Long>>();
-            cluster.intercept = snapshot ->
+            cluster.snapshotInterceptor = snapshot ->
                     learners.add(snapshot.message().snapshot().meta().conf().learners());
-            leader.stuck.add(Engine.Stage.BOLT);
+            leader.stalledStages.add(Engine.Stage.BOLT);
             cluster.heal();
-            cluster.pass(500);
+            cluster.advanceTime(500);
             var learner = new Member(9, List.of("http://z:2380"), "", List.of(), true);
-            leader.engine().proposer().reconfigure(id -> Members.add(id, learner), new SteppedEngine.Kept<>());
-            cluster.settle();
-            leader.stuck.clear();
-            cluster.pass(3_000);
+            leader.engine()
+                    .proposer()
+                    .reconfigure(id -> Members.add(id, learner), new SteppedEngine.RecordingCallback<>());
+            cluster.runUntilIdle();
+            leader.stalledStages.clear();
+            cluster.advanceTime(3_000);
             assertThat(learners).containsExactly(List.of(9L));
         }
     }
@@ -287,44 +289,44 @@ class ReleaseInClusterTest {
     @Test
     void aStaleMemberRowIsRemovedUpTo35() throws Exception {
         try (var cluster = started("3.5")) {
-            var one = cluster.leader();
-            one.stop();
-            edit(one, backend -> putRow(backend, Member.of(9, List.of("http://z:2380"), "zombie")));
-            one.start();
-            cluster.untilLed();
-            assertThat(one.engine().machine().backend().get(Bucket.MEMBERS, "9".getBytes(UTF_8)))
+            var member = cluster.leader();
+            member.stop();
+            editBackend(member, backend -> putMemberRow(backend, Member.of(9, List.of("http://z:2380"), "zombie")));
+            member.start();
+            cluster.awaitReady();
+            assertThat(member.engine().machine().backend().get(Bucket.MEMBERS, "9".getBytes(UTF_8)))
                     .isNull();
         }
     }
 
     @Test
-    void aStaleMemberRowIsRefusedFrom36On() throws Exception {
+    void staleMemberRowFailsStartupFrom36On() throws Exception {
         try (var cluster = started("3.6")) {
-            var one = cluster.leader();
-            one.stop();
-            edit(one, backend -> putRow(backend, Member.of(9, List.of("http://z:2380"), "zombie")));
-            assertThatThrownBy(one::start)
+            var member = cluster.leader();
+            member.stop();
+            editBackend(member, backend -> putMemberRow(backend, Member.of(9, List.of("http://z:2380"), "zombie")));
+            assertThatThrownBy(member::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("member 9 is in the backend but not in the raft configuration");
-            edit(one, backend -> backend.delete(Bucket.MEMBERS, "9".getBytes(UTF_8)));
-            one.start();
-            cluster.untilLed();
+            editBackend(member, backend -> backend.delete(Bucket.MEMBERS, "9".getBytes(UTF_8)));
+            member.start();
+            cluster.awaitReady();
         }
     }
 
     @Test
     void aVoterThatTheBackendMarksAsLearnerIsRepaired() throws Exception {
         try (var cluster = started("3.6")) {
-            var one = cluster.leader();
-            var self = one.state().membership().members().getFirst();
-            one.stop();
-            edit(
-                    one,
-                    backend -> putRow(
+            var member = cluster.leader();
+            var self = member.state().membership().members().getFirst();
+            member.stop();
+            editBackend(
+                    member,
+                    backend -> putMemberRow(
                             backend, new Member(self.id(), self.peerUrls(), self.name(), self.clientUrls(), true)));
-            one.start();
-            cluster.untilLed();
-            assertThat(one.engine()
+            member.start();
+            cluster.awaitReady();
+            assertThat(member.engine()
                             .machine()
                             .backend()
                             .get(Bucket.MEMBERS, MemberId.text(self.id()).getBytes(UTF_8)))
@@ -336,10 +338,12 @@ class ReleaseInClusterTest {
     @Test
     void aBackendOfANewerStorageVersionIsRefused() throws Exception {
         try (var cluster = started("3.7")) {
-            var one = cluster.leader();
-            one.stop();
-            edit(one, backend -> backend.put(Bucket.META, MetaKey.STORAGE_VERSION.bytes(), "3.8.0".getBytes(UTF_8)));
-            assertThatThrownBy(one::start)
+            var member = cluster.leader();
+            member.stop();
+            editBackend(
+                    member,
+                    backend -> backend.put(Bucket.META, MetaKey.STORAGE_VERSION.bytes(), "3.8.0".getBytes(UTF_8)));
+            assertThatThrownBy(member::start)
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("storage version 3.8.0");
         }
@@ -348,21 +352,21 @@ class ReleaseInClusterTest {
     @Test
     void forceNewClusterWorksOnTheBackendsMembership() throws Exception {
         try (var cluster = started("3.7", "3.7", "3.7")) {
-            var one = cluster.leader();
-            one.put("key", "value");
-            cluster.settle();
-            for (var each : cluster.all.values()) {
-                each.stop();
+            var member = cluster.leader();
+            member.put("key", "value");
+            cluster.runUntilIdle();
+            for (var other : cluster.members.values()) {
+                other.stop();
             }
-            var normal = one.config;
-            one.config = normal.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
+            var normalConfig = member.config;
+            member.config = normalConfig.withClustering(Clustering.DEFAULTS.withRestart(Clustering.Restart.ALONE));
             for (int start = 0; start < 2; start++) {
-                one.start();
-                cluster.untilLed();
-                assertThat(one.state().membership().ids()).containsExactly(one.id());
-                assertThat(one.get("key")).isEqualTo("value");
-                one.stop();
-                one.config = normal;
+                member.start();
+                cluster.awaitReady();
+                assertThat(member.state().membership().ids()).containsExactly(member.id());
+                assertThat(member.get("key")).isEqualTo("value");
+                member.stop();
+                member.config = normalConfig;
             }
         }
     }

@@ -9,8 +9,8 @@ import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
 import dev.cetera.index.IndexLimits;
 import dev.cetera.mvcc.StoreLimits;
-import dev.cetera.node.engine.ScriptedFollower.Lagging;
-import dev.cetera.node.engine.ScriptedFollower.Scene;
+import dev.cetera.node.engine.ScriptedFollower.FormerRole;
+import dev.cetera.node.engine.ScriptedFollower.Scenario;
 import dev.cetera.node.spi.CatchUpProgress.Phase;
 import dev.cetera.node.spi.CatchUpProgress.State;
 import dev.cetera.node.spi.NodeLimits;
@@ -33,7 +33,7 @@ class ResumableTransferTest {
             .state()
             .withStore(StoreLimits.DEFAULTS.withIndex(new IndexLimits(4, 2000, 256, 1 << 16, 1000, 8))));
 
-    private final Scene scene = Scene.of(Lagging.FOLLOWED, SMALL_MEMTABLES);
+    private final Scenario scene = Scenario.of(FormerRole.FOLLOWER, SMALL_MEMTABLES);
     private final TransferManifest manifest = scene.manifest();
     private final int databaseBytes = scene.database().length;
     private final FakeDisk disk = scene.disk().kill();
@@ -43,9 +43,9 @@ class ResumableTransferTest {
         assertThat(sentRuns()).isNotEmpty();
     }
 
-    private ScriptedFollower start(FakeDisk on) throws Exception {
-        var started = new ScriptedFollower(scene, on);
-        started.settle();
+    private ScriptedFollower start(FakeDisk targetDisk) throws Exception {
+        var started = new ScriptedFollower(scene, targetDisk);
+        started.runUntilIdle();
         return started;
     }
 
@@ -66,34 +66,34 @@ class ResumableTransferTest {
 
     private void sendAll(ScriptedFollower receiver) throws Exception {
         send(receiver, scene.parts(), scene.parts().length);
-        receiver.settle();
+        receiver.runUntilIdle();
     }
 
     private List<ByteBuffer> sentRuns() {
         var runs = new ArrayList<ByteBuffer>();
-        int at = databaseBytes;
+        int position = databaseBytes;
         for (long size : manifest.sizes().subList(1, manifest.sizes().size())) {
-            runs.add(ByteBuffer.wrap(scene.parts(), at, (int) size));
-            at += (int) size;
+            runs.add(ByteBuffer.wrap(scene.parts(), position, (int) size));
+            position += (int) size;
         }
         return runs;
     }
 
-    private List<ByteBuffer> storedRuns(FakeDisk on) {
-        return on.files().entrySet().stream()
+    private List<ByteBuffer> storedRuns(FakeDisk targetDisk) {
+        return targetDisk.files().entrySet().stream()
                 .filter(file -> file.getKey().toString().endsWith(".run"))
                 .map(file -> ByteBuffer.wrap(file.getValue()))
                 .toList();
     }
 
-    private static List<String> leftovers(FakeDisk on) throws IOException {
-        return on.list(SteppedEngine.SNAP).stream()
+    private static List<String> leftovers(FakeDisk targetDisk) throws IOException {
+        return targetDisk.list(SteppedEngine.SNAP_DIR).stream()
                 .filter(name -> name.contains("tmp") || name.endsWith(".snap.db"))
                 .toList();
     }
 
     private void assertInstalled(ScriptedFollower receiver) throws IOException {
-        assertThat(receiver.fatal).isEmpty();
+        assertThat(receiver.fatalErrors).isEmpty();
         assertThat(receiver.engine.state().appliedIndex()).isEqualTo(scene.index());
         for (int i = 0; i < 60; i++) {
             assertThat(receiver.get("key" + i)).isEqualTo("value" + i);
@@ -101,11 +101,11 @@ class ResumableTransferTest {
     }
 
     @Test
-    void theSentIndexReplacesTheOldOne() throws Exception {
+    void receivedKeyIndexReplacesLocalOne() throws Exception {
         sendAll(member);
         assertInstalled(member);
         member.engine.timers().commit();
-        member.settle();
+        member.runUntilIdle();
         assertThat(storedRuns(disk)).containsExactlyInAnyOrderElementsOf(sentRuns());
         assertThat(leftovers(disk)).isEmpty();
         assertThat(member.engine.receiver().resumption(manifest)).isEqualTo(new Resumption.Delivered());
@@ -113,33 +113,35 @@ class ResumableTransferTest {
 
     @ParameterizedTest
     @EnumSource(names = {"CRASH", "IO_ERROR", "NO_SPACE"})
-    void afterAFaultAtAnyOperationTheTransferContinuesOrTheIndexIsThere(Fault fault) throws Exception {
-        long before = disk.operations();
+    void transferResumesOrIsInstalledAfterFaultAtAnyDiskOperation(Fault fault) throws Exception {
+        long operationsBefore = disk.operations();
         sendAll(member);
-        int resumed = 0;
-        for (long n = 1; n <= disk.operations() - before; n++) {
-            var failing = scene.disk().kill();
-            var first = start(failing);
-            failing.failAt(failing.operations() + n, fault);
+        int resumedCount = 0;
+        for (long operation = 1; operation <= disk.operations() - operationsBefore; operation++) {
+            var failingDisk = scene.disk().kill();
+            var first = start(failingDisk);
+            failingDisk.failAt(failingDisk.operations() + operation, fault);
             try {
                 sendAll(first);
             } catch (SimulatedCrash | IOException _) {
                 // The transfer was refused, or the member has stopped.
             }
-            var after = failing.crash();
-            try (var second = start(after)) {
-                if (second.engine.receiver().resumption(manifest) instanceof Resumption.From(long offset)) {
-                    resumed += offset > 0 ? 1 : 0;
-                    sendAll(second);
+            var recoveredDisk = failingDisk.crash();
+            try (var restarted = start(recoveredDisk)) {
+                if (restarted.engine.receiver().resumption(manifest) instanceof Resumption.From(long offset)) {
+                    resumedCount += offset > 0 ? 1 : 0;
+                    sendAll(restarted);
                 }
-                assertInstalled(second);
+                assertInstalled(restarted);
                 if (fault == Fault.CRASH) {
-                    assertThat(storedRuns(after)).as("crash at " + n).containsAll(sentRuns());
+                    assertThat(storedRuns(recoveredDisk))
+                            .as("crash at " + operation)
+                            .containsAll(sentRuns());
                 }
             }
         }
         if (fault == Fault.CRASH) {
-            assertThat(resumed).isGreaterThan(5);
+            assertThat(resumedCount).isGreaterThan(5);
         }
     }
 
@@ -148,7 +150,7 @@ class ResumableTransferTest {
         var parts = scene.parts().clone();
         parts[databaseBytes + 10] ^= 1;
         send(member, parts, parts.length);
-        member.settle();
+        member.runUntilIdle();
         assertInstalled(member);
         assertThat(storedRuns(disk)).doesNotContainAnyElementsOf(sentRuns());
         assertThat(leftovers(disk)).isEmpty();
@@ -187,7 +189,7 @@ class ResumableTransferTest {
         sendAll(member);
         assertInstalled(member);
         member.engine.timers().commit();
-        member.settle();
+        member.runUntilIdle();
         assertThat(storedRuns(disk)).containsExactlyInAnyOrderElementsOf(sentRuns());
     }
 
@@ -197,14 +199,14 @@ class ResumableTransferTest {
             sink.write(ByteBuffer.wrap(scene.parts(), 0, 100));
             sink.write(ByteBuffer.wrap(scene.parts(), 100, 100));
             assertThat(member.engine.environment().catchUp().current())
-                    .isEqualTo(new State(Phase.TRANSFER, 100.0 / manifest.bytes(), -1));
+                    .isEqualTo(new State(Phase.TRANSFER, 100.0 / manifest.totalBytes(), -1));
             assertThatThrownBy(() -> offset(member)).hasMessageContaining("still open");
         }
         assertThat(member.engine.environment().catchUp().current()).isNull();
     }
 
     @Test
-    void aDeposedSenderIsToldToStop() throws Exception {
+    void resumptionFromOlderTermIsRejectedAsStale() throws Exception {
         var stale =
                 new TransferManifest(member.engine.state().status().term() - 1, manifest.index(), 7, manifest.sizes());
         assertThat(member.engine.receiver().resumption(stale)).isEqualTo(new Resumption.Stale());
@@ -217,7 +219,7 @@ class ResumableTransferTest {
             assertThat(offset(member)).isEqualTo(databaseBytes);
             member.time.advance(millis);
             member.engine.timers().purge();
-            member.settle();
+            member.runUntilIdle();
         }
         assertThat(leftovers(disk)).isEmpty();
     }
@@ -226,7 +228,7 @@ class ResumableTransferTest {
     void anotherTransferDeletesAnInterruptedOne() throws Exception {
         send(member, scene.parts(), databaseBytes);
         member.receive();
-        member.settle();
+        member.runUntilIdle();
         assertInstalled(member);
         assertThat(leftovers(disk)).isEmpty();
     }

@@ -34,7 +34,7 @@ final class ScriptedFollower implements AutoCloseable {
     /// @param manifest describes the resumable form of the database
     /// @param parts    the bytes of that form
     /// @param leader   a member that has everything
-    record Scene(
+    record Scenario(
             FakeDisk disk,
             MemberConfig config,
             Message.InstallSnapshot message,
@@ -42,63 +42,64 @@ final class ScriptedFollower implements AutoCloseable {
             TransferManifest manifest,
             byte[] parts,
             InMemoryCluster cluster,
-            InMemoryCluster.One leader) {
+            InMemoryCluster.TestMember leader) {
         long index() {
             return message.snapshot().meta().index();
         }
 
         /// Three members, of which one is cut off and then needs a snapshot.
-        static Scene of(Lagging how) throws Exception {
-            return of(how, NodeLimits.DEFAULTS);
+        static Scenario of(FormerRole formerRole) throws Exception {
+            return of(formerRole, NodeLimits.DEFAULTS);
         }
 
-        /// Like [#of(Lagging)], with limits for the members that wrote the files.
-        static Scene of(Lagging how, NodeLimits sizes) throws Exception {
+        /// Like [#of(FormerRole)], with limits for the members that wrote the files.
+        static Scenario of(FormerRole formerRole, NodeLimits limits) throws Exception {
             var cluster = new InMemoryCluster("a", "b", "c");
-            for (var one : cluster.all.values()) {
-                one.config = SteppedEngine.Settings.DEFAULTS
+            for (var member : cluster.members.values()) {
+                member.config = SteppedEngine.Settings.DEFAULTS
                         .withSnapshotCount(20)
                         .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")
-                        .config(one.name, one.peerUrl);
-                one.sizes = sizes;
-                one.start();
+                        .config(member.name, member.peerUrl);
+                member.limits = limits;
+                member.start();
             }
-            cluster.untilLed();
-            var behind = how == Lagging.FOLLOWED ? cluster.follower() : cluster.leader();
+            cluster.awaitReady();
+            var lagging = formerRole == FormerRole.FOLLOWER ? cluster.follower() : cluster.leader();
             cluster.leader().put("before", "1");
-            cluster.pass(200);
-            cluster.cutOff(behind);
-            if (how == Lagging.LED) {
+            cluster.advanceTime(200);
+            cluster.partition(lagging);
+            if (formerRole == FormerRole.LEADER) {
                 // The partitioned leader keeps appending entries that no other member receives.
                 for (int i = 0; i < 200; i++) {
-                    behind.put("lost" + i, "x");
+                    lagging.put("lost" + i, "x");
                 }
-                cluster.settle();
-                cluster.pass(6_000);
+                cluster.runUntilIdle();
+                cluster.advanceTime(6_000);
             }
             for (int i = 0; i < 60; i++) {
                 cluster.leader().put("key" + i, "value" + i);
-                cluster.settle();
+                cluster.runUntilIdle();
             }
-            return deliver(cluster, behind);
+            return captureSnapshot(cluster, lagging);
         }
 
-        private static Scene deliver(InMemoryCluster cluster, InMemoryCluster.One behind) throws Exception {
-            var disk = behind.disk.kill();
-            behind.disk = disk.kill();
-            behind.start();
-            var caught = new ArrayList<Scene>();
-            cluster.intercept = outgoing -> {
-                if (caught.isEmpty()) {
+        private static Scenario captureSnapshot(InMemoryCluster cluster, InMemoryCluster.TestMember lagging)
+                throws Exception {
+            var disk = lagging.disk.kill();
+            lagging.disk = disk.kill();
+            lagging.start();
+            var captured = new ArrayList<Scenario>();
+            cluster.snapshotInterceptor = outgoing -> {
+                if (captured.isEmpty()) {
                     var source = (ResumableSource) outgoing.database();
                     var message = outgoing.message();
                     var manifest = new TransferManifest(
                             message.term(), message.snapshot().meta().index(), 7, source.partSizes());
-                    var parts = ByteBuffer.allocate((int) manifest.bytes());
+                    var parts = ByteBuffer.allocate((int) manifest.totalBytes());
                     while (source.readParts(parts.position(), parts) > 0) {}
-                    caught.add(new Scene(
+                    captured.add(new Scenario(
                             disk,
-                            behind.config,
+                            lagging.config,
                             message,
                             read(outgoing),
                             manifest,
@@ -108,33 +109,33 @@ final class ScriptedFollower implements AutoCloseable {
                 }
             };
             cluster.heal();
-            for (int i = 0; i < 100 && caught.isEmpty(); i++) {
-                cluster.pass(100);
+            for (int i = 0; i < 100 && captured.isEmpty(); i++) {
+                cluster.advanceTime(100);
             }
-            cluster.intercept = null;
-            return caught.getFirst();
+            cluster.snapshotInterceptor = null;
+            return captured.getFirst();
         }
 
         private static byte[] read(OutgoingSnapshot outgoing) throws IOException {
-            var all = ByteBuffer.allocate((int) outgoing.database().size());
-            while (outgoing.database().read(all) > 0) {}
-            return all.array();
+            var buffer = ByteBuffer.allocate((int) outgoing.database().size());
+            while (outgoing.database().read(buffer) > 0) {}
+            return buffer.array();
         }
     }
 
     /// The role that the lagging member had before the partition.
-    enum Lagging {
-        FOLLOWED,
+    enum FormerRole {
+        FOLLOWER,
         /// Its log extends beyond the snapshot, with entries that no other member has.
-        LED
+        LEADER
     }
 
-    private final class Ears implements RaftTransport {
+    private final class RecordingTransport implements RaftTransport {
         @Override
         public void send(List<Message> messages) {
             for (var message : messages) {
                 if (message instanceof Message.AppendAccepted accepted) {
-                    acknowledged = Math.max(acknowledged, accepted.index());
+                    acknowledgedIndex = Math.max(acknowledgedIndex, accepted.index());
                 }
             }
         }
@@ -145,13 +146,13 @@ final class ScriptedFollower implements AutoCloseable {
         }
 
         @Override
-        public void members(Membership now) {
-            told.add(now);
-            installing.add(metrics.server.snapshotApplyInProgress.value());
+        public void updateMembers(Membership membership) {
+            membershipUpdates.add(membership);
+            installEvents.add(metrics.server.snapshotApplyInProgress.value());
         }
 
         @Override
-        public void remotes(List<dev.cetera.cluster.Member> others) {}
+        public void addRemotes(List<dev.cetera.cluster.Member> others) {}
 
         @Override
         public OptionalLong activeSince(long member) {
@@ -160,83 +161,83 @@ final class ScriptedFollower implements AutoCloseable {
     }
 
     final Engine engine;
-    final List<Membership> told = new ArrayList<>();
-    final List<Throwable> fatal = new ArrayList<>();
+    final List<Membership> membershipUpdates = new ArrayList<>();
+    final List<Throwable> fatalErrors = new ArrayList<>();
 
     final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
 
     /// The gauge `etcd_server_snapshot_apply_in_progress_total` at each change of the transport's members.
-    final List<Double> installing = new ArrayList<>();
+    final List<Double> installEvents = new ArrayList<>();
 
     /// The highest index that it has promised to keep.
-    long acknowledged;
+    long acknowledgedIndex;
 
-    final InMemoryCluster.OwnTime time = new InMemoryCluster.OwnTime();
+    final InMemoryCluster.ManualClock time = new InMemoryCluster.ManualClock();
 
-    private final Scene scene;
+    private final Scenario scenario;
     private boolean compactionDue;
 
-    ScriptedFollower(Scene scene, FakeDisk disk) throws IOException {
-        this.scene = scene;
+    ScriptedFollower(Scenario scenario, FakeDisk disk) throws IOException {
+        this.scenario = scenario;
         engine = Engine.open(
                 disk,
-                scene.config(),
+                scenario.config(),
                 _ -> {},
-                NodeEnvironment.of(time, new Ears(), PeerClient.NONE, metrics, 1, fatal::add)
+                NodeEnvironment.of(time, new RecordingTransport(), PeerClient.NONE, metrics, 1, fatalErrors::add)
                         .withWalOptions(new WalOptions(20_000))
-                        .withContinueSoon(_ -> compactionDue = true));
+                        .withCompactionScheduler(_ -> compactionDue = true));
         engine.timers().tick();
     }
 
     void receive() throws IOException {
-        receive(scene.message(), scene.database());
+        receive(scenario.message(), scenario.database());
     }
 
     void receive(Message.InstallSnapshot message, byte[] database) throws IOException {
-        try (var inlet = engine.receiver().receiveSnapshot(message)) {
-            for (int at = 0; at < database.length; at += 10_000) {
-                inlet.write(ByteBuffer.wrap(database, at, Math.min(10_000, database.length - at)));
+        try (var sink = engine.receiver().receiveSnapshot(message)) {
+            for (int offset = 0; offset < database.length; offset += 10_000) {
+                sink.write(ByteBuffer.wrap(database, offset, Math.min(10_000, database.length - offset)));
             }
-            inlet.finish();
+            sink.finish();
         }
     }
 
     /// Delivers committed entries that follow the snapshot.
-    void follow(int entries) {
-        var snapshot = scene.message().snapshot().meta();
-        var next = new ArrayList<Entry>();
-        for (int i = 1; i <= entries; i++) {
-            next.add(entry(i));
+    void appendAfterSnapshot(int count) {
+        var snapshot = scenario.message().snapshot().meta();
+        var batch = new ArrayList<Entry>();
+        for (int i = 1; i <= count; i++) {
+            batch.add(entry(i));
         }
-        long term = Math.max(scene.message().term(), engine.state().status().term());
+        long term = Math.max(scenario.message().term(), engine.state().status().term());
         boolean _ = engine.receiver()
                 .receive(new Message.Append(
                         engine.state().memberId(),
-                        scene.message().from(),
+                        scenario.message().from(),
                         term,
                         snapshot.term(),
                         snapshot.index(),
-                        next,
-                        snapshot.index() + entries));
+                        batch,
+                        snapshot.index() + count));
     }
 
     /// Delivers committed entries that follow its last index.
-    void append(int entries) {
-        var now = engine.state().status();
-        var next = new ArrayList<Entry>();
-        for (int i = 1; i <= entries; i++) {
-            next.add(new Entry(now.term(), now.lastIndex() + i, EntryType.NORMAL, entry(i).data()));
+    void append(int count) {
+        var status = engine.state().status();
+        var batch = new ArrayList<Entry>();
+        for (int i = 1; i <= count; i++) {
+            batch.add(new Entry(status.term(), status.lastIndex() + i, EntryType.NORMAL, entry(i).data()));
         }
         long lastTerm = engine.state().status().term();
         boolean _ = engine.receiver()
                 .receive(new Message.Append(
                         engine.state().memberId(),
-                        scene.message().from(),
-                        scene.message().term(),
+                        scenario.message().from(),
+                        scenario.message().term(),
                         lastTerm,
-                        now.lastIndex(),
-                        next,
-                        now.lastIndex() + entries));
+                        status.lastIndex(),
+                        batch,
+                        status.lastIndex() + count));
     }
 
     private Entry entry(int number) {
@@ -244,20 +245,20 @@ final class ScriptedFollower implements AutoCloseable {
                 .setHeader(
                         dev.cetera.api.etcdserverpb.RequestHeader.newBuilder().setID(1_000 + number))
                 .build();
-        return new Entry(scene.message().term(), scene.index() + number, EntryType.NORMAL, put.toByteArray());
+        return new Entry(scenario.message().term(), scenario.index() + number, EntryType.NORMAL, put.toByteArray());
     }
 
-    void settle() throws Exception {
-        boolean moved = true;
-        while (moved) {
-            moved = false;
+    void runUntilIdle() throws Exception {
+        boolean progressed = true;
+        while (progressed) {
+            progressed = false;
             for (var stage : Engine.Stage.values()) {
-                moved |= engine.turn(stage);
+                progressed |= engine.runBatch(stage);
             }
             if (compactionDue) {
                 compactionDue = false;
                 engine.timers().continueCompaction();
-                moved = true;
+                progressed = true;
             }
         }
     }
@@ -267,7 +268,7 @@ final class ScriptedFollower implements AutoCloseable {
     }
 
     KvHash hash(long revision) throws IOException {
-        if (!(engine.machine().store().hashKv(revision) instanceof Outcome.Done<KvHash>(var hash))) {
+        if (!(engine.machine().store().hashKv(revision) instanceof Outcome.Success<KvHash>(var hash))) {
             throw new AssertionError("no hash at " + revision);
         }
         return hash;

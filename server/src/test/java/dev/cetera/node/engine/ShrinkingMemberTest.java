@@ -8,38 +8,38 @@ import dev.cetera.node.engine.SteppedEngine.Settings;
 import org.junit.jupiter.api.Test;
 
 class ShrinkingMemberTest {
-    private static final ShrinkPolicy SHRINKING = new ShrinkPolicy(16 << 10, 0.3, 32 << 10, 256 << 10);
+    private static final ShrinkPolicy SHRINK_POLICY = new ShrinkPolicy(16 << 10, 0.3, 32 << 10, 256 << 10);
 
     @Test
-    void aMemberThatNobodyAsksForAnythingMakesItsFileShorter() throws Exception {
+    void idleMemberShrinksBackendAfterCompaction() throws Exception {
         var disk = new FakeDisk(1);
-        try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withShrinking(SHRINKING))) {
+        try (var member = SteppedEngine.started(disk, Settings.DEFAULTS.withShrinkPolicy(SHRINK_POLICY))) {
             var backend = member.engine.machine().backend();
             for (int i = 0; i < 600; i++) {
                 var _ = member.put("key" + i % 100, "v".repeat(1_000));
-                member.settle();
+                member.runUntilIdle();
             }
-            beat(member);
-            long before = backend.size();
+            advanceAndCommit(member);
+            long sizeBefore = backend.size();
             var _ = member.compact(member.engine.machine().store().view().revision());
-            member.settle();
+            member.runUntilIdle();
             for (int i = 0; i < 300; i++) {
-                beat(member);
+                advanceAndCommit(member);
             }
-            assertThat(before).isGreaterThan(600_000);
+            assertThat(sizeBefore).isGreaterThan(600_000);
             assertThat(backend.size()).isLessThan(250_000);
-            assertThat(disk.size(SteppedEngine.DB)).isLessThan(before / 2);
+            assertThat(disk.size(SteppedEngine.DB_FILE)).isLessThan(sizeBefore / 2);
             assertThat(member.get("key7")).isEqualTo("v".repeat(1_000));
-            long quiet = disk.operations();
-            beat(member);
-            assertThat(disk.operations()).isEqualTo(quiet);
-            assertThat(member.fatal).isEmpty();
+            long idleOperations = disk.operations();
+            advanceAndCommit(member);
+            assertThat(disk.operations()).isEqualTo(idleOperations);
+            assertThat(member.fatalErrors).isEmpty();
         }
     }
 
-    private static void beat(SteppedEngine member) throws Exception {
-        member.pass(100);
+    private static void advanceAndCommit(SteppedEngine member) throws Exception {
+        member.advanceTime(100);
         member.engine.timers().commit();
-        member.settle();
+        member.runUntilIdle();
     }
 }

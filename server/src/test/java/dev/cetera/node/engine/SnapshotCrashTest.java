@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.cetera.disk.FakeDisk;
 import dev.cetera.disk.Fault;
 import dev.cetera.disk.SimulatedCrash;
-import dev.cetera.node.engine.ScriptedFollower.Lagging;
-import dev.cetera.node.engine.ScriptedFollower.Scene;
+import dev.cetera.node.engine.ScriptedFollower.FormerRole;
+import dev.cetera.node.engine.ScriptedFollower.Scenario;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -21,142 +21,147 @@ class SnapshotCrashTest {
     private static final int ENTRIES = 3;
 
     /// @return whether it finished without a fatal error
-    private static boolean run(ScriptedFollower member) throws Exception {
-        member.settle();
+    private static boolean installAndAppend(ScriptedFollower member) throws Exception {
+        member.runUntilIdle();
         member.receive();
-        member.settle();
-        member.follow(ENTRIES);
-        member.settle();
+        member.runUntilIdle();
+        member.appendAfterSnapshot(ENTRIES);
+        member.runUntilIdle();
         member.engine.timers().commit();
-        member.settle();
-        return member.fatal.isEmpty();
+        member.runUntilIdle();
+        return member.fatalErrors.isEmpty();
     }
 
-    private record Reference(long before, long installed, long last, ScriptedFollower whole) {}
+    private record Reference(
+            long revisionBefore, long installedRevision, long lastRevision, ScriptedFollower referenceMember) {}
 
-    private static Reference reference(Scene scene) throws Exception {
-        var member = new ScriptedFollower(scene, scene.disk().kill());
-        member.settle();
-        long before = member.revision();
+    private static Reference referenceRun(Scenario scenario) throws Exception {
+        var member = new ScriptedFollower(scenario, scenario.disk().kill());
+        member.runUntilIdle();
+        long revisionBefore = member.revision();
         member.receive();
-        member.settle();
-        long installed = member.revision();
-        assertThat(installed).isGreaterThan(before);
-        member.follow(ENTRIES);
-        member.settle();
-        assertThat(member.revision()).isEqualTo(installed + ENTRIES);
-        return new Reference(before, installed, member.revision(), member);
+        member.runUntilIdle();
+        long installedRevision = member.revision();
+        assertThat(installedRevision).isGreaterThan(revisionBefore);
+        member.appendAfterSnapshot(ENTRIES);
+        member.runUntilIdle();
+        assertThat(member.revision()).isEqualTo(installedRevision + ENTRIES);
+        return new Reference(revisionBefore, installedRevision, member.revision(), member);
     }
 
-    private static long operations(Scene scene) throws Exception {
-        var disk = scene.disk().kill();
-        try (var member = new ScriptedFollower(scene, disk)) {
-            long before = disk.operations();
-            run(member);
-            return disk.operations() - before;
+    private static long countOperations(Scenario scenario) throws Exception {
+        var disk = scenario.disk().kill();
+        try (var member = new ScriptedFollower(scenario, disk)) {
+            long operationsBefore = disk.operations();
+            installAndAppend(member);
+            return disk.operations() - operationsBefore;
         }
     }
 
-    private static void sweep(Scene scene, Fault fault, Consumer<FakeDisk> breakage, int outcomes) throws Exception {
-        var reference = reference(scene);
-        long operations = operations(scene);
+    private static void injectAtEveryOperation(
+            Scenario scenario, Fault fault, Consumer<FakeDisk> diskSetup, int repetitions) throws Exception {
+        var reference = referenceRun(scenario);
+        long operations = countOperations(scenario);
         assertThat(operations).isGreaterThan(25);
-        for (int outcome = 0; outcome < outcomes; outcome++) {
-            for (long n = 1; n <= operations; n++) {
-                var what = fault + " at operation " + n + ", outcome " + outcome;
+        for (int repetition = 0; repetition < repetitions; repetition++) {
+            for (long operation = 1; operation <= operations; operation++) {
+                var description = fault + " at operation " + operation + ", outcome " + repetition;
                 try {
-                    tryAt(scene, reference, n, fault, breakage);
-                } catch (Exception | AssertionError failed) {
-                    throw new AssertionError(what, failed);
+                    runWithFault(scenario, reference, operation, fault, diskSetup);
+                } catch (Exception | AssertionError e) {
+                    throw new AssertionError(description, e);
                 }
             }
         }
     }
 
-    private static void tryAt(Scene scene, Reference reference, long n, Fault fault, Consumer<FakeDisk> breakage)
+    private static void runWithFault(
+            Scenario scenario, Reference reference, long operation, Fault fault, Consumer<FakeDisk> diskSetup)
             throws Exception {
-        var disk = scene.disk().kill();
-        breakage.accept(disk);
-        var member = new ScriptedFollower(scene, disk);
-        disk.failAt(disk.operations() + n, fault);
+        var disk = scenario.disk().kill();
+        diskSetup.accept(disk);
+        var member = new ScriptedFollower(scenario, disk);
+        disk.failAt(disk.operations() + operation, fault);
         try {
-            run(member);
+            installAndAppend(member);
         } catch (SimulatedCrash | IOException expected) {
             // The snapshot was rejected, or the member failed. It may crash here in both cases.
         }
-        for (var after : List.of(disk.crash(), disk.kill())) {
-            startsAgain(scene, reference, after, member.acknowledged);
+        for (var recoveredDisk : List.of(disk.crash(), disk.kill())) {
+            assertRecovers(scenario, reference, recoveredDisk, member.acknowledgedIndex);
         }
     }
 
-    private static void startsAgain(Scene scene, Reference reference, FakeDisk disk, long promised) throws Exception {
-        try (var member = new ScriptedFollower(scene, disk)) {
-            member.settle();
+    private static void assertRecovers(Scenario scenario, Reference reference, FakeDisk disk, long acknowledgedIndex)
+            throws Exception {
+        try (var member = new ScriptedFollower(scenario, disk)) {
+            member.runUntilIdle();
             assertThat(member.engine.state().status().lastIndex())
                     .as("what was promised")
-                    .isGreaterThanOrEqualTo(promised);
+                    .isGreaterThanOrEqualTo(acknowledgedIndex);
             long revision = member.revision();
-            if (revision != reference.before()) {
-                assertThat(revision).isBetween(reference.installed(), reference.last());
+            if (revision != reference.revisionBefore()) {
+                assertThat(revision).isBetween(reference.installedRevision(), reference.lastRevision());
             }
-            assertThat(member.hash(revision)).isEqualTo(reference.whole().hash(revision));
-            run(member);
-            assertThat(member.revision()).isEqualTo(reference.last());
-            assertThat(member.hash(0)).isEqualTo(reference.whole().hash(0));
-            assertNothingIsLeft(disk);
+            assertThat(member.hash(revision))
+                    .isEqualTo(reference.referenceMember().hash(revision));
+            installAndAppend(member);
+            assertThat(member.revision()).isEqualTo(reference.lastRevision());
+            assertThat(member.hash(0)).isEqualTo(reference.referenceMember().hash(0));
+            assertNoLeftoverFiles(disk);
         }
-        try (var again = new ScriptedFollower(scene, disk)) {
-            again.settle();
-            assertThat(again.hash(0)).isEqualTo(reference.whole().hash(0));
+        try (var restarted = new ScriptedFollower(scenario, disk)) {
+            restarted.runUntilIdle();
+            assertThat(restarted.hash(0)).isEqualTo(reference.referenceMember().hash(0));
         }
     }
 
-    private static void assertNothingIsLeft(FakeDisk disk) throws IOException {
-        assertThat(disk.list(SteppedEngine.SNAP))
+    private static void assertNoLeftoverFiles(FakeDisk disk) throws IOException {
+        assertThat(disk.list(SteppedEngine.SNAP_DIR))
                 .noneMatch(name -> name.startsWith("tmp") || name.endsWith(".snap.db"));
     }
 
     @ParameterizedTest
-    @EnumSource(Lagging.class)
-    void aCrashAnywhereLeavesTheMemberBeforeOrBehindTheSnapshot(Lagging how) throws Exception {
-        sweep(Scene.of(how), Fault.CRASH, _ -> {}, 2);
+    @EnumSource(FormerRole.class)
+    void snapshotInstallIsAtomicUnderCrashAtAnyDiskOperation(FormerRole formerRole) throws Exception {
+        injectAtEveryOperation(Scenario.of(formerRole), Fault.CRASH, _ -> {}, 2);
     }
 
     @ParameterizedTest
-    @EnumSource(Lagging.class)
-    void anErrorAnywhereIsSurvivedOrEndsTheMemberInGoodOrder(Lagging how) throws Exception {
-        sweep(Scene.of(how), Fault.IO_ERROR, _ -> {}, 1);
+    @EnumSource(FormerRole.class)
+    void snapshotInstallRecoversFromIoErrorAtAnyDiskOperation(FormerRole formerRole) throws Exception {
+        injectAtEveryOperation(Scenario.of(formerRole), Fault.IO_ERROR, _ -> {}, 1);
     }
 
     @ParameterizedTest
-    @EnumSource(Lagging.class)
-    void aFullDiskAnywhereIsSurvivedOrEndsTheMemberInGoodOrder(Lagging how) throws Exception {
-        sweep(Scene.of(how), Fault.NO_SPACE, _ -> {}, 1);
+    @EnumSource(FormerRole.class)
+    void snapshotInstallRecoversFromFullDiskAtAnyDiskOperation(FormerRole formerRole) throws Exception {
+        injectAtEveryOperation(Scenario.of(formerRole), Fault.NO_SPACE, _ -> {}, 1);
     }
 
     /// Checks the test itself: it must fail when a required fsync is skipped.
     @ParameterizedTest
-    @EnumSource(Unsynced.class)
-    void theSweepNoticesWhatIsNotSynced(Unsynced what) throws Exception {
-        var scene = Scene.of(Lagging.FOLLOWED);
-        assertThatThrownBy(() -> sweep(
-                        scene,
+    @EnumSource(SkippedSync.class)
+    void crashInjectionDetectsSkippedFsync(SkippedSync unsynced) throws Exception {
+        var scenario = Scenario.of(FormerRole.FOLLOWER);
+        assertThatThrownBy(() -> injectAtEveryOperation(
+                        scenario,
                         Fault.CRASH,
-                        disk -> disk.skipSyncs(path -> path.toString().matches(what.paths)),
+                        disk -> disk.skipSyncs(path -> path.toString().matches(unsynced.pathPattern)),
                         30))
                 .isInstanceOf(AssertionError.class);
     }
 
-    enum Unsynced {
+    enum SkippedSync {
         DATABASE(".*/tmp[0-9]+"),
         DIRECTORY(".*/member/snap"),
         SNAPSHOT(".*\\.snap"),
-        LOG(".*\\.wal");
+        WAL(".*\\.wal");
 
-        private final String paths;
+        private final String pathPattern;
 
-        Unsynced(String paths) {
-            this.paths = paths;
+        SkippedSync(String pathPattern) {
+            this.pathPattern = pathPattern;
         }
     }
 }

@@ -7,66 +7,66 @@ import dev.cetera.api.etcdserverpb.AlarmType;
 import dev.cetera.api.etcdserverpb.CompactionRequest;
 import dev.cetera.api.etcdserverpb.InternalRaftRequest;
 import dev.cetera.apply.StateMachine;
-import dev.cetera.node.engine.InMemoryCluster.One;
+import dev.cetera.node.engine.InMemoryCluster.TestMember;
 import dev.cetera.node.spi.LogLimits;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
 class SnapshotTest {
     /// Three members, one of which has missed so much that the log no longer has it.
-    private static InMemoryCluster oneFarBehind() throws Exception {
+    private static InMemoryCluster clusterWithLaggingFollower() throws Exception {
         var cluster = new InMemoryCluster("a", "b", "c");
-        for (var one : cluster.all.values()) {
-            one.config = SteppedEngine.Settings.DEFAULTS
+        for (var member : cluster.members.values()) {
+            member.config = SteppedEngine.Settings.DEFAULTS
                     .withSnapshotCount(20)
                     .withInitialCluster("a=http://a:2380,b=http://b:2380,c=http://c:2380")
-                    .config(one.name, one.peerUrl);
-            one.logLimits = LogLimits.DEFAULTS.withCatchUpEntries(10).withMemoryBytes(40_000);
-            one.start();
+                    .config(member.name, member.peerUrl);
+            member.logLimits = LogLimits.DEFAULTS.withCatchUpEntries(10).withMemoryBytes(40_000);
+            member.start();
         }
-        cluster.untilLed();
-        var behind = cluster.follower();
+        cluster.awaitReady();
+        var lagging = cluster.follower();
         cluster.leader().put("before", "1");
-        cluster.pass(200);
-        cluster.cutOff(behind);
+        cluster.advanceTime(200);
+        cluster.partition(lagging);
         for (int i = 0; i < 60; i++) {
             cluster.leader().put("key" + i, "value" + i);
-            cluster.settle();
+            cluster.runUntilIdle();
         }
         return cluster;
     }
 
-    private static One behind(InMemoryCluster cluster) {
-        return cluster.all.values().stream()
-                .min(java.util.Comparator.comparingLong(one -> one.state().appliedIndex()))
+    private static TestMember laggingMember(InMemoryCluster cluster) {
+        return cluster.members.values().stream()
+                .min(java.util.Comparator.comparingLong(member -> member.state().appliedIndex()))
                 .orElseThrow();
     }
 
     @Test
-    void aMemberFarBehindIsSentASnapshotAndFollowsAgain() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
+    void laggingFollowerGetsSnapshotAndResumesReplication() throws Exception {
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
             cluster.heal();
-            cluster.pass(3_000);
-            assertThat(cluster.databasesDelivered).isEqualTo(1);
+            cluster.advanceTime(3_000);
+            assertThat(cluster.snapshotsDelivered).isEqualTo(1);
             var leader = cluster.leader();
-            assertThat(behind.state().appliedIndex()).isEqualTo(leader.state().appliedIndex());
-            assertThat(behind.get("key59")).isEqualTo("value59");
-            assertThat(behind.get("before")).isEqualTo("1");
-            var put = behind.put("after", "2");
-            cluster.pass(200);
+            assertThat(lagging.state().appliedIndex()).isEqualTo(leader.state().appliedIndex());
+            assertThat(lagging.get("key59")).isEqualTo("value59");
+            assertThat(lagging.get("before")).isEqualTo("1");
+            var put = lagging.put("after", "2");
+            cluster.advanceTime(200);
             assertThat(put.values).hasSize(1);
-            assertThat(behind.get("after")).isEqualTo("2");
-            assertThat(behind.engine().machine().store().hashKv(0))
+            assertThat(lagging.get("after")).isEqualTo("2");
+            assertThat(lagging.engine().machine().store().hashKv(0))
                     .isEqualTo(leader.engine().machine().store().hashKv(0));
-            assertThat(behind.disk.list(SteppedEngine.SNAP)).noneMatch(name -> name.endsWith(".snap.db"));
+            assertThat(lagging.disk.list(SteppedEngine.SNAP_DIR)).noneMatch(name -> name.endsWith(".snap.db"));
         }
     }
 
     @Test
-    void whatWasReplacedIsReplacedInAllItsParts() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
+    void snapshotReplacesAlarmsLeasesMembersAndV2Store() throws Exception {
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
             cluster.leader().propose(SteppedEngine.grant(77, 500));
             cluster.leader().propose(SteppedEngine.put("leased", "x", 77));
             cluster.leader()
@@ -75,182 +75,183 @@ class SnapshotTest {
                                     .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                                     .setAlarm(AlarmType.CORRUPT)
                                     .setMemberID(5)));
-            cluster.pass(200);
-            assertThat(behind.engine().machine().alarms().list()).isEmpty();
+            cluster.advanceTime(200);
+            assertThat(lagging.engine().machine().alarms().list()).isEmpty();
             cluster.heal();
-            cluster.pass(3_000);
-            var machine = behind.engine().machine();
-            var leaders = cluster.leader().engine().machine();
+            cluster.advanceTime(3_000);
+            var machine = lagging.engine().machine();
+            var leaderMachine = cluster.leader().engine().machine();
             assertThat(machine.alarms().list())
                     .hasSize(1)
-                    .isEqualTo(leaders.alarms().list());
-            assertThat(machine.leases().list()).containsExactly(77L);
-            assertThat(machine.leases().timeToLiveWithKeys(77, 0).keys())
+                    .isEqualTo(leaderMachine.alarms().list());
+            assertThat(machine.lessor().list()).containsExactly(77L);
+            assertThat(machine.lessor().timeToLiveWithKeys(77, 0).keys())
                     .containsExactly("leased".getBytes(StandardCharsets.UTF_8));
-            assertThat(machine.members().now()).isEqualTo(leaders.members().now());
-            assertThat(tree(machine)).isEqualTo(tree(leaders));
+            assertThat(machine.members().current())
+                    .isEqualTo(leaderMachine.members().current());
+            assertThat(v2StoreJson(machine)).isEqualTo(v2StoreJson(leaderMachine));
         }
     }
 
     /// Returns the v2 store without its statistics.
-    private static String tree(StateMachine machine) {
-        var json = new String(machine.saveLegacy(), StandardCharsets.UTF_8);
+    private static String v2StoreJson(StateMachine machine) {
+        var json = new String(machine.saveV2Store(), StandardCharsets.UTF_8);
         return json.substring(0, json.indexOf("\"Stats\""));
     }
 
     @Test
-    void watchersAreToldWhereTheStoreStandsNow() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
+    void watchersAreRestartedAtSnapshotRevision() throws Exception {
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
             cluster.heal();
-            cluster.pass(3_000);
-            assertThat(behind.restartedAt)
+            cluster.advanceTime(3_000);
+            assertThat(lagging.restartRevisions)
                     .containsExactly(
                             cluster.leader().engine().machine().store().view().revision());
             cluster.leader().put("later", "1");
-            cluster.pass(200);
-            assertThat(behind.changed.getLast().revision())
-                    .isEqualTo(behind.engine().machine().store().view().revision());
+            cluster.advanceTime(200);
+            assertThat(lagging.appliedChanges.getLast().revision())
+                    .isEqualTo(lagging.engine().machine().store().view().revision());
         }
     }
 
     @Test
-    void aLinearizableReadThatWaitsForWhatTheSnapshotCoversIsAnswered() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
-            behind.stuck.add(Engine.Stage.APPLY);
+    void pendingLinearizableReadCompletesAfterSnapshotInstall() throws Exception {
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
+            lagging.stalledStages.add(Engine.Stage.APPLY);
             cluster.heal();
-            cluster.pass(1_000);
-            var read = behind.linearize();
-            cluster.pass(1_000);
-            assertThat(read.isOpen()).isTrue();
-            behind.stuck.clear();
-            cluster.pass(1_000);
+            cluster.advanceTime(1_000);
+            var read = lagging.linearize();
+            cluster.advanceTime(1_000);
+            assertThat(read.isPending()).isTrue();
+            lagging.stalledStages.clear();
+            cluster.advanceTime(1_000);
             assertThat(read.values).hasSize(1);
-            assertThat(behind.get("key59")).isEqualTo("value59");
+            assertThat(lagging.get("key59")).isEqualTo("value59");
         }
     }
 
     @Test
     void aSnapshotThatGetsLostIsSentAgain() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
-            cluster.databasesLost = 2;
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
+            cluster.snapshotsToDrop = 2;
             cluster.heal();
-            cluster.pass(5_000);
-            assertThat(cluster.databasesLost).isZero();
-            assertThat(behind.get("key59")).isEqualTo("value59");
+            cluster.advanceTime(5_000);
+            assertThat(cluster.snapshotsToDrop).isZero();
+            assertThat(lagging.get("key59")).isEqualTo("value59");
         }
     }
 
     /// Returns a cluster whose leader has applied a compaction that makes no progress.
-    private static InMemoryCluster inTheMiddleOfACompaction() throws Exception {
-        var cluster = oneFarBehind();
-        cluster.leader().compactionsHeld = true;
+    private static InMemoryCluster clusterWithPausedCompaction() throws Exception {
+        var cluster = clusterWithLaggingFollower();
+        cluster.leader().compactionsPaused = true;
         cluster.leader()
                 .propose(InternalRaftRequest.newBuilder()
                         .setCompaction(CompactionRequest.newBuilder().setRevision(30)));
-        cluster.settle();
+        cluster.runUntilIdle();
         return cluster;
     }
 
     /// etcd 3.2 and 3.3 members would hang on such a backend.
     @Test
-    void noDatabaseIsSentInTheMiddleOfACompaction() throws Exception {
-        try (var cluster = inTheMiddleOfACompaction()) {
-            var behind = behind(cluster);
+    void snapshotIsNotSentDuringCompaction() throws Exception {
+        try (var cluster = clusterWithPausedCompaction()) {
+            var lagging = laggingMember(cluster);
             cluster.heal();
-            cluster.pass(3_000);
-            assertThat(cluster.databasesDelivered).isZero();
-            cluster.leader().compactionsHeld = false;
-            cluster.pass(3_000);
-            assertThat(cluster.databasesDelivered).isEqualTo(1);
-            assertThat(behind.get("key59")).isEqualTo("value59");
+            cluster.advanceTime(3_000);
+            assertThat(cluster.snapshotsDelivered).isZero();
+            cluster.leader().compactionsPaused = false;
+            cluster.advanceTime(3_000);
+            assertThat(cluster.snapshotsDelivered).isEqualTo(1);
+            assertThat(lagging.get("key59")).isEqualTo("value59");
         }
     }
 
     @Test
-    void aCompactionWithoutAnEndKeepsNobodyOut() throws Exception {
-        try (var cluster = inTheMiddleOfACompaction()) {
-            var behind = behind(cluster);
+    void stalledCompactionDelaysSnapshotOnlyForBoundedTime() throws Exception {
+        try (var cluster = clusterWithPausedCompaction()) {
+            var lagging = laggingMember(cluster);
             cluster.heal();
-            cluster.pass(33_000);
-            assertThat(behind.get("key59")).isEqualTo("value59");
+            cluster.advanceTime(33_000);
+            assertThat(lagging.get("key59")).isEqualTo("value59");
         }
     }
 
     @Test
-    void theLogIsHeldBackWhileASnapshotIsUnderWay() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
-            cluster.databasesHeld = true;
+    void raftLogIsNotCompactedWhileSnapshotIsInFlight() throws Exception {
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
+            cluster.snapshotsPaused = true;
             cluster.heal();
-            cluster.pass(1_000);
+            cluster.advanceTime(1_000);
             var leader = cluster.leader();
-            long first = leader.state().firstIndex();
-            many(cluster, 100);
-            assertThat(leader.state().firstIndex()).as("one is under way").isEqualTo(first);
-            cluster.databasesHeld = false;
-            cluster.pass(1_000);
-            assertThat(cluster.databasesDelivered).isEqualTo(1);
-            cluster.cutOff(behind);
-            first = leader.state().firstIndex();
-            many(cluster, 100);
-            assertThat(leader.state().firstIndex()).as("it has just arrived").isEqualTo(first);
-            cluster.pass(31_000);
-            many(cluster, 100);
-            assertThat(leader.state().firstIndex()).isGreaterThan(first + 150);
+            long firstIndex = leader.state().firstIndex();
+            putKeys(cluster, 100);
+            assertThat(leader.state().firstIndex()).as("one is under way").isEqualTo(firstIndex);
+            cluster.snapshotsPaused = false;
+            cluster.advanceTime(1_000);
+            assertThat(cluster.snapshotsDelivered).isEqualTo(1);
+            cluster.partition(lagging);
+            firstIndex = leader.state().firstIndex();
+            putKeys(cluster, 100);
+            assertThat(leader.state().firstIndex()).as("it has just arrived").isEqualTo(firstIndex);
+            cluster.advanceTime(31_000);
+            putKeys(cluster, 100);
+            assertThat(leader.state().firstIndex()).isGreaterThan(firstIndex + 150);
         }
     }
 
     @Test
-    void entriesBeyondTheMemoryLimitFollowASnapshotFromTheWal() throws Exception {
-        try (var cluster = oneFarBehind()) {
-            var behind = behind(cluster);
-            cluster.databasesHeld = true;
+    void entriesEvictedDuringSnapshotTransferAreServedFromWal() throws Exception {
+        try (var cluster = clusterWithLaggingFollower()) {
+            var lagging = laggingMember(cluster);
+            cluster.snapshotsPaused = true;
             cluster.heal();
-            cluster.pass(1_000);
+            cluster.advanceTime(1_000);
             var leader = cluster.leader();
-            long first = leader.state().firstIndex();
+            long firstIndex = leader.state().firstIndex();
             for (int i = 0; i < 60; i++) {
                 leader.put("big", "x".repeat(1_000));
-                cluster.settle();
+                cluster.runUntilIdle();
             }
-            assertThat(leader.state().firstIndexInMemory()).isGreaterThan(first + 30);
-            cluster.databasesHeld = false;
-            cluster.pass(1_000);
-            assertThat(behind.versionOf("big")).isEqualTo(60);
-            assertThat(cluster.databasesDelivered).isEqualTo(1);
+            assertThat(leader.state().firstIndexInMemory()).isGreaterThan(firstIndex + 30);
+            cluster.snapshotsPaused = false;
+            cluster.advanceTime(1_000);
+            assertThat(lagging.versionOf("big")).isEqualTo(60);
+            assertThat(cluster.snapshotsDelivered).isEqualTo(1);
         }
     }
 
     @Test
-    void largeEntriesBringASnapshotEarlierAndFewerOfThemStay() throws Exception {
+    void largeEntriesTriggerSnapshotAndLogCompactionBySize() throws Exception {
         try (var cluster = new InMemoryCluster("a")) {
-            var one = cluster.one("a");
-            one.logLimits =
+            var member = cluster.member("a");
+            member.logLimits =
                     new LogLimits(1_000, 5_000, 20_000, 1_000_000, 1 << 20, 1 << 20, Long.MAX_VALUE, 1 << 20, 0);
-            one.start();
-            cluster.pass(1_000);
-            long before = one.state().status().lastIndex();
+            member.start();
+            cluster.advanceTime(1_000);
+            long indexBefore = member.state().status().lastIndex();
             for (int i = 0; i < 50; i++) {
-                one.put("big", "x".repeat(1_000));
-                cluster.settle();
+                member.put("big", "x".repeat(1_000));
+                cluster.runUntilIdle();
             }
-            long last = one.state().status().lastIndex();
-            assertThat(last - before).isEqualTo(50);
-            assertThat(last - one.state().firstIndex()).isLessThan(30);
-            assertThat(one.disk.list(SteppedEngine.SNAP))
+            long lastIndex = member.state().status().lastIndex();
+            assertThat(lastIndex - indexBefore).isEqualTo(50);
+            assertThat(lastIndex - member.state().firstIndex()).isLessThan(30);
+            assertThat(member.disk.list(SteppedEngine.SNAP_DIR))
                     .as("though 1000 entries may come between two")
                     .filteredOn(name -> name.endsWith(".snap"))
                     .hasSize(2);
         }
     }
 
-    private static void many(InMemoryCluster cluster, int puts) throws Exception {
-        for (int i = 0; i < puts; i++) {
+    private static void putKeys(InMemoryCluster cluster, int count) throws Exception {
+        for (int i = 0; i < count; i++) {
             cluster.leader().put("many" + i, "value");
-            cluster.settle();
+            cluster.runUntilIdle();
         }
     }
 }

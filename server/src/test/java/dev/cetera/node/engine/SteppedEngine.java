@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 
 /// An engine with its own disk, whose loops the test steps explicitly. Confined to the test thread.
 public final class SteppedEngine implements AutoCloseable {
-    public static final Path DATA = Path.of("/data");
-    public static final Path WAL = DATA.resolve("member/wal");
-    public static final Path SNAP = DATA.resolve("member/snap");
-    public static final Path DB = SNAP.resolve("db");
+    public static final Path DATA_DIR = Path.of("/data");
+    public static final Path WAL_DIR = DATA_DIR.resolve("member/wal");
+    public static final Path SNAP_DIR = DATA_DIR.resolve("member/snap");
+    public static final Path DB_FILE = SNAP_DIR.resolve("db");
 
     /// What a test changes of a member's settings.
     public record Settings(
@@ -45,37 +45,38 @@ public final class SteppedEngine implements AutoCloseable {
             String initialCluster,
             String token,
             Retention retention,
-            ShrinkPolicy shrinking) {
+            ShrinkPolicy shrinkPolicy) {
         public static final Settings DEFAULTS = new Settings(
                 1_000, 0, 1_500_000, "one=http://127.0.0.1:2380", "token", Retention.ALL, ShrinkPolicy.NEVER);
 
-        public Settings withRetention(Retention other) {
-            return new Settings(snapshotCount, quotaBytes, maxRequestBytes, initialCluster, token, other, shrinking);
+        public Settings withRetention(Retention newRetention) {
+            return new Settings(
+                    snapshotCount, quotaBytes, maxRequestBytes, initialCluster, token, newRetention, shrinkPolicy);
         }
 
-        Settings withShrinking(ShrinkPolicy other) {
-            return new Settings(snapshotCount, quotaBytes, maxRequestBytes, initialCluster, token, retention, other);
+        Settings withShrinkPolicy(ShrinkPolicy policy) {
+            return new Settings(snapshotCount, quotaBytes, maxRequestBytes, initialCluster, token, retention, policy);
         }
 
         public Settings withSnapshotCount(long count) {
-            return new Settings(count, quotaBytes, maxRequestBytes, initialCluster, token, retention, shrinking);
+            return new Settings(count, quotaBytes, maxRequestBytes, initialCluster, token, retention, shrinkPolicy);
         }
 
         public Settings withQuotaBytes(long bytes) {
-            return new Settings(snapshotCount, bytes, maxRequestBytes, initialCluster, token, retention, shrinking);
+            return new Settings(snapshotCount, bytes, maxRequestBytes, initialCluster, token, retention, shrinkPolicy);
         }
 
         Settings withMaxRequestBytes(long bytes) {
-            return new Settings(snapshotCount, quotaBytes, bytes, initialCluster, token, retention, shrinking);
+            return new Settings(snapshotCount, quotaBytes, bytes, initialCluster, token, retention, shrinkPolicy);
         }
 
         Settings withInitialCluster(String cluster) {
-            return new Settings(snapshotCount, quotaBytes, maxRequestBytes, cluster, token, retention, shrinking);
+            return new Settings(snapshotCount, quotaBytes, maxRequestBytes, cluster, token, retention, shrinkPolicy);
         }
 
-        public Settings withToken(String other) {
+        public Settings withToken(String newToken) {
             return new Settings(
-                    snapshotCount, quotaBytes, maxRequestBytes, initialCluster, other, retention, shrinking);
+                    snapshotCount, quotaBytes, maxRequestBytes, initialCluster, newToken, retention, shrinkPolicy);
         }
 
         public MemberConfig config() {
@@ -89,7 +90,7 @@ public final class SteppedEngine implements AutoCloseable {
         public MemberConfig config(String name, String peerUrl, @Nullable Path walDir) {
             return new MemberConfig(
                     name,
-                    DATA,
+                    DATA_DIR,
                     walDir,
                     List.of("http://127.0.0.1:2379"),
                     List.of(peerUrl),
@@ -105,32 +106,32 @@ public final class SteppedEngine implements AutoCloseable {
                     maxRequestBytes,
                     Clustering.DEFAULTS,
                     retention,
-                    shrinking,
+                    shrinkPolicy,
                     dev.cetera.config.Settings.DEFAULTS);
         }
     }
 
     /// Records its results and errors.
-    public static final class Kept<T> implements Callback<T> {
+    public static final class RecordingCallback<T> implements Callback<T> {
         public final List<T> values = new ArrayList<>();
         public final List<Refusal> refusals = new ArrayList<>();
 
         @Override
-        public void done(T value) {
+        public void onSuccess(T value) {
             values.add(value);
         }
 
         @Override
-        public void refused(Refusal why) {
-            refusals.add(why);
+        public void onError(Refusal refusal) {
+            refusals.add(refusal);
         }
 
-        public boolean isOpen() {
+        public boolean isPending() {
             return values.isEmpty() && refusals.isEmpty();
         }
     }
 
-    private static final class OwnTime implements TimeSource {
+    private static final class ManualClock implements TimeSource {
         private long nanos = 1_000_000_000_000L;
 
         @Override
@@ -145,33 +146,34 @@ public final class SteppedEngine implements AutoCloseable {
     }
 
     public final Engine engine;
-    public final List<Throwable> fatal = new ArrayList<>();
-    public int published;
-    private final OwnTime time = new OwnTime();
+    public final List<Throwable> fatalErrors = new ArrayList<>();
+    public int publishCount;
+    private final ManualClock time = new ManualClock();
     private boolean compactionDue;
 
     /// Opens the engine without running any loop.
     public SteppedEngine(FakeDisk disk, Settings settings) throws IOException {
-        this(disk, settings, _ -> {}, around -> around);
+        this(disk, settings, _ -> {}, environment -> environment);
     }
 
     /// Like the other constructor, with a change listener and a customized environment.
-    public SteppedEngine(FakeDisk disk, Settings settings, ChangeListener watchers, UnaryOperator<NodeEnvironment> more)
+    public SteppedEngine(
+            FakeDisk disk, Settings settings, ChangeListener watchers, UnaryOperator<NodeEnvironment> customizer)
             throws IOException {
         engine = Engine.open(
                 disk,
                 settings.config(),
                 watchers,
-                more.apply(NodeEnvironment.of(
+                customizer.apply(NodeEnvironment.of(
                                 time,
                                 RaftTransport.NONE,
                                 PeerClient.NONE,
                                 new Metrics(Metrics.Detail.BASIC),
                                 1,
-                                fatal::add)
+                                fatalErrors::add)
                         .withWalOptions(new WalOptions(20_000))
-                        .withContinueSoon(_ -> compactionDue = true)
-                        .withPublished(() -> published++)));
+                        .withCompactionScheduler(_ -> compactionDue = true)
+                        .withOnPublished(() -> publishCount++)));
     }
 
     public TimeSource time() {
@@ -182,7 +184,7 @@ public final class SteppedEngine implements AutoCloseable {
     public static SteppedEngine started(FakeDisk disk, Settings settings) throws Exception {
         var member = new SteppedEngine(disk, settings);
         member.engine.timers().tick();
-        member.settle();
+        member.runUntilIdle();
         return member;
     }
 
@@ -191,36 +193,36 @@ public final class SteppedEngine implements AutoCloseable {
     }
 
     /// Runs all loops, in order, until all are idle.
-    public void settle() throws Exception {
-        boolean moved = true;
-        while (moved) {
-            moved = false;
+    public void runUntilIdle() throws Exception {
+        boolean progressed = true;
+        while (progressed) {
+            progressed = false;
             for (var stage : Engine.Stage.values()) {
-                moved |= engine.turn(stage);
+                progressed |= engine.runBatch(stage);
             }
             if (compactionDue) {
                 compactionDue = false;
                 engine.timers().continueCompaction();
-                moved = true;
+                progressed = true;
             }
         }
     }
 
-    public void pass(long millis) {
+    public void advanceTime(long millis) {
         time.nanos += millis * 1_000_000;
     }
 
-    public Kept<Outcome<?>> propose(InternalRaftRequest.Builder request) {
-        var kept = new Kept<Outcome<?>>();
-        engine.proposer().propose(request, kept);
-        return kept;
+    public RecordingCallback<Outcome<?>> propose(InternalRaftRequest.Builder request) {
+        var callback = new RecordingCallback<Outcome<?>>();
+        engine.proposer().propose(request, callback);
+        return callback;
     }
 
-    public Kept<Outcome<?>> put(String key, String value) {
+    public RecordingCallback<Outcome<?>> put(String key, String value) {
         return propose(put(key, value, 0));
     }
 
-    public Kept<Outcome<?>> compact(long revision) {
+    public RecordingCallback<Outcome<?>> compact(long revision) {
         return propose(InternalRaftRequest.newBuilder()
                 .setCompaction(CompactionRequest.newBuilder().setRevision(revision)));
     }
@@ -233,9 +235,9 @@ public final class SteppedEngine implements AutoCloseable {
                         .setLease(lease));
     }
 
-    public static InternalRaftRequest.Builder grant(long id, long seconds) {
+    public static InternalRaftRequest.Builder grant(long id, long ttlSeconds) {
         return InternalRaftRequest.newBuilder()
-                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(seconds));
+                .setLeaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(ttlSeconds));
     }
 
     /// The value of a key, null when there is none.
@@ -245,10 +247,12 @@ public final class SteppedEngine implements AutoCloseable {
 
     static @Nullable String get(Engine engine, String key) throws IOException {
         var query = RangeQuery.between(key.getBytes(StandardCharsets.UTF_8), new byte[0]);
-        if (!(engine.machine().store().range(query) instanceof Outcome.Done<RangeResult>(var found))) {
+        if (!(engine.machine().store().range(query) instanceof Outcome.Success<RangeResult>(var result))) {
             throw new AssertionError("the newest revision can't be read");
         }
-        return found.kvs().isEmpty() ? null : new String(found.kvs().getFirst().value(), StandardCharsets.UTF_8);
+        return result.kvs().isEmpty()
+                ? null
+                : new String(result.kvs().getFirst().value(), StandardCharsets.UTF_8);
     }
 
     @Override

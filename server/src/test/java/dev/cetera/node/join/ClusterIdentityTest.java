@@ -23,9 +23,9 @@ class ClusterIdentityTest {
     private boolean reportsHistory = true;
     private List<Long> clusterToken = List.of();
     private List<Long> token = List.of();
-    private List<String> join = List.of();
+    private List<String> joinUrls = List.of();
     private boolean mayBootstrap = true;
-    private long directoryCluster;
+    private long directoryClusterId;
 
     private static String url(String host) {
         return "http://" + host + ":1";
@@ -39,7 +39,7 @@ class ClusterIdentityTest {
         return Member.of(host.charAt(0), List.of(url(host)), name);
     }
 
-    private static List<Long> token(String text) {
+    private static List<Long> tokenHashes(String text) {
         return List.of(ClusterHistory.tokenHash(text));
     }
 
@@ -57,13 +57,14 @@ class ClusterIdentityTest {
                 new Contact.Cluster(new PeerClient.ClusterView(7, members), new PeerClient.Versions("3.7.5", "3.7.0"));
         var contact = new Contact(url("A"), report.build(), cluster, "");
         var initial = InitialCluster.parse(expand(initialCluster));
-        return new ClusterIdentity(1, directoryCluster, name, List.of(url("C")), initial, mayBootstrap, join, token)
+        return new ClusterIdentity(
+                        1, directoryClusterId, name, List.of(url("C")), initial, mayBootstrap, joinUrls, token)
                 .match(contact, List.of(contact))
                 .kind();
     }
 
     @Test
-    void aCallerThatHasHadNoInitialMemberIsForeign() throws Exception {
+    void clusterThatNeverHadAnInitialMemberIsForeign() throws Exception {
         assertThat(match("test", "test=C")).isEqualTo(FOREIGN);
         reportsHistory = false;
         assertThat(match("test", "test=C")).isEqualTo(FOREIGN);
@@ -79,14 +80,14 @@ class ClusterIdentityTest {
     }
 
     @Test
-    void aCallerMustHaveHadAllInitialMembers() throws Exception {
+    void clusterIsOwnOnlyIfItsHistoryHasAllInitialMembers() throws Exception {
         assertThat(match("c", "c=C,x=X,y=Y")).isEqualTo(UNCERTAIN);
         formerMembers = "x=X,y=Y";
         assertThat(match("c", "c=C,x=X,y=Y")).isEqualTo(OWN);
     }
 
     @Test
-    void aCallerThatKnowsTheUrlOnlyFromItsJoinFlagPreventsABootstrap() throws Exception {
+    void clusterThatKnowsUrlOnlyFromJoinFlagPreventsBootstrap() throws Exception {
         members.removeLast();
         formerMembers = "=C";
         assertThat(match("test", "test=C")).isEqualTo(UNCERTAIN);
@@ -96,29 +97,29 @@ class ClusterIdentityTest {
 
     @Test
     void differentTokensMeanDifferentClusters() throws Exception {
-        token = token("test");
+        token = tokenHashes("test");
         assertThat(match("c", "a=A,b=B,c=C"))
                 .as("the cluster's token is unknown")
                 .isEqualTo(OWN);
-        clusterToken = token("production");
+        clusterToken = tokenHashes("production");
         assertThat(match("c", "a=A,b=B,c=C")).isEqualTo(FOREIGN);
-        join = List.of(url("A"));
+        joinUrls = List.of(url("A"));
         assertThat(match("d", "d=C")).isEqualTo(FOREIGN);
     }
 
     @Test
     void aMemberWithoutATokenJoinsOnlyAtAUrlOfItsFlags() throws Exception {
-        clusterToken = token("production");
+        clusterToken = tokenHashes("production");
         assertThat(match("c", "c=C")).isEqualTo(UNCERTAIN);
         assertThat(match("c", "a=A,c=C")).isEqualTo(OWN);
-        join = List.of(url("A"));
+        joinUrls = List.of(url("A"));
         assertThat(match("d", "d=C")).isEqualTo(OWN);
     }
 
     @Test
-    void aCallerMustKnowTheJoinUrlThatDoesNotRespond() throws Exception {
+    void clusterIsOwnOnlyIfItsHistoryHasTheUnreachableJoinUrl() throws Exception {
         mayBootstrap = false;
-        join = List.of(url("X"));
+        joinUrls = List.of(url("X"));
         assertThat(match("c", "c=C")).isEqualTo(UNCERTAIN);
         formerMembers = "x=X";
         assertThat(match("c", "c=C")).isEqualTo(OWN);
@@ -128,17 +129,17 @@ class ClusterIdentityTest {
     @Test
     void memberAddNeedsNeitherTheTokenNorTheNames() throws Exception {
         mayBootstrap = false;
-        token = token("test");
-        clusterToken = token("production");
+        token = tokenHashes("test");
+        clusterToken = tokenHashes("production");
         members.set(2, member("", "C"));
         assertThat(match("c", "x=A,y=B,c=C")).isEqualTo(OWN);
     }
 
     @Test
-    void aDamagedDirectoryBelongsToOneCluster() throws Exception {
-        directoryCluster = 8;
+    void damagedDirectoryMatchesOnlyItsClusterId() throws Exception {
+        directoryClusterId = 8;
         assertThat(match("c", "a=A,b=B,c=C")).isEqualTo(FOREIGN);
-        directoryCluster = 7;
+        directoryClusterId = 7;
         assertThat(match("test", "test=C")).isEqualTo(OWN);
     }
 }

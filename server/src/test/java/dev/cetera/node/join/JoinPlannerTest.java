@@ -15,30 +15,30 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 class JoinPlannerTest {
-    private static final String INITIAL = "a=http://a:1,b=http://b:1,c=http://c:1";
+    private static final String INITIAL_CLUSTER = "a=http://a:1,b=http://b:1,c=http://c:1";
 
     private static String url(String name) {
         return "http://" + name + ":1";
     }
 
-    private static MemberReport.Builder empty(String name) {
+    private static MemberReport.Builder emptyReport(String name) {
         return MemberReport.newBuilder()
                 .setState(MemberReport.State.EMPTY)
                 .setID(name.charAt(0))
                 .setName(name)
                 .setAutopilot(true)
-                .setInitialCluster(INITIAL);
+                .setInitialCluster(INITIAL_CLUSTER);
     }
 
-    private static Contact waiting(MemberReport.Builder report) {
+    private static Contact waitingContact(MemberReport.Builder report) {
         return new Contact(url(report.getName()), report.build(), null, "");
     }
 
-    private static Contact down(String name) {
+    private static Contact unreachableContact(String name) {
         return new Contact(url(name), null, null, "connection refused");
     }
 
-    private static Contact running(String name, boolean autopilot, Member... members) {
+    private static Contact runningContact(String name, boolean autopilot, Member... members) {
         var report =
                 MemberReport.newBuilder().setState(MemberReport.State.RUNNING).setAutopilot(autopilot);
         var cluster = new Contact.Cluster(
@@ -62,7 +62,7 @@ class JoinPlannerTest {
                 0,
                 self.getName(),
                 List.of(url(self.getName())),
-                InitialCluster.parse(INITIAL),
+                InitialCluster.parse(INITIAL_CLUSTER),
                 mayBootstrap,
                 List.of(),
                 List.of());
@@ -71,39 +71,41 @@ class JoinPlannerTest {
 
     @Test
     void theFirstInitialMemberBootstrapsWithTheReportedIds() throws Exception {
-        assertThat(decide(empty("a"), waiting(empty("b")), waiting(empty("c"))))
+        assertThat(decide(emptyReport("a"), waitingContact(emptyReport("b")), waitingContact(emptyReport("c"))))
                 .isInstanceOfSatisfying(
                         JoinPlanner.Bootstrap.class,
                         plan -> assertThat(plan.cluster().members())
                                 .extracting(Member::id)
                                 .containsExactly(97L, 98L, 99L));
-        assertThat(decide(empty("b"), waiting(empty("a")), waiting(empty("c")))).isInstanceOf(JoinPlanner.Wait.class);
+        assertThat(decide(emptyReport("b"), waitingContact(emptyReport("a")), waitingContact(emptyReport("c"))))
+                .isInstanceOf(JoinPlanner.Wait.class);
     }
 
     @Test
-    void anyDoubtPreventsABootstrap() throws Exception {
+    void bootstrapWaitsUnlessAllInitialMembersAreVerifiablyEmpty() throws Exception {
         for (var third : List.of(
-                down("c"),
-                waiting(empty("c").setState(MemberReport.State.DAMAGED)),
-                waiting(empty("c").setInitialCluster("")),
-                waiting(empty("c").addKnownPeerURLs(url("d"))))) {
-            assertThat(decide(empty("a"), waiting(empty("b")), third)).isInstanceOf(JoinPlanner.Wait.class);
+                unreachableContact("c"),
+                waitingContact(emptyReport("c").setState(MemberReport.State.DAMAGED)),
+                waitingContact(emptyReport("c").setInitialCluster("")),
+                waitingContact(emptyReport("c").addKnownPeerURLs(url("d"))))) {
+            assertThat(decide(emptyReport("a"), waitingContact(emptyReport("b")), third))
+                    .isInstanceOf(JoinPlanner.Wait.class);
         }
     }
 
     @Test
     void aMemberStartsOnlyUnderItsOwnIdIfAutopilotRuns() throws Exception {
-        var b = member(2, "b", true);
-        assertThat(decide(empty("a"), running("b", true, member(1, "a", false), b)))
-                .isInstanceOf(JoinPlanner.Request.class);
-        assertThat(decide(empty("a"), running("b", true, member('a', "a", false), b)))
+        var memberB = member(2, "b", true);
+        assertThat(decide(emptyReport("a"), runningContact("b", true, member(1, "a", false), memberB)))
+                .isInstanceOf(JoinPlanner.SendJoinRequest.class);
+        assertThat(decide(emptyReport("a"), runningContact("b", true, member('a', "a", false), memberB)))
                 .isInstanceOfSatisfying(JoinPlanner.Start.class, plan -> {
                     assertThat(plan.id()).isEqualTo(97);
                     assertThat(plan.release().shortText()).isEqualTo("3.6");
                 });
     }
 
-    private static Contact with(Contact contact, UnaryOperator<MemberReport.Builder> change) {
+    private static Contact withReport(Contact contact, UnaryOperator<MemberReport.Builder> change) {
         var report = change.apply(Objects.requireNonNull(contact.report()).toBuilder());
         return new Contact(contact.url(), report.build(), contact.cluster(), "");
     }
@@ -111,52 +113,56 @@ class JoinPlannerTest {
     @Test
     void anIdFromMemberAddIsTakenUnlessItMayHaveRun() throws Exception {
         var added = Member.of(1, List.of(url("a")), "");
-        var alone = running("b", true, added, member(2, "b", true));
-        assertThat(decide(empty("a"), false, alone))
+        var soleMember = runningContact("b", true, added, member(2, "b", true));
+        assertThat(decide(emptyReport("a"), false, soleMember))
                 .isInstanceOfSatisfying(
                         JoinPlanner.Start.class, plan -> assertThat(plan.id()).isEqualTo(1));
 
-        var witness =
-                with(alone, report -> report.addHistory(KnownMember.newBuilder().setID(1)));
-        assertThat(decide(empty("a"), false, witness)).isInstanceOf(JoinPlanner.Wait.class);
-        assertThat(decide(empty("a"), false, with(witness, report -> report.setLeader(2))))
-                .isInstanceOf(JoinPlanner.Request.class);
+        var sawIdConnect = withReport(
+                soleMember, report -> report.addHistory(KnownMember.newBuilder().setID(1)));
+        assertThat(decide(emptyReport("a"), false, sawIdConnect)).isInstanceOf(JoinPlanner.Wait.class);
+        assertThat(decide(emptyReport("a"), false, withReport(sawIdConnect, report -> report.setLeader(2))))
+                .isInstanceOf(JoinPlanner.SendJoinRequest.class);
 
-        var ofThree = running("b", true, added, member(2, "b", true), member(3, "c", true));
-        assertThat(decide(empty("a"), false, ofThree, waiting(empty("c")))).isInstanceOf(JoinPlanner.Wait.class);
+        var threeMemberCluster = runningContact("b", true, added, member(2, "b", true), member(3, "c", true));
+        assertThat(decide(emptyReport("a"), false, threeMemberCluster, waitingContact(emptyReport("c"))))
+                .isInstanceOf(JoinPlanner.Wait.class);
     }
 
     @Test
     void anIdFromMemberAddIsTakenOnlyAfterAllMembersHaveStoredTheClaim() throws Exception {
-        var unaware = with(
-                running("b", true, Member.of(1, List.of(url("a")), ""), member(2, "b", true)),
+        var withoutClaim = withReport(
+                runningContact("b", true, Member.of(1, List.of(url("a")), ""), member(2, "b", true)),
                 report -> report.addHistory(KnownMember.newBuilder().setID(2).setName("b")));
-        assertThat(decide(empty("a"), false, unaware)).isInstanceOf(JoinPlanner.Wait.class);
+        assertThat(decide(emptyReport("a"), false, withoutClaim)).isInstanceOf(JoinPlanner.Wait.class);
 
-        var reserved = with(
-                unaware,
+        var reserved = withReport(
+                withoutClaim,
                 report -> report.addHistory(KnownMember.newBuilder().setID(1).setClaimant('a')));
-        assertThat(decide(empty("a"), false, reserved)).isInstanceOf(JoinPlanner.Start.class);
-        assertThat(decide(empty("a").setID(99), false, reserved)).isInstanceOf(JoinPlanner.Wait.class);
+        assertThat(decide(emptyReport("a"), false, reserved)).isInstanceOf(JoinPlanner.Start.class);
+        assertThat(decide(emptyReport("a").setID(99), false, reserved)).isInstanceOf(JoinPlanner.Wait.class);
     }
 
     @Test
-    void aLearnerThatWasAddedAtAnotherUrlDrawsANewId() throws Exception {
+    void learnerAddedAtAnotherUrlGeneratesNewId() throws Exception {
         var moved = new Member('a', List.of(url("x")), "a", List.of(), true);
-        assertThat(decide(empty("a"), running("b", true, moved, member(2, "b", true))))
+        assertThat(decide(emptyReport("a"), runningContact("b", true, moved, member(2, "b", true))))
                 .isInstanceOf(JoinPlanner.NewId.class);
     }
 
     @Test
-    void amongEtcdMembersItStartsOnlyUnderAnIdThatHasNeverRun() throws Exception {
-        var b = member(2, "b", true);
+    void joinerAmongEtcdMembersStartsOnlyUnderUnusedId() throws Exception {
+        var memberB = member(2, "b", true);
         var added = member(1, "a", false);
-        assertThat(decide(empty("a"), running("b", false, added, b)))
+        assertThat(decide(emptyReport("a"), runningContact("b", false, added, memberB)))
                 .isInstanceOfSatisfying(
                         JoinPlanner.Start.class, plan -> assertThat(plan.id()).isEqualTo(1));
-        assertThat(decide(empty("a"), running("b", false, member(1, "a", true), b)))
+        assertThat(decide(emptyReport("a"), runningContact("b", false, member(1, "a", true), memberB)))
                 .isInstanceOf(JoinPlanner.Wait.class);
-        assertThat(decide(empty("a"), running("b", false, added, b, member(3, "c", true)), down("c")))
+        assertThat(decide(
+                        emptyReport("a"),
+                        runningContact("b", false, added, memberB, member(3, "c", true)),
+                        unreachableContact("c")))
                 .isInstanceOf(JoinPlanner.Wait.class);
     }
 }

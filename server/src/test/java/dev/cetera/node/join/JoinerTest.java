@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /// Member `b` joins a cluster whose leader `a` admits it at once. The election timeout is one second.
 class JoinerTest {
-    private static final Member A = new Member(1, List.of("http://a:1"), "a", List.of("http://a:2"), false);
+    private static final Member LEADER_MEMBER = new Member(1, List.of("http://a:1"), "a", List.of("http://a:2"), false);
     private static final long BACKEND_BYTES = 30 << 20;
 
     private final MemberConfig config = new MemberConfig(
@@ -61,10 +61,10 @@ class JoinerTest {
             Settings.DEFAULTS);
     private final FakeDisk disk = new FakeDisk(1);
     private final Random random = new Random(1);
-    private final Leader leader = new Leader();
+    private final FakeLeader leader = new FakeLeader();
     private long nanos = Duration.ofDays(1000).toNanos();
 
-    private static final class Leader implements PeerClient {
+    private static final class FakeLeader implements PeerClient {
         final List<JoinRequest> requests = new ArrayList<>();
         long clusterId = 7;
         String token = "production";
@@ -73,9 +73,9 @@ class JoinerTest {
         public CompletableFuture<MemberReport> report(String peerUrl) {
             return CompletableFuture.completedFuture(MemberReport.newBuilder()
                     .setState(MemberReport.State.RUNNING)
-                    .setID(A.id())
-                    .setLeader(A.id())
-                    .setName(A.name())
+                    .setID(LEADER_MEMBER.id())
+                    .setLeader(LEADER_MEMBER.id())
+                    .setName(LEADER_MEMBER.name())
                     .setAutopilot(true)
                     .setBackendBytes(BACKEND_BYTES)
                     .addTokenHashes(ClusterHistory.tokenHash(token))
@@ -85,8 +85,8 @@ class JoinerTest {
         @Override
         public CompletableFuture<ClusterView> members(String peerUrl) {
             var members = requests.isEmpty()
-                    ? List.of(A)
-                    : List.of(A, Member.of(requests.getLast().getID(), List.of("http://b:1"), "b"));
+                    ? List.of(LEADER_MEMBER)
+                    : List.of(LEADER_MEMBER, Member.of(requests.getLast().getID(), List.of("http://b:1"), "b"));
             return CompletableFuture.completedFuture(new ClusterView(clusterId, members));
         }
 
@@ -153,8 +153,8 @@ class JoinerTest {
     @Test
     void replacementsBackOffAndStopUntilADayHasPassed() throws Exception {
         assertThat(secondsToJoin(open(""))).isZero();
-        for (int pause : List.of(0, 10, 20, 40)) {
-            assertThat(secondsToJoin(open("bad checksum"))).isEqualTo(pause);
+        for (int pauseSeconds : List.of(0, 10, 20, 40)) {
+            assertThat(secondsToJoin(open("bad checksum"))).isEqualTo(pauseSeconds);
         }
         assertThatThrownBy(() -> open("bad checksum"))
                 .hasMessageContainingAll("bad checksum", "4 times in a row", "the disk of /data");
@@ -178,7 +178,7 @@ class JoinerTest {
     }
 
     @Test
-    void anotherClusterGetsNoRequest() throws Exception {
+    void noJoinRequestIsSentToClusterWithAnotherToken() throws Exception {
         leader.token = "test";
         var joiner = open("");
 

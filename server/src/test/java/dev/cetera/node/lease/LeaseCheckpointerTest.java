@@ -8,7 +8,7 @@ import dev.cetera.api.etcdserverpb.LeaseCheckpoint;
 import dev.cetera.api.etcdserverpb.LeaseCheckpointRequest;
 import dev.cetera.api.etcdserverpb.LeaseGrantRequest;
 import dev.cetera.node.engine.InMemoryCluster;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,122 +18,122 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LeaseCheckpointerTest {
     private static final long LEASE = 7;
     private static final long TTL = 1_000;
-    private static final List<String> THREE = List.of("a", "b", "c");
-    private static final String ON = "LeaseCheckpoint=true";
+    private static final List<String> THREE_MEMBERS = List.of("a", "b", "c");
+    private static final String CHECKPOINTS_ON = "LeaseCheckpoint=true";
 
-    private static InMemoryCluster withLease(String release, List<String> names, String gates) throws Exception {
+    private static InMemoryCluster clusterWithLease(String release, List<String> names, String gates) throws Exception {
         var cluster = InMemoryCluster.startedAt(release, names, "feature-gates", gates);
         cluster.leader()
                 .propose(InternalRaftRequest.newBuilder()
                         .setLeaseGrant(
                                 LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL)));
-        cluster.settle();
+        cluster.runUntilIdle();
         return cluster;
     }
 
     /// Afterwards about 600 seconds remain.
-    private static void passOneInterval(InMemoryCluster cluster) throws Exception {
+    private static void advanceOneInterval(InMemoryCluster cluster) throws Exception {
         cluster.time.skip(400_000);
-        cluster.pass(1_000);
+        cluster.advanceTime(1_000);
     }
 
     /// As a leader with the gate on proposes it.
-    private static void checkpoint(InMemoryCluster cluster, long remainingSeconds) throws Exception {
+    private static void proposeCheckpoint(InMemoryCluster cluster, long remainingSeconds) throws Exception {
         var request = LeaseCheckpointRequest.newBuilder()
                 .addCheckpoints(LeaseCheckpoint.newBuilder().setID(99).setRemainingTTL(1))
                 .addCheckpoints(LeaseCheckpoint.newBuilder().setID(LEASE).setRemainingTTL(remainingSeconds));
         cluster.leader().propose(InternalRaftRequest.newBuilder().setLeaseCheckpoint(request));
-        cluster.settle();
+        cluster.runUntilIdle();
     }
 
-    private static Kept<Long> renew(InMemoryCluster cluster) {
-        var renewed = new Kept<Long>();
-        cluster.leader().engine().tasks().leaseKeeper().renew(LEASE, renewed);
-        return renewed;
+    private static RecordingCallback<Long> renew(InMemoryCluster cluster) {
+        var renewal = new RecordingCallback<Long>();
+        cluster.leader().engine().tasks().leaseRouter().renew(LEASE, renewal);
+        return renewal;
     }
 
-    private static long remaining(InMemoryCluster cluster) {
+    private static long remainingTtl(InMemoryCluster cluster) {
         return cluster.leader()
                 .engine()
                 .machine()
-                .leases()
+                .lessor()
                 .timeToLive(LEASE, cluster.time.nanos())
                 .remainingSeconds();
     }
 
-    private static long remainingUnderNextLeader(InMemoryCluster cluster) throws Exception {
+    private static long remainingTtlAfterFailover(InMemoryCluster cluster) throws Exception {
         cluster.leader().kill();
-        cluster.pass(5_000);
-        return remaining(cluster);
+        cluster.advanceTime(5_000);
+        return remainingTtl(cluster);
     }
 
     private static void restart(InMemoryCluster cluster, String gates) throws Exception {
-        var only = cluster.one("a");
-        only.stop();
-        only.configure("feature-gates", gates);
-        only.start();
-        cluster.untilLed();
+        var member = cluster.member("a");
+        member.stop();
+        member.configure("feature-gates", gates);
+        member.start();
+        cluster.awaitReady();
     }
 
     @ParameterizedTest
     @CsvSource({"3.4, true, 600", "3.6, true, 600", "3.6, false, 1000", "3.3, true, 1000"})
-    void aNewLeaderStartsFromTheCheckpoint(String release, boolean gate, long expected) throws Exception {
-        try (var cluster = withLease(release, THREE, "LeaseCheckpoint=" + gate)) {
-            passOneInterval(cluster);
-            assertThat(remainingUnderNextLeader(cluster)).isCloseTo(expected, within(10L));
+    void aNewLeaderStartsFromTheCheckpoint(String release, boolean gateEnabled, long expected) throws Exception {
+        try (var cluster = clusterWithLease(release, THREE_MEMBERS, "LeaseCheckpoint=" + gateEnabled)) {
+            advanceOneInterval(cluster);
+            assertThat(remainingTtlAfterFailover(cluster)).isCloseTo(expected, within(10L));
         }
     }
 
     @Test
     void aRenewalClearsTheCheckpointOnceEvenWithTheGateOff() throws Exception {
-        try (var cluster = withLease("3.5", THREE, "LeaseCheckpoint=false")) {
-            checkpoint(cluster, 20);
-            long before = cluster.leader().state().appliedIndex();
+        try (var cluster = clusterWithLease("3.5", THREE_MEMBERS, "LeaseCheckpoint=false")) {
+            proposeCheckpoint(cluster, 20);
+            long appliedIndex = cluster.leader().state().appliedIndex();
             for (int i = 0; i < 2; i++) {
-                var renewed = renew(cluster);
-                cluster.settle();
-                assertThat(renewed.values).containsExactly(TTL);
+                var renewal = renew(cluster);
+                cluster.runUntilIdle();
+                assertThat(renewal.values).containsExactly(TTL);
             }
-            assertThat(cluster.leader().state().appliedIndex()).isEqualTo(before + 1);
-            assertThat(remainingUnderNextLeader(cluster)).isCloseTo(TTL, within(10L));
+            assertThat(cluster.leader().state().appliedIndex()).isEqualTo(appliedIndex + 1);
+            assertThat(remainingTtlAfterFailover(cluster)).isCloseTo(TTL, within(10L));
         }
     }
 
     @Test
     void aRenewalWaitsUntilACheckpointInFlightIsCleared() throws Exception {
-        try (var cluster = withLease("3.6", List.of("a"), ON)) {
+        try (var cluster = clusterWithLease("3.6", List.of("a"), CHECKPOINTS_ON)) {
             cluster.time.skip(400_000);
             cluster.leader().engine().timers().sweep();
-            var renewed = renew(cluster);
-            assertThat(renewed.isOpen()).isTrue();
-            cluster.settle();
-            assertThat(renewed.values).containsExactly(TTL);
-            restart(cluster, ON);
-            assertThat(remaining(cluster)).isCloseTo(TTL, within(10L));
+            var renewal = renew(cluster);
+            assertThat(renewal.isPending()).isTrue();
+            cluster.runUntilIdle();
+            assertThat(renewal.values).containsExactly(TTL);
+            restart(cluster, CHECKPOINTS_ON);
+            assertThat(remainingTtl(cluster)).isCloseTo(TTL, within(10L));
         }
     }
 
     @ParameterizedTest
     @CsvSource({"3.5, false, 1000", "3.5, true, 600", "3.6, false, 600"})
     void aCheckpointSurvivesARestartIfItIsPersisted(String release, boolean persist, long expected) throws Exception {
-        var gates = ON + ",LeaseCheckpointPersist=" + persist;
-        try (var cluster = withLease(release, List.of("a"), gates)) {
-            passOneInterval(cluster);
+        var gates = CHECKPOINTS_ON + ",LeaseCheckpointPersist=" + persist;
+        try (var cluster = clusterWithLease(release, List.of("a"), gates)) {
+            advanceOneInterval(cluster);
             restart(cluster, gates);
-            assertThat(remaining(cluster)).isCloseTo(expected, within(10L));
+            assertThat(remainingTtl(cluster)).isCloseTo(expected, within(10L));
         }
     }
 
     @Test
     void aStoredCheckpointIsClearedAfterPersistenceWasTurnedOff() throws Exception {
-        try (var cluster = withLease("3.5", List.of("a"), ON + ",LeaseCheckpointPersist=true")) {
-            checkpoint(cluster, 20);
-            restart(cluster, ON);
-            assertThat(remaining(cluster)).isCloseTo(20, within(10L));
+        try (var cluster = clusterWithLease("3.5", List.of("a"), CHECKPOINTS_ON + ",LeaseCheckpointPersist=true")) {
+            proposeCheckpoint(cluster, 20);
+            restart(cluster, CHECKPOINTS_ON);
+            assertThat(remainingTtl(cluster)).isCloseTo(20, within(10L));
             renew(cluster);
-            cluster.settle();
-            restart(cluster, ON);
-            assertThat(remaining(cluster)).isCloseTo(TTL, within(10L));
+            cluster.runUntilIdle();
+            restart(cluster, CHECKPOINTS_ON);
+            assertThat(remainingTtl(cluster)).isCloseTo(TTL, within(10L));
         }
     }
 }

@@ -14,18 +14,18 @@ import org.junit.jupiter.api.Test;
 class LeaseExpiryTest {
     /// A member that is behind refuses all of them at once, and tries again at each check.
     @Test
-    void revocationsThatFailAreToldOfOnceASecond() throws Exception {
+    void failedRevocationsAreLoggedOncePerSecond() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1));
                 var log = new LogLines("etcdserver")) {
             for (int lease = 1; lease <= 500; lease++) {
                 member.propose(SteppedEngine.grant(lease, 5));
             }
-            member.settle();
-            member.pass(6_000);
+            member.runUntilIdle();
+            member.advanceTime(6_000);
             var time = member.time();
             var machine = member.engine.machine();
             var config = SteppedEngine.Settings.DEFAULTS.config();
-            var behind = new Proposer(
+            var rejectingProposer = new Proposer(
                     config,
                     1,
                     time,
@@ -35,13 +35,13 @@ class LeaseExpiryTest {
                     () -> true,
                     () -> Releases.DEFAULT);
             var expiry = new LeaseExpiry(
-                    machine.leases(), machine.alarms(), behind, time, new Metrics(Metrics.Detail.BASIC));
-            expiry.promoted(1);
+                    machine.lessor(), machine.alarms(), rejectingProposer, time, new Metrics(Metrics.Detail.BASIC));
+            expiry.onPromoted(1);
             for (int second = 1; second <= 2; second++) {
-                expiry.revokeEnded(time.nanos());
-                member.pass(500);
-                expiry.revokeEnded(time.nanos());
-                member.pass(500);
+                expiry.revokeExpired(time.nanos());
+                member.advanceTime(500);
+                expiry.revokeExpired(time.nanos());
+                member.advanceTime(500);
                 assertThat(log.lines)
                         .filteredOn(line -> line.startsWith("failed to revoke"))
                         .hasSize(second);

@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 class LeaseRenewerTest {
     /// The order keeps the requests to the next leader deterministic, so that a simulation can be replayed.
     @Test
-    void renewalsThatStillWaitAreRefusedInTheOrderInWhichTheyCame() throws Exception {
+    void demotionFailsPendingRenewalsInArrivalOrder() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             member.propose(SteppedEngine.grant(1, 5));
-            member.settle();
+            member.runUntilIdle();
             var leaseRenewer = new LeaseRenewer(
-                    member.engine.machine().leases(),
+                    member.engine.machine().lessor(),
                     new LeaseCheckpointer(
-                            member.engine.machine().leases(),
+                            member.engine.machine().lessor(),
                             member.engine.proposer(),
                             member.engine.state()::membership,
                             false),
@@ -29,23 +29,23 @@ class LeaseRenewerTest {
                     SteppedEngine.Settings.DEFAULTS.config(),
                     _ -> {},
                     new Metrics(Metrics.Detail.BASIC));
-            var refused = new ArrayList<Integer>();
+            var failureOrder = new ArrayList<Integer>();
             for (int i = 0; i < 32; i++) {
                 int number = i;
                 leaseRenewer.renew(1, new Callback<>() {
                     @Override
-                    public void done(Long ttl) {
+                    public void onSuccess(Long ttl) {
                         throw new AssertionError("nothing was proven");
                     }
 
                     @Override
-                    public void refused(Refusal why) {
-                        refused.add(number);
+                    public void onError(Refusal refusal) {
+                        failureOrder.add(number);
                     }
                 });
             }
-            leaseRenewer.demoted();
-            assertThat(refused).isEqualTo(IntStream.range(0, 32).boxed().toList());
+            leaseRenewer.onDemoted();
+            assertThat(failureOrder).isEqualTo(IntStream.range(0, 32).boxed().toList());
         }
     }
 }

@@ -13,7 +13,7 @@ import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.Engine.Stage;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.raft.Role;
 import dev.cetera.raft.Status;
 import java.util.ArrayList;
@@ -28,374 +28,375 @@ class LeaseRouterTest {
     private static final long TTL = 10;
 
     /// A cluster in which the lease has just been granted, with a key on it.
-    private static InMemoryCluster withLease() throws Exception {
+    private static InMemoryCluster clusterWithLease() throws Exception {
         var cluster = InMemoryCluster.started("a", "b", "c");
-        var granted = new Kept<dev.cetera.mvcc.Outcome<?>>();
+        var granted = new RecordingCallback<dev.cetera.mvcc.Outcome<?>>();
         cluster.leader().engine().proposer().propose(SteppedEngine.grant(LEASE, TTL), granted);
-        cluster.settle();
+        cluster.runUntilIdle();
         cluster.leader().engine().proposer().propose(SteppedEngine.put("key", "value", LEASE), granted);
-        cluster.settle();
+        cluster.runUntilIdle();
         assertThat(granted.values).hasSize(2);
         return cluster;
     }
 
-    private static Kept<Long> renew(InMemoryCluster.One one) {
-        return renew(one, LEASE);
+    private static RecordingCallback<Long> renew(InMemoryCluster.TestMember member) {
+        return renew(member, LEASE);
     }
 
-    private static Kept<Long> renew(InMemoryCluster.One one, long lease) {
-        var kept = new Kept<Long>();
-        one.engine().tasks().leaseKeeper().renew(lease, kept);
-        return kept;
+    private static RecordingCallback<Long> renew(InMemoryCluster.TestMember member, long lease) {
+        var callback = new RecordingCallback<Long>();
+        member.engine().tasks().leaseRouter().renew(lease, callback);
+        return callback;
     }
 
-    private static Kept<LeaseTimeToLiveResponse> timeToLive(InMemoryCluster.One one, long lease) {
-        var kept = new Kept<LeaseTimeToLiveResponse>();
-        one.engine()
+    private static RecordingCallback<LeaseTimeToLiveResponse> timeToLive(
+            InMemoryCluster.TestMember member, long lease) {
+        var callback = new RecordingCallback<LeaseTimeToLiveResponse>();
+        member.engine()
                 .tasks()
-                .leaseKeeper()
+                .leaseRouter()
                 .timeToLive(
                         LeaseTimeToLiveRequest.newBuilder()
                                 .setID(lease)
                                 .setKeys(true)
                                 .build(),
-                        kept);
-        return kept;
+                        callback);
+        return callback;
     }
 
-    private static boolean exists(InMemoryCluster cluster) {
-        return cluster.leader().engine().machine().leases().exists(LEASE);
+    private static boolean leaseExists(InMemoryCluster cluster) {
+        return cluster.leader().engine().machine().lessor().exists(LEASE);
     }
 
     @Test
     void aKeepAliveAtAnyMemberReachesTheLeader() throws Exception {
-        try (var cluster = withLease()) {
-            for (var one : cluster.all.values()) {
-                cluster.pass(8_000);
-                var renewed = renew(one);
-                cluster.settle();
-                assertThat(renewed.values).containsExactly(TTL);
+        try (var cluster = clusterWithLease()) {
+            for (var member : cluster.members.values()) {
+                cluster.advanceTime(8_000);
+                var renewal = renew(member);
+                cluster.runUntilIdle();
+                assertThat(renewal.values).containsExactly(TTL);
             }
-            cluster.pass(8_000);
-            assertThat(exists(cluster)).isTrue();
-            cluster.pass(3_000);
-            assertThat(exists(cluster)).isFalse();
+            cluster.advanceTime(8_000);
+            assertThat(leaseExists(cluster)).isTrue();
+            cluster.advanceTime(3_000);
+            assertThat(leaseExists(cluster)).isFalse();
             assertThat(cluster.leader().get("key")).isNull();
         }
     }
 
     @Test
-    void aLeaseIsRenewedThoughTheDiskOfWhoeverLedHangs() throws Exception {
-        try (var cluster = withLease()) {
-            var old = cluster.leader();
-            old.stuck.add(Engine.Stage.WAL);
-            old.put("other", "value");
-            cluster.settle();
-            var renewed = renew(old);
-            cluster.pass(5_000);
-            assertThat(old.leads()).isFalse();
-            assertThat(renewed.values).containsExactly(TTL);
+    void keepAliveSucceedsAfterLeaderWithHungWalStepsDown() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            var oldLeader = cluster.leader();
+            oldLeader.stalledStages.add(Engine.Stage.WAL);
+            oldLeader.put("other", "value");
+            cluster.runUntilIdle();
+            var renewal = renew(oldLeader);
+            cluster.advanceTime(5_000);
+            assertThat(oldLeader.isLeader()).isFalse();
+            assertThat(renewal.values).containsExactly(TTL);
         }
     }
 
     @Test
-    void aLeaseThatThereIsNotIsSaidToBeGone() throws Exception {
-        try (var cluster = withLease()) {
-            for (var one : cluster.all.values()) {
-                var renewed = renew(one, 99);
-                var left = timeToLive(one, 99);
-                cluster.settle();
-                assertThat(renewed.values).containsExactly(0L);
-                assertThat(left.values.getFirst().getTTL()).isEqualTo(-1);
-                assertThat(left.values.getFirst().getID()).isEqualTo(99);
+    void unknownLeaseGetsTtlZeroOnRenewAndMinusOneOnTimeToLive() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            for (var member : cluster.members.values()) {
+                var renewal = renew(member, 99);
+                var ttlResult = timeToLive(member, 99);
+                cluster.runUntilIdle();
+                assertThat(renewal.values).containsExactly(0L);
+                assertThat(ttlResult.values.getFirst().getTTL()).isEqualTo(-1);
+                assertThat(ttlResult.values.getFirst().getID()).isEqualTo(99);
             }
         }
     }
 
     @Test
-    void whatIsLeftIsToldByTheLeadersClock() throws Exception {
-        try (var cluster = withLease()) {
-            cluster.pass(4_000);
-            for (var one : cluster.all.values()) {
-                var left = timeToLive(one, LEASE);
-                cluster.settle();
-                var told = left.values.getFirst();
-                assertThat(told.getTTL()).isBetween(5L, 6L);
-                assertThat(told.getGrantedTTL()).isEqualTo(TTL);
-                assertThat(told.getKeys(0).toStringUtf8()).isEqualTo("key");
+    void timeToLiveOnAnyMemberUsesLeadersClock() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            cluster.advanceTime(4_000);
+            for (var member : cluster.members.values()) {
+                var ttlResult = timeToLive(member, LEASE);
+                cluster.runUntilIdle();
+                var response = ttlResult.values.getFirst();
+                assertThat(response.getTTL()).isBetween(5L, 6L);
+                assertThat(response.getGrantedTTL()).isEqualTo(TTL);
+                assertThat(response.getKeys(0).toStringUtf8()).isEqualTo("key");
             }
         }
     }
 
     @Test
     void aKeepAliveWaitsForALeader() throws Exception {
-        try (var cluster = withLease()) {
+        try (var cluster = clusterWithLease()) {
             var follower = cluster.follower();
-            cluster.cutOff(follower);
-            cluster.pass(4_000);
+            cluster.partition(follower);
+            cluster.advanceTime(4_000);
             assertThat(follower.state().status().leader()).isZero();
-            var renewed = renew(follower);
-            var left = timeToLive(follower, LEASE);
-            cluster.pass(1_000);
-            assertThat(renewed.isOpen() && left.isOpen()).isTrue();
+            var renewal = renew(follower);
+            var ttlResult = timeToLive(follower, LEASE);
+            cluster.advanceTime(1_000);
+            assertThat(renewal.isPending() && ttlResult.isPending()).isTrue();
             cluster.heal();
-            cluster.pass(5_000);
-            assertThat(renewed.values).containsExactly(TTL);
-            assertThat(left.values).hasSize(1);
+            cluster.advanceTime(5_000);
+            assertThat(renewal.values).containsExactly(TTL);
+            assertThat(ttlResult.values).hasSize(1);
         }
     }
 
     @Test
-    void aLeaderThatNobodyHearsRenewsNothing() throws Exception {
-        try (var cluster = withLease()) {
-            var old = cluster.leader();
-            cluster.cutOff(old);
-            var renewed = renew(old);
-            cluster.settle();
-            assertThat(old.state().status().role()).isEqualTo(Role.LEADER);
-            assertThat(renewed.isOpen()).isTrue();
-            cluster.pass(3_000);
+    void partitionedLeaderDoesNotRenewLeases() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            var oldLeader = cluster.leader();
+            cluster.partition(oldLeader);
+            var renewal = renew(oldLeader);
+            cluster.runUntilIdle();
+            assertThat(oldLeader.state().status().role()).isEqualTo(Role.LEADER);
+            assertThat(renewal.isPending()).isTrue();
+            cluster.advanceTime(3_000);
             cluster.heal();
-            cluster.pass(1_000);
-            assertThat(cluster.leader()).isNotSameAs(old);
-            assertThat(renewed.values).as("by its successor").containsExactly(TTL);
+            cluster.advanceTime(1_000);
+            assertThat(cluster.leader()).isNotSameAs(oldLeader);
+            assertThat(renewal.values).as("by its successor").containsExactly(TTL);
         }
     }
 
     @Test
-    void whoFindsNoLeaderInTimeIsToldSo() throws Exception {
-        try (var cluster = withLease()) {
+    void keepAliveWithoutLeaderFailsWithNoLeader() throws Exception {
+        try (var cluster = clusterWithLease()) {
             var follower = cluster.follower();
-            cluster.cutOff(follower);
-            cluster.pass(4_000);
-            var renewed = renew(follower);
-            cluster.pass(6_500);
-            assertThat(renewed.isOpen()).isTrue();
-            cluster.pass(1_000);
-            assertThat(renewed.refusals).containsExactly(Refusal.NO_LEADER);
+            cluster.partition(follower);
+            cluster.advanceTime(4_000);
+            var renewal = renew(follower);
+            cluster.advanceTime(6_500);
+            assertThat(renewal.isPending()).isTrue();
+            cluster.advanceTime(1_000);
+            assertThat(renewal.refusals).containsExactly(Refusal.NO_LEADER);
         }
     }
 
     @Test
-    void aLeaderThatDoesNotAnswerIsAskedAtEachTickUntilTheTimeIsOver() throws Exception {
-        try (var cluster = withLease()) {
-            cluster.asking = _ -> false;
-            var renewed = renew(cluster.follower());
-            cluster.pass(6_500);
-            assertThat(renewed.isOpen()).isTrue();
-            assertThat(cluster.questions).isBetween(60, 66);
-            cluster.pass(1_000);
-            assertThat(renewed.refusals).containsExactly(Refusal.TIMED_OUT);
-            int asked = cluster.questions;
-            cluster.pass(1_000);
-            assertThat(cluster.questions).isEqualTo(asked);
+    void forwardedKeepAliveIsRetriedEachTickUntilTimeout() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            cluster.respondsToPeers = _ -> false;
+            var renewal = renew(cluster.follower());
+            cluster.advanceTime(6_500);
+            assertThat(renewal.isPending()).isTrue();
+            assertThat(cluster.leaseRequests).isBetween(60, 66);
+            cluster.advanceTime(1_000);
+            assertThat(renewal.refusals).containsExactly(Refusal.TIMED_OUT);
+            int requestCount = cluster.leaseRequests;
+            cluster.advanceTime(1_000);
+            assertThat(cluster.leaseRequests).isEqualTo(requestCount);
         }
     }
 
     @Test
-    void aLeaderThatLagsBehindItsOwnLogSaysNothingOfALease() throws Exception {
-        try (var cluster = withLease()) {
+    void keepAliveOfExpiredLeaseWaitsUntilLeaderAppliesRevocation() throws Exception {
+        try (var cluster = clusterWithLease()) {
             var leader = cluster.leader();
-            leader.stuck.add(Engine.Stage.APPLY);
-            cluster.pass(11_000);
-            var renewed = renew(cluster.follower());
-            cluster.pass(3_000);
-            assertThat(renewed.isOpen())
+            leader.stalledStages.add(Engine.Stage.APPLY);
+            cluster.advanceTime(11_000);
+            var renewal = renew(cluster.follower());
+            cluster.advanceTime(3_000);
+            assertThat(renewal.isPending())
                     .as("it has ended, but its keys can still be seen")
                     .isTrue();
-            leader.stuck.clear();
-            cluster.pass(2_000);
-            assertThat(renewed.values).containsExactly(0L);
-            assertThat(exists(cluster)).isFalse();
+            leader.stalledStages.clear();
+            cluster.advanceTime(2_000);
+            assertThat(renewal.values).containsExactly(0L);
+            assertThat(leaseExists(cluster)).isFalse();
         }
     }
 
     @Test
-    void aKeepAliveThatComesInTimeCountsThoughTheLeaderLags() throws Exception {
-        try (var cluster = withLease()) {
+    void timelyKeepAliveSucceedsDespiteLeaderApplyLag() throws Exception {
+        try (var cluster = clusterWithLease()) {
             var leader = cluster.leader();
-            for (var one : cluster.all.values()) {
-                cluster.pass(8_000);
-                leader.stuck.add(Engine.Stage.APPLY);
+            for (var member : cluster.members.values()) {
+                cluster.advanceTime(8_000);
+                leader.stalledStages.add(Engine.Stage.APPLY);
                 leader.put("other", "value");
-                cluster.settle();
-                var renewed = renew(one);
-                cluster.pass(4_000);
-                assertThat(renewed.isOpen()).isTrue();
-                leader.stuck.clear();
-                cluster.settle();
-                assertThat(renewed.values).as("asked at " + one.name).containsExactly(TTL);
+                cluster.runUntilIdle();
+                var renewal = renew(member);
+                cluster.advanceTime(4_000);
+                assertThat(renewal.isPending()).isTrue();
+                leader.stalledStages.clear();
+                cluster.runUntilIdle();
+                assertThat(renewal.values).as("asked at " + member.name).containsExactly(TTL);
             }
         }
     }
 
     @Test
-    void aNewLeaderGivesEveryLeaseItsWholeTimeAgain() throws Exception {
-        try (var cluster = withLease()) {
-            cluster.pass(9_000);
-            var old = cluster.leader();
-            cluster.cutOff(old);
-            cluster.pass(4_000);
+    void newLeaderResetsLeasesToFullTtl() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            cluster.advanceTime(9_000);
+            var oldLeader = cluster.leader();
+            cluster.partition(oldLeader);
+            cluster.advanceTime(4_000);
             var leader = cluster.leader();
-            assertThat(leader).isNotSameAs(old);
-            long promoted = cluster.time.nanos();
+            assertThat(leader).isNotSameAs(oldLeader);
+            long promotedNanos = cluster.time.nanos();
             cluster.heal();
-            cluster.pass(5_500);
-            assertThat(exists(cluster)).as("not revoked early").isTrue();
-            var renewed = renew(old);
-            cluster.settle();
-            assertThat(renewed.values).as("asked at the one that led before").containsExactly(TTL);
-            cluster.pass(9_500);
-            assertThat(exists(cluster)).isTrue();
-            cluster.pass(2_000);
-            assertThat(exists(cluster)).isFalse();
-            assertThat(cluster.time.nanos()).isGreaterThan(promoted);
-            assertThat(old.get("key")).isNull();
+            cluster.advanceTime(5_500);
+            assertThat(leaseExists(cluster)).as("not revoked early").isTrue();
+            var renewal = renew(oldLeader);
+            cluster.runUntilIdle();
+            assertThat(renewal.values).as("asked at the one that led before").containsExactly(TTL);
+            cluster.advanceTime(9_500);
+            assertThat(leaseExists(cluster)).isTrue();
+            cluster.advanceTime(2_000);
+            assertThat(leaseExists(cluster)).isFalse();
+            assertThat(cluster.time.nanos()).isGreaterThan(promotedNanos);
+            assertThat(oldLeader.get("key")).isNull();
         }
     }
 
     @Test
-    void aLeaderThatWasStoppedForAWhileRevokesNothingThatWasRenewedMeanwhile() throws Exception {
-        try (var cluster = withLease()) {
-            var old = cluster.leader();
-            var other = cluster.follower();
-            old.paused = true;
+    void resumedStaleLeaderDoesNotRevokeRenewedLease() throws Exception {
+        try (var cluster = clusterWithLease()) {
+            var oldLeader = cluster.leader();
+            var follower = cluster.follower();
+            oldLeader.paused = true;
             for (int i = 0; i < 4; i++) {
-                cluster.pass(5_000);
-                var renewed = renew(other);
-                cluster.settle();
-                assertThat(renewed.values).containsExactly(TTL);
+                cluster.advanceTime(5_000);
+                var renewal = renew(follower);
+                cluster.runUntilIdle();
+                assertThat(renewal.values).containsExactly(TTL);
             }
-            old.paused = false;
-            old.engine().timers().sweep();
-            cluster.pass(5_000);
-            assertThat(exists(cluster)).isTrue();
+            oldLeader.paused = false;
+            oldLeader.engine().timers().sweep();
+            cluster.advanceTime(5_000);
+            assertThat(leaseExists(cluster)).isTrue();
             assertThat(cluster.leader().get("key")).isEqualTo("value");
         }
     }
 
     @Test
     void aKeepAliveThatWaitsForTheRevocationGoesToTheNextLeader() throws Exception {
-        try (var cluster = withLease()) {
-            var old = cluster.leader();
-            old.stuck.add(Engine.Stage.WAL);
-            old.stuck.add(Engine.Stage.APPLY);
-            cluster.cutOff(old);
+        try (var cluster = clusterWithLease()) {
+            var oldLeader = cluster.leader();
+            oldLeader.stalledStages.add(Engine.Stage.WAL);
+            oldLeader.stalledStages.add(Engine.Stage.APPLY);
+            cluster.partition(oldLeader);
             cluster.time.skip(11_000);
-            var renewed = renew(old);
-            assertThat(renewed.isOpen()).isTrue();
-            old.stuck.clear();
-            cluster.pass(4_000);
-            assertThat(renewed.isOpen())
+            var renewal = renew(oldLeader);
+            assertThat(renewal.isPending()).isTrue();
+            oldLeader.stalledStages.clear();
+            cluster.advanceTime(4_000);
+            assertThat(renewal.isPending())
                     .as("it leads no more, and knows no other")
                     .isTrue();
             cluster.heal();
-            cluster.pass(2_000);
-            assertThat(renewed.values).containsExactly(TTL);
-            assertThat(exists(cluster)).isTrue();
+            cluster.advanceTime(2_000);
+            assertThat(renewal.values).containsExactly(TTL);
+            assertThat(leaseExists(cluster)).isTrue();
         }
     }
 
     @Test
-    void aMemberThatStopsRefusesWhatWaits() throws Exception {
-        try (var cluster = withLease()) {
+    void shutdownFailsForwardedLeaseRequestsWithStopped() throws Exception {
+        try (var cluster = clusterWithLease()) {
             var follower = cluster.follower();
-            cluster.asking = _ -> false;
-            var renewed = renew(follower);
-            var left = timeToLive(follower, LEASE);
+            cluster.respondsToPeers = _ -> false;
+            var renewal = renew(follower);
+            var ttlResult = timeToLive(follower, LEASE);
             follower.engine().shutdown().rejectRequests();
-            assertThat(renewed.refusals).containsExactly(Refusal.STOPPED);
-            assertThat(left.refusals).containsExactly(Refusal.STOPPED);
+            assertThat(renewal.refusals).containsExactly(Refusal.STOPPED);
+            assertThat(ttlResult.refusals).containsExactly(Refusal.STOPPED);
             assertThat(renew(follower).refusals).containsExactly(Refusal.STOPPED);
         }
     }
 
     @Test
-    void aQuestionThatALeaderKeepsIsPutToTheNextAndAnsweredOnce() {
+    void forwardedRequestIsResentToNewLeaderAndCompletesOnce() {
         var members = new Membership(
                 List.of(Member.of(2, List.of(), "frozen"), Member.of(3, List.of(), "next")), Set.of(), null);
         var leader = new AtomicLong(2);
-        var questions = new LeaderForwarder(
+        var forwarder = new LeaderForwarder(
                 1, () -> false, () -> new Status(1, 1, leader.get(), Role.FOLLOWER, 0, 0, 0), () -> members);
-        var late = new CompletableFuture<Long>();
-        var early = new CompletableFuture<Long>();
-        var asked = new ArrayList<Long>();
-        var renewed = new Kept<Long>();
-        questions.ask(new LeaderForwarder.Request<>(
+        var oldLeaderResponse = new CompletableFuture<Long>();
+        var newLeaderResponse = new CompletableFuture<Long>();
+        var targets = new ArrayList<Long>();
+        var renewal = new RecordingCallback<Long>();
+        forwarder.forward(new LeaderForwarder.Request<>(
                 member -> {
-                    asked.add(member.id());
-                    return member.id() == 2 ? late : early;
+                    targets.add(member.id());
+                    return member.id() == 2 ? oldLeaderResponse : newLeaderResponse;
                 },
                 () -> {},
-                renewed,
+                renewal,
                 Long.MAX_VALUE));
-        questions.tick();
-        assertThat(asked).containsExactly(2L);
+        forwarder.tick();
+        assertThat(targets).containsExactly(2L);
         leader.set(3);
-        questions.tick();
-        questions.tick();
-        assertThat(asked).containsExactly(2L, 3L);
-        early.complete(TTL);
-        late.complete(TTL);
-        assertThat(renewed.values).containsExactly(TTL);
+        forwarder.tick();
+        forwarder.tick();
+        assertThat(targets).containsExactly(2L, 3L);
+        newLeaderResponse.complete(TTL);
+        oldLeaderResponse.complete(TTL);
+        assertThat(renewal.values).containsExactly(TTL);
     }
 
     @Test
-    void aQuestionWaitsForWhatIsCommitted() {
+    void appliedIndexWaiterCompletesOnApplyTimeoutOrClose() {
         var appliedIndexWaiters = new AppliedIndexWaiters(3);
-        appliedIndexWaiters.applied(5);
-        var reached = new Kept<Long>();
-        var ahead = new Kept<Long>();
-        var far = new Kept<Long>();
-        appliedIndexWaiters.await(5, 0, reached);
-        appliedIndexWaiters.await(7, 0, ahead);
-        appliedIndexWaiters.await(9, 500_000_000, far);
-        assertThat(reached.values).containsExactly(5L);
-        appliedIndexWaiters.applied(7);
-        assertThat(ahead.values).containsExactly(7L);
+        appliedIndexWaiters.onApplied(5);
+        var alreadyApplied = new RecordingCallback<Long>();
+        var appliedLater = new RecordingCallback<Long>();
+        var neverApplied = new RecordingCallback<Long>();
+        appliedIndexWaiters.await(5, 0, alreadyApplied);
+        appliedIndexWaiters.await(7, 0, appliedLater);
+        appliedIndexWaiters.await(9, 500_000_000, neverApplied);
+        assertThat(alreadyApplied.values).containsExactly(5L);
+        appliedIndexWaiters.onApplied(7);
+        assertThat(appliedLater.values).containsExactly(7L);
         appliedIndexWaiters.expire(1_400_000_000);
-        assertThat(far.isOpen()).isTrue();
+        assertThat(neverApplied.isPending()).isTrue();
         appliedIndexWaiters.expire(1_500_000_000);
-        assertThat(far.refusals).containsExactly(Refusal.TIMED_OUT);
-        var late = new Kept<Long>();
-        appliedIndexWaiters.await(9, 0, late);
+        assertThat(neverApplied.refusals).containsExactly(Refusal.TIMED_OUT);
+        var pendingAtClose = new RecordingCallback<Long>();
+        appliedIndexWaiters.await(9, 0, pendingAtClose);
         appliedIndexWaiters.close();
-        assertThat(late.refusals).containsExactly(Refusal.STOPPED);
-        var after = new Kept<Long>();
-        appliedIndexWaiters.await(1, 0, after);
-        assertThat(after.refusals).containsExactly(Refusal.STOPPED);
+        assertThat(pendingAtClose.refusals).containsExactly(Refusal.STOPPED);
+        var afterClose = new RecordingCallback<Long>();
+        appliedIndexWaiters.await(1, 0, afterClose);
+        assertThat(afterClose.refusals).containsExactly(Refusal.STOPPED);
     }
 
     @Test
-    void onlyWhoHasToWaitNeedsAPlace() {
+    void fullWaitListStillAcceptsAlreadyAppliedIndex() {
         var appliedIndexWaiters = new AppliedIndexWaiters(1);
-        appliedIndexWaiters.applied(5);
-        appliedIndexWaiters.await(9, 0, new Kept<>());
-        var tooMany = new Kept<Long>();
+        appliedIndexWaiters.onApplied(5);
+        appliedIndexWaiters.await(9, 0, new RecordingCallback<>());
+        var tooMany = new RecordingCallback<Long>();
         appliedIndexWaiters.await(9, 0, tooMany);
         assertThat(tooMany.refusals).containsExactly(Refusal.TOO_MANY_REQUESTS);
-        var reached = new Kept<Long>();
-        appliedIndexWaiters.await(5, 0, reached);
-        assertThat(reached.values).containsExactly(5L);
+        var alreadyApplied = new RecordingCallback<Long>();
+        appliedIndexWaiters.await(5, 0, alreadyApplied);
+        assertThat(alreadyApplied.values).containsExactly(5L);
     }
 
     /// Any client can forge that many tokens.
     @Test
-    void tokensThatAreWaitedForTakeNoPlacesOfOtherMembers() throws Exception {
+    void tokenIndexWaitersDoNotExhaustPeerWaitList() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             for (int i = 0; i < 70_000; i++) {
-                member.engine.tasks().whenApplied(Long.MAX_VALUE, new Kept<>());
+                member.engine.tasks().whenApplied(Long.MAX_VALUE, new RecordingCallback<>());
             }
             member.put("key", "value");
-            member.engine.turn(Stage.RAFT);
-            member.engine.turn(Stage.WAL);
-            member.engine.turn(Stage.RAFT);
+            member.engine.runBatch(Stage.RAFT);
+            member.engine.runBatch(Stage.WAL);
+            member.engine.runBatch(Stage.RAFT);
             assertThat(member.engine.state().status().commit())
                     .isGreaterThan(member.engine.state().appliedIndex());
-            var asked = new Kept<Long>();
-            member.engine.tasks().caughtUp(asked);
-            member.settle();
-            assertThat(asked.values).hasSize(1);
+            var peerWait = new RecordingCallback<Long>();
+            member.engine.tasks().caughtUp(peerWait);
+            member.runUntilIdle();
+            assertThat(peerWait.values).hasSize(1);
         }
     }
 }

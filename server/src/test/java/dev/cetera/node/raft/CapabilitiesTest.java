@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Test;
 
 final class CapabilitiesTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
-    private static final Capabilities OF_NONE = new Capabilities(null);
-    private static final Capabilities OF_32 = new Capabilities(new Version(3, 2, 0));
-    private static final Capabilities OF_33 = new Capabilities(new Version(3, 3, 0));
-    private static final Capabilities OF_34 = new Capabilities(new Version(3, 4, 0));
+    private static final Capabilities UNDECIDED = new Capabilities(null);
+    private static final Capabilities V3_2 = new Capabilities(new Version(3, 2, 0));
+    private static final Capabilities V3_3 = new Capabilities(new Version(3, 3, 0));
+    private static final Capabilities V3_4 = new Capabilities(new Version(3, 4, 0));
 
     private static RequestOp put() {
         return RequestOp.newBuilder()
@@ -42,7 +42,7 @@ final class CapabilitiesTest {
                 .build();
     }
 
-    private static InternalRaftRequest.Builder of(TxnRequest.Builder txn) {
+    private static InternalRaftRequest.Builder txnRequest(TxnRequest.Builder txn) {
         return InternalRaftRequest.newBuilder().setTxn(txn);
     }
 
@@ -51,59 +51,59 @@ final class CapabilitiesTest {
                 .setAlarm(AlarmRequest.newBuilder().setAction(action).setAlarm(type));
     }
 
-    private static List<InternalRaftRequest.Builder> beyond32() {
+    private static List<InternalRaftRequest.Builder> txnsNewerThan32() {
         return List.of(
-                of(TxnRequest.newBuilder().addSuccess(nested())),
-                of(TxnRequest.newBuilder().addSuccess(put()).addFailure(nested())),
-                of(TxnRequest.newBuilder()
+                txnRequest(TxnRequest.newBuilder().addSuccess(nested())),
+                txnRequest(TxnRequest.newBuilder().addSuccess(put()).addFailure(nested())),
+                txnRequest(TxnRequest.newBuilder()
                         .addCompare(Compare.newBuilder().setKey(KEY).setRangeEnd(KEY))
                         .addSuccess(put())),
-                of(TxnRequest.newBuilder()
+                txnRequest(TxnRequest.newBuilder()
                         .addCompare(Compare.newBuilder().setKey(KEY).setTarget(Compare.CompareTarget.LEASE))
                         .addSuccess(put())));
     }
 
-    private static void assertAll(Capabilities capabilities, @Nullable Refusal expected) {
-        for (var request : beyond32()) {
-            assertThat(capabilities.refuses(request)).as(request.toString()).isEqualTo(expected);
+    private static void assertNewerTxnsYield(Capabilities capabilities, @Nullable Refusal expected) {
+        for (var request : txnsNewerThan32()) {
+            assertThat(capabilities.check(request)).as(request.toString()).isEqualTo(expected);
         }
     }
 
     @Test
-    void whatOldMembersWouldTakeForAnotherTransactionWaitsForTheLastOfThem() {
-        assertAll(OF_NONE, Refusal.TXN_NEEDS_NEWER_CLUSTER);
-        assertAll(OF_32, Refusal.TXN_NEEDS_NEWER_CLUSTER);
-        assertAll(OF_33, null);
+    void nestedTxnAndRangeOrLeaseCompareNeedClusterVersion33() {
+        assertNewerTxnsYield(UNDECIDED, Refusal.TXN_NEEDS_NEWER_CLUSTER);
+        assertNewerTxnsYield(V3_2, Refusal.TXN_NEEDS_NEWER_CLUSTER);
+        assertNewerTxnsYield(V3_3, null);
     }
 
     @Test
-    void whatOldMembersKnowIsProposedAtOnce() {
-        var plain = of(TxnRequest.newBuilder()
+    void requestsKnownTo32AreAllowedAtAnyClusterVersion() {
+        var plain = txnRequest(TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder().setKey(KEY).setTarget(Compare.CompareTarget.VALUE))
                 .addSuccess(put())
                 .addFailure(range()));
-        assertThat(OF_NONE.refuses(plain)).isNull();
-        assertThat(OF_32.refuses(plain)).isNull();
-        assertThat(OF_32.refuses(InternalRaftRequest.newBuilder()
+        assertThat(UNDECIDED.check(plain)).isNull();
+        assertThat(V3_2.check(plain)).isNull();
+        assertThat(V3_2.check(InternalRaftRequest.newBuilder()
                         .setPut(PutRequest.newBuilder().setKey(KEY))))
                 .isNull();
     }
 
     @Test
-    void theAlarmThatOldMembersIgnoreIsNotRaised() {
-        var raised = alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.CORRUPT);
-        assertThat(OF_32.refuses(raised)).isEqualTo(Refusal.CORRUPT_ALARM_NEEDS_NEWER_CLUSTER);
-        assertThat(OF_33.refuses(raised)).isNull();
-        assertThat(OF_32.refuses(alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.CORRUPT)))
+    void raisingCorruptAlarmNeedsClusterVersion33() {
+        var activateCorrupt = alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.CORRUPT);
+        assertThat(V3_2.check(activateCorrupt)).isEqualTo(Refusal.CORRUPT_ALARM_NEEDS_NEWER_CLUSTER);
+        assertThat(V3_3.check(activateCorrupt)).isNull();
+        assertThat(V3_2.check(alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.CORRUPT)))
                 .isNull();
-        assertThat(OF_32.refuses(alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.NOSPACE)))
+        assertThat(V3_2.check(alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.NOSPACE)))
                 .isNull();
     }
 
     @Test
-    void learnersWaitForMembersThatSurviveThem() {
-        assertThat(OF_NONE.refusesLearners()).isEqualTo(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
-        assertThat(OF_33.refusesLearners()).isEqualTo(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
-        assertThat(OF_34.refusesLearners()).isNull();
+    void learnersNeedClusterVersion34() {
+        assertThat(UNDECIDED.checkLearners()).isEqualTo(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
+        assertThat(V3_3.checkLearners()).isEqualTo(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
+        assertThat(V3_4.checkLearners()).isNull();
     }
 }

@@ -9,33 +9,33 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HeartbeatMonitorTest {
-    private static final long MILLI = 1_000_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
-    private final Counter late = metrics.server.heartbeatSendFailures;
-    private final HeartbeatMonitor pace = new HeartbeatMonitor(100, metrics);
+    private final Counter lateHeartbeats = metrics.server.heartbeatSendFailures;
+    private final HeartbeatMonitor monitor = new HeartbeatMonitor(100, metrics);
 
-    private void beat(long to, long millis) {
-        pace.sent(List.of(new Message.Heartbeat(to, 1, 1, 0, Message.NO_CONTEXT)), millis * MILLI);
+    private void sendHeartbeat(long to, long millis) {
+        monitor.onSent(List.of(new Message.Heartbeat(to, 1, 1, 0, Message.NO_CONTEXT)), millis * NANOS_PER_MILLI);
     }
 
     @Test
     void aHeartbeatIsLateBeyondTwoIntervalsAfterTheLastOneToTheSameMember() {
-        beat(2, 0);
-        beat(3, 150);
-        beat(2, 200);
-        assertThat(late.value()).isEqualTo(0);
-        beat(3, 351);
-        assertThat(late.value()).isEqualTo(1);
-        beat(2, 600);
-        assertThat(late.value()).isEqualTo(2);
+        sendHeartbeat(2, 0);
+        sendHeartbeat(3, 150);
+        sendHeartbeat(2, 200);
+        assertThat(lateHeartbeats.value()).isEqualTo(0);
+        sendHeartbeat(3, 351);
+        assertThat(lateHeartbeats.value()).isEqualTo(1);
+        sendHeartbeat(2, 600);
+        assertThat(lateHeartbeats.value()).isEqualTo(2);
     }
 
     @Test
-    void whatWasBeforeALeadershipDoesNotCount() {
-        beat(2, 0);
-        pace.reset();
-        beat(2, 10_000);
-        assertThat(late.value()).isEqualTo(0);
+    void resetForgetsHeartbeatsOfPreviousLeadership() {
+        sendHeartbeat(2, 0);
+        monitor.reset();
+        sendHeartbeat(2, 10_000);
+        assertThat(lateHeartbeats.value()).isEqualTo(0);
     }
 }

@@ -44,12 +44,12 @@ class InboundMessageFilterTest {
     }
 
     @Test
-    void proposalsDoNotKeepTheRestOut() {
+    void proposalsAndOtherMessagesHaveSeparateLimits() {
         for (int i = 0; i < InboundMessageFilter.MAX_PROPOSALS; i++) {
             assertThat(inboundFilter.admit(proposal())).isTrue();
         }
         assertThat(inboundFilter.admit(proposal())).isFalse();
-        for (int i = 0; i < InboundMessageFilter.MAX_OTHERS; i++) {
+        for (int i = 0; i < InboundMessageFilter.MAX_OTHER_MESSAGES; i++) {
             assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
         }
         assertThat(inboundFilter.admit(heartbeat(2))).isFalse();
@@ -80,7 +80,7 @@ class InboundMessageFilterTest {
     }
 
     @Test
-    void largeProposalsDoNotKeepHeartbeatsOut() {
+    void largeProposalsDoNotCrowdOutHeartbeats() {
         var large = proposal((int) (NodeLimits.MAX_INBOUND_BYTES / 16) - 64);
         for (int i = 0; i < 16; i++) {
             assertThat(inboundFilter.admit(large)).isTrue();
@@ -90,31 +90,31 @@ class InboundMessageFilterTest {
     }
 
     @Test
-    void whileTheDiskIsBehindNoEntriesComeInAndAllElseDoes() {
+    void onlyAppendsWithEntriesAreDroppedWhileWalIsBehind() {
         var entries = List.of(new Entry(1, 1, EntryType.NORMAL, new byte[1_000]));
-        inboundFilter.writing(entries);
+        inboundFilter.onQueuedForWal(entries);
         assertThat(inboundFilter.admit(append(1))).isFalse();
         assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
         assertThat(inboundFilter.admit(new Message.Append(1, 2, 1, 0, 0, List.of(), 0)))
                 .isTrue();
-        inboundFilter.written(entries);
+        inboundFilter.onDurable(entries);
         assertThat(inboundFilter.admit(append(1))).isTrue();
     }
 
     /// As while a large database is installed.
     @Test
-    void whileTooMuchIsNotAppliedNoEntriesComeInButThoseThatBeginATerm() {
+    void appendsAreDroppedAboveUnappliedLimitUnlessTheyBeginATerm() {
         var entries = List.of(new Entry(1, 1, EntryType.NORMAL, new byte[1_000]));
-        inboundFilter.applying(entries);
+        inboundFilter.onQueuedForApply(entries);
         assertThat(inboundFilter.admit(append(1))).isTrue();
-        inboundFilter.applying(entries);
+        inboundFilter.onQueuedForApply(entries);
         assertThat(inboundFilter.admit(append(1))).isFalse();
-        var ofNewTerm = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
-        assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, ofNewTerm, 0)))
+        var newTermEntries = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
+        assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, newTermEntries, 0)))
                 .isTrue();
         assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
         assertThat(inboundFilter.admit(proposal())).isTrue();
-        inboundFilter.applied(entries);
+        inboundFilter.onApplied(entries);
         assertThat(inboundFilter.admit(append(1))).isTrue();
     }
 
@@ -125,8 +125,8 @@ class InboundMessageFilterTest {
         assertThat(inboundFilter.admit(proposal()))
                 .as("the raft loop delays it")
                 .isTrue();
-        var ofNewTerm = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
-        assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, ofNewTerm, 0)))
+        var newTermEntries = List.of(new Entry(2, 2, EntryType.NORMAL, Entry.NO_DATA));
+        assertThat(inboundFilter.admit(new Message.Append(1, 2, 2, 1, 1, newTermEntries, 0)))
                 .as("without which nobody could read")
                 .isTrue();
         assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
@@ -136,26 +136,26 @@ class InboundMessageFilterTest {
 
     /// An etcd member forwards whatever its own `--max-request-bytes` allows.
     @Test
-    void aProposalThatIsTooLargeForTheLogStaysOut() {
+    void proposalAboveWalEntryLimitIsDropped() {
         assertThat(inboundFilter.admit(proposal(Wal.MAX_ENTRY_BYTES + 1))).isFalse();
         assertThat(inboundFilter.admit(proposal(Wal.MAX_ENTRY_BYTES))).isTrue();
     }
 
     @Test
-    void strangersAreCountedAndTakeNoRoom() {
-        for (int i = 0; i < 2 * InboundMessageFilter.MAX_OTHERS; i++) {
+    void invalidMessagesAreCountedAndUseNoQueueCapacity() {
+        for (int i = 0; i < 2 * InboundMessageFilter.MAX_OTHER_MESSAGES; i++) {
             assertThat(inboundFilter.admit(heartbeat(9))).as("removed").isFalse();
             assertThat(inboundFilter.admit(heartbeat(1))).as("this one").isFalse();
             assertThat(inboundFilter.admit(new Message.TimeoutNow(3, 2, 1)))
                     .as("for another")
                     .isFalse();
         }
-        assertThat(inboundFilter.refused()).isEqualTo(6L * InboundMessageFilter.MAX_OTHERS);
+        assertThat(inboundFilter.rejected()).isEqualTo(6L * InboundMessageFilter.MAX_OTHER_MESSAGES);
         assertThat(inboundFilter.admit(heartbeat(2))).isTrue();
     }
 
     @Test
-    void whatThisMemberAskedMayComeBackToItWhenItLeadsByNow() {
+    void ownForwardedProposalAndReadIndexAreAdmitted() {
         assertThat(inboundFilter.admit(new Message.ReadIndex(1, 1, new byte[8])))
                 .isTrue();
         assertThat(inboundFilter.admit(
@@ -169,9 +169,9 @@ class InboundMessageFilterTest {
         assertThat(inboundFilter.admit(append)).isTrue();
         assertThat(inboundFilter.isCongested()).isTrue();
         inboundFilter.release(append);
-        inboundFilter.writing(append.entries());
+        inboundFilter.onQueuedForWal(append.entries());
         assertThat(inboundFilter.isCongested()).isTrue();
-        inboundFilter.written(append.entries());
+        inboundFilter.onDurable(append.entries());
         assertThat(inboundFilter.isCongested()).isFalse();
     }
 }

@@ -12,28 +12,28 @@ class InitialTickAdvanceTest {
             new InitialTickAdvance(1, SteppedEngine.Settings.DEFAULTS.config(), 0);
 
     @Test
-    void silenceCountsFromWhenSomebodyCanBeReached() {
+    void electionTicksStartOncePeerIsReachable() {
         assertThat(initialTickAdvance.ticks(SECOND, 2, 0)).isZero();
         assertThat(initialTickAdvance.ticks(2 * SECOND, 2, 1)).isEqualTo(1);
         assertThat(initialTickAdvance.ticks(3 * SECOND, 2, 0)).as("lost again").isEqualTo(1);
     }
 
     @Test
-    void halfOfTheTimeoutIsSkippedOnceWhenMoreThanOneOtherIsThere() {
+    void halfOfElectionTimeoutIsSkippedOnceWithTwoActivePeers() {
         assertThat(initialTickAdvance.ticks(SECOND, 2, 2)).isEqualTo(1 + 5);
-        assertThat(initialTickAdvance.isOpen()).isFalse();
+        assertThat(initialTickAdvance.isActive()).isFalse();
         assertThat(initialTickAdvance.ticks(SECOND, 2, 2)).isEqualTo(1);
     }
 
     @Test
-    void whoeverFindsNobodyInFiveSecondsGoesOnByItself() {
+    void ticksRunNormallyAfterFiveSecondsWithoutPeers() {
         assertThat(initialTickAdvance.ticks(5 * SECOND, 2, 0)).isEqualTo(1);
-        assertThat(initialTickAdvance.isOpen()).isFalse();
+        assertThat(initialTickAdvance.isActive()).isFalse();
         assertThat(initialTickAdvance.ticks(6 * SECOND, 2, 2)).isEqualTo(1);
     }
 
     @Test
-    void aMemberWithoutOthersWaitsForNobody() {
+    void soleMemberTicksWithoutWaitingForPeers() {
         assertThat(initialTickAdvance.ticks(SECOND, 0, 0)).isEqualTo(1);
     }
 }

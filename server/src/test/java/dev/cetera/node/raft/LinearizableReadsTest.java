@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.cetera.api.Refusal;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.engine.InMemoryCluster;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -15,299 +15,301 @@ import org.junit.jupiter.api.Test;
 class LinearizableReadsTest {
     private static final long SECOND = 1_000_000_000;
 
-    private final List<Runnable> handedOn = new ArrayList<>();
-    private final LinearizableReads reads = new LinearizableReads(handedOn::add, new Metrics(Metrics.Detail.BASIC));
-    private final List<Long> asked = new ArrayList<>();
+    private final List<Runnable> queuedTasks = new ArrayList<>();
+    private final LinearizableReads reads = new LinearizableReads(queuedTasks::add, new Metrics(Metrics.Detail.BASIC));
+    private final List<Long> requestIds = new ArrayList<>();
     private long lastId;
 
-    private Kept<Long> arrive() {
-        var reader = new Kept<Long>();
+    private RecordingCallback<Long> startRead() {
+        var reader = new RecordingCallback<Long>();
         boolean _ = reads.await(reader, 7 * SECOND);
         return reader;
     }
 
-    private void ask(long nowNanos) {
-        reads.ask(nowNanos, () -> ++lastId, asked::add);
+    private void requestReadIndex(long nowNanos) {
+        reads.requestReadIndex(nowNanos, () -> ++lastId, requestIds::add);
     }
 
-    private void runHandedOn() {
-        handedOn.forEach(Runnable::run);
-        handedOn.clear();
+    private void runQueuedTasks() {
+        queuedTasks.forEach(Runnable::run);
+        queuedTasks.clear();
     }
 
     @Test
-    void readersOfOneRoundShareAQuestionAndOneTask() {
-        var readers = IntStream.range(0, 100).mapToObj(_ -> arrive()).toList();
-        ask(0);
-        reads.applied(5);
+    void readsOfOneRoundShareOneReadIndexAndOneTask() {
+        var readers = IntStream.range(0, 100).mapToObj(_ -> startRead()).toList();
+        requestReadIndex(0);
+        reads.onApplied(5);
         reads.confirm(1, 5);
-        assertThat(asked).containsExactly(1L);
-        assertThat(handedOn).hasSize(1);
-        assertThat(readers).allMatch(Kept::isOpen);
-        runHandedOn();
+        assertThat(requestIds).containsExactly(1L);
+        assertThat(queuedTasks).hasSize(1);
+        assertThat(readers).allMatch(RecordingCallback::isPending);
+        runQueuedTasks();
         assertThat(readers).allSatisfy(reader -> assertThat(reader.values).containsExactly(5L));
     }
 
     @Test
-    void aReaderGoesOnWhenItsIndexIsConfirmedAndApplied() {
-        var reader = arrive();
-        ask(0);
-        reads.applied(4);
+    void readCompletesOnceReadIndexIsConfirmedAndApplied() {
+        var reader = startRead();
+        requestReadIndex(0);
+        reads.onApplied(4);
         reads.confirm(1, 5);
-        runHandedOn();
-        assertThat(reader.isOpen()).isTrue();
-        reads.applied(6);
-        runHandedOn();
+        runQueuedTasks();
+        assertThat(reader.isPending()).isTrue();
+        reads.onApplied(6);
+        runQueuedTasks();
         assertThat(reader.values).hasSize(1);
     }
 
     @Test
-    void whoeverComesAfterTheQuestionWaitsForTheNextOne() {
-        var first = arrive();
-        ask(0);
-        var second = arrive();
-        reads.applied(5);
+    void readArrivingAfterReadIndexRequestWaitsForNextRound() {
+        var first = startRead();
+        requestReadIndex(0);
+        var second = startRead();
+        reads.onApplied(5);
         reads.confirm(1, 5);
-        runHandedOn();
+        runQueuedTasks();
         assertThat(first.values).hasSize(1);
-        assertThat(second.isOpen()).isTrue();
-        ask(0);
+        assertThat(second.isPending()).isTrue();
+        requestReadIndex(0);
         reads.confirm(2, 5);
-        runHandedOn();
+        runQueuedTasks();
         assertThat(second.values).hasSize(1);
     }
 
     @Test
-    void aQuestionWithoutAnAnswerIsPutAgainAndAllItsNumbersCount() {
-        for (long answered : List.of(1L, 2L, 3L)) {
-            asked.clear();
+    void readIndexIsRetriedAndResponseToAnyAttemptCompletesIt() {
+        for (long confirmedId : List.of(1L, 2L, 3L)) {
+            requestIds.clear();
             lastId = 0;
-            var fresh = new LinearizableReads(Runnable::run, new Metrics(Metrics.Detail.BASIC));
-            var reader = new Kept<Long>();
-            boolean _ = fresh.await(reader, 7 * SECOND);
+            var tracker = new LinearizableReads(Runnable::run, new Metrics(Metrics.Detail.BASIC));
+            var reader = new RecordingCallback<Long>();
+            boolean _ = tracker.await(reader, 7 * SECOND);
             for (int tick = 0; tick <= 10; tick++) {
-                fresh.ask(tick * SECOND / 10, () -> ++lastId, asked::add);
+                tracker.requestReadIndex(tick * SECOND / 10, () -> ++lastId, requestIds::add);
             }
-            assertThat(asked).containsExactly(1L, 2L, 3L);
-            fresh.applied(9);
-            fresh.confirm(answered, 9);
+            assertThat(requestIds).containsExactly(1L, 2L, 3L);
+            tracker.onApplied(9);
+            tracker.confirm(confirmedId, 9);
             assertThat(reader.values).containsExactly(9L);
-            fresh.confirm(answered, 9);
+            tracker.confirm(confirmedId, 9);
             assertThat(reader.values).hasSize(1);
         }
     }
 
     @Test
-    void anAnswerAlsoServesTheRoundsBefore() {
-        var first = arrive();
-        ask(0);
-        var second = arrive();
-        ask(0);
-        var third = arrive();
-        ask(0);
-        reads.applied(7);
+    void readIndexResponseAlsoCompletesEarlierRounds() {
+        var first = startRead();
+        requestReadIndex(0);
+        var second = startRead();
+        requestReadIndex(0);
+        var third = startRead();
+        requestReadIndex(0);
+        reads.onApplied(7);
         reads.confirm(2, 7);
-        runHandedOn();
+        runQueuedTasks();
         assertThat(first.values).hasSize(1);
         assertThat(second.values).hasSize(1);
-        assertThat(third.isOpen()).isTrue();
+        assertThat(third.isPending()).isTrue();
     }
 
     @Test
-    void moreRoundsThanMayBeUnderWayAreOneRoundMore() {
+    void readsBeyondMaxRoundsAreBatchedIntoOneRound() {
         for (int i = 0; i < 3 * LinearizableReads.MAX_ROUNDS; i++) {
-            arrive();
-            ask(0);
+            startRead();
+            requestReadIndex(0);
         }
-        assertThat(asked).hasSize(LinearizableReads.MAX_ROUNDS);
+        assertThat(requestIds).hasSize(LinearizableReads.MAX_ROUNDS);
         reads.confirm(1, 0);
-        ask(0);
-        assertThat(asked).hasSize(LinearizableReads.MAX_ROUNDS + 1);
+        requestReadIndex(0);
+        assertThat(requestIds).hasSize(LinearizableReads.MAX_ROUNDS + 1);
         reads.confirm(lastId, 0);
-        runHandedOn();
-        ask(0);
-        assertThat(asked).as("nobody waits any more").hasSize(LinearizableReads.MAX_ROUNDS + 1);
+        runQueuedTasks();
+        requestReadIndex(0);
+        assertThat(requestIds).as("nobody waits any more").hasSize(LinearizableReads.MAX_ROUNDS + 1);
     }
 
     @Test
-    void aNewLeaderIsAskedAtOnceForWhatItsPredecessorHasNotAnswered() {
-        var early = arrive();
-        ask(0);
-        var late = arrive();
-        reads.newLeader();
-        ask(1);
-        assertThat(asked).as("again, and for the one that came later").hasSize(3);
+    void leaderChangeRetriesPendingReadIndexImmediately() {
+        var early = startRead();
+        requestReadIndex(0);
+        var late = startRead();
+        reads.onLeaderChanged();
+        requestReadIndex(1);
+        assertThat(requestIds).as("again, and for the one that came later").hasSize(3);
         reads.confirm(1, 0);
-        runHandedOn();
+        runQueuedTasks();
         assertThat(early.values).as("by the answer of its predecessor").hasSize(1);
-        assertThat(late.isOpen()).isTrue();
+        assertThat(late.isPending()).isTrue();
         reads.confirm(lastId, 0);
-        runHandedOn();
+        runQueuedTasks();
         assertThat(early.values).hasSize(1);
         assertThat(late.values).hasSize(1);
     }
 
     @Test
-    void whoeverWaitsTooLongIsToldSoWhereverItWaits() {
-        var confirmed = arrive();
-        ask(0);
+    void readTimesOutInEveryWaitingStage() {
+        var confirmed = startRead();
+        requestReadIndex(0);
         reads.confirm(1, 100);
-        var asking = arrive();
-        ask(0);
-        var arrived = arrive();
+        var awaitingReadIndex = startRead();
+        requestReadIndex(0);
+        var unbatched = startRead();
         reads.expire(7 * SECOND - 1);
-        assertThat(List.of(confirmed, asking, arrived)).allMatch(Kept::isOpen);
+        assertThat(List.of(confirmed, awaitingReadIndex, unbatched)).allMatch(RecordingCallback::isPending);
         reads.expire(7 * SECOND);
-        assertThat(List.of(confirmed, asking, arrived))
-                .allSatisfy(one -> assertThat(one.refusals).containsExactly(Refusal.TIMED_OUT));
-        reads.applied(100);
+        assertThat(List.of(confirmed, awaitingReadIndex, unbatched))
+                .allSatisfy(read -> assertThat(read.refusals).containsExactly(Refusal.TIMED_OUT));
+        reads.onApplied(100);
         reads.confirm(2, 100);
-        runHandedOn();
-        assertThat(asking.values).isEmpty();
+        runQueuedTasks();
+        assertThat(awaitingReadIndex.values).isEmpty();
     }
 
     @Test
-    void whoeverGoesOnOrIsRefusedIsCountedNoMore() {
+    void completedAndFailedReadsLeaveThePendingCount() {
         for (int i = 0; i < 3; i++) {
-            arrive();
-            ask(0);
+            startRead();
+            requestReadIndex(0);
         }
-        arrive();
-        assertThat(reads.waiting()).isEqualTo(4);
-        reads.applied(5);
+        startRead();
+        assertThat(reads.pendingReads()).isEqualTo(4);
+        reads.onApplied(5);
         reads.confirm(1, 5);
         reads.confirm(2, 6);
-        assertThat(reads.waiting()).as("one waits for a thread").isEqualTo(4);
-        runHandedOn();
-        assertThat(reads.waiting())
+        assertThat(reads.pendingReads()).as("one waits for a thread").isEqualTo(4);
+        runQueuedTasks();
+        assertThat(reads.pendingReads())
                 .as("one has gone on, one waits for an entry")
                 .isEqualTo(3);
-        reads.applied(6);
-        runHandedOn();
-        assertThat(reads.waiting()).as("one has asked, one has not").isEqualTo(2);
+        reads.onApplied(6);
+        runQueuedTasks();
+        assertThat(reads.pendingReads()).as("one has asked, one has not").isEqualTo(2);
         reads.expire(7 * SECOND);
-        assertThat(reads.waiting()).isZero();
-        arrive();
+        assertThat(reads.pendingReads()).isZero();
+        startRead();
         reads.close();
-        assertThat(reads.waiting()).isZero();
+        assertThat(reads.pendingReads()).isZero();
     }
 
     @Test
-    void whoeverGetsNoThreadIsRefusedAndCountedNoMore() {
-        var closing = new LinearizableReads(
+    void readRejectedByExecutorFailsAndLeavesThePendingCount() {
+        var rejecting = new LinearizableReads(
                 _ -> {
                     throw new RejectedExecutionException();
                 },
                 new Metrics(Metrics.Detail.BASIC));
-        var reader = new Kept<Long>();
-        boolean _ = closing.await(reader, 7 * SECOND);
-        closing.ask(0, () -> ++lastId, asked::add);
-        closing.confirm(1, 0);
+        var reader = new RecordingCallback<Long>();
+        boolean _ = rejecting.await(reader, 7 * SECOND);
+        rejecting.requestReadIndex(0, () -> ++lastId, requestIds::add);
+        rejecting.confirm(1, 0);
         assertThat(reader.refusals).containsExactly(Refusal.STOPPED);
-        assertThat(closing.waiting()).isZero();
+        assertThat(rejecting.pendingReads()).isZero();
     }
 
     @Test
-    void atTheEndAllAreRefused() {
-        var waiting = arrive();
-        ask(0);
+    void closeFailsPendingAndLaterReadsWithStopped() {
+        var pendingRead = startRead();
+        requestReadIndex(0);
         reads.close();
-        assertThat(waiting.refusals).containsExactly(Refusal.STOPPED);
-        assertThat(arrive().refusals).containsExactly(Refusal.STOPPED);
+        assertThat(pendingRead.refusals).containsExactly(Refusal.STOPPED);
+        assertThat(startRead().refusals).containsExactly(Refusal.STOPPED);
     }
 
     // In a cluster
 
     @Test
-    void everyMemberReadsWhatWasAcknowledged() throws Exception {
+    void linearizableReadOnAnyMemberSeesAcknowledgedWrite() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var put = cluster.leader().put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
-            for (var one : cluster.all.values()) {
-                var read = one.linearize();
-                assertThat(read.isOpen()).as("without a quorum nothing is read").isTrue();
-                cluster.settle();
+            for (var member : cluster.members.values()) {
+                var read = member.linearize();
+                assertThat(read.isPending())
+                        .as("without a quorum nothing is read")
+                        .isTrue();
+                cluster.runUntilIdle();
                 assertThat(read.values).hasSize(1);
-                assertThat(one.get("key")).isEqualTo("value");
+                assertThat(member.get("key")).isEqualTo("value");
             }
         }
     }
 
     @Test
-    void aLeaderThatWasReplacedUnnoticedReadsNothing() throws Exception {
+    void deposedLeaderServesNoStaleRead() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var old = cluster.leader();
-            cluster.cutOff(old);
-            old.paused = true;
-            cluster.pass(3_000);
+            var oldLeader = cluster.leader();
+            cluster.partition(oldLeader);
+            oldLeader.paused = true;
+            cluster.advanceTime(3_000);
             var put = cluster.leader().put("key", "value");
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(put.values).hasSize(1);
-            long acknowledged = cluster.leader().state().appliedIndex();
-            old.paused = false;
-            assertThat(old.leads()).isTrue();
-            var read = old.linearize();
-            cluster.settle();
-            assertThat(read.isOpen()).isTrue();
+            long acknowledgedIndex = cluster.leader().state().appliedIndex();
+            oldLeader.paused = false;
+            assertThat(oldLeader.isLeader()).isTrue();
+            var read = oldLeader.linearize();
+            cluster.runUntilIdle();
+            assertThat(read.isPending()).isTrue();
 
             cluster.heal();
-            cluster.pass(1_000);
+            cluster.advanceTime(1_000);
             assertThat(read.refusals).isEmpty();
-            assertThat(read.values).as("by its successor").hasSize(1).allMatch(index -> index >= acknowledged);
-            assertThat(old.get("key")).isEqualTo("value");
+            assertThat(read.values).as("by its successor").hasSize(1).allMatch(index -> index >= acknowledgedIndex);
+            assertThat(oldLeader.get("key")).isEqualTo("value");
         }
     }
 
     @Test
-    void aReadThatIsUnderWayWhileLeadershipIsHandedOnIsAnsweredByTheNextLeader() throws Exception {
+    void readInFlightDuringLeaderTransferIsConfirmedByNewLeader() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var old = cluster.leader();
-            var next = cluster.follower();
-            cluster.weather = messages -> messages.stream()
+            var oldLeader = cluster.leader();
+            var newLeader = cluster.follower();
+            cluster.messageFilter = messages -> messages.stream()
                     .filter(message -> !(message instanceof dev.cetera.raft.Message.HeartbeatReply))
                     .toList();
-            var read = old.linearize();
-            cluster.settle();
-            old.engine().consensus().transferLeader(next.id(), new Kept<>());
-            cluster.settle();
-            assertThat(next.leads()).isTrue();
-            assertThat(read.isOpen()).isTrue();
-            cluster.weather = messages -> messages;
-            cluster.pass(100);
+            var read = oldLeader.linearize();
+            cluster.runUntilIdle();
+            oldLeader.engine().consensus().transferLeader(newLeader.id(), new RecordingCallback<>());
+            cluster.runUntilIdle();
+            assertThat(newLeader.isLeader()).isTrue();
+            assertThat(read.isPending()).isTrue();
+            cluster.messageFilter = messages -> messages;
+            cluster.advanceTime(100);
             assertThat(read.refusals).isEmpty();
             assertThat(read.values).hasSize(1);
         }
     }
 
     @Test
-    void aReadWhoseMessagesGetLostIsAskedAgain() throws Exception {
+    void lostReadIndexMessageIsRetried() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            cluster.weather = messages -> messages.stream()
+            cluster.messageFilter = messages -> messages.stream()
                     .filter(message -> !(message instanceof dev.cetera.raft.Message.ReadIndex))
                     .toList();
             var read = follower.linearize();
-            cluster.pass(300);
-            assertThat(read.isOpen()).isTrue();
-            cluster.weather = messages -> messages;
-            cluster.pass(600);
+            cluster.advanceTime(300);
+            assertThat(read.isPending()).isTrue();
+            cluster.messageFilter = messages -> messages;
+            cluster.advanceTime(600);
             assertThat(read.values).hasSize(1);
         }
     }
 
     @Test
-    void aLoneLeaderStopsAnsweringByItselfWhenAnotherVoterIsAdded() throws Exception {
+    void soleLeaderNeedsReadIndexQuorumOnceVoterIsAdded() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
-            var first = cluster.one("a");
+            var first = cluster.member("a");
             assertThat(first.linearize().values).hasSize(1);
-            var added = new Kept<ConfChangeResult>();
-            var other = dev.cetera.cluster.Member.of(77, List.of("http://b:2380"), "");
-            first.engine().proposer().reconfigure(id -> dev.cetera.cluster.Members.add(id, other), added);
-            cluster.settle();
-            assertThat(added.values).hasSize(1);
+            var addition = new RecordingCallback<ConfChangeResult>();
+            var newVoter = dev.cetera.cluster.Member.of(77, List.of("http://b:2380"), "");
+            first.engine().proposer().reconfigure(id -> dev.cetera.cluster.Members.add(id, newVoter), addition);
+            cluster.runUntilIdle();
+            assertThat(addition.values).hasSize(1);
             var read = first.linearize();
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(read.values).as("the other one might lead").isEmpty();
         }
     }

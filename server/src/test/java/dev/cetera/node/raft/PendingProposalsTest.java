@@ -3,42 +3,43 @@ package dev.cetera.node.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.api.Refusal;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.raft.PendingProposals.Waiter;
 import org.junit.jupiter.api.Test;
 
 class PendingProposalsTest {
     private final PendingProposals<String> proposals = new PendingProposals<>();
 
-    private static Waiter<String> waiter(Kept<String> answer, int bytes) {
-        return new Waiter<>(answer, bytes, 0, 100);
+    private static Waiter<String> waiter(RecordingCallback<String> callback, int bytes) {
+        return new Waiter<>(callback, bytes, 0, 100);
     }
 
     @Test
-    void bytesThatWaitAreBoundedAndOneProposalOfAnySizeFits() {
+    void pendingBytesAreBoundedButOneProposalOfAnySizeFits() {
         int quarter = (int) (PendingProposals.MAX_WAITING_BYTES / 4);
         for (long id = 1; id <= 4; id++) {
-            assertThat(proposals.register(id, waiter(new Kept<>(), quarter))).isNull();
+            assertThat(proposals.register(id, waiter(new RecordingCallback<>(), quarter)))
+                    .isNull();
         }
-        assertThat(proposals.register(5, waiter(new Kept<>(), 1))).isEqualTo(Refusal.TOO_MANY_REQUESTS);
+        assertThat(proposals.register(5, waiter(new RecordingCallback<>(), 1))).isEqualTo(Refusal.TOO_MANY_REQUESTS);
         assertThat(proposals.take(1)).isNotNull();
-        assertThat(proposals.register(5, waiter(new Kept<>(), 1))).isNull();
+        assertThat(proposals.register(5, waiter(new RecordingCallback<>(), 1))).isNull();
         for (long id = 2; id <= 5; id++) {
             assertThat(proposals.take(id)).isNotNull();
         }
         assertThat(proposals.size()).isZero();
-        assertThat(proposals.register(6, waiter(new Kept<>(), Integer.MAX_VALUE)))
+        assertThat(proposals.register(6, waiter(new RecordingCallback<>(), Integer.MAX_VALUE)))
                 .isNull();
     }
 
     @Test
-    void whoeverIsGivenUpIsToldWhyByTheMomentOfItsStart() {
-        var early = new Kept<String>();
-        var late = new Kept<String>();
+    void timeoutErrorIsChosenByProposalStartTime() {
+        var early = new RecordingCallback<String>();
+        var late = new RecordingCallback<String>();
         assertThat(proposals.register(1, new Waiter<>(early, 1, 10, 100))).isNull();
         assertThat(proposals.register(2, new Waiter<>(late, 1, 20, 110))).isNull();
-        proposals.expire(105, started -> started == 10 ? Refusal.TIMED_OUT_LEADER_FAILED : Refusal.TIMED_OUT);
+        proposals.expire(105, startedNanos -> startedNanos == 10 ? Refusal.TIMED_OUT_LEADER_FAILED : Refusal.TIMED_OUT);
         assertThat(early.refusals).containsExactly(Refusal.TIMED_OUT_LEADER_FAILED);
-        assertThat(late.isOpen()).isTrue();
+        assertThat(late.isPending()).isTrue();
     }
 }

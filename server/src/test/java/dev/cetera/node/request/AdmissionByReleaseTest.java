@@ -26,57 +26,58 @@ import org.junit.jupiter.api.Test;
 
 /// Admission at release 3.4, for which no Go etcd of the last patch release is available to compare with.
 class AdmissionByReleaseTest {
-    private AuthFixture member;
+    private AuthFixture fixture;
 
     @BeforeEach
     void open() throws Exception {
-        member = new AuthFixture();
-        var _ = member.member.engine.proposer().legacy(id -> Members.setVersion(id, new Version(3, 4, 0)));
-        member.settle();
-        assertThat(member.desk.release().shortText()).isEqualTo("3.4");
+        fixture = new AuthFixture();
+        var _ = fixture.member.engine.proposer().proposeV2Internal(id -> Members.setVersion(id, new Version(3, 4, 0)));
+        fixture.runUntilIdle();
+        assertThat(fixture.node.release().shortText()).isEqualTo("3.4");
     }
 
     @AfterEach
     void close() throws Exception {
-        member.close();
+        fixture.close();
     }
 
-    private String error(String method, Message.Builder request) throws Exception {
-        return member.call(method, request.build(), AuthFixture.nobody()).text();
+    private String callForError(String method, Message.Builder request) throws Exception {
+        return fixture.call(method, request.build(), AuthFixture.anonymous()).errorText();
     }
 
     @Test
-    void disputedRequestsNeverReachTheLog() throws Exception {
-        long before = member.member.engine.state().appliedIndex();
+    void requestsThatReleasesApplyDifferentlyAreNotProposed() throws Exception {
+        long appliedIndex = fixture.member.engine.state().appliedIndex();
         var alarm = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setMemberID(1);
-        assertThat(error("Maintenance/Alarm", alarm)).isEmpty();
-        assertThat(error("Maintenance/Alarm", alarm.setAlarmValue(9))).isEqualTo(Refusal.UNKNOWN_ALARM_TYPE.text());
-        assertThat(error(
+        assertThat(callForError("Maintenance/Alarm", alarm)).isEmpty();
+        assertThat(callForError("Maintenance/Alarm", alarm.setAlarmValue(9)))
+                .isEqualTo(Refusal.UNKNOWN_ALARM_TYPE.text());
+        assertThat(callForError(
                         "Auth/UserAdd",
                         AuthUserAddRequest.newBuilder().setName("u").setPassword("x".repeat(73))))
                 .isEqualTo(Refusal.PASSWORD_TOO_LONG.text());
-        assertThat(error(
+        assertThat(callForError(
                         "Auth/RoleGrantPermission",
                         AuthRoleGrantPermissionRequest.newBuilder().setPerm(Permission.getDefaultInstance())))
                 .isEqualTo(Refusal.INVALID_AUTH_MANAGEMENT.text());
-        assertThat(member.member.engine.state().appliedIndex()).isEqualTo(before);
+        assertThat(fixture.member.engine.state().appliedIndex()).isEqualTo(appliedIndex);
     }
 
     @Test
     void aUserWithoutPasswordCannotBeGivenOne() throws Exception {
         var options = UserAddOptions.newBuilder().setNoPassword(true);
-        assertThat(error(
+        assertThat(callForError(
                         "Auth/UserAdd",
                         AuthUserAddRequest.newBuilder().setName("u").setOptions(options)))
                 .isEmpty();
-        assertThat(error(
+        assertThat(callForError(
                         "Auth/UserChangePassword",
                         AuthUserChangePasswordRequest.newBuilder().setName("u").setPassword("pw")))
                 .isEmpty();
-        member.enable();
-        assertThat(error(
+        fixture.enableAuth();
+        assertThat(callForError(
                         "Auth/Authenticate",
                         AuthenticateRequest.newBuilder().setName("u").setPassword("pw")))
                 .isEqualTo(Refusal.NO_PASSWORD_USER.text());
@@ -86,48 +87,53 @@ class AdmissionByReleaseTest {
     void anInvalidTokenIsIgnoredUntilAuthenticationIsEnabled() throws Exception {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
         for (String token : new String[] {"forged", "forged.1"}) {
-            assertThat(member.call("KV/Put", put, AuthFixture.bearing(token)).text())
+            assertThat(fixture.call("KV/Put", put, AuthFixture.headersWithToken(token))
+                            .errorText())
                     .isEmpty();
         }
-        member.enable();
-        assertThat(member.call("KV/Put", put, AuthFixture.bearing("forged")).text())
+        fixture.enableAuth();
+        assertThat(fixture.call("KV/Put", put, AuthFixture.headersWithToken("forged"))
+                        .errorText())
                 .isEqualTo(Refusal.INVALID_TOKEN.text());
     }
 
     @Test
-    void statusNeedsRootAndMemberListAUser() throws Exception {
-        member.user("u", null, "", "");
-        member.enable();
+    void statusNeedsRootAndMemberListNeedsAUser() throws Exception {
+        fixture.addUser("u", null, "", "");
+        fixture.enableAuth();
         var status = StatusRequest.getDefaultInstance();
-        assertThat(member.call("Maintenance/Status", status, member.as("u")).text())
+        assertThat(fixture.call("Maintenance/Status", status, fixture.headersFor("u"))
+                        .errorText())
                 .isEqualTo(Refusal.PERMISSION_DENIED.text());
-        assertThat(member.call("Maintenance/Status", status, member.as("root")).messages())
+        assertThat(fixture.call("Maintenance/Status", status, fixture.headersFor("root"))
+                        .messages())
                 .hasSize(1);
-        assertThat(error("Cluster/MemberList", MemberListRequest.newBuilder())).isEqualTo(Refusal.USER_EMPTY.text());
-        assertThat(member.call("Cluster/MemberList", MemberListRequest.getDefaultInstance(), member.as("u"))
+        assertThat(callForError("Cluster/MemberList", MemberListRequest.newBuilder()))
+                .isEqualTo(Refusal.USER_EMPTY.text());
+        assertThat(fixture.call("Cluster/MemberList", MemberListRequest.getDefaultInstance(), fixture.headersFor("u"))
                         .messages())
                 .hasSize(1);
     }
 
     @Test
-    void theCompactedRevisionKeepsItsHash() throws Exception {
+    void hashKvAtCompactRevisionIsUnchangedByLaterWrites() throws Exception {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
-        assertThat(error("KV/Put", put) + error("KV/Put", put)).isEmpty();
-        assertThat(error("KV/Compact", CompactionRequest.newBuilder().setRevision(3)))
+        assertThat(callForError("KV/Put", put) + callForError("KV/Put", put)).isEmpty();
+        assertThat(callForError("KV/Compact", CompactionRequest.newBuilder().setRevision(3)))
                 .isEmpty();
-        int current = hash(0);
-        assertThat(error("KV/Put", put)).isEmpty();
-        assertThat(hash(0)).isNotEqualTo(current);
-        assertThat(hash(3)).isEqualTo(current);
-        assertThat(error("Maintenance/HashKV", HashKVRequest.newBuilder().setRevision(2)))
+        int hashAtRevision3 = hash(0);
+        assertThat(callForError("KV/Put", put)).isEmpty();
+        assertThat(hash(0)).isNotEqualTo(hashAtRevision3);
+        assertThat(hash(3)).isEqualTo(hashAtRevision3);
+        assertThat(callForError("Maintenance/HashKV", HashKVRequest.newBuilder().setRevision(2)))
                 .isEqualTo(Refusal.COMPACTED.text());
     }
 
     private int hash(long revision) throws Exception {
-        var told = member.call(
+        var result = fixture.call(
                 "Maintenance/HashKV",
                 HashKVRequest.newBuilder().setRevision(revision).build(),
-                AuthFixture.nobody());
-        return HashKVResponse.parseFrom(told.messages().getFirst()).getHash();
+                AuthFixture.anonymous());
+        return HashKVResponse.parseFrom(result.messages().getFirst()).getHash();
     }
 }

@@ -37,7 +37,7 @@ import dev.cetera.logs.LogLines;
 import dev.cetera.mvcc.Outcome;
 import dev.cetera.node.Caller;
 import dev.cetera.node.apply.SlowRequestLogger;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.raft.Entry;
 import dev.cetera.raft.EntryType;
 import dev.cetera.token.SimpleTokenProvider;
@@ -53,28 +53,28 @@ import org.junit.jupiter.api.Test;
 /// Known flaws of etcd's access control, by advisory or by their later fix.
 class AuthAdvisoriesTest {
     private static final String DENIED = Refusal.PERMISSION_DENIED.text();
-    private static final String NOBODY = Refusal.USER_EMPTY.text();
+    private static final String USER_EMPTY = Refusal.USER_EMPTY.text();
 
-    private AuthFixture member;
+    private AuthFixture fixture;
 
     @BeforeEach
     void open() throws Exception {
-        member = new AuthFixture();
-        member.user("u", Permission.Type.READWRITE, "k", "l");
-        member.user("writer", Permission.Type.WRITE, "k", "l");
+        fixture = new AuthFixture();
+        fixture.addUser("u", Permission.Type.READWRITE, "k", "l");
+        fixture.addUser("writer", Permission.Type.WRITE, "k", "l");
         put("k1", 0);
         put("secret", 0);
-        member.enable();
+        fixture.enableAuth();
     }
 
     @AfterEach
     void close() throws Exception {
-        member.close();
+        fixture.close();
     }
 
     private void put(String key, long lease) throws Exception {
-        var headers = member.desk.asksWho() ? member.as("root") : AuthFixture.nobody();
-        assertThat(told("KV/Put", putRequest(key).setLease(lease).build(), headers))
+        var headers = fixture.node.isAuthEnabled() ? fixture.headersFor("root") : AuthFixture.anonymous();
+        assertThat(callForError("KV/Put", putRequest(key).setLease(lease).build(), headers))
                 .isEmpty();
     }
 
@@ -90,8 +90,8 @@ class AuthAdvisoriesTest {
         return RangeRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(end));
     }
 
-    private String told(String method, MessageLite request, Metadata headers) throws Exception {
-        return member.call(method, request, headers).text();
+    private String callForError(String method, MessageLite request, Metadata headers) throws Exception {
+        return fixture.call(method, request, headers).errorText();
     }
 
     private static TxnRequest nested(RequestOp.Builder op, int depth) {
@@ -104,7 +104,7 @@ class AuthAdvisoriesTest {
 
     /// GHSA-rfx7-8w68-q57q.
     @Test
-    void cve2026_33343TransactionsInTransactionsAreNoWayAroundPermissions() throws Exception {
+    void cve2026_33343NestedTxnDoesNotBypassPermissions() throws Exception {
         for (int depth = 1; depth < 20; depth++) {
             for (var op : new RequestOp.Builder[] {
                 RequestOp.newBuilder().setRequestRange(range("secret", "")),
@@ -112,45 +112,49 @@ class AuthAdvisoriesTest {
                 RequestOp.newBuilder()
                         .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(bytes("secret")))
             }) {
-                assertThat(told("KV/Txn", nested(op, depth), member.as("u"))).isEqualTo(DENIED);
-                assertThat(told("KV/Txn", nested(op, depth), AuthFixture.nobody()))
-                        .isEqualTo(NOBODY);
+                assertThat(callForError("KV/Txn", nested(op, depth), fixture.headersFor("u")))
+                        .isEqualTo(DENIED);
+                assertThat(callForError("KV/Txn", nested(op, depth), AuthFixture.anonymous()))
+                        .isEqualTo(USER_EMPTY);
             }
         }
     }
 
     /// GHSA-q8m4-xhhv-38mg.
     @Test
-    void cve2026_33413AlarmsCompactionsAndLeasesNeedAName() throws Exception {
+    void cve2026_33413AlarmCompactAndLeaseGrantNeedAuthentication() throws Exception {
         var alarm = AlarmRequest.newBuilder()
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.NOSPACE)
                 .build();
-        assertThat(told("Maintenance/Alarm", alarm, AuthFixture.nobody())).isEqualTo(NOBODY);
-        assertThat(told("Maintenance/Alarm", alarm, member.as("u"))).isEqualTo(DENIED);
-        assertThat(member.desk.alarms()).isEmpty();
+        assertThat(callForError("Maintenance/Alarm", alarm, AuthFixture.anonymous()))
+                .isEqualTo(USER_EMPTY);
+        assertThat(callForError("Maintenance/Alarm", alarm, fixture.headersFor("u")))
+                .isEqualTo(DENIED);
+        assertThat(fixture.node.alarms()).isEmpty();
         var compact = CompactionRequest.newBuilder().setRevision(2).build();
-        assertThat(told("KV/Compact", compact, AuthFixture.nobody())).isEqualTo(NOBODY);
-        assertThat(told("KV/Compact", compact, member.as("u"))).isEqualTo(DENIED);
+        assertThat(callForError("KV/Compact", compact, AuthFixture.anonymous())).isEqualTo(USER_EMPTY);
+        assertThat(callForError("KV/Compact", compact, fixture.headersFor("u"))).isEqualTo(DENIED);
         var grant = LeaseGrantRequest.newBuilder().setTTL(10).build();
-        assertThat(told("Lease/LeaseGrant", grant, AuthFixture.nobody())).isEqualTo(NOBODY);
+        assertThat(callForError("Lease/LeaseGrant", grant, AuthFixture.anonymous()))
+                .isEqualTo(USER_EMPTY);
     }
 
     /// GHSA-xg4h-6gfc-h4m8: the permission for one key also allowed watching all keys after it.
     @Test
-    void ghsa_xg4h_6gfc_h4m8AWatchWithoutAnEndNeedsTheRightToAllThatFollows() throws Exception {
-        member.user("one", Permission.Type.READ, "k1", "");
-        assertThat(watch("one", "k1", "\0")).contains("PermissionDenied");
-        assertThat(watch("one", "k1", "")).isEmpty();
+    void ghsa_xg4h_6gfc_h4m8OpenEndedWatchNeedsPermissionForWholeRange() throws Exception {
+        fixture.addUser("one", Permission.Type.READ, "k1", "");
+        assertThat(watchCancelReason("one", "k1", "\0")).contains("PermissionDenied");
+        assertThat(watchCancelReason("one", "k1", "")).isEmpty();
     }
 
-    private String watch(String user, String key, String end) throws Exception {
-        var open = member.open("Watch/Watch", member.as(user));
-        open.send(create(key, end));
-        return WatchResponse.parseFrom(open.told().messages().getFirst()).getCancelReason();
+    private String watchCancelReason(String user, String key, String end) throws Exception {
+        var call = fixture.open("Watch/Watch", fixture.headersFor(user));
+        call.send(watchCreateRequest(key, end));
+        return WatchResponse.parseFrom(call.result().messages().getFirst()).getCancelReason();
     }
 
-    private static WatchRequest create(String key, String end) {
+    private static WatchRequest watchCreateRequest(String key, String end) {
         return WatchRequest.newBuilder()
                 .setCreateRequest(
                         WatchCreateRequest.newBuilder().setKey(bytes(key)).setRangeEnd(bytes(end)))
@@ -159,46 +163,51 @@ class AuthAdvisoriesTest {
 
     /// GHSA of June 2023: the keys of a lease were returned to any caller.
     @Test
-    void cve2023_32082TheKeysOfALeaseAreShownToWhoeverMayReadThem() throws Exception {
-        assertThat(told(
+    void cve2023_32082LeaseTimeToLiveKeysNeedReadPermission() throws Exception {
+        assertThat(callForError(
                         "Lease/LeaseGrant",
                         LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build(),
-                        member.as("u")))
+                        fixture.headersFor("u")))
                 .isEmpty();
         put("secret", 5);
-        var keys = LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build();
-        assertThat(told("Lease/LeaseTimeToLive", keys, member.as("u"))).isEqualTo(DENIED);
-        assertThat(told("Lease/LeaseTimeToLive", keys, AuthFixture.nobody())).isEqualTo(NOBODY);
-        var shown = member.call("Lease/LeaseTimeToLive", keys, member.as("root"));
-        assertThat(LeaseTimeToLiveResponse.parseFrom(shown.messages().getFirst())
+        var request = LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build();
+        assertThat(callForError("Lease/LeaseTimeToLive", request, fixture.headersFor("u")))
+                .isEqualTo(DENIED);
+        assertThat(callForError("Lease/LeaseTimeToLive", request, AuthFixture.anonymous()))
+                .isEqualTo(USER_EMPTY);
+        var rootResult = fixture.call("Lease/LeaseTimeToLive", request, fixture.headersFor("root"));
+        assertThat(LeaseTimeToLiveResponse.parseFrom(rootResult.messages().getFirst())
                         .getKeysList())
                 .containsExactly(bytes("secret"));
     }
 
     @Test
-    void anUnknownUserCostsOneHashOfTheConfiguredCost() throws Exception {
-        member.hasher.hashed = 0;
-        member.hasher.checked = 0;
+    void loginOfUnknownUserCostsOneBcryptHash() throws Exception {
+        fixture.hasher.hashCount = 0;
+        fixture.hasher.checkCount = 0;
         var login = AuthenticateRequest.newBuilder().setName("unknown").build();
 
-        assertThat(told("Auth/Authenticate", login, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
+        assertThat(callForError("Auth/Authenticate", login, AuthFixture.anonymous()))
+                .isEqualTo(Refusal.AUTH_FAILED.text());
 
-        assertThat(member.hasher.hashed).isOne();
-        assertThat(member.hasher.checked).isZero();
+        assertThat(fixture.hasher.hashCount).isOne();
+        assertThat(fixture.hasher.checkCount).isZero();
     }
 
     /// As in etcd after this advisory, there is no minimum password length. Even the shortest password matches only
     /// itself.
     @Test
-    void cve2020_15115APasswordOfAnyLengthFitsOnlyAsItIs() throws Exception {
+    void cve2020_15115ShortPasswordMatchesOnlyExactly() throws Exception {
         var add = AuthUserAddRequest.newBuilder().setName("short").setPassword("x");
-        assertThat(told("Auth/UserAdd", add.build(), member.as("root"))).isEmpty();
-        var asks = AuthenticateRequest.newBuilder().setName("short");
-        assertThat(told("Auth/Authenticate", asks.setPassword("x").build(), AuthFixture.nobody()))
+        assertThat(callForError("Auth/UserAdd", add.build(), fixture.headersFor("root")))
+                .isEmpty();
+        var login = AuthenticateRequest.newBuilder().setName("short");
+        assertThat(callForError("Auth/Authenticate", login.setPassword("x").build(), AuthFixture.anonymous()))
                 .isEmpty();
         try (var log = new LogLines("etcdserver")) {
             for (var guess : new String[] {"", "X", "xx", "x ", "x\0"}) {
-                assertThat(told("Auth/Authenticate", asks.setPassword(guess).build(), AuthFixture.nobody()))
+                assertThat(callForError(
+                                "Auth/Authenticate", login.setPassword(guess).build(), AuthFixture.anonymous()))
                         .as("guess '%s'", guess)
                         .isEqualTo(Refusal.AUTH_FAILED.text());
             }
@@ -209,7 +218,7 @@ class AuthAdvisoriesTest {
 
     /// A debug endpoint exposed passwords. The log of slow requests must not do the same.
     @Test
-    void cve2021_28235PasswordsAndTokensAreNotShown() throws Exception {
+    void cve2021_28235PasswordsAndTokensAreNotLogged() throws Exception {
         var requests = new InternalRaftRequest.Builder[] {
             InternalRaftRequest.newBuilder()
                     .setAuthUserAdd(AuthUserAddRequest.newBuilder()
@@ -230,11 +239,10 @@ class AuthAdvisoriesTest {
         try (var log = new LogLines("etcdserver")) {
             for (var request : requests) {
                 var built = request.build();
-                var applied =
-                        new ApplyResult.Account(1, new Outcome.Done<>(AuthUserAddResponse.getDefaultInstance()), built);
+                var result = new ApplyResult.AuthRequest(
+                        1, new Outcome.Success<>(AuthUserAddResponse.getDefaultInstance()), built);
                 new SlowRequestLogger(0)
-                        .tellOfSlowApply(
-                                1_000_000_000, new Entry(1, 1, EntryType.NORMAL, built.toByteArray()), applied);
+                        .logSlowApply(1_000_000_000, new Entry(1, 1, EntryType.NORMAL, built.toByteArray()), result);
             }
             assertThat(log.lines).hasSize(3).noneMatch(line -> line.contains("verysecret"));
             assertThat(log.lines.getFirst()).contains("auth_user_add");
@@ -243,144 +251,159 @@ class AuthAdvisoriesTest {
 
     /// PR 21683: what etcd leaves unchecked in a put of a transaction.
     @Test
-    void theEarlierValueAndTheLeaseOfAPutInATransactionAreChecked() throws Exception {
-        var previous = RequestOp.newBuilder().setRequestPut(putRequest("k1").setPrevKv(true));
-        assertThat(told("KV/Txn", nested(previous, 0), member.as("writer"))).isEqualTo(DENIED);
-        assertThat(told(
+    void prevKvAndLeaseOfPutInTxnAreAuthorized() throws Exception {
+        var putWithPrevKv =
+                RequestOp.newBuilder().setRequestPut(putRequest("k1").setPrevKv(true));
+        assertThat(callForError("KV/Txn", nested(putWithPrevKv, 0), fixture.headersFor("writer")))
+                .isEqualTo(DENIED);
+        assertThat(callForError(
                         "Lease/LeaseGrant",
                         LeaseGrantRequest.newBuilder().setID(6).setTTL(100).build(),
-                        member.as("u")))
+                        fixture.headersFor("u")))
                 .isEmpty();
         put("secret", 6);
-        var leased = RequestOp.newBuilder().setRequestPut(putRequest("k1").setLease(6));
-        assertThat(told("KV/Txn", nested(leased, 0), member.as("u"))).isEqualTo(DENIED);
-        assertThat(told("KV/Txn", nested(leased, 1), member.as("u"))).isEqualTo(DENIED);
+        var putWithLease = RequestOp.newBuilder().setRequestPut(putRequest("k1").setLease(6));
+        assertThat(callForError("KV/Txn", nested(putWithLease, 0), fixture.headersFor("u")))
+                .isEqualTo(DENIED);
+        assertThat(callForError("KV/Txn", nested(putWithLease, 1), fixture.headersFor("u")))
+                .isEqualTo(DENIED);
     }
 
     // Changing permissions
 
     @Test
-    void aWatchEndsWithTheRightToIt() throws Exception {
-        var open = member.open("Watch/Watch", member.as("u"));
-        open.send(create("k", "l"));
+    void watchIsCanceledWhenPermissionIsRevoked() throws Exception {
+        var call = fixture.open("Watch/Watch", fixture.headersFor("u"));
+        call.send(watchCreateRequest("k", "l"));
         put("k1", 0);
-        assertThat(open.told().messages()).hasSize(2);
-        member.account(
+        assertThat(call.result().messages()).hasSize(2);
+        fixture.authRequest(
                 InternalRaftRequest.newBuilder()
                         .setAuthUserRevokeRole(AuthUserRevokeRoleRequest.newBuilder()
                                 .setName("u")
                                 .setRole("u")),
                 com.google.protobuf.Message.class);
         put("k1", 0);
-        assertThat(open.told().messages()).hasSize(3);
-        var last = WatchResponse.parseFrom(open.told().messages().getLast());
-        assertThat(last.getCanceled()).isTrue();
-        assertThat(last.getEventsList()).isEmpty();
-        assertThat(last.getCancelReason()).contains("permission denied");
-        assertThat(open.told().status()).isNull();
+        assertThat(call.result().messages()).hasSize(3);
+        var lastResponse = WatchResponse.parseFrom(call.result().messages().getLast());
+        assertThat(lastResponse.getCanceled()).isTrue();
+        assertThat(lastResponse.getEventsList()).isEmpty();
+        assertThat(lastResponse.getCancelReason()).contains("permission denied");
+        assertThat(call.result().status()).isNull();
     }
 
     @Test
-    void whoWatchedBeforeAnybodyWasAskedDoesNotGoOn() throws Exception {
-        try (var fresh = new AuthFixture()) {
-            var open = fresh.open("Watch/Watch", AuthFixture.nobody());
-            open.send(create("k", "l"));
-            fresh.enable();
-            var last = WatchResponse.parseFrom(open.told().messages().getLast());
-            assertThat(last.getCanceled()).isTrue();
+    void anonymousWatchIsCanceledWhenAuthIsEnabled() throws Exception {
+        try (var freshFixture = new AuthFixture()) {
+            var call = freshFixture.open("Watch/Watch", AuthFixture.anonymous());
+            call.send(watchCreateRequest("k", "l"));
+            freshFixture.enableAuth();
+            var lastResponse = WatchResponse.parseFrom(call.result().messages().getLast());
+            assertThat(lastResponse.getCanceled()).isTrue();
         }
     }
 
     @Test
-    void theTokensOfAUserEndWithItsPassword() throws Exception {
-        var before = member.as("u");
+    void passwordChangeInvalidatesTokens() throws Exception {
+        var oldToken = fixture.headersFor("u");
         var change = AuthUserChangePasswordRequest.newBuilder()
                 .setName("u")
                 .setPassword("other")
                 .build();
-        assertThat(told("Auth/UserChangePassword", change, member.as("root"))).isEmpty();
-        assertThat(told("KV/Range", range("k1", "").build(), before)).isEqualTo(Refusal.INVALID_TOKEN.text());
-        var old =
+        assertThat(callForError("Auth/UserChangePassword", change, fixture.headersFor("root")))
+                .isEmpty();
+        assertThat(callForError("KV/Range", range("k1", "").build(), oldToken)).isEqualTo(Refusal.INVALID_TOKEN.text());
+        var oldLogin =
                 AuthenticateRequest.newBuilder().setName("u").setPassword("pw").build();
-        assertThat(told("Auth/Authenticate", old, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
-        var fresh = old.toBuilder().setPassword("other").build();
-        assertThat(told("Auth/Authenticate", fresh, AuthFixture.nobody())).isEmpty();
+        assertThat(callForError("Auth/Authenticate", oldLogin, AuthFixture.anonymous()))
+                .isEqualTo(Refusal.AUTH_FAILED.text());
+        var newLogin = oldLogin.toBuilder().setPassword("other").build();
+        assertThat(callForError("Auth/Authenticate", newLogin, AuthFixture.anonymous()))
+                .isEmpty();
     }
 
     @Test
-    void aUserThatIsGoneHasNoRights() throws Exception {
-        var before = member.as("u");
-        assertThat(told(
+    void deletingUserInvalidatesTokens() throws Exception {
+        var oldToken = fixture.headersFor("u");
+        assertThat(callForError(
                         "Auth/UserDelete",
                         AuthUserDeleteRequest.newBuilder().setName("u").build(),
-                        member.as("root")))
+                        fixture.headersFor("root")))
                 .isEmpty();
-        assertThat(told("KV/Range", range("k1", "").build(), before)).isEqualTo(Refusal.INVALID_TOKEN.text());
+        assertThat(callForError("KV/Range", range("k1", "").build(), oldToken)).isEqualTo(Refusal.INVALID_TOKEN.text());
     }
 
     /// A caller at the current auth revision gets no error when another user's permissions change.
     @Test
-    void aPutGoesOnWhenRightsChangeWhileItIsUnderWay() throws Exception {
-        var kept = new Kept<dev.cetera.api.etcdserverpb.PutResponse>();
-        var change = new Kept<com.google.protobuf.Message>();
-        member.desk.account(
+    void putIsRetriedOnAuthRevisionChangeUnlessTokenPinsRevision() throws Exception {
+        var puts = new RecordingCallback<dev.cetera.api.etcdserverpb.PutResponse>();
+        var change = new RecordingCallback<com.google.protobuf.Message>();
+        fixture.node.authRequest(
                 InternalRaftRequest.newBuilder()
                         .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder()
                                 .setUser("writer")
                                 .setRole("u")),
                 com.google.protobuf.Message.class,
                 change);
-        member.desk.as(new Caller.User("u")).put(putRequest("k1").build(), kept);
-        member.desk
-                .as(new Caller.UserAtRevision("u", member.desk.authRevision()))
-                .put(putRequest("k1").build(), kept);
-        member.settle();
-        assertThat(kept.values).hasSize(1);
-        assertThat(kept.refusals).containsExactly(Refusal.OLD_AUTH_REVISION);
+        fixture.node.asCaller(new Caller.User("u")).put(putRequest("k1").build(), puts);
+        fixture.node
+                .asCaller(new Caller.UserAtRevision("u", fixture.node.authRevision()))
+                .put(putRequest("k1").build(), puts);
+        fixture.runUntilIdle();
+        assertThat(puts.values).hasSize(1);
+        assertThat(puts.refusals).containsExactly(Refusal.OLD_AUTH_REVISION);
     }
 
     // Tokens
 
     @Test
-    void whatIsNoTokenIsRefusedEvenWhileNobodyIsAsked() throws Exception {
-        try (var fresh = new AuthFixture()) {
-            for (var headers : new Metadata[] {AuthFixture.bearing("garbage"), AuthFixture.bearing("a.1")}) {
-                assertThat(fresh.call("KV/Range", range("k", "").build(), headers)
-                                .text())
+    void invalidTokenIsRejectedAt33EvenWithAuthDisabled() throws Exception {
+        try (var freshFixture = new AuthFixture()) {
+            for (var headers :
+                    new Metadata[] {AuthFixture.headersWithToken("garbage"), AuthFixture.headersWithToken("a.1")}) {
+                assertThat(freshFixture
+                                .call("KV/Range", range("k", "").build(), headers)
+                                .errorText())
                         .isEqualTo(Refusal.INVALID_TOKEN.text());
-                assertThat(fresh.call("Lease/LeaseLeases", range("k", "").build(), headers)
-                                .text())
+                assertThat(freshFixture
+                                .call("Lease/LeaseLeases", range("k", "").build(), headers)
+                                .errorText())
                         .isEmpty();
             }
         }
     }
 
     @Test
-    void aTokenOfAnEntryThatIsNotAppliedHereIsWaitedForAndNotForEver() throws Exception {
-        var open = member.open("KV/Range", AuthFixture.bearing("letters.1000000"));
-        open.send(range("k1", "").build());
-        open.listener.onHalfClose();
-        member.settle();
-        assertThat(open.told().status()).isNull();
-        member.member.pass(1_100);
-        member.member.engine.timers().tick();
-        member.settle();
-        assertThat(open.told().text()).isEqualTo(Refusal.INVALID_TOKEN.text());
+    void tokenWithUnappliedIndexWaitsAndIsRejectedAfterTimeout() throws Exception {
+        var call = fixture.open("KV/Range", AuthFixture.headersWithToken("letters.1000000"));
+        call.send(range("k1", "").build());
+        call.listener.onHalfClose();
+        fixture.runUntilIdle();
+        assertThat(call.result().status()).isNull();
+        fixture.member.advanceTime(1_100);
+        fixture.member.engine.timers().tick();
+        fixture.runUntilIdle();
+        assertThat(call.result().errorText()).isEqualTo(Refusal.INVALID_TOKEN.text());
     }
 
     @Test
-    void aTokenThatNobodyUsesEnds() throws Exception {
-        var now = new AtomicLong();
-        try (var fresh = new AuthFixture(new FakeDisk(1), new SimpleTokenProvider(1_000, now::get, new Random(1)))) {
-            fresh.enable();
-            var headers = fresh.as("root");
-            now.addAndGet(1_000);
-            fresh.member.engine.timers().sweep();
-            assertThat(fresh.call("KV/Range", range("k", "").build(), headers).text())
+    void unusedSimpleTokenExpires() throws Exception {
+        var clock = new AtomicLong();
+        try (var freshFixture =
+                new AuthFixture(new FakeDisk(1), new SimpleTokenProvider(1_000, clock::get, new Random(1)))) {
+            freshFixture.enableAuth();
+            var headers = freshFixture.headersFor("root");
+            clock.addAndGet(1_000);
+            freshFixture.member.engine.timers().sweep();
+            assertThat(freshFixture
+                            .call("KV/Range", range("k", "").build(), headers)
+                            .errorText())
                     .isEmpty();
-            now.addAndGet(1_001);
-            fresh.member.engine.timers().sweep();
-            assertThat(fresh.call("KV/Range", range("k", "").build(), headers).text())
+            clock.addAndGet(1_001);
+            freshFixture.member.engine.timers().sweep();
+            assertThat(freshFixture
+                            .call("KV/Range", range("k", "").build(), headers)
+                            .errorText())
                     .isEqualTo(Refusal.INVALID_TOKEN.text());
         }
     }
@@ -388,89 +411,101 @@ class AuthAdvisoriesTest {
     /// etcd 3.3 clients rely on this. A renewal without a token, or without permission for the lease's keys, still
     /// fails.
     @Test
-    void aLeaseIsRenewedWithATokenThatHasEnded() throws Exception {
-        var now = new AtomicLong();
-        try (var fresh = new AuthFixture(new FakeDisk(1), new SimpleTokenProvider(1_000, now::get, new Random(1)))) {
-            fresh.user("stranger", null, "", "");
-            fresh.user("writer", Permission.Type.WRITE, "k", "l");
+    void leaseKeepAliveAcceptsExpiredToken() throws Exception {
+        var clock = new AtomicLong();
+        try (var freshFixture =
+                new AuthFixture(new FakeDisk(1), new SimpleTokenProvider(1_000, clock::get, new Random(1)))) {
+            freshFixture.addUser("stranger", null, "", "");
+            freshFixture.addUser("writer", Permission.Type.WRITE, "k", "l");
             var grant = LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build();
-            assertThat(fresh.call("Lease/LeaseGrant", grant, AuthFixture.nobody())
-                            .text())
+            assertThat(freshFixture
+                            .call("Lease/LeaseGrant", grant, AuthFixture.anonymous())
+                            .errorText())
                     .isEmpty();
             var put = putRequest("k1").setLease(5).build();
-            assertThat(fresh.call("KV/Put", put, AuthFixture.nobody()).text()).isEmpty();
-            fresh.enable();
-            var ended = fresh.as("writer");
-            now.addAndGet(1_001);
-            fresh.member.engine.timers().sweep();
-            assertThat(fresh.call("KV/Put", put, ended).text()).isEqualTo(Refusal.INVALID_TOKEN.text());
+            assertThat(freshFixture.call("KV/Put", put, AuthFixture.anonymous()).errorText())
+                    .isEmpty();
+            freshFixture.enableAuth();
+            var expiredToken = freshFixture.headersFor("writer");
+            clock.addAndGet(1_001);
+            freshFixture.member.engine.timers().sweep();
+            assertThat(freshFixture.call("KV/Put", put, expiredToken).errorText())
+                    .isEqualTo(Refusal.INVALID_TOKEN.text());
             var renewal = LeaseKeepAliveRequest.newBuilder().setID(5).build();
-            var renewed = fresh.call("Lease/LeaseKeepAlive", renewal, ended);
-            assertThat(LeaseKeepAliveResponse.parseFrom(renewed.messages().getFirst())
+            var result = freshFixture.call("Lease/LeaseKeepAlive", renewal, expiredToken);
+            assertThat(LeaseKeepAliveResponse.parseFrom(result.messages().getFirst())
                             .getTTL())
                     .isEqualTo(100);
-            assertThat(fresh.call("Lease/LeaseKeepAlive", renewal, AuthFixture.nobody())
-                            .text())
-                    .isEqualTo(NOBODY);
-            assertThat(fresh.call("Lease/LeaseKeepAlive", renewal, fresh.as("stranger"))
-                            .text())
+            assertThat(freshFixture
+                            .call("Lease/LeaseKeepAlive", renewal, AuthFixture.anonymous())
+                            .errorText())
+                    .isEqualTo(USER_EMPTY);
+            assertThat(freshFixture
+                            .call("Lease/LeaseKeepAlive", renewal, freshFixture.headersFor("stranger"))
+                            .errorText())
                     .isEqualTo(DENIED);
         }
     }
 
     @Test
-    void withoutTokensNobodyGetsOne() throws Exception {
-        try (var fresh = new AuthFixture(new FakeDisk(1), TokenProvider.none())) {
-            fresh.enable();
+    void authenticateFailsWithoutTokenProvider() throws Exception {
+        try (var freshFixture = new AuthFixture(new FakeDisk(1), TokenProvider.none())) {
+            freshFixture.enableAuth();
             var request = AuthenticateRequest.newBuilder()
                     .setName("root")
                     .setPassword("pw")
                     .build();
-            assertThat(fresh.call("Auth/Authenticate", request, AuthFixture.nobody())
-                            .text())
+            assertThat(freshFixture
+                            .call("Auth/Authenticate", request, AuthFixture.anonymous())
+                            .errorText())
                     .isEqualTo(Refusal.AUTH_FAILED.text());
         }
     }
 
     @Test
-    void thePasswordOfAUserWithoutOneIsNotTheEmptyOne() throws Exception {
+    void noPasswordUserCannotLogInWithEmptyPassword() throws Exception {
         var add = AuthUserAddRequest.newBuilder().setName("byname");
         add.getOptionsBuilder().setNoPassword(true);
-        assertThat(told("Auth/UserAdd", add.build(), member.as("root"))).isEmpty();
+        assertThat(callForError("Auth/UserAdd", add.build(), fixture.headersFor("root")))
+                .isEmpty();
         var request = AuthenticateRequest.newBuilder().setName("byname").build();
-        assertThat(told("Auth/Authenticate", request, AuthFixture.nobody())).isEqualTo(Refusal.AUTH_FAILED.text());
+        assertThat(callForError("Auth/Authenticate", request, AuthFixture.anonymous()))
+                .isEqualTo(Refusal.AUTH_FAILED.text());
     }
 
     /// A cluster of Cetera members keeps no password in its WAL.
     @Test
-    void passwordsAreNotOnTheDisk() throws Exception {
+    void plaintextPasswordsAreNotWrittenToDisk() throws Exception {
         var disk = new FakeDisk(1);
-        try (var fresh = new AuthFixture(disk)) {
+        try (var freshFixture = new AuthFixture(disk)) {
             var add = AuthUserAddRequest.newBuilder().setName("someone").setPassword("verysecret");
-            assertThat(fresh.call("Auth/UserAdd", add.build(), AuthFixture.nobody())
-                            .text())
+            assertThat(freshFixture
+                            .call("Auth/UserAdd", add.build(), AuthFixture.anonymous())
+                            .errorText())
                     .isEmpty();
             var change = AuthUserChangePasswordRequest.newBuilder()
                     .setName("someone")
                     .setPassword("mostsecret");
-            assertThat(fresh.call("Auth/UserChangePassword", change.build(), AuthFixture.nobody())
-                            .text())
+            assertThat(freshFixture
+                            .call("Auth/UserChangePassword", change.build(), AuthFixture.anonymous())
+                            .errorText())
                     .isEmpty();
-            fresh.member.engine.timers().commit();
-            fresh.settle();
-            var written = new StringBuilder();
+            freshFixture.member.engine.timers().commit();
+            freshFixture.runUntilIdle();
+            var diskContents = new StringBuilder();
             for (var file : disk.files().values()) {
-                written.append(new String(file, StandardCharsets.ISO_8859_1));
+                diskContents.append(new String(file, StandardCharsets.ISO_8859_1));
             }
-            assertThat(written).contains("someone").doesNotContain("verysecret", "mostsecret");
+            assertThat(diskContents).contains("someone").doesNotContain("verysecret", "mostsecret");
         }
     }
 
     /// A hash that a client sends is ignored.
     @Test
-    void hashesAreMadeByMembersAlone() throws Exception {
+    void clientSuppliedHashIsIgnoredInUserAdd() throws Exception {
         var add = AuthUserAddRequest.newBuilder().setName("x").setPassword("pw").setHashedPassword("eA==");
-        assertThat(told("Auth/UserAdd", add.build(), member.as("root"))).isEmpty();
-        assertThat(member.token("x")).isNotEmpty();
+        assertThat(callForError("Auth/UserAdd", add.build(), fixture.headersFor("root")))
+                .isEmpty();
+        assertThat(fixture.token("x")).isNotEmpty();
     }
 }

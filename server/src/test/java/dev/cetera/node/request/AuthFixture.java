@@ -20,7 +20,7 @@ import dev.cetera.disk.FakeDisk;
 import dev.cetera.metrics.Metrics;
 import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.rpc.RpcLimits;
 import dev.cetera.rpc.call.RequestInterceptor;
 import dev.cetera.rpc.service.Services;
@@ -55,38 +55,38 @@ public final class AuthFixture implements AutoCloseable {
     /// The status and responses of a call.
     ///
     /// @param status null while it is open
-    public record Told(@Nullable Status status, List<byte[]> messages) {
-        public String text() {
+    public record CallResult(@Nullable Status status, List<byte[]> messages) {
+        public String errorText() {
             return status == null ? "" : Objects.requireNonNullElse(status.getDescription(), "");
         }
     }
 
     /// A call that is still open.
-    final class Open<Q, A> {
-        final Recorded<Q, A> call;
+    final class OpenCall<Q, A> {
+        final RecordingCall<Q, A> call;
         final ServerCall.Listener<Q> listener;
 
-        Open(Recorded<Q, A> call, ServerCall.Listener<Q> listener) {
+        OpenCall(RecordingCall<Q, A> call, ServerCall.Listener<Q> listener) {
             this.call = call;
             this.listener = listener;
         }
 
         void send(MessageLite request) throws Exception {
             listener.onMessage(call.method.parseRequest(new ByteArrayInputStream(request.toByteArray())));
-            settle();
+            runUntilIdle();
         }
 
-        Told told() {
-            return new Told(call.status, call.messages);
+        CallResult result() {
+            return new CallResult(call.status, call.messages);
         }
     }
 
-    static final class Recorded<Q, A> extends ServerCall<Q, A> {
+    static final class RecordingCall<Q, A> extends ServerCall<Q, A> {
         private final MethodDescriptor<Q, A> method;
         private final List<byte[]> messages = new ArrayList<>();
         private @Nullable Status status;
 
-        Recorded(MethodDescriptor<Q, A> method) {
+        RecordingCall(MethodDescriptor<Q, A> method) {
             this.method = method;
         }
 
@@ -100,15 +100,15 @@ public final class AuthFixture implements AutoCloseable {
         public void sendMessage(A message) {
             try (var bytes = method.streamResponse(message)) {
                 messages.add(bytes.readAllBytes());
-            } catch (IOException impossible) {
-                throw new AssertionError(impossible);
+            } catch (IOException e) {
+                throw new AssertionError(e);
             }
         }
 
         @Override
-        public void close(Status why, Metadata trailers) {
+        public void close(Status closeStatus, Metadata trailers) {
             assertThat(status).isNull();
-            status = why;
+            status = closeStatus;
         }
 
         @Override
@@ -125,32 +125,32 @@ public final class AuthFixture implements AutoCloseable {
     /// Counts the slow operations.
     static final class CountingHasher implements PasswordHasher {
         private final Bcrypt bcrypt = new Bcrypt(4, new SecureRandom());
-        int hashed;
-        int checked;
+        int hashCount;
+        int checkCount;
 
         @Override
         public ByteString hash(String password) {
-            hashed++;
+            hashCount++;
             return bcrypt.hash(password);
         }
 
         @Override
         public boolean matches(ByteString hash, String password) {
-            checked++;
+            checkCount++;
             return bcrypt.matches(hash, password);
         }
 
         @Override
-        public String unknowable() {
-            return bcrypt.unknowable();
+        public String randomPassword() {
+            return bcrypt.randomPassword();
         }
     }
 
     final CountingHasher hasher = new CountingHasher();
     final SteppedEngine member;
-    final LocalNode desk;
+    final LocalNode node;
     final Services services;
-    private final WatchDispatcher watching;
+    private final WatchDispatcher watchDispatcher;
     private final Map<String, String> tokens = new HashMap<>();
 
     public AuthFixture() throws Exception {
@@ -161,147 +161,147 @@ public final class AuthFixture implements AutoCloseable {
         this(disk, new SimpleTokenProvider(Long.MAX_VALUE / 4, () -> 0, new Random(1)));
     }
 
-    AuthFixture(FakeDisk disk, TokenProvider kind) throws Exception {
+    AuthFixture(FakeDisk disk, TokenProvider tokenProvider) throws Exception {
         var feed = new WatchFeed();
         member = new SteppedEngine(
                 disk,
                 SteppedEngine.Settings.DEFAULTS,
                 feed,
-                around -> around.withTokens(kind).withHashing(hasher));
+                environment -> environment.withTokens(tokenProvider).withPasswordHasher(hasher));
         member.engine.timers().tick();
-        member.settle();
-        desk = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
-        var who = WatchContext.of(desk);
-        watching = feed.join(
+        member.runUntilIdle();
+        node = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatalErrors::add));
+        var watchContext = WatchContext.of(node);
+        watchDispatcher = feed.attach(
                 member.engine.machine().store(),
                 revision -> new EventRing(128, 1 << 20, revision),
-                who,
+                watchContext,
                 WatchLimits.DEFAULTS,
                 1_000_000_000,
                 new WatchDispatcher.Environment(member.time(), Runnable::run, () -> {}));
         var limits = new RpcLimits(128, 1_500_000);
         services = new Services(
-                desk,
+                node,
                 limits,
                 new Metrics(Metrics.Detail.BASIC),
-                List.of(new WatchService(watching, limits, RequestInterceptor.NONE).definition()),
+                List.of(new WatchService(watchDispatcher, limits, RequestInterceptor.NONE).definition()),
                 Runnable::run);
     }
 
-    void settle() throws Exception {
-        boolean moved = true;
-        while (moved) {
-            member.settle();
-            moved = watching.turn();
+    void runUntilIdle() throws Exception {
+        boolean progressed = true;
+        while (progressed) {
+            member.runUntilIdle();
+            progressed = watchDispatcher.runBatch();
         }
-        assertThat(member.fatal).isEmpty();
+        assertThat(member.fatalErrors).isEmpty();
     }
 
     // Users, managed by the member itself
 
-    <T extends Message> T account(InternalRaftRequest.Builder request, Class<T> type) throws Exception {
-        var kept = new Kept<T>();
-        desk.account(request, type, kept);
-        settle();
-        assertThat(kept.refusals).isEmpty();
-        return kept.values.getFirst();
+    <T extends Message> T authRequest(InternalRaftRequest.Builder request, Class<T> type) throws Exception {
+        var callback = new RecordingCallback<T>();
+        node.authRequest(request, type, callback);
+        runUntilIdle();
+        assertThat(callback.refusals).isEmpty();
+        return callback.values.getFirst();
     }
 
-    private void account(InternalRaftRequest.Builder request) throws Exception {
-        account(request, Message.class);
+    private void authRequest(InternalRaftRequest.Builder request) throws Exception {
+        authRequest(request, Message.class);
     }
 
     /// A user with a role of the same name that has one permission; null for none.
-    void user(String name, Permission.@Nullable Type type, String key, String end) throws Exception {
-        account(InternalRaftRequest.newBuilder()
+    void addUser(String name, Permission.@Nullable Type type, String key, String end) throws Exception {
+        authRequest(InternalRaftRequest.newBuilder()
                 .setAuthUserAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("pw")));
         if (type != null) {
-            account(InternalRaftRequest.newBuilder()
+            authRequest(InternalRaftRequest.newBuilder()
                     .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)));
-            account(InternalRaftRequest.newBuilder()
+            authRequest(InternalRaftRequest.newBuilder()
                     .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
                             .setName(name)
                             .setPerm(Permission.newBuilder()
                                     .setPermType(type)
                                     .setKey(ByteString.copyFromUtf8(key))
                                     .setRangeEnd(ByteString.copyFromUtf8(end)))));
-            grant(name, name);
+            grantRole(name, name);
         }
     }
 
-    void grant(String user, String role) throws Exception {
-        account(InternalRaftRequest.newBuilder()
+    void grantRole(String user, String role) throws Exception {
+        authRequest(InternalRaftRequest.newBuilder()
                 .setAuthUserGrantRole(
                         AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role)));
     }
 
     /// Adds the user root, and enables authentication.
-    public void enable() throws Exception {
-        user("root", null, "", "");
-        grant("root", "root");
-        account(InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
+    public void enableAuth() throws Exception {
+        addUser("root", null, "", "");
+        grantRole("root", "root");
+        authRequest(InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
     }
 
     /// The token of a user, all of whom have the same password.
     String token(String user) throws Exception {
-        var known = tokens.get(user);
-        if (known != null) {
-            return known;
+        var cached = tokens.get(user);
+        if (cached != null) {
+            return cached;
         }
-        var kept = new Kept<AuthenticateResponse>();
-        desk.authenticate(
-                AuthenticateRequest.newBuilder().setName(user).setPassword("pw").build(), kept);
-        settle();
-        assertThat(kept.refusals).isEmpty();
-        var token = kept.values.getFirst().getToken();
+        var callback = new RecordingCallback<AuthenticateResponse>();
+        node.authenticate(
+                AuthenticateRequest.newBuilder().setName(user).setPassword("pw").build(), callback);
+        runUntilIdle();
+        assertThat(callback.refusals).isEmpty();
+        var token = callback.values.getFirst().getToken();
         tokens.put(user, token);
         return token;
     }
 
     // Calls
 
-    Metadata as(String user) throws Exception {
-        return bearing(token(user));
+    Metadata headersFor(String user) throws Exception {
+        return headersWithToken(token(user));
     }
 
-    static Metadata bearing(String token) {
+    static Metadata headersWithToken(String token) {
         var headers = new Metadata();
         headers.put(TOKEN, token);
         return headers;
     }
 
-    public static Metadata nobody() {
+    public static Metadata anonymous() {
         return new Metadata();
     }
 
     /// Sends one request, half-closes the call, and cancels it if it stays open.
-    public Told call(String method, MessageLite request, Metadata headers) throws Exception {
-        var open = open(method, headers);
-        if (open.call.status == null) {
-            open.send(request);
+    public CallResult call(String method, MessageLite request, Metadata headers) throws Exception {
+        var openCall = open(method, headers);
+        if (openCall.call.status == null) {
+            openCall.send(request);
         }
-        if (open.call.status == null) {
-            open.listener.onHalfClose();
-            settle();
+        if (openCall.call.status == null) {
+            openCall.listener.onHalfClose();
+            runUntilIdle();
         }
-        if (open.call.status == null) {
-            open.listener.onCancel();
-            settle();
+        if (openCall.call.status == null) {
+            openCall.listener.onCancel();
+            runUntilIdle();
         }
-        return open.told();
+        return openCall.result();
     }
 
-    Open<?, ?> open(String method, Metadata headers) throws Exception {
+    OpenCall<?, ?> open(String method, Metadata headers) throws Exception {
         var definition = Objects.requireNonNull(
                 services.lookupMethod(method.contains(".") ? method : "etcdserverpb." + method, null), method);
         return open(definition, headers);
     }
 
-    private <Q, A> Open<Q, A> open(ServerMethodDefinition<Q, A> definition, Metadata headers) throws Exception {
-        var call = new Recorded<>(definition.getMethodDescriptor());
+    private <Q, A> OpenCall<Q, A> open(ServerMethodDefinition<Q, A> definition, Metadata headers) throws Exception {
+        var call = new RecordingCall<>(definition.getMethodDescriptor());
         var listener = definition.getServerCallHandler().startCall(call, headers);
-        settle();
-        return new Open<>(call, listener);
+        runUntilIdle();
+        return new OpenCall<>(call, listener);
     }
 
     @Override

@@ -38,7 +38,7 @@ import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.raft.Message.Payload;
 import dev.cetera.raft.Message.Propose;
 import dev.cetera.schema.Bucket;
@@ -52,66 +52,68 @@ import org.junit.jupiter.api.Test;
 
 /// Users and tokens over several members.
 class AuthInClusterTest {
-    private final List<Throwable> fatal = new ArrayList<>();
+    private final List<Throwable> fatalErrors = new ArrayList<>();
 
-    private LocalNode desk(InMemoryCluster.One one) {
-        return new LocalNode(one.engine(), new BlockingExecutor(Runnable::run, fatal::add));
+    private LocalNode nodeOf(InMemoryCluster.TestMember member) {
+        return new LocalNode(member.engine(), new BlockingExecutor(Runnable::run, fatalErrors::add));
     }
 
-    private void ask(InMemoryCluster cluster, InMemoryCluster.One through, InternalRaftRequest.Builder request)
+    private void authRequest(
+            InMemoryCluster cluster, InMemoryCluster.TestMember via, InternalRaftRequest.Builder request)
             throws Exception {
-        ask(cluster, desk(through), request);
+        authRequest(cluster, nodeOf(via), request);
     }
 
-    private void ask(InMemoryCluster cluster, Node node, InternalRaftRequest.Builder request) throws Exception {
-        var kept = new Kept<Message>();
-        node.account(request, Message.class, kept);
-        cluster.settle();
-        assertThat(kept.refusals).isEmpty();
-        assertThat(kept.values).hasSize(1);
-        assertThat(fatal).isEmpty();
+    private void authRequest(InMemoryCluster cluster, Node node, InternalRaftRequest.Builder request) throws Exception {
+        var callback = new RecordingCallback<Message>();
+        node.authRequest(request, Message.class, callback);
+        cluster.runUntilIdle();
+        assertThat(callback.refusals).isEmpty();
+        assertThat(callback.values).hasSize(1);
+        assertThat(fatalErrors).isEmpty();
     }
 
-    private void addRoot(InMemoryCluster cluster, InMemoryCluster.One through) throws Exception {
-        ask(
+    private void addRoot(InMemoryCluster cluster, InMemoryCluster.TestMember via) throws Exception {
+        authRequest(
                 cluster,
-                through,
+                via,
                 InternalRaftRequest.newBuilder()
                         .setAuthUserAdd(
                                 AuthUserAddRequest.newBuilder().setName("root").setPassword("pw")));
-        ask(
+        authRequest(
                 cluster,
-                through,
+                via,
                 InternalRaftRequest.newBuilder()
                         .setAuthUserGrantRole(AuthUserGrantRoleRequest.newBuilder()
                                 .setUser("root")
                                 .setRole("root")));
     }
 
-    private void enable(InMemoryCluster cluster) throws Exception {
+    private void enableAuth(InMemoryCluster cluster) throws Exception {
         addRoot(cluster, cluster.follower());
-        ask(
+        authRequest(
                 cluster,
                 cluster.follower(),
                 InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
     }
 
-    private static List<ByteString> users(InMemoryCluster.One one) throws IOException {
+    private static List<ByteString> userRows(InMemoryCluster.TestMember member) throws IOException {
         var rows = new ArrayList<ByteString>();
-        one.engine().machine().backend().forEach(Bucket.AUTH_USERS, (_, row) -> rows.add(ByteString.copyFrom(row)));
+        member.engine().machine().backend().forEach(Bucket.AUTH_USERS, (_, row) -> rows.add(ByteString.copyFrom(row)));
         return rows;
     }
 
-    private static ByteString rootsHash(InMemoryCluster.One one) {
-        return Objects.requireNonNull(one.engine().machine().accounts().now().passwordHash("root"));
+    private static ByteString rootPasswordHash(InMemoryCluster.TestMember member) {
+        return Objects.requireNonNull(
+                member.engine().machine().authStore().current().passwordHash("root"));
     }
 
     @Test
-    void membersOfOursKeepTheSameUsersByteForByte() throws Exception {
+    void ceteraMembersStoreIdenticalPasswordHashes() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             cluster.program = "cetera";
             addRoot(cluster, cluster.follower());
-            ask(
+            authRequest(
                     cluster,
                     cluster.leader(),
                     InternalRaftRequest.newBuilder()
@@ -119,23 +121,23 @@ class AuthInClusterTest {
                                     .setName("root")
                                     .setPassword("other")));
             var rows = new HashSet<List<ByteString>>();
-            for (var one : cluster.all.values()) {
-                rows.add(users(one));
+            for (var member : cluster.members.values()) {
+                rows.add(userRows(member));
             }
             assertThat(rows).hasSize(1);
-            assertThat(new Bcrypt(4, new SecureRandom()).matches(rootsHash(cluster.leader()), "other"))
+            assertThat(new Bcrypt(4, new SecureRandom()).matches(rootPasswordHash(cluster.leader()), "other"))
                     .isTrue();
         }
     }
 
     @Test
-    void withAMemberOfEtcdEachHashesForItself() throws Exception {
+    void withEtcd33PeersEachMemberHashesThePassword() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             addRoot(cluster, cluster.follower());
             var hashes = new HashSet<ByteString>();
-            for (var one : cluster.all.values()) {
-                hashes.add(rootsHash(one));
-                assertThat(new Bcrypt(4, new SecureRandom()).matches(rootsHash(one), "pw"))
+            for (var member : cluster.members.values()) {
+                hashes.add(rootPasswordHash(member));
+                assertThat(new Bcrypt(4, new SecureRandom()).matches(rootPasswordHash(member), "pw"))
                         .isTrue();
             }
             assertThat(hashes).hasSize(3);
@@ -149,29 +151,29 @@ class AuthInClusterTest {
 
     /// etcd 3.4 members reject a longer password at apply time, so their auth revision would fall behind.
     @Test
-    void noMoreOfAPasswordIsProposedThanItsHashDependsOn() throws Exception {
+    void proposedPasswordIsTruncatedTo72Bytes() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var proposed = new ArrayList<Payload>();
-            cluster.weather = messages -> {
+            cluster.messageFilter = messages -> {
                 for (var message : messages) {
-                    if (message instanceof Propose passedOn) {
-                        proposed.addAll(passedOn.payloads());
+                    if (message instanceof Propose forwarded) {
+                        proposed.addAll(forwarded.payloads());
                     }
                 }
                 return messages;
             };
-            ask(cluster, cluster.follower(), addUser("u", "x".repeat(80)));
+            authRequest(cluster, cluster.follower(), addUser("u", "x".repeat(80)));
             assertThat(proposed).hasSize(1);
             var request = InternalRaftRequest.parseFrom(proposed.getFirst().data());
             assertThat(request.getAuthUserAdd().getPassword()).isEqualTo("x".repeat(72));
 
-            var told = new Kept<Message>();
-            desk(cluster.follower()).account(addUser("v", "x".repeat(71) + "\u00fc"), Message.class, told);
-            assertThat(told.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
+            var result = new RecordingCallback<Message>();
+            nodeOf(cluster.follower()).authRequest(addUser("v", "x".repeat(71) + "\u00fc"), Message.class, result);
+            assertThat(result.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE);
         }
     }
 
-    private static InternalRaftRequest.Builder allowNothing() {
+    private static InternalRaftRequest.Builder grantEmptyPermission() {
         return InternalRaftRequest.newBuilder()
                 .setAuthRoleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
                         .setName("r")
@@ -183,68 +185,68 @@ class AuthInClusterTest {
     @Test
     void aPermissionWithoutKeysIsNotProposedToMembersOfEtcd34() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            ask(
+            authRequest(
                     cluster,
                     cluster.leader(),
                     InternalRaftRequest.newBuilder()
                             .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName("r")));
-            ask(cluster, cluster.leader(), allowNothing());
+            authRequest(cluster, cluster.leader(), grantEmptyPermission());
 
             cluster.release = "3.4.25";
-            var node = desk(cluster.leader());
-            long before = node.authRevision();
-            var told = new Kept<Message>();
-            node.account(allowNothing(), Message.class, told);
-            cluster.settle();
-            assertThat(told.refusals).containsExactly(Refusal.INVALID_AUTH_MANAGEMENT);
-            assertThat(node.authRevision()).isEqualTo(before);
+            var node = nodeOf(cluster.leader());
+            long authRevision = node.authRevision();
+            var result = new RecordingCallback<Message>();
+            node.authRequest(grantEmptyPermission(), Message.class, result);
+            cluster.runUntilIdle();
+            assertThat(result.refusals).containsExactly(Refusal.INVALID_AUTH_MANAGEMENT);
+            assertThat(node.authRevision()).isEqualTo(authRevision);
         }
     }
 
     /// etcd members crash when they apply it.
     @Test
-    void aNameThatNoFileTakesIsNotProposed() throws Exception {
+    void userOrRoleNameAboveBoltKeyLimitIsRejected() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var name = "n".repeat(32_769);
-            var told = new Kept<Message>();
-            var node = desk(cluster.leader());
-            node.account(
+            var result = new RecordingCallback<Message>();
+            var node = nodeOf(cluster.leader());
+            node.authRequest(
                     InternalRaftRequest.newBuilder()
                             .setAuthUserAdd(AuthUserAddRequest.newBuilder()
                                     .setName(name)
                                     .setPassword("pw")),
                     Message.class,
-                    told);
-            node.account(
+                    result);
+            node.authRequest(
                     InternalRaftRequest.newBuilder()
                             .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)),
                     Message.class,
-                    told);
-            assertThat(told.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE, Refusal.REQUEST_TOO_LARGE);
+                    result);
+            assertThat(result.refusals).containsExactly(Refusal.REQUEST_TOO_LARGE, Refusal.REQUEST_TOO_LARGE);
         }
     }
 
     @Test
-    void aTokenIsGoodOnEveryMember() throws Exception {
+    void tokenIsValidOnEveryMember() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            enable(cluster);
-            var given = new Kept<AuthenticateResponse>();
-            desk(cluster.follower())
+            enableAuth(cluster);
+            var login = new RecordingCallback<AuthenticateResponse>();
+            nodeOf(cluster.follower())
                     .authenticate(
                             AuthenticateRequest.newBuilder()
                                     .setName("root")
                                     .setPassword("pw")
                                     .build(),
-                            given);
-            cluster.settle();
-            var token = given.values.getFirst().getToken();
-            for (var one : cluster.all.values()) {
-                var known = new Kept<Caller>();
-                desk(one).identify(token, known);
-                assertThat(known.values).containsExactly(new Caller.User("root"));
-                desk(one).identify(token + "1", known);
-                cluster.pass(1_200);
-                assertThat(known.refusals).containsExactly(Refusal.INVALID_TOKEN);
+                            login);
+            cluster.runUntilIdle();
+            var token = login.values.getFirst().getToken();
+            for (var member : cluster.members.values()) {
+                var resolved = new RecordingCallback<Caller>();
+                nodeOf(member).resolveToken(token, resolved);
+                assertThat(resolved.values).containsExactly(new Caller.User("root"));
+                nodeOf(member).resolveToken(token + "1", resolved);
+                cluster.advanceTime(1_200);
+                assertThat(resolved.refusals).containsExactly(Refusal.INVALID_TOKEN);
             }
         }
     }
@@ -252,16 +254,16 @@ class AuthInClusterTest {
     @Test
     void aMemberThatLagsDoesNotDenyWhatWasGranted() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            enable(cluster);
-            var root = desk(cluster.leader()).as(new Caller.User("root"));
+            enableAuth(cluster);
+            var root = nodeOf(cluster.leader()).asCaller(new Caller.User("root"));
             var user = AuthUserAddRequest.newBuilder().setName("u").setPassword("pw");
-            ask(cluster, root, InternalRaftRequest.newBuilder().setAuthUserAdd(user));
-            ask(
+            authRequest(cluster, root, InternalRaftRequest.newBuilder().setAuthUserAdd(user));
+            authRequest(
                     cluster,
                     root,
                     InternalRaftRequest.newBuilder()
                             .setAuthRoleAdd(AuthRoleAddRequest.newBuilder().setName("r")));
-            ask(
+            authRequest(
                     cluster,
                     root,
                     InternalRaftRequest.newBuilder()
@@ -269,9 +271,9 @@ class AuthInClusterTest {
                                     .setUser("u")
                                     .setRole("r")));
             var lagging = cluster.follower();
-            lagging.stuck.add(Engine.Stage.APPLY);
+            lagging.stalledStages.add(Engine.Stage.APPLY);
             var key = ByteString.copyFromUtf8("key");
-            ask(
+            authRequest(
                     cluster,
                     root,
                     InternalRaftRequest.newBuilder()
@@ -280,26 +282,26 @@ class AuthInClusterTest {
                                     .setPerm(Permission.newBuilder()
                                             .setPermType(Permission.Type.WRITE)
                                             .setKey(key))));
-            var granted = new Kept<PutResponse>();
-            var denied = new Kept<PutResponse>();
-            var asUser = desk(lagging).as(new Caller.User("u"));
+            var granted = new RecordingCallback<PutResponse>();
+            var denied = new RecordingCallback<PutResponse>();
+            var asUser = nodeOf(lagging).asCaller(new Caller.User("u"));
             asUser.put(PutRequest.newBuilder().setKey(key).build(), granted);
             asUser.put(PutRequest.newBuilder().setKey(key).setPrevKv(true).build(), denied);
-            cluster.settle();
+            cluster.runUntilIdle();
             assertThat(granted.refusals).isEmpty();
-            lagging.stuck.clear();
-            cluster.settle();
+            lagging.stalledStages.clear();
+            cluster.runUntilIdle();
             assertThat(granted.values).hasSize(1);
             assertThat(denied.refusals).containsExactly(Refusal.PERMISSION_DENIED);
         }
     }
 
     /// Returns a follower that has not yet applied AuthEnable.
-    private InMemoryCluster.One lagging(InMemoryCluster cluster) throws Exception {
+    private InMemoryCluster.TestMember followerUnawareOfAuthEnable(InMemoryCluster cluster) throws Exception {
         addRoot(cluster, cluster.follower());
         var lagging = cluster.follower();
-        lagging.stuck.add(Engine.Stage.APPLY);
-        ask(
+        lagging.stalledStages.add(Engine.Stage.APPLY);
+        authRequest(
                 cluster,
                 cluster.leader(),
                 InternalRaftRequest.newBuilder().setAuthEnable(AuthEnableRequest.getDefaultInstance()));
@@ -308,102 +310,105 @@ class AuthInClusterTest {
 
     /// As in etcd, the permissions for a nested transaction are not checked at apply time.
     @Test
-    void aMemberThatLagsDoesNotLetInWhomTheLogWouldNotStop() throws Exception {
+    void laggingMemberRejectsAnonymousNestedTxnAfterAuthEnable() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var lagging = lagging(cluster);
+            var lagging = followerUnawareOfAuthEnable(cluster);
             var put = RequestOp.newBuilder()
                     .setRequestPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")));
             var nested =
                     RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(put));
-            var told = new Kept<StreamedResponse<TxnResponse>>();
-            var nobody = desk(lagging).as(new Caller.Anonymous());
-            nobody.txn(TxnRequest.newBuilder().addSuccess(nested).build(), told);
-            cluster.settle();
-            lagging.stuck.clear();
-            cluster.settle();
-            assertThat(told.refusals).containsExactly(Refusal.USER_EMPTY);
+            var result = new RecordingCallback<StreamedResponse<TxnResponse>>();
+            var anonymous = nodeOf(lagging).asCaller(new Caller.Anonymous());
+            anonymous.txn(TxnRequest.newBuilder().addSuccess(nested).build(), result);
+            cluster.runUntilIdle();
+            lagging.stalledStages.clear();
+            cluster.runUntilIdle();
+            assertThat(result.refusals).containsExactly(Refusal.USER_EMPTY);
             assertThat(cluster.leader().get("key")).isNull();
         }
     }
 
     /// As in etcd, the permissions for compactions and alarms are not checked at apply time.
     @Test
-    void aMemberThatLagsLetsNobodyCompactOrRaiseAnAlarm() throws Exception {
+    void laggingMemberRejectsAnonymousCompactAndAlarmAfterAuthEnable() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             cluster.leader().put("key", "value");
-            var lagging = lagging(cluster);
-            var compacted = new Kept<CompactionResponse>();
-            var raised = new Kept<AlarmResponse>();
-            var nobody = desk(lagging).as(new Caller.Anonymous());
-            nobody.compact(CompactionRequest.newBuilder().setRevision(2).build(), compacted);
-            nobody.alarm(
+            var lagging = followerUnawareOfAuthEnable(cluster);
+            var compaction = new RecordingCallback<CompactionResponse>();
+            var alarmResult = new RecordingCallback<AlarmResponse>();
+            var anonymous = nodeOf(lagging).asCaller(new Caller.Anonymous());
+            anonymous.compact(CompactionRequest.newBuilder().setRevision(2).build(), compaction);
+            anonymous.alarm(
                     AlarmRequest.newBuilder()
                             .setAction(AlarmAction.ACTIVATE)
                             .setAlarm(AlarmType.NOSPACE)
                             .build(),
-                    raised);
-            cluster.settle();
-            lagging.stuck.clear();
-            cluster.settle();
-            assertThat(compacted.refusals).containsExactly(Refusal.USER_EMPTY);
-            assertThat(raised.refusals).containsExactly(Refusal.USER_EMPTY);
+                    alarmResult);
+            cluster.runUntilIdle();
+            lagging.stalledStages.clear();
+            cluster.runUntilIdle();
+            assertThat(compaction.refusals).containsExactly(Refusal.USER_EMPTY);
+            assertThat(alarmResult.refusals).containsExactly(Refusal.USER_EMPTY);
         }
     }
 
     /// As in etcd, a conf change carries no user.
     @Test
-    void aMemberThatLagsLetsNobodyChangeTheMembership() throws Exception {
+    void laggingMemberRejectsAnonymousMemberUpdateAfterAuthEnable() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var lagging = lagging(cluster);
-            var before = cluster.leader().state().membership().members();
-            var updated = new Kept<MemberUpdateResponse>();
-            var nobody = desk(lagging).as(new Caller.Anonymous());
-            nobody.memberUpdate(
+            var lagging = followerUnawareOfAuthEnable(cluster);
+            var membersBefore = cluster.leader().state().membership().members();
+            var updateResult = new RecordingCallback<MemberUpdateResponse>();
+            var anonymous = nodeOf(lagging).asCaller(new Caller.Anonymous());
+            anonymous.memberUpdate(
                     MemberUpdateRequest.newBuilder()
                             .setID(lagging.id())
                             .addPeerURLs("http://elsewhere:2380")
                             .build(),
-                    updated);
-            cluster.settle();
-            lagging.stuck.clear();
-            cluster.settle();
-            assertThat(updated.refusals).containsExactly(Refusal.USER_EMPTY);
-            assertThat(cluster.leader().state().membership().members()).isEqualTo(before);
+                    updateResult);
+            cluster.runUntilIdle();
+            lagging.stalledStages.clear();
+            cluster.runUntilIdle();
+            assertThat(updateResult.refusals).containsExactly(Refusal.USER_EMPTY);
+            assertThat(cluster.leader().state().membership().members()).isEqualTo(membersBefore);
         }
     }
 
     /// The member revokes expired leases as root.
     @Test
-    void leasesEndWhileEverybodyIsAsked() throws Exception {
+    void leasesExpireWhileAuthIsEnabled() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            cluster.leader().engine().proposer().propose(SteppedEngine.grant(7, 5), new Kept<>());
-            cluster.settle();
-            cluster.leader().engine().proposer().propose(SteppedEngine.put("key", "value", 7), new Kept<>());
-            cluster.settle();
-            enable(cluster);
+            cluster.leader().engine().proposer().propose(SteppedEngine.grant(7, 5), new RecordingCallback<>());
+            cluster.runUntilIdle();
+            cluster.leader()
+                    .engine()
+                    .proposer()
+                    .propose(SteppedEngine.put("key", "value", 7), new RecordingCallback<>());
+            cluster.runUntilIdle();
+            enableAuth(cluster);
             assertThat(cluster.leader().get("key")).isEqualTo("value");
-            cluster.pass(7_000);
-            for (var one : cluster.all.values()) {
-                assertThat(one.get("key")).isNull();
+            cluster.advanceTime(7_000);
+            for (var member : cluster.members.values()) {
+                assertThat(member.get("key")).isNull();
             }
         }
     }
 
     /// As in etcd 3.4.27 and later, which do not check the auth revision of a user with the root role.
     @Test
-    void aLeaseEndsAlthoughAccountsChangeMeanwhile() throws Exception {
+    void internalLeaseRevokeSucceedsDespiteAuthRevisionChange() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             leader.propose(SteppedEngine.grant(7, 500));
-            cluster.settle();
+            cluster.runUntilIdle();
             leader.propose(SteppedEngine.put("key", "value", 7));
-            cluster.settle();
-            enable(cluster);
+            cluster.runUntilIdle();
+            enableAuth(cluster);
             leader.propose(addUser("u", "pw"));
-            var revoked = leader.propose(InternalRaftRequest.newBuilder()
+            var revocation = leader.propose(InternalRaftRequest.newBuilder()
                     .setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
-            cluster.settle();
-            assertThat(revoked.values.getFirst()).isInstanceOf(Outcome.Done.class);
+            cluster.runUntilIdle();
+            assertThat(revocation.values.getFirst()).isInstanceOf(Outcome.Success.class);
             assertThat(leader.get("key")).isNull();
         }
     }

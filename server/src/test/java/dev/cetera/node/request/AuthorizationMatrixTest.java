@@ -79,52 +79,52 @@ import org.junit.jupiter.api.Test;
 class AuthorizationMatrixTest {
     private static final List<String> CALLERS = List.of("nobody", "stranger", "reader", "writer", "both", "root");
 
-    private static final Set<String> ANYBODY = Set.copyOf(CALLERS);
-    private static final Set<String> SOMEBODY = Set.of("stranger", "reader", "writer", "both", "root");
+    private static final Set<String> ALL_CALLERS = Set.copyOf(CALLERS);
+    private static final Set<String> AUTHENTICATED = Set.of("stranger", "reader", "writer", "both", "root");
     private static final Set<String> READ = Set.of("reader", "both", "root");
     private static final Set<String> WRITE = Set.of("writer", "both", "root");
-    private static final Set<String> BOTH = Set.of("both", "root");
+    private static final Set<String> READ_WRITE = Set.of("both", "root");
     private static final Set<String> ROOT = Set.of("root");
-    private static final Set<String> OWN = Set.of("reader", "root");
+    private static final Set<String> SELF_OR_ROOT = Set.of("reader", "root");
 
-    private static final long NEVER_GRANTED = 1;
-    private static final long OF_ROOT = 7;
-    private static final long OF_K = 8;
-    private static final long TO_REVOKE_OF_ROOT = 10;
-    private static final long TO_REVOKE_OF_K = 11;
+    private static final long UNKNOWN_LEASE = 1;
+    private static final long ROOT_KEY_LEASE = 7;
+    private static final long USER_KEY_LEASE = 8;
+    private static final long REVOCABLE_ROOT_KEY_LEASE = 10;
+    private static final long REVOCABLE_USER_KEY_LEASE = 11;
 
-    /// @param what is asked for, for the report
-    /// @param may  the callers that are not refused
-    private record Row(String method, String what, MessageLite request, Set<String> may) {}
+    /// @param description is asked for, for the report
+    /// @param allowedCallers  the callers that are not refused
+    private record Row(String method, String description, MessageLite request, Set<String> allowedCallers) {}
 
-    private AuthFixture member;
+    private AuthFixture fixture;
 
     @BeforeEach
     void open() throws Exception {
-        member = new AuthFixture();
-        member.user("stranger", null, "", "");
-        member.user("reader", Permission.Type.READ, "k", "l");
-        member.user("writer", Permission.Type.WRITE, "k", "l");
-        member.user("both", Permission.Type.READWRITE, "k", "l");
-        lease(OF_ROOT, "a");
-        lease(OF_K, "k1");
-        lease(TO_REVOKE_OF_ROOT, "b");
-        lease(TO_REVOKE_OF_K, "k4");
-        member.enable();
+        fixture = new AuthFixture();
+        fixture.addUser("stranger", null, "", "");
+        fixture.addUser("reader", Permission.Type.READ, "k", "l");
+        fixture.addUser("writer", Permission.Type.WRITE, "k", "l");
+        fixture.addUser("both", Permission.Type.READWRITE, "k", "l");
+        grantLeaseWithKey(ROOT_KEY_LEASE, "a");
+        grantLeaseWithKey(USER_KEY_LEASE, "k1");
+        grantLeaseWithKey(REVOCABLE_ROOT_KEY_LEASE, "b");
+        grantLeaseWithKey(REVOCABLE_USER_KEY_LEASE, "k4");
+        fixture.enableAuth();
     }
 
-    private void lease(long id, String key) throws Exception {
-        assertThat(member.call("Lease/LeaseGrant", grant(id), AuthFixture.nobody())
-                        .text())
+    private void grantLeaseWithKey(long id, String key) throws Exception {
+        assertThat(fixture.call("Lease/LeaseGrant", grant(id), AuthFixture.anonymous())
+                        .errorText())
                 .isEmpty();
-        assertThat(member.call("KV/Put", put(key).setLease(id).build(), AuthFixture.nobody())
-                        .text())
+        assertThat(fixture.call("KV/Put", put(key).setLease(id).build(), AuthFixture.anonymous())
+                        .errorText())
                 .isEmpty();
     }
 
     @AfterEach
     void close() throws Exception {
-        member.close();
+        fixture.close();
     }
 
     // ---- requests ----
@@ -169,17 +169,17 @@ class AuthorizationMatrixTest {
 
     private static List<Row> rows() {
         var rows = new ArrayList<Row>();
-        keys(rows);
-        operations(rows);
-        watches(rows);
-        leases(rows);
-        cluster(rows);
-        maintenance(rows);
-        users(rows);
+        addKvRows(rows);
+        addTxnRows(rows);
+        addWatchRows(rows);
+        addLeaseRows(rows);
+        addClusterRows(rows);
+        addMaintenanceRows(rows);
+        addAuthRows(rows);
         return rows;
     }
 
-    private static void keys(List<Row> rows) {
+    private static void addKvRows(List<Row> rows) {
         rows.add(new Row("KV/RangeStream", "a key", range("k1", "").build(), READ));
         rows.add(
                 new Row("KV/RangeStream", "all that is granted", range("k", "l").build(), READ));
@@ -210,44 +210,52 @@ class AuthorizationMatrixTest {
                 READ));
         rows.add(new Row("KV/Put", "a key", put("k2").build(), WRITE));
         rows.add(new Row("KV/Put", "another key", put("x").build(), ROOT));
-        rows.add(new Row("KV/Put", "prev_kv", put("k2").setPrevKv(true).build(), BOTH));
-        rows.add(new Row("KV/Put", "lease", put("k2").setLease(OF_K).build(), WRITE));
+        rows.add(new Row("KV/Put", "prev_kv", put("k2").setPrevKv(true).build(), READ_WRITE));
+        rows.add(new Row("KV/Put", "lease", put("k2").setLease(USER_KEY_LEASE).build(), WRITE));
         rows.add(new Row(
                 "KV/Put",
                 "lease with another's key",
-                put("k2").setLease(OF_ROOT).build(),
+                put("k2").setLease(ROOT_KEY_LEASE).build(),
                 ROOT));
         rows.add(new Row("KV/DeleteRange", "a key", delete("k2", "").build(), WRITE));
         rows.add(new Row(
                 "KV/DeleteRange", "more than is granted", delete("k5", "m").build(), ROOT));
         rows.add(new Row("KV/DeleteRange", "without an end", delete("k5", "\0").build(), ROOT));
         rows.add(new Row(
-                "KV/DeleteRange", "prev_kv", delete("k2", "").setPrevKv(true).build(), BOTH));
+                "KV/DeleteRange", "prev_kv", delete("k2", "").setPrevKv(true).build(), READ_WRITE));
         rows.add(new Row(
                 "KV/Compact", "", CompactionRequest.newBuilder().setRevision(1).build(), ROOT));
     }
 
-    private record Operation(String what, RequestOp op, Set<String> may) {}
+    private record Operation(String description, RequestOp op, Set<String> allowedCallers) {}
 
     /// Each operation in each branch of a transaction, at each depth.
-    private static void operations(List<Row> rows) {
+    private static void addTxnRows(List<Row> rows) {
         var operations = List.of(
                 new Operation("range", op(range("k1", "")), READ),
                 new Operation("another range", op(range("k", "m")), ROOT),
                 new Operation("put", op(put("k2")), WRITE),
                 new Operation("another put", op(put("x")), ROOT),
-                new Operation("put prev_kv", op(put("k2").setPrevKv(true)), BOTH),
-                new Operation("put lease", op(put("k2").setLease(OF_K)), WRITE),
-                new Operation("put another's lease", op(put("k2").setLease(OF_ROOT)), ROOT),
+                new Operation("put prev_kv", op(put("k2").setPrevKv(true)), READ_WRITE),
+                new Operation("put lease", op(put("k2").setLease(USER_KEY_LEASE)), WRITE),
+                new Operation("put another's lease", op(put("k2").setLease(ROOT_KEY_LEASE)), ROOT),
                 new Operation("delete", op(delete("k2", "")), WRITE),
                 new Operation("another delete", op(delete("k5", "m")), ROOT),
-                new Operation("delete prev_kv", op(delete("k2", "").setPrevKv(true)), BOTH));
+                new Operation("delete prev_kv", op(delete("k2", "").setPrevKv(true)), READ_WRITE));
         for (int depth = 0; depth <= 3; depth++) {
             for (var operation : operations) {
                 var success = TxnRequest.newBuilder().addSuccess(operation.op());
                 var failure = TxnRequest.newBuilder().addFailure(operation.op());
-                rows.add(txn(operation.what() + " on success", nested(success, depth), depth, operation.may()));
-                rows.add(txn(operation.what() + " on failure", nested(failure, depth), depth, operation.may()));
+                rows.add(txn(
+                        operation.description() + " on success",
+                        nested(success, depth),
+                        depth,
+                        operation.allowedCallers()));
+                rows.add(txn(
+                        operation.description() + " on failure",
+                        nested(failure, depth),
+                        depth,
+                        operation.allowedCallers()));
             }
             rows.add(txn("compare", nested(compare("k1", ""), depth), depth, READ));
             rows.add(txn("another compare", nested(compare("k", "m"), depth), depth, ROOT));
@@ -255,8 +263,8 @@ class AuthorizationMatrixTest {
         }
     }
 
-    private static Row txn(String what, TxnRequest.Builder txn, int depth, Set<String> may) {
-        return new Row("KV/Txn", what + ", depth " + depth, txn.build(), may);
+    private static Row txn(String description, TxnRequest.Builder txn, int depth, Set<String> allowedCallers) {
+        return new Row("KV/Txn", description + ", depth " + depth, txn.build(), allowedCallers);
     }
 
     private static TxnRequest.Builder compare(String key, String end) {
@@ -275,7 +283,7 @@ class AuthorizationMatrixTest {
         return outer;
     }
 
-    private static void watches(List<Row> rows) {
+    private static void addWatchRows(List<Row> rows) {
         rows.add(watch("a key", watch("k1", ""), READ));
         rows.add(watch("all that is granted", watch("k", "l"), READ));
         rows.add(watch("more than is granted", watch("k", "m"), ROOT));
@@ -285,52 +293,57 @@ class AuthorizationMatrixTest {
         rows.add(watch("prev_kv", watch("k1", "").setPrevKv(true), READ));
     }
 
-    private static Row watch(String what, WatchCreateRequest.Builder create, Set<String> may) {
+    private static Row watch(String description, WatchCreateRequest.Builder create, Set<String> allowedCallers) {
         return new Row(
                 "Watch/Watch",
-                what,
+                description,
                 WatchRequest.newBuilder().setCreateRequest(create).build(),
-                may);
+                allowedCallers);
     }
 
-    private static void leases(List<Row> rows) {
-        rows.add(new Row("Lease/LeaseGrant", "", grant(0), SOMEBODY));
-        rows.add(revoke(NEVER_GRANTED, SOMEBODY));
-        rows.add(revoke(TO_REVOKE_OF_ROOT, ROOT));
-        rows.add(revoke(TO_REVOKE_OF_K, WRITE));
-        rows.add(keepAlive(NEVER_GRANTED, SOMEBODY));
-        rows.add(keepAlive(OF_ROOT, ROOT));
-        rows.add(keepAlive(OF_K, WRITE));
-        rows.add(timeToLive("", LeaseTimeToLiveRequest.newBuilder().setID(OF_ROOT), SOMEBODY));
+    private static void addLeaseRows(List<Row> rows) {
+        rows.add(new Row("Lease/LeaseGrant", "", grant(0), AUTHENTICATED));
+        rows.add(revoke(UNKNOWN_LEASE, AUTHENTICATED));
+        rows.add(revoke(REVOCABLE_ROOT_KEY_LEASE, ROOT));
+        rows.add(revoke(REVOCABLE_USER_KEY_LEASE, WRITE));
+        rows.add(keepAlive(UNKNOWN_LEASE, AUTHENTICATED));
+        rows.add(keepAlive(ROOT_KEY_LEASE, ROOT));
+        rows.add(keepAlive(USER_KEY_LEASE, WRITE));
+        rows.add(timeToLive("", LeaseTimeToLiveRequest.newBuilder().setID(ROOT_KEY_LEASE), AUTHENTICATED));
         rows.add(timeToLive(
-                "keys", LeaseTimeToLiveRequest.newBuilder().setID(OF_ROOT).setKeys(true), ROOT));
+                "keys",
+                LeaseTimeToLiveRequest.newBuilder().setID(ROOT_KEY_LEASE).setKeys(true),
+                ROOT));
         rows.add(timeToLive(
-                "keys", LeaseTimeToLiveRequest.newBuilder().setID(OF_K).setKeys(true), READ));
+                "keys",
+                LeaseTimeToLiveRequest.newBuilder().setID(USER_KEY_LEASE).setKeys(true),
+                READ));
         rows.add(new Row("Lease/LeaseLeases", "", LeaseLeasesRequest.getDefaultInstance(), ROOT));
     }
 
-    private static Row revoke(long id, Set<String> may) {
+    private static Row revoke(long id, Set<String> allowedCallers) {
         return new Row(
                 "Lease/LeaseRevoke",
                 "lease " + id,
                 LeaseRevokeRequest.newBuilder().setID(id).build(),
-                may);
+                allowedCallers);
     }
 
-    private static Row keepAlive(long id, Set<String> may) {
+    private static Row keepAlive(long id, Set<String> allowedCallers) {
         return new Row(
                 "Lease/LeaseKeepAlive",
                 "lease " + id,
                 LeaseKeepAliveRequest.newBuilder().setID(id).build(),
-                may);
+                allowedCallers);
     }
 
-    private static Row timeToLive(String what, LeaseTimeToLiveRequest.Builder request, Set<String> may) {
-        return new Row("Lease/LeaseTimeToLive", what + request.getID(), request.build(), may);
+    private static Row timeToLive(
+            String description, LeaseTimeToLiveRequest.Builder request, Set<String> allowedCallers) {
+        return new Row("Lease/LeaseTimeToLive", description + request.getID(), request.build(), allowedCallers);
     }
 
-    private static void cluster(List<Row> rows) {
-        rows.add(new Row("Cluster/MemberList", "", MemberListRequest.getDefaultInstance(), ANYBODY));
+    private static void addClusterRows(List<Row> rows) {
+        rows.add(new Row("Cluster/MemberList", "", MemberListRequest.getDefaultInstance(), ALL_CALLERS));
         rows.add(new Row("Cluster/MemberAdd", "", MemberAddRequest.getDefaultInstance(), ROOT));
         rows.add(new Row(
                 "Cluster/MemberRemove",
@@ -349,9 +362,9 @@ class AuthorizationMatrixTest {
                 ROOT));
     }
 
-    private static void maintenance(List<Row> rows) {
-        rows.add(new Row("Maintenance/Status", "", StatusRequest.getDefaultInstance(), ANYBODY));
-        rows.add(new Row("ceterapb.ClusterStatus/Get", "", ClusterStatusRequest.getDefaultInstance(), ANYBODY));
+    private static void addMaintenanceRows(List<Row> rows) {
+        rows.add(new Row("Maintenance/Status", "", StatusRequest.getDefaultInstance(), ALL_CALLERS));
+        rows.add(new Row("ceterapb.ClusterStatus/Get", "", ClusterStatusRequest.getDefaultInstance(), ALL_CALLERS));
         rows.add(new Row("Maintenance/Downgrade", "", DowngradeRequest.getDefaultInstance(), ROOT));
         rows.add(new Row(
                 "ceterapb.Release/Change",
@@ -361,7 +374,7 @@ class AuthorizationMatrixTest {
                         .setDryRun(true)
                         .build(),
                 ROOT));
-        rows.add(alarm(AlarmAction.GET, SOMEBODY));
+        rows.add(alarm(AlarmAction.GET, AUTHENTICATED));
         rows.add(alarm(AlarmAction.ACTIVATE, ROOT));
         rows.add(alarm(AlarmAction.DEACTIVATE, ROOT));
         rows.add(new Row("Maintenance/Defragment", "", DefragmentRequest.getDefaultInstance(), ROOT));
@@ -376,16 +389,16 @@ class AuthorizationMatrixTest {
     }
 
     /// An alarm of type NONE for member 0, which changes nothing.
-    private static Row alarm(AlarmAction action, Set<String> may) {
+    private static Row alarm(AlarmAction action, Set<String> allowedCallers) {
         return new Row(
                 "Maintenance/Alarm",
                 action.name(),
                 AlarmRequest.newBuilder().setAction(action).build(),
-                may);
+                allowedCallers);
     }
 
     /// Root's requests have no effect, because these users and roles do not exist. AuthDisable must be the last row.
-    private static void users(List<Row> rows) {
+    private static void addAuthRows(List<Row> rows) {
         rows.add(new Row(
                 "Auth/Authenticate",
                 "",
@@ -393,12 +406,12 @@ class AuthorizationMatrixTest {
                         .setName("reader")
                         .setPassword("?")
                         .build(),
-                ANYBODY));
+                ALL_CALLERS));
         rows.add(new Row(
                 "Auth/UserGet",
                 "own",
                 AuthUserGetRequest.newBuilder().setName("reader").build(),
-                OWN));
+                SELF_OR_ROOT));
         rows.add(new Row(
                 "Auth/UserGet",
                 "another",
@@ -408,7 +421,7 @@ class AuthorizationMatrixTest {
                 "Auth/RoleGet",
                 "own",
                 AuthRoleGetRequest.newBuilder().setRole("reader").build(),
-                OWN));
+                SELF_OR_ROOT));
         rows.add(new Row(
                 "Auth/RoleGet",
                 "another",
@@ -441,8 +454,8 @@ class AuthorizationMatrixTest {
     // ---- the tests ----
 
     @Test
-    void everyMethodHasARow() {
-        var served = new TreeSet<String>();
+    void everyRpcHasARowInTheAuthorizationMatrix() {
+        var methods = new TreeSet<String>();
         Stream.of(
                         KVGrpc.getServiceDescriptor(),
                         WatchGrpc.getServiceDescriptor(),
@@ -453,43 +466,43 @@ class AuthorizationMatrixTest {
                         ClusterStatusGrpc.getServiceDescriptor(),
                         AuthGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
-                .forEach(method -> served.add(method.getFullMethodName().replace("etcdserverpb.", "")));
-        assertThat(new TreeSet<>(rows().stream().map(Row::method).toList())).isEqualTo(served);
+                .forEach(method -> methods.add(method.getFullMethodName().replace("etcdserverpb.", "")));
+        assertThat(new TreeSet<>(rows().stream().map(Row::method).toList())).isEqualTo(methods);
     }
 
     @Test
-    void everyCallerMayWhatItMayAndNothingElse() throws Exception {
-        var wrong = new LinkedHashSet<String>();
+    void everyRpcIsAllowedExactlyForItsAuthorizedCallers() throws Exception {
+        var mismatches = new LinkedHashSet<String>();
         for (var row : rows()) {
             for (var caller : CALLERS) {
-                var told = call(row, headers(caller));
-                var expected = row.may().contains(caller) ? "" : refusal(row.method(), caller);
-                if (!told.equals(expected)) {
-                    wrong.add(row.method() + " " + row.what() + " by " + caller + ": '" + told + "'");
+                var actual = call(row, headers(caller));
+                var expected = row.allowedCallers().contains(caller) ? "" : expectedError(row.method(), caller);
+                if (!actual.equals(expected)) {
+                    mismatches.add(row.method() + " " + row.description() + " by " + caller + ": '" + actual + "'");
                 }
             }
         }
-        assertThat(wrong).isEmpty();
+        assertThat(mismatches).isEmpty();
     }
 
     private Metadata headers(String caller) throws Exception {
-        return caller.equals("nobody") ? AuthFixture.nobody() : member.as(caller);
+        return caller.equals("nobody") ? AuthFixture.anonymous() : fixture.headersFor(caller);
     }
 
     /// Returns the authorization error of a call, or an empty string.
     private String call(Row row, Metadata headers) throws Exception {
-        var told = member.call(row.method(), row.request(), headers);
+        var result = fixture.call(row.method(), row.request(), headers);
         if (row.method().equals("Watch/Watch")) {
-            var response = WatchResponse.parseFrom(told.messages().getFirst());
+            var response = WatchResponse.parseFrom(result.messages().getFirst());
             assertThat(response.getCreated()).isTrue();
             return response.getCancelReason();
         }
-        boolean refused = REFUSALS.contains(told.text());
-        assertThat(told.messages().isEmpty() || !refused).isTrue();
-        return refused ? told.text() : "";
+        boolean isDenied = AUTH_ERRORS.contains(result.errorText());
+        assertThat(result.messages().isEmpty() || !isDenied).isTrue();
+        return isDenied ? result.errorText() : "";
     }
 
-    private static final Set<String> REFUSALS = Set.of(
+    private static final Set<String> AUTH_ERRORS = Set.of(
             Refusal.PERMISSION_DENIED.text(),
             Refusal.USER_EMPTY.text(),
             Refusal.INVALID_TOKEN.text(),
@@ -497,12 +510,12 @@ class AuthorizationMatrixTest {
             Refusal.RAW_PERMISSION_DENIED.text(),
             Refusal.RAW_USER_EMPTY.text());
 
-    private static String refusal(String method, String caller) {
+    private static String expectedError(String method, String caller) {
         if (method.equals("Watch/Watch")) {
             return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
         }
-        var why = caller.equals("nobody") ? Refusal.USER_EMPTY : Refusal.PERMISSION_DENIED;
+        var error = caller.equals("nobody") ? Refusal.USER_EMPTY : Refusal.PERMISSION_DENIED;
         boolean raw = method.matches("Maintenance/(Defragment|Hash|HashKV|Snapshot)");
-        return raw ? why.raw().text() : why.text();
+        return raw ? error.raw().text() : error.text();
     }
 }

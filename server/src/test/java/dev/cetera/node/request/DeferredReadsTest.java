@@ -18,7 +18,7 @@ import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SortMemory;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -31,50 +31,50 @@ final class DeferredReadsTest {
     /// Enough for a sort to need a reservation, and for the result to be streamed.
     private static final int KEYS = 300;
 
-    private static final ByteString FIRST = ByteString.copyFromUtf8("k");
-    private static final ByteString END = ByteString.copyFromUtf8("l");
+    private static final ByteString FIRST_KEY = ByteString.copyFromUtf8("k");
+    private static final ByteString RANGE_END = ByteString.copyFromUtf8("l");
 
     private static final RangeRequest SORTED = RangeRequest.newBuilder()
-            .setKey(FIRST)
-            .setRangeEnd(END)
+            .setKey(FIRST_KEY)
+            .setRangeEnd(RANGE_END)
             .setSortTarget(RangeRequest.SortTarget.MOD)
             .setSortOrder(RangeRequest.SortOrder.DESCEND)
             .build();
 
     private static final TxnRequest PUT_AND_SORT = TxnRequest.newBuilder()
             .addSuccess(
-                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(FIRST)))
+                    RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(FIRST_KEY)))
             .addSuccess(RequestOp.newBuilder().setRequestRange(SORTED))
             .build();
 
     private final SteppedEngine member;
     private final LocalNode node;
     private final SortMemory memory;
-    private final List<SortMemory.Grant> held = new ArrayList<>();
+    private final List<SortMemory.Grant> heldGrants = new ArrayList<>();
 
     DeferredReadsTest() throws Exception {
         member = SteppedEngine.started(new FakeDisk(1));
         for (int i = 0; i < KEYS; i++) {
             member.put("k" + i, "v".repeat(1_000));
         }
-        member.settle();
-        node = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
+        member.runUntilIdle();
+        node = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatalErrors::add));
         memory = member.engine.sortMemory();
     }
 
     @AfterEach
-    void nothingStaysOpen() throws Exception {
+    void assertNoLeaks() throws Exception {
         try (member) {
-            held.forEach(grant -> grant.release().run());
-            assertThat(member.fatal).isEmpty();
+            heldGrants.forEach(grant -> grant.release().run());
+            assertThat(member.fatalErrors).isEmpty();
             assertThat(memory.usedBytes()).isZero();
-            assertThat(member.engine.machine().backend().transactions()).isZero();
+            assertThat(member.engine.machine().backend().openTransactions()).isZero();
         }
     }
 
     private void exhaustMemory() {
         for (var grant = memory.tryAcquire(Long.MAX_VALUE); grant != null; grant = memory.tryAcquire(Long.MAX_VALUE)) {
-            held.add(grant);
+            heldGrants.add(grant);
         }
     }
 
@@ -85,22 +85,22 @@ final class DeferredReadsTest {
     @Test
     void aSortWaitsUntilMemoryIsReleased() throws Exception {
         exhaustMemory();
-        var range = new Kept<RawRangeResponse>();
-        var txn = new Kept<StreamedResponse<TxnResponse>>();
+        var range = new RecordingCallback<RawRangeResponse>();
+        var txn = new RecordingCallback<StreamedResponse<TxnResponse>>();
         node.range(SORTED, range);
-        member.settle();
+        member.runUntilIdle();
         node.txn(PUT_AND_SORT, txn);
-        member.settle();
-        member.pass(1_000);
+        member.runUntilIdle();
+        member.advanceTime(1_000);
         member.engine.timers().sweep();
-        assertThat(range.isOpen() && txn.isOpen()).isTrue();
+        assertThat(range.isPending() && txn.isPending()).isTrue();
 
-        held.removeLast().release().run();
+        heldGrants.removeLast().release().run();
 
-        try (var ofRange = Objects.requireNonNull(range.values.getFirst().rest());
-                var ofTxn = Objects.requireNonNull(txn.values.getFirst().rest())) {
-            assertThat(ofRange.number()).isEqualTo(KEYS);
-            assertThat(ofTxn.number()).isEqualTo(KEYS + 1);
+        try (var rangeStream = Objects.requireNonNull(range.values.getFirst().stream());
+                var txnStream = Objects.requireNonNull(txn.values.getFirst().stream())) {
+            assertThat(rangeStream.kvCount()).isEqualTo(KEYS);
+            assertThat(txnStream.kvCount()).isEqualTo(KEYS + 1);
         }
         assertThat(memory.refusals()).isZero();
     }
@@ -108,40 +108,40 @@ final class DeferredReadsTest {
     @Test
     void aSortThatWaitsPastItsDeadlineIsRefusedCountedAndLogged() throws Exception {
         exhaustMemory();
-        long before = revision();
-        var txn = new Kept<StreamedResponse<TxnResponse>>();
+        long revisionBefore = revision();
+        var txn = new RecordingCallback<StreamedResponse<TxnResponse>>();
         try (var log = new LogLines("etcdserver")) {
             node.txn(PUT_AND_SORT, txn);
-            member.settle();
-            member.pass(8_000);
+            member.runUntilIdle();
+            member.advanceTime(8_000);
             member.engine.timers().sweep();
 
             assertThat(log.lines).anyMatch(line -> line.contains("lack of memory: sorted ranges"));
         }
         assertThat(txn.refusals).containsExactly(Refusal.ANSWER_TOO_LARGE);
         assertThat(memory.refusals()).isEqualTo(1);
-        assertThat(revision()).isEqualTo(before + 1);
+        assertThat(revision()).isEqualTo(revisionBefore + 1);
     }
 
     @Test
     void descendingKeyOrderAndSmallSortsDoNotWait() throws Exception {
         exhaustMemory();
-        var kept = new Kept<RawRangeResponse>();
-        node.range(SORTED.toBuilder().setLimit(1).build(), kept);
-        member.settle();
-        node.range(SORTED.toBuilder().setSortTarget(RangeRequest.SortTarget.KEY).build(), kept);
-        member.settle();
+        var callback = new RecordingCallback<RawRangeResponse>();
+        node.range(SORTED.toBuilder().setLimit(1).build(), callback);
+        member.runUntilIdle();
+        node.range(SORTED.toBuilder().setSortTarget(RangeRequest.SortTarget.KEY).build(), callback);
+        member.runUntilIdle();
 
-        assertThat(kept.values).extracting(RawRangeResponse::number).containsExactly(1L, (long) KEYS);
-        Objects.requireNonNull(kept.values.getLast().rest()).close();
+        assertThat(callback.values).extracting(RawRangeResponse::kvCount).containsExactly(1L, (long) KEYS);
+        Objects.requireNonNull(callback.values.getLast().stream()).close();
     }
 
     @Test
-    void aStopRefusesTheSortsThatWait() throws Exception {
+    void shutdownFailsWaitingSortsWithStopped() throws Exception {
         exhaustMemory();
-        var range = new Kept<RawRangeResponse>();
+        var range = new RecordingCallback<RawRangeResponse>();
         node.range(SORTED, range);
-        member.settle();
+        member.runUntilIdle();
 
         member.engine.shutdown().rejectRequests();
 
@@ -150,17 +150,19 @@ final class DeferredReadsTest {
 
     @Test
     void anAppliedWriteIsNotReportedAsRejectedWhenTheWorkersAreBusy() throws Exception {
-        var busy = new BlockingExecutor(
+        var rejectingExecutor = new BlockingExecutor(
                 _ -> {
                     throw new RejectedExecutionException();
                 },
-                member.fatal::add);
-        var delete =
-                DeleteRangeRequest.newBuilder().setKey(FIRST).setRangeEnd(END).setPrevKv(true);
-        var kept = new Kept<StreamedResponse<DeleteRangeResponse>>();
-        new LocalNode(member.engine, busy).deleteRange(delete.build(), kept);
-        member.settle();
+                member.fatalErrors::add);
+        var delete = DeleteRangeRequest.newBuilder()
+                .setKey(FIRST_KEY)
+                .setRangeEnd(RANGE_END)
+                .setPrevKv(true);
+        var callback = new RecordingCallback<StreamedResponse<DeleteRangeResponse>>();
+        new LocalNode(member.engine, rejectingExecutor).deleteRange(delete.build(), callback);
+        member.runUntilIdle();
 
-        assertThat(kept.refusals).containsExactly(Refusal.ANSWER_TOO_LARGE);
+        assertThat(callback.refusals).containsExactly(Refusal.ANSWER_TOO_LARGE);
     }
 }

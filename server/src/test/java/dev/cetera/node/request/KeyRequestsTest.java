@@ -18,7 +18,7 @@ import dev.cetera.node.StreamedRange;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.InMemoryCluster;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.schema.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,58 +39,62 @@ class KeyRequestsTest {
                         .setRequestRange(RangeRequest.newBuilder().setKey(KEY).setRevision(revision)));
     }
 
-    private static Kept<StreamedResponse<TxnResponse>> ask(SteppedEngine member, TxnRequest.Builder request)
-            throws Exception {
-        var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
-        var kept = new Kept<StreamedResponse<TxnResponse>>();
-        localNode.txn(request.build(), kept);
-        member.settle();
-        assertThat(member.fatal).isEmpty();
-        return kept;
+    private static RecordingCallback<StreamedResponse<TxnResponse>> executeTxn(
+            SteppedEngine member, TxnRequest.Builder request) throws Exception {
+        var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatalErrors::add));
+        var callback = new RecordingCallback<StreamedResponse<TxnResponse>>();
+        localNode.txn(request.build(), callback);
+        member.runUntilIdle();
+        assertThat(member.fatalErrors).isEmpty();
+        return callback;
     }
 
     /// Go members would leave out the range, and make the change.
     @Test
-    void aTransactionThatReadsWhatCannotBeReadIsNotProposed() throws Exception {
+    void txnWithCompactedOrFutureRevisionIsNotProposed() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             member.put("key", "1");
             member.put("key", "2");
             member.compact(3);
-            member.settle();
-            long applied = member.engine.state().appliedIndex();
+            member.runUntilIdle();
+            long appliedIndex = member.engine.state().appliedIndex();
 
-            assertThat(ask(member, txn(2, 0)).refusals).containsExactly(Refusal.COMPACTED);
-            assertThat(ask(member, txn(4, 0)).refusals).containsExactly(Refusal.FUTURE_REVISION);
-            assertThat(member.engine.state().appliedIndex()).isEqualTo(applied);
+            assertThat(executeTxn(member, txn(2, 0)).refusals).containsExactly(Refusal.COMPACTED);
+            assertThat(executeTxn(member, txn(4, 0)).refusals).containsExactly(Refusal.FUTURE_REVISION);
+            assertThat(member.engine.state().appliedIndex()).isEqualTo(appliedIndex);
 
-            assertThat(ask(member, txn(4, 9)).refusals)
+            assertThat(executeTxn(member, txn(4, 9)).refusals)
                     .as("what is wrong with a put comes first")
                     .containsExactly(Refusal.LEASE_NOT_FOUND);
-            assertThat(ask(member, txn(3, 0)).values)
+            assertThat(executeTxn(member, txn(3, 0)).values)
                     .singleElement()
-                    .satisfies(done ->
-                            assertThat(done.message().getHeader().getRevision()).isEqualTo(4));
+                    .satisfies(response -> assertThat(
+                                    response.message().getHeader().getRevision())
+                            .isEqualTo(4));
         }
     }
 
     /// It is what "create unless it is there" looks like in JSON.
     @Test
-    void aComparisonWithNothingIsProposedAsOneWithZero() {
+    void compareWithoutValueIsProposedWithExplicitZero() {
         var version = Compare.newBuilder().setKey(KEY).setTarget(Compare.CompareTarget.VERSION);
         var value = Compare.newBuilder().setKey(KEY).setTarget(Compare.CompareTarget.VALUE);
-        var whole = TxnRequest.newBuilder()
+        var explicit = TxnRequest.newBuilder()
                 .addCompare(version.clone().setVersion(0))
                 .addCompare(value.clone().setValue(ByteString.EMPTY))
                 .addCompare(version.clone().setVersion(3))
                 .build();
-        var partly = whole.toBuilder().setCompare(0, version).setCompare(1, value);
-        assertThat(KeyRequests.spelledOut(partly.build())).isEqualTo(whole).isNotEqualTo(partly.build());
-        assertThat(KeyRequests.spelledOut(whole)).isSameAs(whole);
-        var mistaken = whole.toBuilder().setCompare(0, version.clone().setCreateRevision(5));
-        assertThat(KeyRequests.spelledOut(mistaken.build())).isEqualTo(whole);
+        var implicit = explicit.toBuilder().setCompare(0, version).setCompare(1, value);
+        assertThat(KeyRequests.withExplicitCompareValues(implicit.build()))
+                .isEqualTo(explicit)
+                .isNotEqualTo(implicit.build());
+        assertThat(KeyRequests.withExplicitCompareValues(explicit)).isSameAs(explicit);
+        var wrongValueField = explicit.toBuilder().setCompare(0, version.clone().setCreateRevision(5));
+        assertThat(KeyRequests.withExplicitCompareValues(wrongValueField.build()))
+                .isEqualTo(explicit);
     }
 
-    private static RangeRequest.Builder list(long limit) {
+    private static RangeRequest.Builder rangeWithLimit(long limit) {
         return RangeRequest.newBuilder()
                 .setKey(KEY)
                 .setRangeEnd(ByteString.copyFromUtf8("l"))
@@ -98,138 +102,144 @@ class KeyRequestsTest {
     }
 
     /// Returns whether a range completes before any worker has run.
-    private static boolean isReadInPlace(SteppedEngine member, RangeRequest.Builder request) throws Exception {
-        var workers = new ArrayList<Runnable>();
-        var localNode = new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add));
-        var kept = new Kept<RawRangeResponse>();
-        localNode.range(request.build(), kept);
-        boolean inPlace = !kept.isOpen();
-        workers.forEach(Runnable::run);
-        assertThat(kept.values).hasSize(1);
-        assertThat(member.fatal).isEmpty();
-        return inPlace;
+    private static boolean isReadInline(SteppedEngine member, RangeRequest.Builder request) throws Exception {
+        var queuedJobs = new ArrayList<Runnable>();
+        var localNode = new LocalNode(member.engine, new BlockingExecutor(queuedJobs::add, member.fatalErrors::add));
+        var callback = new RecordingCallback<RawRangeResponse>();
+        localNode.range(request.build(), callback);
+        boolean inline = !callback.isPending();
+        queuedJobs.forEach(Runnable::run);
+        assertThat(callback.values).hasSize(1);
+        assertThat(member.fatalErrors).isEmpty();
+        return inline;
     }
 
     /// Sends a request that waits 150 ms for a worker.
-    private static void askSlowly(SteppedEngine member, Consumer<LocalNode> asks) {
-        var workers = new ArrayList<Runnable>();
-        asks.accept(new LocalNode(member.engine, new BlockingExecutor(workers::add, member.fatal::add)));
-        member.pass(150);
-        workers.forEach(Runnable::run);
-        assertThat(member.fatal).isEmpty();
+    private static void runSlowly(SteppedEngine member, Consumer<LocalNode> operation) {
+        var queuedJobs = new ArrayList<Runnable>();
+        operation.accept(new LocalNode(member.engine, new BlockingExecutor(queuedJobs::add, member.fatalErrors::add)));
+        member.advanceTime(150);
+        queuedJobs.forEach(Runnable::run);
+        assertThat(member.fatalErrors).isEmpty();
     }
 
     @Test
-    void slowReadsAreToldOfWhateverBecomesOfThem() throws Exception {
+    void slowReadsAreLoggedOnSuccessAndFailure() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1));
                 var log = new LogLines("etcdserver")) {
             member.put("key", "1");
-            member.settle();
+            member.runUntilIdle();
             var txn = TxnRequest.newBuilder()
-                    .addSuccess(RequestOp.newBuilder().setRequestRange(list(0)))
+                    .addSuccess(RequestOp.newBuilder().setRequestRange(rangeWithLimit(0)))
                     .build();
-            askSlowly(member, localNode -> localNode.range(list(0).build(), new Kept<>()));
-            askSlowly(
-                    member, localNode -> localNode.range(list(0).setRevision(9).build(), new Kept<>()));
-            askSlowly(member, localNode -> localNode.txn(txn, new Kept<>()));
-            var range = "key:\\\"key\\\" range_end:\\\"l\\\" ";
-            var end = "\" took too long (150ms) to execute";
+            runSlowly(member, localNode -> localNode.range(rangeWithLimit(0).build(), new RecordingCallback<>()));
+            runSlowly(
+                    member,
+                    localNode ->
+                            localNode.range(rangeWithLimit(0).setRevision(9).build(), new RecordingCallback<>()));
+            runSlowly(member, localNode -> localNode.txn(txn, new RecordingCallback<>()));
+            var rangeText = "key:\\\"key\\\" range_end:\\\"l\\\" ";
+            var suffix = "\" took too long (150ms) to execute";
             assertThat(log.lines).hasSize(3);
             assertThat(log.lines.get(0))
-                    .isEqualTo("read-only range request \"" + range + "\" with result \"range_response_count:1 size:22"
-                            + end);
+                    .isEqualTo("read-only range request \"" + rangeText
+                            + "\" with result \"range_response_count:1 size:22" + suffix);
             assertThat(log.lines.get(1))
-                    .isEqualTo("read-only range request \"" + range + "revision:9 \" with result \"error:"
-                            + Refusal.FUTURE_REVISION.text() + end);
+                    .isEqualTo("read-only range request \"" + rangeText + "revision:9 \" with result \"error:"
+                            + Refusal.FUTURE_REVISION.text() + suffix);
             assertThat(log.lines.get(2))
-                    .startsWith("read-only range request \"success:<request_range:<" + range
+                    .startsWith("read-only range request \"success:<request_range:<" + rangeText
                             + "> > \" with result \"responses:<range_response_count:1> size:")
-                    .endsWith(end);
+                    .endsWith(suffix);
         }
     }
 
     /// The calling thread may be the event loop that also sends heartbeats.
     @Test
-    void onlyWhatSurelyIsSmallIsReadWhereItIsAskedFor() throws Exception {
+    void onlySmallRangesAreReadOnTheCallingThread() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             member.put("key", "1");
-            member.settle();
+            member.runUntilIdle();
 
-            assertThat(isReadInPlace(member, RangeRequest.newBuilder().setKey(KEY)))
+            assertThat(isReadInline(member, RangeRequest.newBuilder().setKey(KEY)))
                     .isTrue();
-            assertThat(isReadInPlace(
+            assertThat(isReadInline(
                             member, RangeRequest.newBuilder().setKey(KEY).setRevision(2)))
                     .isTrue();
-            assertThat(isReadInPlace(member, list(0).setCountOnly(true))).isTrue();
-            assertThat(isReadInPlace(member, list(16))).isTrue();
-
-            assertThat(isReadInPlace(member, list(16).setSortOrder(RangeRequest.SortOrder.DESCEND)))
+            assertThat(isReadInline(member, rangeWithLimit(0).setCountOnly(true)))
                     .isTrue();
-            assertThat(isReadInPlace(member, list(17))).isFalse();
-            assertThat(isReadInPlace(member, list(0))).isFalse();
-            assertThat(isReadInPlace(member, list(1).setRevision(2))).isFalse();
-            assertThat(isReadInPlace(member, list(0).setRevision(2).setCountOnly(true)))
+            assertThat(isReadInline(member, rangeWithLimit(16))).isTrue();
+
+            assertThat(isReadInline(member, rangeWithLimit(16).setSortOrder(RangeRequest.SortOrder.DESCEND)))
+                    .isTrue();
+            assertThat(isReadInline(member, rangeWithLimit(17))).isFalse();
+            assertThat(isReadInline(member, rangeWithLimit(0))).isFalse();
+            assertThat(isReadInline(member, rangeWithLimit(1).setRevision(2))).isFalse();
+            assertThat(isReadInline(member, rangeWithLimit(0).setRevision(2).setCountOnly(true)))
                     .isFalse();
         }
     }
 
-    private static int readsOn(StreamedRange list) {
-        var piece = new Kept<List<KeyValue>>();
-        list.next(1, piece);
-        return piece.values.getFirst().size();
+    private static int nextChunkSize(StreamedRange stream) {
+        var chunk = new RecordingCallback<List<KeyValue>>();
+        stream.readNext(1, chunk);
+        return chunk.values.getFirst().size();
     }
 
     /// An open stream keeps the backend from reusing pages, and holds the memory of its sort.
     @Test
-    void aLongListEndsForWhomeverReadsItTooSlowly() throws Exception {
+    void streamedRangeIsClosedWhenClientReadsTooSlowly() throws Exception {
         try (var member = SteppedEngine.started(new FakeDisk(1))) {
             for (int i = 0; i < 5; i++) {
                 member.put("key" + i, "v".repeat(100_000));
             }
-            member.settle();
-            var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
-            var kept = new Kept<RawRangeResponse>();
-            localNode.range(list(0).build(), kept);
+            member.runUntilIdle();
+            var localNode = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatalErrors::add));
+            var callback = new RecordingCallback<RawRangeResponse>();
+            localNode.range(rangeWithLimit(0).build(), callback);
             localNode.range(
-                    list(0).setSortOrder(RangeRequest.SortOrder.DESCEND)
+                    rangeWithLimit(0)
+                            .setSortOrder(RangeRequest.SortOrder.DESCEND)
                             .setSortTarget(RangeRequest.SortTarget.MOD)
                             .build(),
-                    kept);
-            var lists = kept.values.stream()
-                    .map(answer -> Objects.requireNonNull(answer.rest()))
+                    callback);
+            var streams = callback.values.stream()
+                    .map(response -> Objects.requireNonNull(response.stream()))
                     .toList();
-            assertThat(lists)
+            assertThat(streams)
                     .hasSize(2)
-                    .allSatisfy(list -> assertThat(readsOn(list)).isEqualTo(1));
-            member.pass(601_000); // 500 kB may take two seconds more than ten minutes
-            assertThat(lists).allSatisfy(list -> assertThat(readsOn(list)).isEqualTo(1));
-            member.pass(2_000);
-            assertThat(lists).allSatisfy(list -> assertThat(readsOn(list)).isZero());
-            assertThat(member.engine.machine().room().taken()).isZero();
-            assertThat(member.fatal).isEmpty();
+                    .allSatisfy(stream -> assertThat(nextChunkSize(stream)).isEqualTo(1));
+            member.advanceTime(601_000); // 500 kB may take two seconds more than ten minutes
+            assertThat(streams)
+                    .allSatisfy(stream -> assertThat(nextChunkSize(stream)).isEqualTo(1));
+            member.advanceTime(2_000);
+            assertThat(streams)
+                    .allSatisfy(stream -> assertThat(nextChunkSize(stream)).isZero());
+            assertThat(member.engine.machine().responseBudget().reservedBytes()).isZero();
+            assertThat(member.fatalErrors).isEmpty();
         }
     }
 
     /// "Do I still hold this lock?"
     @Test
-    void aTransactionThatOnlyComparesIsNotAnsweredByWhoeverIsCutOff() throws Exception {
+    void compareOnlyTxnIsLinearizableOnPartitionedFollower() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var follower = cluster.follower();
-            cluster.cutOff(follower);
-            var localNode = new LocalNode(follower.engine(), new BlockingExecutor(Runnable::run, broken -> {
-                throw new AssertionError(broken);
+            cluster.partition(follower);
+            var localNode = new LocalNode(follower.engine(), new BlockingExecutor(Runnable::run, error -> {
+                throw new AssertionError(error);
             }));
-            var kept = new Kept<StreamedResponse<TxnResponse>>();
+            var callback = new RecordingCallback<StreamedResponse<TxnResponse>>();
             localNode.txn(
                     TxnRequest.newBuilder()
                             .addCompare(Compare.newBuilder().setKey(KEY))
                             .build(),
-                    kept);
-            cluster.settle();
-            assertThat(kept.isOpen()).isTrue();
+                    callback);
+            cluster.runUntilIdle();
+            assertThat(callback.isPending()).isTrue();
             cluster.heal();
-            cluster.pass(1_000);
-            assertThat(kept.isOpen()).isFalse();
+            cluster.advanceTime(1_000);
+            assertThat(callback.isPending()).isFalse();
         }
     }
 }

@@ -11,7 +11,7 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.StreamedRange;
 import dev.cetera.node.StreamedResponse;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.schema.KeyValue;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,25 +37,25 @@ class LeaseKeysTest {
             keys.add(ByteString.copyFromUtf8(key));
             member.propose(SteppedEngine.put(key, "", LEASE));
         }
-        member.settle();
-        node = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
+        member.runUntilIdle();
+        node = new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatalErrors::add));
     }
 
     @AfterEach
     void close() throws Exception {
         member.close();
-        assertThat(member.fatal).isEmpty();
+        assertThat(member.fatalErrors).isEmpty();
     }
 
-    private StreamedRange open() {
-        var response = new Kept<StreamedResponse<LeaseTimeToLiveResponse>>();
+    private StreamedRange openKeyStream() {
+        var response = new RecordingCallback<StreamedResponse<LeaseTimeToLiveResponse>>();
         node.leaseTimeToLive(REQUEST, response);
-        return Objects.requireNonNull(response.values.getFirst().rest());
+        return Objects.requireNonNull(response.values.getFirst().stream());
     }
 
-    private static List<ByteString> next(StreamedRange stream) {
-        var chunk = new Kept<List<KeyValue>>();
-        stream.next(1, chunk);
+    private static List<ByteString> nextChunk(StreamedRange stream) {
+        var chunk = new RecordingCallback<List<KeyValue>>();
+        stream.readNext(1, chunk);
         return chunk.values.getFirst().stream()
                 .map(key -> ByteString.copyFrom(key.encoded()))
                 .toList();
@@ -63,42 +63,42 @@ class LeaseKeysTest {
 
     @Test
     void keysAreStreamedAsOfTheRequest() throws Exception {
-        var stream = open();
-        var received = new ArrayList<>(next(stream));
+        var stream = openKeyStream();
+        var received = new ArrayList<>(nextChunk(stream));
         assertThat(received).hasSizeLessThan(keys.size());
         member.propose(SteppedEngine.put("attached later", "", LEASE));
         member.put(keys.getLast().toStringUtf8(), "detached");
-        member.settle();
+        member.runUntilIdle();
 
-        for (var chunk = next(stream); !chunk.isEmpty(); chunk = next(stream)) {
+        for (var chunk = nextChunk(stream); !chunk.isEmpty(); chunk = nextChunk(stream)) {
             received.addAll(chunk);
         }
 
         assertThat(received).isEqualTo(keys);
-        assertThat(stream.number()).isEqualTo(keys.size());
+        assertThat(stream.kvCount()).isEqualTo(keys.size());
     }
 
     @Test
     void aCompactionOfTheRevisionAbortsTheStream() throws Exception {
-        var stream = open();
+        var stream = openKeyStream();
         member.put("later", "");
         member.compact(keys.size() + 2L);
-        member.settle();
+        member.runUntilIdle();
 
-        assertThat(next(stream)).isEmpty();
+        assertThat(nextChunk(stream)).isEmpty();
     }
 
     @Test
     void aPeerGetsTheKeysOnlyIfTheyFitInMemory() {
-        var response = new Kept<LeaseTimeToLiveResponse>();
+        var response = new RecordingCallback<LeaseTimeToLiveResponse>();
         var memory = member.engine.sortMemory();
-        var all = Objects.requireNonNull(memory.tryAcquireAll(memory.limitBytes()));
-        node.timeToLiveHere(REQUEST, response);
+        var wholeBudget = Objects.requireNonNull(memory.tryAcquireAll(memory.limitBytes()));
+        node.localTimeToLive(REQUEST, response);
         assertThat(response.refusals).containsExactly(Refusal.ANSWER_TOO_LARGE);
         assertThat(memory.refusals()).isOne();
 
-        all.release().run();
-        node.timeToLiveHere(REQUEST, response);
+        wholeBudget.release().run();
+        node.localTimeToLive(REQUEST, response);
 
         assertThat(response.values.getFirst().getKeysList()).isEqualTo(keys);
         assertThat(memory.usedBytes()).isZero();

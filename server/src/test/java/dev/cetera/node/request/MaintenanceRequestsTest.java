@@ -18,128 +18,132 @@ import dev.cetera.node.BlockingExecutor;
 import dev.cetera.node.RawRangeResponse;
 import dev.cetera.node.SnapshotSource;
 import dev.cetera.node.engine.SteppedEngine;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 class MaintenanceRequestsTest {
-    private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
+    private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[1]);
 
     private final FakeDisk disk = new FakeDisk(1);
 
-    private static LocalNode desk(SteppedEngine member) {
-        return new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatal::add));
+    private static LocalNode nodeOf(SteppedEngine member) {
+        return new LocalNode(member.engine, new BlockingExecutor(Runnable::run, member.fatalErrors::add));
     }
 
-    private static RangeRequest everything() {
+    private static RangeRequest allKeysRange() {
         return RangeRequest.newBuilder()
-                .setKey(ALL)
-                .setRangeEnd(ALL)
+                .setKey(ZERO_KEY)
+                .setRangeEnd(ZERO_KEY)
                 .setSerializable(true)
                 .build();
     }
 
     /// No member of etcd could store it, nor start again with such an entry in its log.
     @Test
-    void noAlarmOfNobodyIsNotProposed() throws Exception {
+    void alarmOfTypeNoneForMemberZeroIsNotProposed() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            long applied = member.engine.state().appliedIndex();
-            var raised = new Kept<AlarmResponse>();
-            desk(member)
+            long appliedIndex = member.engine.state().appliedIndex();
+            var result = new RecordingCallback<AlarmResponse>();
+            nodeOf(member)
                     .alarm(
                             AlarmRequest.newBuilder()
                                     .setAction(AlarmAction.ACTIVATE)
                                     .build(),
-                            raised);
-            member.settle();
-            assertThat(raised.values).containsExactly(AlarmResponse.getDefaultInstance());
-            assertThat(member.engine.state().appliedIndex()).isEqualTo(applied);
+                            result);
+            member.runUntilIdle();
+            assertThat(result.values).containsExactly(AlarmResponse.getDefaultInstance());
+            assertThat(member.engine.state().appliedIndex()).isEqualTo(appliedIndex);
         }
     }
 
     @Test
-    void onAFullDiskTheClientIsRefusedAndTheMemberGoesOn() throws Exception {
+    void maintenanceOnFullDiskFailsWithNoSpaceAndIsNotFatal() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var localNode = desk(member);
+            var localNode = nodeOf(member);
             member.put("key", "x".repeat(100_000));
-            member.settle();
+            member.runUntilIdle();
             disk.limitCapacity(disk.usedBytes());
-            var snapshot = new Kept<SnapshotSource>();
+            var snapshot = new RecordingCallback<SnapshotSource>();
             localNode.snapshot(snapshot);
-            var hash = new Kept<HashResponse>();
+            var hash = new RecordingCallback<HashResponse>();
             localNode.hash(hash);
-            var defragmented = new Kept<DefragmentResponse>();
-            localNode.defragment(defragmented);
+            var defragmentation = new RecordingCallback<DefragmentResponse>();
+            localNode.defragment(defragmentation);
             assertThat(snapshot.refusals).containsExactly(Refusal.NO_SPACE);
             assertThat(hash.refusals).containsExactly(Refusal.NO_SPACE);
-            assertThat(defragmented.refusals).containsExactly(Refusal.NO_SPACE);
-            assertThat(member.fatal).isEmpty();
+            assertThat(defragmentation.refusals).containsExactly(Refusal.NO_SPACE);
+            assertThat(member.fatalErrors).isEmpty();
 
             disk.limitCapacity(Long.MAX_VALUE);
-            localNode.defragment(defragmented);
-            assertThat(defragmented.values).hasSize(1);
+            localNode.defragment(defragmentation);
+            assertThat(defragmentation.values).hasSize(1);
         }
     }
 
     @Test
-    void aDefragmentationThatFailsForAnythingElseEndsTheMember() throws Exception {
+    void ioErrorDuringDefragmentationIsFatal() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
             member.engine.timers().commit();
-            member.settle();
+            member.runUntilIdle();
             disk.failAt(disk.operations() + 1, Fault.IO_ERROR);
-            var defragmented = new Kept<DefragmentResponse>();
-            desk(member).defragment(defragmented);
-            assertThat(defragmented.refusals).containsExactly(Refusal.STOPPED);
-            assertThat(member.fatal).hasSize(1);
+            var defragmentation = new RecordingCallback<DefragmentResponse>();
+            nodeOf(member).defragment(defragmentation);
+            assertThat(defragmentation.refusals).containsExactly(Refusal.STOPPED);
+            assertThat(member.fatalErrors).hasSize(1);
         }
     }
 
     /// A closed snapshot simulates one with an unreadable page.
     @Test
-    void anImageThatCantBeReadEndsTheMember() throws Exception {
+    void unreadableBackendSnapshotIsFatal() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var taken = new Kept<SnapshotSource>();
-            desk(member).snapshot(taken);
-            var image = taken.values.getFirst();
+            var snapshot = new RecordingCallback<SnapshotSource>();
+            nodeOf(member).snapshot(snapshot);
+            var image = snapshot.values.getFirst();
             image.close();
             assertThatThrownBy(() -> image.read(ByteBuffer.allocate(1))).isInstanceOf(IllegalStateException.class);
-            assertThat(member.fatal).hasSize(1);
+            assertThat(member.fatalErrors).hasSize(1);
         }
     }
 
     @Test
-    void whoeverWaitsForADefragmentationTakesNoReadersPlace() throws Exception {
+    void maintenanceDoesNotUseTheReadExecutor() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var reads = new ArrayList<Runnable>();
-            var maintenance = new ArrayList<Runnable>();
-            var reading = new BlockingExecutor(reads::add, member.fatal::add);
-            var writing = new BlockingExecutor(maintenance::add, member.fatal::add);
-            var localNode = new LocalNode(member.engine, reading, reading, writing, reading);
-            localNode.defragment(new Kept<>());
-            localNode.snapshot(new Kept<>());
-            localNode.hash(new Kept<>());
-            assertThat(maintenance).hasSize(3);
-            assertThat(reads).isEmpty();
-            localNode.range(everything(), new Kept<>());
-            assertThat(reads).hasSize(1);
+            var readJobs = new ArrayList<Runnable>();
+            var maintenanceJobs = new ArrayList<Runnable>();
+            var readExecutor = new BlockingExecutor(readJobs::add, member.fatalErrors::add);
+            var maintenanceExecutor = new BlockingExecutor(maintenanceJobs::add, member.fatalErrors::add);
+            var localNode = new LocalNode(member.engine, readExecutor, readExecutor, maintenanceExecutor, readExecutor);
+            localNode.defragment(new RecordingCallback<>());
+            localNode.snapshot(new RecordingCallback<>());
+            localNode.hash(new RecordingCallback<>());
+            assertThat(maintenanceJobs).hasSize(3);
+            assertThat(readJobs).isEmpty();
+            localNode.range(allKeysRange(), new RecordingCallback<>());
+            assertThat(readJobs).hasSize(1);
         }
     }
 
     @Test
-    void hashesOfAllKeysTakeNoReadersPlace() throws Exception {
+    void hashKvDoesNotUseTheReadExecutor() throws Exception {
         try (var member = SteppedEngine.started(disk)) {
-            var hashes = new ArrayList<Runnable>();
-            var others = new BlockingExecutor(Runnable::run, member.fatal::add);
+            var hashJobs = new ArrayList<Runnable>();
+            var inlineExecutor = new BlockingExecutor(Runnable::run, member.fatalErrors::add);
             var localNode = new LocalNode(
-                    member.engine, others, others, others, new BlockingExecutor(hashes::add, member.fatal::add));
-            var hash = new Kept<HashKVResponse>();
+                    member.engine,
+                    inlineExecutor,
+                    inlineExecutor,
+                    inlineExecutor,
+                    new BlockingExecutor(hashJobs::add, member.fatalErrors::add));
+            var hash = new RecordingCallback<HashKVResponse>();
             localNode.hashKv(0, hash);
-            var list = new Kept<RawRangeResponse>();
-            localNode.range(everything(), list);
-            assertThat(hash.isOpen()).isTrue();
-            assertThat(list.values).hasSize(1);
-            hashes.forEach(Runnable::run);
+            var range = new RecordingCallback<RawRangeResponse>();
+            localNode.range(allKeysRange(), range);
+            assertThat(hash.isPending()).isTrue();
+            assertThat(range.values).hasSize(1);
+            hashJobs.forEach(Runnable::run);
             assertThat(hash.values).hasSize(1);
         }
     }

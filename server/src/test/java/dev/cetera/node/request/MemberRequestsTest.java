@@ -21,7 +21,7 @@ import dev.cetera.node.Callback;
 import dev.cetera.node.Caller;
 import dev.cetera.node.engine.Engine;
 import dev.cetera.node.engine.InMemoryCluster;
-import dev.cetera.node.engine.SteppedEngine.Kept;
+import dev.cetera.node.engine.SteppedEngine.RecordingCallback;
 import dev.cetera.node.runtime.LeadershipHandover;
 import dev.cetera.node.spi.OutgoingSnapshot;
 import dev.cetera.node.spi.RaftTransport;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 
 final class MemberRequestsTest {
     /// A transport that only reports which members are reachable.
-    private record Sight(LongPredicate reachable) implements RaftTransport {
+    private record ReachabilityTransport(LongPredicate reachable) implements RaftTransport {
         @Override
         public void send(List<Message> messages) {}
 
@@ -41,10 +41,10 @@ final class MemberRequestsTest {
         public void sendSnapshot(OutgoingSnapshot snapshot) {}
 
         @Override
-        public void members(Membership now) {}
+        public void updateMembers(Membership membership) {}
 
         @Override
-        public void remotes(List<dev.cetera.cluster.Member> others) {}
+        public void addRemotes(List<dev.cetera.cluster.Member> others) {}
 
         @Override
         public OptionalLong activeSince(long member) {
@@ -52,183 +52,200 @@ final class MemberRequestsTest {
         }
     }
 
-    private static MemberRequests changes(InMemoryCluster cluster, InMemoryCluster.One at, LongPredicate reachable) {
-        return new MemberRequests(at.state(), raftRequests(at.engine()), at.config, new Sight(reachable), cluster.time);
+    private static MemberRequests strictRequests(
+            InMemoryCluster cluster, InMemoryCluster.TestMember member, LongPredicate reachable) {
+        return new MemberRequests(
+                member.state(),
+                raftRequests(member.engine()),
+                member.config,
+                new ReachabilityTransport(reachable),
+                cluster.time);
     }
 
-    private static MemberRequests lenient(InMemoryCluster cluster, InMemoryCluster.One at) {
-        var config = at.config.withClustering(Clustering.DEFAULTS.withCaution(Caution.NONE));
-        return new MemberRequests(at.state(), raftRequests(at.engine()), config, new Sight(_ -> false), cluster.time);
+    private static MemberRequests nonStrictRequests(InMemoryCluster cluster, InMemoryCluster.TestMember member) {
+        var config = member.config.withClustering(Clustering.DEFAULTS.withCaution(Caution.NONE));
+        return new MemberRequests(
+                member.state(),
+                raftRequests(member.engine()),
+                config,
+                new ReachabilityTransport(_ -> false),
+                cluster.time);
     }
 
     /// One of those that [MemberRequests] has.
     private interface Operation<Q, A> {
-        void ask(Authorizer authorizer, Q request, Callback<A> callback);
+        void execute(Authorizer authorizer, Q request, Callback<A> callback);
     }
 
-    private static <Q, A> Kept<A> ask(InMemoryCluster cluster, Operation<Q, A> operation, Q request) throws Exception {
-        var kept = new Kept<A>();
-        operation.ask(new Authorizer(cluster.leader().engine().machine(), new Caller.Member()), request, kept);
-        cluster.settle();
-        cluster.pass(300);
-        return kept;
-    }
-
-    private static Kept<MemberAddResponse> add(InMemoryCluster cluster, MemberRequests changes, String... urls)
+    private static <Q, A> RecordingCallback<A> execute(InMemoryCluster cluster, Operation<Q, A> operation, Q request)
             throws Exception {
+        var result = new RecordingCallback<A>();
+        operation.execute(new Authorizer(cluster.leader().engine().machine(), new Caller.Member()), request, result);
+        cluster.runUntilIdle();
+        cluster.advanceTime(300);
+        return result;
+    }
+
+    private static RecordingCallback<MemberAddResponse> add(
+            InMemoryCluster cluster, MemberRequests requests, String... urls) throws Exception {
         var request =
                 MemberAddRequest.newBuilder().addAllPeerURLs(List.of(urls)).build();
-        return ask(cluster, changes::add, request);
+        return execute(cluster, requests::add, request);
     }
 
-    private static Kept<MemberRemoveResponse> remove(InMemoryCluster cluster, MemberRequests changes, long id)
-            throws Exception {
-        return ask(
+    private static RecordingCallback<MemberRemoveResponse> remove(
+            InMemoryCluster cluster, MemberRequests requests, long id) throws Exception {
+        return execute(
                 cluster,
-                changes::remove,
+                requests::remove,
                 MemberRemoveRequest.newBuilder().setID(id).build());
     }
 
-    private static Kept<MemberUpdateResponse> update(
-            InMemoryCluster cluster, MemberRequests changes, long id, String... urls) throws Exception {
+    private static RecordingCallback<MemberUpdateResponse> update(
+            InMemoryCluster cluster, MemberRequests requests, long id, String... urls) throws Exception {
         var request = MemberUpdateRequest.newBuilder()
                 .setID(id)
                 .addAllPeerURLs(List.of(urls))
                 .build();
-        return ask(cluster, changes::update, request);
+        return execute(cluster, requests::update, request);
     }
 
     @Test
-    void anAddedMemberIsNamedByItsUrlsAndTheMoment() throws Exception {
+    void addedMemberIdIsDerivedFromPeerUrlsAndTime() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            long seconds = cluster.time.unixNanos() / 1_000_000_000;
-            var added = add(cluster, changes(cluster, cluster.follower(), _ -> true), "http://d:2", "HTTP://d:1");
+            long unixSeconds = cluster.time.unixNanos() / 1_000_000_000;
+            var result =
+                    add(cluster, strictRequests(cluster, cluster.follower(), _ -> true), "http://d:2", "HTTP://d:1");
 
-            var response = added.values.getFirst();
+            var response = result.values.getFirst();
             assertThat(response.getMember().getID())
-                    .isEqualTo(MemberId.added(List.of("http://d:1", "http://d:2"), seconds));
+                    .isEqualTo(MemberId.ofAddedMember(List.of("http://d:1", "http://d:2"), unixSeconds));
             assertThat(response.getMember().getPeerURLsList()).containsExactly("http://d:1", "http://d:2");
             assertThat(response.getMembersList())
                     .extracting(Member::getName)
                     .containsExactlyInAnyOrder("a", "b", "c", "");
-            for (var one : cluster.all.values()) {
-                assertThat(one.state().membership().members()).hasSize(4);
+            for (var clusterMember : cluster.members.values()) {
+                assertThat(clusterMember.state().membership().members()).hasSize(4);
             }
         }
     }
 
     @Test
-    void whatIsNoUrlIsRefused() throws Exception {
+    void malformedPeerUrlsAreRejected() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
-            var changes = changes(cluster, cluster.leader(), _ -> true);
-            assertThat(add(cluster, changes).refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
-            assertThat(add(cluster, changes, "http://d").refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
-            long own = cluster.leader().id();
-            assertThat(update(cluster, changes, own, "nonsense").refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
-            assertThat(update(cluster, changes, own).refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
-            assertThat(update(cluster, changes, own + 1, "nonsense").refusals)
+            var requests = strictRequests(cluster, cluster.leader(), _ -> true);
+            assertThat(add(cluster, requests).refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
+            assertThat(add(cluster, requests, "http://d").refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
+            long leaderId = cluster.leader().id();
+            assertThat(update(cluster, requests, leaderId, "nonsense").refusals)
+                    .containsExactly(Refusal.BAD_MEMBER_URLS);
+            assertThat(update(cluster, requests, leaderId).refusals).containsExactly(Refusal.BAD_MEMBER_URLS);
+            assertThat(update(cluster, requests, leaderId + 1, "nonsense").refusals)
                     .containsExactly(Refusal.MEMBER_NOT_FOUND);
         }
     }
 
     @Test
-    void aUrlBelongsToOneMember() throws Exception {
+    void duplicatePeerUrlIsRejected() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var at = cluster.leader();
-            var changes = changes(cluster, at, _ -> true);
-            var taken = cluster.follower().peerUrl;
-            assertThat(add(cluster, changes, taken).refusals).containsExactly(Refusal.PEER_URL_EXISTS);
-            assertThat(update(cluster, changes, at.id(), taken).refusals).containsExactly(Refusal.PEER_URL_EXISTS);
+            var member = cluster.leader();
+            var requests = strictRequests(cluster, member, _ -> true);
+            var usedUrl = cluster.follower().peerUrl;
+            assertThat(add(cluster, requests, usedUrl).refusals).containsExactly(Refusal.PEER_URL_EXISTS);
+            assertThat(update(cluster, requests, member.id(), usedUrl).refusals)
+                    .containsExactly(Refusal.PEER_URL_EXISTS);
         }
     }
 
     @Test
-    void urlsAreUpdatedInTheOrderGiven() throws Exception {
+    void memberUpdateKeepsPeerUrlOrder() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
-            var at = cluster.leader();
-            var updated = update(cluster, changes(cluster, at, _ -> true), at.id(), "http://z:1", "http://y:1");
-            assertThat(updated.values.getFirst().getMembers(0).getPeerURLsList())
+            var member = cluster.leader();
+            var result = update(
+                    cluster, strictRequests(cluster, member, _ -> true), member.id(), "http://z:1", "http://y:1");
+            assertThat(result.values.getFirst().getMembers(0).getPeerURLsList())
                     .containsExactly("http://z:1", "http://y:1");
         }
     }
 
     @Test
-    void whoIsNotThereCanNotBeChanged() throws Exception {
+    void removeOrUpdateOfUnknownMemberFailsWithMemberNotFound() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var changes = changes(cluster, cluster.leader(), _ -> true);
-            assertThat(remove(cluster, changes, 99).refusals).containsExactly(Refusal.MEMBER_NOT_FOUND);
-            assertThat(update(cluster, changes, 99, "http://z:1").refusals).containsExactly(Refusal.MEMBER_NOT_FOUND);
+            var requests = strictRequests(cluster, cluster.leader(), _ -> true);
+            assertThat(remove(cluster, requests, 99).refusals).containsExactly(Refusal.MEMBER_NOT_FOUND);
+            assertThat(update(cluster, requests, 99, "http://z:1").refusals).containsExactly(Refusal.MEMBER_NOT_FOUND);
 
-            long follower = cluster.follower().id();
-            assertThat(remove(cluster, changes, follower).values).hasSize(1);
-            assertThat(remove(cluster, changes, follower).refusals).containsExactly(Refusal.MEMBER_NOT_FOUND);
+            long followerId = cluster.follower().id();
+            assertThat(remove(cluster, requests, followerId).values).hasSize(1);
+            assertThat(remove(cluster, requests, followerId).refusals).containsExactly(Refusal.MEMBER_NOT_FOUND);
         }
     }
 
     @Test
-    void aStrictMemberLooksWhoIsThere() throws Exception {
+    void strictReconfigCheckRejectsChangesWhilePeersAreDisconnected() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var at = cluster.leader();
-            var alone = changes(cluster, at, _ -> false);
-            assertThat(add(cluster, alone, "http://d:1").refusals).containsExactly(Refusal.UNHEALTHY);
-            assertThat(remove(cluster, alone, at.id()).refusals).containsExactly(Refusal.UNHEALTHY);
-            assertThat(add(cluster, lenient(cluster, at), "http://d:1").values).hasSize(1);
+            var member = cluster.leader();
+            var disconnected = strictRequests(cluster, member, _ -> false);
+            assertThat(add(cluster, disconnected, "http://d:1").refusals).containsExactly(Refusal.UNHEALTHY);
+            assertThat(remove(cluster, disconnected, member.id()).refusals).containsExactly(Refusal.UNHEALTHY);
+            assertThat(add(cluster, nonStrictRequests(cluster, member), "http://d:1").values)
+                    .hasSize(1);
         }
     }
 
     @Test
-    void learnersAreForNewerClusters() throws Exception {
+    void learnerAddAndPromoteAreRejectedAt33() throws Exception {
         try (var cluster = InMemoryCluster.started("a")) {
-            var changes = changes(cluster, cluster.leader(), _ -> true);
-            Kept<MemberAddResponse> added = ask(
+            var requests = strictRequests(cluster, cluster.leader(), _ -> true);
+            RecordingCallback<MemberAddResponse> result = execute(
                     cluster,
-                    changes::add,
+                    requests::add,
                     MemberAddRequest.newBuilder()
                             .addPeerURLs("http://d:1")
                             .setIsLearner(true)
                             .build());
-            assertThat(added.refusals).containsExactly(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
-            Kept<MemberPromoteResponse> promoted = ask(
+            assertThat(result.refusals).containsExactly(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
+            RecordingCallback<MemberPromoteResponse> promotion = execute(
                     cluster,
                     (_, request, callback) -> cluster.leader().node().memberPromote(request, null, callback),
                     MemberPromoteRequest.newBuilder().setID(1).build());
-            assertThat(promoted.refusals).containsExactly(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
+            assertThat(promotion.refusals).containsExactly(Refusal.LEARNERS_NEED_NEWER_CLUSTER);
         }
     }
 
     @Test
-    void aLeaderThatStopsHandsOn() throws Exception {
+    void stoppingLeaderTransfersLeadershipToConnectedVoter() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             var leader = cluster.leader();
             var successor = cluster.follower();
-            var sight = new Sight(id -> id == successor.id());
-            var leadershipHandover = handover(leader.engine(), sight, 60_000_000_000L);
-            var stopping = Thread.ofVirtual().start(() -> {
+            var transport = new ReachabilityTransport(id -> id == successor.id());
+            var leadershipHandover = handover(leader.engine(), transport, 60_000_000_000L);
+            var handoverThread = Thread.ofVirtual().start(() -> {
                 try {
                     leadershipHandover.run();
-                } catch (InterruptedException hurried) {
+                } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
             });
-            while (stopping.isAlive()) {
-                cluster.settle();
+            while (handoverThread.isAlive()) {
+                cluster.runUntilIdle();
                 Thread.onSpinWait();
             }
-            assertThat(successor.leads()).isTrue();
+            assertThat(successor.isLeader()).isTrue();
         }
     }
 
     @Test
-    void whoDoesNotLeadOrIsAloneHasNothingToHandOn() throws Exception {
+    void leaderTransferAtShutdownIsSkippedWithoutLeadershipOrPeers() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c");
-                var alone = InMemoryCluster.started("a");
-                var lines = new LogLines("etcdserver")) {
+                var singleMember = InMemoryCluster.started("a");
+                var log = new LogLines("etcdserver")) {
             handover(cluster.follower().engine(), RaftTransport.NONE, 1_000_000).run();
-            var again = handover(alone.leader().engine(), RaftTransport.NONE, 1_000_000);
-            again.run();
-            again.run();
+            var singleMemberHandover = handover(singleMember.leader().engine(), RaftTransport.NONE, 1_000_000);
+            singleMemberHandover.run();
+            singleMemberHandover.run();
             handover(cluster.leader().engine(), RaftTransport.NONE, 1_000_000).run();
-            assertThat(lines.lines)
+            assertThat(log.lines)
                     .containsOnlyOnce(
                             "skipped leadership transfer for stopping non-leader member",
                             "skipped leadership transfer for single member cluster",
@@ -238,31 +255,31 @@ final class MemberRequestsTest {
     }
 
     @Test
-    void whoFailedToTakeOverIsNotAskedTwice() throws Exception {
+    void repeatedLeaderTransferPicksAnotherTransferee() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c");
-                var lines = new LogLines("etcdserver")) {
+                var log = new LogLines("etcdserver")) {
             var leader = cluster.leader();
-            var leadershipHandover = handover(leader.engine(), new Sight(_ -> true), 1_000_000);
+            var leadershipHandover = handover(leader.engine(), new ReachabilityTransport(_ -> true), 1_000_000);
             leadershipHandover.run();
             leadershipHandover.run();
-            cluster.settle();
-            assertThat(lines.lines.stream().filter(line -> line.contains("starts leadership transfer")))
+            cluster.runUntilIdle();
+            assertThat(log.lines.stream().filter(line -> line.contains("starts leadership transfer")))
                     .hasSize(2)
                     .doesNotHaveDuplicates();
         }
     }
 
     @Test
-    void theVersionIsSetByTheFirstLeaderAndHeldBackByWhoIsNotKnown() throws Exception {
+    void clusterVersionStaysAt30UntilAllMembersReportTheirVersion() throws Exception {
         try (var cluster = new InMemoryCluster("a", "b", "c")) {
-            cluster.one("a").start();
-            cluster.one("b").start();
-            cluster.pass(5_000);
+            cluster.member("a").start();
+            cluster.member("b").start();
+            cluster.advanceTime(5_000);
             var version = cluster.leader().state().membership().version();
             assertThat(version).hasToString("3.0.0");
 
-            cluster.one("c").start();
-            cluster.pass(6_000);
+            cluster.member("c").start();
+            cluster.advanceTime(6_000);
             assertThat(cluster.leader().state().membership().version()).hasToString("3.3.0");
         }
     }

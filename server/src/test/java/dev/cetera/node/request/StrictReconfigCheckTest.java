@@ -22,11 +22,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// `l` a learner that is down.
 final class StrictReconfigCheckTest {
     private static final long NOW = 100_000_000_000L;
-    private static final Member ADDED = Member.of(99, List.of("http://127.0.0.1:99"), "");
+    private static final Member NEW_MEMBER = Member.of(99, List.of("http://127.0.0.1:99"), "");
 
-    private static StrictReconfigCheck of(String cluster) {
+    private static StrictReconfigCheck checkFor(String cluster) {
         var members = new ArrayList<Member>();
-        Map<Long, Long> since = new HashMap<>();
+        Map<Long, Long> activeSince = new HashMap<>();
         for (int i = 0; i < cluster.length(); i++) {
             long id = i + 1L;
             char state = cluster.charAt(i);
@@ -34,23 +34,23 @@ final class StrictReconfigCheckTest {
             var urls = List.of("http://127.0.0.1:" + id);
             members.add(new Member(id, urls, name, List.of(), "Ll".indexOf(state) >= 0));
             if ("SjL".indexOf(state) >= 0) {
-                since.put(id, NOW - StrictReconfigCheck.STEADY_NANOS - 1);
+                activeSince.put(id, NOW - StrictReconfigCheck.MIN_CONNECTED_NANOS - 1);
             } else if (state == 'n') {
-                since.put(id, NOW - StrictReconfigCheck.STEADY_NANOS);
+                activeSince.put(id, NOW - StrictReconfigCheck.MIN_CONNECTED_NANOS);
             }
         }
-        since.remove(1L); // the transport has no connection to the member itself
+        activeSince.remove(1L); // the transport has no connection to the member itself
         return new StrictReconfigCheck(
                 new Membership(members, Set.of(), null),
                 1,
                 id -> {
-                    var start = since.get(id);
+                    var start = activeSince.get(id);
                     return start == null ? OptionalLong.empty() : OptionalLong.of(start);
                 },
                 NOW);
     }
 
-    private static @Nullable Refusal parse(String text) {
+    private static @Nullable Refusal parseRefusal(String text) {
         return switch (text) {
             case "ok" -> null;
             case "down" -> Refusal.LEARNER_NOT_READY;
@@ -77,20 +77,20 @@ final class StrictReconfigCheckTest {
         "SSl, ok",
         "-, few"
     })
-    void aMemberIsAdded(String cluster, String expected) {
-        assertThat(of(cluster).add(ADDED, Releases.DEFAULT)).isEqualTo(parse(expected));
+    void addNeedsStartedQuorumAndAllVotersConnected(String cluster, String expected) {
+        assertThat(checkFor(cluster).checkAdd(NEW_MEMBER, Releases.DEFAULT)).isEqualTo(parseRefusal(expected));
     }
 
     @ParameterizedTest
     @CsvSource({"S, ok", "SS, ok", "Sd, unhealthy", "SSd, unhealthy", "SSSd, ok", "SSSSd, ok", "SSSdd, unhealthy"})
     void laterReleasesAddWithAQuorumOfTheEnlargedCluster(String cluster, String expected) {
-        assertThat(of(cluster).add(ADDED, Releases.NEWEST)).isEqualTo(parse(expected));
+        assertThat(checkFor(cluster).checkAdd(NEW_MEMBER, Releases.NEWEST)).isEqualTo(parseRefusal(expected));
     }
 
     @ParameterizedTest
     @CsvSource({"SL, ok", "SdL, ok", "S-L, ok", "S--L, few", "Sl, down"})
-    void theLastMemberIsPromoted(String cluster, String expected) {
-        assertThat(of(cluster).promote(cluster.length())).isEqualTo(parse(expected));
+    void promoteNeedsConnectedLearnerAndStartedQuorum(String cluster, String expected) {
+        assertThat(checkFor(cluster).checkPromote(cluster.length())).isEqualTo(parseRefusal(expected));
     }
 
     @ParameterizedTest
@@ -115,7 +115,7 @@ final class StrictReconfigCheckTest {
         "SL, 2, ok",
         "SSL, 7, ok"
     })
-    void aMemberIsRemoved(String cluster, long id, String expected) {
-        assertThat(of(cluster).remove(id)).isEqualTo(parse(expected));
+    void removeMustKeepStartedAndActiveQuorum(String cluster, long id, String expected) {
+        assertThat(checkFor(cluster).checkRemove(id)).isEqualTo(parseRefusal(expected));
     }
 }

@@ -35,11 +35,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class CorruptionCheckTest {
     private static final long SELF = 0xa1;
-    private static final long B = 0xb1;
-    private static final long C = 0xc1;
+    private static final long PEER_B = 0xb1;
+    private static final long PEER_C = 0xc1;
 
-    private final Own own = new Own();
-    private final Others others = new Others();
+    private final FakeLocalState localState = new FakeLocalState();
+    private final FakePeerClient peerClient = new FakePeerClient();
     private LogLines log;
     private CorruptionCheck check;
 
@@ -49,12 +49,12 @@ class CorruptionCheckTest {
         var members = new Membership(
                 List.of(
                         Member.of(SELF, List.of("http://a:1"), "a"),
-                        Member.of(B, List.of("http://b:1", "http://b:2"), "b"),
-                        Member.of(C, List.of("http://c:1"), "c")),
+                        Member.of(PEER_B, List.of("http://b:1", "http://b:2"), "b"),
+                        Member.of(PEER_C, List.of("http://c:1"), "c")),
                 Set.of(),
                 Version.parse("3.6.0"));
         var config = SteppedEngine.Settings.DEFAULTS.config("a", "http://a:1");
-        check = new CorruptionCheck(SELF, () -> members, others, own, config);
+        check = new CorruptionCheck(SELF, () -> members, peerClient, localState, config);
     }
 
     @AfterEach
@@ -62,12 +62,12 @@ class CorruptionCheckTest {
         log.close();
     }
 
-    private void selfIs(KvHash... hashes) {
-        own.hashes.addAll(List.of(hashes));
+    private void stubLocalHashes(KvHash... hashes) {
+        localState.hashes.addAll(List.of(hashes));
     }
 
-    private void says(long member, int hash, long revision, long compactRevision) {
-        others.answers.put(
+    private void stubPeerHash(long member, int hash, long revision, long compactRevision) {
+        peerClient.responses.put(
                 member,
                 CompletableFuture.completedFuture(HashKVResponse.newBuilder()
                         .setHeader(ResponseHeader.newBuilder().setRevision(revision))
@@ -76,68 +76,69 @@ class CorruptionCheckTest {
                         .build()));
     }
 
-    private void refuses(long member, PeerException why) {
-        others.answers.put(member, CompletableFuture.failedFuture(why));
+    private void stubPeerError(long member, PeerException error) {
+        peerClient.responses.put(member, CompletableFuture.failedFuture(error));
     }
 
     // Compaction hashes
 
     @ParameterizedTest
     @CsvSource({"7, 7, ''", "7, 8, c1", "8, 8, a1", "8, 9, 0"})
-    void aCompactionHashOutsideTheMajorityRaisesTheAlarm(int ofB, int ofC, String accused) {
-        selfIs(new KvHash(7, 100, 50));
-        says(B, ofB, 120, 50);
-        says(C, ofC, 120, 50);
-        check.compactionRound();
-        assertThat(String.join(" ", own.alarms.stream().map(Long::toHexString).toList()))
-                .isEqualTo(accused);
+    void aCompactionHashOutsideTheMajorityRaisesTheAlarm(int hashOfB, int hashOfC, String expectedAlarms) {
+        stubLocalHashes(new KvHash(7, 100, 50));
+        stubPeerHash(PEER_B, hashOfB, 120, 50);
+        stubPeerHash(PEER_C, hashOfC, 120, 50);
+        check.compactHashCheck();
+        assertThat(String.join(
+                        " ", localState.alarms.stream().map(Long::toHexString).toList()))
+                .isEqualTo(expectedAlarms);
     }
 
     @Test
     void olderCompactionsAreComparedUntilAllMembersConfirmOne() {
-        selfIs(new KvHash(9, 110, 100), new KvHash(7, 100, 50), new KvHash(5, 50, -1));
-        says(B, 7, 120, 50);
-        says(C, 7, 120, 50);
-        check.compactionRound();
-        check.compactionRound();
-        own.leads = false;
-        check.compactionRound();
-        assertThat(others.asked).containsExactly("b1@110", "c1@110", "b1@100", "c1@100", "b1@110", "c1@110");
-        assertThat(own.alarms).isEmpty();
+        stubLocalHashes(new KvHash(9, 110, 100), new KvHash(7, 100, 50), new KvHash(5, 50, -1));
+        stubPeerHash(PEER_B, 7, 120, 50);
+        stubPeerHash(PEER_C, 7, 120, 50);
+        check.compactHashCheck();
+        check.compactHashCheck();
+        localState.isLeader = false;
+        check.compactHashCheck();
+        assertThat(peerClient.requests).containsExactly("b1@110", "c1@110", "b1@100", "c1@100", "b1@110", "c1@110");
+        assertThat(localState.alarms).isEmpty();
     }
 
     @Test
     void anAmbiguousHashIsNotCompared() {
         var ambiguous = new KvHash(7, 100, 50, true);
-        selfIs(ambiguous, ambiguous, ambiguous);
-        says(B, 8, 100, 50);
-        says(C, 7, 100, 50);
-        check.initial().join();
-        check.round();
-        assertThat(own.alarms).isEmpty();
+        stubLocalHashes(ambiguous, ambiguous, ambiguous);
+        stubPeerHash(PEER_B, 8, 100, 50);
+        stubPeerHash(PEER_C, 7, 100, 50);
+        check.initialCheck().join();
+        check.periodicCheck();
+        assertThat(localState.alarms).isEmpty();
     }
 
     // Initial check
 
     @Test
-    void equalHashesPass() {
-        selfIs(new KvHash(-7, 100, -1));
-        says(B, -7, 120, -1);
-        says(C, -7, 100, -1);
-        check.initial().join();
+    void initialCheckPassesWithEqualHashes() {
+        stubLocalHashes(new KvHash(-7, 100, -1));
+        stubPeerHash(PEER_B, -7, 120, -1);
+        stubPeerHash(PEER_C, -7, 100, -1);
+        check.initialCheck().join();
         assertThat(log.lines)
                 .containsExactly(
                         "a1 starting initial corruption check with timeout 7s...",
                         "a1 succeeded on initial corruption checking: no corruption");
-        assertThat(others.asked).containsExactly("b1@100", "c1@100");
+        assertThat(peerClient.requests).containsExactly("b1@100", "c1@100");
     }
 
     @Test
-    void anotherHashOfTheSameRevisionAndCompactionForbidsTheStart() {
-        selfIs(new KvHash(-7, 100, 3));
-        says(B, 8, 120, 3);
-        says(C, -7, 100, 3);
-        assertThatThrownBy(() -> check.initial().join())
+    void initialCheckFailsOnHashMismatchAtSameCompactRevision() {
+        stubLocalHashes(new KvHash(-7, 100, 3));
+        stubPeerHash(PEER_B, 8, 120, 3);
+        stubPeerHash(PEER_C, -7, 100, 3);
+        assertThatThrownBy(() -> check.initialCheck().join())
                 .cause()
                 .isInstanceOf(StartException.class)
                 .hasMessage("a1 found data inconsistency with peers");
@@ -146,11 +147,11 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void whoCanNotBeComparedIsPassedOver() {
-        selfIs(new KvHash(-7, 100, 3));
-        says(B, 8, 120, 5);
-        refuses(C, new PeerException("no answer"));
-        check.initial().join();
+    void initialCheckSkipsUnreachableAndIncomparablePeers() {
+        stubLocalHashes(new KvHash(-7, 100, 3));
+        stubPeerHash(PEER_B, 8, 120, 5);
+        stubPeerError(PEER_C, new PeerException("no answer"));
+        check.initialCheck().join();
         assertThat(log.lines)
                 .contains(
                         "a1 hash-kv error \"no answer\" on peer \"http://c:1\" with revision 100",
@@ -159,11 +160,11 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void whoLagsIsNamed() {
-        selfIs(new KvHash(-7, 100, 3));
-        refuses(B, new PeerException(Refusal.FUTURE_REVISION.text(), Refusal.FUTURE_REVISION));
-        refuses(C, new PeerException(Refusal.COMPACTED.text(), Refusal.COMPACTED));
-        check.initial().join();
+    void initialCheckLogsWhichMemberLags() {
+        stubLocalHashes(new KvHash(-7, 100, 3));
+        stubPeerError(PEER_B, new PeerException(Refusal.FUTURE_REVISION.text(), Refusal.FUTURE_REVISION));
+        stubPeerError(PEER_C, new PeerException(Refusal.COMPACTED.text(), Refusal.COMPACTED));
+        check.initialCheck().join();
         assertThat(log.lines)
                 .contains(
                         "a1 cannot check the hash of peer([\"http://b:1\" \"http://b:2\"]) at revision 100: peer is"
@@ -175,12 +176,12 @@ class CorruptionCheckTest {
     // Periodic check
 
     @Test
-    void oneAlarmIsRaisedForARound() {
-        selfIs(new KvHash(-7, 100, 3), new KvHash(9, 110, 3));
-        says(B, 8, 105, 3);
-        says(C, 6, 105, 3);
-        check.round();
-        assertThat(own.alarms).containsExactly(B);
+    void periodicCheckRaisesAtMostOneAlarmPerRound() {
+        stubLocalHashes(new KvHash(-7, 100, 3), new KvHash(9, 110, 3));
+        stubPeerHash(PEER_B, 8, 105, 3);
+        stubPeerHash(PEER_C, 6, 105, 3);
+        check.periodicCheck();
+        assertThat(localState.alarms).containsExactly(PEER_B);
         assertThat(log.lines)
                 .containsExactly(
                         "hash 8 at revision 100 from member b1, expected hash 4294967289",
@@ -188,12 +189,12 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void whoIsAheadOfTheLeaderIsSuspected() {
-        selfIs(new KvHash(-7, 100, 3), new KvHash(9, 110, 4));
-        says(B, -7, 111, 3);
-        says(C, 5, 110, 5);
-        check.round();
-        assertThat(own.alarms).containsExactly(B);
+    void peerWithRevisionAheadOfLeaderGetsCorruptAlarm() {
+        stubLocalHashes(new KvHash(-7, 100, 3), new KvHash(9, 110, 4));
+        stubPeerHash(PEER_B, -7, 111, 3);
+        stubPeerHash(PEER_C, 5, 110, 5);
+        check.periodicCheck();
+        assertThat(localState.alarms).containsExactly(PEER_B);
         assertThat(log.lines)
                 .containsExactly(
                         "revision 111 from member b1, expected at most 110",
@@ -201,65 +202,65 @@ class CorruptionCheckTest {
     }
 
     @Test
-    void aLeaderThatDiffersFromItselfRaisesTheAlarmForItself() {
-        selfIs(new KvHash(-7, 100, 3), new KvHash(9, 100, 3));
-        says(B, -7, 100, 3);
-        refuses(C, new PeerException("no answer"));
-        check.round();
-        assertThat(own.alarms).containsExactly(SELF);
+    void leaderWithUnstableHashRaisesCorruptAlarmForItself() {
+        stubLocalHashes(new KvHash(-7, 100, 3), new KvHash(9, 100, 3));
+        stubPeerHash(PEER_B, -7, 100, 3);
+        stubPeerError(PEER_C, new PeerException("no answer"));
+        check.periodicCheck();
+        assertThat(localState.alarms).containsExactly(SELF);
         assertThat(log.lines).contains("mismatched hashes 4294967289 and 9 for revision 100");
     }
 
     @Test
-    void anotherCompactionIsNoCorruption() {
-        selfIs(new KvHash(-7, 100, 3), new KvHash(9, 110, 5));
-        says(B, 8, 105, 5);
-        says(C, -7, 90, 3);
-        check.round();
-        assertThat(own.alarms).isEmpty();
+    void hashAtDifferentCompactRevisionRaisesNoAlarm() {
+        stubLocalHashes(new KvHash(-7, 100, 3), new KvHash(9, 110, 5));
+        stubPeerHash(PEER_B, 8, 105, 5);
+        stubPeerHash(PEER_C, -7, 90, 3);
+        check.periodicCheck();
+        assertThat(localState.alarms).isEmpty();
         assertThat(log.lines).isEmpty();
     }
 
     @Test
     void onlyTheLeaderChecksAndOneRoundAtATime() {
-        own.leads = false;
-        check.round();
-        assertThat(others.asked).isEmpty();
-        own.leads = true;
-        selfIs(new KvHash(1, 100, 3), new KvHash(1, 100, 3), new KvHash(1, 100, 3), new KvHash(1, 100, 3));
-        var late = new CompletableFuture<HashKVResponse>();
-        others.answers.put(B, late);
-        refuses(C, new PeerException("no answer"));
-        check.round();
-        check.round();
-        assertThat(others.asked).hasSize(2);
-        late.completeExceptionally(new PeerException("late"));
-        check.round();
-        assertThat(others.asked).hasSize(4);
+        localState.isLeader = false;
+        check.periodicCheck();
+        assertThat(peerClient.requests).isEmpty();
+        localState.isLeader = true;
+        stubLocalHashes(new KvHash(1, 100, 3), new KvHash(1, 100, 3), new KvHash(1, 100, 3), new KvHash(1, 100, 3));
+        var pendingResponse = new CompletableFuture<HashKVResponse>();
+        peerClient.responses.put(PEER_B, pendingResponse);
+        stubPeerError(PEER_C, new PeerException("no answer"));
+        check.periodicCheck();
+        check.periodicCheck();
+        assertThat(peerClient.requests).hasSize(2);
+        pendingResponse.completeExceptionally(new PeerException("late"));
+        check.periodicCheck();
+        assertThat(peerClient.requests).hasSize(4);
     }
 
     @Test
-    void aRoundThatCanNotReadEndsWithoutAnAlarm() {
-        selfIs(new KvHash(-7, 100, 3), new KvHash(9, 110, 3));
-        says(B, 8, 105, 3);
-        refuses(C, new PeerException("no answer"));
-        own.linearization = Refusal.TIMED_OUT;
-        check.round();
-        assertThat(own.alarms).isEmpty();
-        own.linearization = null;
-        own.hashes.clear();
-        selfIs(new KvHash(-7, 100, 3), new KvHash(9, 110, 3));
-        check.round();
-        assertThat(own.alarms).containsExactly(B);
+    void periodicCheckRaisesNoAlarmIfLinearizableReadFails() {
+        stubLocalHashes(new KvHash(-7, 100, 3), new KvHash(9, 110, 3));
+        stubPeerHash(PEER_B, 8, 105, 3);
+        stubPeerError(PEER_C, new PeerException("no answer"));
+        localState.linearizeError = Refusal.TIMED_OUT;
+        check.periodicCheck();
+        assertThat(localState.alarms).isEmpty();
+        localState.linearizeError = null;
+        localState.hashes.clear();
+        stubLocalHashes(new KvHash(-7, 100, 3), new KvHash(9, 110, 3));
+        check.periodicCheck();
+        assertThat(localState.alarms).containsExactly(PEER_B);
     }
 
-    private static final class Own implements CorruptionCheck.LocalState {
+    private static final class FakeLocalState implements CorruptionCheck.LocalState {
         final Queue<KvHash> hashes = new ArrayDeque<>();
         final List<Long> alarms = new ArrayList<>();
-        boolean leads = true;
+        boolean isLeader = true;
 
         @org.jspecify.annotations.Nullable
-        Refusal linearization;
+        Refusal linearizeError;
 
         @Override
         public CompletableFuture<KvHash> hash() {
@@ -275,17 +276,17 @@ class CorruptionCheckTest {
 
         @Override
         public void linearize(Callback<Long> callback) {
-            var refusal = linearization;
+            var refusal = linearizeError;
             if (refusal == null) {
-                callback.done(1L);
+                callback.onSuccess(1L);
             } else {
-                callback.refused(refusal);
+                callback.onError(refusal);
             }
         }
 
         @Override
-        public boolean leads() {
-            return leads;
+        public boolean isLeader() {
+            return isLeader;
         }
 
         @Override
@@ -294,14 +295,14 @@ class CorruptionCheckTest {
         }
     }
 
-    private static final class Others implements PeerClient {
-        final Map<Long, CompletableFuture<HashKVResponse>> answers = new HashMap<>();
-        final List<String> asked = new ArrayList<>();
+    private static final class FakePeerClient implements PeerClient {
+        final Map<Long, CompletableFuture<HashKVResponse>> responses = new HashMap<>();
+        final List<String> requests = new ArrayList<>();
 
         @Override
         public CompletableFuture<HashKVResponse> hashKv(Member member, long revision) {
-            asked.add(Long.toHexString(member.id()) + "@" + revision);
-            return java.util.Objects.requireNonNull(answers.get(member.id())).copy();
+            requests.add(Long.toHexString(member.id()) + "@" + revision);
+            return java.util.Objects.requireNonNull(responses.get(member.id())).copy();
         }
 
         @Override

@@ -44,7 +44,7 @@ class MemberRuntimeTest {
     @TempDir
     Path dir;
 
-    private final CompletableFuture<Throwable> fatal = new CompletableFuture<>();
+    private final CompletableFuture<Throwable> fatalError = new CompletableFuture<>();
 
     private MemberRuntime start(Disk disk, Path dataDir) throws Exception {
         return start(disk, dataDir, PeerClient.NONE, Clustering.DEFAULTS);
@@ -62,35 +62,35 @@ class MemberRuntimeTest {
 
     private MemberRuntime start(Disk disk, Path dataDir, PeerClient peerClient, Clustering clustering, int tickMillis)
             throws Exception {
-        var from = Settings.DEFAULTS.config();
+        var defaults = Settings.DEFAULTS.config();
         var config = new MemberConfig(
-                from.name(),
+                defaults.name(),
                 dataDir,
                 null,
-                from.clientUrls(),
-                from.peerUrls(),
-                from.initialCluster(),
-                from.clusterToken(),
+                defaults.clientUrls(),
+                defaults.peerUrls(),
+                defaults.initialCluster(),
+                defaults.clusterToken(),
                 tickMillis,
-                from.electionTicks(),
+                defaults.electionTicks(),
                 true,
-                from.snapshotCount(),
+                defaults.snapshotCount(),
                 5,
                 5,
                 0,
                 1_500_000,
                 clustering,
-                from.retention(),
-                from.shrinking(),
-                from.settings());
-        var around = NodeEnvironment.of(
+                defaults.retention(),
+                defaults.shrinking(),
+                defaults.settings());
+        var environment = NodeEnvironment.of(
                 TimeSource.system(),
                 RaftTransport.NONE,
                 peerClient,
                 new Metrics(Metrics.Detail.BASIC),
                 1,
-                fatal::complete);
-        var member = MemberRuntime.start(disk, config, _ -> {}, around);
+                fatalError::complete);
+        var member = MemberRuntime.start(disk, config, _ -> {}, environment);
         member.published().get(60, TimeUnit.SECONDS);
         return member;
     }
@@ -99,13 +99,13 @@ class MemberRuntimeTest {
         var future = new CompletableFuture<T>();
         operation.accept(new Callback<>() {
             @Override
-            public void done(T value) {
+            public void onSuccess(T value) {
                 future.complete(value);
             }
 
             @Override
-            public void refused(Refusal why) {
-                future.completeExceptionally(new IllegalStateException(why.name()));
+            public void onError(Refusal refusal) {
+                future.completeExceptionally(new IllegalStateException(refusal.name()));
             }
         });
         return future;
@@ -128,22 +128,22 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void whatWasPutIsThereAfterAStop() throws Exception {
+    void putSurvivesRestart() throws Exception {
         try (var member = start(Disk.real(), dir)) {
             assertThat(put(member, "a").get(60, TimeUnit.SECONDS).getHeader().getRevision())
                     .isEqualTo(2);
         }
-        try (var again = start(Disk.real(), dir)) {
-            assertThat(get(again, "a").kvs()).hasSize(1);
-            assertThat(again.node().revision()).isEqualTo(2);
+        try (var restarted = start(Disk.real(), dir)) {
+            assertThat(get(restarted, "a").kvs()).hasSize(1);
+            assertThat(restarted.node().revision()).isEqualTo(2);
         }
-        assertThat(fatal).isNotDone();
+        assertThat(fatalError).isNotDone();
     }
 
     /// All keys in order.
-    private static RawRangeResponse list(MemberRuntime member, RangeRequest.Builder how) throws Exception {
-        var all = ByteString.copyFrom(new byte[1]);
-        var request = how.setKey(all).setRangeEnd(all).build();
+    private static RawRangeResponse rangeAll(MemberRuntime member, RangeRequest.Builder builder) throws Exception {
+        var zeroKey = ByteString.copyFrom(new byte[1]);
+        var request = builder.setKey(zeroKey).setRangeEnd(zeroKey).build();
         return MemberRuntimeTest.<RawRangeResponse>future(
                         callback -> member.node().range(request, callback))
                 .get(60, TimeUnit.SECONDS);
@@ -161,15 +161,15 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void aLongListIsReadPieceByPieceAsItWasWhenItWasBegun() throws Exception {
+    void streamedRangeKeepsItsRevisionAcrossWritesAndCompaction() throws Exception {
         try (var member = start(Disk.real(), dir)) {
             fill(member, "a");
-            var begun = list(member, RangeRequest.newBuilder());
-            var list = Objects.requireNonNull(begun.rest());
-            assertThat(begun.kvs()).isEmpty();
-            assertThat(begun.number()).isEqualTo(40);
-            assertThat(begun.count()).isEqualTo(40);
-            assertThat(list.bytes()).isBetween(400_000L, 410_000L);
+            var response = rangeAll(member, RangeRequest.newBuilder());
+            var stream = Objects.requireNonNull(response.stream());
+            assertThat(response.kvs()).isEmpty();
+            assertThat(response.kvCount()).isEqualTo(40);
+            assertThat(response.count()).isEqualTo(40);
+            assertThat(stream.bytes()).isBetween(400_000L, 410_000L);
             fill(member, "b");
             var compaction = CompactionRequest.newBuilder()
                     .setRevision(81)
@@ -179,38 +179,39 @@ class MemberRuntimeTest {
                             callback -> member.node().compact(compaction, callback))
                     .get(60, TimeUnit.SECONDS);
             for (int i = 0; i < 40; i++) {
-                var piece = MemberRuntimeTest.<List<KeyValue>>future(callback -> list.next(1, callback))
+                var chunk = MemberRuntimeTest.<List<KeyValue>>future(callback -> stream.readNext(1, callback))
                         .get(60, TimeUnit.SECONDS);
-                assertThat(piece).hasSize(1);
-                assertThat(piece.getFirst().key()).asString().isEqualTo("k" + (10 + i));
-                assertThat(piece.getFirst().value()[0]).isEqualTo((byte) 'a');
+                assertThat(chunk).hasSize(1);
+                assertThat(chunk.getFirst().key()).asString().isEqualTo("k" + (10 + i));
+                assertThat(chunk.getFirst().value()[0]).isEqualTo((byte) 'a');
             }
-            assertThat(MemberRuntimeTest.<List<KeyValue>>future(callback -> list.next(1, callback))
+            assertThat(MemberRuntimeTest.<List<KeyValue>>future(callback -> stream.readNext(1, callback))
                             .get(60, TimeUnit.SECONDS))
                     .isEmpty();
         }
     }
 
     @Test
-    void aLongListIsShapedAsAShortOne() throws Exception {
+    void streamedRangeHonorsKeysOnlyLimitAndFilters() throws Exception {
         try (var member = start(Disk.real(), dir)) {
             fill(member, "a");
-            assertThat(list(member, RangeRequest.newBuilder().setKeysOnly(true)).kvs())
+            assertThat(rangeAll(member, RangeRequest.newBuilder().setKeysOnly(true))
+                            .kvs())
                     .hasSize(40)
                     .allSatisfy(kv -> assertThat(kv.value()).isEmpty());
-            var limited = list(member, RangeRequest.newBuilder().setLimit(30));
+            var limited = rangeAll(member, RangeRequest.newBuilder().setLimit(30));
             assertThat(limited.more()).isTrue();
             assertThat(limited.count()).isEqualTo(40);
-            assertThat(limited.number()).isEqualTo(30);
-            assertThat(list(member, RangeRequest.newBuilder().setMinModRevision(22))
-                            .number())
+            assertThat(limited.kvCount()).isEqualTo(30);
+            assertThat(rangeAll(member, RangeRequest.newBuilder().setMinModRevision(22))
+                            .kvCount())
                     .isEqualTo(20);
-            Objects.requireNonNull(limited.rest()).close();
+            Objects.requireNonNull(limited.stream()).close();
         }
     }
 
     @Test
-    void theHashOfTheKeysAsTheyAreSaysOfWhichRevisionItIs() throws Exception {
+    void hashKvAtRevisionZeroReportsCurrentRevision() throws Exception {
         try (var member = start(Disk.real(), dir)) {
             put(member, "a").get(60, TimeUnit.SECONDS);
             put(member, "b").get(60, TimeUnit.SECONDS);
@@ -222,7 +223,7 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void aSecondMemberOnTheDirectoryIsRefusedAndTheFirstGoesOn() throws Exception {
+    void secondMemberOnLockedDataDirFailsAndFirstKeepsServing() throws Exception {
         try (var member = start(Disk.real(), dir)) {
             assertThatThrownBy(() -> start(Disk.real(), dir)).isInstanceOf(LockedException.class);
             assertThat(put(member, "a").get(60, TimeUnit.SECONDS).getHeader().getRevision())
@@ -231,7 +232,7 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void aMemberThatCannotBeginToRunLetsItsDirectoryGo() throws Exception {
+    void failedStartReleasesDataDirLock() throws Exception {
         int tickMillis = 0; // the scheduler rejects it, after the loops have started
         assertThatThrownBy(() -> start(Disk.real(), dir, PeerClient.NONE, Clustering.DEFAULTS, tickMillis))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -239,7 +240,7 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void aStoppedMemberRefusesEverything() throws Exception {
+    void closedMemberFailsRequestsWithStopped() throws Exception {
         var member = start(Disk.real(), dir);
         member.close();
         member.close();
@@ -253,13 +254,13 @@ class MemberRuntimeTest {
     @Test
     void aFailedSyncStopsTheMemberAtOnceAndNothingIsAcknowledged() throws Exception {
         var disk = new FakeDisk(1);
-        var member = start(disk, SteppedEngine.DATA);
+        var member = start(disk, SteppedEngine.DATA_DIR);
         for (long operation = disk.operations() + 1; operation < disk.operations() + 20; operation++) {
             disk.failAt(operation, Fault.IO_ERROR);
         }
         var puts = List.of(put(member, "a"), put(member, "b"));
 
-        assertThat(fatal).succeedsWithin(60, TimeUnit.SECONDS);
+        assertThat(fatalError).succeedsWithin(60, TimeUnit.SECONDS);
         for (var put : puts) {
             assertThat(put)
                     .failsWithin(60, TimeUnit.SECONDS)
@@ -271,15 +272,15 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void theKeysAreComparedBeforeAMemberThatHasSomeStarts() throws Exception {
+    void initialCorruptionCheckRunsOnlyOnRestart() throws Exception {
         var disk = new FakeDisk(1);
-        var checking = Clustering.DEFAULTS.withChecks(true, 0);
+        var clustering = Clustering.DEFAULTS.withChecks(true, 0);
         try (var log = new LogLines("etcdserver")) {
-            try (var member = start(disk, Path.of("/data"), PeerClient.NONE, checking)) {
+            try (var member = start(disk, Path.of("/data"), PeerClient.NONE, clustering)) {
                 put(member, "key").get(60, TimeUnit.SECONDS);
             }
             assertThat(log.lines).noneMatch(line -> line.contains("corruption"));
-            start(disk, Path.of("/data"), PeerClient.NONE, checking).close();
+            start(disk, Path.of("/data"), PeerClient.NONE, clustering).close();
             assertThat(log.lines)
                     .anyMatch(line -> line.endsWith("starting initial corruption check with timeout 7s..."))
                     .anyMatch(line -> line.endsWith("succeeded on initial corruption checking: no corruption"));
@@ -287,12 +288,12 @@ class MemberRuntimeTest {
     }
 
     @Test
-    void theLeaderComparesTheKeysFromTimeToTime() throws Exception {
-        var checking = Clustering.DEFAULTS.withChecks(false, 20_000_000);
+    void leaderRunsPeriodicCorruptionCheck() throws Exception {
+        var clustering = Clustering.DEFAULTS.withChecks(false, 20_000_000);
         var logger = Logger.getLogger("etcdserver");
         logger.setLevel(Level.FINE);
         try (var log = new LogLines("etcdserver");
-                var member = start(new FakeDisk(1), Path.of("/data"), PeerClient.NONE, checking)) {
+                var member = start(new FakeDisk(1), Path.of("/data"), PeerClient.NONE, clustering)) {
             assertThat(log.lines).contains("enabled corruption checking with 20ms interval");
             put(member, "key").get(60, TimeUnit.SECONDS);
             Await.await(
@@ -306,6 +307,6 @@ class MemberRuntimeTest {
         } finally {
             logger.setLevel(null);
         }
-        assertThat(fatal).isNotDone();
+        assertThat(fatalError).isNotDone();
     }
 }

@@ -12,54 +12,55 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class MembershipCheckTest {
-    private static final String FOUR = "a=http://a:2380,b=http://b:2380,c=http://c:2380,d=http://d:2380";
+    private static final String FOUR_MEMBERS = "a=http://a:2380,b=http://b:2380,c=http://c:2380,d=http://d:2380";
 
-    private static void add(InMemoryCluster cluster, long id) throws Exception {
+    private static void addMember(InMemoryCluster cluster, long id) throws Exception {
         var member = Member.of(id, List.of("http://d:2380"), "");
-        cluster.leader().engine().proposer().reconfigure(request -> Members.add(request, member), Callback.ignoring());
-        cluster.pass(200);
+        cluster.leader().engine().proposer().reconfigure(requestId -> Members.add(requestId, member), Callback.noop());
+        cluster.advanceTime(200);
     }
 
     /// Starts `d` as member 0x4d. It receives nothing.
-    private static InMemoryCluster.One emptyMember(InMemoryCluster cluster) throws Exception {
-        add(cluster, 0x4d);
-        var one = cluster.add("d", FOUR);
-        one.config = one.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
-        one.start();
-        one.paused = true;
-        cluster.cutOff(one);
-        return one;
+    private static InMemoryCluster.TestMember startEmptyMember(InMemoryCluster cluster) throws Exception {
+        addMember(cluster, 0x4d);
+        var joiner = cluster.add("d", FOUR_MEMBERS);
+        joiner.config = joiner.config.withClustering(Clustering.DEFAULTS.withBeginning(Clustering.Beginning.JOIN));
+        joiner.start();
+        joiner.paused = true;
+        cluster.partition(joiner);
+        return joiner;
     }
 
-    private static void check(InMemoryCluster cluster, InMemoryCluster.One one, int rounds) {
-        var check = new MembershipCheck(one.state(), one.engine().shutdown()::fail, one.config, cluster.peerClient);
+    private static void runChecks(InMemoryCluster cluster, InMemoryCluster.TestMember joiner, int rounds) {
+        var check = new MembershipCheck(
+                joiner.state(), joiner.engine().shutdown()::fail, joiner.config, cluster.peerClient);
         for (int i = 0; i < rounds; i++) {
-            check.round();
+            check.check();
         }
     }
 
     @Test
     void anEmptyMemberStopsOnceItsIdIsReplaced() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
-            var one = emptyMember(cluster);
-            check(cluster, one, 10);
-            assertThat(one.fatal).as("while it is listed").isEmpty();
+            var joiner = startEmptyMember(cluster);
+            runChecks(cluster, joiner, 10);
+            assertThat(joiner.fatalErrors).as("while it is listed").isEmpty();
 
             cluster.leader()
                     .engine()
                     .proposer()
-                    .reconfigure(request -> Members.remove(request, 0x4d), Callback.ignoring());
-            cluster.pass(200);
-            add(cluster, 0x4e);
-            check(cluster, one, MembershipCheck.CONFIRMATIONS - 1);
-            assertThat(one.fatal).as("before it is confirmed").isEmpty();
-            check(cluster, one, MembershipCheck.CONFIRMATIONS);
+                    .reconfigure(requestId -> Members.remove(requestId, 0x4d), Callback.noop());
+            cluster.advanceTime(200);
+            addMember(cluster, 0x4e);
+            runChecks(cluster, joiner, MembershipCheck.CONFIRMATIONS - 1);
+            assertThat(joiner.fatalErrors).as("before it is confirmed").isEmpty();
+            runChecks(cluster, joiner, MembershipCheck.CONFIRMATIONS);
 
-            assertThat(one.fatal.removeFirst())
+            assertThat(joiner.fatalErrors.removeFirst())
                     .isInstanceOf(StartException.class)
                     .hasMessageStartingWith("member 4d is not a member of cluster")
                     .hasMessageContaining("; to join them, move ");
-            one.kill();
+            joiner.kill();
         }
     }
 
@@ -67,24 +68,24 @@ class MembershipCheckTest {
     void aMemberOfAnotherClusterStopsIfMostPeersServeTheirOwn() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             // Other members in the flags give another cluster ID.
-            var one = cluster.add("d", FOUR);
-            one.start();
-            var stopped = List.of(cluster.one("b"), cluster.one("c"));
-            stopped.forEach(InMemoryCluster.One::kill);
-            check(cluster, one, 10);
-            assertThat(one.fatal).as("with one of three peers").isEmpty();
+            var joiner = cluster.add("d", FOUR_MEMBERS);
+            joiner.start();
+            var stopped = List.of(cluster.member("b"), cluster.member("c"));
+            stopped.forEach(InMemoryCluster.TestMember::kill);
+            runChecks(cluster, joiner, 10);
+            assertThat(joiner.fatalErrors).as("with one of three peers").isEmpty();
 
-            cluster.cutOff(one);
+            cluster.partition(joiner);
             for (var peer : stopped) {
                 peer.start();
             }
-            cluster.pass(500);
-            check(cluster, one, MembershipCheck.CONFIRMATIONS);
+            cluster.advanceTime(500);
+            runChecks(cluster, joiner, MembershipCheck.CONFIRMATIONS);
 
-            assertThat(one.fatal.removeFirst())
+            assertThat(joiner.fatalErrors.removeFirst())
                     .hasMessageContaining(
                             "(cluster ID mismatch); to join them, run 'member add d --peer-urls=http://d:2380'");
-            one.kill();
+            joiner.kill();
         }
     }
 }

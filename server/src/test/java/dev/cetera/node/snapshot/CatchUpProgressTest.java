@@ -24,7 +24,7 @@ class CatchUpProgressTest implements TimeSource {
     }
 
     @Test
-    void theEstimateOfAResumedPhaseUsesOnlyTheNewWork() {
+    void estimateOfAResumedPhaseUsesOnlyNewProgress() {
         progress.indexed(0.5);
         assertThat(progress.current()).isEqualTo(new State(Phase.INDEX, 0.5, -1));
         seconds = 90;
@@ -48,7 +48,7 @@ class CatchUpProgressTest implements TimeSource {
     }
 
     @Test
-    void theUsualLagUnderLoadIsNoReplay() {
+    void normalApplyLagIsNotReportedAsReplay() {
         for (long applied = 1000; applied < 20_000; applied += 1000) {
             replay.sample(applied + 1500, applied);
             assertThat(progress.current()).isNull();
@@ -56,7 +56,7 @@ class CatchUpProgressTest implements TimeSource {
     }
 
     @Test
-    void aReplayLastsUntilTheMemberHasReachedTheLeader() {
+    void replayLastsUntilTheLeadersCommitIndexIsApplied() {
         replay.leaderCommitted(1000);
         for (long applied = 160; applied <= 200; applied += 10) {
             replay.sample(applied, applied);

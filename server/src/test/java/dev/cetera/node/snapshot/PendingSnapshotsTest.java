@@ -11,63 +11,63 @@ import org.junit.jupiter.api.Test;
 class PendingSnapshotsTest {
     private final PendingSnapshots pendingSnapshots = new PendingSnapshots();
 
-    private static InstallSnapshot to(long member) {
+    private static InstallSnapshot snapshotFor(long member) {
         return new InstallSnapshot(member, 1, 1, new Snapshot(SnapshotMeta.NONE, Entry.NO_DATA));
     }
 
     @Test
-    void oneIsMadeAtATimeInTheOrderTheyCame() {
+    void snapshotsAreCreatedOneAtATimeInRequestOrder() {
         assertThat(pendingSnapshots.next()).isNull();
-        pendingSnapshots.add(to(2));
-        pendingSnapshots.add(to(3));
-        assertThat(pendingSnapshots.next()).isEqualTo(to(2));
+        pendingSnapshots.add(snapshotFor(2));
+        pendingSnapshots.add(snapshotFor(3));
+        assertThat(pendingSnapshots.next()).isEqualTo(snapshotFor(2));
         assertThat(pendingSnapshots.next()).isNull();
-        pendingSnapshots.made();
-        assertThat(pendingSnapshots.next()).isEqualTo(to(3));
+        pendingSnapshots.creationFinished();
+        assertThat(pendingSnapshots.next()).isEqualTo(snapshotFor(3));
     }
 
     @Test
-    void whatIsTooManyIsNotTaken() {
+    void requestIsRejectedWhenTheQueueIsFull() {
         for (int i = 0; i < PendingSnapshots.MAX_WAITING; i++) {
-            assertThat(pendingSnapshots.add(to(i))).isTrue();
+            assertThat(pendingSnapshots.add(snapshotFor(i))).isTrue();
         }
-        assertThat(pendingSnapshots.add(to(99))).isFalse();
+        assertThat(pendingSnapshots.add(snapshotFor(99))).isFalse();
         pendingSnapshots.next();
-        assertThat(pendingSnapshots.add(to(99))).isTrue();
+        assertThat(pendingSnapshots.add(snapshotFor(99))).isTrue();
     }
 
     @Test
-    void theLogIsHeldWhileOneIsUnderWayAndHalfAMinuteAfterItHasArrived() {
-        assertThat(pendingSnapshots.holdTheLog(0)).isFalse();
-        pendingSnapshots.left();
-        assertThat(pendingSnapshots.holdTheLog(0)).isTrue();
-        pendingSnapshots.ended(true, 1_000);
-        assertThat(pendingSnapshots.holdTheLog(1_000 + PendingSnapshots.HELD_AFTER_NANOS - 1))
+    void logIsRetainedDuringATransferAndFor30SecondsAfterIt() {
+        assertThat(pendingSnapshots.mustRetainLog(0)).isFalse();
+        pendingSnapshots.sendStarted();
+        assertThat(pendingSnapshots.mustRetainLog(0)).isTrue();
+        pendingSnapshots.sendFinished(true, 1_000);
+        assertThat(pendingSnapshots.mustRetainLog(1_000 + PendingSnapshots.RETAIN_AFTER_DELIVERY_NANOS - 1))
                 .isTrue();
-        assertThat(pendingSnapshots.holdTheLog(1_000 + PendingSnapshots.HELD_AFTER_NANOS))
+        assertThat(pendingSnapshots.mustRetainLog(1_000 + PendingSnapshots.RETAIN_AFTER_DELIVERY_NANOS))
                 .isFalse();
     }
 
     @Test
-    void oneThatFailedHoldsNothing() {
-        pendingSnapshots.left();
-        pendingSnapshots.left();
-        pendingSnapshots.ended(false, 0);
-        assertThat(pendingSnapshots.holdTheLog(0)).isTrue();
-        pendingSnapshots.ended(false, 0);
-        assertThat(pendingSnapshots.holdTheLog(0)).isFalse();
+    void failedTransferDoesNotRetainTheLog() {
+        pendingSnapshots.sendStarted();
+        pendingSnapshots.sendStarted();
+        pendingSnapshots.sendFinished(false, 0);
+        assertThat(pendingSnapshots.mustRetainLog(0)).isTrue();
+        pendingSnapshots.sendFinished(false, 0);
+        assertThat(pendingSnapshots.mustRetainLog(0)).isFalse();
     }
 
     @Test
-    void theLogIsHeldFromTheMomentThatOneIsAskedFor() {
-        pendingSnapshots.add(to(2));
-        assertThat(pendingSnapshots.holdTheLog(0)).as("it waits").isTrue();
+    void logIsRetainedAsSoonAsASnapshotIsRequested() {
+        pendingSnapshots.add(snapshotFor(2));
+        assertThat(pendingSnapshots.mustRetainLog(0)).as("it waits").isTrue();
         pendingSnapshots.next();
-        assertThat(pendingSnapshots.holdTheLog(0)).as("it is made").isTrue();
-        pendingSnapshots.left();
-        pendingSnapshots.made();
-        assertThat(pendingSnapshots.holdTheLog(0)).as("it is on its way").isTrue();
-        pendingSnapshots.ended(false, 0);
-        assertThat(pendingSnapshots.holdTheLog(0)).isFalse();
+        assertThat(pendingSnapshots.mustRetainLog(0)).as("it is made").isTrue();
+        pendingSnapshots.sendStarted();
+        pendingSnapshots.creationFinished();
+        assertThat(pendingSnapshots.mustRetainLog(0)).as("it is on its way").isTrue();
+        pendingSnapshots.sendFinished(false, 0);
+        assertThat(pendingSnapshots.mustRetainLog(0)).isFalse();
     }
 }

@@ -16,12 +16,12 @@ class MemberConfigTest {
     }
 
     @Test
-    void aQuotaOfNoneIsShownAsItWasGiven() {
-        assertThat(Settings.DEFAULTS.withQuotaBytes(-1).config().shownQuotaBytes())
+    void negativeQuotaIsReportedUnchangedAndNotEnforced() {
+        assertThat(Settings.DEFAULTS.withQuotaBytes(-1).config().reportedQuotaBytes())
                 .isEqualTo(-1);
         assertThat(Settings.DEFAULTS.withQuotaBytes(-1).config().effectiveQuotaBytes())
                 .isEqualTo(Long.MAX_VALUE);
-        assertThat(Settings.DEFAULTS.withQuotaBytes(0).config().shownQuotaBytes())
+        assertThat(Settings.DEFAULTS.withQuotaBytes(0).config().reportedQuotaBytes())
                 .isEqualTo(2L << 30);
     }
 }

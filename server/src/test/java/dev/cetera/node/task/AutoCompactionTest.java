@@ -11,21 +11,21 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class AutoCompactionTest {
-    private static void live(SteppedEngine member, int ticks) throws Exception {
+    private static void putOnEveryTick(SteppedEngine member, int ticks) throws Exception {
         for (int i = 0; i < ticks; i++) {
             var _ = member.put("key", "value " + i);
-            member.pass(100);
+            member.advanceTime(100);
             member.engine.timers().tick();
-            member.settle();
+            member.runUntilIdle();
         }
     }
 
     @Test
-    void aLeaderForgetsWhatIsOlderThanThePeriodAndSaysSo() throws Exception {
-        var kept = Settings.DEFAULTS.withRetention(new Retention.Period(TimeUnit.SECONDS.toNanos(5)));
+    void leaderCompactsHistoryOlderThanThePeriodAndLogsIt() throws Exception {
+        var settings = Settings.DEFAULTS.withRetention(new Retention.Period(TimeUnit.SECONDS.toNanos(5)));
         try (var log = new LogLines("compactor");
-                var member = SteppedEngine.started(new FakeDisk(1), kept)) {
-            live(member, 105);
+                var member = SteppedEngine.started(new FakeDisk(1), settings)) {
+            putOnEveryTick(member, 105);
             long compacted = member.engine.machine().store().view().compactRevision();
             assertThat(log.lines)
                     .containsExactly(
@@ -38,16 +38,16 @@ class AutoCompactionTest {
     }
 
     @Test
-    void whatSomebodyElseCompactedCountsAsDone() throws Exception {
-        var kept = Settings.DEFAULTS.withRetention(new Retention.Revisions(10));
+    void alreadyCompactedRevisionCountsAsSuccess() throws Exception {
+        var settings = Settings.DEFAULTS.withRetention(new Retention.Revisions(10));
         try (var log = new LogLines("compactor");
-                var member = SteppedEngine.started(new FakeDisk(1), kept)) {
-            live(member, 50);
+                var member = SteppedEngine.started(new FakeDisk(1), settings)) {
+            putOnEveryTick(member, 50);
             var _ = member.compact(45);
-            member.settle();
-            member.pass(TimeUnit.MINUTES.toMillis(5));
+            member.runUntilIdle();
+            member.advanceTime(TimeUnit.MINUTES.toMillis(5));
             member.engine.timers().tick();
-            member.settle();
+            member.runUntilIdle();
             assertThat(log.lines)
                     .containsExactly(
                             "Starting auto-compaction at revision 41 (retention: 10 revisions)",

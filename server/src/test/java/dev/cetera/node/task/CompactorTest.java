@@ -17,73 +17,77 @@ final class CompactorTest {
 
     private long ticks;
 
-    private record Asked(long atTick, long revision) {}
+    private record Compaction(long atTick, long revision) {}
 
     private static Compactor periodic(String unit, long count) {
         long nanos = TimeUnit.valueOf(unit).toNanos(count);
         return Objects.requireNonNull(Compactor.of(new Retention.Period(nanos), START));
     }
 
-    private static Compactor trailing(long count) {
+    private static Compactor byRevision(long count) {
         return Objects.requireNonNull(Compactor.of(new Retention.Revisions(count), START));
     }
 
     private long tick(Compactor compactor, Role role) {
-        long asked = compactor.due(START + ticks * TICK, ticks + 1, role);
+        long revision = compactor.dueRevision(START + ticks * TICK, ticks + 1, role);
         ticks++;
-        return asked;
+        return revision;
     }
 
     /// Returns the compactions that become due in `count` ticks. Each succeeds at once.
-    private List<Asked> all(Compactor compactor, int count) {
-        var all = new ArrayList<Asked>();
+    private List<Compaction> compactionsDuring(Compactor compactor, int count) {
+        var compactions = new ArrayList<Compaction>();
         for (int i = 0; i < count; i++) {
-            long at = ticks;
+            long currentTick = ticks;
             long revision = tick(compactor, Role.ACTIVE);
             if (revision > 0) {
-                all.add(new Asked(at, revision));
+                compactions.add(new Compaction(currentTick, revision));
                 compactor.succeeded();
             }
         }
-        return all;
+        return compactions;
     }
 
     @Test
-    void nothingCompactsWhereAllHistoryIsKept() {
+    void noCompactorIsCreatedIfAllHistoryIsRetained() {
         assertThat(Compactor.of(Retention.ALL, START)).isNull();
     }
 
     @Test
-    void aShortPeriodIsKeptAndLooksBackAboutOnePeriod() {
+    void shortPeriodCompactsEveryPeriodToOnePeriodAgo() {
         // Samples are 0.5 s apart. The first compaction, after 5 s, is to revision 1; later ones go back one period and
         // one sample.
-        assertThat(all(periodic("SECONDS", 5), 201))
-                .containsExactly(new Asked(50, 1), new Asked(100, 46), new Asked(150, 96), new Asked(200, 146));
-    }
-
-    @Test
-    void aLongPeriodIsTakenHourByHour() {
-        var hour = 36_000;
-        assertThat(all(periodic("HOURS", 3), 6 * hour + 1))
+        assertThat(compactionsDuring(periodic("SECONDS", 5), 201))
                 .containsExactly(
-                        new Asked(3L * hour, 1),
-                        new Asked(4L * hour, hour - 3_600 + 1),
-                        new Asked(5L * hour, 2 * hour - 3_600 + 1),
-                        new Asked(6L * hour, 3 * hour - 3_600 + 1));
+                        new Compaction(50, 1),
+                        new Compaction(100, 46),
+                        new Compaction(150, 96),
+                        new Compaction(200, 146));
     }
 
     @Test
-    void whoeverDoesNotLeadTakesNotesAndIsReadyToLead() {
+    void periodLongerThanAnHourCompactsHourly() {
+        var ticksPerHour = 36_000;
+        assertThat(compactionsDuring(periodic("HOURS", 3), 6 * ticksPerHour + 1))
+                .containsExactly(
+                        new Compaction(3L * ticksPerHour, 1),
+                        new Compaction(4L * ticksPerHour, ticksPerHour - 3_600 + 1),
+                        new Compaction(5L * ticksPerHour, 2 * ticksPerHour - 3_600 + 1),
+                        new Compaction(6L * ticksPerHour, 3 * ticksPerHour - 3_600 + 1));
+    }
+
+    @Test
+    void followerSamplesRevisionsAndCompactsOnceItLeads() {
         var compactor = periodic("SECONDS", 5);
         for (int i = 0; i < 73; i++) {
             assertThat(tick(compactor, Role.PASSIVE)).isZero();
         }
         // It compacts at the first sample after it becomes the leader.
-        assertThat(all(compactor, 10)).containsExactly(new Asked(75, 21));
+        assertThat(compactionsDuring(compactor, 10)).containsExactly(new Compaction(75, 21));
     }
 
     @Test
-    void aFailureIsTriedAgainAtTheNextNote() {
+    void failedCompactionIsRetriedAtTheNextSample() {
         var compactor = periodic("SECONDS", 5);
         for (int i = 0; i < 50; i++) {
             assertThat(tick(compactor, Role.ACTIVE)).isZero();
@@ -91,11 +95,11 @@ final class CompactorTest {
         assertThat(tick(compactor, Role.ACTIVE)).isEqualTo(1);
         compactor.failed();
         assertThat(compactor.retryNanos()).isEqualTo(TimeUnit.MILLISECONDS.toNanos(500));
-        assertThat(all(compactor, 60)).containsExactly(new Asked(55, 1), new Asked(105, 51));
+        assertThat(compactionsDuring(compactor, 60)).containsExactly(new Compaction(55, 1), new Compaction(105, 51));
     }
 
     @Test
-    void nothingIsAskedForWhileACompactionIsUnderWay() {
+    void noCompactionIsDueWhileOneIsInFlight() {
         var compactor = periodic("SECONDS", 5);
         ticks = 0;
         for (int i = 0; i < 51; i++) {
@@ -105,45 +109,51 @@ final class CompactorTest {
             assertThat(tick(compactor, Role.ACTIVE)).isZero();
         }
         compactor.succeeded();
-        assertThat(all(compactor, 10)).hasSize(1);
+        assertThat(compactionsDuring(compactor, 10)).hasSize(1);
     }
 
     @Test
-    void aPeriodShorterThanATickIsHeldAtTheTicksPace() {
-        assertThat(all(periodic("NANOSECONDS", 5), 5))
-                .extracting(Asked::revision)
+    void periodShorterThanATickCompactsInRevisionOrder() {
+        assertThat(compactionsDuring(periodic("NANOSECONDS", 5), 5))
+                .extracting(Compaction::revision)
                 .isSorted();
     }
 
     @Test
-    void aNumberOfRevisionsIsKeptEveryFiveMinutes() {
-        assertThat(all(trailing(1_000), 9_001))
-                .containsExactly(new Asked(3_000, 2_001), new Asked(6_000, 5_001), new Asked(9_000, 8_001));
+    void revisionModeCompactsEveryFiveMinutes() {
+        assertThat(compactionsDuring(byRevision(1_000), 9_001))
+                .containsExactly(
+                        new Compaction(3_000, 2_001), new Compaction(6_000, 5_001), new Compaction(9_000, 8_001));
     }
 
     @Test
-    void nothingIsForgottenWhileThereAreFewerRevisions() {
-        assertThat(all(trailing(5_000), 6_001)).containsExactly(new Asked(6_000, 1_001));
+    void revisionModeWaitsUntilTheRetentionIsExceeded() {
+        assertThat(compactionsDuring(byRevision(5_000), 6_001)).containsExactly(new Compaction(6_000, 1_001));
     }
 
     @Test
     void theSameRevisionIsNotCompactedTwice() {
-        var compactor = trailing(10);
-        long five = TimeUnit.MINUTES.toNanos(5);
-        assertThat(compactor.due(START + five, 100, Role.PASSIVE)).isZero();
-        assertThat(compactor.due(START + 2 * five, 100, Role.ACTIVE)).isEqualTo(90);
+        var compactor = byRevision(10);
+        long fiveMinutes = TimeUnit.MINUTES.toNanos(5);
+        assertThat(compactor.dueRevision(START + fiveMinutes, 100, Role.PASSIVE))
+                .isZero();
+        assertThat(compactor.dueRevision(START + 2 * fiveMinutes, 100, Role.ACTIVE))
+                .isEqualTo(90);
         compactor.failed();
-        assertThat(compactor.due(START + 3 * five, 100, Role.ACTIVE)).isEqualTo(90);
+        assertThat(compactor.dueRevision(START + 3 * fiveMinutes, 100, Role.ACTIVE))
+                .isEqualTo(90);
         compactor.succeeded();
-        assertThat(compactor.due(START + 4 * five, 100, Role.ACTIVE)).isZero();
-        assertThat(compactor.due(START + 5 * five, 101, Role.ACTIVE)).isEqualTo(91);
+        assertThat(compactor.dueRevision(START + 4 * fiveMinutes, 100, Role.ACTIVE))
+                .isZero();
+        assertThat(compactor.dueRevision(START + 5 * fiveMinutes, 101, Role.ACTIVE))
+                .isEqualTo(91);
     }
 
     @Test
-    void theLogTellsWhatIsKept() {
+    void retentionIsFormattedForTheServerLog() {
         assertThat(periodic("HOURS", 1).retention()).isEqualTo("1h0m0s");
         assertThat(periodic("SECONDS", 5).retention()).isEqualTo("5s");
-        assertThat(trailing(1_000).retention()).isEqualTo("1000 revisions");
-        assertThat(trailing(1).retryNanos()).isEqualTo(TimeUnit.MINUTES.toNanos(5));
+        assertThat(byRevision(1_000).retention()).isEqualTo("1000 revisions");
+        assertThat(byRevision(1).retryNanos()).isEqualTo(TimeUnit.MINUTES.toNanos(5));
     }
 }

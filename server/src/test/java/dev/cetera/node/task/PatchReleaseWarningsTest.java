@@ -29,14 +29,14 @@ class PatchReleaseWarningsTest {
     }
 
     @Test
-    void rulesThatTheClusterVersionLacksAreNoDifference() {
+    void noWarningAboutRulesNewerThanTheClusterVersion() {
         warnings.check(List.of(new Release(2, "3.4.20")), new Version(3, 3, 0));
         warnings.check(List.of(new Release(2, "3.4.45")), new Version(3, 4, 0));
         assertThat(lines).isEmpty();
     }
 
     @Test
-    void aPatchThatSkipsPermissionsUnderAnAlarmIsNamed() {
+    void warnsAboutAPatchThatSkipsPermissionsUnderAnAlarm() {
         warnings.check(List.of(new Release(1, "3.5.35"), new Release(2, "3.5.36")), new Version(3, 5, 0));
         assertThat(lines)
                 .singleElement()

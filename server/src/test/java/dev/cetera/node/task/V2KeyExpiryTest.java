@@ -16,44 +16,44 @@ class V2KeyExpiryTest {
     private static final String LOCK = "/1/lock";
 
     /// Proposes a key with a TTL, as a Go member does for a v2 client.
-    private static void lock(InMemoryCluster cluster, long endUnixNanos) throws Exception {
+    private static void lock(InMemoryCluster cluster, long expiryUnixNanos) throws Exception {
         var leader = cluster.leader().engine();
         var request = V2Store.request(7, "PUT")
                 .setPath(LOCK)
                 .setVal("mine")
-                .setExpiration(endUnixNanos)
+                .setExpiration(expiryUnixNanos)
                 .build();
         var payload = new Payload(EntryType.NORMAL, request.toByteArray());
         boolean admitted = leader.receiver()
                 .receive(new Propose(
                         leader.state().memberId(), cluster.follower().id(), List.of(payload)));
         assertThat(admitted).isTrue();
-        cluster.settle();
+        cluster.runUntilIdle();
     }
 
-    private static boolean isLocked(InMemoryCluster.One one) throws IOException {
-        var tree = new V2Store();
-        tree.recover(one.engine().machine().saveLegacy());
-        return tree.get(LOCK, V2Store.Depth.CHILDREN, 0) instanceof V2Outcome.Done;
+    private static boolean isLocked(InMemoryCluster.TestMember member) throws IOException {
+        var v2Store = new V2Store();
+        v2Store.recover(member.engine().machine().saveV2Store());
+        return v2Store.get(LOCK, V2Store.Depth.CHILDREN, 0) instanceof V2Outcome.Success;
     }
 
     @Test
-    void aKeyEndsOnAllMembersAndWhereNoneEndsNothingIsProposed() throws Exception {
+    void keyExpiresOnAllMembersAndSyncIsProposedOnlyThen() throws Exception {
         try (var cluster = InMemoryCluster.started("a", "b", "c")) {
             lock(cluster, cluster.time.unixNanos() + 1_000_000_000);
-            long before = cluster.leader().state().status().lastIndex();
-            cluster.pass(900);
-            assertThat(cluster.leader().state().status().lastIndex()).isEqualTo(before);
-            for (var one : cluster.all.values()) {
-                assertThat(isLocked(one)).isTrue();
+            long indexBefore = cluster.leader().state().status().lastIndex();
+            cluster.advanceTime(900);
+            assertThat(cluster.leader().state().status().lastIndex()).isEqualTo(indexBefore);
+            for (var member : cluster.members.values()) {
+                assertThat(isLocked(member)).isTrue();
             }
-            cluster.pass(1_100);
-            for (var one : cluster.all.values()) {
-                assertThat(isLocked(one)).isFalse();
+            cluster.advanceTime(1_100);
+            for (var member : cluster.members.values()) {
+                assertThat(isLocked(member)).isFalse();
             }
-            long last = cluster.leader().state().status().lastIndex();
-            cluster.pass(2_000);
-            assertThat(cluster.leader().state().status().lastIndex()).isEqualTo(last);
+            long indexAfterExpiry = cluster.leader().state().status().lastIndex();
+            cluster.advanceTime(2_000);
+            assertThat(cluster.leader().state().status().lastIndex()).isEqualTo(indexAfterExpiry);
         }
     }
 }

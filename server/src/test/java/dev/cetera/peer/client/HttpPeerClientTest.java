@@ -49,29 +49,29 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class HttpPeerClientTest {
-    private final EventLoops eventLoops = EventLoops.best();
-    private final List<AutoCloseable> open = new ArrayList<>();
-    private final HttpPeerClient calls = new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1);
+    private final EventLoops eventLoops = EventLoops.create();
+    private final List<AutoCloseable> closeables = new ArrayList<>();
+    private final HttpPeerClient client = new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1);
     private PeerServer server;
     private Member member;
 
     @BeforeEach
     void start() throws Exception {
         server = new PeerServer();
-        member = at(server.url());
+        member = memberAt(server.url());
     }
 
     @AfterEach
     void stop() throws Exception {
-        calls.close();
-        for (var one : open) {
-            one.close();
+        client.close();
+        for (var closeable : closeables) {
+            closeable.close();
         }
         server.close();
         eventLoops.close();
     }
 
-    private static Member at(String... urls) {
+    private static Member memberAt(String... urls) {
         return Member.of(0xb1, List.of(urls), "b");
     }
 
@@ -82,32 +82,32 @@ class HttpPeerClientTest {
     private static PeerException failure(CompletableFuture<?> future) throws Exception {
         try {
             future.get(10, TimeUnit.SECONDS);
-        } catch (ExecutionException failed) {
-            assertThat(failed.getCause()).isInstanceOf(PeerException.class);
-            return (PeerException) Objects.requireNonNull(failed.getCause());
+        } catch (ExecutionException e) {
+            assertThat(e.getCause()).isInstanceOf(PeerException.class);
+            return (PeerException) Objects.requireNonNull(e.getCause());
         }
         throw new AssertionError("it was answered");
     }
 
     /// Starts a server that maps each request head to a raw response.
-    private Fake fake(Function<String, String> answers) throws IOException {
-        var fake = new Fake(answers);
-        open.add(fake);
-        return fake;
+    private FakeServer startFakeServer(Function<String, String> responder) throws IOException {
+        var fakeServer = new FakeServer(responder);
+        closeables.add(fakeServer);
+        return fakeServer;
     }
 
     /// Returns the URL of a closed port.
-    private static String nobody() throws IOException {
+    private static String unusedUrl() throws IOException {
         try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return "http://127.0.0.1:" + socket.getLocalPort();
         }
     }
 
     private static String ok(String body) {
-        return answer("200 OK", body);
+        return response("200 OK", body);
     }
 
-    private static String answer(String status, String body, String... headers) {
+    private static String response(String status, String body, String... headers) {
         return "HTTP/1.1 " + status + "\r\n" + (headers.length == 0 ? "" : String.join("\r\n", headers) + "\r\n")
                 + "Content-Length: " + body.length() + "\r\n\r\n" + body;
     }
@@ -115,35 +115,35 @@ class HttpPeerClientTest {
     // Cetera's endpoints
 
     @Test
-    void versionsAreAsked() throws Exception {
-        assertThat(get(calls.versions(member)))
+    void fetchesVersions() throws Exception {
+        assertThat(get(client.versions(member)))
                 .isEqualTo(new PeerClient.Versions("3.3.27", "3.3.0", "cetera", "3.7.5", "3.3.0", ""));
     }
 
     @Test
-    void membersAreAskedWithTheirClustersId() throws Exception {
-        var view = get(calls.members(server.url()));
+    void fetchesMembersAndClusterId() throws Exception {
+        var view = get(client.members(server.url()));
         assertThat(view.clusterId()).isEqualTo(0xc1);
         assertThat(view.members()).isEqualTo(server.node.members);
     }
 
     @Test
-    void leasesAreRenewedAndAskedFor() throws Exception {
+    void renewsLeasesAndFetchesTimeToLive() throws Exception {
         grant(7, 60);
-        assertThat(get(calls.renew(member, 7))).isEqualTo(60);
-        assertThat(get(calls.renew(member, 8))).isZero();
-        var left = get(calls.timeToLive(
+        assertThat(get(client.renew(member, 7))).isEqualTo(60);
+        assertThat(get(client.renew(member, 8))).isZero();
+        var timeToLive = get(client.timeToLive(
                 member, LeaseTimeToLiveRequest.newBuilder().setID(7).build()));
-        assertThat(left.getTTL()).isEqualTo(60);
-        assertThat(left.hasHeader()).isFalse();
-        var gone = get(calls.timeToLive(
+        assertThat(timeToLive.getTTL()).isEqualTo(60);
+        assertThat(timeToLive.hasHeader()).isFalse();
+        var missingLease = get(client.timeToLive(
                 member, LeaseTimeToLiveRequest.newBuilder().setID(8).build()));
-        assertThat(gone.getTTL()).isEqualTo(-1);
-        assertThat(gone.getID()).isEqualTo(8);
-        server.node.leader = false;
-        assertThat(failure(calls.renew(member, 7))).hasMessage("lease: unknown error(not a primary lessor)");
-        server.node.behind = true;
-        assertThat(failure(calls.renew(member, 7)))
+        assertThat(missingLease.getTTL()).isEqualTo(-1);
+        assertThat(missingLease.getID()).isEqualTo(8);
+        server.node.hasLeader = false;
+        assertThat(failure(client.renew(member, 7))).hasMessage("lease: unknown error(not a primary lessor)");
+        server.node.lagging = true;
+        assertThat(failure(client.renew(member, 7)))
                 .hasMessage("waiting for node to catch up its applied index has timed out");
     }
 
@@ -152,12 +152,12 @@ class HttpPeerClientTest {
         server.node.leaseGrant(
                 LeaseGrantRequest.newBuilder().setID(lease).setTTL(seconds).build(), new Callback<>() {
                     @Override
-                    public void done(LeaseGrantResponse value) {
+                    public void onSuccess(LeaseGrantResponse value) {
                         granted.complete(value);
                     }
 
                     @Override
-                    public void refused(Refusal why) {
+                    public void onError(Refusal error) {
                         granted.cancel(false);
                     }
                 });
@@ -165,57 +165,57 @@ class HttpPeerClientTest {
     }
 
     @Test
-    void hashesAreAsked() throws Exception {
-        var hash = get(calls.hashKv(member, 1));
+    void fetchesHashKv() throws Exception {
+        var hash = get(client.hashKv(member, 1));
         assertThat(hash.getHash()).isEqualTo(8);
         assertThat(hash.getCompactRevision()).isEqualTo(-1);
         assertThat(hash.getHeader().getRevision()).isEqualTo(1);
-        assertThat(failure(calls.hashKv(member, 99)).refusal()).isEqualTo(Refusal.FUTURE_REVISION);
+        assertThat(failure(client.hashKv(member, 99)).refusal()).isEqualTo(Refusal.FUTURE_REVISION);
     }
 
     // Connections
 
     @Test
-    void oneConnectionCarriesOneQuestionAfterTheOther() throws Exception {
-        var fake = fake(_ -> ok("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\"}"));
+    void sequentialRequestsReuseOneConnection() throws Exception {
+        var fakeServer = startFakeServer(_ -> ok("{\"etcdserver\":\"3.3.27\",\"etcdcluster\":\"3.3.0\"}"));
         for (int i = 0; i < 5; i++) {
-            get(calls.versions(at(fake.url)));
+            get(client.versions(memberAt(fakeServer.url)));
         }
-        assertThat(fake.connections).hasSize(1);
-        assertThat(fake.requests).hasSize(5);
+        assertThat(fakeServer.connections).hasSize(1);
+        assertThat(fakeServer.requests).hasSize(5);
     }
 
     @Test
-    void manyQuestionsAtOnceAreAllAnswered() throws Exception {
+    void manyConcurrentRequestsAllSucceed() throws Exception {
         grant(7, 60);
-        var renewed = new ArrayList<CompletableFuture<Long>>();
+        var renewals = new ArrayList<CompletableFuture<Long>>();
         for (int i = 0; i < 2000; i++) {
-            renewed.add(calls.renew(member, 7));
+            renewals.add(client.renew(member, 7));
         }
-        for (var one : renewed) {
-            assertThat(get(one)).isEqualTo(60);
+        for (var future : renewals) {
+            assertThat(get(future)).isEqualTo(60);
         }
     }
 
     @Test
-    void aConnectionThatTheOtherSideHasClosedIsReplaced() throws Exception {
-        var fake = fake(_ -> ok("{}"));
-        get(calls.versions(at(fake.url)));
-        fake.closeAfterNext = true;
-        get(calls.versions(at(fake.url)));
-        assertThat(get(calls.versions(at(fake.url)))).isEqualTo(new PeerClient.Versions("", ""));
-        assertThat(fake.connections).hasSize(2);
+    void connectionClosedByThePeerIsReplaced() throws Exception {
+        var fakeServer = startFakeServer(_ -> ok("{}"));
+        get(client.versions(memberAt(fakeServer.url)));
+        fakeServer.closeAfterNext = true;
+        get(client.versions(memberAt(fakeServer.url)));
+        assertThat(get(client.versions(memberAt(fakeServer.url)))).isEqualTo(new PeerClient.Versions("", ""));
+        assertThat(fakeServer.connections).hasSize(2);
     }
 
     @Test
     void sendOnceDoesNotRetryOnAReusedConnection() throws Exception {
-        var fake = fake(head -> head.startsWith("POST /first") ? ok("") : "");
-        var url = Objects.requireNonNull(PeerUrl.parse(fake.url));
-        var loop = eventLoops.members().next();
+        var fakeServer = startFakeServer(head -> head.startsWith("POST /first") ? ok("") : "");
+        var url = Objects.requireNonNull(PeerUrl.parse(fakeServer.url));
+        var loop = eventLoops.peerLoops().next();
         long nanos = TimeUnit.SECONDS.toNanos(30);
         var dialer = new Dialer(eventLoops, ClientTls.withoutFiles(), nanos, InetAddress::getAllByName, Runnable::run);
         var http = new PeerHttpClient(dialer, loop, nanos);
-        open.add(http);
+        closeables.add(http);
         Function<String, CompletableFuture<PeerHttpClient.Outcome>> post = path -> {
             var outcome = new CompletableFuture<PeerHttpClient.Outcome>();
             var request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.POST, path);
@@ -225,59 +225,67 @@ class HttpPeerClientTest {
 
         assertThat(get(post.apply("/first"))).isInstanceOf(PeerHttpClient.Response.class);
         var second = post.apply("/second");
-        Await.await("the second request", Duration.ofSeconds(10), () -> fake.requests.size() == 2);
-        fake.connections.getFirst().close();
+        Await.await("the second request", Duration.ofSeconds(10), () -> fakeServer.requests.size() == 2);
+        fakeServer.connections.getFirst().close();
 
         assertThat(get(second)).isInstanceOf(PeerHttpClient.Failure.class);
-        assertThat(fake.connections).hasSize(1);
+        assertThat(fakeServer.connections).hasSize(1);
     }
 
     @Test
-    void anAnswerWithoutALengthEndsWithItsConnection() throws Exception {
-        var fake = fake(_ -> "HTTP/1.0 200 OK\r\n\r\n{\"etcdserver\":\"3.2.0\"}");
-        fake.closeAfterNext = true;
-        assertThat(get(calls.versions(at(fake.url))).server()).isEqualTo("3.2.0");
+    void responseWithoutContentLengthEndsAtConnectionClose() throws Exception {
+        var fakeServer = startFakeServer(_ -> "HTTP/1.0 200 OK\r\n\r\n{\"etcdserver\":\"3.2.0\"}");
+        fakeServer.closeAfterNext = true;
+        assertThat(get(client.versions(memberAt(fakeServer.url))).server()).isEqualTo("3.2.0");
     }
 
     @Test
-    void theNextUrlIsAskedWhenOneFails() throws Exception {
-        assertThat(get(calls.versions(at(nobody(), server.url()))).server()).isEqualTo("3.3.27");
-        var broken = fake(_ -> "nonsense\r\n\r\n");
-        assertThat(get(calls.versions(at(broken.url, server.url()))).server()).isEqualTo("3.3.27");
-        var fake = fake(_ -> answer("404 Not Found", "lease not found\n"));
-        assertThat(get(calls.renew(at(fake.url, server.url()), 7)))
+    void nextPeerUrlIsTriedAfterAFailure() throws Exception {
+        assertThat(get(client.versions(memberAt(unusedUrl(), server.url()))).server())
+                .isEqualTo("3.3.27");
+        var malformedServer = startFakeServer(_ -> "nonsense\r\n\r\n");
+        assertThat(get(client.versions(memberAt(malformedServer.url, server.url())))
+                        .server())
+                .isEqualTo("3.3.27");
+        var fakeServer = startFakeServer(_ -> response("404 Not Found", "lease not found\n"));
+        assertThat(get(client.renew(memberAt(fakeServer.url, server.url()), 7)))
                 .as("a lease that is gone is an answer")
                 .isZero();
     }
 
     /// Returns a client that resolves every host name to these addresses.
-    private HttpPeerClient callsTo(String... addresses) {
-        var found = Stream.of(addresses).map(InetAddress::ofLiteral).toArray(InetAddress[]::new);
-        var named = new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1, _ -> found);
-        open.add(named);
-        return named;
+    private HttpPeerClient clientResolvingTo(String... addresses) {
+        var resolvedAddresses = Stream.of(addresses).map(InetAddress::ofLiteral).toArray(InetAddress[]::new);
+        var resolvingClient =
+                new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1, _ -> resolvedAddresses);
+        closeables.add(resolvingClient);
+        return resolvingClient;
     }
 
     @Test
-    void aNameMayHaveAnUnderscore() throws Exception {
-        var named = callsTo("127.0.0.1");
-        assertThat(get(named.versions(at("http://etcd_1:" + server.address().getPort())))
+    void hostNameMayContainAnUnderscore() throws Exception {
+        var resolvingClient = clientResolvingTo("127.0.0.1");
+        assertThat(get(resolvingClient.versions(
+                                memberAt("http://etcd_1:" + server.address().getPort())))
                         .server())
                 .isEqualTo("3.3.27");
-        try (var older = older()) {
-            var hash = get(named.hashKv(at("http://etcd_1:" + older.address().getPort()), 1));
+        try (var oldServer = startServerWithoutHashEndpoint()) {
+            var hash = get(resolvingClient.hashKv(
+                    memberAt("http://etcd_1:" + oldServer.address().getPort()), 1));
             assertThat(hash.getHash()).isEqualTo(8);
         }
     }
 
     @Test
-    void theNextAddressOfANameIsTriedWhenNobodyIsAtOne() throws Exception {
-        var named = callsTo("127.0.0.2", "127.0.0.1");
-        assertThat(get(named.versions(at("http://two:" + server.address().getPort())))
+    void nextResolvedAddressIsTriedAfterConnectionRefused() throws Exception {
+        var resolvingClient = clientResolvingTo("127.0.0.2", "127.0.0.1");
+        assertThat(get(resolvingClient.versions(
+                                memberAt("http://two:" + server.address().getPort())))
                         .server())
                 .isEqualTo("3.3.27");
-        try (var older = older()) {
-            var hash = get(named.hashKv(at("http://two:" + older.address().getPort()), 1));
+        try (var oldServer = startServerWithoutHashEndpoint()) {
+            var hash = get(resolvingClient.hashKv(
+                    memberAt("http://two:" + oldServer.address().getPort()), 1));
             assertThat(hash.getHash()).isEqualTo(8);
         }
     }
@@ -285,29 +293,30 @@ class HttpPeerClientTest {
     // Failures
 
     @Test
-    void whoIsNotThereIsNamedAsGoNamesIt() throws Exception {
-        var url = nobody();
+    void unreachablePeerFailsWithGoErrorText() throws Exception {
+        var url = unusedUrl();
         var address = url.substring("http://".length());
-        var refused = "Get " + url + "/version: dial tcp " + address + ": connect: connection refused";
-        assertThat(failure(calls.versions(at(url)))).hasMessage(refused);
-        var unknown = new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1, name -> {
+        var expectedMessage = "Get " + url + "/version: dial tcp " + address + ": connect: connection refused";
+        assertThat(failure(client.versions(memberAt(url)))).hasMessage(expectedMessage);
+        var unresolvingClient = new HttpPeerClient(eventLoops, ClientTls.withoutFiles(), 1000, () -> 0xc1, name -> {
             throw new UnknownHostException(name);
         });
-        open.add(unknown);
-        assertThat(failure(unknown.versions(at("http://no.such.host.invalid:1"))))
+        closeables.add(unresolvingClient);
+        assertThat(failure(unresolvingClient.versions(memberAt("http://no.such.host.invalid:1"))))
                 .hasMessage(
                         "Get http://no.such.host.invalid:1/version: dial tcp: lookup no.such.host.invalid: no such host");
-        assertThat(failure(calls.members(url)))
+        assertThat(failure(client.members(url)))
                 .hasMessageStartingWith("could not get cluster response from " + url + ": Get ");
-        for (var bad : List.of("https://127.0.0.1:1", "unix://localhost:1", "http://127.0.0.1", "%%", "")) {
-            assertThat(failure(calls.versions(at(bad)))).hasMessageStartingWith("Get " + bad + "/version: ");
+        for (var badUrl : List.of("https://127.0.0.1:1", "unix://localhost:1", "http://127.0.0.1", "%%", "")) {
+            assertThat(failure(client.versions(memberAt(badUrl))))
+                    .hasMessageStartingWith("Get " + badUrl + "/version: ");
         }
-        assertThat(failure(calls.versions(at()))).hasMessage("member b1 has no peer URL");
+        assertThat(failure(client.versions(memberAt()))).hasMessage("member b1 has no peer URL");
     }
 
     @Test
-    void badAnswersAreFailures() throws Exception {
-        var answers = Map.of(
+    void malformedResponsesFailTheRequest() throws Exception {
+        var responses = Map.of(
                 "not JSON",
                 ok("404 page not found"),
                 "a list",
@@ -324,49 +333,61 @@ class HttpPeerClientTest {
                 "HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n" + "y".repeat(1_500_000),
                 "a bad chunk",
                 "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n");
-        for (var one : answers.entrySet()) {
-            var fake = fake(_ -> one.getValue());
-            assertThat(failure(calls.versions(at(fake.url)))).as(one.getKey()).isNotNull();
-            assertThat(failure(calls.hashKv(at(fake.url), 1))).as(one.getKey()).isNotNull();
-            var view = failure(calls.members(fake.url));
-            assertThat(view).as(one.getKey()).hasMessageStartingWith("could not ");
+        for (var testCase : responses.entrySet()) {
+            var fakeServer = startFakeServer(_ -> testCase.getValue());
+            assertThat(failure(client.versions(memberAt(fakeServer.url))))
+                    .as(testCase.getKey())
+                    .isNotNull();
+            assertThat(failure(client.hashKv(memberAt(fakeServer.url), 1)))
+                    .as(testCase.getKey())
+                    .isNotNull();
+            var view = failure(client.members(fakeServer.url));
+            assertThat(view).as(testCase.getKey()).hasMessageStartingWith("could not ");
         }
-        var leases = fake(_ -> ok("\b\u0007\u0010\u0009"));
-        assertThat(failure(calls.renew(at(leases.url), 7))).hasMessage("lease: renew id mismatch");
-        var protobuf = fake(_ -> ok("\u0008"));
-        assertThat(failure(calls.renew(at(protobuf.url), 7))).hasMessageStartingWith("lease: ");
-        var noCluster = fake(_ -> ok("[]"));
-        assertThat(failure(calls.members(noCluster.url)))
+        var leases = startFakeServer(_ -> ok("\b\u0007\u0010\u0009"));
+        assertThat(failure(client.renew(memberAt(leases.url), 7))).hasMessage("lease: renew id mismatch");
+        var protobuf = startFakeServer(_ -> ok("\u0008"));
+        assertThat(failure(client.renew(memberAt(protobuf.url), 7))).hasMessageStartingWith("lease: ");
+        var noCluster = startFakeServer(_ -> ok("[]"));
+        assertThat(failure(client.members(noCluster.url)))
                 .hasMessage(
                         "could not parse the cluster ID from cluster res: strconv.ParseUint: parsing \"\": invalid syntax");
     }
 
     @Test
-    void whoDoesNotAnswerIsGivenUp() throws Exception {
-        var silent = fake(_ -> "");
+    void requestsToAnUnresponsivePeerTimeOut() throws Exception {
+        var silentServer = startFakeServer(_ -> "");
         var http = new PeerHttpClient(
                 eventLoops, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), InetAddress::getAllByName);
-        open.add(http);
-        var url = silent.url;
+        closeables.add(http);
+        var url = silentServer.url;
         var call = new PeerHttpClient.Call(
                 HttpMethod.GET, url, "/version", "", ByteString.EMPTY, 0, 1000, TimeUnit.MILLISECONDS.toNanos(200));
-        var asked = new ArrayList<CompletableFuture<PeerHttpClient.Response>>();
+        var futures = new ArrayList<CompletableFuture<PeerHttpClient.Response>>();
         for (int i = 0; i < 70; i++) {
-            asked.add(http.ask(call));
+            futures.add(http.execute(call));
         }
-        for (var one : asked) {
-            assertThat(failure(one)).hasMessage("Get " + url + "/version: context deadline exceeded");
+        for (var future : futures) {
+            assertThat(failure(future)).hasMessage("Get " + url + "/version: context deadline exceeded");
         }
-        assertThat(silent.connections.size()).as("no more than are allowed").isLessThanOrEqualTo(64 + 6);
-        Await.await("they are closed", Duration.ofSeconds(10), () -> silent.ended.size() == silent.connections.size());
+        assertThat(silentServer.connections.size())
+                .as("no more than are allowed")
+                .isLessThanOrEqualTo(64 + 6);
+        Await.await(
+                "they are closed",
+                Duration.ofSeconds(10),
+                () -> silentServer.closedConnections.size() == silentServer.connections.size());
     }
 
     /// Netty reports this failure on a thread that must not touch the pool.
     @Test
-    void thatNoSocketCanBeMadeIsTakenInOnTheEventLoop() throws Exception {
-        try (var without = UnopenableChannel.transport();
+    void socketCreationFailureCompletesOnTheEventLoop() throws Exception {
+        try (var failingLoops = UnopenableChannel.eventLoops();
                 var http = new PeerHttpClient(
-                        without, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), InetAddress::getAllByName)) {
+                        failingLoops,
+                        ClientTls.withoutFiles(),
+                        TimeUnit.SECONDS.toNanos(2),
+                        InetAddress::getAllByName)) {
             var call = new PeerHttpClient.Call(
                     HttpMethod.GET,
                     "http://127.0.0.1:1",
@@ -376,92 +397,95 @@ class HttpPeerClientTest {
                     0,
                     1000,
                     TimeUnit.SECONDS.toNanos(5));
-            var loop = without.members().next();
+            var loop = failingLoops.peerLoops().next();
             var onLoop = new CompletableFuture<Boolean>();
             // Sent from the event loop, the request cannot fail before the listener is attached.
             loop.execute(() -> {
-                var _ = http.ask(call).whenComplete((_, _) -> onLoop.complete(loop.inEventLoop()));
+                var _ = http.execute(call).whenComplete((_, _) -> onLoop.complete(loop.inEventLoop()));
             });
             assertThat(get(onLoop)).isTrue();
         }
     }
 
     @Test
-    void whatIsUnderWayEndsWithTheMember() throws Exception {
-        var silent = fake(_ -> "");
-        var asked = calls.versions(at(silent.url));
-        Await.await("it was asked", Duration.ofSeconds(10), () -> !silent.requests.isEmpty());
-        calls.close();
-        assertThat(failure(asked)).isNotNull();
-        assertThat(failure(calls.versions(at(silent.url)))).hasMessageEndingWith("the member is stopping");
-        assertThat(failure(calls.hashKv(at(silent.url), 1))).isNotNull();
+    void closeFailsInFlightAndLaterRequests() throws Exception {
+        var silentServer = startFakeServer(_ -> "");
+        var future = client.versions(memberAt(silentServer.url));
+        Await.await("it was asked", Duration.ofSeconds(10), () -> !silentServer.requests.isEmpty());
+        client.close();
+        assertThat(failure(future)).isNotNull();
+        assertThat(failure(client.versions(memberAt(silentServer.url)))).hasMessageEndingWith("the member is stopping");
+        assertThat(failure(client.hashKv(memberAt(silentServer.url), 1))).isNotNull();
     }
 
     // HashKV protocol fallback
 
     /// Starts a member without the `/members/hashkv` endpoint.
-    private PeerServer older() throws Exception {
-        var older = new PeerServer(
+    private PeerServer startServerWithoutHashEndpoint() throws Exception {
+        var oldServer = new PeerServer(
                 MuxListener.StartupPolicy.REFUSE,
-                () -> List.of(new WithoutHashPage(pagesAsked)),
+                () -> List.of(new NoHashEndpointHandler(requestedUris)),
                 ConnectionTimeouts.DEFAULT);
-        older.serve();
-        return older;
+        oldServer.serve();
+        return oldServer;
     }
 
     @Test
-    void anOlderMemberIsAskedForItsHashByGrpcAndThatIsRemembered() throws Exception {
-        try (var older = older()) {
-            var hash = get(calls.hashKv(at(older.url()), 1));
+    void hashKvFallsBackToGrpcAndCachesTheProtocol() throws Exception {
+        try (var oldServer = startServerWithoutHashEndpoint()) {
+            var hash = get(client.hashKv(memberAt(oldServer.url()), 1));
             assertThat(hash.getHash()).isEqualTo(8);
             assertThat(hash.getHeader().getMemberId()).isEqualTo(0xa1);
-            assertThat(failure(calls.hashKv(at(older.url()), 99)).refusal()).isEqualTo(Refusal.FUTURE_REVISION);
-            assertThat(pagesAsked).hasSize(1);
+            assertThat(failure(client.hashKv(memberAt(oldServer.url()), 99)).refusal())
+                    .isEqualTo(Refusal.FUTURE_REVISION);
+            assertThat(requestedUris).hasSize(1);
         }
     }
 
-    private final List<String> pagesAsked = new CopyOnWriteArrayList<>();
+    private final List<String> requestedUris = new CopyOnWriteArrayList<>();
 
     @Test
-    void aMemberWithNeitherWayIsAFailure() throws Exception {
-        var fake = fake(line -> line.startsWith("PRI ")
+    void hashKvFailsIfNeitherHttpNorGrpcServesIt() throws Exception {
+        var fakeServer = startFakeServer(line -> line.startsWith("PRI ")
                 ? "HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n"
-                : answer("404 Not Found", "404 page not found\n"));
-        assertThat(failure(calls.hashKv(at(fake.url), 1))).isNotNull();
-        var mismatch = fake(_ -> answer("412 Precondition Failed", "cluster ID mismatch\n"));
-        assertThat(failure(calls.hashKv(at(mismatch.url), 1))).hasMessage("cluster ID mismatch");
+                : response("404 Not Found", "404 page not found\n"));
+        assertThat(failure(client.hashKv(memberAt(fakeServer.url), 1))).isNotNull();
+        var mismatch = startFakeServer(_ -> response("412 Precondition Failed", "cluster ID mismatch\n"));
+        assertThat(failure(client.hashKv(memberAt(mismatch.url), 1))).hasMessage("cluster ID mismatch");
     }
 
     @Test
-    void theRequestIsAsOthersSendIt() throws Exception {
-        var fake = fake(_ -> answer("400 Bad Request", "mvcc: required revision has been compacted\n"));
-        assertThat(failure(calls.hashKv(at(fake.url), 5)).refusal()).isEqualTo(Refusal.COMPACTED);
-        assertThat(fake.requests.getFirst())
+    void requestHeadersMatchEtcds() throws Exception {
+        var fakeServer =
+                startFakeServer(_ -> response("400 Bad Request", "mvcc: required revision has been compacted\n"));
+        assertThat(failure(client.hashKv(memberAt(fakeServer.url), 5)).refusal())
+                .isEqualTo(Refusal.COMPACTED);
+        assertThat(fakeServer.requests.getFirst())
                 .startsWith("GET /members/hashkv HTTP/1.1\r\n")
-                .containsIgnoringCase("\r\nHost: " + fake.url.substring("http://".length()) + "\r\n")
+                .containsIgnoringCase("\r\nHost: " + fakeServer.url.substring("http://".length()) + "\r\n")
                 .containsIgnoringCase("\r\nContent-Type: application/json\r\n")
                 .containsIgnoringCase("\r\nX-Etcd-Cluster-Id: c1\r\n")
                 .containsIgnoringCase("\r\nContent-Length: 14\r\n")
                 .doesNotContainIgnoringCase("upgrade");
-        assertThat(failure(calls.renew(at(fake.url), 5))).isNotNull();
-        assertThat(fake.requests.get(1))
+        assertThat(failure(client.renew(memberAt(fakeServer.url), 5))).isNotNull();
+        assertThat(fakeServer.requests.get(1))
                 .startsWith("POST /leases HTTP/1.1\r\n")
                 .containsIgnoringCase("\r\nContent-Type: application/protobuf\r\n")
                 .doesNotContainIgnoringCase("x-etcd-cluster-id");
     }
 
     /// Makes `/members/hashkv` respond with 404, as etcd does before 3.4.4.
-    private static final class WithoutHashPage extends ChannelInboundHandlerAdapter {
-        private final List<String> asked;
+    private static final class NoHashEndpointHandler extends ChannelInboundHandlerAdapter {
+        private final List<String> requestedUris;
 
-        WithoutHashPage(List<String> asked) {
-            this.asked = asked;
+        NoHashEndpointHandler(List<String> requestedUris) {
+            this.requestedUris = requestedUris;
         }
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             if (message instanceof HttpRequest request) {
-                asked.add(request.uri());
+                requestedUris.add(request.uri());
                 request.setUri("/not/there");
             }
             ctx.fireChannelRead(message);
@@ -469,29 +493,29 @@ class HttpPeerClientTest {
     }
 
     /// A minimal HTTP server with one thread per connection.
-    private static final class Fake implements AutoCloseable {
-        final ServerSocket listening = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
-        final String url = "http://127.0.0.1:" + listening.getLocalPort();
+    private static final class FakeServer implements AutoCloseable {
+        final ServerSocket serverSocket = new ServerSocket(0, 100, InetAddress.getLoopbackAddress());
+        final String url = "http://127.0.0.1:" + serverSocket.getLocalPort();
         final List<Socket> connections = new CopyOnWriteArrayList<>();
         final List<String> requests = new CopyOnWriteArrayList<>();
-        final Set<Socket> ended = ConcurrentHashMap.newKeySet();
+        final Set<Socket> closedConnections = ConcurrentHashMap.newKeySet();
         volatile boolean closeAfterNext;
-        private final Function<String, String> answers;
+        private final Function<String, String> responder;
 
-        Fake(Function<String, String> answers) throws IOException {
-            this.answers = answers;
+        FakeServer(Function<String, String> responder) throws IOException {
+            this.responder = responder;
             Thread.ofVirtual().start(this::accept);
         }
 
         private void accept() {
             try {
                 while (true) {
-                    var socket = listening.accept();
+                    var socket = serverSocket.accept();
                     connections.add(socket);
                     Thread.ofVirtual().start(() -> serve(socket));
                 }
-            } catch (IOException closed) {
-                assert listening.isClosed();
+            } catch (IOException e) {
+                assert serverSocket.isClosed();
             }
         }
 
@@ -511,22 +535,22 @@ class HttpPeerClientTest {
                     in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
                     requests.add(head.toString());
                     socket.getOutputStream()
-                            .write(answers.apply(head.toString()).getBytes(StandardCharsets.ISO_8859_1));
+                            .write(responder.apply(head.toString()).getBytes(StandardCharsets.ISO_8859_1));
                     if (closeAfterNext) {
                         closeAfterNext = false;
                         return;
                     }
                 }
-            } catch (IOException broken) {
+            } catch (IOException e) {
                 assert !connections.isEmpty(); // the client closed the connection, which the tests check
             } finally {
-                ended.add(socket);
+                closedConnections.add(socket);
             }
         }
 
         @Override
         public void close() throws IOException {
-            listening.close();
+            serverSocket.close();
             for (var socket : connections) {
                 socket.close();
             }

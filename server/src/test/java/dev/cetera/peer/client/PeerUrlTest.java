@@ -23,8 +23,8 @@ final class PeerUrlTest {
             unix://a:1              | unix://a:1
             ftp://a:1               |
             """)
-    void peerUrlsAreReadOrRefused(String text, String url) {
+    void parsesValidPeerUrlsAndRejectsOthers(String text, String expected) {
         var parsed = PeerUrl.parse(text);
-        assertThat(parsed == null ? null : parsed.toString()).isEqualTo(url);
+        assertThat(parsed == null ? null : parsed.toString()).isEqualTo(expected);
     }
 }

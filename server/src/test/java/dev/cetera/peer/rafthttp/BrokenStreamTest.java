@@ -32,15 +32,15 @@ import org.junit.jupiter.api.Test;
 
 /// Tests truncated, idle and malformed streams from a fake peer on a raw socket.
 final class BrokenStreamTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
-    private static final String OK =
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final String OK_RESPONSE_HEAD =
             "HTTP/1.1 200 OK\r\nX-Server-Version: 3.3.27\r\nTransfer-Encoding: chunked\r\n\r\n";
 
     private final Queue<Socket> connections = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger streams = new AtomicInteger();
+    private final AtomicInteger streamRequests = new AtomicInteger();
     private EventLoops eventLoops;
-    private ServerSocket port;
-    private TestMember one;
+    private ServerSocket serverSocket;
+    private TestMember member;
 
     /// How the fake peer handles a connection after reading its request.
     @FunctionalInterface
@@ -50,34 +50,34 @@ final class BrokenStreamTest {
 
     @BeforeEach
     void open() throws IOException {
-        eventLoops = EventLoops.best();
-        port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        one = new TestMember(1, eventLoops, 0, options -> options.withSilenceNanos(TimeUnit.SECONDS.toNanos(1)));
+        eventLoops = EventLoops.create();
+        serverSocket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        member = new TestMember(1, eventLoops, 0, options -> options.withIdleTimeoutNanos(TimeUnit.SECONDS.toNanos(1)));
     }
 
     @AfterEach
     void close() throws IOException {
-        port.close();
+        serverSocket.close();
         for (var socket : connections) {
             socket.close();
         }
-        one.close();
+        member.close();
         eventLoops.close();
     }
 
-    private void play(Behaviour behaviour) {
+    private void startFakePeer(Behaviour behaviour) {
         Thread.ofPlatform().daemon().start(() -> {
             try {
                 while (true) {
-                    var socket = port.accept();
+                    var socket = serverSocket.accept();
                     connections.add(socket);
                     Thread.ofPlatform().daemon().start(() -> serve(behaviour, socket));
                 }
-            } catch (IOException closed) {
+            } catch (IOException e) {
                 // The test is over.
             }
         });
-        one.start(one.asMember(), Member.of(2, List.of("http://127.0.0.1:" + port.getLocalPort()), "m2"));
+        member.start(member.asMember(), Member.of(2, List.of("http://127.0.0.1:" + serverSocket.getLocalPort()), "m2"));
     }
 
     private void serve(Behaviour behaviour, Socket socket) {
@@ -91,10 +91,10 @@ final class BrokenStreamTest {
                 request.append((char) next);
             }
             if (request.toString().startsWith("GET /raft/stream/")) {
-                streams.incrementAndGet();
+                streamRequests.incrementAndGet();
             }
             behaviour.serve(socket, request.toString());
-        } catch (IOException closed) {
+        } catch (IOException e) {
             // The member closed the connection, which the tests expect.
         }
     }
@@ -116,89 +116,90 @@ final class BrokenStreamTest {
     }
 
     @Test
-    void aFrameThatIsCutOffIsNoMessage() {
+    void truncatedFrameIsNotDelivered() {
         var message = new Message.TimeoutNow(1, 2, 3);
-        play((socket, request) -> {
+        startFakePeer((socket, request) -> {
             byte[] frame = frame(message);
             if (request.contains("/message/")) {
-                write(socket, OK, frame);
+                write(socket, OK_RESPONSE_HEAD, frame);
                 write(socket, "", java.util.Arrays.copyOf(frame, frame.length - 3));
             }
             socket.close();
         });
-        await("a second attempt, and a third", SOON, () -> streams.get() > 6);
-        assertThat(one.inbound.received).isNotEmpty().allMatch(message::equals);
-        assertThat(one.inbound.received.size()).isLessThanOrEqualTo(streams.get());
+        await("a second attempt, and a third", TIMEOUT, () -> streamRequests.get() > 6);
+        assertThat(member.raftReceiver.received).isNotEmpty().allMatch(message::equals);
+        assertThat(member.raftReceiver.received.size()).isLessThanOrEqualTo(streamRequests.get());
     }
 
     @Test
-    void nonsenseEndsTheStream() {
-        play((socket, request) -> {
+    void malformedFrameClosesTheStream() {
+        startFakePeer((socket, request) -> {
             if (request.contains("/msgapp/")) {
-                write(socket, OK, new byte[] {0, 0, 77});
+                write(socket, OK_RESPONSE_HEAD, new byte[] {0, 0, 77});
             } else {
-                write(socket, OK, frame(new Message.TimeoutNow(1, 3, 3))); // in another member's name
+                write(socket, OK_RESPONSE_HEAD, frame(new Message.TimeoutNow(1, 3, 3))); // in another member's name
                 write(socket, "", frame(new Message.TimeoutNow(7, 2, 3))); // for another member
                 write(socket, "", frame(new Message.TimeoutNow(1, 2, 3)));
                 write(socket, "", new byte[] {0, 0, 0, 0, 0, 0, 0, 1, (byte) 0x80});
             }
         });
-        await("more attempts", SOON, () -> streams.get() > 6);
-        assertThat(one.inbound.received).isNotEmpty().allMatch(new Message.TimeoutNow(1, 2, 3)::equals);
+        await("more attempts", TIMEOUT, () -> streamRequests.get() > 6);
+        assertThat(member.raftReceiver.received).isNotEmpty().allMatch(new Message.TimeoutNow(1, 2, 3)::equals);
     }
 
     @Test
-    void aSilentStreamIsGivenUp() {
+    void idleStreamTimesOutAndIsRedialed() {
         var responds = new AtomicBoolean(true);
-        play((socket, request) -> {
+        startFakePeer((socket, request) -> {
             if (responds.get()) {
-                socket.getOutputStream().write(OK.getBytes(StandardCharsets.US_ASCII)); // and then nothing
+                socket.getOutputStream()
+                        .write(OK_RESPONSE_HEAD.getBytes(StandardCharsets.US_ASCII)); // and then nothing
                 socket.getOutputStream().flush();
             }
         });
-        await("it was there", SOON, () -> one.peers.activeSince(2).isPresent());
+        await("it was there", TIMEOUT, () -> member.peerTransport.activeSince(2).isPresent());
         // A reconnection would make the peer active again between two polls.
         responds.set(false);
-        await("it is not", SOON, () -> one.peers.activeSince(2).isEmpty());
-        await("another attempt", SOON, () -> streams.get() > 2);
+        await("it is not", TIMEOUT, () -> member.peerTransport.activeSince(2).isEmpty());
+        await("another attempt", TIMEOUT, () -> streamRequests.get() > 2);
     }
 
     @Test
-    void oneThatNeverAnswersCostsABoundedNumberOfMessages() {
-        play((socket, request) -> {});
+    void unresponsivePeerQueuesABoundedNumberOfMessages() {
+        startFakePeer((socket, request) -> {});
         int sent = 0;
-        while (one.inbound.timesUnreachable(2) == 0) {
-            one.peers.send(List.of(new Message.Heartbeat(2, 1, 3, 0, Message.NO_CONTEXT)));
+        while (member.raftReceiver.timesUnreachable(2) == 0) {
+            member.peerTransport.send(List.of(new Message.Heartbeat(2, 1, 3, 0, Message.NO_CONTEXT)));
             sent++;
         }
         assertThat(sent).isBetween(64, 100);
-        await("what is under way is given up too", SOON, () -> one.inbound.timesUnreachable(2) > 4);
-        assertThat(one.peers.activeSince(2)).isEmpty();
+        await("what is under way is given up too", TIMEOUT, () -> member.raftReceiver.timesUnreachable(2) > 4);
+        assertThat(member.peerTransport.activeSince(2)).isEmpty();
     }
 
     @Test
-    void theNextAddressOfANameIsTriedWhenNobodyIsAtOne() throws IOException {
+    void nextResolvedAddressIsTriedAfterConnectionRefused() throws IOException {
         var addresses = new InetAddress[] {InetAddress.ofLiteral("127.0.0.2"), InetAddress.ofLiteral("127.0.0.1")};
         var dialer = new Dialer(
                 eventLoops, ClientTls.withoutFiles(), TimeUnit.SECONDS.toNanos(2), _ -> addresses, Runnable::run);
         var time = TimeSource.system();
         var log = new MergeLogger("rafthttp", time, () -> Releases.DEFAULT);
-        var around = new PeerContext(
-                one.inbound,
-                PeerOptions.of(List.of(one.url()), TimeUnit.SECONDS.toNanos(1)),
+        var peerContext = new PeerContext(
+                member.raftReceiver,
+                PeerOptions.of(List.of(member.url()), TimeUnit.SECONDS.toNanos(1)),
                 new Metrics(Metrics.Detail.BASIC),
                 time,
                 log,
                 dialer,
-                new MessageReceiver(one.inbound, log, log, new Metrics(Metrics.Detail.BASIC)),
+                new MessageReceiver(member.raftReceiver, log, log, new Metrics(Metrics.Detail.BASIC)),
                 Runnable::run);
-        var urls = new UrlPicker(List.of(new PeerUrl("http", "two", port.getLocalPort())));
-        var loop = eventLoops.workers().next();
-        var reader =
-                new StreamReader(2, StreamType.MESSAGE, new PeerStatus(2, time, log, () -> {}), urls, around, loop);
+        var urls = new UrlPicker(List.of(new PeerUrl("http", "two", serverSocket.getLocalPort())));
+        var loop = eventLoops.clientLoops().next();
+        var reader = new StreamReader(
+                2, StreamType.MESSAGE, new PeerStatus(2, time, log, () -> {}), urls, peerContext, loop);
         loop.execute(reader::start);
-        port.setSoTimeout((int) SOON.toMillis());
-        try (var socket = port.accept()) {
+        serverSocket.setSoTimeout((int) TIMEOUT.toMillis());
+        try (var socket = serverSocket.accept()) {
             assertThat(socket.getInputStream().read()).isEqualTo('G'); // GET
         } finally {
             loop.execute(reader::close);
@@ -206,8 +207,8 @@ final class BrokenStreamTest {
     }
 
     @Test
-    void refusalsAreSeenAndTriedAgain() {
-        play((socket, request) -> socket.getOutputStream()
+    void streamRequestIsRetriedAfterClusterIdMismatch() {
+        startFakePeer((socket, request) -> socket.getOutputStream()
                 .write(String.join(
                                 "\r\n",
                                 "HTTP/1.1 412 Precondition Failed",
@@ -217,8 +218,8 @@ final class BrokenStreamTest {
                                 "",
                                 "cluster ID mismatch\n")
                         .getBytes(StandardCharsets.US_ASCII)));
-        await("more attempts", SOON, () -> streams.get() > 4);
-        assertThat(one.inbound.removed).isFalse();
-        assertThat(one.peers.activeSince(2)).isEmpty();
+        await("more attempts", TIMEOUT, () -> streamRequests.get() > 4);
+        assertThat(member.raftReceiver.removed).isFalse();
+        assertThat(member.peerTransport.activeSince(2)).isEmpty();
     }
 }

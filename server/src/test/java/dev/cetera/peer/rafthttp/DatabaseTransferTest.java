@@ -26,41 +26,41 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class DatabaseTransferTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private EventLoops eventLoops;
-    private TestMember one;
-    private TestMember two;
+    private TestMember sender;
+    private TestMember receiver;
 
     @BeforeEach
     void open() {
-        eventLoops = EventLoops.best();
-        one = new TestMember(1, eventLoops, 0, options -> options);
-        two = new TestMember(2, eventLoops, 0, options -> options);
-        one.start(one.asMember(), two.asMember());
-        two.start(one.asMember(), two.asMember());
+        eventLoops = EventLoops.create();
+        sender = new TestMember(1, eventLoops, 0, options -> options);
+        receiver = new TestMember(2, eventLoops, 0, options -> options);
+        sender.start(sender.asMember(), receiver.asMember());
+        receiver.start(sender.asMember(), receiver.asMember());
     }
 
     @AfterEach
     void close() {
-        one.close();
-        two.close();
+        sender.close();
+        receiver.close();
         eventLoops.close();
     }
 
-    private static Message.InstallSnapshot message(long to) {
-        byte[] tree = new byte[300_000];
+    private static Message.InstallSnapshot snapshotMessage(long to) {
+        byte[] v2Store = new byte[300_000];
         var meta = new SnapshotMeta(17, 3, ConfState.of(List.of(1L, 2L)));
-        return new Message.InstallSnapshot(to, 1, 3, new Snapshot(meta, tree));
+        return new Message.InstallSnapshot(to, 1, 3, new Snapshot(meta, v2Store));
     }
 
     /// An in-memory source whose declared size may be wrong.
-    private static class Bytes implements SnapshotSource {
+    private static class ByteArraySource implements SnapshotSource {
         private final ByteBuffer bytes;
         private final long size;
         final CountDownLatch closed = new CountDownLatch(1);
 
-        Bytes(byte[] bytes, long size) {
+        ByteArraySource(byte[] bytes, long size) {
             this.bytes = ByteBuffer.wrap(bytes);
             this.size = size;
         }
@@ -71,12 +71,12 @@ final class DatabaseTransferTest {
         }
 
         @Override
-        public int read(ByteBuffer into) throws IOException {
+        public int read(ByteBuffer buffer) throws IOException {
             if (!bytes.hasRemaining()) {
                 return -1;
             }
-            int length = Math.min(into.remaining(), bytes.remaining());
-            into.put(bytes.slice(bytes.position(), length));
+            int length = Math.min(buffer.remaining(), bytes.remaining());
+            buffer.put(bytes.slice(bytes.position(), length));
             bytes.position(bytes.position() + length);
             return length;
         }
@@ -88,12 +88,12 @@ final class DatabaseTransferTest {
     }
 
     /// A source whose resumable form has the same bytes.
-    private static class Resumable extends Bytes implements ResumableSource {
-        private final byte[] all;
+    private static class ResumableByteArraySource extends ByteArraySource implements ResumableSource {
+        private final byte[] content;
 
-        Resumable(byte[] bytes) {
+        ResumableByteArraySource(byte[] bytes) {
             super(bytes, bytes.length);
-            all = bytes;
+            content = bytes;
         }
 
         @Override
@@ -102,184 +102,185 @@ final class DatabaseTransferTest {
         }
 
         @Override
-        public int readParts(long position, ByteBuffer into) {
-            int length = (int) Math.min(into.remaining(), all.length - position);
-            into.put(all, (int) position, length);
+        public int readParts(long position, ByteBuffer buffer) {
+            int length = (int) Math.min(buffer.remaining(), content.length - position);
+            buffer.put(content, (int) position, length);
             return length == 0 ? -1 : length;
         }
     }
 
-    private static byte[] random(int length) {
+    private static byte[] randomBytes(int length) {
         byte[] bytes = new byte[length];
         new Random(4).nextBytes(bytes);
         return bytes;
     }
 
-    private void assertDelivered(Bytes source, String how) {
-        await(how, SOON, () -> !one.inbound.delivered.isEmpty());
-        assertThat(one.inbound.delivered).containsExactly(how);
-        await("the source is closed", SOON, () -> source.closed.getCount() == 0);
+    private void assertOutcome(ByteArraySource source, String expectedOutcome) {
+        await(expectedOutcome, TIMEOUT, () -> !sender.raftReceiver.snapshotOutcomes.isEmpty());
+        assertThat(sender.raftReceiver.snapshotOutcomes).containsExactly(expectedOutcome);
+        await("the source is closed", TIMEOUT, () -> source.closed.getCount() == 0);
     }
 
     @Test
     void aDatabaseArrivesByteForByteThroughASlowDisk() {
-        byte[] bytes = random(30 << 20);
-        var source = new Bytes(bytes, bytes.length);
-        var ready = new CountDownLatch(1);
-        two.inbound.diskReady = ready;
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
+        byte[] bytes = randomBytes(30 << 20);
+        var source = new ByteArraySource(bytes, bytes.length);
+        var diskReady = new CountDownLatch(1);
+        receiver.raftReceiver.diskReady = diskReady;
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
         await(
                 "the sender waits for the receiver's disk",
-                SOON,
-                () -> two.accepted.stream()
+                TIMEOUT,
+                () -> receiver.acceptedChannels.stream()
                         .anyMatch(channel -> !channel.config().isAutoRead()));
-        assertThat(one.inbound.delivered).isEmpty();
-        ready.countDown();
-        assertDelivered(source, "2 arrived");
-        assertThat(two.inbound.snapshots).containsExactly(message(2));
-        assertThat(two.inbound.databases.peek()).isEqualTo(bytes);
+        assertThat(sender.raftReceiver.snapshotOutcomes).isEmpty();
+        diskReady.countDown();
+        assertOutcome(source, "2 arrived");
+        assertThat(receiver.raftReceiver.snapshots).containsExactly(snapshotMessage(2));
+        assertThat(receiver.raftReceiver.databases.peek()).isEqualTo(bytes);
     }
 
     @Test
     void aResumableTransferContinuesAfterABrokenConnection() {
-        byte[] bytes = random(8 << 20);
-        var source = new Resumable(bytes) {
-            private boolean broken;
+        byte[] bytes = randomBytes(8 << 20);
+        var source = new ResumableByteArraySource(bytes) {
+            private boolean disconnected;
 
             @Override
-            public int readParts(long position, ByteBuffer into) {
-                if (position == 4 << 20 && !broken) {
-                    broken = true;
-                    await("bytes are stored", SOON, () -> two.inbound.databaseBytes.sum() > 0);
-                    two.accepted.forEach(channel -> channel.close().syncUninterruptibly());
+            public int readParts(long position, ByteBuffer buffer) {
+                if (position == 4 << 20 && !disconnected) {
+                    disconnected = true;
+                    await("bytes are stored", TIMEOUT, () -> receiver.raftReceiver.databaseBytes.sum() > 0);
+                    receiver.acceptedChannels.forEach(channel -> channel.close().syncUninterruptibly());
                 }
-                return super.readParts(position, into);
+                return super.readParts(position, buffer);
             }
         };
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 arrived");
-        assertThat(two.inbound.offsets).hasSize(2).last().isNotEqualTo(0L);
-        assertThat(two.inbound.databases.peek()).isEqualTo(bytes);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 arrived");
+        assertThat(receiver.raftReceiver.offsets).hasSize(2).last().isNotEqualTo(0L);
+        assertThat(receiver.raftReceiver.databases.peek()).isEqualTo(bytes);
     }
 
     @Test
-    void aRejectedResumableTransferIsFollowedByOneInEtcdsProtocol() {
-        two.inbound.badDatabase = "checksum mismatch";
-        var source = new Resumable(random(1000));
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 failed");
-        assertThat(two.inbound.offsets).containsExactly(0L);
-        assertThat(two.inbound.snapshots).hasSize(2);
+    void rejectedResumableTransferFallsBackToEtcdsProtocol() {
+        receiver.raftReceiver.verificationError = "checksum mismatch";
+        var source = new ResumableByteArraySource(randomBytes(1000));
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 failed");
+        assertThat(receiver.raftReceiver.offsets).containsExactly(0L);
+        assertThat(receiver.raftReceiver.snapshots).hasSize(2);
     }
 
     @ParameterizedTest
     @CsvSource({"true, 2 arrived", "false, 2 failed"})
     void nothingIsSentToAReceiverThatHasTheIndexOrALaterTerm(boolean delivered, String outcome) {
-        two.inbound.resumption = delivered ? new Resumption.Delivered() : new Resumption.Stale();
-        var source = new Resumable(random(1000));
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, outcome);
-        assertThat(two.inbound.snapshots).isEmpty();
+        receiver.raftReceiver.resumption = delivered ? new Resumption.Delivered() : new Resumption.Stale();
+        var source = new ResumableByteArraySource(randomBytes(1000));
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, outcome);
+        assertThat(receiver.raftReceiver.snapshots).isEmpty();
     }
 
     @Test
     void aResumableTransferThatNeverBeganIsNotRetried() {
-        two.close();
-        var source = new Resumable(random(1000));
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 failed");
+        receiver.close();
+        var source = new ResumableByteArraySource(randomBytes(1000));
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 failed");
     }
 
     @Test
-    void databasesUnderWayAreCounted() {
-        var ready = new CountDownLatch(1);
-        two.inbound.diskReady = ready;
-        var source = new Bytes(random(1000), 1000);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        await("it is under way", SOON, () -> two.hasSnapshotInFlight("receive"));
-        assertThat(one.hasSnapshotInFlight("send")).isTrue();
-        ready.countDown();
-        assertDelivered(source, "2 arrived");
-        assertThat(one.hasSnapshotInFlight("send")).isFalse();
-        assertThat(two.hasSnapshotInFlight("receive")).isFalse();
+    void inFlightSnapshotsAreCountedOnBothSides() {
+        var diskReady = new CountDownLatch(1);
+        receiver.raftReceiver.diskReady = diskReady;
+        var source = new ByteArraySource(randomBytes(1000), 1000);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        await("it is under way", TIMEOUT, () -> receiver.hasSnapshotInFlight("receive"));
+        assertThat(sender.hasSnapshotInFlight("send")).isTrue();
+        diskReady.countDown();
+        assertOutcome(source, "2 arrived");
+        assertThat(sender.hasSnapshotInFlight("send")).isFalse();
+        assertThat(receiver.hasSnapshotInFlight("receive")).isFalse();
     }
 
     @Test
-    void aRefusalIsAFailure() {
-        two.inbound.badDatabase = "no";
-        var source = new Bytes(random(1000), 1000);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 failed");
-        assertThat(one.inbound.timesUnreachable(2)).isPositive();
+    void snapshotRejectedByTheReceiverIsReportedAsFailed() {
+        receiver.raftReceiver.verificationError = "no";
+        var source = new ByteArraySource(randomBytes(1000), 1000);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 failed");
+        assertThat(sender.raftReceiver.timesUnreachable(2)).isPositive();
     }
 
     @Test
-    void aSourceThatIsShorterThanItSaysIsNotSentAsAWhole() {
-        var source = new Bytes(random(1000), 2000);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 failed");
-        await("the receiver gives it up", SOON, () -> two.inbound.abandoned.get() == 1);
-        assertThat(two.inbound.databases).isEmpty();
+    void sourceShorterThanItsDeclaredSizeFailsTheTransfer() {
+        var source = new ByteArraySource(randomBytes(1000), 2000);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 failed");
+        await("the receiver gives it up", TIMEOUT, () -> receiver.raftReceiver.abandonedSinks.get() == 1);
+        assertThat(receiver.raftReceiver.databases).isEmpty();
     }
 
     @Test
-    void aSourceThatCantBeReadIsAFailure() {
-        var source = new Bytes(random(1000), 1000) {
+    void unreadableSourceFailsTheTransfer() {
+        var source = new ByteArraySource(randomBytes(1000), 1000) {
             @Override
-            public int read(ByteBuffer into) {
+            public int read(ByteBuffer buffer) {
                 throw new InternalError("a fault occurred in an unsafe memory access operation");
             }
         };
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 failed");
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 failed");
     }
 
     @Test
-    void nobodyThereIsAFailure() {
-        one.know(one.asMember(), Member.of(2, List.of("http://127.0.0.1:1"), "m2"));
-        var source = new Bytes(random(1000), 1000);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
-        assertDelivered(source, "2 failed");
+    void snapshotToAnUnreachablePeerFails() {
+        sender.setMembers(sender.asMember(), Member.of(2, List.of("http://127.0.0.1:1"), "m2"));
+        var source = new ByteArraySource(randomBytes(1000), 1000);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
+        assertOutcome(source, "2 failed");
     }
 
     @Test
-    void forAStrangerIsAFailure() {
-        var source = new Bytes(random(1000), 1000);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(5), source));
-        assertDelivered(source, "5 failed");
+    void snapshotToAnUnknownMemberFails() {
+        var source = new ByteArraySource(randomBytes(1000), 1000);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(5), source));
+        assertOutcome(source, "5 failed");
     }
 
     @Test
-    void oneThatIsCutOffByTheReceiversEndIsAFailure() {
-        two.inbound.diskReady = new CountDownLatch(1);
-        byte[] bytes = random(30 << 20);
-        var source = new Bytes(bytes, bytes.length);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), source));
+    void transferFailsWhenTheReceiverClosesTheConnection() {
+        receiver.raftReceiver.diskReady = new CountDownLatch(1);
+        byte[] bytes = randomBytes(30 << 20);
+        var source = new ByteArraySource(bytes, bytes.length);
+        sender.peerTransport.sendSnapshot(new OutgoingSnapshot(snapshotMessage(2), source));
         await(
                 "it is under way",
-                SOON,
-                () -> two.accepted.stream()
+                TIMEOUT,
+                () -> receiver.acceptedChannels.stream()
                         .anyMatch(channel -> !channel.config().isAutoRead()));
-        two.accepted.forEach(channel -> channel.close().syncUninterruptibly());
-        assertDelivered(source, "2 failed");
+        receiver.acceptedChannels.forEach(channel -> channel.close().syncUninterruptibly());
+        assertOutcome(source, "2 failed");
     }
 
     /// The leak check of the class is the assertion that the queued buffers are released.
     @Test
-    void aDiskThatOutlastsTheEventLoopAbandonsTheDatabase() {
-        var ready = new CountDownLatch(1);
-        two.inbound.diskReady = ready;
-        byte[] bytes = random(30 << 20);
-        one.peers.sendSnapshot(new OutgoingSnapshot(message(2), new Bytes(bytes, bytes.length)));
+    void eventLoopShutdownDuringASlowWriteDiscardsTheSnapshot() {
+        var diskReady = new CountDownLatch(1);
+        receiver.raftReceiver.diskReady = diskReady;
+        byte[] bytes = randomBytes(30 << 20);
+        sender.peerTransport.sendSnapshot(
+                new OutgoingSnapshot(snapshotMessage(2), new ByteArraySource(bytes, bytes.length)));
         await(
                 "it is under way",
-                SOON,
-                () -> two.accepted.stream()
+                TIMEOUT,
+                () -> receiver.acceptedChannels.stream()
                         .anyMatch(channel -> !channel.config().isAutoRead()));
-        one.close();
+        sender.close();
         eventLoops.close();
-        ready.countDown();
-        await("the receiver gives it up", SOON, () -> two.inbound.abandoned.get() == 1);
-        assertThat(two.inbound.databases).isEmpty();
+        diskReady.countDown();
+        await("the receiver gives it up", TIMEOUT, () -> receiver.raftReceiver.abandonedSinks.get() == 1);
+        assertThat(receiver.raftReceiver.databases).isEmpty();
     }
 }

@@ -26,20 +26,20 @@ final class FakeRaftReceiver implements RaftReceiver {
     private final long memberId;
     private final long clusterId;
     volatile Membership membership = new Membership(List.of(), Set.of(), null);
-    volatile boolean full;
+    volatile boolean queueFull;
     volatile boolean congested;
-    volatile @Nullable String badDatabase;
+    volatile @Nullable String verificationError;
     volatile @Nullable CountDownLatch diskReady;
     final ConcurrentLinkedQueue<Message> received = new ConcurrentLinkedQueue<>();
     final Map<Long, LongAdder> unreachable = new ConcurrentHashMap<>();
-    final ConcurrentLinkedQueue<String> delivered = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<String> snapshotOutcomes = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Message.InstallSnapshot> snapshots = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<byte[]> databases = new ConcurrentLinkedQueue<>();
     volatile @Nullable Resumption resumption;
     final ConcurrentLinkedQueue<Long> offsets = new ConcurrentLinkedQueue<>();
     private final ByteArrayOutputStream parts = new ByteArrayOutputStream();
-    final AtomicInteger inletsOpen = new AtomicInteger();
-    final AtomicInteger abandoned = new AtomicInteger();
+    final AtomicInteger openSinks = new AtomicInteger();
+    final AtomicInteger abandonedSinks = new AtomicInteger();
     final LongAdder databaseBytes = new LongAdder();
     final AtomicBoolean removed = new AtomicBoolean();
 
@@ -48,13 +48,14 @@ final class FakeRaftReceiver implements RaftReceiver {
         this.clusterId = clusterId;
     }
 
-    void members(Member... members) {
+    void setMembers(Member... members) {
         membership = new Membership(List.of(members), membership.removed(), null);
     }
 
     void remove(long id) {
-        var left = membership.members().stream().filter(m -> m.id() != id).toList();
-        membership = new Membership(left, Set.of(id), null);
+        var remainingMembers =
+                membership.members().stream().filter(m -> m.id() != id).toList();
+        membership = new Membership(remainingMembers, Set.of(id), null);
     }
 
     long timesUnreachable(long id) {
@@ -84,7 +85,7 @@ final class FakeRaftReceiver implements RaftReceiver {
 
     @Override
     public boolean receive(Message message) {
-        return !full && received.add(message);
+        return !queueFull && received.add(message);
     }
 
     @Override
@@ -93,8 +94,8 @@ final class FakeRaftReceiver implements RaftReceiver {
     }
 
     @Override
-    public void snapshotDelivered(long member, boolean arrived) {
-        delivered.add(Long.toHexString(member) + (arrived ? " arrived" : " failed"));
+    public void snapshotDelivered(long member, boolean success) {
+        snapshotOutcomes.add(Long.toHexString(member) + (success ? " arrived" : " failed"));
     }
 
     @Override
@@ -104,11 +105,11 @@ final class FakeRaftReceiver implements RaftReceiver {
 
     @Override
     public Resumption resumption(TransferManifest manifest) throws IOException {
-        if (inletsOpen.get() > 0) {
+        if (openSinks.get() > 0) {
             throw new IOException("an earlier connection is open");
         }
-        var fixed = resumption;
-        return fixed != null ? fixed : new Resumption.From(parts.size());
+        var fixedResumption = resumption;
+        return fixedResumption != null ? fixedResumption : new Resumption.From(parts.size());
     }
 
     @Override
@@ -124,32 +125,32 @@ final class FakeRaftReceiver implements RaftReceiver {
 
     private SnapshotSink sink(Message.InstallSnapshot message, ByteArrayOutputStream bytes) {
         snapshots.add(message);
-        inletsOpen.incrementAndGet();
+        openSinks.incrementAndGet();
         return new SnapshotSink() {
             private boolean finished;
             private boolean closed;
 
             @Override
-            public void write(ByteBuffer piece) throws IOException {
+            public void write(ByteBuffer chunk) throws IOException {
                 var ready = diskReady;
                 if (ready != null) {
                     try {
                         ready.await();
-                    } catch (InterruptedException interrupted) {
-                        throw new IOException(interrupted);
+                    } catch (InterruptedException e) {
+                        throw new IOException(e);
                     }
                 }
-                byte[] copy = new byte[piece.remaining()];
-                piece.get(copy);
+                byte[] copy = new byte[chunk.remaining()];
+                chunk.get(copy);
                 bytes.writeBytes(copy);
                 databaseBytes.add(copy.length);
             }
 
             @Override
             public void finish() throws IOException {
-                var bad = badDatabase;
-                if (bad != null) {
-                    throw new IOException(bad);
+                var error = verificationError;
+                if (error != null) {
+                    throw new IOException(error);
                 }
                 finished = true;
                 databases.add(bytes.toByteArray());
@@ -159,9 +160,9 @@ final class FakeRaftReceiver implements RaftReceiver {
             public void close() {
                 if (!closed) {
                     closed = true;
-                    inletsOpen.decrementAndGet();
+                    openSinks.decrementAndGet();
                     if (!finished) {
-                        abandoned.incrementAndGet();
+                        abandonedSinks.incrementAndGet();
                     }
                 }
             }

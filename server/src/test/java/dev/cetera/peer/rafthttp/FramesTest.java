@@ -58,12 +58,12 @@ final class FramesTest {
 
     /// The last frame is skipped: it does not continue the log, because the capture omits four entries before it.
     @Test
-    void theCapturedStreamIsUnderstood() throws MalformedException {
-        var read = new ArrayList<Decoded>();
+    void decodesAnAppendStreamCapturedFromEtcd() throws MalformedException {
+        var decodedMessages = new ArrayList<Decoded>();
         var reader = StreamType.APPEND.reader(FOLLOWER, LEADER);
-        int last = CAPTURED.length - (1 + 8 + 8 + 35 + 8);
-        reader.read(Unpooled.wrappedBuffer(CAPTURED, 0, last), read::add);
-        assertThat(read)
+        int lastFrameOffset = CAPTURED.length - (1 + 8 + 8 + 35 + 8);
+        reader.read(Unpooled.wrappedBuffer(CAPTURED, 0, lastFrameOffset), decodedMessages::add);
+        assertThat(decodedMessages)
                 .containsExactly(
                         new Decoded.RaftMessage(append(2, 1, 3, 3, entry(2, 4, Entry.NO_DATA))),
                         new Decoded.RaftMessage(append(2, 2, 4, 7)),
@@ -71,17 +71,17 @@ final class FramesTest {
     }
 
     @Test
-    void theCapturedStreamIsWhatWeWrite() {
+    void encodesTheSameBytesAsEtcdsAppendStream() {
         var writer = StreamType.APPEND.writer();
         var out = Unpooled.buffer();
         var noOp = entry(2, 4, Entry.NO_DATA);
         for (var message : List.of(append(2, 1, 3, 3, noOp), append(2, 2, 4, 7))) {
             int size = writer.size(message);
-            int before = out.readableBytes();
+            int bytesBefore = out.readableBytes();
             writer.write(message, out);
-            assertThat(out.readableBytes() - before).isEqualTo(size);
+            assertThat(out.readableBytes() - bytesBefore).isEqualTo(size);
         }
-        writer.heartbeat(out);
+        writer.writeHeartbeat(out);
         byte[] written = new byte[out.readableBytes()];
         out.readBytes(written);
         assertThat(CAPTURED).startsWith(written);
@@ -114,61 +114,61 @@ final class FramesTest {
     }
 
     @Test
-    void streamsComeOutAsTheyWentInHoweverTheyAreCut() throws MalformedException {
+    void streamsRoundTripUnderAnyFragmentation() throws MalformedException {
         for (long seed : Seeds.range(0, 200)) {
             var random = new Random(seed);
-            var kind = random.nextBoolean() ? StreamType.MESSAGE : StreamType.APPEND;
+            var type = random.nextBoolean() ? StreamType.MESSAGE : StreamType.APPEND;
             var messages = appendsOfOneLeader(random);
-            var writer = kind.writer();
+            var writer = type.writer();
             var stream = Unpooled.buffer();
             for (var message : messages) {
                 int size = writer.size(message);
-                int before = stream.readableBytes();
+                int bytesBefore = stream.readableBytes();
                 writer.write(message, stream);
-                assertThat(stream.readableBytes() - before).isEqualTo(size);
+                assertThat(stream.readableBytes() - bytesBefore).isEqualTo(size);
                 if (random.nextInt(3) == 0) {
-                    writer.heartbeat(stream);
+                    writer.writeHeartbeat(stream);
                 }
             }
-            var reader = kind.reader(FOLLOWER, LEADER);
-            var read = new ArrayList<Message>();
+            var reader = type.reader(FOLLOWER, LEADER);
+            var decodedMessages = new ArrayList<Message>();
             while (stream.isReadable()) {
                 int length = Math.min(stream.readableBytes(), 1 + random.nextInt(random.nextBoolean() ? 3 : 5000));
                 reader.read(stream.readSlice(length), decoded -> {
                     if (decoded instanceof Decoded.RaftMessage(Message message)) {
-                        read.add(message);
+                        decodedMessages.add(message);
                     }
                 });
             }
-            assertThat(read).as("seed " + seed).isEqualTo(messages);
+            assertThat(decodedMessages).as("seed " + seed).isEqualTo(messages);
         }
     }
 
     /// The reader does not retain a buffer of this size.
     @ParameterizedTest
     @EnumSource(StreamType.class)
-    void aMessageOfMoreThanAMebibyteComesOutAsItWentIn(StreamType kind) throws MalformedException {
+    void messageLargerThanOneMebibyteRoundTrips(StreamType type) throws MalformedException {
         var messages = List.<Message>of(
                 append(1, 0, 0, 0, entry(1, 1, new byte[(1 << 20) + 1])),
                 append(1, 1, 1, 1, entry(1, 2, new byte[(1 << 20) + 1])),
                 append(1, 1, 2, 2));
-        var writer = kind.writer();
+        var writer = type.writer();
         var stream = Unpooled.buffer();
         messages.forEach(message -> writer.write(message, stream));
-        var reader = kind.reader(FOLLOWER, LEADER);
-        var read = new ArrayList<Message>();
+        var reader = type.reader(FOLLOWER, LEADER);
+        var decodedMessages = new ArrayList<Message>();
         while (stream.isReadable()) {
             reader.read(stream.readSlice(Math.min(stream.readableBytes(), 8192)), decoded -> {
                 if (decoded instanceof Decoded.RaftMessage(Message message)) {
-                    read.add(message);
+                    decodedMessages.add(message);
                 }
             });
         }
-        assertThat(read).isEqualTo(messages);
+        assertThat(decodedMessages).isEqualTo(messages);
     }
 
     @Test
-    void aLongMessageIsReadOffTheFrontOfItsDatabase() throws MalformedException {
+    void largeSnapshotMessageIsReadWithoutConsumingTheDatabase() throws MalformedException {
         var meta = new SnapshotMeta(7, 3, ConfState.of(List.of(1L, 2L)));
         var install = new Message.InstallSnapshot(2, 1, 5, new Snapshot(meta, new byte[(1 << 20) + 1]));
         var posted = Unpooled.buffer();
@@ -193,47 +193,47 @@ final class FramesTest {
             MESSAGE | 8000000000000000                              | rafthttp: error limit exceeded
             MESSAGE | 0000000000000002 0a00                         | proto: wrong wireType = 2 for field Type
             """)
-    void brokenFramesAreRefused(StreamType kind, String bytes, String why) {
+    void malformedFramesAreRejected(StreamType type, String bytes, String expectedMessage) {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> kind.reader(1, 2).read(Unpooled.wrappedBuffer(hex(bytes)), _ -> {}))
-                .withMessage(why);
+                .isThrownBy(() -> type.reader(1, 2).read(Unpooled.wrappedBuffer(hex(bytes)), _ -> {}))
+                .withMessage(expectedMessage);
     }
 
     @Test
-    void entriesOutOfPlaceAreRefused() throws MalformedException {
+    void nonContiguousEntriesAreRejected() throws MalformedException {
         var reader = StreamType.APPEND.reader(FOLLOWER, LEADER);
         var first = Unpooled.buffer();
         StreamType.APPEND.writer().write(append(2, 2, 4, 3), first);
         reader.read(first, _ -> {});
-        byte[] wrong = MessageCodecBytes.entry(entry(2, 6, Entry.NO_DATA));
+        byte[] misplacedEntry = MessageCodecBytes.entry(entry(2, 6, Entry.NO_DATA));
         var frame = Unpooled.buffer();
         frame.writeByte(1)
                 .writeLong(1)
-                .writeLong(wrong.length)
-                .writeBytes(wrong)
+                .writeLong(misplacedEntry.length)
+                .writeBytes(misplacedEntry)
                 .writeLong(3);
         assertThatExceptionOfType(MalformedException.class).isThrownBy(() -> reader.read(frame, _ -> {}));
     }
 
     @Test
-    void aClaimedLengthTakesNoMemory() throws MalformedException {
+    void announcedFrameLengthIsNotPreallocated() throws MalformedException {
         var frameAccumulator = new FrameAccumulator();
-        frameAccumulator.expect(FrameReader.MAX_FRAME);
-        assertThat(frameAccumulator.take(Unpooled.wrappedBuffer(new byte[10_000])))
+        frameAccumulator.expect(FrameReader.MAX_FRAME_BYTES);
+        assertThat(frameAccumulator.fill(Unpooled.wrappedBuffer(new byte[10_000])))
                 .isFalse();
         assertThat(frameAccumulator.bytes().length).isLessThan(32_000);
         frameAccumulator.expect(3);
-        assertThat(frameAccumulator.take(Unpooled.wrappedBuffer(new byte[2]))).isFalse();
-        assertThat(frameAccumulator.take(Unpooled.wrappedBuffer(new byte[] {7, 8})))
+        assertThat(frameAccumulator.fill(Unpooled.wrappedBuffer(new byte[2]))).isFalse();
+        assertThat(frameAccumulator.fill(Unpooled.wrappedBuffer(new byte[] {7, 8})))
                 .isTrue();
         assertThat(frameAccumulator.bytes()).startsWith(0, 0, 7);
     }
 
     private static final class MessageCodecBytes {
         static byte[] entry(Entry entry) {
-            var into = java.nio.ByteBuffer.allocate(MessageCodec.size(entry));
-            MessageCodec.encode(entry, into);
-            return into.array();
+            var buffer = java.nio.ByteBuffer.allocate(MessageCodec.size(entry));
+            MessageCodec.encode(entry, buffer);
+            return buffer.array();
         }
     }
 }

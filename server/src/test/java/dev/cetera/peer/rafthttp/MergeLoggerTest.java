@@ -39,13 +39,13 @@ final class MergeLoggerTest {
         for (var release : List.of(Releases.DEFAULT, Releases.NEWEST)) {
             var log = new MergeLogger(logger.getName(), new Clock(), () -> release);
             log.error("failed to read");
-            log.merged(LogLevel.ERROR, "failed to find member");
+            log.logMerged(LogLevel.ERROR, "failed to find member");
         }
         assertThat(levels).containsExactly(Level.SEVERE, Level.SEVERE, Level.WARNING, Level.WARNING);
     }
 
     @Test
-    void aLineThatComesAgainIsCounted() {
+    void repeatedLineIsLoggedOnceAndThenCounted() {
         List<String> lines = new ArrayList<>();
         LOGGER.setUseParentHandlers(false);
         LOGGER.addHandler(new Handler() {
@@ -63,19 +63,19 @@ final class MergeLoggerTest {
         var clock = new Clock();
         var log = new MergeLogger(NAME, clock, () -> Releases.DEFAULT);
         for (int i = 0; i < 5; i++) {
-            log.merged("full");
+            log.logMerged("full");
         }
-        log.merged("other");
+        log.logMerged("other");
         assertThat(lines).containsExactly("full", "other");
         clock.nanos = 1_004_000_000;
-        log.summarise();
+        log.logRepeatCounts();
         assertThat(lines).containsExactly("full", "other", "full [merged 4 repeated lines in 1s]");
         clock.nanos = 2_500_000_000L;
-        log.summarise(); // both were silent: forgotten
-        log.merged("full");
+        log.logRepeatCounts(); // both were silent: forgotten
+        log.logMerged("full");
         assertThat(lines).hasSize(4).endsWith("full");
         for (int i = 0; i < 5000; i++) {
-            log.merged("line " + i);
+            log.logMerged("line " + i);
         }
         assertThat(lines.size()).isLessThan(1010);
     }

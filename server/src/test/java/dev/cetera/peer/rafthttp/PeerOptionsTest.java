@@ -20,17 +20,17 @@ final class PeerOptionsTest {
         for (var longer : List.of(
                 defaults.withTimeouts(ofSeconds(30), ofSeconds(5)),
                 defaults.withTimeouts(ofSeconds(5), ofSeconds(30)))) {
-            assertThat(longer.silenceNanos()).isEqualTo(ofSeconds(30).toNanos());
-            assertThat(longer.peerSilenceNanos()).isEqualTo(defaults.silenceNanos());
+            assertThat(longer.idleTimeoutNanos()).isEqualTo(ofSeconds(30).toNanos());
+            assertThat(longer.peerIdleTimeoutNanos()).isEqualTo(defaults.idleTimeoutNanos());
         }
     }
 
     @Test
     void connectionsOriginateFromTheLocalAddress() throws Exception {
         var source = InetAddress.ofLiteral("127.0.0.79");
-        try (var eventLoops = EventLoops.best();
+        try (var eventLoops = EventLoops.create();
                 var peer = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-            eventLoops.dialFrom(source);
+            eventLoops.setSourceAddress(source);
             var dialer = new Dialer(
                     eventLoops,
                     ClientTls.withoutFiles(),
@@ -38,7 +38,8 @@ final class PeerOptionsTest {
                     InetAddress::getAllByName,
                     Runnable::run);
             var url = new PeerUrl("http", "127.0.0.1", peer.getLocalPort());
-            var channel = dialer.dial(eventLoops.members().next(), url, _ -> {}).get();
+            var channel =
+                    dialer.dial(eventLoops.peerLoops().next(), url, _ -> {}).get();
             try (var accepted = peer.accept()) {
                 assertThat(accepted.getInetAddress()).isEqualTo(source);
             }

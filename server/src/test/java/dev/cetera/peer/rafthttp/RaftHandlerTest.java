@@ -38,8 +38,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the peer port's responses to raw HTTP requests.
 final class RaftHandlerTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
-    private static final String GOOD = lines(
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final String VALID_HEADERS = lines(
             "X-Etcd-Cluster-ID: 9ae45c0afb30b22d",
             "X-Server-Version: 3.3.27",
             "X-Min-Cluster-Version: 3.0.0",
@@ -54,15 +54,16 @@ final class RaftHandlerTest {
 
     @BeforeEach
     void open() {
-        eventLoops = EventLoops.best();
+        eventLoops = EventLoops.create();
         member = new TestMember(
                 2,
                 eventLoops,
                 0,
-                options -> options.withSilenceNanos(TimeUnit.SECONDS.toNanos(2)).withPostedBytes(100_000));
-        member.peers.start(member.inbound);
-        member.know(member.asMember(), Member.of(1, List.of("http://127.0.0.1:1"), "m1"));
-        member.inbound.remove(9);
+                options -> options.withIdleTimeoutNanos(TimeUnit.SECONDS.toNanos(2))
+                        .withMaxPostBytes(100_000));
+        member.peerTransport.start(member.raftReceiver);
+        member.setMembers(member.asMember(), Member.of(1, List.of("http://127.0.0.1:1"), "m1"));
+        member.raftReceiver.remove(9);
     }
 
     @AfterEach
@@ -84,7 +85,7 @@ final class RaftHandlerTest {
     }
 
     /// One response with its whole body.
-    private static String response(Socket socket, boolean withBody) throws IOException {
+    private static String readResponse(Socket socket, boolean withBody) throws IOException {
         var head = new ByteArrayOutputStream();
         var in = socket.getInputStream();
         while (!head.toString(StandardCharsets.ISO_8859_1).endsWith("\r\n\r\n")) {
@@ -104,10 +105,10 @@ final class RaftHandlerTest {
         return withBody ? text + new String(in.readNBytes(length), StandardCharsets.ISO_8859_1) : text;
     }
 
-    private String ask(String request) throws IOException {
+    private String sendRequest(String request) throws IOException {
         try (var socket = connect()) {
             write(socket, request);
-            return response(socket, !request.startsWith("HEAD"));
+            return readResponse(socket, !request.startsWith("HEAD"));
         }
     }
 
@@ -138,11 +139,13 @@ final class RaftHandlerTest {
             POST /raft                       | good;Content-Length: 2147483648 | 400 | error reading raft message | connection: close
             POST /raft                       | good;Content-Length: 0 | 204 || x-etcd-cluster-id: 9ae45c0afb30b22d
             """)
-    void refusalsAreAsInEtcd(String request, String headers, int status, String body, String header)
+    void errorResponsesMatchEtcds(String request, String headers, int status, String body, String header)
             throws IOException {
         var line = request.replaceAll(" +", " ") + " HTTP/1.1\r\nHost: h\r\n";
-        var extra = headers.replace("good;", GOOD).replace("good", GOOD).replace(";", "\r\n");
-        var response = ask(line + (extra.endsWith("\n") ? extra : extra + "\r\n") + "\r\n");
+        var extra = headers.replace("good;", VALID_HEADERS)
+                .replace("good", VALID_HEADERS)
+                .replace(";", "\r\n");
+        var response = sendRequest(line + (extra.endsWith("\n") ? extra : extra + "\r\n") + "\r\n");
         assertThat(response).startsWith("HTTP/1.1 " + status + " ");
         if (body != null) {
             assertThat(response)
@@ -158,133 +161,136 @@ final class RaftHandlerTest {
 
     @ParameterizedTest
     @CsvSource({"X-Server-Version: three", "X-Server-Version: 3.3", "X-Min-Cluster-Version: 3.-1.0"})
-    void garbageForAVersionEndsTheConnection(String header) throws IOException {
-        assertThat(ask("POST /raft HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n"
+    void malformedVersionHeaderClosesTheConnection(String header) throws IOException {
+        assertThat(sendRequest("POST /raft HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n"
                         + "X-Etcd-Cluster-ID: 9ae45c0afb30b22d\r\n" + header + "\r\n\r\n"))
                 .isEqualTo("EOF");
     }
 
     @Test
     void newerReleasesAreAccepted() throws IOException {
-        assertThat(ask("POST /raft HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n"
-                        + GOOD.replace("3.3.27", "3.6.1-rc.0+git") + "\r\n"))
+        assertThat(sendRequest("POST /raft HTTP/1.1\r\nHost: h\r\nContent-Length: 0\r\n"
+                        + VALID_HEADERS.replace("3.3.27", "3.6.1-rc.0+git") + "\r\n"))
                 .startsWith("HTTP/1.1 204 No Content\r\n");
     }
 
     @Test
-    void otherPathsArePassedOn() throws IOException {
+    void nonRaftPathsGoToTheNextHandler() throws IOException {
         try (var socket = connect()) {
             write(socket, "POST /raft/xyz HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\n\r\nabc");
-            assertThat(response(socket, true)).endsWith("other /raft/xyz 3\n");
+            assertThat(readResponse(socket, true)).endsWith("other /raft/xyz 3\n");
             write(socket, "GET /raft/probing HTTP/1.1\r\nHost: h\r\n\r\n");
-            assertThat(response(socket, true))
+            assertThat(readResponse(socket, true))
                     .startsWith("HTTP/1.1 200 OK\r\n")
                     .containsPattern("\\{\"OK\":true,\"Now\":\"[0-9-]+T[0-9:.]+Z\"}\n$");
             write(socket, "GET /members HTTP/1.1\r\nHost: h\r\n\r\n");
-            assertThat(response(socket, true)).endsWith("other /members 0\n");
+            assertThat(readResponse(socket, true)).endsWith("other /members 0\n");
             write(socket, "HEAD /raft/probing HTTP/1.1\r\nHost: h\r\n\r\n");
-            assertThat(response(socket, false)).containsIgnoringCase("content-length: ");
-            write(socket, post(MessageCodec.encode(new Message.TimeoutNow(2, 1, 5))));
-            assertThat(response(socket, true)).startsWith("HTTP/1.1 204");
+            assertThat(readResponse(socket, false)).containsIgnoringCase("content-length: ");
+            write(socket, postRequest(MessageCodec.encode(new Message.TimeoutNow(2, 1, 5))));
+            assertThat(readResponse(socket, true)).startsWith("HTTP/1.1 204");
         }
-        assertThat(member.inbound.received).containsExactly(new Message.TimeoutNow(2, 1, 5));
+        assertThat(member.raftReceiver.received).containsExactly(new Message.TimeoutNow(2, 1, 5));
     }
 
-    private static String post(byte[] body) {
-        return "POST /raft HTTP/1.1\r\nHost: h\r\n" + GOOD + "Content-Type: application/protobuf\r\nContent-Length: "
-                + body.length + "\r\n\r\n" + new String(body, StandardCharsets.ISO_8859_1);
+    private static String postRequest(byte[] body) {
+        return "POST /raft HTTP/1.1\r\nHost: h\r\n" + VALID_HEADERS
+                + "Content-Type: application/protobuf\r\nContent-Length: " + body.length + "\r\n\r\n"
+                + new String(body, StandardCharsets.ISO_8859_1);
     }
 
-    private String ask(byte[] body) throws IOException {
-        return ask(post(body));
+    private String sendRequest(byte[] body) throws IOException {
+        return sendRequest(postRequest(body));
     }
 
     @Test
-    void postedMessagesAreTakenOrRefused() throws IOException {
-        assertThat(ask(MessageCodec.encode(new Message.AppendAccepted(2, 1, 3, 4))))
+    void validPostedMessagesAreAcceptedAndOthersRejected() throws IOException {
+        assertThat(sendRequest(MessageCodec.encode(new Message.AppendAccepted(2, 1, 3, 4))))
                 .startsWith("HTTP/1.1 204");
-        assertThat(member.inbound.received).containsExactly(new Message.AppendAccepted(2, 1, 3, 4));
-        assertThat(ask("garbage".getBytes(StandardCharsets.US_ASCII)))
+        assertThat(member.raftReceiver.received).containsExactly(new Message.AppendAccepted(2, 1, 3, 4));
+        assertThat(sendRequest("garbage".getBytes(StandardCharsets.US_ASCII)))
                 .startsWith("HTTP/1.1 400 ")
                 .endsWith("\r\n\r\nerror unmarshaling raft message\n");
-        for (var refused : List.of(
+        for (var invalidMessage : List.of(
                 new Message.TimeoutNow(3, 1, 5), // for another member
                 new Message.TimeoutNow(2, 9, 5), // from a removed member
                 new Message.InstallSnapshot(2, 1, 5, snapshot()))) {
-            assertThat(ask(MessageCodec.encode(refused)))
+            assertThat(sendRequest(MessageCodec.encode(invalidMessage)))
                     .startsWith("HTTP/1.1 500 ")
                     .containsIgnoringCase("connection: close\r\n")
                     .endsWith("\r\n\r\nerror processing raft message\n");
         }
-        member.inbound.full = true;
-        assertThat(ask(MessageCodec.encode(new Message.TimeoutNow(2, 1, 5)))).startsWith("HTTP/1.1 500 ");
-        assertThat(member.inbound.received).hasSize(1);
+        member.raftReceiver.queueFull = true;
+        assertThat(sendRequest(MessageCodec.encode(new Message.TimeoutNow(2, 1, 5))))
+                .startsWith("HTTP/1.1 500 ");
+        assertThat(member.raftReceiver.received).hasSize(1);
     }
 
     @Test
-    void aBodyThatGoesOnForEverIsCutOff() throws IOException {
+    void oversizedChunkedBodyIsRejected() throws IOException {
         try (var socket = connect()) {
-            write(socket, "POST /raft HTTP/1.1\r\nHost: h\r\n" + GOOD + "Transfer-Encoding: chunked\r\n\r\n");
+            write(socket, "POST /raft HTTP/1.1\r\nHost: h\r\n" + VALID_HEADERS + "Transfer-Encoding: chunked\r\n\r\n");
             for (int i = 0; i < 110; i++) {
                 write(socket, "400\r\n" + "x".repeat(1024) + "\r\n");
             }
-            assertThat(response(socket, true)).startsWith("HTTP/1.1 400 ").endsWith("error reading raft message\n");
+            assertThat(readResponse(socket, true)).startsWith("HTTP/1.1 400 ").endsWith("error reading raft message\n");
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
         }
     }
 
     @Test
-    void silentConnectionsAreClosed() throws IOException {
+    void idleConnectionsAreClosed() throws IOException {
         try (var idle = connect();
-                var half = connect()) {
-            write(half, "POST /raft HTTP/1.1\r\nHost: h\r\n" + GOOD + "Content-Length: 100\r\n\r\nabc");
+                var incomplete = connect()) {
+            write(incomplete, "POST /raft HTTP/1.1\r\nHost: h\r\n" + VALID_HEADERS + "Content-Length: 100\r\n\r\nabc");
             assertThat(idle.getInputStream().read()).isEqualTo(-1);
-            assertThat(half.getInputStream().read()).isEqualTo(-1);
+            assertThat(incomplete.getInputStream().read()).isEqualTo(-1);
         }
     }
 
     /// A channel whose socket accepts a given number of bytes at a time.
-    private static final class Slow extends EmbeddedChannel {
-        private int bytesTaken;
+    private static final class SlowChannel extends EmbeddedChannel {
+        private int writableBytes;
 
-        Slow(ChannelHandler handler) {
+        SlowChannel(ChannelHandler handler) {
             super(handler);
         }
 
-        void take(int bytes) {
-            bytesTaken = bytes;
+        void acceptBytes(int bytes) {
+            writableBytes = bytes;
             flush();
         }
 
         @Override
         protected void doWrite(ChannelOutboundBuffer buffer) {
-            buffer.removeBytes(bytesTaken);
-            bytesTaken = 0;
+            buffer.removeBytes(writableBytes);
+            writableBytes = 0;
         }
     }
 
     @Test
-    void aLongMessageMayTakeItsTimeAsLongAsSomethingMoves() {
-        var channel = new Slow(new RaftHandler(new HandlerContext(member.peers), TimeUnit.MINUTES.toNanos(1)));
+    void slowWriteTimesOutOnlyWithoutProgress() {
+        var channel =
+                new SlowChannel(new RaftHandler(new HandlerContext(member.peerTransport), TimeUnit.MINUTES.toNanos(1)));
         var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[100]));
-        channel.take(10);
+        channel.acceptBytes(10);
         channel.pipeline().fireUserEventTriggered(IdleStateEvent.FIRST_WRITER_IDLE_STATE_EVENT);
-        channel.take(10);
+        channel.acceptBytes(10);
         channel.pipeline().fireUserEventTriggered(IdleStateEvent.WRITER_IDLE_STATE_EVENT);
         assertThat(channel.isOpen()).isTrue();
         channel.pipeline().fireUserEventTriggered(IdleStateEvent.WRITER_IDLE_STATE_EVENT);
         assertThat(channel.isOpen()).isFalse();
     }
 
-    private static String stream(String kind) {
-        return "GET /raft/stream/" + kind + "/1 HTTP/1.1\r\nHost: h\r\n" + GOOD + "X-Raft-To: 2\r\n\r\n";
+    private static String streamRequest(String streamType) {
+        return "GET /raft/stream/" + streamType + "/1 HTTP/1.1\r\nHost: h\r\n" + VALID_HEADERS + "X-Raft-To: 2\r\n\r\n";
     }
 
     @Test
-    void aStreamLivesByItsHeartbeats() throws IOException {
+    void linkHeartbeatsKeepAnIdleStreamOpen() throws IOException {
         try (var socket = connect()) {
-            write(socket, stream("msgapp"));
-            assertThat(response(socket, false))
+            write(socket, streamRequest("msgapp"));
+            assertThat(readResponse(socket, false))
                     .startsWith("HTTP/1.1 200 OK\r\n")
                     .containsIgnoringCase("transfer-encoding: chunked\r\n")
                     .containsIgnoringCase("x-server-version: 3.3.27\r\n")
@@ -300,12 +306,12 @@ final class RaftHandlerTest {
     void aNewRequestForAStreamReplacesTheOldOne() throws IOException {
         try (var first = connect();
                 var second = connect()) {
-            write(first, stream("message"));
-            assertThat(response(first, false)).startsWith("HTTP/1.1 200 OK\r\n");
-            write(second, stream("message"));
-            assertThat(response(second, false)).startsWith("HTTP/1.1 200 OK\r\n");
+            write(first, streamRequest("message"));
+            assertThat(readResponse(first, false)).startsWith("HTTP/1.1 200 OK\r\n");
+            write(second, streamRequest("message"));
+            assertThat(readResponse(second, false)).startsWith("HTTP/1.1 200 OK\r\n");
             while (first.getInputStream().read() >= 0) {} // heartbeats, then the end
-            member.peers.send(List.of(new Message.TimeoutNow(1, 2, 5)));
+            member.peerTransport.send(List.of(new Message.TimeoutNow(1, 2, 5)));
             byte[] message = MessageCodec.encode(new Message.TimeoutNow(1, 2, 5));
             var length = Integer.toHexString(message.length + 8);
             byte[] chunk = second.getInputStream().readNBytes(length.length() + 2 + 8 + message.length);
@@ -322,7 +328,7 @@ final class RaftHandlerTest {
                 new SnapshotMeta(7, 3, ConfState.of(List.of(1L, 2L))), "{}".getBytes(StandardCharsets.US_ASCII));
     }
 
-    private static byte[] database(Message message, byte[] bytes) {
+    private static byte[] snapshotBody(Message message, byte[] bytes) {
         byte[] head = MessageCodec.encode(message);
         return ByteBuffer.allocate(8 + head.length + bytes.length)
                 .putLong(head.length)
@@ -331,16 +337,16 @@ final class RaftHandlerTest {
                 .array();
     }
 
-    private static String chunked(byte[] body, boolean whole) {
+    private static String chunkedSnapshotRequest(byte[] body, boolean isComplete) {
         var text = new StringBuilder(
-                "POST /raft/snapshot HTTP/1.1\r\nHost: h\r\n" + GOOD + "Transfer-Encoding: chunked\r\n\r\n");
-        for (int at = 0; at < body.length; at += 1000) {
-            int length = Math.min(1000, body.length - at);
+                "POST /raft/snapshot HTTP/1.1\r\nHost: h\r\n" + VALID_HEADERS + "Transfer-Encoding: chunked\r\n\r\n");
+        for (int offset = 0; offset < body.length; offset += 1000) {
+            int length = Math.min(1000, body.length - offset);
             text.append(Integer.toHexString(length)).append("\r\n");
-            text.append(new String(body, at, length, StandardCharsets.ISO_8859_1))
+            text.append(new String(body, offset, length, StandardCharsets.ISO_8859_1))
                     .append("\r\n");
         }
-        return whole ? text.append("0\r\n\r\n").toString() : text.toString();
+        return isComplete ? text.append("0\r\n\r\n").toString() : text.toString();
     }
 
     @Test
@@ -348,31 +354,32 @@ final class RaftHandlerTest {
         byte[] bytes = new byte[123_457];
         new java.util.Random(5).nextBytes(bytes);
         var install = new Message.InstallSnapshot(2, 1, 5, snapshot());
-        assertThat(ask(chunked(database(install, bytes), true))).startsWith("HTTP/1.1 204 ");
-        assertThat(member.inbound.snapshots).containsExactly(install);
-        assertThat(member.inbound.databases.peek()).isEqualTo(bytes);
-        assertThat(member.inbound.inletsOpen.get()).isZero();
+        assertThat(sendRequest(chunkedSnapshotRequest(snapshotBody(install, bytes), true)))
+                .startsWith("HTTP/1.1 204 ");
+        assertThat(member.raftReceiver.snapshots).containsExactly(install);
+        assertThat(member.raftReceiver.databases.peek()).isEqualTo(bytes);
+        assertThat(member.raftReceiver.openSinks.get()).isZero();
     }
 
     @Test
-    void aDatabaseThatIsCutOffIsGivenUp() throws IOException {
+    void truncatedSnapshotIsDiscarded() throws IOException {
         try (var socket = connect()) {
             var install = new Message.InstallSnapshot(2, 1, 5, snapshot());
-            write(socket, chunked(database(install, new byte[5000]), false));
-            await("the database has begun", SOON, () -> member.inbound.databaseBytes.sum() == 5000);
+            write(socket, chunkedSnapshotRequest(snapshotBody(install, new byte[5000]), false));
+            await("the database has begun", TIMEOUT, () -> member.raftReceiver.databaseBytes.sum() == 5000);
         }
-        await("it is given up", SOON, () -> member.inbound.abandoned.get() == 1);
-        assertThat(member.inbound.databases).isEmpty();
+        await("it is given up", TIMEOUT, () -> member.raftReceiver.abandonedSinks.get() == 1);
+        assertThat(member.raftReceiver.databases).isEmpty();
     }
 
     @Test
     void aDatabaseThatCannotBeSavedIsRefusedWithTheReason() throws IOException {
-        member.inbound.badDatabase = "it is none";
+        member.raftReceiver.verificationError = "it is none";
         var install = new Message.InstallSnapshot(2, 1, 5, snapshot());
-        assertThat(ask(chunked(database(install, new byte[10]), true)))
+        assertThat(sendRequest(chunkedSnapshotRequest(snapshotBody(install, new byte[10]), true)))
                 .startsWith("HTTP/1.1 500 ")
                 .endsWith("\r\n\r\nfailed to save KV snapshot (it is none)\n");
-        assertThat(member.inbound.abandoned.get()).isEqualTo(1);
+        assertThat(member.raftReceiver.abandonedSinks.get()).isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -383,34 +390,36 @@ final class RaftHandlerTest {
             0000000000000008 0808 1002 1801 2002           | 400 | wrong raft message type
             0000000000000018 0807 1003 1801 2002 4a0c 0800 | 400 | failed to decode raft message (unexpected EOF)
             """)
-    void aDatabaseWithoutItsMessageIsRefused(String hex, int status, String text) throws IOException {
+    void snapshotWithoutAValidMessageIsRejected(String hex, int status, String text) throws IOException {
         byte[] body = java.util.HexFormat.of().parseHex(hex.replace(" ", ""));
-        assertThat(ask(chunked(body, true)))
+        assertThat(sendRequest(chunkedSnapshotRequest(body, true)))
                 .startsWith("HTTP/1.1 " + status + " ")
                 .endsWith("\r\n\r\n" + text + "\n");
-        assertThat(member.inbound.snapshots).isEmpty();
+        assertThat(member.raftReceiver.snapshots).isEmpty();
     }
 
     @Test
-    void theMessageBeforeADatabaseCountsAmongAllThatIsBeingReceived() {
-        var context = new HandlerContext(member.peers);
-        int all = (int) HandlerContext.MAX_POSTED_BYTES;
-        byte[] body = database(new Message.InstallSnapshot(2, 1, 5, snapshot()), new byte[0]);
-        var beginning = Unpooled.copiedBuffer(
-                chunked(Arrays.copyOf(body, body.length - 1), false), StandardCharsets.ISO_8859_1);
+    void snapshotMessageCountsTowardThePostedBytesLimit() {
+        var context = new HandlerContext(member.peerTransport);
+        int maxBytes = (int) HandlerContext.MAX_POSTED_BYTES;
+        byte[] body = snapshotBody(new Message.InstallSnapshot(2, 1, 5, snapshot()), new byte[0]);
+        var partialRequest = Unpooled.copiedBuffer(
+                chunkedSnapshotRequest(Arrays.copyOf(body, body.length - 1), false), StandardCharsets.ISO_8859_1);
         var first = connection(context);
-        first.writeInbound(beginning.copy());
-        assertThat(context.take(all)).isFalse();
+        first.writeInbound(partialRequest.copy());
+        assertThat(context.tryReserve(maxBytes)).isFalse();
         first.finishAndReleaseAll();
-        assertThat(context.take(all)).as("nothing is left of it").isTrue();
+        assertThat(context.tryReserve(maxBytes)).as("nothing is left of it").isTrue();
         var second = connection(context);
-        second.writeInbound(beginning);
-        ByteBuf answer = second.readOutbound();
-        assertThat(answer.toString(StandardCharsets.ISO_8859_1)).startsWith("HTTP/1.1 400 ");
-        answer.release();
+        second.writeInbound(partialRequest);
+        ByteBuf response = second.readOutbound();
+        assertThat(response.toString(StandardCharsets.ISO_8859_1)).startsWith("HTTP/1.1 400 ");
+        response.release();
         second.finishAndReleaseAll();
-        context.release(all);
-        assertThat(context.take(all)).as("what was refused is not counted").isTrue();
+        context.release(maxBytes);
+        assertThat(context.tryReserve(maxBytes))
+                .as("what was refused is not counted")
+                .isTrue();
     }
 
     private static EmbeddedChannel connection(HandlerContext context) {
@@ -418,36 +427,36 @@ final class RaftHandlerTest {
     }
 
     @Test
-    void aDiskThatHangsStopsTheSenderAndNothingElse() throws IOException {
-        var ready = new CountDownLatch(1);
-        member.inbound.diskReady = ready;
+    void stalledDiskAppliesBackpressureOnlyToTheSnapshotSender() throws IOException {
+        var diskReady = new CountDownLatch(1);
+        member.raftReceiver.diskReady = diskReady;
         var install = new Message.InstallSnapshot(2, 1, 5, snapshot());
-        byte[] body = database(install, new byte[40 << 20]);
-        byte[] request = chunked(body, true).getBytes(StandardCharsets.ISO_8859_1);
+        byte[] body = snapshotBody(install, new byte[40 << 20]);
+        byte[] request = chunkedSnapshotRequest(body, true).getBytes(StandardCharsets.ISO_8859_1);
         try (var socket = connect()) {
             var sender = Thread.ofPlatform().daemon().start(() -> {
                 try {
                     socket.getOutputStream().write(request);
-                } catch (IOException failed) {
-                    throw new java.io.UncheckedIOException(failed);
+                } catch (IOException e) {
+                    throw new java.io.UncheckedIOException(e);
                 }
             });
             await(
                     "reading has paused",
-                    SOON,
-                    () -> member.accepted.stream()
+                    TIMEOUT,
+                    () -> member.acceptedChannels.stream()
                             .anyMatch(channel -> !channel.config().isAutoRead()));
             // Longer than the idle timeout, which must not apply while the receiver has paused reading.
             socket.setSoTimeout(3_000);
             org.assertj.core.api.Assertions.assertThatExceptionOfType(SocketTimeoutException.class)
                     .isThrownBy(() -> socket.getInputStream().read());
             assertThat(sender.isAlive()).isTrue();
-            assertThat(ask(MessageCodec.encode(new Message.TimeoutNow(2, 1, 5))))
+            assertThat(sendRequest(MessageCodec.encode(new Message.TimeoutNow(2, 1, 5))))
                     .startsWith("HTTP/1.1 204");
-            ready.countDown();
+            diskReady.countDown();
             socket.setSoTimeout(20_000);
-            assertThat(response(socket, true)).startsWith("HTTP/1.1 204");
+            assertThat(readResponse(socket, true)).startsWith("HTTP/1.1 204");
         }
-        assertThat(member.inbound.databases.peek()).hasSize(40 << 20);
+        assertThat(member.raftReceiver.databases.peek()).hasSize(40 << 20);
     }
 }

@@ -12,19 +12,20 @@ import org.junit.jupiter.api.Test;
 final class SnapshotUploadTest {
     /// The receiver syncs and reads gigabytes, of which its memory may hold none.
     @Test
-    void theAnswerToALargeDatabaseMayTakeLong() {
-        assertThat(Duration.ofNanos(SnapshotUpload.answerNanos(8L << 30))).isGreaterThan(Duration.ofMinutes(20));
-        assertThat(Duration.ofNanos(SnapshotUpload.answerNanos(0))).isEqualTo(Duration.ofMinutes(2));
+    void responseTimeoutGrowsWithTheDatabaseSize() {
+        assertThat(Duration.ofNanos(SnapshotUpload.responseTimeoutNanos(8L << 30)))
+                .isGreaterThan(Duration.ofMinutes(20));
+        assertThat(Duration.ofNanos(SnapshotUpload.responseTimeoutNanos(0))).isEqualTo(Duration.ofMinutes(2));
     }
 
     @Test
-    void whetherTheReceiverIsStillThereIsAskedMeanwhile() {
+    void peerConnectionsUseTcpKeepaliveEvery30Seconds() {
         var url = requireNonNull(PeerUrl.parse("http://127.0.0.1:1"));
-        try (var eventLoops = EventLoops.best()) {
-            var options = Dialer.bootstrap(eventLoops, eventLoops.members().next(), url, 1)
+        try (var eventLoops = EventLoops.create()) {
+            var options = Dialer.bootstrap(eventLoops, eventLoops.peerLoops().next(), url, 1)
                     .config()
                     .options();
-            for (var option : EventLoops.probing()) {
+            for (var option : EventLoops.keepAliveOptions()) {
                 assertThat(options.get(option)).as("%s", option).isEqualTo(30);
             }
         }

@@ -28,63 +28,64 @@ import java.util.function.UnaryOperator;
 
 /// A transport with a port and nothing behind it but a [FakeRaftReceiver].
 final class TestMember implements AutoCloseable {
-    static final long CLUSTER = 0x9ae45c0afb30b22dL;
+    static final long CLUSTER_ID = 0x9ae45c0afb30b22dL;
 
     final long id;
-    final FakeRaftReceiver inbound;
-    final PeerTransport peers;
+    final FakeRaftReceiver raftReceiver;
+    final PeerTransport peerTransport;
     private final Metrics metrics = new Metrics(Metrics.Detail.BASIC);
-    final ConcurrentLinkedQueue<Channel> accepted = new ConcurrentLinkedQueue<>();
+    final ConcurrentLinkedQueue<Channel> acceptedChannels = new ConcurrentLinkedQueue<>();
     private final EventLoops eventLoops;
-    private final Channel port;
+    private final Channel serverChannel;
     private final String scheme;
 
-    TestMember(long id, EventLoops eventLoops, int port, UnaryOperator<PeerOptions> change) {
-        this(id, eventLoops, port, change, "http", ClientTls.withoutFiles(), _ -> List.of());
+    TestMember(long id, EventLoops eventLoops, int port, UnaryOperator<PeerOptions> optionsCustomizer) {
+        this(id, eventLoops, port, optionsCustomizer, "http", ClientTls.withoutFiles(), _ -> List.of());
     }
 
-    /// @param first the handlers that precede the HTTP codec
+    /// @param leadingHandlers the handlers that precede the HTTP codec
     TestMember(
             long id,
             EventLoops eventLoops,
             int port,
-            UnaryOperator<PeerOptions> change,
+            UnaryOperator<PeerOptions> optionsCustomizer,
             String scheme,
             ClientTls tls,
-            Function<Channel, List<ChannelHandler>> first) {
+            Function<Channel, List<ChannelHandler>> leadingHandlers) {
         this.id = id;
         this.scheme = scheme;
         this.eventLoops = eventLoops;
-        this.inbound = new FakeRaftReceiver(id, CLUSTER);
+        this.raftReceiver = new FakeRaftReceiver(id, CLUSTER_ID);
         var handlers = new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel channel) {
-                accepted.add(channel);
-                first.apply(channel).forEach(channel.pipeline()::addLast);
+                acceptedChannels.add(channel);
+                leadingHandlers.apply(channel).forEach(channel.pipeline()::addLast);
                 channel.pipeline()
                         .addLast(new HttpServerCodec())
-                        .addLast(peers().newHandler())
+                        .addLast(peerTransport().newHandler())
                         .addLast(new HttpObjectAggregator(1 << 20))
-                        .addLast(new Other());
+                        .addLast(new FallbackHandler());
             }
         };
-        this.port = new ServerBootstrap()
-                .group(eventLoops.acceptors(), eventLoops.members())
+        this.serverChannel = new ServerBootstrap()
+                .group(eventLoops.acceptors(), eventLoops.peerLoops())
                 .channel(eventLoops.channelType(new InetSocketAddress(0)))
                 .childHandler(handlers)
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
                 .syncUninterruptibly()
                 .channel();
         var options = PeerOptions.of(List.of(url()), 1_000_000_000L);
-        this.peers = new PeerTransport(eventLoops, tls, change.apply(options), metrics, TimeSource.system());
+        this.peerTransport =
+                new PeerTransport(eventLoops, tls, optionsCustomizer.apply(options), metrics, TimeSource.system());
     }
 
-    private PeerTransport peers() {
-        return peers;
+    private PeerTransport peerTransport() {
+        return peerTransport;
     }
 
     int portNumber() {
-        return ((InetSocketAddress) port.localAddress()).getPort();
+        return ((InetSocketAddress) serverChannel.localAddress()).getPort();
     }
 
     String url() {
@@ -96,32 +97,32 @@ final class TestMember implements AutoCloseable {
     }
 
     /// Sets the membership, which includes this member.
-    void know(Member... members) {
-        inbound.members(members);
-        peers.members(inbound.membership());
+    void setMembers(Member... members) {
+        raftReceiver.setMembers(members);
+        peerTransport.updateMembers(raftReceiver.membership());
     }
 
     void start(Member... members) {
-        peers.start(inbound);
-        know(members);
+        peerTransport.start(raftReceiver);
+        setMembers(members);
     }
 
     /// Closes the port and the connections, as if the process were killed.
     @Override
     public void close() {
-        if (!port.isOpen()) {
+        if (!serverChannel.isOpen()) {
             return;
         }
-        port.close().syncUninterruptibly();
-        peers.close();
-        accepted.forEach(channel -> channel.close().syncUninterruptibly());
+        serverChannel.close().syncUninterruptibly();
+        peerTransport.close();
+        acceptedChannels.forEach(channel -> channel.close().syncUninterruptibly());
     }
 
-    EventLoops transport() {
+    EventLoops eventLoops() {
         return eventLoops;
     }
 
-    private static final class Other extends SimpleChannelInboundHandler<FullHttpRequest> {
+    private static final class FallbackHandler extends SimpleChannelInboundHandler<FullHttpRequest> {
         @Override
         protected void channelRead0(ChannelHandlerContext ctx, FullHttpRequest request) {
             var text = "other " + request.uri() + " " + request.content().readableBytes() + "\n";

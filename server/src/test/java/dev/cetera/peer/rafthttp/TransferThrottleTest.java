@@ -30,7 +30,7 @@ class TransferThrottleTest {
     }
 
     @Test
-    void aLostQuorumPausesItOnlyBriefly() {
+    void lostQuorumPausesTheTransferOnlyBriefly() {
         assertThat(pausedMillis(millis -> Math.min(100, millis - 2))).isLessThan(400);
     }
 }

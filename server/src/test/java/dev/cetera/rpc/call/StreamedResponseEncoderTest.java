@@ -29,7 +29,7 @@ final class StreamedResponseEncoderTest {
         private final Random random;
         private final long kvBytes;
         private int operation;
-        int number;
+        int keyValueCount;
 
         Generator(Random random, long kvBytes) {
             this.random = random;
@@ -64,25 +64,25 @@ final class StreamedResponseEncoderTest {
             if (operation == 0 || random.nextBoolean()) {
                 int missing = 1 + random.nextInt(maxKvs);
                 gaps.add(new ResponseOutline.Gap(operation, missing, missing * kvBytes));
-                number += missing;
+                keyValueCount += missing;
             }
             operation++;
             return HEADER;
         }
     }
 
-    private static final class Received implements ChunkedResponseSink.ChunkConsumer {
+    private static final class ChunkCollector implements ChunkedResponseSink.ChunkConsumer {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         boolean complete;
 
         @Override
-        public void piece(byte[] piece, int length, boolean last) {
-            bytes.write(piece, 0, length);
+        public void onChunk(byte[] chunk, int length, boolean last) {
+            bytes.write(chunk, 0, length);
             complete = last;
         }
 
         @Override
-        public void none() {
+        public void onFailure() {
             throw new AssertionError("the response ended early");
         }
     }
@@ -94,18 +94,19 @@ final class StreamedResponseEncoderTest {
             int valueBytes = random.nextInt(1_000);
             var generator = new Generator(random, new LazyValues(1, valueBytes).bytes());
             var outline = new ResponseOutline<>(generator.txn(0), generator.gaps);
-            var kvs = new LazyValues(generator.number, valueBytes);
-            var expected = outline.fill(
-                    IntStream.range(0, generator.number).mapToObj(kvs::at).toList());
+            var kvs = new LazyValues(generator.keyValueCount, valueBytes);
+            var expected = outline.fill(IntStream.range(0, generator.keyValueCount)
+                    .mapToObj(kvs::keyValueAt)
+                    .toList());
 
             var layout = ResponseLayout.of(outline);
             var encoder = new StreamedResponseEncoder(layout, kvs, () -> {});
-            var received = new Received();
-            while (!received.complete) {
-                encoder.next(1 + random.nextInt(5_000), received);
+            var collector = new ChunkCollector();
+            while (!collector.complete) {
+                encoder.dependent(1 + random.nextInt(5_000), collector);
             }
 
-            assertThat(received.bytes.toByteArray()).isEqualTo(expected.toByteArray());
+            assertThat(collector.bytes.toByteArray()).isEqualTo(expected.toByteArray());
             assertThat(layout.size()).isEqualTo(expected.getSerializedSize());
         });
     }

@@ -31,14 +31,14 @@ final class LeaderObserverTest {
     private final InProcessChannel elections = new InProcessChannel();
 
     LeaderObserverTest() {
-        var keys = new KVGrpc.KVImplBase() {
+        var kvService = new KVGrpc.KVImplBase() {
             @Override
-            public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
-                answer.onError(Status.UNAVAILABLE.asRuntimeException());
+            public void range(RangeRequest request, StreamObserver<RangeResponse> responseObserver) {
+                responseObserver.onError(Status.UNAVAILABLE.asRuntimeException());
             }
         };
         var store = new InProcessChannel();
-        store.serve(new Services(List.of(ServerInterceptors.intercept(keys, new ServerInterceptor() {
+        store.serve(new ListHandlerRegistry(List.of(ServerInterceptors.intercept(kvService, new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -49,7 +49,7 @@ final class LeaderObserverTest {
                 return next.startCall(call, headers);
             }
         }))));
-        elections.serve(new Services(ConcurrencyServices.definitions(store)));
+        elections.serve(new ListHandlerRegistry(ConcurrencyServices.definitions(store)));
     }
 
     private ElectionGrpc.ElectionBlockingStub client() {
@@ -61,17 +61,17 @@ final class LeaderObserverTest {
     }
 
     @Test
-    void whoNeedsALeaderIsToldThatThereIsNone() {
-        var needing = new Metadata();
-        needing.put(HAS_LEADER, "true");
-        var told = client().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(needing))
+    void observeWithRequireLeaderFailsWithNoLeader() {
+        var requireLeaderHeaders = new Metadata();
+        requireLeaderHeaders.put(HAS_LEADER, "true");
+        var responses = client().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(requireLeaderHeaders))
                 .observe(election());
-        var refused = catchThrowableOfType(StatusRuntimeException.class, told::hasNext);
-        assertThat(refused.getStatus().getDescription()).isEqualTo("etcdserver: no leader");
+        var error = catchThrowableOfType(StatusRuntimeException.class, responses::hasNext);
+        assertThat(error.getStatus().getDescription()).isEqualTo("etcdserver: no leader");
     }
 
     @Test
-    void otherFailuresEndTheStreamWithoutAWord() {
+    void otherFailuresEndTheObserveStreamWithoutAnError() {
         assertThat(client().observe(election()).hasNext()).isFalse();
     }
 }

@@ -62,7 +62,7 @@ final class LocksAndElectionsTest {
         return ByteString.copyFromUtf8(text);
     }
 
-    private static long lease() {
+    private static long grantLease() {
         return LeaseGrpc.newBlockingStub(member.channel())
                 .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
                 .getID();
@@ -81,39 +81,39 @@ final class LocksAndElectionsTest {
                 .unlock(UnlockRequest.newBuilder().setKey(key).build());
     }
 
-    private static <T> T within(ListenableFuture<T> future) throws Exception {
+    private static <T> T awaitResult(ListenableFuture<T> future) throws Exception {
         return future.get(20, TimeUnit.SECONDS);
     }
 
-    private static Status refusal(ListenableFuture<?> future) {
-        var failed = catchThrowableOfType(ExecutionException.class, () -> within(future));
-        return Status.fromThrowable(failed.getCause());
+    private static Status errorStatus(ListenableFuture<?> future) {
+        var error = catchThrowableOfType(ExecutionException.class, () -> awaitResult(future));
+        return Status.fromThrowable(error.getCause());
     }
 
     /// Watches a prefix, and returns a queue of its events.
-    private static BlockingQueue<String> watching(String prefix) throws Exception {
-        var seen = new LinkedBlockingQueue<String>();
+    private static BlockingQueue<String> watchPrefix(String prefix) throws Exception {
+        var events = new LinkedBlockingQueue<String>();
         var requests = WatchGrpc.newStub(member.channel()).watch(new StreamObserver<>() {
             @Override
             public void onNext(WatchResponse response) {
                 if (response.getCreated()) {
-                    seen.add("watching");
+                    events.add("watching");
                 }
                 response.getEventsList()
-                        .forEach(event -> seen.add(
+                        .forEach(event -> events.add(
                                 event.getType() + " " + event.getKv().getKey().toStringUtf8()));
             }
 
             @Override
-            public void onError(Throwable end) {}
+            public void onError(Throwable error) {}
 
             @Override
             public void onCompleted() {}
         });
         var create = WatchCreateRequest.newBuilder().setKey(bytes(prefix + "/")).setRangeEnd(bytes(prefix + "0"));
         requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
-        assertThat(next(seen)).isEqualTo("watching");
-        return seen;
+        assertThat(next(events)).isEqualTo("watching");
+        return events;
     }
 
     private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
@@ -127,12 +127,12 @@ final class LocksAndElectionsTest {
     // Locks
 
     @Test
-    void aLockIsHeldByOneAndPassedOnInOrder() throws Exception {
-        var events = watching("order");
-        long first = lease();
-        long second = lease();
-        long third = lease();
-        var held = within(lock("order", first));
+    void lockIsExclusiveAndGrantedInFifoOrder() throws Exception {
+        var events = watchPrefix("order");
+        long first = grantLease();
+        long second = grantLease();
+        long third = grantLease();
+        var held = awaitResult(lock("order", first));
         assertThat(held.getKey().toStringUtf8()).isEqualTo(key("order", first));
         assertThat(next(events)).isEqualTo("PUT " + key("order", first));
         var waiting = lock("order", second);
@@ -142,28 +142,28 @@ final class LocksAndElectionsTest {
         assertThat(waiting.isDone()).isFalse();
 
         unlock(held.getKey());
-        var passed = within(waiting);
-        assertThat(passed.getKey().toStringUtf8()).isEqualTo(key("order", second));
-        assertThat(passed.getHeader().getRevision())
+        var secondLock = awaitResult(waiting);
+        assertThat(secondLock.getKey().toStringUtf8()).isEqualTo(key("order", second));
+        assertThat(secondLock.getHeader().getRevision())
                 .isGreaterThan(held.getHeader().getRevision());
         assertThat(last.isDone()).isFalse();
-        unlock(passed.getKey());
-        assertThat(within(last).getKey().toStringUtf8()).isEqualTo(key("order", third));
+        unlock(secondLock.getKey());
+        assertThat(awaitResult(last).getKey().toStringUtf8()).isEqualTo(key("order", third));
     }
 
     @Test
-    void whoHoldsALockGetsItAgainAtOnce() throws Exception {
-        long lease = lease();
-        var held = within(lock("again", lease));
-        assertThat(within(lock("again", lease)).getKey()).isEqualTo(held.getKey());
+    void lockIsReentrantForTheSameLease() throws Exception {
+        long lease = grantLease();
+        var held = awaitResult(lock("again", lease));
+        assertThat(awaitResult(lock("again", lease)).getKey()).isEqualTo(held.getKey());
     }
 
     @Test
-    void whoStopsWaitingTakesItsKeyAway() throws Exception {
-        var events = watching("leave");
-        within(lock("leave", lease()));
+    void canceledLockWaiterDeletesItsKey() throws Exception {
+        var events = watchPrefix("leave");
+        awaitResult(lock("leave", grantLease()));
         next(events);
-        long lease = lease();
+        long lease = grantLease();
         var waiting = lock("leave", lease);
         assertThat(next(events)).isEqualTo("PUT " + key("leave", lease));
         waiting.cancel(true);
@@ -171,42 +171,42 @@ final class LocksAndElectionsTest {
     }
 
     @Test
-    void whoIsNotAroundAnyMoreIsPassedOver() throws Exception {
-        var events = watching("gone");
-        var held = within(lock("gone", lease()));
-        long expires = lease();
-        var lost = lock("gone", expires);
+    void lockWaiterWithARevokedLeaseIsSkipped() throws Exception {
+        var events = watchPrefix("gone");
+        var held = awaitResult(lock("gone", grantLease()));
+        long revokedLease = grantLease();
+        var revokedWaiter = lock("gone", revokedLease);
         next(events);
-        assertThat(next(events)).isEqualTo("PUT " + key("gone", expires));
-        long stays = lease();
-        var waiting = lock("gone", stays);
-        assertThat(next(events)).isEqualTo("PUT " + key("gone", stays));
+        assertThat(next(events)).isEqualTo("PUT " + key("gone", revokedLease));
+        long liveLease = grantLease();
+        var waiting = lock("gone", liveLease);
+        assertThat(next(events)).isEqualTo("PUT " + key("gone", liveLease));
         LeaseGrpc.newBlockingStub(member.channel())
-                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(expires).build());
+                .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(revokedLease).build());
         unlock(held.getKey());
-        assertThat(within(waiting).getKey().toStringUtf8()).isEqualTo(key("gone", stays));
-        assertThat(refusal(lost).getDescription()).isEqualTo("mutex: session is expired");
+        assertThat(awaitResult(waiting).getKey().toStringUtf8()).isEqualTo(key("gone", liveLease));
+        assertThat(errorStatus(revokedWaiter).getDescription()).isEqualTo("mutex: session is expired");
     }
 
     @Test
-    void aLockWithoutALeaseGetsOneOfAMinute() throws Exception {
-        var held = within(lock("own", 0));
+    void lockWithoutALeaseGetsA60SecondLease() throws Exception {
+        var held = awaitResult(lock("own", 0));
         var name = held.getKey().toStringUtf8();
         long lease = Long.parseLong(name.substring("own/".length()), 16);
-        var life = LeaseGrpc.newBlockingStub(member.channel())
+        var timeToLive = LeaseGrpc.newBlockingStub(member.channel())
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
                         .setID(lease)
                         .setKeys(true)
                         .build());
-        assertThat(life.getGrantedTTL()).isEqualTo(60);
-        assertThat(life.getKeysList()).containsExactly(held.getKey());
+        assertThat(timeToLive.getGrantedTTL()).isEqualTo(60);
+        assertThat(timeToLive.getKeysList()).containsExactly(held.getKey());
     }
 
     @Test
-    void aLeaseThatIsNotThereIsRefusedWithoutACode() {
-        var refusal = refusal(lock("unknown", 77));
-        assertThat(refusal.getCode()).isEqualTo(Status.Code.UNKNOWN);
-        assertThat(refusal.getDescription()).isEqualTo("etcdserver: requested lease not found");
+    void lockWithAMissingLeaseFailsWithCodeUnknown() {
+        var status = errorStatus(lock("unknown", 77));
+        assertThat(status.getCode()).isEqualTo(Status.Code.UNKNOWN);
+        assertThat(status.getDescription()).isEqualTo("etcdserver: requested lease not found");
     }
 
     @Test
@@ -215,7 +215,7 @@ final class LocksAndElectionsTest {
     }
 
     @Test
-    void whatNobodyHoldsMayBeUnlocked() {
+    void unlockOfAnUnheldKeySucceeds() {
         unlock(bytes("nobody/1"));
     }
 
@@ -249,28 +249,28 @@ final class LocksAndElectionsTest {
     }
 
     private static String failure(Runnable call) {
-        var failed = catchThrowableOfType(StatusRuntimeException.class, call::run);
-        assertThat(failed.getStatus().getCode()).isEqualTo(Status.Code.UNKNOWN);
-        return String.valueOf(failed.getStatus().getDescription());
+        var error = catchThrowableOfType(StatusRuntimeException.class, call::run);
+        assertThat(error.getStatus().getCode()).isEqualTo(Status.Code.UNKNOWN);
+        return String.valueOf(error.getStatus().getDescription());
     }
 
     @Test
     void theFirstToCampaignLeadsUntilItResigns() throws Exception {
-        long lease = lease();
-        var first = within(campaign("office", lease, "one")).getLeader();
+        long lease = grantLease();
+        var first = awaitResult(campaign("office", lease, "one")).getLeader();
         assertThat(first.getKey().toStringUtf8()).isEqualTo(key("office", lease));
         assertThat(first.getName()).isEqualTo(bytes("office"));
         assertThat(first.getLease()).isEqualTo(lease);
-        var second = campaign("office", lease(), "two");
+        var second = campaign("office", grantLease(), "two");
         assertThat(leader("office")).isEqualTo("one");
         proclaim(first, "uno");
         assertThat(leader("office")).isEqualTo("uno");
-        within(campaign("office", lease, "eins"));
+        awaitResult(campaign("office", lease, "eins"));
         assertThat(leader("office")).isEqualTo("eins");
         assertThat(second.isDone()).isFalse();
 
         resign(first);
-        assertThat(within(second).getLeader().getRev()).isGreaterThan(first.getRev());
+        assertThat(awaitResult(second).getLeader().getRev()).isGreaterThan(first.getRev());
         assertThat(leader("office")).isEqualTo("two");
         assertThat(failure(() -> proclaim(first, "no"))).isEqualTo("election: not leader");
         resign(first); // does nothing
@@ -279,34 +279,34 @@ final class LocksAndElectionsTest {
 
     /// An Erlang client waits for `grpc-message`, and would otherwise not learn that it has won.
     @Test
-    void whoWinsIsToldSoWithATextThoughAnEmptyOne() throws Exception {
-        var end = new CompletableFuture<Status>();
+    void successfulCampaignSendsAnEmptyGrpcMessageTrailer() throws Exception {
+        var closeStatus = new CompletableFuture<Status>();
         var call = member.channel().newCall(ElectionGrpc.getCampaignMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        end.complete(status);
+                        closeStatus.complete(status);
                     }
                 },
                 new Metadata());
         call.sendMessage(CampaignRequest.newBuilder()
                 .setName(bytes("text"))
-                .setLease(lease())
+                .setLease(grantLease())
                 .build());
         call.halfClose();
         call.request(1);
-        var status = end.get(20, TimeUnit.SECONDS);
+        var status = closeStatus.get(20, TimeUnit.SECONDS);
         assertThat(status.getCode()).isEqualTo(Status.Code.OK);
         assertThat(status.getDescription()).isEmpty();
     }
 
     @Test
-    void aCandidateThatGoesTakesItsKeyAway() throws Exception {
-        var events = watching("candidate");
-        within(campaign("candidate", lease(), "one"));
+    void canceledCampaignDeletesItsKey() throws Exception {
+        var events = watchPrefix("candidate");
+        awaitResult(campaign("candidate", grantLease(), "one"));
         next(events);
-        long lease = lease();
+        long lease = grantLease();
         var waiting = campaign("candidate", lease, "two");
         assertThat(next(events)).isEqualTo("PUT " + key("candidate", lease));
         waiting.cancel(true);
@@ -314,25 +314,25 @@ final class LocksAndElectionsTest {
     }
 
     @Test
-    void anObserverIsToldOfEachLeaderAndWhatItProclaims() throws Exception {
-        var first = within(campaign("seen", lease(), "one")).getLeader();
-        Iterator<LeaderResponse> seen = ElectionGrpc.newBlockingStub(member.channel())
+    void observeReportsEachLeaderAndProclamation() throws Exception {
+        var first = awaitResult(campaign("seen", grantLease(), "one")).getLeader();
+        Iterator<LeaderResponse> responses = ElectionGrpc.newBlockingStub(member.channel())
                 .withDeadlineAfter(30, TimeUnit.SECONDS)
                 .observe(LeaderRequest.newBuilder().setName(bytes("seen")).build());
-        assertThat(seen.next().getKv().getValue()).isEqualTo(bytes("one"));
+        assertThat(responses.next().getKv().getValue()).isEqualTo(bytes("one"));
         proclaim(first, "uno");
-        assertThat(seen.next().getKv().getValue()).isEqualTo(bytes("uno"));
+        assertThat(responses.next().getKv().getValue()).isEqualTo(bytes("uno"));
         resign(first);
-        var second = within(campaign("seen", lease(), "two")).getLeader();
-        var told = seen.next();
-        assertThat(told.getKv().getKey()).isEqualTo(second.getKey());
-        assertThat(told.getHeader().getRevision()).isEqualTo(second.getRev());
+        var second = awaitResult(campaign("seen", grantLease(), "two")).getLeader();
+        var response = responses.next();
+        assertThat(response.getKv().getKey()).isEqualTo(second.getKey());
+        assertThat(response.getHeader().getRevision()).isEqualTo(second.getRev());
         proclaim(second, "due");
-        assertThat(seen.next().getKv().getValue()).isEqualTo(bytes("due"));
+        assertThat(responses.next().getKv().getValue()).isEqualTo(bytes("due"));
     }
 
     @Test
-    void withoutALeaderThereIsNothingToTell() {
+    void leaderProclaimAndResignFailWithoutALeader() {
         assertThat(failure(() -> leader("vacant"))).isEqualTo("election: no leader");
         assertThat(failure(() ->
                         ElectionGrpc.newBlockingStub(member.channel()).proclaim(ProclaimRequest.getDefaultInstance())))

@@ -29,137 +29,140 @@ final class QueueWaiterTest {
             .build();
 
     /// The transactions that await a response.
-    private final Queue<Asked> asked = new ArrayDeque<>();
+    private final Queue<PendingTxn> pendingTxns = new ArrayDeque<>();
 
     private final InProcessChannel locks = new InProcessChannel();
 
-    private record Asked(TxnRequest request, StreamObserver<TxnResponse> answer) {
-        void answer(TxnResponse response) {
-            answer.onNext(response);
-            answer.onCompleted();
+    private record PendingTxn(TxnRequest request, StreamObserver<TxnResponse> responseObserver) {
+        void respond(TxnResponse response) {
+            responseObserver.onNext(response);
+            responseObserver.onCompleted();
         }
 
-        boolean deletes() {
+        boolean isDelete() {
             return request.getSuccess(0).hasRequestDeleteRange();
         }
     }
 
     QueueWaiterTest() {
         var store = new InProcessChannel();
-        store.serve(new Services(List.of(
+        store.serve(new ListHandlerRegistry(List.of(
                 new KVGrpc.KVImplBase() {
                     @Override
-                    public void txn(TxnRequest request, StreamObserver<TxnResponse> answer) {
-                        asked.add(new Asked(request, answer));
+                    public void txn(TxnRequest request, StreamObserver<TxnResponse> responseObserver) {
+                        pendingTxns.add(new PendingTxn(request, responseObserver));
                     }
                 }.bindService())));
-        locks.serve(new Services(ConcurrencyServices.definitions(store)));
+        locks.serve(new ListHandlerRegistry(ConcurrencyServices.definitions(store)));
     }
 
     private static ResponseOp createdAt(long revision) {
-        return one(KeyValue.newBuilder().setCreateRevision(revision));
+        return rangeResponse(KeyValue.newBuilder().setCreateRevision(revision));
     }
 
-    private static ResponseOp one(KeyValue.Builder kv) {
+    private static ResponseOp rangeResponse(KeyValue.Builder kv) {
         return ResponseOp.newBuilder()
                 .setResponseRange(RangeResponse.newBuilder().addKvs(kv))
                 .build();
     }
 
     /// Returns the response for a key that already existed.
-    private static TxnResponse found(long own, long first) {
+    private static TxnResponse existingKeyResponse(long ownCreateRevision, long ownerCreateRevision) {
         return TxnResponse.newBuilder()
-                .addResponses(createdAt(own))
-                .addResponses(createdAt(first))
+                .addResponses(createdAt(ownCreateRevision))
+                .addResponses(createdAt(ownerCreateRevision))
                 .build();
     }
 
     /// Returns the response for a key that already existed and was rewritten at a revision.
-    private static TxnResponse found(long own, long first, long written) {
-        return found(own, first).toBuilder()
-                .setHeader(ResponseHeader.newBuilder().setRevision(written))
+    private static TxnResponse existingKeyResponse(
+            long ownCreateRevision, long ownerCreateRevision, long writeRevision) {
+        return existingKeyResponse(ownCreateRevision, ownerCreateRevision).toBuilder()
+                .setHeader(ResponseHeader.newBuilder().setRevision(writeRevision))
                 .build();
     }
 
     @Test
-    void whoGivesUpDoesNotTakeTheLockFromAnotherCallWithTheSameLease() {
+    void canceledCallKeepsALockHeldByAnotherCallWithItsLease() {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        var entering = asked.remove();
+        var putTxn = pendingTxns.remove();
         lock.cancel(true);
-        entering.answer(found(5, 5));
-        assertThat(asked).isEmpty();
+        putTxn.respond(existingKeyResponse(5, 5));
+        assertThat(pendingTxns).isEmpty();
     }
 
     @Test
-    void whoGivesUpBehindSomebodyElseLeaves() {
+    void canceledWaiterBehindTheOwnerDeletesItsKey() {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        var entering = asked.remove();
+        var putTxn = pendingTxns.remove();
         lock.cancel(true);
-        entering.answer(found(5, 3));
-        assertThat(asked.remove().deletes()).isTrue();
+        putTxn.respond(existingKeyResponse(5, 3));
+        assertThat(pendingTxns.remove().isDelete()).isTrue();
     }
 
     @Test
-    void aFailureIsToldWhenTheKeyIsGone() {
+    void failureIsReportedOnlyAfterTheKeyIsDeleted() {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        asked.remove().answer(found(5, 3));
-        asked.remove()
-                .answer()
+        pendingTxns.remove().respond(existingKeyResponse(5, 3));
+        pendingTxns
+                .remove()
+                .responseObserver()
                 .onError(Status.UNAVAILABLE.withDescription("no leader").asRuntimeException());
-        var leaving = asked.remove();
-        assertThat(leaving.deletes()).isTrue();
+        var deleteTxn = pendingTxns.remove();
+        assertThat(deleteTxn.isDelete()).isTrue();
         assertThat(lock.isDone()).isFalse();
-        leaving.answer(TxnResponse.newBuilder().setSucceeded(true).build());
+        deleteTxn.respond(TxnResponse.newBuilder().setSucceeded(true).build());
         assertThat(lock.isDone()).isTrue();
     }
 
     @Test
-    void whoGivesUpLeavesTheKeyToACallThatHasEnteredSince() {
+    void canceledWaiterDeletesItsKeyOnlyIfUnmodified() {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        var entering = asked.remove();
-        var put = entering.request().getFailure(2).getRequestPut();
+        var putTxn = pendingTxns.remove();
+        var put = putTxn.request().getFailure(2).getRequestPut();
         assertThat(put.getIgnoreValue() && put.getIgnoreLease()).isTrue();
         lock.cancel(true);
-        entering.answer(found(5, 3, 12));
-        var leaving = asked.remove();
-        assertThat(leaving.deletes()).isTrue();
-        var onlyWhen = leaving.request().getCompare(0);
-        assertThat(onlyWhen.getTarget()).isEqualTo(CompareTarget.MOD);
-        assertThat(onlyWhen.getModRevision()).isEqualTo(12);
+        putTxn.respond(existingKeyResponse(5, 3, 12));
+        var deleteTxn = pendingTxns.remove();
+        assertThat(deleteTxn.isDelete()).isTrue();
+        var compare = deleteTxn.request().getCompare(0);
+        assertThat(compare.getTarget()).isEqualTo(CompareTarget.MOD);
+        assertThat(compare.getModRevision()).isEqualTo(12);
     }
 
     @Test
-    void aKeyThatAnotherCallWroteLastIsWrittenBeforeTheClientIsToldThatItHasTheLock() {
+    void keyLastWrittenByAnotherCallIsRewrittenBeforeLockReturns() {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        asked.remove().answer(found(5, 3, 12));
-        var nobody = ResponseOp.newBuilder().setResponseRange(RangeResponse.getDefaultInstance());
-        asked.remove()
-                .answer(TxnResponse.newBuilder()
-                        .addResponses(nobody)
-                        .addResponses(
-                                one(KeyValue.newBuilder().setCreateRevision(5).setModRevision(13)))
+        pendingTxns.remove().respond(existingKeyResponse(5, 3, 12));
+        var noPredecessor = ResponseOp.newBuilder().setResponseRange(RangeResponse.getDefaultInstance());
+        pendingTxns
+                .remove()
+                .respond(TxnResponse.newBuilder()
+                        .addResponses(noPredecessor)
+                        .addResponses(rangeResponse(
+                                KeyValue.newBuilder().setCreateRevision(5).setModRevision(13)))
                         .build());
         assertThat(lock.isDone()).isFalse();
-        var claim = asked.remove();
+        var claim = pendingTxns.remove();
         assertThat(claim.request().getSuccess(0).hasRequestPut()).isTrue();
-        claim.answer(TxnResponse.newBuilder().setSucceeded(true).build());
+        claim.respond(TxnResponse.newBuilder().setSucceeded(true).build());
         assertThat(lock.isDone()).isTrue();
-        assertThat(asked).isEmpty();
+        assertThat(pendingTxns).isEmpty();
     }
 
     @Test
-    void whoGivesUpAFreeLockLeavesIt() {
+    void canceledCallReleasesTheLockThatItJustAcquired() {
         var lock = LockGrpc.newFutureStub(locks.channel()).lock(REQUEST);
-        var entering = asked.remove();
+        var putTxn = pendingTxns.remove();
         lock.cancel(true);
-        entering.answer(TxnResponse.newBuilder()
+        putTxn.respond(TxnResponse.newBuilder()
                 .setSucceeded(true)
                 .setHeader(ResponseHeader.newBuilder().setRevision(12))
                 .addResponses(ResponseOp.getDefaultInstance())
                 .addResponses(createdAt(12))
                 .build());
-        var leaving = asked.remove();
-        assertThat(leaving.deletes()).isTrue();
-        assertThat(leaving.request().getCompare(0).getModRevision()).isEqualTo(12);
+        var deleteTxn = pendingTxns.remove();
+        assertThat(deleteTxn.isDelete()).isTrue();
+        assertThat(deleteTxn.request().getCompare(0).getModRevision()).isEqualTo(12);
     }
 }

@@ -29,10 +29,10 @@ final class AuthInterceptorTest {
             .build();
 
     /// A message that is unreadable once closed, like those of grpc-java.
-    private static final class Fleeting extends ByteArrayInputStream {
+    private static final class CloseCheckingStream extends ByteArrayInputStream {
         private volatile boolean closed;
 
-        Fleeting(String text) {
+        CloseCheckingStream(String text) {
             super(text.getBytes(StandardCharsets.UTF_8));
         }
 
@@ -49,13 +49,13 @@ final class AuthInterceptorTest {
     }
 
     /// A call that delivers its message on another thread as soon as it is requested.
-    private static final class Prompt extends ServerCall<InputStream, PutResponse> {
+    private static final class EagerCall extends ServerCall<InputStream, PutResponse> {
         private ServerCall.Listener<InputStream> listener = new ServerCall.Listener<>() {};
 
         @Override
         public void request(int count) {
             var eventLoop = Thread.ofPlatform().start(() -> {
-                var message = new Fleeting("message");
+                var message = new CloseCheckingStream("message");
                 listener.onMessage(message);
                 message.close();
             });
@@ -86,50 +86,52 @@ final class AuthInterceptorTest {
     }
 
     /// Returns a handler that requests one message and reads it.
-    private static ServerCallHandler<InputStream, PutResponse> reading(CompletableFuture<String> read) {
+    private static ServerCallHandler<InputStream, PutResponse> readingHandler(CompletableFuture<String> receivedText) {
         return (call, _) -> {
             call.request(1);
             return new ServerCall.Listener<InputStream>() {
                 @Override
                 public void onMessage(InputStream message) {
-                    read.complete(new String(((Fleeting) message).readAllBytes(), StandardCharsets.UTF_8));
+                    receivedText.complete(
+                            new String(((CloseCheckingStream) message).readAllBytes(), StandardCharsets.UTF_8));
                 }
             };
         };
     }
 
     @SuppressWarnings("unchecked") // it is the handler of the one method
-    private static ServerCallHandler<InputStream, PutResponse> behindTheGate(
+    private static ServerCallHandler<InputStream, PutResponse> withAuthInterceptor(
             ServerCallHandler<InputStream, PutResponse> handler, FakeNode node) {
         var service = ServerServiceDefinition.builder("etcdserverpb.KV")
                 .addMethod(PUT, handler)
                 .build();
-        var gated = AuthInterceptor.service(service, node, CertificateAuth.IGNORE);
+        var intercepted = AuthInterceptor.service(service, node, CertificateAuth.IGNORE);
         return (ServerCallHandler<InputStream, PutResponse>)
-                gated.getMethods().iterator().next().getServerCallHandler();
+                intercepted.getMethods().iterator().next().getServerCallHandler();
     }
 
     @Test
     void aMessageWaitsForAServiceThatBeginsOnAnotherThread() throws Exception {
         try (var node = new FakeNode()) {
-            var begun = new CompletableFuture<Void>();
+            var callStarted = new CompletableFuture<Void>();
             node.linearize(
                     new Callback<>() { // blocks the node, which responds in order
                         @Override
-                        public void done(Long value) {
-                            begun.join();
+                        public void onSuccess(Long value) {
+                            callStarted.join();
                         }
 
                         @Override
-                        public void refused(Refusal why) {}
+                        public void onError(Refusal error) {}
                     });
-            var read = new CompletableFuture<String>();
-            var call = new Prompt();
+            var receivedText = new CompletableFuture<String>();
+            var call = new EagerCall();
             var headers = new Metadata();
             headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), "alice");
-            call.listener = behindTheGate(reading(read), node).startCall(call, headers);
-            begun.complete(null);
-            assertThat(read.get(10, TimeUnit.SECONDS)).isEqualTo("message");
+            call.listener =
+                    withAuthInterceptor(readingHandler(receivedText), node).startCall(call, headers);
+            callStarted.complete(null);
+            assertThat(receivedText.get(10, TimeUnit.SECONDS)).isEqualTo("message");
         }
     }
 }

@@ -2,8 +2,8 @@ package dev.cetera.rpc.interceptor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -83,7 +83,7 @@ class CallCredentialTest {
         }
     }
 
-    private static Metadata with(String... pairs) {
+    private static Metadata metadata(String... pairs) {
         var headers = new Metadata();
         for (int i = 0; i < pairs.length; i += 2) {
             headers.put(Metadata.Key.of(pairs[i], Metadata.ASCII_STRING_MARSHALLER), pairs[i + 1]);
@@ -92,43 +92,47 @@ class CallCredentialTest {
     }
 
     @Test
-    void aTokenIsTakenAsItComesAndUnderEitherName() throws Exception {
+    void tokenIsReadFromTokenOrAuthorizationMetadata() throws Exception {
         var call = new Call(rootCertificate());
-        assertThat(CallCredential.of(call, with("token", "a.1", "authorization", "b.2"), CertificateAuth.NAME)
+        assertThat(CallCredential.of(
+                                call, metadata("token", "a.1", "authorization", "b.2"), CertificateAuth.COMMON_NAME)
                         .token())
                 .isEqualTo("a.1");
-        assertThat(CallCredential.of(call, with("authorization", "Bearer b.2"), CertificateAuth.NAME))
+        assertThat(CallCredential.of(call, metadata("authorization", "Bearer b.2"), CertificateAuth.COMMON_NAME))
                 .isEqualTo(new CallCredential("b.2", null));
-        assertThat(CallCredential.of(call, with("token", "first", "token", "second"), CertificateAuth.NAME)
+        assertThat(CallCredential.of(call, metadata("token", "first", "token", "second"), CertificateAuth.COMMON_NAME)
                         .token())
                 .isEqualTo("first");
     }
 
     @Test
-    void withoutATokenTheCertificateNamesTheClient() throws Exception {
+    void withoutATokenTheCommonNameIdentifiesTheUser() throws Exception {
         var call = new Call(rootCertificate());
-        assertThat(CallCredential.of(call, with(), CertificateAuth.NAME)).isEqualTo(new CallCredential(null, "root"));
-        assertThat(CallCredential.of(call, with(), CertificateAuth.IGNORE)).isEqualTo(CallCredential.NOTHING);
-        assertThat(CallCredential.of(new Call(null), with(), CertificateAuth.NAME))
-                .isEqualTo(CallCredential.NOTHING);
+        assertThat(CallCredential.of(call, metadata(), CertificateAuth.COMMON_NAME))
+                .isEqualTo(new CallCredential(null, "root"));
+        assertThat(CallCredential.of(call, metadata(), CertificateAuth.IGNORE)).isEqualTo(CallCredential.NONE);
+        assertThat(CallCredential.of(new Call(null), metadata(), CertificateAuth.COMMON_NAME))
+                .isEqualTo(CallCredential.NONE);
     }
 
     /// As in Go, the last one in certificate order wins.
     @Test
-    void ofSeveralCommonNamesTheLastNamesTheClient(@TempDir Path directory) {
-        var signed = new TestAuthority(directory, "ca").sign("several", Wish.of("first,CN=second"));
-        assertThat(CallCredential.of(new Call(signed.x509()), with(), CertificateAuth.NAME))
+    void lastOfSeveralCommonNamesIdentifiesTheUser(@TempDir Path directory) {
+        var signed = new TestCa(directory, "ca").sign("several", CertificateSpec.of("first,CN=second"));
+        assertThat(CallCredential.of(new Call(signed.x509()), metadata(), CertificateAuth.COMMON_NAME))
                 .isEqualTo(new CallCredential(null, "second"));
     }
 
     /// CVE-2018-16886: a gateway client was authenticated as the user in the gateway's certificate.
     @Test
-    void cve2018_16886TheGatewaysCertificateNamesNobody() throws Exception {
+    void cve2018_16886GatewayCertificateIdentifiesNoUser() throws Exception {
         var call = new Call(rootCertificate());
-        assertThat(CallCredential.of(call, with("grpcgateway-accept", "*/*"), CertificateAuth.NAME))
-                .isEqualTo(CallCredential.NOTHING);
+        assertThat(CallCredential.of(call, metadata("grpcgateway-accept", "*/*"), CertificateAuth.COMMON_NAME))
+                .isEqualTo(CallCredential.NONE);
         assertThat(CallCredential.of(
-                        call, with("grpcgateway-accept", "*/*", "authorization", "a.1"), CertificateAuth.NAME))
+                        call,
+                        metadata("grpcgateway-accept", "*/*", "authorization", "a.1"),
+                        CertificateAuth.COMMON_NAME))
                 .isEqualTo(new CallCredential("a.1", null));
     }
 }

@@ -67,7 +67,7 @@ final class KvServiceTest {
         return RequestOp.newBuilder().setRequestPut(put(key)).build();
     }
 
-    private static RequestOp keepOp(String key) {
+    private static RequestOp ignoreValuePutOp(String key) {
         return RequestOp.newBuilder()
                 .setRequestPut(PutRequest.newBuilder().setKey(bytes(key)).setIgnoreValue(true))
                 .build();
@@ -86,76 +86,76 @@ final class KvServiceTest {
                 .build();
     }
 
-    private static RequestOp txnOp(List<RequestOp> then, List<RequestOp> otherwise) {
+    private static RequestOp txnOp(List<RequestOp> success, List<RequestOp> failure) {
         return RequestOp.newBuilder()
-                .setRequestTxn(TxnRequest.newBuilder().addAllSuccess(then).addAllFailure(otherwise))
+                .setRequestTxn(TxnRequest.newBuilder().addAllSuccess(success).addAllFailure(failure))
                 .build();
     }
 
-    private static TxnRequest txn(RequestOp... then) {
-        return TxnRequest.newBuilder().addAllSuccess(List.of(then)).build();
+    private static TxnRequest txn(RequestOp... success) {
+        return TxnRequest.newBuilder().addAllSuccess(List.of(success)).build();
     }
 
-    private static Status refusal(Runnable call) {
+    private static Status errorStatus(Runnable call) {
         return catchThrowableOfType(StatusRuntimeException.class, call::run).getStatus();
     }
 
-    private void assertRefused(Refusal why, Runnable call) {
-        var status = refusal(call);
-        assertThat(status.getDescription()).isEqualTo(why.text());
-        assertThat(status.getCode()).isEqualTo(why.code());
-        assertThat(server.node.seen).isEmpty();
+    private void assertRefused(Refusal error, Runnable call) {
+        var status = errorStatus(call);
+        assertThat(status.getDescription()).isEqualTo(error.text());
+        assertThat(status.getCode()).isEqualTo(error.code());
+        assertThat(server.node.requests).isEmpty();
     }
 
     @Test
-    void whatIsPutIsReadWithTheMembersHeader() {
-        var written = kv.put(put("a"));
-        assertThat(written.getHeader().getRevision()).isEqualTo(2);
-        assertThat(written.getHeader().getClusterId()).isEqualTo(0xc1);
-        assertThat(written.getHeader().getMemberId()).isEqualTo(0xa1);
-        assertThat(written.getHeader().getRaftTerm()).isEqualTo(2);
+    void rangeReturnsPutKeysWithTheMembersHeader() {
+        var putResponse = kv.put(put("a"));
+        assertThat(putResponse.getHeader().getRevision()).isEqualTo(2);
+        assertThat(putResponse.getHeader().getClusterId()).isEqualTo(0xc1);
+        assertThat(putResponse.getHeader().getMemberId()).isEqualTo(0xa1);
+        assertThat(putResponse.getHeader().getRaftTerm()).isEqualTo(2);
         kv.put(put("b"));
-        var all = kv.range(RangeRequest.newBuilder()
+        var rangeResponse = kv.range(RangeRequest.newBuilder()
                 .setKey(bytes("a"))
                 .setRangeEnd(bytes("z"))
                 .setLimit(1)
                 .build());
-        assertThat(all.getHeader().getRevision()).isEqualTo(3);
-        assertThat(all.getCount()).isEqualTo(2);
-        assertThat(all.getMore()).isTrue();
-        assertThat(all.getKvs(0).getKey()).isEqualTo(bytes("a"));
-        assertThat(all.getKvs(0).getValue()).isEqualTo(bytes("v"));
-        assertThat(all.getKvs(0).getModRevision()).isEqualTo(2);
+        assertThat(rangeResponse.getHeader().getRevision()).isEqualTo(3);
+        assertThat(rangeResponse.getCount()).isEqualTo(2);
+        assertThat(rangeResponse.getMore()).isTrue();
+        assertThat(rangeResponse.getKvs(0).getKey()).isEqualTo(bytes("a"));
+        assertThat(rangeResponse.getKvs(0).getValue()).isEqualTo(bytes("v"));
+        assertThat(rangeResponse.getKvs(0).getModRevision()).isEqualTo(2);
     }
 
     /// A known field of another type would make an entry that no member can read.
     @Test
-    void whatIsUnknownInARequestIsDropped() throws Exception {
-        var odd = UnknownFieldSet.newBuilder()
+    void unknownRequestFieldsAreDropped() throws Exception {
+        var unknownFields = UnknownFieldSet.newBuilder()
                 .addField(1, UnknownFieldSet.Field.newBuilder().addVarint(7).build())
                 .addField(99, UnknownFieldSet.Field.newBuilder().addFixed32(7).build())
                 .build();
-        var inner = put("b").toBuilder().setUnknownFields(odd).build();
+        var inner = put("b").toBuilder().setUnknownFields(unknownFields).build();
         var request = TxnRequest.newBuilder()
-                .setUnknownFields(odd)
+                .setUnknownFields(unknownFields)
                 .addSuccess(RequestOp.newBuilder().setRequestPut(inner))
                 .build();
-        var clean = RequestParser.parse(new ByteArrayInputStream(request.toByteArray()), TxnRequest.parser(), 1000);
-        assertThat(clean)
+        var parsed = RequestParser.parse(new ByteArrayInputStream(request.toByteArray()), TxnRequest.parser(), 1000);
+        assertThat(parsed)
                 .isEqualTo(TxnRequest.newBuilder().addSuccess(putOp("b")).build());
     }
 
     @Test
     void keysOnlyLeavesTheValuesOut() {
         kv.put(put("a"));
-        var found = kv.range(
+        var response = kv.range(
                 RangeRequest.newBuilder().setKey(bytes("a")).setKeysOnly(true).build());
-        assertThat(found.getKvs(0).getValue()).isEqualTo(ByteString.EMPTY);
-        assertThat(found.getKvs(0).getVersion()).isEqualTo(1);
+        assertThat(response.getKvs(0).getValue()).isEqualTo(ByteString.EMPTY);
+        assertThat(response.getKvs(0).getVersion()).isEqualTo(1);
     }
 
     @Test
-    void anOperationWithoutRevisionOfItsOwnShowsTheCurrentOne() {
+    void noOpDeleteAndCompactReportTheCurrentRevision() {
         kv.put(put("a"));
         var deleted = kv.deleteRange(
                 DeleteRangeRequest.newBuilder().setKey(bytes("nope")).build());
@@ -167,29 +167,29 @@ final class KvServiceTest {
     }
 
     @Test
-    void innerHeadersStayAsTheMemberMadeThem() {
-        var done = kv.txn(txn(putOp("a")));
-        assertThat(done.getHeader().getMemberId()).isEqualTo(0xa1);
-        assertThat(done.getResponses(0).getResponsePut().getHeader().getMemberId())
+    void nestedTxnResponseHeadersHaveOnlyTheRevision() {
+        var response = kv.txn(txn(putOp("a")));
+        assertThat(response.getHeader().getMemberId()).isEqualTo(0xa1);
+        assertThat(response.getResponses(0).getResponsePut().getHeader().getMemberId())
                 .isZero();
-        assertThat(done.getResponses(0).getResponsePut().getHeader().getRevision())
+        assertThat(response.getResponses(0).getResponsePut().getHeader().getRevision())
                 .isEqualTo(2);
     }
 
     @Test
-    void whatTheMemberRefusesKeepsItsTextAndCode() {
-        var status = refusal(() -> kv.range(
+    void nodeErrorKeepsItsMessageAndGrpcCode() {
+        var status = errorStatus(() -> kv.range(
                 RangeRequest.newBuilder().setKey(bytes("a")).setRevision(99).build()));
         assertThat(status.getDescription()).isEqualTo(Refusal.FUTURE_REVISION.text());
         assertThat(status.getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
     }
 
     @TestFactory
-    Stream<DynamicTest> malformedRequestsAreRefusedBeforeTheMemberSeesThem() {
-        record Case(String name, Refusal why, Runnable call) {}
-        var nothing = RequestOp.getDefaultInstance();
-        var comparing = Compare.newBuilder().setKey(bytes("k")).build();
-        var oddlySorted = RangeRequest.newBuilder().setKey(bytes("a")).setSortTargetValue(9);
+    Stream<DynamicTest> invalidRequestsAreRejectedBeforeReachingTheNode() {
+        record Case(String name, Refusal error, Runnable call) {}
+        var emptyOp = RequestOp.getDefaultInstance();
+        var compare = Compare.newBuilder().setKey(bytes("k")).build();
+        var unknownSortTarget = RangeRequest.newBuilder().setKey(bytes("a")).setSortTargetValue(9);
         return Stream.of(
                         new Case(
                                 "range without key",
@@ -213,7 +213,7 @@ final class KvServiceTest {
                                         .setLease(1)
                                         .setIgnoreLease(true)
                                         .build())),
-                        new Case("an op of no kind", Refusal.KEY_NOT_FOUND, () -> kv.txn(txn(nothing))),
+                        new Case("an op of no kind", Refusal.KEY_NOT_FOUND, () -> kv.txn(txn(emptyOp))),
                         new Case(
                                 "an order that nobody knows",
                                 Refusal.INVALID_SORT_OPTION,
@@ -226,7 +226,7 @@ final class KvServiceTest {
                                 Refusal.INVALID_SORT_OPTION,
                                 () -> kv.txn(txn(txnOp(
                                         List.of(RequestOp.newBuilder()
-                                                .setRequestRange(oddlySorted)
+                                                .setRequestRange(unknownSortTarget)
                                                 .build()),
                                         List.of())))),
                         new Case(
@@ -243,7 +243,7 @@ final class KvServiceTest {
                                 "too many compares",
                                 Refusal.TOO_MANY_OPS,
                                 () -> kv.txn(TxnRequest.newBuilder()
-                                        .addAllCompare(List.of(comparing, comparing, comparing, comparing, comparing))
+                                        .addAllCompare(List.of(compare, compare, compare, compare, compare))
                                         .build())),
                         new Case(
                                 "more ops than the outer txn left",
@@ -278,15 +278,17 @@ final class KvServiceTest {
                         new Case(
                                 "a key kept that an open end deletes",
                                 Refusal.DUPLICATE_KEY,
-                                () -> kv.txn(txn(deleteOp("a", "\0"), keepOp("b")))),
+                                () -> kv.txn(txn(deleteOp("a", "\0"), ignoreValuePutOp("b")))),
                         new Case(
                                 "a nested key kept that an open end deletes",
                                 Refusal.DUPLICATE_KEY,
-                                () -> kv.txn(txn(deleteOp("a", "\0"), txnOp(List.of(), List.of(keepOp("a")))))),
+                                () -> kv.txn(
+                                        txn(deleteOp("a", "\0"), txnOp(List.of(), List.of(ignoreValuePutOp("a")))))),
                         new Case(
                                 "a key kept that an open end deletes inside",
                                 Refusal.DUPLICATE_KEY,
-                                () -> kv.txn(txn(txnOp(List.of(deleteOp("a", "\0")), List.of()), keepOp("b")))),
+                                () -> kv.txn(
+                                        txn(txnOp(List.of(deleteOp("a", "\0")), List.of()), ignoreValuePutOp("b")))),
                         new Case(
                                 "the failure branch too",
                                 Refusal.DUPLICATE_KEY,
@@ -307,11 +309,12 @@ final class KvServiceTest {
                                         .setRequestPut(
                                                 put("a").toBuilder().setValue(ByteString.copyFrom(new byte[1000])))
                                         .build()))))
-                .map(one -> DynamicTest.dynamicTest(one.name, () -> assertRefused(one.why, one.call)));
+                .map(testCase ->
+                        DynamicTest.dynamicTest(testCase.name, () -> assertRefused(testCase.error, testCase.call)));
     }
 
     @TestFactory
-    Stream<DynamicTest> theseTransactionsAreFine() {
+    Stream<DynamicTest> validTxnsWithinTheLimitsAreAccepted() {
         record Case(String name, TxnRequest txn) {}
         return Stream.of(
                         new Case("nothing at all", TxnRequest.getDefaultInstance()),
@@ -325,44 +328,45 @@ final class KvServiceTest {
                                 txn(txnOp(List.of(putOp("a")), List.of(putOp("a"))))),
                         new Case("put beside a deleted range", txn(putOp("c"), deleteOp("a", "c"))),
                         new Case("an open end counts literally", txn(putOp("c"), deleteOp("a", "\0"))),
-                        new Case("a key kept before an open end", txn(keepOp("a"), deleteOp("b", "\0"))),
+                        new Case("a key kept before an open end", txn(ignoreValuePutOp("a"), deleteOp("b", "\0"))),
                         new Case(
                                 "either branch of one txn keeps or deletes",
-                                txn(txnOp(List.of(deleteOp("a", "\0")), List.of(keepOp("b"))))),
+                                txn(txnOp(List.of(deleteOp("a", "\0")), List.of(ignoreValuePutOp("b"))))),
                         new Case(
                                 "the outer branches exclude each other",
                                 TxnRequest.newBuilder()
                                         .addSuccess(putOp("a"))
                                         .addFailure(putOp("a"))
                                         .build()))
-                .map(one -> DynamicTest.dynamicTest(
-                        one.name,
-                        () -> assertThat(kv.txn(one.txn).getSucceeded()).isTrue()));
+                .map(testCase -> DynamicTest.dynamicTest(
+                        testCase.name,
+                        () -> assertThat(kv.txn(testCase.txn).getSucceeded()).isTrue()));
     }
 
     @Test
-    void theOperationsOfARequestAreBoundedTogether() {
-        var eight = Collections.nCopies(8, getOp("k"));
-        var sixteen = txnOp(eight, eight);
+    void totalOpsOfNestedTxnsAreLimited() {
+        var eightGets = Collections.nCopies(8, getOp("k"));
+        var txnOfSixteenGets = txnOp(eightGets, eightGets);
         var compare = Compare.newBuilder().setKey(bytes("k")).build();
         // 15 transactions, what is in them, and a compare: 256.
-        var most = TxnRequest.newBuilder()
+        var largestAllowed = TxnRequest.newBuilder()
                 .addCompare(compare)
-                .addAllSuccess(Collections.nCopies(8, sixteen))
-                .addAllFailure(Collections.nCopies(7, sixteen))
+                .addAllSuccess(Collections.nCopies(8, txnOfSixteenGets))
+                .addAllFailure(Collections.nCopies(7, txnOfSixteenGets))
                 .build();
-        assertThat(RequestValidator.txn(most, 16)).isNull();
-        assertThat(RequestValidator.txn(most.toBuilder().addCompare(compare).build(), 16))
+        assertThat(RequestValidator.validateTxn(largestAllowed, 16)).isNull();
+        assertThat(RequestValidator.validateTxn(
+                        largestAllowed.toBuilder().addCompare(compare).build(), 16))
                 .isEqualTo(Refusal.TOO_MANY_OPS);
     }
 
     @Test
-    void aMessageOverTheLimitIsRefusedInEtcdsWords() {
+    void oversizedMessageIsRejectedWithEtcdsErrorText() {
         int limit = TestServer.LIMITS.maxMessageBytes();
         var large = put("a").toBuilder()
                 .setValue(ByteString.copyFrom(new byte[limit]))
                 .build();
-        var status = refusal(() -> kv.put(large));
+        var status = errorStatus(() -> kv.put(large));
         assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(status.getDescription())
                 .isEqualTo(
@@ -370,25 +374,25 @@ final class KvServiceTest {
     }
 
     @Test
-    void anEnormousMessageIsRefusedToo() {
+    void messageFarOverTheLimitGetsResourceExhausted() {
         var enormous = put("a").toBuilder()
                 .setValue(ByteString.copyFrom(new byte[5 * TestServer.LIMITS.maxMessageBytes()]))
                 .build();
-        assertThat(refusal(() -> kv.put(enormous)).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(errorStatus(() -> kv.put(enormous)).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     }
 
     @Test
-    void aCallThatDemandsALeaderFailsWithoutOne() {
-        server.node.leader = false;
+    void requireLeaderCallFailsWithoutALeader() {
+        server.node.hasLeader = false;
         var metadata = new Metadata();
         metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
-        var demanding = kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
-        assertRefused(Refusal.NO_LEADER, () -> demanding.put(put("a")));
+        var requireLeaderStub = kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata));
+        assertRefused(Refusal.NO_LEADER, () -> requireLeaderStub.put(put("a")));
         assertThat(kv.put(put("a")).getHeader().getRevision()).isEqualTo(2);
     }
 
     @Test
-    void atTheLevelDebugTheLogIsToldOfEachCall() {
+    void everyCallIsLoggedAtDebugLevel() {
         var logger = Logger.getLogger("etcdserver/api/v3rpc");
         try (var log = new LogLines("etcdserver/api/v3rpc")) {
             kv.put(put("a"));
@@ -426,7 +430,7 @@ final class KvServiceTest {
     @Test
     void callsAndMessagesAreCounted() {
         kv.put(put("a"));
-        refusal(() -> kv.put(PutRequest.getDefaultInstance()));
+        errorStatus(() -> kv.put(PutRequest.getDefaultInstance()));
         var text = server.metrics.registry().text();
         assertThat(text)
                 .contains(
@@ -443,12 +447,12 @@ final class KvServiceTest {
     }
 
     @Test
-    void aCallThatWaitedInVainUntilItsDeadlineIsCountedAsSuch() {
+    void timedOutCallIsCountedAsDeadlineExceeded() {
         kv.put(put("a")); // connects
-        server.node.silent = true;
+        server.node.unresponsive = true;
         var request = RangeRequest.newBuilder().setKey(bytes("a")).build();
-        var status =
-                refusal(() -> kv.withDeadlineAfter(500, TimeUnit.MILLISECONDS).range(request));
+        var status = errorStatus(
+                () -> kv.withDeadlineAfter(500, TimeUnit.MILLISECONDS).range(request));
         assertThat(status.getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
         await(
                 "the member has noticed",

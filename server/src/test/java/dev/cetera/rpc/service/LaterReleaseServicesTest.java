@@ -61,7 +61,7 @@ class LaterReleaseServicesTest {
 
     @Test
     void onlyALinearizableMemberListNeedsAQuorum() {
-        server.node.behind = true;
+        server.node.lagging = true;
         var cluster = ClusterGrpc.newBlockingStub(server.channel());
         assertThat(cluster.memberList(MemberListRequest.getDefaultInstance()).getMembersList())
                 .hasSize(1);
@@ -80,22 +80,22 @@ class LaterReleaseServicesTest {
     }
 
     @Test
-    void healthNamesTheReason() throws Exception {
+    void healthEndpointReportsTheFailureReason() throws Exception {
         server.node.release = Releases.NEWEST;
-        server.node.behind = true;
+        server.node.lagging = true;
         assertThat(get("/health"))
                 .isEqualTo("{\"health\":\"false\",\"reason\":\"RANGE ERROR:etcdserver: request timed out\"}\n");
-        server.node.leader = false;
+        server.node.hasLeader = false;
         assertThat(get("/health")).isEqualTo("{\"health\":\"false\",\"reason\":\"RAFT NO LEADER\"}\n");
     }
 
     @Test
     void anOldAuthRevisionHasACodeFromRelease34() {
-        var old = Refusal.OLD_AUTH_REVISION.status();
-        assertThat(ReleaseErrors.of(old, Releases.DEFAULT)).isSameAs(old);
-        var coded = ReleaseErrors.of(old, Releases.ALL.get(1));
-        assertThat(coded.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-        assertThat(coded.getDescription()).isEqualTo("etcdserver: revision of auth store is old");
+        var rawStatus = Refusal.OLD_AUTH_REVISION.status();
+        assertThat(ReleaseErrors.of(rawStatus, Releases.DEFAULT)).isSameAs(rawStatus);
+        var codedStatus = ReleaseErrors.of(rawStatus, Releases.ALL.get(1));
+        assertThat(codedStatus.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        assertThat(codedStatus.getDescription()).isEqualTo("etcdserver: revision of auth store is old");
     }
 
     private String get(String path) throws Exception {

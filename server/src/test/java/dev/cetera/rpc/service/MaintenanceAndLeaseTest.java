@@ -63,10 +63,10 @@ final class MaintenanceAndLeaseTest {
     }
 
     /// Records the responses and the status of one keep-alive stream.
-    private static final class KeepAlives implements StreamObserver<LeaseKeepAliveResponse> {
+    private static final class KeepAliveObserver implements StreamObserver<LeaseKeepAliveResponse> {
         private final List<Long> ids = new ArrayList<>();
         private final List<Long> ttls = new ArrayList<>();
-        private final CompletableFuture<Status> end = new CompletableFuture<>();
+        private final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
 
         @Override
         public void onNext(LeaseKeepAliveResponse value) {
@@ -76,16 +76,16 @@ final class MaintenanceAndLeaseTest {
 
         @Override
         public void onError(Throwable thrown) {
-            end.complete(Status.fromThrowable(thrown));
+            closeStatus.complete(Status.fromThrowable(thrown));
         }
 
         @Override
         public void onCompleted() {
-            end.complete(Status.OK);
+            closeStatus.complete(Status.OK);
         }
 
-        Status end() throws Exception {
-            return end.get(10, TimeUnit.SECONDS);
+        Status awaitStatus() throws Exception {
+            return closeStatus.get(10, TimeUnit.SECONDS);
         }
     }
 
@@ -94,32 +94,32 @@ final class MaintenanceAndLeaseTest {
     }
 
     @Test
-    void everyKeepAliveIsAnsweredInOrder() throws Exception {
+    void keepAliveResponsesFollowRequestOrder() throws Exception {
         LeaseGrpc.newBlockingStub(server.channel())
                 .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(60).build());
-        var answers = new KeepAlives();
-        var requests = LeaseGrpc.newStub(server.channel()).leaseKeepAlive(answers);
+        var responses = new KeepAliveObserver();
+        var requests = LeaseGrpc.newStub(server.channel()).leaseKeepAlive(responses);
         var expected = new ArrayList<Long>();
         for (long id = 0; id < 50; id++) {
             requests.onNext(keepAlive(id));
             expected.add(id);
         }
         requests.onCompleted();
-        assertThat(answers.end().getCode()).isEqualTo(Status.Code.OK);
-        assertThat(answers.ids).isEqualTo(expected);
-        assertThat(answers.ttls.get(7)).isEqualTo(60);
-        assertThat(answers.ttls.get(8)).isZero();
+        assertThat(responses.awaitStatus().getCode()).isEqualTo(Status.Code.OK);
+        assertThat(responses.ids).isEqualTo(expected);
+        assertThat(responses.ttls.get(7)).isEqualTo(60);
+        assertThat(responses.ttls.get(8)).isZero();
     }
 
     @Test
     void aRefusedKeepAliveEndsTheStream() throws Exception {
-        server.node.leader = false;
-        var answers = new KeepAlives();
-        LeaseGrpc.newStub(server.channel()).leaseKeepAlive(answers).onNext(keepAlive(1));
-        assertThat(answers.end().getDescription()).isEqualTo(Refusal.NO_LEADER.text());
+        server.node.hasLeader = false;
+        var responses = new KeepAliveObserver();
+        LeaseGrpc.newStub(server.channel()).leaseKeepAlive(responses).onNext(keepAlive(1));
+        assertThat(responses.awaitStatus().getDescription()).isEqualTo(Refusal.NO_LEADER.text());
     }
 
-    private static LeaseKeepAliveResponse renewed(long id) {
+    private static LeaseKeepAliveResponse renewalResponse(long id) {
         return LeaseKeepAliveResponse.newBuilder().setID(id).setTTL(60).build();
     }
 
@@ -129,56 +129,56 @@ final class MaintenanceAndLeaseTest {
 
     /// Otherwise later leases could expire while the first renewal is pending.
     @Test
-    void theLeasesOfAStreamAreRenewedSideBySide() throws Exception {
-        var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
-        server.node.renewals = asked;
+    void leasesOnOneKeepAliveStreamAreRenewedConcurrently() throws Exception {
+        var pendingRenewals = new ArrayList<Callback<LeaseKeepAliveResponse>>();
+        server.node.heldRenewals = pendingRenewals;
         var call = new FakeCall<LeaseKeepAliveResponse>();
         var stream = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE).startCall(call, new Metadata());
         assertThat(call.requested).hasValueGreaterThanOrEqualTo(4);
         for (long lease = 1; lease <= 4; lease++) {
             send(stream, lease);
         }
-        assertThat(asked).hasSize(4);
-        asked.get(3).refused(Refusal.PERMISSION_DENIED);
-        asked.get(2).done(renewed(3));
-        asked.get(1).done(renewed(2));
+        assertThat(pendingRenewals).hasSize(4);
+        pendingRenewals.get(3).onError(Refusal.PERMISSION_DENIED);
+        pendingRenewals.get(2).onSuccess(renewalResponse(3));
+        pendingRenewals.get(1).onSuccess(renewalResponse(2));
         assertThat(call.sent).isEmpty();
-        asked.getFirst().done(renewed(1));
+        pendingRenewals.getFirst().onSuccess(renewalResponse(1));
         assertThat(call.sent).extracting(LeaseKeepAliveResponse::getID).containsExactly(1L, 2L, 3L);
-        assertThat(call.code()).isEqualTo(Status.Code.PERMISSION_DENIED);
+        assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
     }
 
     /// Clients repeat requests that get no prompt response, especially when the member is overloaded.
     @Test
-    void aRepeatedKeepAliveWaitsForTheOneBefore() throws Exception {
-        var asked = new ArrayList<Callback<LeaseKeepAliveResponse>>();
-        server.node.renewals = asked;
+    void repeatedKeepAliveWaitsForThePreviousRenewal() throws Exception {
+        var pendingRenewals = new ArrayList<Callback<LeaseKeepAliveResponse>>();
+        server.node.heldRenewals = pendingRenewals;
         var call = new FakeCall<LeaseKeepAliveResponse>();
         var stream = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE).startCall(call, new Metadata());
         send(stream, 1);
         send(stream, 1);
         stream.onHalfClose();
-        assertThat(asked).hasSize(1);
-        asked.getFirst().done(renewed(1));
-        assertThat(asked).hasSize(2);
-        asked.get(1).done(renewed(1));
+        assertThat(pendingRenewals).hasSize(1);
+        pendingRenewals.getFirst().onSuccess(renewalResponse(1));
+        assertThat(pendingRenewals).hasSize(2);
+        pendingRenewals.get(1).onSuccess(renewalResponse(1));
         assertThat(call.sent).hasSize(2);
-        assertThat(call.code()).isEqualTo(Status.Code.OK);
+        assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.OK);
     }
 
     /// The lease would expire here, while another member may know a leader.
     @Test
     void aKeepAliveStreamThatNeedsALeaderEndsWithoutOne() throws Exception {
-        var needing = new Metadata();
-        needing.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+        var requireLeaderHeaders = new Metadata();
+        requireLeaderHeaders.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
         var call = new FakeCall<LeaseKeepAliveResponse>();
         var stream = new KeepAliveStream(server.node, 1000, RequestInterceptor.NONE);
         var _ = stream.startCall(new FakeCall<>(), new Metadata());
-        var _ = stream.startCall(call, needing);
-        assertThat(server.node.leaderless).hasSize(1);
-        server.node.leaderless.forEach(Runnable::run);
-        assertThat(call.code()).isEqualTo(Status.Code.UNAVAILABLE);
-        assertThat(server.node.leaderless).isEmpty();
+        var _ = stream.startCall(call, requireLeaderHeaders);
+        assertThat(server.node.noLeaderListeners).hasSize(1);
+        server.node.noLeaderListeners.forEach(Runnable::run);
+        assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(server.node.noLeaderListeners).isEmpty();
     }
 
     @Test
@@ -204,35 +204,35 @@ final class MaintenanceAndLeaseTest {
     void aSnapshotComesInChunksWithItsDigestAtTheEnd() throws Exception {
         var image = new byte[1_000_003];
         new Random(1).nextBytes(image);
-        server.node.image = image;
+        server.node.snapshotData = image;
         var received = new ByteArrayOutputStream();
-        var last = new byte[0];
+        var lastBlob = new byte[0];
         var chunks = MaintenanceGrpc.newBlockingStub(server.channel()).snapshot(SnapshotRequest.getDefaultInstance());
         long remaining = image.length;
         while (chunks.hasNext()) {
             var chunk = chunks.next();
             assertThat(chunk.hasHeader()).isFalse();
             assertThat(chunk.getBlob().size()).isPositive().isLessThanOrEqualTo(32768);
-            last = chunk.getBlob().toByteArray();
+            lastBlob = chunk.getBlob().toByteArray();
             if (remaining > 0) {
-                remaining -= last.length;
-                received.writeBytes(last);
+                remaining -= lastBlob.length;
+                received.writeBytes(lastBlob);
             }
             assertThat(chunk.getRemainingBytes()).isEqualTo(remaining);
         }
         assertThat(received.toByteArray()).isEqualTo(image);
-        assertThat(last).isEqualTo(MessageDigest.getInstance("SHA-256").digest(image));
+        assertThat(lastBlob).isEqualTo(MessageDigest.getInstance("SHA-256").digest(image));
     }
 
     @Test
-    void theSizeInTheLogIsInStepsOfAThousand() {
-        assertThat(SnapshotStream.bytes(20480)).isEqualTo("20 kB [20480 bytes]");
-        assertThat(SnapshotStream.bytes(999)).isEqualTo("999 B [999 bytes]");
-        assertThat(SnapshotStream.bytes(1_500_000)).isEqualTo("1.5 MB [1500000 bytes]");
+    void snapshotSizeIsLoggedInDecimalUnits() {
+        assertThat(SnapshotStream.formatSize(20480)).isEqualTo("20 kB [20480 bytes]");
+        assertThat(SnapshotStream.formatSize(999)).isEqualTo("999 B [999 bytes]");
+        assertThat(SnapshotStream.formatSize(1_500_000)).isEqualTo("1.5 MB [1500000 bytes]");
     }
 
     @Test
-    void statusSaysTheRelease() {
+    void statusReportsThePresentedRelease() {
         var status = MaintenanceGrpc.newBlockingStub(server.channel()).status(StatusRequest.getDefaultInstance());
         assertThat(status.getVersion()).isEqualTo("3.3.27");
         assertThat(status.getDbSize()).isEqualTo(20480);
@@ -240,7 +240,7 @@ final class MaintenanceAndLeaseTest {
     }
 
     @Test
-    void alarmAndDefragmentHaveNoHeaderAndMembersNoRevision() {
+    void alarmAndDefragmentHaveNoHeaderAndMemberListNoRevision() {
         var maintenance = MaintenanceGrpc.newBlockingStub(server.channel());
         assertThat(maintenance.alarm(AlarmRequest.getDefaultInstance()).hasHeader())
                 .isFalse();
@@ -255,18 +255,18 @@ final class MaintenanceAndLeaseTest {
     }
 
     @Test
-    void aHashOfTheFutureIsRefused() {
+    void hashKvAtAFutureRevisionIsRejected() {
         var maintenance = MaintenanceGrpc.newBlockingStub(server.channel());
         assertThat(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getCompactRevision())
                 .isEqualTo(-1);
-        var future = HashKVRequest.newBuilder().setRevision(99).build();
-        var status = catchThrowableOfType(StatusRuntimeException.class, () -> maintenance.hashKV(future))
+        var futureRevisionRequest = HashKVRequest.newBuilder().setRevision(99).build();
+        var status = catchThrowableOfType(StatusRuntimeException.class, () -> maintenance.hashKV(futureRevisionRequest))
                 .getStatus();
         assertThat(status.getDescription()).isEqualTo(Refusal.FUTURE_REVISION.text());
     }
 
     @Test
-    void changesOfTheMembershipHaveNoRevision() {
+    void membershipChangeResponsesHaveNoRevision() {
         var cluster = ClusterGrpc.newBlockingStub(server.channel());
         var headers = List.of(
                 cluster.memberAdd(MemberAddRequest.getDefaultInstance()).getHeader(),
@@ -287,14 +287,17 @@ final class MaintenanceAndLeaseTest {
     }
 
     @Test
-    void whatIsNotServedIsUnimplemented() {
-        var later = AuthGrpc.getUserListMethod().toBuilder()
+    void unknownMethodReturnsUnimplemented() {
+        var unknownMethod = AuthGrpc.getUserListMethod().toBuilder()
                 .setFullMethodName("etcdserverpb.Auth/NoSuchMethod")
                 .build();
         var status = catchThrowableOfType(
                         StatusRuntimeException.class,
                         () -> ClientCalls.blockingUnaryCall(
-                                server.channel(), later, CallOptions.DEFAULT, AuthUserListRequest.getDefaultInstance()))
+                                server.channel(),
+                                unknownMethod,
+                                CallOptions.DEFAULT,
+                                AuthUserListRequest.getDefaultInstance()))
                 .getStatus();
         assertThat(status.getCode()).isEqualTo(Status.Code.UNIMPLEMENTED);
     }

@@ -35,9 +35,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RangeStreamTest {
-    private static final ByteString EVERYTHING = ByteString.copyFrom(new byte[1]);
-    private static final RangeRequest ALL =
-            RangeRequest.newBuilder().setKey(EVERYTHING).setRangeEnd(EVERYTHING).build();
+    private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[1]);
+    private static final RangeRequest ALL_KEYS_REQUEST =
+            RangeRequest.newBuilder().setKey(ZERO_KEY).setRangeEnd(ZERO_KEY).build();
 
     private TestServer server;
 
@@ -56,27 +56,27 @@ class RangeStreamTest {
     }
 
     private static RangeResponse merged(List<RangeStreamResponse> chunks) {
-        var all = RangeResponse.newBuilder();
-        chunks.forEach(chunk -> all.mergeFrom(chunk.getRangeResponse()));
-        return all.build();
+        var builder = RangeResponse.newBuilder();
+        chunks.forEach(chunk -> builder.mergeFrom(chunk.getRangeResponse()));
+        return builder.build();
     }
 
     @Test
-    void chunksMergeToTheAnswerOfRange() {
-        server.node.list = new LazyValues(9_000, 1_000);
-        var chunks = chunks(ALL);
-        server.node.list = new LazyValues(9_000, 1_000);
-        var whole = KVGrpc.newBlockingStub(server.channel())
+    void mergedChunksEqualTheRangeResponse() {
+        server.node.streamedRange = new LazyValues(9_000, 1_000);
+        var chunks = chunks(ALL_KEYS_REQUEST);
+        server.node.streamedRange = new LazyValues(9_000, 1_000);
+        var unaryResponse = KVGrpc.newBlockingStub(server.channel())
                 .withMaxInboundMessageSize(Integer.MAX_VALUE)
-                .range(ALL);
-        assertThat(merged(chunks)).isEqualTo(whole);
+                .range(ALL_KEYS_REQUEST);
+        assertThat(merged(chunks)).isEqualTo(unaryResponse);
         assertThat(chunks).hasSizeBetween(30, 60);
     }
 
     @Test
-    void onlyTheLastChunkSaysHowManyThereAre() {
-        server.node.list = new LazyValues(900, 1_000);
-        var chunks = chunks(ALL);
+    void onlyTheLastChunkHasHeaderAndCount() {
+        server.node.streamedRange = new LazyValues(900, 1_000);
+        var chunks = chunks(ALL_KEYS_REQUEST);
         assertThat(chunks.subList(0, chunks.size() - 1)).isNotEmpty().allSatisfy(chunk -> {
             assertThat(chunk.getRangeResponse().hasHeader()).isFalse();
             assertThat(chunk.getRangeResponse().getCount()).isZero();
@@ -87,43 +87,43 @@ class RangeStreamTest {
     }
 
     @Test
-    void aShortAnswerIsOneChunk() {
-        var whole = KVGrpc.newBlockingStub(server.channel()).range(ALL);
-        var chunks = chunks(ALL);
+    void smallResponseIsOneChunk() {
+        var unaryResponse = KVGrpc.newBlockingStub(server.channel()).range(ALL_KEYS_REQUEST);
+        var chunks = chunks(ALL_KEYS_REQUEST);
         assertThat(chunks).hasSize(1);
-        assertThat(chunks.getFirst().getRangeResponse()).isEqualTo(whole);
+        assertThat(chunks.getFirst().getRangeResponse()).isEqualTo(unaryResponse);
     }
 
     @Test
-    void nothingIsReadAheadOfAClientThatDoesNotTakeIt() throws Exception {
-        var list = new LazyValues(90_000, 1_000);
-        server.node.list = list;
+    void readAheadIsBoundedForAStalledClient() throws Exception {
+        var values = new LazyValues(90_000, 1_000);
+        server.node.streamedRange = values;
         ClientCall<RangeRequest, RangeStreamResponse> call =
                 server.channel().newCall(KVGrpc.getRangeStreamMethod(), CallOptions.DEFAULT);
         call.start(new ClientCall.Listener<>() {}, new Metadata());
-        call.sendMessage(ALL);
+        call.sendMessage(ALL_KEYS_REQUEST);
         call.halfClose();
         // The puts share the connection, so all chunks sent earlier have arrived when they return.
         for (int i = 0; i < 20; i++) {
-            var put = PutRequest.newBuilder().setKey(EVERYTHING).build();
+            var put = PutRequest.newBuilder().setKey(ZERO_KEY).build();
             assertThat(KVGrpc.newBlockingStub(server.channel()).put(put).hasHeader())
                     .isTrue();
         }
-        assertThat(list.given.get()).isLessThan(8_000_000);
+        assertThat(values.producedBytes.get()).isLessThan(8_000_000);
         call.cancel("not wanted any more", null);
-        assertThat(list.closed.get(10, TimeUnit.SECONDS)).isNull();
+        assertThat(values.closed.get(10, TimeUnit.SECONDS)).isNull();
     }
 
     /// A call whose client is ready again while a message is still being sent.
-    private static final class Eager extends ServerCall<InputStream, RangeStream.Chunk> {
-        final List<Boolean> sentWithinAnother = new ArrayList<>();
-        final CompletableFuture<Status> end = new CompletableFuture<>();
+    private static final class AlwaysReadyCall extends ServerCall<InputStream, RangeStream.Chunk> {
+        final List<Boolean> reentrantSends = new ArrayList<>();
+        final CompletableFuture<Status> closeStatus = new CompletableFuture<>();
         private ServerCall.Listener<InputStream> listener = new ServerCall.Listener<>() {};
         private boolean sending;
 
-        void ask(RangeStream stream) {
+        void start(RangeStream stream) {
             listener = stream.startCall(this, new Metadata());
-            listener.onMessage(new ByteArrayInputStream(ALL.toByteArray()));
+            listener.onMessage(new ByteArrayInputStream(ALL_KEYS_REQUEST.toByteArray()));
             listener.onHalfClose();
         }
 
@@ -135,7 +135,7 @@ class RangeStreamTest {
 
         @Override
         public void sendMessage(RangeStream.Chunk message) {
-            sentWithinAnother.add(sending);
+            reentrantSends.add(sending);
             sending = true;
             listener.onReady();
             sending = false;
@@ -143,7 +143,7 @@ class RangeStreamTest {
 
         @Override
         public void close(Status status, Metadata trailers) {
-            end.complete(status);
+            closeStatus.complete(status);
         }
 
         @Override
@@ -159,32 +159,32 @@ class RangeStreamTest {
     }
 
     @Test
-    void oneChunkIsSentAfterTheOther() throws Exception {
+    void chunkSendsNeverOverlap() throws Exception {
         try (var node = new FakeNode()) {
-            node.list = new LazyValues(9_000, 1_000);
+            node.streamedRange = new LazyValues(9_000, 1_000);
             var limits = new RpcLimits(128, 1 << 20);
-            var call = new Eager();
-            call.ask(new RangeStream(
+            var call = new AlwaysReadyCall();
+            call.start(new RangeStream(
                     node, limits, new KvService(node, limits, RequestInterceptor.NONE), RequestInterceptor.NONE));
-            assertThat(call.end.get(10, TimeUnit.SECONDS).isOk()).isTrue();
-            assertThat(call.sentWithinAnother).hasSizeBetween(30, 60).doesNotContain(true);
+            assertThat(call.closeStatus.get(10, TimeUnit.SECONDS).isOk()).isTrue();
+            assertThat(call.reentrantSends).hasSizeBetween(30, 60).doesNotContain(true);
         }
     }
 
     @Test
-    void whatCannotBeReadInTheOrderOfKeysIsRefused() {
-        assertThat(refusal(ALL.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND)))
+    void customSortAndRevisionFiltersAreRejected() {
+        assertThat(errorText(ALL_KEYS_REQUEST.toBuilder().setSortOrder(RangeRequest.SortOrder.DESCEND)))
                 .isEqualTo("UNIMPLEMENTED: RangeStream does not support custom sort orders");
-        assertThat(refusal(ALL.toBuilder()
+        assertThat(errorText(ALL_KEYS_REQUEST.toBuilder()
                         .setSortOrder(RangeRequest.SortOrder.ASCEND)
                         .setSortTarget(RangeRequest.SortTarget.MOD)))
                 .isEqualTo("UNIMPLEMENTED: RangeStream does not support custom sort orders");
         for (int filter : IntStream.range(0, 4).toArray()) {
-            assertThat(refusal(filtered(filter)))
+            assertThat(errorText(filtered(filter)))
                     .isEqualTo("UNIMPLEMENTED: RangeStream does not support revision filters");
         }
-        assertThat(refusal(RangeRequest.newBuilder())).isEqualTo("INVALID_ARGUMENT: etcdserver: key is not provided");
-        assertThat(chunks(ALL.toBuilder()
+        assertThat(errorText(RangeRequest.newBuilder())).isEqualTo("INVALID_ARGUMENT: etcdserver: key is not provided");
+        assertThat(chunks(ALL_KEYS_REQUEST.toBuilder()
                         .setSortOrder(RangeRequest.SortOrder.ASCEND)
                         .setSortTarget(RangeRequest.SortTarget.KEY)
                         .build()))
@@ -192,7 +192,7 @@ class RangeStreamTest {
     }
 
     private static RangeRequest.Builder filtered(int filter) {
-        var request = ALL.toBuilder();
+        var request = ALL_KEYS_REQUEST.toBuilder();
         return switch (filter) {
             case 0 -> request.setMinModRevision(1);
             case 1 -> request.setMaxModRevision(1);
@@ -201,7 +201,7 @@ class RangeStreamTest {
         };
     }
 
-    private String refusal(RangeRequest.Builder request) {
+    private String errorText(RangeRequest.Builder request) {
         Status status = catchThrowableOfType(StatusRuntimeException.class, () -> chunks(request.build()))
                 .getStatus();
         return status.getCode() + ": " + status.getDescription();

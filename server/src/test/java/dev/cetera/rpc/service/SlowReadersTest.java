@@ -31,81 +31,82 @@ import org.junit.jupiter.api.Test;
 
 /// Tests the memory and snapshots that a member holds for clients that do not read.
 final class SlowReadersTest {
-    private static final RpcLimits HURRIED = new RpcLimits(128, 1 << 20, 50, RpcLimits.UNREAD_BYTES);
+    private static final RpcLimits SHORT_TIMEOUT_LIMITS =
+            new RpcLimits(128, 1 << 20, 50, RpcLimits.DEFAULT_MAX_UNREAD_BYTES);
 
     @Test
-    void aListOfWhichNothingIsReadIsLetGo() throws Exception {
+    void unreadRangeStreamTimesOutAndIsClosed() throws Exception {
         try (var node = new FakeNode()) {
-            var list = new LazyValues(9_000, 1_000);
-            node.list = list;
-            var everything = ByteString.copyFrom(new byte[1]);
-            var all = RangeRequest.newBuilder().setKey(everything).setRangeEnd(everything);
+            var values = new LazyValues(9_000, 1_000);
+            node.streamedRange = values;
+            var zeroKey = ByteString.copyFrom(new byte[1]);
+            var request = RangeRequest.newBuilder().setKey(zeroKey).setRangeEnd(zeroKey);
             var call = new FakeCall<RangeStream.Chunk>();
-            call.ask(
+            call.startWithRequest(
                             new RangeStream(
                                     node,
-                                    HURRIED,
-                                    new KvService(node, HURRIED, RequestInterceptor.NONE),
+                                    SHORT_TIMEOUT_LIMITS,
+                                    new KvService(node, SHORT_TIMEOUT_LIMITS, RequestInterceptor.NONE),
                                     RequestInterceptor.NONE),
-                            all.build())
+                            request.build())
                     .onHalfClose();
-            assertThat(call.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(list.closed).isDone();
+            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(values.closed).isDone();
         }
     }
 
     @Test
-    void aSnapshotOfWhichNothingIsReadIsLetGo() throws Exception {
+    void unreadSnapshotTimesOutAndIsClosed() throws Exception {
         try (var node = new FakeNode()) {
             var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
-            var stream =
-                    new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis(), RequestInterceptor.NONE);
+            var stream = new SnapshotStream(
+                    node, durations, Runnable::run, SHORT_TIMEOUT_LIMITS.readTimeoutMillis(), RequestInterceptor.NONE);
             var call = new FakeCall<SnapshotResponse>();
-            call.ask(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
-            assertThat(call.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-            assertThat(node.images).isEmpty();
+            call.startWithRequest(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
+            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(node.openSnapshots).isEmpty();
         }
     }
 
     @Test
-    void aSnapshotThatCantBeReadIsLetGo() throws Exception {
+    void snapshotIsClosedAfterAReadError() throws Exception {
         try (var node = new FakeNode()) {
-            node.damage = new InternalError("a fault occurred in an unsafe memory access operation");
+            node.snapshotReadError = new InternalError("a fault occurred in an unsafe memory access operation");
             var durations = new Metrics(Metrics.Detail.BASIC).disk.backendSnapshot;
-            var stream =
-                    new SnapshotStream(node, durations, Runnable::run, HURRIED.readMillis(), RequestInterceptor.NONE);
+            var stream = new SnapshotStream(
+                    node, durations, Runnable::run, SHORT_TIMEOUT_LIMITS.readTimeoutMillis(), RequestInterceptor.NONE);
             var call = new FakeCall<SnapshotResponse>();
             call.ready = true;
-            call.ask(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
-            assertThat(call.code()).isEqualTo(Status.Code.UNKNOWN);
-            assertThat(node.images).isEmpty();
+            call.startWithRequest(stream, SnapshotRequest.getDefaultInstance()).onHalfClose();
+            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.UNKNOWN);
+            assertThat(node.openSnapshots).isEmpty();
         }
     }
 
     @Test
-    void theNextKeepAliveIsTakenWhenTheAnswerBeforeIsRead() {
+    void nextKeepAliveIsRequestedOnceTheResponseIsRead() {
         var call = new FakeCall<LeaseKeepAliveResponse>();
         ServerCall.Listener<InputStream> listener;
         try (var node = new FakeNode()) {
-            var stream = new KeepAliveStream(node, HURRIED.maxMessageBytes(), RequestInterceptor.NONE);
-            listener =
-                    call.ask(stream, LeaseKeepAliveRequest.newBuilder().setID(7).build());
+            var stream = new KeepAliveStream(node, SHORT_TIMEOUT_LIMITS.maxMessageBytes(), RequestInterceptor.NONE);
+            listener = call.startWithRequest(
+                    stream, LeaseKeepAliveRequest.newBuilder().setID(7).build());
         }
         assertThat(call.sent).hasSize(1); // closing the node waits for its response
-        assertThat(call.requested).hasValue(KeepAliveStream.AT_ONCE);
+        assertThat(call.requested).hasValue(KeepAliveStream.MAX_IN_FLIGHT);
         call.ready = true;
         listener.onReady();
-        assertThat(call.requested).hasValue(KeepAliveStream.AT_ONCE + 1);
+        assertThat(call.requested).hasValue(KeepAliveStream.MAX_IN_FLIGHT + 1);
     }
 
     /// Counts the bytes that grpc-java buffers, and starts either all calls or none.
-    private static final class Account implements ChunkedResponseSink {
-        final AtomicLong unsent = new AtomicLong();
-        final List<ScheduledCall> waiting = new ArrayList<>();
-        boolean crowded;
+    private static final class CountingSink implements ChunkedResponseSink {
+        final AtomicLong unsentBytes = new AtomicLong();
+        final List<ScheduledCall> waitingCalls = new ArrayList<>();
+        boolean isBackedUp;
 
         @Override
-        public int beginning() {
+        public int startingStreamId() {
             return 0;
         }
 
@@ -115,41 +116,41 @@ final class SlowReadersTest {
         }
 
         @Override
-        public void unsent(int change) {
-            unsent.addAndGet(change);
+        public void adjustUnsentBytes(int change) {
+            unsentBytes.addAndGet(change);
         }
 
         @Override
-        public void whenRoom(ScheduledCall call) {
-            if (crowded) {
-                waiting.add(call);
+        public void startWhenWritable(ScheduledCall call) {
+            if (isBackedUp) {
+                waitingCalls.add(call);
             } else {
                 call.begin();
             }
         }
     }
 
-    private static void assertCounted(LeaseTimeToLiveResponse answer, long bytes) {
-        var outlet = new Account();
+    private static void assertCounted(LeaseTimeToLiveResponse response, long bytes) {
+        var sink = new CountingSink();
         var call = new FakeCall<LeaseTimeToLiveResponse>(
-                Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build());
+                Attributes.newBuilder().set(ChunkedResponseSink.KEY, sink).build());
         try (var node = new FakeNode()) {
             var unaryHandler = new UnaryHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
                     LeaseTimeToLiveRequest.parser(),
                     1000,
                     node,
                     RequestInterceptor.NONE,
-                    (_, _, asked) -> asked.done(answer));
-            var listener = call.ask(unaryHandler, LeaseTimeToLiveRequest.getDefaultInstance());
+                    (_, _, callback) -> callback.onSuccess(response));
+            var listener = call.startWithRequest(unaryHandler, LeaseTimeToLiveRequest.getDefaultInstance());
             listener.onHalfClose();
-            assertThat(outlet.unsent).hasValue(bytes);
+            assertThat(sink.unsentBytes).hasValue(bytes);
             listener.onComplete();
-            assertThat(outlet.unsent).hasValue(0);
+            assertThat(sink.unsentBytes).hasValue(0);
         }
     }
 
     @Test
-    void everyAnswerCountsAsMuchAsGrpcTakesForIt() {
+    void unsentResponseCountsAsItsGrpcBufferSize() {
         assertCounted(LeaseTimeToLiveResponse.getDefaultInstance(), 4096);
         var large = LeaseTimeToLiveResponse.newBuilder()
                 .addKeys(ByteString.copyFrom(new byte[100_000]))
@@ -160,10 +161,10 @@ final class SlowReadersTest {
     /// Once parsed, it could take many times the memory that is counted for it.
     @Test
     void aRequestIsNotParsedWhileItsCallWaits() throws Exception {
-        var outlet = new Account();
-        outlet.crowded = true;
+        var sink = new CountingSink();
+        sink.isBackedUp = true;
         var call = new FakeCall<LeaseTimeToLiveResponse>(
-                Attributes.newBuilder().set(ChunkedResponseSink.KEY, outlet).build());
+                Attributes.newBuilder().set(ChunkedResponseSink.KEY, sink).build());
         try (var node = new FakeNode()) {
             var unaryHandler = new UnaryHandler<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse>(
                     LeaseTimeToLiveRequest.parser(), 1000, node, RequestInterceptor.NONE, (_, _, _) -> {
@@ -172,10 +173,10 @@ final class SlowReadersTest {
             var listener = unaryHandler.startCall(call, new Metadata());
             listener.onMessage(new ByteArrayInputStream(new byte[] {-1, -1, -1}));
             listener.onHalfClose();
-            assertThat(outlet.waiting).hasSize(1);
-            assertThat(outlet.waiting.getFirst().bytes()).isEqualTo(3);
-            outlet.waiting.getFirst().begin();
-            assertThat(call.code()).isEqualTo(Status.Code.INTERNAL);
+            assertThat(sink.waitingCalls).hasSize(1);
+            assertThat(sink.waitingCalls.getFirst().bytes()).isEqualTo(3);
+            sink.waitingCalls.getFirst().begin();
+            assertThat(call.awaitStatusCode()).isEqualTo(Status.Code.INTERNAL);
         }
     }
 }

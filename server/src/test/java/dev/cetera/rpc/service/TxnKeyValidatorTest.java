@@ -29,7 +29,7 @@ final class TxnKeyValidatorTest {
     }
 
     @Test
-    void manyKeysOfOneHashAreLookedAtInNoTime() {
+    void keysWithCollidingHashesAreValidatedQuickly() {
         assertThat(key(1).hashCode()).isEqualTo(key(7 * 8 + 3).hashCode());
         var inner = TxnRequest.newBuilder();
         for (int i = 0; i < 1 << (3 * BLOCKS); i++) {

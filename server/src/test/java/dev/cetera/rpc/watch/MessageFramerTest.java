@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Test;
 class MessageFramerTest {
     private static final byte[] ALL = {0};
 
-    private final WatchTestHistory past = new WatchTestHistory();
+    private final WatchTestHistory history = new WatchTestHistory();
 
     /// A client that records its responses.
     private static final class Client implements WatchSink {
         final List<Response> responses = new ArrayList<>();
 
         @Override
-        public boolean ready() {
+        public boolean isReady() {
             return true;
         }
 
@@ -55,10 +55,10 @@ class MessageFramerTest {
         }
 
         @Override
-        public void tooLarge(long revision) {}
+        public void onRevisionTooLarge(long revision) {}
 
         @Override
-        public void nextRequest() {}
+        public void requestNext() {}
 
         DirectConnection.Frames framed() throws IOException {
             var messageFramer = new MessageFramer();
@@ -76,57 +76,61 @@ class MessageFramerTest {
 
         private static byte[] bytes(DirectConnection.Frames frames) {
             var out = new ByteArrayOutputStream();
-            frames.before().forEach(out::writeBytes);
+            frames.leadingArrays().forEach(out::writeBytes);
             out.write(frames.bytes(), 0, frames.length());
             return out.toByteArray();
         }
     }
 
     /// Dispatches the changes to two clients that watch all keys.
-    private List<Client> told(Changes changes) throws IOException {
+    private List<Client> dispatchToTwoClients(Changes changes) throws IOException {
         var ring = new EventRing(changes.revision() - 1);
-        var hub = new WatchHub(ring, past, WatchLimits.DEFAULTS, new WatchCounters());
+        var hub = new WatchHub(ring, history, WatchLimits.DEFAULTS, new WatchCounters());
         var clients = List.of(new Client(), new Client());
         for (var client : clients) {
             hub.create(hub.open(client, 0), WatchSpec.of(KeyRange.of(ALL, ALL)));
         }
         ring.append(changes);
-        assertThat(hub.dispatch(hub.newest(), Long.MAX_VALUE)).isTrue();
+        assertThat(hub.dispatch(hub.newestRevision(), Long.MAX_VALUE)).isTrue();
         return clients;
     }
 
     /// Returns the number of bytes in the first frames that the second do not share.
-    private static int own(DirectConnection.Frames one, DirectConnection.Frames other) {
+    private static int unsharedBytes(DirectConnection.Frames frames, DirectConnection.Frames other) {
         Set<byte[]> shared = Collections.newSetFromMap(new IdentityHashMap<>());
-        shared.addAll(other.before());
-        return one.contentBytes()
-                - one.before().stream()
+        shared.addAll(other.leadingArrays());
+        return frames.contentBytes()
+                - frames.leadingArrays().stream()
                         .filter(shared::contains)
                         .mapToInt(array -> array.length)
                         .sum();
     }
 
     @Test
-    void aLargeValueIsInMemoryOnceHoweverManyAreSentIt() throws Exception {
-        var changes = past.put("k", "v".repeat(1 << 20));
-        var clients = told(changes);
+    void largeValueIsSharedByAllWatchers() throws Exception {
+        var changes = history.put("k", "v".repeat(1 << 20));
+        var clients = dispatchToTwoClients(changes);
         var first = clients.getFirst().framed();
         var value = changes.events().getFirst().kv().encoded();
-        assertThat(first.before()).anySatisfy(array -> assertThat(array).isSameAs(value));
-        assertThat(own(first, clients.getLast().framed())).isLessThan(100);
+        assertThat(first.leadingArrays()).anySatisfy(array -> assertThat(array).isSameAs(value));
+        assertThat(unsharedBytes(first, clients.getLast().framed())).isLessThan(100);
     }
 
     @Test
-    void soAreManySmallOnes() throws Exception {
-        var many = IntStream.range(0, 10_000).mapToObj(i -> new Op("k" + i, "v".repeat(100)));
-        var clients = told(past.apply(many.toArray(Op[]::new)));
+    void largeBatchOfSmallEventsIsSharedByAllWatchers() throws Exception {
+        var ops = IntStream.range(0, 10_000).mapToObj(i -> new Op("k" + i, "v".repeat(100)));
+        var clients = dispatchToTwoClients(history.apply(ops.toArray(Op[]::new)));
         var first = clients.getFirst().framed();
         assertThat(first.contentBytes()).isGreaterThan(1_000_000);
-        assertThat(own(first, clients.getLast().framed())).isLessThan(20_000);
+        assertThat(unsharedBytes(first, clients.getLast().framed())).isLessThan(20_000);
     }
 
     @Test
-    void smallOnesAreOneArrayWithWhatBelongsToTheirWatcher() throws Exception {
-        assertThat(told(past.put("k", "v")).getFirst().framed().before()).isEmpty();
+    void smallResponseIsCopiedIntoOneArray() throws Exception {
+        assertThat(dispatchToTwoClients(history.put("k", "v"))
+                        .getFirst()
+                        .framed()
+                        .leadingArrays())
+                .isEmpty();
     }
 }

@@ -18,7 +18,7 @@ class WatchFeedTest {
     private static final Path DIRECTORY = Path.of("/data");
 
     @Test
-    void watchingJoinsAtTheRevisionThatTheStoreShows() throws Exception {
+    void dispatcherAttachesAtTheStoresVisibleRevision() throws Exception {
         var disk = new FakeDisk(1);
         disk.createDirectories(DIRECTORY);
         try (var backend = Backend.open(disk, DIRECTORY.resolve("db"));
@@ -26,10 +26,10 @@ class WatchFeedTest {
             var store = Store.restore(backend).store();
             var feed = new WatchFeed();
             feed.accept(put(store));
-            var shownButNotTold = put(store);
-            var around = new WatchDispatcher.Environment(TimeSource.system(), Runnable::run, () -> {});
-            feed.join(store, EventRing::new, server, WatchLimits.DEFAULTS, 1_000_000_000, around);
-            assertThatCode(() -> feed.accept(shownButNotTold))
+            var visibleButUnpublished = put(store);
+            var environment = new WatchDispatcher.Environment(TimeSource.system(), Runnable::run, () -> {});
+            feed.attach(store, EventRing::new, server, WatchLimits.DEFAULTS, 1_000_000_000, environment);
+            assertThatCode(() -> feed.accept(visibleButUnpublished))
                     .as("the ring begins behind it")
                     .doesNotThrowAnyException();
             feed.accept(put(store));

@@ -32,19 +32,19 @@ import org.junit.jupiter.api.Test;
 final class WatchSenderTest {
     /// Records the number of messages in each batch.
     private static final class Connection implements DirectConnection {
-        final List<Integer> passed = new ArrayList<>();
+        final List<Integer> batchSizes = new ArrayList<>();
         /// The completion callbacks of the batches that the client has not read.
-        final List<Runnable> unread = new ArrayList<>();
+        final List<Runnable> pendingWriteCallbacks = new ArrayList<>();
 
-        boolean isRead = true;
+        boolean clientReads = true;
 
         @Override
-        public void pass(int stream, Frames messages, Runnable gone) {
-            passed.add(messages.number());
-            if (isRead) {
-                gone.run();
+        public void sendFrames(int stream, Frames messages, Runnable onComplete) {
+            batchSizes.add(messages.messageCount());
+            if (clientReads) {
+                onComplete.run();
             } else {
-                unread.add(gone);
+                pendingWriteCallbacks.add(onComplete);
             }
         }
 
@@ -54,12 +54,12 @@ final class WatchSenderTest {
         }
 
         @Override
-        public void after(Runnable what) {
-            what.run();
+        public void runAfterWrites(Runnable task) {
+            task.run();
         }
 
         @Override
-        public int beginning() {
+        public int startingStreamId() {
             return 1;
         }
 
@@ -69,86 +69,90 @@ final class WatchSenderTest {
         }
 
         @Override
-        public void unsent(int change) {}
+        public void adjustUnsentBytes(int change) {}
 
         @Override
-        public void whenRoom(ScheduledCall call) {
+        public void startWhenWritable(ScheduledCall call) {
             call.begin();
         }
     }
 
-    private final WatchTestHistory past = new WatchTestHistory();
+    private final WatchTestHistory history = new WatchTestHistory();
     private final Connection connection = new Connection();
 
-    private WatchDispatcher turns(WatchContext member) {
-        var around = new WatchDispatcher.Environment(TimeSource.system(), Runnable::run, () -> {});
+    private WatchDispatcher newDispatcher(WatchContext member) {
+        var environment = new WatchDispatcher.Environment(TimeSource.system(), Runnable::run, () -> {});
         return new WatchDispatcher(
-                new EventRing(past.revision()), past, member, WatchLimits.DEFAULTS, 1_000_000_000, around);
+                new EventRing(history.revision()), history, member, WatchLimits.DEFAULTS, 1_000_000_000, environment);
     }
 
-    private WatchCall begin(WatchDispatcher turns) {
+    private WatchCall begin(WatchDispatcher dispatcher) {
         var call = new FakeCall<WatchMessage>(
                 Attributes.newBuilder().set(ChunkedResponseSink.KEY, connection).build());
         var watch = new WatchCall(
-                call, new RpcLimits(128, 1 << 20), turns, WatchCall.Leader.NOT_NEEDED, RequestInterceptor.NONE);
+                call,
+                new RpcLimits(128, 1 << 20),
+                dispatcher,
+                WatchCall.LeaderRequirement.NOT_REQUIRED,
+                RequestInterceptor.NONE);
         watch.begin();
         return watch;
     }
 
     @Test
-    void aWatchIsSaidToBeCreatedApartFromItsEvents() throws Exception {
+    void createdResponseIsFlushedSeparatelyFromEvents() throws Exception {
         try (var member = WatchTestServer.start()) {
-            var turns = turns(member);
-            var watch = begin(turns);
+            var dispatcher = newDispatcher(member);
+            var watch = begin(dispatcher);
             var create = WatchCreateRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8("k"))
                     .setStartRevision(2);
             var request = WatchRequest.newBuilder().setCreateRequest(create).build();
             watch.onMessage(new ByteArrayInputStream(request.toByteArray()));
-            turns.publish(past.put("k", "v"));
-            assertThat(turns.turn()).isTrue();
-            assertThat(connection.passed).containsExactly(1, 1);
+            dispatcher.publish(history.put("k", "v"));
+            assertThat(dispatcher.runBatch()).isTrue();
+            assertThat(connection.batchSizes).containsExactly(1, 1);
         }
     }
 
     /// Each costs several times its size until it is written.
     @Test
-    void ofSmallAnswersFewAreOnTheirWayToAClientThatDoesNotRead() throws Exception {
+    void smallResponsesInFlightToAStalledClientAreBounded() throws Exception {
         try (var member = WatchTestServer.start()) {
-            var turns = turns(member);
-            var watch = begin(turns);
-            connection.isRead = false;
+            var dispatcher = newDispatcher(member);
+            var watch = begin(dispatcher);
+            connection.clientReads = false;
             var progress = WatchRequest.newBuilder()
                     .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                     .build()
                     .toByteArray();
             for (int i = 0; i < 1_000; i++) {
                 watch.onMessage(new ByteArrayInputStream(progress));
-                assertThat(turns.turn()).isTrue();
+                assertThat(dispatcher.runBatch()).isTrue();
             }
-            int most = connection.passed.size();
-            assertThat(most).isBetween(2, 150);
-            connection.unread.forEach(Runnable::run);
-            assertThat(turns.bytesOnTheWay()).isZero();
-            assertThat(turns.turn()).isTrue();
-            assertThat(connection.passed).hasSize(most + 1);
+            int batchesInFlight = connection.batchSizes.size();
+            assertThat(batchesInFlight).isBetween(2, 150);
+            connection.pendingWriteCallbacks.forEach(Runnable::run);
+            assertThat(dispatcher.inFlightBytes()).isZero();
+            assertThat(dispatcher.runBatch()).isTrue();
+            assertThat(connection.batchSizes).hasSize(batchesInFlight + 1);
         }
     }
 
     /// An in-process caller, like the gateway.
-    private static final class Caller extends ClientCall.Listener<WatchResponse> {
-        private final WatchDispatcher turns;
+    private static final class InProcessCaller extends ClientCall.Listener<WatchResponse> {
+        private final WatchDispatcher dispatcher;
         private final ClientCall<WatchRequest, WatchResponse> call;
         int received;
 
-        Caller(WatchDispatcher turns) {
+        InProcessCaller(WatchDispatcher dispatcher) {
             var services = new MutableHandlerRegistry();
             services.addService(
-                    new WatchService(turns, new RpcLimits(128, 1 << 20), RequestInterceptor.NONE).definition());
-            var calls = new InProcessChannel();
-            calls.serve(services);
-            this.turns = turns;
-            this.call = calls.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+                    new WatchService(dispatcher, new RpcLimits(128, 1 << 20), RequestInterceptor.NONE).definition());
+            var channel = new InProcessChannel();
+            channel.serve(services);
+            this.dispatcher = dispatcher;
+            this.call = channel.channel().newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         }
 
         void begin() {
@@ -163,16 +167,16 @@ final class WatchSenderTest {
         void watch(String key) throws IOException {
             var create = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
             call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
-            takeOne();
+            receiveOne();
         }
 
-        void takeOne() throws IOException {
+        void receiveOne() throws IOException {
             call.request(1);
             settle();
         }
 
         void settle() throws IOException {
-            while (turns.turn()) {}
+            while (dispatcher.runBatch()) {}
         }
 
         void cancel() throws IOException {
@@ -183,43 +187,43 @@ final class WatchSenderTest {
 
     /// Each history page serves all unsynced watchers.
     @Test
-    void whoTakesOneMessageAtATimeNeedsFewPagesForManyWatches() throws Exception {
+    void slowInProcessCallerCatchesUpManyWatchesInFewPages() throws Exception {
         int watches = 1_000;
         try (var member = WatchTestServer.start()) {
-            var turns = turns(member);
-            var caller = new Caller(turns);
+            var dispatcher = newDispatcher(member);
+            var caller = new InProcessCaller(dispatcher);
             caller.begin();
             for (int i = 0; i < watches; i++) {
                 caller.watch("k");
             }
-            turns.publish(past.put("k", "v"));
+            dispatcher.publish(history.put("k", "v"));
             caller.settle();
             assertThat(caller.received).isEqualTo(watches);
-            var behind = new HashSet<Long>();
+            var slowWatcherCounts = new HashSet<Long>();
             for (int i = 0; i < watches; i++) {
-                behind.add(turns.counters().slowWatchers());
-                caller.takeOne();
+                slowWatcherCounts.add(dispatcher.counters().slowWatchers());
+                caller.receiveOne();
             }
             assertThat(caller.received).isEqualTo(2 * watches);
-            assertThat(behind).as("one number for each page").hasSizeBetween(2, 10);
-            assertThat(turns.bytesOnTheWay()).isZero();
+            assertThat(slowWatcherCounts).as("one number for each page").hasSizeBetween(2, 10);
+            assertThat(dispatcher.inFlightBytes()).isZero();
         }
     }
 
     @Test
-    void whatWaitsForACallerWithinTheMemberIsCounted() throws Exception {
+    void responsesQueuedForAnInProcessCallerCountAsInFlight() throws Exception {
         int length = 300_000;
         try (var member = WatchTestServer.start()) {
-            var turns = turns(member);
-            var caller = new Caller(turns);
+            var dispatcher = newDispatcher(member);
+            var caller = new InProcessCaller(dispatcher);
             caller.begin();
             caller.watch("k");
-            turns.publish(past.put("k", "v".repeat(length)));
+            dispatcher.publish(history.put("k", "v".repeat(length)));
             caller.settle();
             assertThat(caller.received).isEqualTo(1);
-            assertThat(turns.bytesOnTheWay()).isGreaterThan(length);
+            assertThat(dispatcher.inFlightBytes()).isGreaterThan(length);
             caller.cancel();
-            assertThat(turns.bytesOnTheWay()).isZero();
+            assertThat(dispatcher.inFlightBytes()).isZero();
         }
     }
 }

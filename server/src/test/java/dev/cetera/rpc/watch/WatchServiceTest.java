@@ -32,8 +32,8 @@ class WatchServiceTest {
 
     private static ResponseHeader header(long revision) {
         return ResponseHeader.newBuilder()
-                .setClusterId(WatchTestServer.CLUSTER)
-                .setMemberId(WatchTestServer.MEMBER)
+                .setClusterId(WatchTestServer.CLUSTER_ID)
+                .setMemberId(WatchTestServer.MEMBER_ID)
                 .setRaftTerm(WatchTestServer.TERM)
                 .setRevision(revision)
                 .build();
@@ -71,7 +71,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void manyWatchersOfAKeyAreToldTheSameEachAndAllIsCounted() throws Exception {
+    void everyWatcherOfAKeyGetsTheEventAndMetricsCountIt() throws Exception {
         int watchers = 1000;
         try (var server = WatchTestServer.start()) {
             var client = server.open();
@@ -80,15 +80,15 @@ class WatchServiceTest {
                 assertThat(client.next()).isEqualTo(created(1, i));
             }
             server.put("k", "one");
-            var told = new ArrayList<Long>();
+            var watchIds = new ArrayList<Long>();
             long bytes = 0;
             for (int i = 0; i < watchers; i++) {
                 var message = client.next();
                 bytes += message.getSerializedSize();
-                told.add(message.getWatchId());
+                watchIds.add(message.getWatchId());
                 assertThat(message.getEventsList()).containsExactly(put("k", 2, 2, 1, "one"));
             }
-            assertThat(told).doesNotHaveDuplicates();
+            assertThat(watchIds).doesNotHaveDuplicates();
             var metrics = server.server.metrics;
             assertThat(metrics.grpc.of(WatchGrpc.getWatchMethod()).sent.value()).isEqualTo(2L * watchers);
             assertThat(metrics.server.clientSentBytes.value()).isGreaterThan(bytes);
@@ -96,7 +96,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aWatchIsCreatedFirstAndThenFollowsEveryRevision() throws Exception {
+    void createdResponsePrecedesTheEventsOfEachRevision() throws Exception {
         try (var server = WatchTestServer.start()) {
             server.put("k", "before");
             var client = server.open();
@@ -115,7 +115,7 @@ class WatchServiceTest {
 
     /// The loop parks between two puts. Ticks are off, because they would hide a missed wakeup.
     @Test
-    void noRevisionIsSleptOver() throws Exception {
+    void everyRevisionWakesTheIdleDispatcher() throws Exception {
         try (var server = WatchTestServer.startWithoutTicks()) {
             var client = server.open();
             client.create(key("k"));
@@ -128,7 +128,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void idsCountUpAndAreNeverUsedAgain() throws Exception {
+    void watchIdsIncreaseAndAreNeverReused() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             for (int id = 0; id < 3; id++) {
@@ -146,7 +146,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aWantedIdIsHonouredAndATakenOneRefused() throws Exception {
+    void requestedWatchIdIsUsedAndADuplicateRejected() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             client.create(key("k").setWatchId(1));
@@ -168,8 +168,8 @@ class WatchServiceTest {
     }
 
     @Test
-    void aStartInThePastReplaysFromThatRevisionOn() throws Exception {
-        try (var server = WatchTestServer.startWithPast(5)) {
+    void pastStartRevisionReplaysHistory() throws Exception {
+        try (var server = WatchTestServer.startWithHistory(5)) {
             var client = server.open();
             client.create(key("old").setStartRevision(3));
             assertThat(client.next()).isEqualTo(created(6, 0));
@@ -184,7 +184,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aStartInTheFutureBeginsWithThatRevision() throws Exception {
+    void futureStartRevisionSkipsEarlierEvents() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             client.create(key("k").setStartRevision(4));
@@ -198,9 +198,9 @@ class WatchServiceTest {
     }
 
     @Test
-    void aCompactedStartIsCreatedAndThenCancelled() throws Exception {
-        try (var server = WatchTestServer.startWithPast(9)) {
-            server.past.compact(5);
+    void watchAtACompactedRevisionIsCreatedThenCanceled() throws Exception {
+        try (var server = WatchTestServer.startWithHistory(9)) {
+            server.history.compact(5);
             var client = server.open();
             for (long start : new long[] {4, 1, -1}) {
                 client.create(key("old").setStartRevision(start));
@@ -220,7 +220,7 @@ class WatchServiceTest {
     @Test
     void anEmptyRangeIsRefusedWithAReasonFromRelease34() throws Exception {
         try (var server = WatchTestServer.start()) {
-            server.present(new Version(3, 4, 0));
+            server.setRelease(new Version(3, 4, 0));
             var client = server.open();
             client.create(range("b", "a"));
             assertThat(client.next())
@@ -236,18 +236,18 @@ class WatchServiceTest {
     void anEmptyRangeIsRefusedWithoutAReason() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
-            var refused = response(1, -1).setCreated(true).setCanceled(true).build();
+            var rejection = response(1, -1).setCreated(true).setCanceled(true).build();
             client.create(range("b", "a"));
-            assertThat(client.next()).isEqualTo(refused);
+            assertThat(client.next()).isEqualTo(rejection);
             client.create(range("b", "b"));
-            assertThat(client.next()).isEqualTo(refused);
+            assertThat(client.next()).isEqualTo(rejection);
             client.create(key("k"));
             assertThat(client.next()).isEqualTo(created(1, 0));
         }
     }
 
     @Test
-    void rangesAreAsInARead() throws Exception {
+    void watchRangesMatchKeysAsRangeRequestsDo() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             client.create(range("b", "d"));
@@ -280,20 +280,20 @@ class WatchServiceTest {
             var deletes = server.open();
             deletes.create(key("k").addFilters(FilterType.NOPUT));
             deletes.next();
-            var nothing = server.open();
-            nothing.create(key("k").addFilters(FilterType.NOPUT).addFilters(FilterType.NODELETE));
-            nothing.next();
+            var fullyFiltered = server.open();
+            fullyFiltered.create(key("k").addFilters(FilterType.NOPUT).addFilters(FilterType.NODELETE));
+            fullyFiltered.next();
             server.put("k", "v");
             server.delete("k");
             assertThat(puts.next().getEventsList()).containsExactly(put("k", 2, 2, 1, "v"));
             assertThat(deletes.next().getEventsList()).containsExactly(deletion("k", 3));
-            nothing.progress();
-            assertThat(nothing.next()).isEqualTo(response(3, -1).build());
+            fullyFiltered.requestProgress();
+            assertThat(fullyFiltered.next()).isEqualTo(response(3, -1).build());
         }
     }
 
     @Test
-    void thePreviousValueComesAlongWhereThereIsOne() throws Exception {
+    void prevKvIsIncludedWhenItExists() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             client.create(key("k").setPrevKv(true));
@@ -313,7 +313,7 @@ class WatchServiceTest {
             client.create(key("k").setPrevKv(true).setStartRevision(3));
             client.next();
             assertThat(client.next().getEventsList()).allMatch(Event::hasPrevKv);
-            server.past.compact(3);
+            server.history.compact(3);
             client.create(key("k").setPrevKv(true).setStartRevision(3));
             client.next();
             assertThat(client.next().getEventsCount()).isEqualTo(2);
@@ -337,35 +337,35 @@ class WatchServiceTest {
     }
 
     @Test
-    void largeResponsesAreSplitForThoseWhoAllowIt() throws Exception {
+    void largeResponseIsFragmentedOnlyIfRequested() throws Exception {
         try (var server = WatchTestServer.start(WatchLimits.DEFAULTS.withResponseBytes(1000))) {
-            var whole = server.open();
-            whole.create(range("a", "z"));
-            whole.next();
-            var split = server.open();
-            split.create(range("a", "z").setFragment(true));
-            split.next();
+            var unfragmented = server.open();
+            unfragmented.create(range("a", "z"));
+            unfragmented.next();
+            var fragmenting = server.open();
+            fragmenting.create(range("a", "z").setFragment(true));
+            fragmenting.next();
             var ops = new ArrayList<Op>();
             for (int i = 0; i < 10; i++) {
                 ops.add(new Op("k" + i, "v".repeat(i == 9 ? 2000 : 250)));
             }
             server.apply(ops.toArray(Op[]::new));
-            var all = whole.next();
-            assertThat(all.getFragment()).isFalse();
-            assertThat(all.getEventsCount()).isEqualTo(10);
+            var fullResponse = unfragmented.next();
+            assertThat(fullResponse.getFragment()).isFalse();
+            assertThat(fullResponse.getEventsCount()).isEqualTo(10);
             var parts = new ArrayList<Event>();
             WatchResponse part;
             do {
-                part = split.next();
+                part = fragmenting.next();
                 assertThat(part.getHeader()).isEqualTo(header(2));
                 assertThat(part.getEventsCount()).isPositive();
                 assertThat(part.getEventsCount() == 1 || part.getSerializedSize() <= 1000)
                         .isTrue();
                 parts.addAll(part.getEventsList());
             } while (part.getFragment());
-            assertThat(parts).isEqualTo(all.getEventsList());
+            assertThat(parts).isEqualTo(fullResponse.getEventsList());
             server.put("k", "small");
-            assertThat(split.next().getFragment()).isFalse();
+            assertThat(fragmenting.next().getFragment()).isFalse();
         }
     }
 
@@ -396,7 +396,7 @@ class WatchServiceTest {
     }
 
     @Test
-    void aQuietWatcherIsToldHowFarItIs() throws Exception {
+    void idleWatcherGetsProgressNotifications() throws Exception {
         try (var server = WatchTestServer.start(WatchLimits.DEFAULTS.withProgressIntervalNanos(1))) {
             var client = server.open();
             client.create(key("k"));
@@ -408,27 +408,27 @@ class WatchServiceTest {
     }
 
     @Test
-    void aProgressRequestIsAnsweredForTheWholeStream() throws Exception {
-        try (var server = WatchTestServer.startWithPast(3000)) {
+    void progressResponseWaitsForAllWatchersOfTheStream() throws Exception {
+        try (var server = WatchTestServer.startWithHistory(3000)) {
             var client = server.open();
-            client.progress();
+            client.requestProgress();
             assertThat(client.next()).isEqualTo(response(3001, -1).build());
             client.create(key("old").setStartRevision(2));
-            client.progress();
+            client.requestProgress();
             assertThat(client.next()).isEqualTo(created(3001, 0));
-            long seen = 0;
+            long eventCount = 0;
             var message = client.next();
             while (message.getEventsCount() > 0) {
-                seen += message.getEventsCount();
+                eventCount += message.getEventsCount();
                 message = client.next();
             }
             assertThat(message).isEqualTo(response(3001, -1).build());
-            assertThat(seen).as("only after everything before it").isEqualTo(3000);
+            assertThat(eventCount).as("only after everything before it").isEqualTo(3000);
         }
     }
 
     @Test
-    void cancellingIsAnsweredOnceAndAnUnknownIdNever() throws Exception {
+    void cancelGetsOneResponseAndAnUnknownIdNone() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             client.create(key("k"));
@@ -438,16 +438,16 @@ class WatchServiceTest {
             client.cancel(0);
             assertThat(client.next()).isEqualTo(response(1, 0).setCanceled(true).build());
             server.put("k", "v");
-            client.progress();
+            client.requestProgress();
             assertThat(client.next()).isEqualTo(response(2, -1).build());
         }
     }
 
     /// A client that cancels all its watches may wait for one response per watch.
     @Test
-    void aWatchThatACompactionHasEndedIsCancelledAllTheSame() throws Exception {
-        try (var server = WatchTestServer.startWithPast(9)) {
-            server.past.compact(5);
+    void cancelOfACompactedWatchStillGetsAResponse() throws Exception {
+        try (var server = WatchTestServer.startWithHistory(9)) {
+            server.history.compact(5);
             var client = server.open();
             client.create(key("old").setStartRevision(1));
             assertThat(client.next()).isEqualTo(created(10, 0));
@@ -456,23 +456,23 @@ class WatchServiceTest {
             client.cancel(0);
             assertThat(client.next())
                     .isEqualTo(response(10, 0).setCanceled(true).build());
-            client.progress();
+            client.requestProgress();
             assertThat(client.next()).isEqualTo(response(10, -1).build());
         }
     }
 
     @Test
-    void anUnknownRequestIsPassedOver() throws Exception {
+    void unknownWatchRequestIsIgnored() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             client.send(WatchRequest.getDefaultInstance());
-            client.progress();
+            client.requestProgress();
             assertThat(client.next()).isEqualTo(response(1, -1).build());
         }
     }
 
     @Test
-    void whatCannotBeReadEndsTheCallAndSaysSo() throws Exception {
+    void malformedRequestEndsTheStreamWithInternal() throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.open();
             var garbage = UnknownFieldSet.Field.newBuilder()
@@ -483,9 +483,9 @@ class WatchServiceTest {
                             .addField(WatchRequest.CREATE_REQUEST_FIELD_NUMBER, garbage)
                             .build())
                     .build());
-            var end = client.end();
-            assertThat(end.getCode()).isEqualTo(Status.Code.INTERNAL);
-            assertThat(end.getDescription()).startsWith("grpc: error unmarshalling request: ");
+            var status = client.awaitStatus();
+            assertThat(status.getCode()).isEqualTo(Status.Code.INTERNAL);
+            assertThat(status.getDescription()).startsWith("grpc: error unmarshalling request: ");
         }
     }
 
@@ -502,17 +502,17 @@ class WatchServiceTest {
     }
 
     @Test
-    void aCallThatNeedsALeaderEndsWithoutOne() throws Exception {
+    void requireLeaderWatchEndsWithoutALeader() throws Exception {
         try (var server = WatchTestServer.start()) {
             var plain = server.open();
             plain.create(key("k"));
             plain.next();
-            var needing = server.openNeedingLeader();
-            needing.create(key("k"));
-            needing.next();
-            server.led = false;
-            assertNoLeader(needing.end());
-            assertNoLeader(server.openNeedingLeader().end());
+            var requiringLeader = server.openRequiringLeader();
+            requiringLeader.create(key("k"));
+            requiringLeader.next();
+            server.leaderKnown = false;
+            assertNoLeader(requiringLeader.awaitStatus());
+            assertNoLeader(server.openRequiringLeader().awaitStatus());
             server.put("k", "v");
             assertThat(plain.next().getEventsCount()).isEqualTo(1);
         }
@@ -520,14 +520,14 @@ class WatchServiceTest {
 
     /// Clients of a stopped leader reconnect during the election. The clock does not advance in this test.
     @Test
-    void aCallThatNeedsALeaderMayComeDuringAnElection() throws Exception {
+    void requireLeaderWatchMayStartDuringAnElection() throws Exception {
         try (var server = WatchTestServer.startWithoutTicks()) {
-            server.led = false;
-            server.server.node.leader = false;
-            var client = server.openNeedingLeader();
+            server.leaderKnown = false;
+            server.server.node.hasLeader = false;
+            var client = server.openRequiringLeader();
             client.create(key("k"));
             assertThat(client.next()).isEqualTo(created(1, 0));
-            server.led = true;
+            server.leaderKnown = true;
             server.put("k", "v");
             assertThat(client.next().getEventsList()).containsExactly(put("k", 2, 2, 1, "v"));
         }
@@ -545,27 +545,27 @@ class WatchServiceTest {
             client.create(key("k"));
             client.next();
             server.loop.stop();
-            assertThat(client.end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-            assertThat(server.open().end().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(client.awaitStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(server.open().awaitStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
         }
     }
 
     @Test
-    void aCallThatIsHungUpLeavesNothingBehind() throws Exception {
+    void canceledCallReleasesItsStreamAndWatchers() throws Exception {
         try (var server = WatchTestServer.start()) {
-            var gone = server.open();
-            gone.create(key("k"));
-            gone.next();
-            assertThat(server.loop.turns().counters().watchers()).isEqualTo(1);
-            gone.hangUp();
-            gone.end();
+            var canceledClient = server.open();
+            canceledClient.create(key("k"));
+            canceledClient.next();
+            assertThat(server.loop.dispatcher().counters().watchers()).isEqualTo(1);
+            canceledClient.cancelCall();
+            canceledClient.awaitStatus();
             var client = server.open();
             client.create(key("k"));
             client.next();
             server.put("k", "v");
             client.next();
-            assertThat(server.loop.turns().counters().streams()).isEqualTo(1);
-            assertThat(server.loop.turns().counters().watchers()).isEqualTo(1);
+            assertThat(server.loop.dispatcher().counters().streams()).isEqualTo(1);
+            assertThat(server.loop.dispatcher().counters().watchers()).isEqualTo(1);
         }
     }
 }

@@ -23,93 +23,94 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WatchStallTest {
     private static final int LARGE_KEYS = 400;
 
-    private static WatchCreateRequest.Builder everything() {
+    private static WatchCreateRequest.Builder watchAllKeys() {
         return WatchCreateRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("\0"))
                 .setRangeEnd(ByteString.copyFromUtf8("\0"));
     }
 
     @Test
-    void aClientThatDoesNotReadIsSentLittleAndMissesNothing() throws Exception {
+    void stalledClientGetsBackpressureAndMissesNoEvent() throws Exception {
         int puts = 20_000;
         var value = "v".repeat(1000);
         try (var server = WatchTestServer.start()) {
-            var stalled = server.openWithoutReading();
-            stalled.create(everything());
-            stalled.read();
-            stalled.next();
-            var reading = server.open();
-            reading.create(everything());
-            reading.next();
+            var stalledClient = server.openWithoutReading();
+            stalledClient.create(watchAllKeys());
+            stalledClient.requestOne();
+            stalledClient.next();
+            var readingClient = server.open();
+            readingClient.create(watchAllKeys());
+            readingClient.next();
             for (int i = 0; i < puts; i++) {
                 server.put("k", value);
             }
-            assertEvents(reading, 2, puts);
-            assertInStep(reading);
+            assertEvents(readingClient, 2, puts);
+            assertSynced(readingClient);
             // 64 KiB in the transport, the client's window of 1 MiB, and one page of at most 1 MiB.
-            long sentToStalled = server.loop.turns().counters().events() - puts;
+            long sentToStalled = server.loop.dispatcher().counters().events() - puts;
             assertThat(sentToStalled).isLessThan(2500);
-            assertThat(server.loop.turns().counters().slowWatchers()).isEqualTo(1);
+            assertThat(server.loop.dispatcher().counters().slowWatchers()).isEqualTo(1);
 
-            stalled.readOn();
-            assertEvents(stalled, 2, puts);
+            stalledClient.resumeReading();
+            assertEvents(stalledClient, 2, puts);
             server.put("k", value);
-            assertEvents(stalled, puts + 2, 1);
-            assertInStep(stalled);
-            assertThat(server.loop.turns().counters().slowWatchers()).isZero();
+            assertEvents(stalledClient, puts + 2, 1);
+            assertSynced(stalledClient);
+            assertThat(server.loop.dispatcher().counters().slowWatchers()).isZero();
         }
     }
 
     /// The value exceeds the client's flow-control window.
     @Test
-    void aClientThatReadsNothingOfMuchIsCutOffAndMayWatchAgain() throws Exception {
-        try (var server = WatchTestServer.startImpatient()) {
-            var stalled = server.openWithoutReading();
-            stalled.create(everything());
-            stalled.read();
-            stalled.next();
+    void clientStalledInALargeValueIsResetAndCanWatchAgain() throws Exception {
+        try (var server = WatchTestServer.startWithShortReadTimeout()) {
+            var stalledClient = server.openWithoutReading();
+            stalledClient.create(watchAllKeys());
+            stalledClient.requestOne();
+            stalledClient.next();
             server.put("k", "v".repeat(20 << 20));
             await(
                     "its stream is closed",
                     Duration.ofSeconds(20),
                     () -> counters(server).streams() == 0);
-            stalled.read();
-            assertThat(stalled.end().getCode()).isEqualTo(Status.Code.INTERNAL);
+            stalledClient.requestOne();
+            assertThat(stalledClient.awaitStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
             await(
                     "what is held for it is let go",
                     Duration.ofSeconds(20),
-                    () -> server.loop.turns().bytesOnTheWay() == 0);
+                    () -> server.loop.dispatcher().inFlightBytes() == 0);
 
-            var again = server.open();
-            again.create(everything().setStartRevision(2));
-            again.next();
-            assertEvents(again, 2, 1);
+            var newClient = server.open();
+            newClient.create(watchAllKeys().setStartRevision(2));
+            newClient.next();
+            assertEvents(newClient, 2, 1);
         }
     }
 
     /// The value fits the flow-control window, but the client stops reading its socket, like a paused process.
     @Test
-    void whoseConnectionTakesNothingIsLetGoWithIt() throws Exception {
-        var goesOn = new CountDownLatch(1);
+    void stalledSocketIsClosedAndItsUnsentEventsReleased() throws Exception {
+        var resume = new CountDownLatch(1);
         var loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-        try (var server = WatchTestServer.startImpatient()) {
+        try (var server = WatchTestServer.startWithShortReadTimeout()) {
             var channel = NettyChannelBuilder.forAddress(server.server.address())
                     .usePlaintext()
                     .eventLoopGroup(loop)
                     .channelType(NioSocketChannel.class)
                     .flowControlWindow(64 << 20)
                     .build();
-            var stopped = new WatchTestClient(channel, new Metadata(), WatchTestClient.Reading.AT_ONCE);
-            stopped.create(everything());
-            stopped.next();
-            var standstill = loop.submit(() -> goesOn.await(60, TimeUnit.SECONDS));
+            var pausedClient = new WatchTestClient(channel, new Metadata(), WatchTestClient.ReadMode.AUTOMATIC);
+            pausedClient.create(watchAllKeys());
+            pausedClient.next();
+            var pausedLoopTask = loop.submit(() -> resume.await(60, TimeUnit.SECONDS));
             server.put("k", "v".repeat(40 << 20));
             await(
                     "what is held for it is let go",
                     Duration.ofSeconds(20),
-                    () -> counters(server).streams() == 0 && server.loop.turns().bytesOnTheWay() == 0);
-            goesOn.countDown();
-            assertThat(standstill.get()).isTrue();
+                    () -> counters(server).streams() == 0
+                            && server.loop.dispatcher().inFlightBytes() == 0);
+            resume.countDown();
+            assertThat(pausedLoopTask.get()).isTrue();
             channel.shutdownNow();
         } finally {
             var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
@@ -117,7 +118,8 @@ class WatchStallTest {
     }
 
     /// Deletes 20 MB of values in one revision.
-    private static void deleteMuch(WatchTestServer server, WatchCreateRequest.Builder watch, WatchTestClient client)
+    private static void deleteLargeRange(
+            WatchTestServer server, WatchCreateRequest.Builder watch, WatchTestClient client)
             throws InterruptedException {
         var deletes = new WatchTestHistory.Op[LARGE_KEYS];
         for (int i = 0; i < LARGE_KEYS; i++) {
@@ -125,7 +127,7 @@ class WatchStallTest {
             deletes[i] = new WatchTestHistory.Op("k" + i, null);
         }
         client.create(watch.setPrevKv(true));
-        client.read();
+        client.requestOne();
         client.next();
         server.apply(deletes);
     }
@@ -135,84 +137,84 @@ class WatchStallTest {
     void aLargeRevisionIsReadAsTheClientReadsAndNothingInterleaves(boolean fragment) throws Exception {
         try (var server = WatchTestServer.start()) {
             var client = server.openWithoutReading();
-            deleteMuch(server, everything().setFragment(fragment), client);
+            deleteLargeRange(server, watchAllKeys().setFragment(fragment), client);
             await(
                     "the transfer has begun",
                     Duration.ofSeconds(20),
                     () -> counters(server).events() > 0);
-            client.create(everything());
-            long next = server.put("after", "v");
+            client.create(watchAllKeys());
+            long nextRevision = server.put("after", "v");
             assertThat(counters(server).events()).isLessThan(LARGE_KEYS / 4);
 
-            client.readOn();
+            client.resumeReading();
             int events = 0;
-            for (boolean more = true; more; ) {
+            for (boolean hasMore = true; hasMore; ) {
                 var response = client.next();
                 assertThat(response.getEventsList())
                         .isNotEmpty()
                         .allMatch(event -> event.getPrevKv().getValue().size() == 50_000);
                 events += response.getEventsCount();
-                more = response.getFragment();
-                assertThat(more).isEqualTo(fragment && events < LARGE_KEYS);
+                hasMore = response.getFragment();
+                assertThat(hasMore).isEqualTo(fragment && events < LARGE_KEYS);
             }
             assertThat(events).isEqualTo(LARGE_KEYS);
             assertThat(client.next().getCreated()).isTrue();
-            assertEvents(client, next, 1);
-            assertThat(server.past.openReads).hasValue(0);
+            assertEvents(client, nextRevision, 1);
+            assertThat(server.history.openReads).hasValue(0);
         }
     }
 
     @Test
     void aClientThatStallsInALargeRevisionIsResetAndReleasesTheStore() throws Exception {
-        try (var server = WatchTestServer.startImpatient()) {
-            var stalled = server.openWithoutReading();
-            deleteMuch(server, everything(), stalled);
+        try (var server = WatchTestServer.startWithShortReadTimeout()) {
+            var stalledClient = server.openWithoutReading();
+            deleteLargeRange(server, watchAllKeys(), stalledClient);
             await(
                     "its stream and its read are closed",
                     Duration.ofSeconds(20),
-                    () -> counters(server).streams() == 0 && server.past.openReads.get() == 0);
-            stalled.read();
-            assertThat(stalled.end().getCode()).isEqualTo(Status.Code.INTERNAL);
+                    () -> counters(server).streams() == 0 && server.history.openReads.get() == 0);
+            stalledClient.requestOne();
+            assertThat(stalledClient.awaitStatus().getCode()).isEqualTo(Status.Code.INTERNAL);
         }
     }
 
     private static WatchCounters counters(WatchTestServer server) {
-        return server.loop.turns().counters();
+        return server.loop.dispatcher().counters();
     }
 
     @Test
-    void aWatcherHalfAMillionRevisionsBehindCatchesUpWhileOthersFollow() throws Exception {
-        int past = 500_000;
-        try (var server = WatchTestServer.startWithPast(past)) {
-            var late = server.open();
-            late.create(everything().setStartRevision(2));
-            late.next();
-            var live = server.open();
-            live.create(everything());
-            live.next();
+    void watcherFarBehindCatchesUpWithoutBlockingOthers() throws Exception {
+        int historyRevisions = 500_000;
+        try (var server = WatchTestServer.startWithHistory(historyRevisions)) {
+            var unsyncedClient = server.open();
+            unsyncedClient.create(watchAllKeys().setStartRevision(2));
+            unsyncedClient.next();
+            var syncedClient = server.open();
+            syncedClient.create(watchAllKeys());
+            syncedClient.next();
             for (int i = 0; i < 2000; i++) {
                 server.put("k", "v");
             }
-            assertEvents(live, past + 2, 2000);
-            assertEvents(late, 2, past + 2000);
+            assertEvents(syncedClient, historyRevisions + 2, 2000);
+            assertEvents(unsyncedClient, 2, historyRevisions + 2000);
         }
     }
 
     @Test
     void aStalledWatcherThatMeetsACompactionIsCancelled() throws Exception {
         try (var server = WatchTestServer.start()) {
-            var stalled = server.openWithoutReading();
-            stalled.create(everything());
-            stalled.read();
-            stalled.next();
+            var stalledClient = server.openWithoutReading();
+            stalledClient.create(watchAllKeys());
+            stalledClient.requestOne();
+            stalledClient.next();
             for (int i = 0; i < 10_000; i++) {
                 server.put("k", "v".repeat(1000));
             }
-            server.past.compact(10_000);
-            stalled.readOn();
-            var message = stalled.next();
+            server.history.compact(10_000);
+            stalledClient.resumeReading();
+            var message = stalledClient.next();
             while (message.getEventsCount() > 0) {
-                message = stalled.next();
+                message = stalledClient.next();
             }
             assertThat(message.getCanceled()).isTrue();
             assertThat(message.getCompactRevision()).isEqualTo(10_000);
@@ -221,19 +223,19 @@ class WatchStallTest {
     }
 
     /// A progress request gets its response once all watchers of the stream are synced.
-    private static void assertInStep(WatchTestClient client) throws InterruptedException {
-        client.progress();
+    private static void assertSynced(WatchTestClient client) throws InterruptedException {
+        client.requestProgress();
         assertThat(client.next().getWatchId()).isEqualTo(-1);
     }
 
-    private static void assertEvents(WatchTestClient client, long from, int count) throws InterruptedException {
-        long revision = from;
-        while (revision < from + count) {
+    private static void assertEvents(WatchTestClient client, long fromRevision, int count) throws InterruptedException {
+        long revision = fromRevision;
+        while (revision < fromRevision + count) {
             for (var event : client.next().getEventsList()) {
                 assertThat(event.getKv().getModRevision()).isEqualTo(revision);
                 revision++;
             }
         }
-        assertThat(revision).isEqualTo(from + count);
+        assertThat(revision).isEqualTo(fromRevision + count);
     }
 }

@@ -17,26 +17,26 @@ import java.util.concurrent.TimeUnit;
 
 /// A test client that drives one watch call, message by message.
 final class WatchTestClient {
-    enum Reading {
-        AT_ONCE,
-        WHEN_TOLD
+    enum ReadMode {
+        AUTOMATIC,
+        MANUAL
     }
 
-    private static final long PATIENCE_SECONDS = 20;
+    private static final long TIMEOUT_SECONDS = 20;
 
     private final ClientCall<WatchRequest, WatchResponse> call;
     private final BlockingQueue<Object> received = new LinkedBlockingQueue<>();
-    private volatile Reading reading;
+    private volatile ReadMode readMode;
 
-    WatchTestClient(Channel channel, Metadata metadata, Reading reading) {
-        this.reading = reading;
+    WatchTestClient(Channel channel, Metadata metadata, ReadMode readMode) {
+        this.readMode = readMode;
         this.call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(WatchResponse message) {
                         received.add(message);
-                        if (WatchTestClient.this.reading == Reading.AT_ONCE) {
+                        if (WatchTestClient.this.readMode == ReadMode.AUTOMATIC) {
                             call.request(1);
                         }
                     }
@@ -47,19 +47,19 @@ final class WatchTestClient {
                     }
                 },
                 metadata);
-        if (reading == Reading.AT_ONCE) {
+        if (readMode == ReadMode.AUTOMATIC) {
             call.request(1);
         }
     }
 
     /// Requests one more message.
-    void read() {
+    void requestOne() {
         call.request(1);
     }
 
     /// Requests all further messages as they arrive.
-    void readOn() {
-        reading = Reading.AT_ONCE;
+    void resumeReading() {
+        readMode = ReadMode.AUTOMATIC;
         call.request(1);
     }
 
@@ -77,7 +77,7 @@ final class WatchTestClient {
                 .build());
     }
 
-    void progress() {
+    void requestProgress() {
         send(WatchRequest.newBuilder()
                 .setProgressRequest(WatchProgressRequest.getDefaultInstance())
                 .build());
@@ -87,20 +87,20 @@ final class WatchTestClient {
         call.halfClose();
     }
 
-    void hangUp() {
+    void cancelCall() {
         call.cancel("enough", null);
     }
 
     WatchResponse next() throws InterruptedException {
-        var message = received.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        var message = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (message instanceof WatchResponse response) {
             return response;
         }
         throw new AssertionError("a response was due, not " + message);
     }
 
-    Status end() throws InterruptedException {
-        var message = received.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    Status awaitStatus() throws InterruptedException {
+        var message = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (message instanceof Status status) {
             return status;
         }

@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 
 /// A list-backed store history, with revision r at index r - 2. Guarded by its own lock.
 final class WatchTestHistory implements HistorySource {
-    private final List<Changes> all = new ArrayList<>();
-    private final Map<String, KeyValue> current = new HashMap<>();
-    private long compacted = -1;
+    private final List<Changes> revisions = new ArrayList<>();
+    private final Map<String, KeyValue> currentKvs = new HashMap<>();
+    private long compactRevision = -1;
 
     /// The results of [#changes] that have not been closed.
     final AtomicInteger openReads = new AtomicInteger();
 
     synchronized long revision() {
-        return all.size() + 1L;
+        return revisions.size() + 1L;
     }
 
     Changes put(String key, String value) {
@@ -43,53 +43,53 @@ final class WatchTestHistory implements HistorySource {
     record Op(String key, @Nullable String value) {}
 
     synchronized Changes apply(Op... ops) {
-        long next = revision() + 1;
+        long nextRevision = revision() + 1;
         var events = new ArrayList<Event>();
         for (var op : ops) {
             var key = bytes(op.key);
-            var before = current.get(op.key);
+            var previous = currentKvs.get(op.key);
             if (op.value == null) {
-                current.remove(op.key);
-                events.add(new Event(Event.Type.DELETE, KeyValue.deleted(key, next)));
+                currentKvs.remove(op.key);
+                events.add(new Event(Event.Type.DELETE, KeyValue.deleteEvent(key, nextRevision)));
             } else {
-                long created = before == null ? next : before.createRevision();
-                long version = before == null ? 1 : before.version() + 1;
-                var kv = KeyValue.put(key, created, next, version, bytes(op.value), 0);
-                current.put(op.key, kv);
+                long createRevision = previous == null ? nextRevision : previous.createRevision();
+                long version = previous == null ? 1 : previous.version() + 1;
+                var kv = KeyValue.put(key, createRevision, nextRevision, version, bytes(op.value), 0);
+                currentKvs.put(op.key, kv);
                 events.add(new Event(Event.Type.PUT, kv));
             }
         }
-        var changes = new Changes(next, List.copyOf(events));
-        all.add(changes);
+        var changes = new Changes(nextRevision, List.copyOf(events));
+        revisions.add(changes);
         return changes;
     }
 
     synchronized void compact(long revision) {
-        compacted = revision;
+        compactRevision = revision;
     }
 
     @Override
-    public synchronized long compacted() {
-        return compacted;
+    public synchronized long compactRevision() {
+        return compactRevision;
     }
 
     @Override
     public synchronized Outcome<History> history(long fromRevision, History.Limits limits) {
-        if (fromRevision < compacted) {
+        if (fromRevision < compactRevision) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         int from = (int) Math.max(0, fromRevision - 2);
-        int to = Math.min(all.size(), from + limits.revisions());
-        return new Outcome.Done<>(new History(List.copyOf(all.subList(from, to)), to + 2L, revision()));
+        int to = Math.min(revisions.size(), from + limits.maxRevisions());
+        return new Outcome.Success<>(new History(List.copyOf(revisions.subList(from, to)), to + 2L, revision()));
     }
 
     @Override
     public synchronized Outcome<RevisionChanges> changes(long revision, KeyRange range) {
-        if (revision < compacted) {
+        if (revision < compactRevision) {
             return new Outcome.Refused<>(Refusal.COMPACTED);
         }
         openReads.incrementAndGet();
-        return new Outcome.Done<>(new OpenRevision(all.get((int) revision - 2), range));
+        return new Outcome.Success<>(new OpenRevision(revisions.get((int) revision - 2), range));
     }
 
     /// Scans without a limit on the steps.
@@ -104,23 +104,23 @@ final class WatchTestHistory implements HistorySource {
 
         @Override
         public long scan(long position, int steps, Visitor visitor) throws IOException {
-            for (long at = position; at < changes.events().size(); at++) {
-                var event = changes.events().get((int) at);
-                if (range.contains(event.kv().key()) && !visitor.visit(at, event)) {
-                    return at;
+            for (long index = position; index < changes.events().size(); index++) {
+                var event = changes.events().get((int) index);
+                if (range.contains(event.kv().key()) && !visitor.visit(index, event)) {
+                    return index;
                 }
             }
             return END;
         }
 
         @Override
-        public long examined() {
+        public long examinedCount() {
             return 0;
         }
 
         @Override
         public @Nullable KeyValue previous(byte[] key) {
-            return before(KeyValue.deleted(key, changes.revision()));
+            return previousKv(KeyValue.deleteEvent(key, changes.revision()));
         }
 
         @Override
@@ -137,17 +137,17 @@ final class WatchTestHistory implements HistorySource {
 
     /// Skips no revision, so that all history is read.
     @Override
-    public long firstChange(KeyRange range, long fromRevision, int mostKeys) {
+    public long firstChange(KeyRange range, long fromRevision, int maxKeys) {
         return fromRevision;
     }
 
     @Override
-    public synchronized @Nullable KeyValue before(KeyValue kv) {
-        if (kv.modRevision() - 1 < compacted) {
+    public synchronized @Nullable KeyValue previousKv(KeyValue kv) {
+        if (kv.modRevision() - 1 < compactRevision) {
             return null;
         }
         for (int i = (int) kv.modRevision() - 3; i >= 0; i--) {
-            for (var event : all.get(i).events()) {
+            for (var event : revisions.get(i).events()) {
                 if (java.util.Arrays.equals(event.kv().key(), kv.key())) {
                     return event.type() == Event.Type.PUT ? event.kv() : null;
                 }

@@ -24,19 +24,19 @@ import org.jspecify.annotations.Nullable;
 
 /// The watch service on a socket, backed by an in-memory history.
 final class WatchTestServer implements AutoCloseable, WatchContext {
-    static final long CLUSTER = 0xcafe_0000_0000_0001L;
-    static final long MEMBER = 0xbeef_0000_0000_0002L;
+    static final long CLUSTER_ID = 0xcafe_0000_0000_0001L;
+    static final long MEMBER_ID = 0xbeef_0000_0000_0002L;
     static final long TERM = 7;
 
     /// A clock that keeps the first tick an hour away, so that no tick hides a missed wakeup.
     private static final class NoTicks implements TimeSource {
-        private static final long HOUR = 3_600_000_000_000L;
+        private static final long HOUR_NANOS = 3_600_000_000_000L;
 
-        private final AtomicBoolean asked = new AtomicBoolean();
+        private final AtomicBoolean wasRead = new AtomicBoolean();
 
         @Override
         public long nanos() {
-            return asked.getAndSet(true) ? -HOUR : 0;
+            return wasRead.getAndSet(true) ? -HOUR_NANOS : 0;
         }
 
         @Override
@@ -45,33 +45,34 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         }
     }
 
-    final WatchTestHistory past = new WatchTestHistory();
+    final WatchTestHistory history = new WatchTestHistory();
     final WatchLoop loop;
-    final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
-    volatile boolean led = true;
+    final AtomicReference<@Nullable Throwable> fatalError = new AtomicReference<>();
+    volatile boolean leaderKnown = true;
     private volatile Version release = Releases.DEFAULT;
     final TestServer server;
     private final ManagedChannel channel;
 
-    private WatchTestServer(WatchLimits limits, int revisionsBefore, TimeSource time, ConnectionTimeouts times)
+    private WatchTestServer(WatchLimits limits, int initialRevisions, TimeSource time, ConnectionTimeouts timeouts)
             throws IOException {
-        for (int i = 0; i < revisionsBefore; i++) {
-            past.put("old", "v" + i);
+        for (int i = 0; i < initialRevisions; i++) {
+            history.put("old", "v" + i);
         }
-        var ring = new EventRing(1024, 1 << 20, past.revision());
+        var ring = new EventRing(1024, 1 << 20, history.revision());
         loop = new WatchLoop(
-                around -> new WatchDispatcher(
+                environment -> new WatchDispatcher(
                         ring,
-                        past,
+                        history,
                         this,
                         limits,
                         20_000_000,
-                        new WatchDispatcher.Environment(time, around.past(), around.wake())),
-                broken::set);
+                        new WatchDispatcher.Environment(time, environment.historyExecutor(), environment.wake())),
+                fatalError::set);
         loop.start();
-        var rpcLimits = new RpcLimits(128, 1_500_000, times.readMillis(), RpcLimits.UNREAD_BYTES);
+        var rpcLimits = new RpcLimits(128, 1_500_000, timeouts.readMillis(), RpcLimits.DEFAULT_MAX_UNREAD_BYTES);
         server = new TestServer(
-                times, List.of(new WatchService(loop.turns(), rpcLimits, RequestInterceptor.NONE).definition()));
+                timeouts,
+                List.of(new WatchService(loop.dispatcher(), rpcLimits, RequestInterceptor.NONE).definition()));
         channel = NettyChannelBuilder.forAddress(server.address())
                 // By default the client's window grows with the bandwidth.
                 .flowControlWindow(1 << 20)
@@ -93,55 +94,55 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         return new WatchTestServer(WatchLimits.DEFAULTS, 0, new NoTicks(), ConnectionTimeouts.DEFAULT);
     }
 
-    static WatchTestServer startWithPast(int revisionsBefore) throws IOException {
+    static WatchTestServer startWithHistory(int initialRevisions) throws IOException {
         return new WatchTestServer(
-                WatchLimits.DEFAULTS, revisionsBefore, TimeSource.system(), ConnectionTimeouts.DEFAULT);
+                WatchLimits.DEFAULTS, initialRevisions, TimeSource.system(), ConnectionTimeouts.DEFAULT);
     }
 
-    static WatchTestServer startImpatient() throws IOException {
+    static WatchTestServer startWithShortReadTimeout() throws IOException {
         return new WatchTestServer(
                 WatchLimits.DEFAULTS, 0, TimeSource.system(), new ConnectionTimeouts(10_000, 10_000, 200));
     }
 
     WatchTestClient open() {
-        return new WatchTestClient(channel, new Metadata(), WatchTestClient.Reading.AT_ONCE);
+        return new WatchTestClient(channel, new Metadata(), WatchTestClient.ReadMode.AUTOMATIC);
     }
 
     WatchTestClient openWithoutReading() {
-        return new WatchTestClient(channel, new Metadata(), WatchTestClient.Reading.WHEN_TOLD);
+        return new WatchTestClient(channel, new Metadata(), WatchTestClient.ReadMode.MANUAL);
     }
 
-    WatchTestClient openNeedingLeader() {
+    WatchTestClient openRequiringLeader() {
         var metadata = new Metadata();
         metadata.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
-        return new WatchTestClient(channel, metadata, WatchTestClient.Reading.AT_ONCE);
+        return new WatchTestClient(channel, metadata, WatchTestClient.ReadMode.AUTOMATIC);
     }
 
     long put(String key, String value) {
-        return publish(past.put(key, value));
+        return publish(history.put(key, value));
     }
 
     long delete(String key) {
-        return publish(past.delete(key));
+        return publish(history.delete(key));
     }
 
     long apply(WatchTestHistory.Op... ops) {
-        return publish(past.apply(ops));
+        return publish(history.apply(ops));
     }
 
     private long publish(Changes changes) {
-        loop.turns().publish(changes);
+        loop.dispatcher().publish(changes);
         return changes.revision();
     }
 
     @Override
     public long clusterId() {
-        return CLUSTER;
+        return CLUSTER_ID;
     }
 
     @Override
     public long memberId() {
-        return MEMBER;
+        return MEMBER_ID;
     }
 
     @Override
@@ -151,16 +152,16 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
 
     @Override
     public boolean hasLeader() {
-        return led;
+        return leaderKnown;
     }
 
     @Override
     public void identify(String token, Callback<Caller> callback) {
-        callback.done(new Caller.User(token));
+        callback.onSuccess(new Caller.User(token));
     }
 
-    void present(Version other) {
-        release = other;
+    void setRelease(Version newRelease) {
+        release = newRelease;
     }
 
     @Override
@@ -169,12 +170,12 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
     }
 
     @Override
-    public @Nullable Refusal refusesWatch(Caller caller, byte[] key, byte[] rangeEnd) {
+    public @Nullable Refusal checkWatchPermission(Caller caller, byte[] key, byte[] rangeEnd) {
         return null;
     }
 
     @Override
-    public long rightsMoment() {
+    public long permissionsRevision() {
         return 0;
     }
 
@@ -184,11 +185,11 @@ final class WatchTestServer implements AutoCloseable, WatchContext {
         try {
             loop.stop();
             server.close();
-        } catch (InterruptedException interrupted) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new AssertionError("interrupted while stopping", interrupted);
+            throw new AssertionError("interrupted while stopping", e);
         }
-        var failure = broken.get();
+        var failure = fatalError.get();
         if (failure != null) {
             throw new AssertionError("watching broke", failure);
         }

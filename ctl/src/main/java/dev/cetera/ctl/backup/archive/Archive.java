@@ -33,7 +33,7 @@ import java.util.function.LongSupplier;
 public final class Archive implements Closeable {
     /// When a snapshot was added, and the auth fingerprint that it was added with. The fingerprint differs from that
     /// one if the recipients have changed since.
-    public record SnapshotInfo(Instant time, long auth) {}
+    public record SnapshotInfo(Instant time, long authFingerprint) {}
 
     private final Disk disk;
     private final ObjectStore store;
@@ -42,19 +42,19 @@ public final class Archive implements Closeable {
     private final Uploader uploader;
 
     /// The snapshots that were old enough when retention last ran.
-    private List<SnapshotName> retained = List.of();
+    private List<SnapshotName> retainedSnapshots = List.of();
 
     private Archive(Disk disk, ObjectStore store, Encryption encryption, Spool spool) {
         this.disk = disk;
         this.store = store;
         this.encryption = encryption;
         this.spool = spool;
-        this.uploader = new Uploader(store, spool, encryption.isOn());
+        this.uploader = new Uploader(store, spool, encryption.isEnabled());
     }
 
     /// Opens a spool for the store below `spoolRoot`, without accessing the store yet.
     public static Archive open(ObjectStore store, Encryption encryption, Disk disk, Path spoolRoot) throws IOException {
-        var digest = SnapshotFile.sha256().digest((store.location() + " " + encryption.isOn()).getBytes(UTF_8));
+        var digest = SnapshotFile.sha256().digest((store.location() + " " + encryption.isEnabled()).getBytes(UTF_8));
         var spool = Spool.open(disk, spoolRoot, HexFormat.of().formatHex(digest, 0, Long.BYTES));
         return new Archive(disk, store, encryption, spool);
     }
@@ -85,33 +85,34 @@ public final class Archive implements Closeable {
 
     /// Returns the envelope of the store's last log object.
     ///
-    /// @param known an earlier result or [Envelope#NONE], which shortens the listing
-    public Envelope last(Envelope known) throws IOException {
-        var name = lastName(known);
+    /// @param knownLast an earlier result or [Envelope#NONE], which shortens the listing
+    public Envelope lastEnvelope(Envelope knownLast) throws IOException {
+        var name = lastName(knownLast);
         return name.isEmpty() ? Envelope.NONE : Envelope.read(store, name.get());
     }
 
-    /// As [#last], but also reads that object, and marks the result as damaged if the body is.
-    public Envelope checkedLast(Envelope known) throws IOException {
-        var name = lastName(known);
+    /// As [#lastEnvelope], but also reads that object, and marks the result as damaged if the body is.
+    public Envelope checkedLastEnvelope(Envelope knownLast) throws IOException {
+        var name = lastName(knownLast);
         var last = name.isEmpty() ? Envelope.NONE : Envelope.read(store, name.get());
         if (name.isEmpty() || last.damaged()) {
             return last;
         }
         try (var object = store.read(name.get().text())) {
-            return last.describes(object) ? last : last.asDamaged();
+            return last.matchesBody(object) ? last : last.asDamaged();
         }
     }
 
-    private Optional<LogName> lastName(Envelope known) throws IOException {
-        var names = LogName.list(store, known.sequence());
-        if (names.isEmpty() && known.sequence() > 0) {
+    private Optional<LogName> lastName(Envelope knownLast) throws IOException {
+        var names = LogName.list(store, knownLast.sequence());
+        if (names.isEmpty() && knownLast.sequence() > 0) {
             names = LogName.list(store, 0);
         }
         return names.reversed().stream().findFirst();
     }
 
-    /// Returns a writer that continues after the result of [#resume] or, with an empty spool, of [#checkedLast].
+    /// Returns a writer that continues after the result of [#resume] or, with an empty spool, of
+    /// [#checkedLastEnvelope].
     public ArchiveWriter writer(Envelope last, LongSupplier nanoTime) throws IOException {
         var scratch = temporaryFile();
         try {
@@ -138,8 +139,8 @@ public final class Archive implements Closeable {
     }
 
     /// Returns the last object of this recorder's log that is known to be in the store.
-    public Envelope stored() {
-        return spool.stored();
+    public Envelope lastStored() {
+        return spool.lastStored();
     }
 
     /// Returns the size of the objects that wait for their upload; 0 for none.
@@ -147,27 +148,28 @@ public final class Archive implements Closeable {
         return spool.pendingBytes();
     }
 
-    /// Waits for at most `limit` until a condition on [#stored] or [#pendingBytes] holds.
-    public void await(BooleanSupplier done, Duration limit) throws InterruptedException {
-        spool.await(done, limit);
+    /// Waits for at most `timeout` until a condition on [#lastStored] or [#pendingBytes] holds.
+    public void await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
+        spool.await(condition, timeout);
     }
 
     /// Whether the store has this recorder's log up to a revision of a chain. Only then may that revision's snapshot
     /// be added: until then, another recorder may give the chain's number to another history.
     public boolean hasLog(int chain, long revision) {
-        var header = spool.stored().header();
+        var header = spool.lastStored().header();
         return header.chain() == chain && header.end().revision() >= revision;
     }
 
     /// Uploads a verified snapshot, for which [#hasLog] must hold.
-    public BaseSnapshot addSnapshot(int chain, long revision, Instant time, long auth, DiskFile file)
+    public BaseSnapshot addSnapshot(int chain, long revision, Instant time, long authFingerprint, DiskFile file)
             throws IOException {
         if (!hasLog(chain, revision)) {
             throw new IllegalStateException("a snapshot of revision " + revision + " is ahead of the stored log");
         }
-        var name = new SnapshotName(chain, revision, time, auth ^ recipientsDigest(), encryption.isOn());
+        var name =
+                new SnapshotName(chain, revision, time, authFingerprint ^ recipientsDigest(), encryption.isEnabled());
         long size = file.size();
-        store.put(name.text(), size, encryption.of(FileStreams.input(file, 0, size)::transferTo));
+        store.put(name.text(), size, encryption.encrypt(FileStreams.input(file, 0, size)::transferTo));
         return name.snapshot();
     }
 
@@ -192,23 +194,25 @@ public final class Archive implements Closeable {
     /// verified before its upload and a recorder cannot decrypt it. The last two log objects always stay, since
     /// uploads are checked against them.
     public int expire(Instant cutoff) throws IOException {
-        var old = oldSnapshots(cutoff);
-        if (old.equals(retained)) {
+        var candidates = oldSnapshots(cutoff);
+        if (candidates.equals(retainedSnapshots)) {
             return 0; // spares the long listing of the log
         }
         var catalog = ArchiveCatalog.read(store);
-        long newest = catalog.chains().stream()
+        long newestSequence = catalog.chains().stream()
                 .flatMap(chain -> chain.segments().stream())
                 .mapToLong(segment -> sequence(segment.path()))
                 .max()
                 .orElse(0);
         var expired = Retention.select(catalog, cutoff, _ -> true);
         var paths = new ArrayList<>(expired.snapshots());
-        expired.segments().stream().filter(path -> sequence(path) < newest - 1).forEach(paths::add);
+        expired.segments().stream()
+                .filter(path -> sequence(path) < newestSequence - 1)
+                .forEach(paths::add);
         for (var path : paths) {
             store.delete(path.toString());
         }
-        retained = old.stream()
+        retainedSnapshots = candidates.stream()
                 .filter(name -> !expired.snapshots().contains(Path.of(name.text())))
                 .toList();
         return paths.size();

@@ -36,9 +36,9 @@ public final class ArchiveCatalog {
                 .map(SnapshotName::snapshot)
                 .collect(Collectors.groupingBy(BaseSnapshot::chain));
         var segments = segments(store);
-        var numbers = new TreeSet<>(snapshots.keySet());
-        numbers.addAll(segments.keySet());
-        var chains = numbers.stream()
+        var chainNumbers = new TreeSet<>(snapshots.keySet());
+        chainNumbers.addAll(segments.keySet());
+        var chains = chainNumbers.stream()
                 .map(number -> new Chain(
                         store.location(),
                         number,
@@ -83,7 +83,7 @@ public final class ArchiveCatalog {
                 && next.chain() == name.chain()
                 && nextHeader != null
                 && nextHeader.chain() == name.chain()) {
-            return Envelope.estimate(name.chain(), name.revision(), next.revision());
+            return Envelope.estimateHeader(name.chain(), name.revision(), next.revision());
         }
         var envelope = Envelope.read(store, name);
         var header = envelope.header();
@@ -91,6 +91,6 @@ public final class ArchiveCatalog {
         boolean continued = next != null
                 && next.chain() == header.chain()
                 && next.revision() > header.end().revision();
-        return envelope.damaged() ? null : header.committed(header.length(), continued, header.end());
+        return envelope.damaged() ? null : header.withCommit(header.length(), continued, header.end());
     }
 }

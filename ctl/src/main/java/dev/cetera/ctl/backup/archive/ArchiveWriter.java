@@ -33,7 +33,7 @@ public final class ArchiveWriter implements LogWriter, Closeable {
     private final TemporaryFile scratch;
     private final LongSupplier nanoTime;
     private final SecureRandom random = new SecureRandom();
-    private Envelope last;
+    private Envelope lastEnvelope;
     private @Nullable SegmentWriter segment;
     private @Nullable Gap gap;
     private int lastChain;
@@ -47,23 +47,24 @@ public final class ArchiveWriter implements LogWriter, Closeable {
     private boolean claimed;
 
     /// Creates a writer that continues after an object.
-    ArchiveWriter(Spool spool, Encryption encryption, TemporaryFile scratch, LongSupplier nanoTime, Envelope last)
+    ArchiveWriter(
+            Spool spool, Encryption encryption, TemporaryFile scratch, LongSupplier nanoTime, Envelope lastEnvelope)
             throws IOException {
         this.spool = spool;
         this.encryption = encryption;
         this.scratch = scratch;
         this.nanoTime = nanoTime;
-        this.last = last;
-        this.lastChain = last.header().chain();
-        this.highestRevision = last.header().end().highestRevision();
+        this.lastEnvelope = lastEnvelope;
+        this.lastChain = lastEnvelope.header().chain();
+        this.highestRevision = lastEnvelope.header().end().highestRevision();
         this.sealedNanos = nanoTime.getAsLong() - INTERVAL.toNanos();
-        this.claimed = spool.last().isPresent() && !last.released();
-        if (last.damaged()) {
+        this.claimed = spool.last().isPresent() && !lastEnvelope.released();
+        if (lastEnvelope.damaged()) {
             gap = Gap.DAMAGED_LOG;
-        } else if (last.sequence() == 0) {
+        } else if (lastEnvelope.sequence() == 0) {
             gap = Gap.NONE;
         } else {
-            continueAfter(last.unmasked(encryption));
+            continueAfter(lastEnvelope.unmasked(encryption));
         }
     }
 
@@ -73,16 +74,16 @@ public final class ArchiveWriter implements LogWriter, Closeable {
     }
 
     @Override
-    public void endChain(Gap why) throws IOException {
+    public void endChain(Gap reason) throws IOException {
         flush();
-        gap = why;
+        gap = reason;
         segment = null;
     }
 
     @Override
     public void startChain(long clusterId, Position start) throws IOException {
-        var why = Objects.requireNonNull(gap);
-        continueAfter(new SegmentHeader(lastChain + 1, why, clusterId, 0, 0, false, withHighest(start)));
+        var reason = Objects.requireNonNull(gap);
+        continueAfter(new SegmentHeader(lastChain + 1, reason, clusterId, 0, 0, false, withHighestRevision(start)));
         lastChain++;
         gap = null;
         dirty = true;
@@ -126,7 +127,7 @@ public final class ArchiveWriter implements LogWriter, Closeable {
     @Override
     public void commit(Position position) throws IOException {
         dirty |= !claimed || hasUncommitted() || position.highestRevision() > highestRevision;
-        segment().commit(withHighest(position), false);
+        segment().commit(withHighestRevision(position), false);
         sealIfDue(false);
     }
 
@@ -166,13 +167,13 @@ public final class ArchiveWriter implements LogWriter, Closeable {
         var header = committed();
         long id = random.nextLong() | 1; // 0 stands for no object
         // The header comes from memory, so that a failed commit cannot spoil it.
-        var body = encryption.of(out -> {
+        var body = encryption.encrypt(out -> {
             out.write(header.encode().array());
             FileStreams.input(scratch.file(), SegmentHeader.BYTES, header.length())
                     .transferTo(out);
         });
-        var previous = last;
-        last = spool.add(previous.next(), file -> {
+        var previous = lastEnvelope;
+        lastEnvelope = spool.add(previous.nextName(), file -> {
             var checksum = new CRC32C();
             long end = FileStreams.write(
                     file, Envelope.BYTES, out -> body.writeTo(new CheckedOutputStream(out, checksum)));
@@ -193,18 +194,24 @@ public final class ArchiveWriter implements LogWriter, Closeable {
         continueAfter(header);
     }
 
-    /// Starts an empty segment at the end of `before`.
-    private void continueAfter(SegmentHeader before) throws IOException {
+    /// Starts an empty segment at the end of `previousHeader`.
+    private void continueAfter(SegmentHeader previousHeader) throws IOException {
         segment = null;
         scratch.file().truncate(0);
-        var end = before.end();
+        var end = previousHeader.end();
         var header = new SegmentHeader(
-                before.chain(), before.gap(), before.clusterId(), end.revision(), SegmentHeader.BYTES, false, end);
+                previousHeader.chain(),
+                previousHeader.gap(),
+                previousHeader.clusterId(),
+                end.revision(),
+                SegmentHeader.BYTES,
+                false,
+                end);
         segment = new SegmentWriter(scratch.file(), header);
     }
 
-    private Position withHighest(Position at) {
-        var raised = at.raisedTo(highestRevision);
+    private Position withHighestRevision(Position position) {
+        var raised = position.withHighestRevision(highestRevision);
         highestRevision = raised.highestRevision();
         return raised;
     }

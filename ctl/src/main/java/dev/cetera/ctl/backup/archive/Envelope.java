@@ -39,14 +39,14 @@ public record Envelope(
     static final int BYTES = 64 + SegmentHeader.BYTES;
 
     /// Stands for the end of an archive without log objects.
-    public static final Envelope NONE = new Envelope(0, 0, 0, 0, 0, true, estimate(0, 0, 0), 0, false);
+    public static final Envelope NONE = new Envelope(0, 0, 0, 0, 0, true, estimateHeader(0, 0, 0), 0, false);
 
-    private static final int FIELDS = 16;
+    private static final int FIELDS_OFFSET = 16;
     private static final int FIELD_BYTES = 48;
     private static final int RELEASED = 1;
 
     /// Returns a header with only a chain and its revisions.
-    static SegmentHeader estimate(int chain, long baseRevision, long lastRevision) {
+    static SegmentHeader estimateHeader(int chain, long baseRevision, long lastRevision) {
         var end = new Position(lastRevision, 0, null, 0, lastRevision);
         return new SegmentHeader(chain, Gap.NONE, 0, baseRevision, SegmentHeader.BYTES, false, end);
     }
@@ -56,18 +56,18 @@ public record Envelope(
         return parse(name, store.readStart(name.text(), BYTES));
     }
 
-    static Envelope parse(LogName name, byte[] start) throws IOException {
-        var bytes = ByteBuffer.wrap(start);
-        var fields = SegmentHeader.section(bytes, FIELDS, FIELD_BYTES);
-        if (start.length < BYTES
-                || !bytes.slice(0, FIELDS).equals(SegmentHeader.version(FORMAT))
+    static Envelope parse(LogName name, byte[] headBytes) throws IOException {
+        var bytes = ByteBuffer.wrap(headBytes);
+        var fields = SegmentHeader.section(bytes, FIELDS_OFFSET, FIELD_BYTES);
+        if (headBytes.length < BYTES
+                || !bytes.slice(0, FIELDS_OFFSET).equals(SegmentHeader.version(FORMAT))
                 || fields == null
                 || fields.getLong() != name.sequence()) {
             return unreadable(name);
         }
         try {
-            var header =
-                    SegmentHeader.parse(Path.of(name.text()), bytes.slice(FIELDS + FIELD_BYTES, SegmentHeader.BYTES));
+            var header = SegmentHeader.parse(
+                    Path.of(name.text()), bytes.slice(FIELDS_OFFSET + FIELD_BYTES, SegmentHeader.BYTES));
             return new Envelope(
                     name.sequence(),
                     fields.getLong(),
@@ -85,7 +85,7 @@ public record Envelope(
 
     /// The object may have started a chain, whose number must not be used again.
     private static Envelope unreadable(LogName name) {
-        var header = estimate(name.chain() + 1, name.revision(), name.revision());
+        var header = estimateHeader(name.chain() + 1, name.revision(), name.revision());
         return new Envelope(name.sequence(), 0, 0, 0, 0, false, header, 0, true);
     }
 
@@ -106,12 +106,12 @@ public record Envelope(
     }
 
     /// Returns the name of the object that follows this one.
-    LogName next() {
+    LogName nextName() {
         return new LogName(sequence + 1, header.chain(), header.end().revision());
     }
 
     /// Reads a whole object, and returns whether its body is the one that this envelope describes.
-    boolean describes(InputStream object) throws IOException {
+    boolean matchesBody(InputStream object) throws IOException {
         var _ = object.readNBytes(BYTES);
         var checksum = new CRC32C();
         long bytes = object.transferTo(new CheckedOutputStream(OutputStream.nullOutputStream(), checksum));
@@ -149,7 +149,7 @@ public record Envelope(
 
     private static SegmentHeader withDigest(SegmentHeader header, Position.@Nullable Digest digest) {
         var end = header.end();
-        return header.committed(
+        return header.withCommit(
                 header.length(),
                 header.continued(),
                 new Position(end.revision(), end.liveKeys(), digest, end.completeMillis(), end.highestRevision()));

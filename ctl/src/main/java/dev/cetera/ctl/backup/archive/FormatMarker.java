@@ -39,17 +39,17 @@ final class FormatMarker {
     ///
     /// @throws BackupException if the store has another kind of backup, or no conditional writes
     static void ensure(ObjectStore store, boolean encrypted) throws IOException {
-        var wanted = encrypted ? ENCRYPTED : PLAIN;
-        var source = ObjectStore.Source.of(wanted.getBytes(UTF_8), wanted.length());
-        var found = read(store);
-        if (found.isEmpty()) {
+        var expected = encrypted ? ENCRYPTED : PLAIN;
+        var source = ObjectStore.Source.of(expected.getBytes(UTF_8), expected.length());
+        var actual = read(store);
+        if (actual.isEmpty()) {
             if (store.list("0", "").stream().anyMatch(FileNames::matches)) {
                 throw new BackupException(store.location()
                         + " holds an unencrypted backup directory of format 1; record to an empty location");
             }
-            found = store.create(NAME, source) ? Optional.of(wanted) : read(store);
+            actual = store.create(NAME, source) ? Optional.of(expected) : read(store);
         }
-        if (!found.equals(Optional.of(wanted))) {
+        if (!actual.equals(Optional.of(expected))) {
             throw new BackupException(store.location()
                     + (encrypted
                             ? " holds an unencrypted backup; record an encrypted one to an empty location"

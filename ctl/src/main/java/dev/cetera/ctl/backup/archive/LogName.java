@@ -15,18 +15,18 @@ record LogName(long sequence, int chain, long revision) {
     private static final Pattern PATTERN = Pattern.compile("log-(\\d{12})-(\\d{8})-([0-3]\\d{18})\\.seg");
 
     static Optional<LogName> parse(String name) {
-        var parts = PATTERN.matcher(name);
-        return parts.matches()
+        var matcher = PATTERN.matcher(name);
+        return matcher.matches()
                 ? Optional.of(new LogName(
-                        Long.parseLong(parts.group(1)),
-                        Integer.parseInt(parts.group(2)),
-                        Long.parseLong(parts.group(3))))
+                        Long.parseLong(matcher.group(1)),
+                        Integer.parseInt(matcher.group(2)),
+                        Long.parseLong(matcher.group(3))))
                 : Optional.empty();
     }
 
     /// Lists the log objects from a sequence number on.
-    static List<LogName> list(ObjectStore store, long first) throws IOException {
-        return store.list(PREFIX, String.format(Locale.ROOT, "log-%012d", first)).stream()
+    static List<LogName> list(ObjectStore store, long firstSequence) throws IOException {
+        return store.list(PREFIX, String.format(Locale.ROOT, "log-%012d", firstSequence)).stream()
                 .flatMap(name -> parse(name).stream())
                 .toList();
     }

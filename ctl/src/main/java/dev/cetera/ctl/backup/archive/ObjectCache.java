@@ -58,32 +58,32 @@ public final class ObjectCache extends ForwardingDisk implements Closeable {
         if (path.getParent() != null) {
             return super.open(path, mode);
         }
-        boolean snapshot = path.toString().endsWith(".db") || path.toString().endsWith(".db.age");
-        var files = snapshot ? snapshots : segments;
+        boolean isSnapshot = path.toString().endsWith(".db") || path.toString().endsWith(".db.age");
+        var files = isSnapshot ? snapshots : segments;
         var file = files.get(path);
         if (file == null) {
-            while (snapshot && snapshots.size() >= MAX_SNAPSHOTS) {
+            while (isSnapshot && snapshots.size() >= MAX_SNAPSHOTS) {
                 snapshots.pollFirstEntry().getValue().close();
             }
-            while (!snapshot && (segments.size() >= MAX_SEGMENTS || segmentBytes >= MAX_SEGMENT_BYTES)) {
+            while (!isSnapshot && (segments.size() >= MAX_SEGMENTS || segmentBytes >= MAX_SEGMENT_BYTES)) {
                 try (var evicted = segments.pollFirstEntry().getValue()) {
                     segmentBytes -= evicted.file().size();
                 }
             }
             file = download(path);
-            segmentBytes += snapshot ? 0 : file.file().size();
+            segmentBytes += isSnapshot ? 0 : file.file().size();
         }
         files.putLast(path, file);
-        return file.named(path);
+        return file.withName(path);
     }
 
     private TemporaryFile download(Path name) throws IOException {
         var file = new TemporaryFile(disk, scratch);
-        try (var stored = store.read(name.toString())) {
+        try (var in = store.read(name.toString())) {
             if (LogName.parse(name.toString()).isPresent()) {
-                var _ = stored.readNBytes(Envelope.BYTES);
+                var _ = in.readNBytes(Envelope.BYTES);
             }
-            var _ = FileStreams.write(file.file(), 0, decryption.open(name, stored)::transferTo);
+            var _ = FileStreams.write(file.file(), 0, decryption.open(name, in)::transferTo);
             return file;
         } catch (IOException | RuntimeException e) {
             file.close();

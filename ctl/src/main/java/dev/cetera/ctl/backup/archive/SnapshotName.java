@@ -24,15 +24,15 @@ record SnapshotName(int chain, long revision, Instant time, long fingerprint, bo
             Pattern.compile("snapshot-(\\d{8})-([0-3]\\d{18})-(\\d{8}T\\d{6}\\.\\d{3}Z)-([0-9a-f]{16})\\.db(\\.age)?");
 
     static Optional<SnapshotName> parse(String name) {
-        var parts = PATTERN.matcher(name);
+        var matcher = PATTERN.matcher(name);
         try {
-            return parts.matches()
+            return matcher.matches()
                     ? Optional.of(new SnapshotName(
-                            Integer.parseInt(parts.group(1)),
-                            Long.parseLong(parts.group(2)),
-                            FileNames.TIME.parse(parts.group(3), Instant::from),
-                            HexFormat.fromHexDigitsToLong(parts.group(4)),
-                            parts.group(5) != null))
+                            Integer.parseInt(matcher.group(1)),
+                            Long.parseLong(matcher.group(2)),
+                            FileNames.TIME.parse(matcher.group(3), Instant::from),
+                            HexFormat.fromHexDigitsToLong(matcher.group(4)),
+                            matcher.group(5) != null))
                     : Optional.empty();
         } catch (DateTimeParseException _) {
             return Optional.empty();

@@ -22,7 +22,7 @@ final class Spool implements Closeable {
     /// The least size that an object counts as, which bounds the number of objects.
     private static final long MIN_OBJECT_BYTES = 64 << 10;
 
-    private static final String UNFINISHED = "object.part";
+    private static final String TEMPORARY_NAME = "object.part";
 
     /// A spooled object.
     record Entry(LogName name, Envelope envelope) {}
@@ -33,9 +33,9 @@ final class Spool implements Closeable {
     private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
     /// The last object that is known to be in the store.
-    private Envelope stored = Envelope.NONE;
+    private Envelope lastStored = Envelope.NONE;
 
-    /// The counted size of the entries after `stored`. Volatile, so that reading it never waits for the disk.
+    /// The counted size of the entries after `lastStored`. Volatile, so that reading it never waits for the disk.
     private volatile long pendingBytes;
 
     private Spool(Disk disk, Path directory, DiskFile lock) {
@@ -78,8 +78,8 @@ final class Spool implements Closeable {
             }
         }
         // This also makes a killed recorder's last rename durable.
-        files.delete(UNFINISHED);
-        changed();
+        files.delete(TEMPORARY_NAME);
+        updatePendingBytes();
     }
 
     Path directory() {
@@ -93,7 +93,7 @@ final class Spool implements Closeable {
 
     /// Adds the next object and returns its envelope.
     Envelope add(LogName name, Body body) throws IOException {
-        var temporary = directory.resolve(UNFINISHED);
+        var temporary = directory.resolve(TEMPORARY_NAME);
         Envelope envelope;
         try (var file = disk.open(temporary, OpenMode.CREATE)) {
             file.truncate(0);
@@ -105,7 +105,7 @@ final class Spool implements Closeable {
         disk.syncDirectory(directory);
         synchronized (this) {
             entries.add(new Entry(name, envelope));
-            changed();
+            updatePendingBytes();
         }
         return envelope;
     }
@@ -126,8 +126,8 @@ final class Spool implements Closeable {
     synchronized boolean continues(Envelope other) {
         return entries.stream()
                 .map(Entry::envelope)
-                .anyMatch(own -> (own.sequence() == other.sequence() && own.id() == other.id())
-                        || (own.sequence() == other.sequence() + 1 && own.previousId() == other.id()));
+                .anyMatch(spooled -> (spooled.sequence() == other.sequence() && spooled.id() == other.id())
+                        || (spooled.sequence() == other.sequence() + 1 && spooled.previousId() == other.id()));
     }
 
     /// Returns the oldest object that is not known to be in the store.
@@ -139,7 +139,7 @@ final class Spool implements Closeable {
         return pendingBytes;
     }
 
-    private synchronized void changed() {
+    private synchronized void updatePendingBytes() {
         pendingBytes = pending()
                 .mapToLong(entry -> Math.max(MIN_OBJECT_BYTES, Envelope.BYTES + entry.envelope.bodyBytes()))
                 .sum();
@@ -147,38 +147,38 @@ final class Spool implements Closeable {
     }
 
     private Stream<Entry> pending() {
-        return entries.stream().filter(entry -> entry.envelope.sequence() > stored.sequence());
+        return entries.stream().filter(entry -> entry.envelope.sequence() > lastStored.sequence());
     }
 
-    synchronized Envelope stored() {
-        return stored;
+    synchronized Envelope lastStored() {
+        return lastStored;
     }
 
     /// Records the store's last object, which the spool [continues][#continues], and deletes those before it.
     synchronized void markStored(Envelope last) throws IOException {
-        stored = last;
-        changed();
+        lastStored = last;
+        updatePendingBytes();
         while (!entries.isEmpty() && entries.getFirst().envelope.sequence() < last.sequence()) {
             delete(entries.getFirst());
             entries.removeFirst();
         }
     }
 
-    /// Waits for at most `limit` until a condition on the spool holds.
-    synchronized void await(BooleanSupplier done, Duration limit) throws InterruptedException {
-        long deadline = System.nanoTime() + limit.toNanos();
-        while (!done.getAsBoolean() && deadline - System.nanoTime() > 0) {
+    /// Waits for at most `timeout` until a condition on the spool holds.
+    synchronized void await(BooleanSupplier condition, Duration timeout) throws InterruptedException {
+        long deadline = System.nanoTime() + timeout.toNanos();
+        while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
             TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
         }
     }
 
     synchronized void clear() throws IOException {
-        stored = Envelope.NONE;
+        lastStored = Envelope.NONE;
         while (!entries.isEmpty()) {
             delete(entries.getLast());
             entries.removeLast();
         }
-        changed();
+        updatePendingBytes();
     }
 
     /// Syncs each deletion, so that the files are consecutive after any crash.

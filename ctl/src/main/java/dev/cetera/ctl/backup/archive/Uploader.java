@@ -17,7 +17,7 @@ final class Uploader {
     private final Spool spool;
     private final boolean encrypted;
     private boolean markerChecked;
-    private boolean cleaned;
+    private boolean unfinishedRemoved;
 
     /// Whether the spool knows which of its objects are stored. Any failure leaves that open.
     private boolean reconciled;
@@ -43,7 +43,7 @@ final class Uploader {
         var names = LogName.list(store, first.get().sequence() - 1);
         var last = names.isEmpty() ? Envelope.NONE : Envelope.read(store, names.getLast());
         if (!spool.continues(last)) {
-            throw superseded();
+            throw supersededError();
         }
         spool.markStored(last);
         reconciled = true;
@@ -54,8 +54,8 @@ final class Uploader {
         if (!reconciled) {
             reconcile();
         }
-        if (!cleaned) {
-            cleaned = true;
+        if (!unfinishedRemoved) {
+            unfinishedRemoved = true;
             removeUnfinished();
         }
         var next = spool.nextPending().orElse(null);
@@ -73,11 +73,11 @@ final class Uploader {
         }
         // The name is also free if retention has deleted it during a long pause, or if the store was emptied.
         long sequence = next.name().sequence();
-        var listed = LogName.list(store, sequence - 1).stream()
+        var sequences = LogName.list(store, sequence - 1).stream()
                 .map(LogName::sequence)
                 .toList();
-        if (!listed.equals(sequence == 1 ? List.of(sequence) : List.of(sequence - 1, sequence))) {
-            throw superseded();
+        if (!sequences.equals(sequence == 1 ? List.of(sequence) : List.of(sequence - 1, sequence))) {
+            throw supersededError();
         }
         spool.markStored(next.envelope());
         reconciled = true;
@@ -96,7 +96,7 @@ final class Uploader {
         try (var file = spool.read(entry)) {
             long size = file.size();
             var source = new ObjectStore.Source(size, () -> FileStreams.input(file, 0, size));
-            if (!entry.envelope().describes(source.stream().get())) {
+            if (!entry.envelope().matchesBody(source.stream().get())) {
                 throw new SupersededException(file.path() + " is damaged");
             }
             return store.create(entry.name().text(), source);
@@ -110,7 +110,7 @@ final class Uploader {
         spool.clear();
     }
 
-    private SupersededException superseded() {
+    private SupersededException supersededError() {
         return new SupersededException("the log in " + store.location()
                 + " does not end with this recorder's; another one has taken over, or objects were deleted");
     }

@@ -23,15 +23,16 @@ import org.jspecify.annotations.Nullable;
 /// An [Archive] while this recorder is its active one. A thread of its own uploads the log, and retries for as long as
 /// the store fails.
 final class ArchiveDestination implements Destination {
-    private static final Duration FIRST_RETRY = Duration.ofMillis(250);
+    private static final Duration MIN_BACKOFF = Duration.ofMillis(250);
 
-    /// Well below [Standby#FIRST_PATIENCE], so that after an outage this recorder uploads before a standby takes over.
-    private static final Duration LONGEST_RETRY = Duration.ofSeconds(3);
+    /// Well below [Standby#MIN_TAKEOVER_DELAY], so that after an outage this recorder uploads before a standby takes
+    /// over.
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(3);
 
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
     /// How long a stopping recorder waits for each upload.
-    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(10);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration TICK = Duration.ofMillis(100);
 
@@ -40,7 +41,7 @@ final class ArchiveDestination implements Destination {
     private final RecorderSettings settings;
     private final RecorderMetrics metrics;
     private final ArchiveWriter writer;
-    private final Thread uploads;
+    private final Thread uploadThread;
 
     /// The number of consecutive failed uploads.
     private final AtomicLong failures = new AtomicLong();
@@ -62,16 +63,16 @@ final class ArchiveDestination implements Destination {
         this.settings = settings;
         this.metrics = metrics;
         this.writer = archive.writer(last, System::nanoTime);
-        this.uploads = Thread.ofPlatform().name("backup-uploads").daemon().start(this::upload);
+        this.uploadThread = Thread.ofPlatform().name("backup-uploads").daemon().start(this::upload);
     }
 
     private void upload() {
         try {
-            long warnedNanos = 0;
+            long lastWarningNanos = 0;
             while (!Thread.currentThread().isInterrupted()) {
                 try {
                     boolean uploaded = archive.uploadNext();
-                    metrics.stored(archive.stored());
+                    metrics.recordUpload(archive.lastStored());
                     if (failures.getAndSet(0) > 0) {
                         settings.info().accept("uploads to " + archive.location() + " work again");
                     }
@@ -86,11 +87,12 @@ final class ArchiveDestination implements Destination {
                     }
                     metrics.countUploadFailure();
                     long count = failures.incrementAndGet();
-                    if (count == 1 || System.nanoTime() - warnedNanos >= WARNING_INTERVAL.toNanos()) {
-                        settings.warnings().accept("cannot upload the log: " + IoErrors.of(e) + "; " + backlog());
-                        warnedNanos = System.nanoTime();
+                    if (count == 1 || System.nanoTime() - lastWarningNanos >= WARNING_INTERVAL.toNanos()) {
+                        settings.warnings()
+                                .accept("cannot upload the log: " + IoErrors.describe(e) + "; " + describeBacklog());
+                        lastWarningNanos = System.nanoTime();
                     }
-                    Thread.sleep(Math.min(count * FIRST_RETRY.toMillis(), LONGEST_RETRY.toMillis()));
+                    Thread.sleep(Math.min(count * MIN_BACKOFF.toMillis(), MAX_BACKOFF.toMillis()));
                 }
             }
         } catch (Throwable e) { // includes the interrupt from close, after which failure is never read
@@ -98,7 +100,7 @@ final class ArchiveDestination implements Destination {
         }
     }
 
-    private String backlog() {
+    private String describeBacklog() {
         return GoHumanize.bytes(archive.pendingBytes()) + " wait in " + archive.spoolDirectory();
     }
 
@@ -114,8 +116,8 @@ final class ArchiveDestination implements Destination {
             case IOException e -> throw e;
             case Throwable e -> throw new IllegalStateException(e);
         }
-        var began = snapshotNanos;
-        writer.sealIfDue(began != null && System.nanoTime() - began >= ArchiveWriter.INTERVAL.toNanos());
+        var startNanos = snapshotNanos;
+        writer.sealIfDue(startNanos != null && System.nanoTime() - startNanos >= ArchiveWriter.INTERVAL.toNanos());
     }
 
     @Override
@@ -140,7 +142,7 @@ final class ArchiveDestination implements Destination {
 
     static Optional<SnapshotInfo> newestSnapshot(Archive archive, int chain) throws IOException {
         return archive.newestSnapshot(chain)
-                .map(each -> new SnapshotInfo(each.time().toEpochMilli(), each.auth()));
+                .map(snapshot -> new SnapshotInfo(snapshot.time().toEpochMilli(), snapshot.authFingerprint()));
     }
 
     @Override
@@ -170,18 +172,18 @@ final class ArchiveDestination implements Destination {
         @Override
         public long finish() throws IOException {
             var name = Path.of("the received snapshot");
-            revision = BaseSnapshot.checkedRevision(file.on(name), name);
+            revision = BaseSnapshot.checkedRevision(file.asDisk(name), name);
             return revision;
         }
 
         @Override
-        public BaseSnapshot publish(int chain, long auth) throws IOException, InterruptedException {
+        public BaseSnapshot publish(int chain, long authFingerprint) throws IOException, InterruptedException {
             while (!archive.hasLog(chain, revision)) {
                 archive.await(() -> archive.hasLog(chain, revision), Duration.ofDays(1));
             }
             removeUnfinished();
             var now = Instant.ofEpochMilli(System.currentTimeMillis());
-            return archive.addSnapshot(chain, revision, now, auth, file.file());
+            return archive.addSnapshot(chain, revision, now, authFingerprint, file.file());
         }
 
         @Override
@@ -219,12 +221,12 @@ final class ArchiveDestination implements Destination {
                         writer.release();
                         var _ = drain();
                     } else if (failure == null) {
-                        settings.warnings().accept(backlog() + " for the next start");
+                        settings.warnings().accept(describeBacklog() + " for the next start");
                     }
                 }
             } finally {
-                uploads.interrupt();
-                uploads.join();
+                uploadThread.interrupt();
+                uploadThread.join();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -233,17 +235,17 @@ final class ArchiveDestination implements Destination {
 
     /// Waits for as long as uploads succeed, and returns whether the spool is empty.
     private boolean drain() throws InterruptedException {
-        long failedBefore = failures.get();
+        long initialFailures = failures.get();
         long pending = archive.pendingBytes();
-        long progressed = System.nanoTime();
+        long lastProgressNanos = System.nanoTime();
         while (pending > 0
                 && failure == null
-                && failures.get() <= failedBefore
-                && System.nanoTime() - progressed < DRAIN_LIMIT.toNanos()) {
+                && failures.get() <= initialFailures
+                && System.nanoTime() - lastProgressNanos < DRAIN_TIMEOUT.toNanos()) {
             archive.await(() -> archive.pendingBytes() == 0, TICK);
-            long left = archive.pendingBytes();
-            progressed = left < pending ? System.nanoTime() : progressed;
-            pending = left;
+            long remainingBytes = archive.pendingBytes();
+            lastProgressNanos = remainingBytes < pending ? System.nanoTime() : lastProgressNanos;
+            pending = remainingBytes;
         }
         return pending == 0;
     }

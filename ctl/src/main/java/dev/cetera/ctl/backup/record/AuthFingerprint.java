@@ -54,7 +54,7 @@ final class AuthFingerprint {
     private boolean failing;
     private int calls;
     private long nextPollNanos = System.nanoTime();
-    private long last = UNKNOWN;
+    private long lastFingerprint = UNKNOWN;
 
     /// Creates a poller.
     ///
@@ -87,25 +87,25 @@ final class AuthFingerprint {
     }
 
     /// Returns the result of the last poll, and polls first if that is due.
-    long recent() throws InterruptedException {
-        return System.nanoTime() - nextPollNanos >= 0 ? current() : last;
+    long pollIfDue() throws InterruptedException {
+        return System.nanoTime() - nextPollNanos >= 0 ? poll() : lastFingerprint;
     }
 
     /// Polls now. Returns [#UNKNOWN] if that fails.
-    long current() throws InterruptedException {
+    long poll() throws InterruptedException {
         calls = 0;
         try {
-            last = isStatusSafe() ? status() : digest();
+            lastFingerprint = isStatusSafe() ? fromAuthStatus() : fromUsersAndRoles();
             failing = false;
         } catch (RpcException e) {
             if (!failing) {
                 settings.warnings().accept("cannot check for changes of users and roles: " + e.getMessage());
             }
             failing = true;
-            last = UNKNOWN;
+            lastFingerprint = UNKNOWN;
         }
         nextPollNanos = System.nanoTime() + Math.max(INTERVAL.toNanos(), calls * INTERVAL_PER_CALL.toNanos());
-        return last;
+        return lastFingerprint;
     }
 
     /// Whether `AuthStatus` cannot put an entry into the log of a member that would crash on it.
@@ -126,19 +126,19 @@ final class AuthFingerprint {
         }
     }
 
-    private long status() {
+    private long fromAuthStatus() {
         try {
             var status = call(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance());
             return of(status.getAuthRevision(), status.getEnabled());
         } catch (RpcException e) {
             if (String.valueOf(e.getMessage()).contains("code = Unimplemented")) {
-                return digest();
+                return fromUsersAndRoles();
             }
             throw e;
         }
     }
 
-    private long digest() {
+    private long fromUsersAndRoles() {
         var users = call(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance());
         var roles = call(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance());
         if (users.getUsersCount() + roles.getRolesCount() == 0) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /// a chain. The threads queue their records for the recorder's thread, which is the only caller of this class.
 final class BackgroundTasks implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(50);
-    private static final Duration SNAPSHOT_STALL = Duration.ofSeconds(60);
+    private static final Duration SNAPSHOT_STALL_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration RETENTION_INTERVAL = Duration.ofMinutes(1);
-    private static final long FIRST_RETRY_MILLIS = 1_000;
-    private static final long LONGEST_RETRY_MILLIS = 300_000;
+    private static final long MIN_BACKOFF_MILLIS = 1_000;
+    private static final long MAX_BACKOFF_MILLIS = 300_000;
     private static final int QUEUED_RECORDS = 1024;
 
     private interface LogRecord {
@@ -47,11 +47,11 @@ final class BackgroundTasks implements AutoCloseable {
     private final List<Thread> threads;
 
     // Confined to the maintenance thread. The times are those of System.nanoTime.
-    private long snapshotRetryAt = System.nanoTime();
-    private long snapshotRetryMillis = FIRST_RETRY_MILLIS;
-    private long hashedAt = System.nanoTime();
+    private long snapshotRetryNanos = System.nanoTime();
+    private long snapshotBackoffMillis = MIN_BACKOFF_MILLIS;
+    private long lastHashNanos = System.nanoTime();
     private long hashedRevision;
-    private long retainedAt = System.nanoTime();
+    private long lastRetentionNanos = System.nanoTime();
 
     BackgroundTasks(
             RecorderSettings settings,
@@ -71,11 +71,12 @@ final class BackgroundTasks implements AutoCloseable {
         this.auth = new AuthFingerprint(target, member, settings);
         this.leases = leases;
         this.metrics = metrics;
-        this.threads = List.of(thread("backup-maintenance", this::maintain), thread("backup-leases", this::lookUp));
+        this.threads =
+                List.of(newThread("backup-maintenance", this::maintain), newThread("backup-leases", this::lookUpLease));
         threads.forEach(Thread::start);
     }
 
-    private Thread thread(String name, Task task) {
+    private Thread newThread(String name, Task task) {
         return Thread.ofPlatform().name(name).daemon().unstarted(() -> {
             try {
                 while (!Thread.currentThread().isInterrupted()) {
@@ -100,30 +101,31 @@ final class BackgroundTasks implements AutoCloseable {
         }
     }
 
-    private void lookUp() throws InterruptedException {
+    private void lookUpLease() throws InterruptedException {
         long lease = leases.next();
         try {
             long ttl = member.grantedTtl(lease);
             if (ttl > 0) {
                 records.put(writer -> writer.lease(lease, ttl));
             }
-            leases.done(lease);
+            leases.markRecorded(lease);
         } catch (RpcException e) {
             settings.warnings()
                     .accept("cannot read the TTL of lease " + Long.toHexString(lease) + ": " + e.getMessage());
-            Thread.sleep(FIRST_RETRY_MILLIS);
+            Thread.sleep(MIN_BACKOFF_MILLIS);
         }
     }
 
     private void maintain() throws IOException, InterruptedException {
         boolean available = destination.isAvailable();
-        boolean snapshotTaken = available && System.nanoTime() - snapshotRetryAt >= 0 && trySnapshot();
-        if (System.nanoTime() - hashedAt >= settings.hashInterval().toNanos() && metrics.revision() != hashedRevision) {
+        boolean snapshotTaken = available && System.nanoTime() - snapshotRetryNanos >= 0 && trySnapshot();
+        if (System.nanoTime() - lastHashNanos >= settings.hashInterval().toNanos()
+                && metrics.revision() != hashedRevision) {
             recordHash(metrics.revision());
         }
-        if (snapshotTaken || (available && System.nanoTime() - retainedAt >= RETENTION_INTERVAL.toNanos())) {
+        if (snapshotTaken || (available && System.nanoTime() - lastRetentionNanos >= RETENTION_INTERVAL.toNanos())) {
             applyRetention(settings, destination);
-            retainedAt = System.nanoTime();
+            lastRetentionNanos = System.nanoTime();
         }
         Thread.sleep(TICK);
     }
@@ -134,48 +136,49 @@ final class BackgroundTasks implements AutoCloseable {
         try {
             if (!schedule.isFor(chain)) {
                 schedule.start(chain, destination.newestSnapshot(chain));
-                metrics.snapshotTaken(schedule.newestMillis());
+                metrics.recordSnapshot(schedule.newestMillis());
             }
-            if (!schedule.isDue(System.currentTimeMillis(), auth.recent())) {
+            if (!schedule.isDue(System.currentTimeMillis(), auth.pollIfDue())) {
                 return false;
             }
             takeSnapshot();
-            snapshotRetryMillis = FIRST_RETRY_MILLIS;
+            snapshotBackoffMillis = MIN_BACKOFF_MILLIS;
             return true;
         } catch (IOException | RpcException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            var problem = "cannot take a snapshot: " + (e instanceof IOException io ? IoErrors.of(io) : e.getMessage());
+            var problem =
+                    "cannot take a snapshot: " + (e instanceof IOException io ? IoErrors.describe(io) : e.getMessage());
             if (e instanceof RpcException && problem.endsWith("permission denied") && metrics.snapshotMillis() == 0) {
                 throw new BackupException(problem + "; the user needs the role root");
             }
             metrics.countSnapshotFailure();
             settings.warnings().accept(problem);
-            snapshotRetryAt =
-                    System.nanoTime() + Duration.ofMillis(snapshotRetryMillis).toNanos();
-            snapshotRetryMillis = Math.min(2 * snapshotRetryMillis, LONGEST_RETRY_MILLIS);
+            snapshotRetryNanos =
+                    System.nanoTime() + Duration.ofMillis(snapshotBackoffMillis).toNanos();
+            snapshotBackoffMillis = Math.min(2 * snapshotBackoffMillis, MAX_BACKOFF_MILLIS);
             return false;
         }
     }
 
     private void takeSnapshot() throws IOException, InterruptedException {
         leases.forgetRecorded();
-        long logged = metrics.revision();
+        long loggedRevision = metrics.revision();
         // Read first, so that a change during the download leads to another snapshot.
-        long fingerprint = auth.current();
+        long fingerprint = auth.poll();
         try (var file = destination.newSnapshot()) {
             download(file);
             long revision = file.finish();
-            if (revision < logged) {
-                throw new BackupException("its revision " + revision + " is below the log's, " + logged);
+            if (revision < loggedRevision) {
+                throw new BackupException("its revision " + revision + " is below the log's, " + loggedRevision);
             }
             while (metrics.revision() < revision) {
                 Thread.sleep(TICK);
             }
             var snapshot = file.publish(chain, fingerprint);
-            schedule.taken(new Destination.SnapshotInfo(snapshot.time().toEpochMilli(), fingerprint));
-            metrics.snapshotTaken(schedule.newestMillis());
+            schedule.recordSnapshot(new Destination.SnapshotInfo(snapshot.time().toEpochMilli(), fingerprint));
+            metrics.recordSnapshot(schedule.newestMillis());
             settings.info().accept("saved the snapshot of revision " + revision + " as " + snapshot.path());
             records.put(LogWriter::rotateSoon);
             recordHash(revision);
@@ -186,14 +189,16 @@ final class BackgroundTasks implements AutoCloseable {
     private void download(Destination.PendingSnapshot file) throws IOException, InterruptedException {
         try (var connection = new MemberConnection(target, settings.timeout());
                 var chunks = connection.snapshot()) {
-            for (var chunk = chunks.poll(SNAPSHOT_STALL); chunk != null; chunk = chunks.poll(SNAPSHOT_STALL)) {
+            for (var chunk = chunks.poll(SNAPSHOT_STALL_TIMEOUT);
+                    chunk != null;
+                    chunk = chunks.poll(SNAPSHOT_STALL_TIMEOUT)) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
                 file.write(chunk.message().getBlob().asReadOnlyByteBuffer());
             }
             if (!chunks.hasEnded()) {
-                throw new BackupException("no data for " + SNAPSHOT_STALL.toSeconds() + " s");
+                throw new BackupException("no data for " + SNAPSHOT_STALL_TIMEOUT.toSeconds() + " s");
             }
         }
     }
@@ -210,7 +215,7 @@ final class BackgroundTasks implements AutoCloseable {
         } catch (RpcException e) {
             settings.warnings().accept("cannot record the hash of revision " + revision + ": " + e.getMessage());
         }
-        hashedAt = System.nanoTime();
+        lastHashNanos = System.nanoTime();
         hashedRevision = revision;
     }
 
@@ -225,7 +230,7 @@ final class BackgroundTasks implements AutoCloseable {
                 settings.info().accept("expired files deleted: " + deleted);
             }
         } catch (IOException e) {
-            settings.warnings().accept("cannot delete expired files: " + IoErrors.of(e));
+            settings.warnings().accept("cannot delete expired files: " + IoErrors.describe(e));
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /// belong to the maintenance thread.
 interface Destination extends Closeable {
     /// When a snapshot was added, and the [auth fingerprint][AuthFingerprint] from just before it.
-    record SnapshotInfo(long millis, long auth) {}
+    record SnapshotInfo(long timeMillis, long authFingerprint) {}
 
     /// A snapshot that is being received. Closing it before [#publish] leaves nothing behind.
     interface PendingSnapshot extends Closeable {
@@ -23,7 +23,7 @@ interface Destination extends Closeable {
         long finish() throws IOException;
 
         /// Adds the snapshot to a chain, whose log must be committed up to its revision.
-        BaseSnapshot publish(int chain, long auth) throws IOException, InterruptedException;
+        BaseSnapshot publish(int chain, long authFingerprint) throws IOException, InterruptedException;
     }
 
     LogWriter log();

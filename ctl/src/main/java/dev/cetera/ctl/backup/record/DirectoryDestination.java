@@ -18,8 +18,9 @@ record DirectoryDestination(Disk disk, Path directory, BackupWriter log) impleme
     @Override
     public Optional<SnapshotInfo> newestSnapshot(int chain) throws IOException {
         return Catalog.read(disk, directory).chains().stream()
-                .filter(each -> each.number() == chain && !each.snapshots().isEmpty())
-                .map(each -> each.snapshots().getLast())
+                .filter(candidate ->
+                        candidate.number() == chain && !candidate.snapshots().isEmpty())
+                .map(candidate -> candidate.snapshots().getLast())
                 .map(newest -> new SnapshotInfo(newest.time().toEpochMilli(), AuthFingerprint.of(disk, newest.path())))
                 .findAny();
     }
@@ -39,7 +40,7 @@ record DirectoryDestination(Disk disk, Path directory, BackupWriter log) impleme
             }
 
             @Override
-            public BaseSnapshot publish(int chain, long auth) throws IOException {
+            public BaseSnapshot publish(int chain, long authFingerprint) throws IOException {
                 return file.publish(chain, Instant.ofEpochMilli(System.currentTimeMillis()));
             }
 

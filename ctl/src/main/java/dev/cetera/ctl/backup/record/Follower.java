@@ -44,7 +44,7 @@ final class Follower {
     private final LogWriter writer;
     private final InstantSource clock;
     private final RecorderMetrics metrics;
-    private final LongConsumer leases;
+    private final LongConsumer leaseListener;
     private final long clusterId;
     private final Position.Digester digester = new Position.Digester();
     /// The probes that the received revisions have not reached, oldest first.
@@ -62,35 +62,39 @@ final class Follower {
     /// Whether the watch may still repeat the revision at which it started.
     private boolean overlapping = true;
     /// Whether a compaction has passed the last commit, so that uncommitted revisions may lack deletes.
-    private boolean suspect;
+    private boolean mayLackDeletes;
 
-    private long checkedMillis;
+    private long lastCheckMillis;
 
     private Follower(
             RevisionReader member,
             LogWriter writer,
             InstantSource clock,
             RecorderMetrics metrics,
-            LongConsumer leases) {
+            LongConsumer leaseListener) {
         this.member = member;
         this.writer = writer;
         this.clock = clock;
         this.metrics = metrics;
-        this.leases = leases;
+        this.leaseListener = leaseListener;
         var committed = writer.committed();
         this.clusterId = committed.clusterId();
         this.revision = committed.end().revision();
         this.liveKeys = committed.end().liveKeys();
         this.digest = committed.end().digest();
         this.completeMillis = committed.end().completeMillis();
-        metrics.committed(revision, completeMillis);
+        metrics.recordCommit(revision, completeMillis);
     }
 
     /// Continues the writer's chain if the cluster still has its last revision, and otherwise starts a new one.
     ///
-    /// @param leases receives the lease ID of each put that has one
+    /// @param leaseListener receives the lease ID of each put that has one
     static Follower attach(
-            RevisionReader member, LogWriter writer, InstantSource clock, RecorderMetrics metrics, LongConsumer leases)
+            RevisionReader member,
+            LogWriter writer,
+            InstantSource clock,
+            RecorderMetrics metrics,
+            LongConsumer leaseListener)
             throws IOException {
         if (writer.gap() == null) {
             var gap = gapSinceCommit(member, writer);
@@ -101,13 +105,14 @@ final class Follower {
         while (writer.gap() != null) {
             long now = clock.millis();
             var head = member.head();
-            var keys = member.countKeys(head.revision());
-            if (keys.isPresent()) {
+            var keyCount = member.countKeys(head.revision());
+            if (keyCount.isPresent()) {
                 writer.startChain(
-                        head.clusterId(), new Position(head.revision(), keys.getAsLong(), null, now, head.revision()));
+                        head.clusterId(),
+                        new Position(head.revision(), keyCount.getAsLong(), null, now, head.revision()));
             }
         }
-        return new Follower(member, writer, clock, metrics, leases);
+        return new Follower(member, writer, clock, metrics, leaseListener);
     }
 
     private static @Nullable Gap gapSinceCommit(RevisionReader member, LogWriter writer) {
@@ -119,11 +124,11 @@ final class Follower {
         if (head.revision() < end.revision()) {
             return Gap.REVISION_DECREASED;
         }
-        var keys = member.countKeys(end.revision());
-        if (keys.isEmpty()) {
+        var keyCount = member.countKeys(end.revision());
+        if (keyCount.isEmpty()) {
             return Gap.COMPACTED;
         }
-        return keys.getAsLong() == end.liveKeys() ? null : Gap.OTHER_HISTORY;
+        return keyCount.getAsLong() == end.liveKeys() ? null : Gap.OTHER_HISTORY;
     }
 
     /// Returns the last complete revision. Initially, this is the revision at which the watch must start.
@@ -142,7 +147,7 @@ final class Follower {
     /// @throws GapException if the response does not continue the log
     void accept(WatchResponse response, long receivedMillis) throws IOException {
         require(response.getHeader().getClusterId() == clusterId, Gap.OTHER_CLUSTER);
-        observe(response.getHeader().getRevision());
+        observeClusterRevision(response.getHeader().getRevision());
         for (var event : response.getEventsList()) {
             long eventRevision = event.getKv().getModRevision();
             if (openRevision != 0 && eventRevision != openRevision) {
@@ -166,7 +171,7 @@ final class Follower {
         var row = (delete ? KeyValue.newBuilder().setKey(keyValue.getKey()).build() : keyValue).toByteArray();
         digester.add(delete, row);
         if (keyValue.getLease() != 0) {
-            leases.accept(keyValue.getLease());
+            leaseListener.accept(keyValue.getLease());
         }
         if (!overlapping) {
             writer.change(delete, row);
@@ -179,18 +184,18 @@ final class Follower {
     }
 
     private void endRevision(long receivedMillis) throws IOException {
-        var received = digester.finish();
+        var receivedDigest = digester.finish();
         if (overlapping) {
-            require(digest == null || digest.matches(received), Gap.OTHER_HISTORY);
-            digest = digest == null ? received : digest;
+            require(digest == null || digest.matches(receivedDigest), Gap.OTHER_HISTORY);
+            digest = digest == null ? receivedDigest : digest;
             overlapping = false;
         } else {
             writer.endRevision(receivedMillis, completeMillis);
             revision++;
-            digest = received;
+            digest = receivedDigest;
         }
         openRevision = 0;
-        settleProbes();
+        advanceCompleteTime();
         commitIfDue();
     }
 
@@ -200,53 +205,54 @@ final class Follower {
     /// @throws GapException if the received revisions are incomplete
     void commitIfDue() throws IOException {
         long now = clock.millis();
-        if (openRevision == 0 && Math.abs(now - checkedMillis) >= COMMIT_INTERVAL_MILLIS) {
+        if (openRevision == 0 && Math.abs(now - lastCheckMillis) >= COMMIT_INTERVAL_MILLIS) {
             check(now);
-            if (!suspect) {
+            if (!mayLackDeletes) {
                 commit();
             }
-            checkedMillis = clock.millis();
+            lastCheckMillis = clock.millis();
         }
     }
 
     private void check(long now) throws IOException {
-        var uncompacted = member.headUnlessCompacted(writer.committed().end().revision());
-        suspect = uncompacted.isEmpty();
-        var head = uncompacted.orElseGet(member::head);
+        var headIfNotCompacted =
+                member.headUnlessCompacted(writer.committed().end().revision());
+        mayLackDeletes = headIfNotCompacted.isEmpty();
+        var head = headIfNotCompacted.orElseGet(member::head);
         require(head.clusterId() == clusterId, Gap.OTHER_CLUSTER);
         require(head.revision() >= revision, Gap.REVISION_DECREASED);
-        observe(head.revision());
-        if (suspect) {
+        observeClusterRevision(head.revision());
+        if (mayLackDeletes) {
             // If this revision is compacted too, either more events are in flight or the watch will be canceled.
-            var keys = member.countKeys(revision);
-            require(keys.orElse(liveKeys) == liveKeys, Gap.MISSING_EVENTS);
-            suspect = keys.isEmpty();
+            var keyCount = member.countKeys(revision);
+            require(keyCount.orElse(liveKeys) == liveKeys, Gap.MISSING_EVENTS);
+            mayLackDeletes = keyCount.isEmpty();
         }
         if (probes.size() < MAX_PROBES) {
             probes.add(new Probe(now, head.revision()));
         }
-        settleProbes();
+        advanceCompleteTime();
     }
 
-    private void observe(long reportedRevision) {
+    private void observeClusterRevision(long reportedRevision) {
         clusterRevision = Math.max(clusterRevision, reportedRevision);
-        metrics.clusterRevision(clusterRevision);
+        metrics.setClusterRevision(clusterRevision);
     }
 
-    private void settleProbes() {
+    private void advanceCompleteTime() {
         while (!probes.isEmpty() && probes.getFirst().revision <= revision) {
             completeMillis = probes.removeFirst().millis;
         }
     }
 
     private void commit() throws IOException {
-        var last = writer.committed().end();
+        var lastCommit = writer.committed().end();
         if (writer.hasUncommitted()
-                || clusterRevision > last.highestRevision()
-                || Math.abs(completeMillis - last.completeMillis()) >= IDLE_COMMIT_MILLIS) {
+                || clusterRevision > lastCommit.highestRevision()
+                || Math.abs(completeMillis - lastCommit.completeMillis()) >= IDLE_COMMIT_MILLIS) {
             writer.commit(position());
         }
-        metrics.committed(revision, completeMillis);
+        metrics.recordCommit(revision, completeMillis);
     }
 
     private Position position() {
@@ -267,7 +273,7 @@ final class Follower {
             }
         } finally {
             if (writer.gap() == null) {
-                if (openRevision == 0 && !suspect) {
+                if (openRevision == 0 && !mayLackDeletes) {
                     writer.commit(position());
                 } else {
                     rollBack();
@@ -284,11 +290,11 @@ final class Follower {
                 new Position(end.revision(), end.liveKeys(), end.digest(), end.completeMillis(), clusterRevision));
     }
 
-    private void require(boolean condition, Gap otherwise) throws IOException {
+    private void require(boolean condition, Gap gap) throws IOException {
         if (!condition) {
             rollBack();
-            writer.endChain(otherwise);
-            throw new GapException(otherwise);
+            writer.endChain(gap);
+            throw new GapException(gap);
         }
     }
 }

@@ -12,13 +12,13 @@ final class LeaseLookups {
     private final SequencedSet<Long> pending = new LinkedHashSet<>();
     private final SequencedSet<Long> recorded = new LinkedHashSet<>();
 
-    synchronized void seen(long lease) {
+    synchronized void enqueue(long lease) {
         if (!recorded.contains(lease) && pending.size() < CAPACITY && pending.add(lease)) {
             notifyAll();
         }
     }
 
-    /// Waits for a lease, which stays in the queue until it is [#done].
+    /// Waits for a lease, which stays in the queue until it is [#markRecorded].
     synchronized long next() throws InterruptedException {
         while (pending.isEmpty()) {
             wait();
@@ -26,7 +26,7 @@ final class LeaseLookups {
         return pending.getFirst();
     }
 
-    synchronized void done(long lease) {
+    synchronized void markRecorded(long lease) {
         pending.remove(lease);
         recorded.add(lease);
         if (recorded.size() > CAPACITY) {

@@ -32,12 +32,12 @@ import java.util.function.Supplier;
 /// failure. Thread-safe.
 final class MemberConnection implements RevisionReader, AutoCloseable {
     /// Selects all keys when used as both the key and the range end.
-    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+    private static final ByteString ZERO_KEY = ByteString.copyFrom(new byte[1]);
 
     /// Added to the timeout of calls whose work grows with the data.
-    private static final Duration COUNT_TIME = Duration.ofSeconds(30);
+    private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(30);
 
-    private static final Duration HASH_TIME = Duration.ofMinutes(10);
+    private static final Duration HASH_TIMEOUT = Duration.ofMinutes(10);
 
     private final Rpc rpc;
     private final Duration timeout;
@@ -46,7 +46,7 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
     ///
     /// @param member a target with exactly one endpoint
     MemberConnection(Target member, Duration timeout) {
-        this.rpc = Rpc.to(member);
+        this.rpc = Rpc.connect(member);
         this.timeout = timeout;
     }
 
@@ -62,15 +62,18 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
 
     @Override
     public OptionalLong countKeys(long revision) {
-        var all = RangeRequest.newBuilder().setRangeEnd(ZERO).setRevision(revision);
-        return unlessCompacted(() -> range(all, timeout.plus(COUNT_TIME)))
+        var request = RangeRequest.newBuilder().setRangeEnd(ZERO_KEY).setRevision(revision);
+        return unlessCompacted(() -> range(request, timeout.plus(COUNT_TIMEOUT)))
                 .map(response -> OptionalLong.of(response.getCount()))
                 .orElseGet(OptionalLong::empty);
     }
 
-    private RangeResponse range(RangeRequest.Builder request, Duration limit) {
+    private RangeResponse range(RangeRequest.Builder request, Duration callTimeout) {
         return rpc.call(
-                KVGrpc.getRangeMethod(), request.setKey(ZERO).setCountOnly(true).build(), RetryPolicy.ALWAYS, limit);
+                KVGrpc.getRangeMethod(),
+                request.setKey(ZERO_KEY).setCountOnly(true).build(),
+                RetryPolicy.ALWAYS,
+                callTimeout);
     }
 
     private static Head head(RangeResponse response) {
@@ -81,8 +84,8 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
     /// Watches all keys. The stream ends when the member loses its leader.
     ResponseStream<WatchResponse> watch(long fromRevision, boolean fragments) {
         var create = WatchCreateRequest.newBuilder()
-                .setKey(ZERO)
-                .setRangeEnd(ZERO)
+                .setKey(ZERO_KEY)
+                .setRangeEnd(ZERO_KEY)
                 .setStartRevision(fromRevision)
                 .setFragment(fragments);
         var request = WatchRequest.newBuilder().setCreateRequest(create).build();
@@ -98,7 +101,7 @@ final class MemberConnection implements RevisionReader, AutoCloseable {
     Optional<RecordedHash> hash(long revision) {
         var request = HashKVRequest.newBuilder().setRevision(revision).build();
         return unlessCompacted(() -> rpc.call(
-                        MaintenanceGrpc.getHashKVMethod(), request, RetryPolicy.ALWAYS, timeout.plus(HASH_TIME)))
+                        MaintenanceGrpc.getHashKVMethod(), request, RetryPolicy.ALWAYS, timeout.plus(HASH_TIMEOUT)))
                 .map(response -> new RecordedHash(revision, response.getCompactRevision(), response.getHash()));
     }
 

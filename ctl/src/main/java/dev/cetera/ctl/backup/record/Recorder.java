@@ -26,16 +26,16 @@ import java.util.regex.Pattern;
 /// as the delete of a large prefix. After a response that was too large for the heap, the next connection requests
 /// fragments, and the lag can then reach minutes on etcd.
 public final class Recorder {
-    private static final Duration POLL = Duration.ofMillis(Follower.COMMIT_INTERVAL_MILLIS / 4);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(Follower.COMMIT_INTERVAL_MILLIS / 4);
 
     /// How long a watch may stay silent while the cluster has later revisions before it is abandoned.
-    private static final Duration STALL = Duration.ofSeconds(60);
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(60);
 
     /// The stall timeout for a fragmented watch. etcd can take minutes to compute one fragment.
-    private static final Duration FRAGMENT_STALL = Duration.ofMinutes(30);
+    private static final Duration FRAGMENT_STALL_TIMEOUT = Duration.ofMinutes(30);
 
     /// The size limit for an unfragmented response. A parsed response takes several times its wire size in heap.
-    private static final int WHOLE_RESPONSE_BYTES =
+    private static final int MAX_UNFRAGMENTED_BYTES =
             Math.clamp(Runtime.getRuntime().maxMemory() / 16, 1 << 20, 128 << 20);
 
     /// The failures that fragments may avoid: a response above that limit, or above the member's own, or one whose
@@ -43,8 +43,8 @@ public final class Recorder {
     private static final Pattern TOO_LARGE =
             Pattern.compile("code = ResourceExhausted|watch with fragments|the watch has stalled");
 
-    private static final long FIRST_PAUSE_MILLIS = 100;
-    private static final long LONGEST_PAUSE_MILLIS = 5_000;
+    private static final long MIN_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 5_000;
 
     /// Signals that a member ended or stalled a stream, or that no endpoint could be followed at the start.
     public static final class UnavailableException extends RuntimeException {
@@ -62,7 +62,7 @@ public final class Recorder {
     private final CountDownLatch stopped = new CountDownLatch(1);
     private boolean everAttached;
     private int chain;
-    private boolean fragments;
+    private boolean useFragments;
 
     public Recorder(RecorderSettings settings, RecorderMetrics metrics) {
         this.settings = settings;
@@ -86,7 +86,7 @@ public final class Recorder {
             BackgroundTasks.applyRetention(settings, destination);
             resume(destination.log());
             schedule.start(chain, destination.newestSnapshot(chain));
-            metrics.snapshotTaken(schedule.newestMillis());
+            metrics.recordSnapshot(schedule.newestMillis());
             followAnyMember(destination);
         }
     }
@@ -97,16 +97,16 @@ public final class Recorder {
     /// @throws UnavailableException as for a directory
     /// @throws IOException if the spool cannot be written, or the store fails at the start
     public void run(Archive archive, long spoolLimit) throws IOException, InterruptedException {
-        metrics.recordTo(archive);
+        metrics.setArchive(archive);
         var standby = new Standby(archive, settings, metrics, stopped);
-        var last = archive.resume(settings.warnings());
+        var lastEnvelope = archive.resume(settings.warnings());
         while (true) {
-            last = last.isPresent() ? last : standby.await();
-            if (last.isEmpty()) {
+            lastEnvelope = lastEnvelope.isPresent() ? lastEnvelope : standby.await();
+            if (lastEnvelope.isEmpty()) {
                 return;
             }
             everAttached |= standby.hasReachedCluster();
-            try (var destination = new ArchiveDestination(archive, last.get(), spoolLimit, settings, metrics)) {
+            try (var destination = new ArchiveDestination(archive, lastEnvelope.get(), spoolLimit, settings, metrics)) {
                 resume(destination.log());
                 schedule.start(0, Optional.empty());
                 followAnyMember(destination);
@@ -116,7 +116,7 @@ public final class Recorder {
             }
             archive.discardSpool();
             standby.backOff();
-            last = Optional.empty();
+            lastEnvelope = Optional.empty();
         }
     }
 
@@ -125,33 +125,33 @@ public final class Recorder {
         if (writer.gap() == null) {
             var end = writer.committed().end();
             chain = writer.committed().chain();
-            metrics.committed(end.revision(), end.completeMillis());
+            metrics.recordCommit(end.revision(), end.completeMillis());
         }
     }
 
     private void followAnyMember(Destination destination) throws IOException, InterruptedException {
         var endpoints = settings.cluster().endpoints();
-        long pauseMillis = FIRST_PAUSE_MILLIS;
-        for (int next = 0; ; next = (next + 1) % endpoints.size()) {
-            var endpoint = endpoints.get(next);
+        long backoffMillis = MIN_BACKOFF_MILLIS;
+        for (int index = 0; ; index = (index + 1) % endpoints.size()) {
+            var endpoint = endpoints.get(index);
             long startNanos = System.nanoTime();
             try {
                 follow(endpoint, destination);
             } catch (RpcException | UnavailableException | Follower.GapException e) {
                 var problem = "cannot follow " + endpoint + ": " + e.getMessage();
-                if (!everAttached && next == endpoints.size() - 1) {
+                if (!everAttached && index == endpoints.size() - 1) {
                     throw new UnavailableException(problem);
                 }
-                fragments = TOO_LARGE.matcher(problem).find();
-                settings.warnings().accept(fragments ? problem + "; asking for fragments" : problem);
+                useFragments = TOO_LARGE.matcher(problem).find();
+                settings.warnings().accept(useFragments ? problem + "; asking for fragments" : problem);
             }
-            boolean failedFast = System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(LONGEST_PAUSE_MILLIS);
-            pauseMillis = failedFast ? Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS) : FIRST_PAUSE_MILLIS;
+            boolean failedFast = System.nanoTime() - startNanos < TimeUnit.MILLISECONDS.toNanos(MAX_BACKOFF_MILLIS);
+            backoffMillis = failedFast ? Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS) : MIN_BACKOFF_MILLIS;
             // The commits may be the last of a lost cluster.
             destination.flush();
             do {
                 destination.poll();
-                if (stopped.await(pauseMillis, TimeUnit.MILLISECONDS)) {
+                if (stopped.await(backoffMillis, TimeUnit.MILLISECONDS)) {
                     return;
                 }
             } while (destination.isFull());
@@ -160,37 +160,37 @@ public final class Recorder {
 
     private void follow(String endpoint, Destination destination) throws IOException, InterruptedException {
         var writer = destination.log();
-        var target = settings.cluster().at(List.of(endpoint));
-        var limited = fragments ? target : target.limitedTo(WHOLE_RESPONSE_BYTES);
-        try (var member = new MemberConnection(limited, settings.timeout())) {
+        var target = settings.cluster().withEndpoints(List.of(endpoint));
+        var limitedTarget = useFragments ? target : target.withMaxMessageBytes(MAX_UNFRAGMENTED_BYTES);
+        try (var member = new MemberConnection(limitedTarget, settings.timeout())) {
             leases.forgetRecorded();
-            var follower = Follower.attach(member, writer, InstantSource.system(), metrics, leases::seen);
+            var follower = Follower.attach(member, writer, InstantSource.system(), metrics, leases::enqueue);
             everAttached = true;
-            announce(endpoint, writer);
+            logChainStart(endpoint, writer);
             boolean reachable = false;
-            try (var watch = member.watch(follower.revision(), fragments);
+            try (var watch = member.watch(follower.revision(), useFragments);
                     var tasks = new BackgroundTasks(
                             settings, destination, target, member, chain, schedule, leases, metrics)) {
-                var canceled = receive(watch, follower, tasks, destination);
+                var cancelReason = receive(watch, follower, tasks, destination);
                 reachable = true;
-                if (!canceled.isEmpty()) {
-                    throw new UnavailableException(canceled);
+                if (!cancelReason.isEmpty()) {
+                    throw new UnavailableException(cancelReason);
                 }
             } catch (RpcException | UnavailableException e) {
                 follower.detach(reachable);
                 throw e;
             } finally {
-                metrics.connected(false);
+                metrics.setConnected(false);
             }
             follower.detach(true);
         }
     }
 
-    private void announce(String endpoint, LogWriter writer) {
+    private void logChainStart(String endpoint, LogWriter writer) {
         var header = writer.committed();
         if (header.chain() != chain) {
             chain = header.chain();
-            metrics.snapshotTaken(0);
+            metrics.recordSnapshot(0);
             if (header.gap() != Gap.NONE) {
                 metrics.countGap();
                 settings.warnings()
@@ -208,11 +208,11 @@ public final class Recorder {
     private String receive(
             ResponseStream<WatchResponse> watch, Follower follower, BackgroundTasks tasks, Destination destination)
             throws IOException, InterruptedException {
-        long progressed = System.nanoTime();
+        long lastProgressNanos = System.nanoTime();
         while (stopped.getCount() > 0) {
             ResponseStream.Received<WatchResponse> received;
             try {
-                received = watch.poll(POLL);
+                received = watch.poll(POLL_INTERVAL);
             } finally {
                 tasks.drainTo(destination.log());
             }
@@ -224,14 +224,15 @@ public final class Recorder {
                                     ? response.getCancelReason()
                                     : "compacted at revision " + response.getCompactRevision());
                 }
-                metrics.connected(true);
-                follower.accept(response, received.millis());
+                metrics.setConnected(true);
+                follower.accept(response, received.receivedMillis());
             } else if (watch.hasEnded()) {
                 throw new UnavailableException("the member ended the watch");
             }
             if (received != null || !follower.isBehind()) {
-                progressed = System.nanoTime();
-            } else if (System.nanoTime() - progressed > (fragments ? FRAGMENT_STALL : STALL).toNanos()) {
+                lastProgressNanos = System.nanoTime();
+            } else if (System.nanoTime() - lastProgressNanos
+                    > (useFragments ? FRAGMENT_STALL_TIMEOUT : STALL_TIMEOUT).toNanos()) {
                 throw new UnavailableException("the watch has stalled at revision " + follower.revision());
             }
             follower.commitIfDue();

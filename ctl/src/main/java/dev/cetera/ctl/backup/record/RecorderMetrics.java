@@ -25,12 +25,12 @@ public final class RecorderMetrics {
     private volatile long gapMillis;
     private volatile boolean connected;
 
-    /// Adds the metrics of an archive, and counts a revision as durable only when it is [#stored].
-    void recordTo(Archive destination) {
+    /// Adds the metrics of an archive, and counts a revision as durable only when it is [#recordUpload].
+    void setArchive(Archive destination) {
         archive = destination;
     }
 
-    synchronized void committed(long newRevision, long newCompleteMillis) {
+    synchronized void recordCommit(long newRevision, long newCompleteMillis) {
         revision = newRevision;
         if (archive == null || newRevision == storedRevision) {
             storedRevision = newRevision;
@@ -38,15 +38,15 @@ public final class RecorderMetrics {
         }
     }
 
-    synchronized void stored(Envelope last) {
+    synchronized void recordUpload(Envelope last) {
         if (last.sequence() > 0) {
             storedRevision = last.header().end().revision();
             completeMillis = Math.max(completeMillis, last.header().end().completeMillis());
         }
     }
 
-    void standby(boolean now) {
-        standby = now;
+    void setStandby(boolean value) {
+        standby = value;
     }
 
     void countUploadFailure() {
@@ -58,18 +58,18 @@ public final class RecorderMetrics {
         return revision;
     }
 
-    void clusterRevision(long reported) {
-        clusterRevision = reported;
+    void setClusterRevision(long reportedRevision) {
+        clusterRevision = reportedRevision;
     }
 
-    void connected(boolean now) {
-        connected = now;
+    void setConnected(boolean value) {
+        connected = value;
     }
 
     /// Records a snapshot.
     ///
     /// @param millis the time of the current chain's newest snapshot; 0 for none
-    void snapshotTaken(long millis) {
+    void recordSnapshot(long millis) {
         snapshotMillis = millis;
     }
 

@@ -16,36 +16,36 @@ final class SnapshotSchedule {
     private final long intervalMillis;
     private int chain;
     private Optional<Destination.SnapshotInfo> newest = Optional.empty();
-    private double allowance = BURST;
+    private double tokens = BURST;
 
     SnapshotSchedule(Duration interval) {
         this.intervalMillis = interval.toMillis();
     }
 
     /// Whether [#start] was last called for this chain.
-    boolean isFor(int number) {
-        return chain == number;
+    boolean isFor(int chainNumber) {
+        return chain == chainNumber;
     }
 
-    void start(int number, Optional<Destination.SnapshotInfo> existing) {
-        chain = number;
+    void start(int chainNumber, Optional<Destination.SnapshotInfo> existing) {
+        chain = chainNumber;
         newest = existing;
     }
 
     /// Returns the time of the newest snapshot; 0 for none.
     long newestMillis() {
-        return newest.map(Destination.SnapshotInfo::millis).orElse(0L);
+        return newest.map(Destination.SnapshotInfo::timeMillis).orElse(0L);
     }
 
-    boolean isDue(long nowMillis, long auth) {
+    boolean isDue(long nowMillis, long authFingerprint) {
         return isExpired(nowMillis)
-                || (auth != AuthFingerprint.UNKNOWN
-                        && auth != newest.orElseThrow().auth()
-                        && allowance(nowMillis) >= 1);
+                || (authFingerprint != AuthFingerprint.UNKNOWN
+                        && authFingerprint != newest.orElseThrow().authFingerprint()
+                        && tokensAt(nowMillis) >= 1);
     }
 
-    void taken(Destination.SnapshotInfo snapshot) {
-        allowance = allowance(snapshot.millis()) - (isExpired(snapshot.millis()) ? 0 : 1);
+    void recordSnapshot(Destination.SnapshotInfo snapshot) {
+        tokens = tokensAt(snapshot.timeMillis()) - (isExpired(snapshot.timeMillis()) ? 0 : 1);
         newest = Optional.of(snapshot);
     }
 
@@ -53,8 +53,8 @@ final class SnapshotSchedule {
         return newest.isEmpty() || Math.abs(nowMillis - newestMillis()) >= intervalMillis;
     }
 
-    private double allowance(long nowMillis) {
+    private double tokensAt(long nowMillis) {
         double intervals = (double) Math.abs(nowMillis - newestMillis()) / intervalMillis;
-        return Math.min(BURST, allowance + intervals * PER_INTERVAL);
+        return Math.min(BURST, tokens + intervals * PER_INTERVAL);
     }
 }

@@ -19,24 +19,24 @@ import java.util.concurrent.TimeUnit;
 /// harmless, because the [Archive] lets only one recorder continue. Confined to the recorder's thread.
 final class Standby {
     /// Three upload intervals.
-    static final Duration FIRST_PATIENCE = Duration.ofSeconds(15);
+    static final Duration MIN_TAKEOVER_DELAY = Duration.ofSeconds(15);
 
-    private static final Duration LONGEST_PATIENCE = Duration.ofMinutes(10);
-    private static final Duration POLL = Duration.ofSeconds(2);
+    private static final Duration MAX_TAKEOVER_DELAY = Duration.ofMinutes(10);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     private final Archive archive;
     private final RecorderSettings settings;
     private final RecorderMetrics metrics;
     private final CountDownLatch stopped;
-    private Duration patience = FIRST_PATIENCE;
+    private Duration takeoverDelay = MIN_TAKEOVER_DELAY;
     private long backedOffNanos;
-    private Envelope seen = Envelope.NONE;
+    private Envelope lastEnvelope = Envelope.NONE;
 
-    /// Since when the log has ended at `seen` although there was work, as far as this recorder could observe.
-    private long overdueNanos;
+    /// Since when the log has ended at `lastEnvelope` although there was work, as far as this recorder could observe.
+    private long overdueSinceNanos;
 
-    private boolean everReached;
-    private boolean announced;
+    private boolean reachedCluster;
+    private boolean standbyLogged;
     private String lastProblem = "";
 
     Standby(Archive archive, RecorderSettings settings, RecorderMetrics metrics, CountDownLatch stopped) {
@@ -49,16 +49,16 @@ final class Standby {
     /// Doubles the wait after this recorder was superseded. If uploads take longer than the wait, two recorders would
     /// otherwise take over from each other for ever. An hour without that starts over.
     void backOff() {
-        boolean recent =
-                !patience.equals(FIRST_PATIENCE) && System.nanoTime() - backedOffNanos < TimeUnit.HOURS.toNanos(1);
-        var doubled = (recent ? patience : FIRST_PATIENCE).multipliedBy(2);
-        patience = doubled.compareTo(LONGEST_PATIENCE) < 0 ? doubled : LONGEST_PATIENCE;
+        boolean recentlyBackedOff = !takeoverDelay.equals(MIN_TAKEOVER_DELAY)
+                && System.nanoTime() - backedOffNanos < TimeUnit.HOURS.toNanos(1);
+        var doubled = (recentlyBackedOff ? takeoverDelay : MIN_TAKEOVER_DELAY).multipliedBy(2);
+        takeoverDelay = doubled.compareTo(MAX_TAKEOVER_DELAY) < 0 ? doubled : MAX_TAKEOVER_DELAY;
         backedOffNanos = System.nanoTime();
-        everReached = true;
+        reachedCluster = true;
     }
 
     boolean hasReachedCluster() {
-        return everReached;
+        return reachedCluster;
     }
 
     /// Returns the end of the log when this recorder should continue it, or empty if it was stopped.
@@ -66,89 +66,89 @@ final class Standby {
     /// @throws Recorder.UnavailableException if all endpoints fail before the first success
     Optional<Envelope> await() throws InterruptedException {
         var endpoints = settings.cluster().endpoints();
-        announced = false;
+        standbyLogged = false;
         try {
-            for (int next = 0; ; next = (next + 1) % endpoints.size()) {
-                overdueNanos = System.nanoTime();
+            for (int index = 0; ; index = (index + 1) % endpoints.size()) {
+                overdueSinceNanos = System.nanoTime();
                 try {
-                    return awaitThrough(endpoints.get(next));
+                    return awaitThrough(endpoints.get(index));
                 } catch (RpcException e) {
-                    var problem = "cannot follow " + endpoints.get(next) + ": " + e.getMessage();
-                    if (!everReached && next == endpoints.size() - 1) {
+                    var problem = "cannot follow " + endpoints.get(index) + ": " + e.getMessage();
+                    if (!reachedCluster && index == endpoints.size() - 1) {
                         throw new Recorder.UnavailableException(problem);
                     }
                     warn(problem);
                 }
-                if (stopped.await(POLL.toMillis(), TimeUnit.MILLISECONDS)) {
+                if (stopped.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
                     return Optional.empty();
                 }
             }
         } finally {
-            metrics.standby(false);
+            metrics.setStandby(false);
         }
     }
 
     private Optional<Envelope> awaitThrough(String endpoint) throws InterruptedException {
-        var target = settings.cluster().at(List.of(endpoint));
+        var target = settings.cluster().withEndpoints(List.of(endpoint));
         try (var member = new MemberConnection(target, settings.timeout())) {
             var auth = new AuthFingerprint(target, member, settings);
             do {
                 try {
                     if (shouldTakeOver(member, auth)) {
-                        var last = archive.checkedLast(seen);
-                        if (last.id() == seen.id()) {
+                        var last = archive.checkedLastEnvelope(lastEnvelope);
+                        if (last.id() == lastEnvelope.id()) {
                             return Optional.of(last);
                         }
                     }
                     lastProblem = "";
                 } catch (IOException e) {
                     // The active recorder may be spooling, and gets its full time when the store is back.
-                    overdueNanos = System.nanoTime();
-                    warn("cannot read the backup: " + IoErrors.of(e));
+                    overdueSinceNanos = System.nanoTime();
+                    warn("cannot read the backup: " + IoErrors.describe(e));
                 }
-            } while (!stopped.await(POLL.toMillis(), TimeUnit.MILLISECONDS));
+            } while (!stopped.await(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
             return Optional.empty();
         }
     }
 
     private boolean shouldTakeOver(MemberConnection member, AuthFingerprint auth)
             throws IOException, InterruptedException {
-        long asked = System.nanoTime();
-        var last = archive.last(seen);
-        boolean grown = last.sequence() != seen.sequence() || last.id() != seen.id();
-        seen = last;
-        metrics.stored(last);
+        long startNanos = System.nanoTime();
+        var last = archive.lastEnvelope(lastEnvelope);
+        boolean hasGrown = last.sequence() != lastEnvelope.sequence() || last.id() != lastEnvelope.id();
+        lastEnvelope = last;
+        metrics.recordUpload(last);
         if (last.released()) {
             return true;
         }
-        if (!announced) {
+        if (!standbyLogged) {
             settings.info().accept("standing by: another recorder has written to " + archive.location());
-            metrics.standby(true);
-            announced = true;
+            metrics.setStandby(true);
+            standbyLogged = true;
         }
         // A slow response counts as an outage, during which the active recorder could not upload either.
-        boolean slow = System.nanoTime() - asked > ArchiveWriter.INTERVAL.toNanos();
-        if (!hasWork(member, auth) || grown || slow) {
-            overdueNanos = System.nanoTime();
+        boolean slow = System.nanoTime() - startNanos > ArchiveWriter.INTERVAL.toNanos();
+        if (!hasWork(member, auth) || hasGrown || slow) {
+            overdueSinceNanos = System.nanoTime();
         }
-        return System.nanoTime() - overdueNanos >= patience.toNanos();
+        return System.nanoTime() - overdueSinceNanos >= takeoverDelay.toNanos();
     }
 
     private boolean hasWork(MemberConnection member, AuthFingerprint auth) throws IOException, InterruptedException {
         long now = System.currentTimeMillis();
         var head = member.head();
-        everReached = true;
-        metrics.clusterRevision(head.revision());
-        var header = seen.header();
+        reachedCluster = true;
+        metrics.setClusterRevision(head.revision());
+        var header = lastEnvelope.header();
         var schedule = new SnapshotSchedule(settings.snapshotInterval());
         schedule.start(header.chain(), ArchiveDestination.newestSnapshot(archive, header.chain()));
-        metrics.snapshotTaken(schedule.newestMillis());
+        metrics.recordSnapshot(schedule.newestMillis());
         if (head.clusterId() != header.clusterId()
                 || head.revision() != header.end().revision()) {
             return true;
         }
-        metrics.committed(head.revision(), now);
-        return schedule.isDue(now, auth.recent());
+        metrics.recordCommit(head.revision(), now);
+        return schedule.isDue(now, auth.pollIfDue());
     }
 
     private void warn(String problem) {

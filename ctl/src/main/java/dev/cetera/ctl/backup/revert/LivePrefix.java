@@ -28,10 +28,10 @@ public final class LivePrefix {
     private static final int FIRST_PAGE_KEYS = 16;
     private static final int MAX_PAGE_KEYS = 2048;
     private static final int PAGE_BYTES = 4 << 20;
-    private static final Duration RATE_PAUSE = Duration.ofMillis(100);
+    private static final Duration RATE_LIMIT_PAUSE = Duration.ofMillis(100);
 
     /// A refusal that passes with time: by a rate whose maximum is not 0.
-    private static final Pattern RATE_REFUSAL = Pattern.compile(
+    private static final Pattern RATE_LIMIT_ERROR = Pattern.compile(
             Pattern.quote(Refusal.LIMIT_EXCEEDED) + "[a-z-]+-per-second (0*[1-9]|0+\\.0*[1-9]\\d* ?[kKMGT])");
 
     /// Receives keys in their order.
@@ -147,7 +147,7 @@ public final class LivePrefix {
             try {
                 return rpc.call(method, request, retries, timeout);
             } catch (RpcException e) {
-                if (!RATE_REFUSAL.matcher(String.valueOf(e.getMessage())).lookingAt()
+                if (!RATE_LIMIT_ERROR.matcher(String.valueOf(e.getMessage())).lookingAt()
                         || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
@@ -155,7 +155,7 @@ public final class LivePrefix {
                     notices.accept(e.getMessage() + "; continuing at that rate");
                     hasWaited = true;
                 }
-                LockSupport.parkNanos(RATE_PAUSE.toNanos());
+                LockSupport.parkNanos(RATE_LIMIT_PAUSE.toNanos());
             }
         }
     }

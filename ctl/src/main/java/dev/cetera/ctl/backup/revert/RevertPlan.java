@@ -26,9 +26,9 @@ public final class RevertPlan implements Closeable {
     }
 
     private final LivePrefix cluster;
-    private final ScratchFile past;
+    private final ScratchFile pastKeys;
 
-    /// For each past key, 1 more than its offset in `past`, or [#COMPARED].
+    /// For each past key, 1 more than its offset in `pastKeys`, or [#COMPARED].
     private final ScratchTable index;
 
     private final ScratchTable leases;
@@ -41,7 +41,7 @@ public final class RevertPlan implements Closeable {
     /// @param scratch a directory for temporary files
     public RevertPlan(LivePrefix cluster, Path scratch) {
         this.cluster = cluster;
-        this.past = new ScratchFile(scratch);
+        this.pastKeys = new ScratchFile(scratch);
         this.index = new ScratchTable(scratch);
         this.leases = new ScratchTable(scratch);
         this.steps = new ScratchFile(scratch);
@@ -49,7 +49,7 @@ public final class RevertPlan implements Closeable {
 
     public void addPast(KeyValue keyValue) throws IOException {
         hadKeys = true;
-        var _ = index.put(keyValue.getKey().toByteArray(), past.add(keyValue.toByteArray()) + 1);
+        var _ = index.put(keyValue.getKey().toByteArray(), pastKeys.add(keyValue.toByteArray()) + 1);
     }
 
     public void compare() throws IOException {
@@ -64,12 +64,12 @@ public final class RevertPlan implements Closeable {
                 return;
             }
             var _ = index.put(key, COMPARED);
-            var old = KeyValue.parseFrom(past.get(position - 1));
+            var old = KeyValue.parseFrom(pastKeys.get(position - 1));
             if (!Step.isSame(old, live)) {
                 add(Step.Action.CHANGE, old, live.getModRevision());
             }
         });
-        past.forEach(row -> {
+        pastKeys.forEach(row -> {
             var old = KeyValue.parseFrom(row);
             if (index.get(old.getKey().toByteArray()) != COMPARED) {
                 add(Step.Action.CREATE, old, 0);
@@ -95,8 +95,8 @@ public final class RevertPlan implements Closeable {
         });
     }
 
-    private void add(Step.Action wanted, KeyValue old, long modRevision) throws IOException {
-        var action = old.getLease() == 0 || exists(old.getLease()) ? wanted : Step.Action.SKIP;
+    private void add(Step.Action plannedAction, KeyValue old, long modRevision) throws IOException {
+        var action = old.getLease() == 0 || leaseExists(old.getLease()) ? plannedAction : Step.Action.SKIP;
         var record = new ByteArrayOutputStream();
         var out = CodedOutputStream.newInstance(record);
         out.writeStringNoTag(action.name());
@@ -107,7 +107,7 @@ public final class RevertPlan implements Closeable {
         counts.merge(action, 1L, Long::sum);
     }
 
-    private boolean exists(long lease) throws IOException {
+    private boolean leaseExists(long lease) throws IOException {
         var key = ByteBuffer.allocate(Long.BYTES).putLong(lease).array();
         if (leases.get(key) == 0) {
             var _ = leases.put(key, cluster.hasLease(lease) ? LEASE_EXISTS : LEASE_ENDED);
@@ -117,7 +117,7 @@ public final class RevertPlan implements Closeable {
 
     @Override
     public void close() throws IOException {
-        try (past;
+        try (pastKeys;
                 index;
                 leases) {
             steps.close();

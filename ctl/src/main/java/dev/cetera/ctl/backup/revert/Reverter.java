@@ -32,16 +32,16 @@ public final class Reverter {
     }
 
     private final LivePrefix cluster;
-    private final BiConsumer<Step, Obstacle> obstacles;
+    private final BiConsumer<Step, Obstacle> obstacleListener;
     private final List<Step> batch = new ArrayList<>();
     private int batchBytes;
     private long reverted;
     private long failed;
     private long skipped;
 
-    public Reverter(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacles) {
+    public Reverter(LivePrefix cluster, BiConsumer<Step, Obstacle> obstacleListener) {
         this.cluster = cluster;
-        this.obstacles = obstacles;
+        this.obstacleListener = obstacleListener;
     }
 
     /// Carries out a plan.
@@ -86,7 +86,7 @@ public final class Reverter {
     }
 
     private void commit(List<Step> steps) {
-        var obstacle = attempt(steps);
+        var obstacle = tryCommit(steps);
         if (obstacle == null) {
             reverted += steps.size();
         } else if (steps.size() > 1) {
@@ -98,24 +98,24 @@ public final class Reverter {
             } else {
                 failed++;
             }
-            obstacles.accept(steps.getFirst(), obstacle);
+            obstacleListener.accept(steps.getFirst(), obstacle);
         }
     }
 
-    private @Nullable Obstacle attempt(List<Step> steps) {
+    private @Nullable Obstacle tryCommit(List<Step> steps) {
         var txn = TxnRequest.newBuilder();
         for (var step : steps) {
             txn.addCompare(Compare.newBuilder()
                     .setKey(step.past().getKey())
                     .setTarget(Compare.CompareTarget.MOD)
                     .setModRevision(step.modRevision()));
-            txn.addSuccess(write(step));
+            txn.addSuccess(toRequestOp(step));
         }
         try {
-            boolean done = steps.size() == 1
+            boolean succeeded = steps.size() == 1
                     ? commitAlone(steps.getFirst(), txn.build())
                     : cluster.commit(txn.build()).getSucceeded();
-            return done ? null : Obstacle.CHANGED;
+            return succeeded ? null : Obstacle.CHANGED;
         } catch (RpcException e) {
             if (LivePrefix.isLeaseNotFound(e)) {
                 return Obstacle.LEASE_ENDED;
@@ -131,7 +131,7 @@ public final class Reverter {
     private boolean commitAlone(Step step, TxnRequest txn) {
         try {
             return cluster.commit(txn).getSucceeded()
-                    || isDone(step, cluster.get(step.past().getKey(), 0));
+                    || isReverted(step, cluster.get(step.past().getKey(), 0));
         } catch (RpcException e) {
             if (step.action() == Step.Action.DELETE || !LivePrefix.isTooLarge(e)) {
                 throw e;
@@ -146,25 +146,25 @@ public final class Reverter {
         var key = step.past().getKey();
         var live = cluster.get(key, 0);
         if (live.getModRevision() != step.modRevision()) {
-            return isDone(step, live);
+            return isReverted(step, live);
         }
-        long revision = cluster.put(write(step).getRequestPut());
+        long revision = cluster.put(toRequestOp(step).getRequestPut());
         var replaced = cluster.get(key, revision - 1);
         if (replaced.getModRevision() == step.modRevision()) {
             return true;
         }
         var action = replaced.getModRevision() == 0 ? Step.Action.DELETE : Step.Action.CHANGE;
-        var _ = attempt(List.of(new Step(action, replaced, revision)));
+        var _ = tryCommit(List.of(new Step(action, replaced, revision)));
         return false;
     }
 
     /// Whether the key has its past state anyway, as after an attempt whose response was lost.
-    private static boolean isDone(Step step, KeyValue live) {
+    private static boolean isReverted(Step step, KeyValue live) {
         boolean exists = live.getModRevision() != 0;
         return step.action() == Step.Action.DELETE ? !exists : exists && Step.isSame(step.past(), live);
     }
 
-    private static RequestOp.Builder write(Step step) {
+    private static RequestOp.Builder toRequestOp(Step step) {
         var past = step.past();
         if (step.action() == Step.Action.DELETE) {
             return RequestOp.newBuilder()

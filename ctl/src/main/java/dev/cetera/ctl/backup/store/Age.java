@@ -97,14 +97,14 @@ final class Age {
         return new FilterInputStream(Channels.newInputStream(channel)) {
             @Override
             public int read() throws IOException {
-                var one = new byte[1];
-                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+                var singleByte = new byte[1];
+                return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
             }
 
             @Override
-            public int read(byte[] into, int offset, int length) throws IOException {
+            public int read(byte[] buffer, int offset, int length) throws IOException {
                 try {
-                    return super.read(into, offset, length);
+                    return super.read(buffer, offset, length);
                 } catch (PayloadException | ArmoredDecodingException _) {
                     throw new CorruptionException(name, -1, "damaged or truncated encrypted data");
                 }

@@ -19,7 +19,7 @@ public final class Decryption {
 
     private static final byte[] MAGIC = "age-encryption.org/".getBytes(UTF_8);
     private static final byte[] ARMOR = "-----BEGIN AGE ENCRYPTED FILE-----".getBytes(UTF_8);
-    private static final Pattern OTHER_KIND = Pattern.compile(IDENTITY_PREFIX + "PQ-|AGE-PLUGIN-");
+    private static final Pattern UNSUPPORTED_IDENTITY = Pattern.compile(IDENTITY_PREFIX + "PQ-|AGE-PLUGIN-");
     private static final int MAX_FILE_BYTES = 1 << 20;
 
     private final List<Path> files;
@@ -64,7 +64,7 @@ public final class Decryption {
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                 .toList();
         var keys = lines.stream()
-                .filter(line -> !OTHER_KIND.matcher(line).lookingAt())
+                .filter(line -> !UNSUPPORTED_IDENTITY.matcher(line).lookingAt())
                 .toList();
         if (!lines.isEmpty() && (keys.isEmpty() || lines.getFirst().startsWith("-----BEGIN "))) {
             throw new IllegalArgumentException(file + ": has no X25519 key; post-quantum, plugin and SSH keys are not"
@@ -77,8 +77,8 @@ public final class Decryption {
         return keys;
     }
 
-    private static boolean isAgeFile(byte[] start) {
-        return startsWith(start, MAGIC) || startsWith(start, ARMOR);
+    private static boolean isAgeFile(byte[] headBytes) {
+        return startsWith(headBytes, MAGIC) || startsWith(headBytes, ARMOR);
     }
 
     private static boolean startsWith(byte[] bytes, byte[] prefix) {
@@ -101,18 +101,18 @@ public final class Decryption {
     /// @throws WrongIdentityException if no identity fits
     public InputStream open(Path name, InputStream stored) throws IOException {
         var in = new PushbackInputStream(stored, ARMOR.length);
-        var start = in.readNBytes(ARMOR.length);
-        in.unread(start);
-        if (!isAgeFile(start)) {
+        var headBytes = in.readNBytes(ARMOR.length);
+        in.unread(headBytes);
+        if (!isAgeFile(headBytes)) {
             return in;
         }
         if (identities.isEmpty()) {
             throw new WrongIdentityException(name + " is encrypted; name the private key's file with --identity");
         }
-        var plain = Age.decrypt(identities, name, in, startsWith(start, ARMOR));
+        var plain = Age.decrypt(identities, name, in, startsWith(headBytes, ARMOR));
         if (plain == null) {
-            var given = files.stream().map(Path::toString).collect(Collectors.joining(", "));
-            throw new WrongIdentityException("wrong key: no identity in " + given + " decrypts " + name);
+            var fileNames = files.stream().map(Path::toString).collect(Collectors.joining(", "));
+            throw new WrongIdentityException("wrong key: no identity in " + fileNames + " decrypts " + name);
         }
         return plain;
     }

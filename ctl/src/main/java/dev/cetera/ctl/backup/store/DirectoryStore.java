@@ -19,7 +19,7 @@ public record DirectoryStore(Disk disk, Path directory) implements ObjectStore {
     /// Held while [#create] tests a name and renames its file, because a rename alone would replace another's.
     public static final String LOCK = "backup.lock";
 
-    private static final String UNFINISHED = ".part";
+    private static final String TEMPORARY_SUFFIX = ".part";
     private static final int LOCK_ATTEMPTS = 500;
     private static final Duration LOCK_PAUSE = Duration.ofMillis(10);
 
@@ -43,12 +43,13 @@ public record DirectoryStore(Disk disk, Path directory) implements ObjectStore {
     }
 
     @Override
-    public List<String> list(String prefix, String after) throws IOException {
+    public List<String> list(String prefix, String startAfter) throws IOException {
         if (!disk.isDirectory(directory)) {
             return List.of();
         }
         return disk.list(directory).stream()
-                .filter(name -> name.startsWith(prefix) && name.compareTo(after) > 0 && !name.endsWith(UNFINISHED))
+                .filter(name ->
+                        name.startsWith(prefix) && name.compareTo(startAfter) > 0 && !name.endsWith(TEMPORARY_SUFFIX))
                 .toList();
     }
 
@@ -114,7 +115,7 @@ public record DirectoryStore(Disk disk, Path directory) implements ObjectStore {
     }
 
     private Path writeTemporary(String name, Content content) throws IOException {
-        var temporary = directory.resolve(name + "." + UUID.randomUUID() + UNFINISHED);
+        var temporary = directory.resolve(name + "." + UUID.randomUUID() + TEMPORARY_SUFFIX);
         try (var file = disk.open(temporary, OpenMode.CREATE_NEW)) {
             var _ = FileStreams.write(file, 0, content);
             file.sync();
@@ -134,7 +135,7 @@ public record DirectoryStore(Disk disk, Path directory) implements ObjectStore {
     @Override
     public void removeUnfinished(String prefix) throws IOException {
         for (var name : disk.list(directory)) {
-            if (name.startsWith(prefix) && name.endsWith(UNFINISHED)) {
+            if (name.startsWith(prefix) && name.endsWith(TEMPORARY_SUFFIX)) {
                 deleteIfExists(directory.resolve(name));
             }
         }

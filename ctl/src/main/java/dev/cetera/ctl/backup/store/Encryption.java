@@ -35,7 +35,7 @@ public final class Encryption {
         return new Encryption(recipients.stream().distinct().sorted().toList());
     }
 
-    public boolean isOn() {
+    public boolean isEnabled() {
         return !recipients.isEmpty();
     }
 
@@ -45,7 +45,7 @@ public final class Encryption {
     }
 
     /// Returns the content that is stored for `plain`.
-    public ObjectStore.Content of(ObjectStore.Content plain) {
-        return isOn() ? out -> Age.encrypt(recipients, plain, out) : plain;
+    public ObjectStore.Content encrypt(ObjectStore.Content plain) {
+        return isEnabled() ? out -> Age.encrypt(recipients, plain, out) : plain;
     }
 }

@@ -22,16 +22,17 @@ public final class FileStreams {
 
             @Override
             public int read() throws IOException {
-                var one = new byte[1];
-                return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+                var singleByte = new byte[1];
+                return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
             }
 
             @Override
-            public int read(byte[] into, int offset, int length) throws IOException {
+            public int read(byte[] buffer, int offset, int length) throws IOException {
                 if (position >= end) {
                     return -1;
                 }
-                int count = file.read(ByteBuffer.wrap(into, offset, (int) Math.min(length, end - position)), position);
+                int count =
+                        file.read(ByteBuffer.wrap(buffer, offset, (int) Math.min(length, end - position)), position);
                 position += Math.max(0, count);
                 return count;
             }

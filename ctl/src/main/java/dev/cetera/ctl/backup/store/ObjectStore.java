@@ -34,7 +34,7 @@ public interface ObjectStore extends Closeable {
     /// Opens a directory or `s3://BUCKET/PREFIX`, without accessing it yet.
     ///
     /// @throws IllegalArgumentException if the URL or a variable is invalid
-    static ObjectStore at(String location, Map<String, String> environment) throws IOException {
+    static ObjectStore forLocation(String location, Map<String, String> environment) throws IOException {
         return isRemote(location)
                 ? S3Store.open(location, environment)
                 : new DirectoryStore(Disk.real(), Path.of(location));
@@ -43,8 +43,8 @@ public interface ObjectStore extends Closeable {
     /// Returns the directory or URL, without a trailing slash.
     String location();
 
-    /// Returns the sorted names that start with `prefix` and are greater than `after`.
-    List<String> list(String prefix, String after) throws IOException;
+    /// Returns the sorted names that start with `prefix` and are greater than `startAfter`.
+    List<String> list(String prefix, String startAfter) throws IOException;
 
     /// Reads an object.
     ///

@@ -83,7 +83,7 @@ final class ProxySettings extends ProxySelector {
     /// The name in lower case comes first.
     private Optional<String> variable(String name) {
         return Stream.of(name, name.toUpperCase(Locale.ROOT))
-                .map(each -> environment.getOrDefault(each, "").strip())
+                .map(spelling -> environment.getOrDefault(spelling, "").strip())
                 .filter(value -> !value.isEmpty())
                 .findFirst();
     }

@@ -24,7 +24,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 /// Runs the requests to one bucket, with a time limit, and turns their failures into I/O exceptions. The SDK retries
 /// each request. Thread-safe.
 record S3Bucket(S3Client client, String name) {
-    private static final Duration BASE_LIMIT = Duration.ofSeconds(90);
+    private static final Duration BASE_TIMEOUT = Duration.ofSeconds(90);
 
     /// The upload rate below which a request is abandoned.
     static final long MIN_BYTES_PER_SECOND = 32 << 10;
@@ -40,7 +40,7 @@ record S3Bucket(S3Client client, String name) {
     /// @param bytes the size of the upload
     /// @throws NoSuchFileException if the key does not exist
     <T> T call(String key, long bytes, Function<S3Client, T> request) throws IOException {
-        long seconds = BASE_LIMIT.toSeconds() + bytes / MIN_BYTES_PER_SECOND;
+        long seconds = BASE_TIMEOUT.toSeconds() + bytes / MIN_BYTES_PER_SECOND;
         var task = new FutureTask<>(() -> request.apply(client));
         Thread.ofVirtual().name("s3").start(task);
         try {
@@ -51,14 +51,15 @@ record S3Bucket(S3Client client, String name) {
         } catch (TimeoutException e) {
             throw new StoreException(url(key) + ": no response within " + seconds + " s", true);
         } catch (ExecutionException e) {
-            throw failure(url(key), Objects.requireNonNullElse(e.getCause(), e));
+            throw toIoException(url(key), Objects.requireNonNullElse(e.getCause(), e));
         } finally {
             task.cancel(true);
         }
     }
 
-    /// As [#call], for a request with a body. A store that refuses a large one may reset the connection, which loses
-    /// its response. The start of a multipart upload needs the same bucket and permission, and then gives the reason.
+    /// As [#call], for a request with a body. A store that refuses a large one may reset the connection, which
+    /// loses its response. The start of a multipart upload needs the same bucket and permission, and then gives the
+    /// reason.
     <T> T upload(String key, long bytes, Function<S3Client, T> request) throws IOException {
         try {
             return call(key, bytes, request);
@@ -106,24 +107,24 @@ record S3Bucket(S3Client client, String name) {
         }
     }
 
-    private static IOException failure(String url, Throwable failure) {
-        if (failure instanceof AwsServiceException refusal && refusal.awsErrorDetails() != null) {
-            var code = Objects.requireNonNullElse(refusal.awsErrorDetails().errorCode(), "");
+    private static IOException toIoException(String url, Throwable failure) {
+        if (failure instanceof AwsServiceException serviceError && serviceError.awsErrorDetails() != null) {
+            var code = Objects.requireNonNullElse(serviceError.awsErrorDetails().errorCode(), "");
             if (code.equals("NoSuchKey")) {
                 return new NoSuchFileException(url);
             }
-            int status = refusal.statusCode();
+            int status = serviceError.statusCode();
             boolean temporary = (status >= HttpURLConnection.HTTP_INTERNAL_ERROR
                             && status != HttpURLConnection.HTTP_NOT_IMPLEMENTED)
                     || status == HttpURLConnection.HTTP_CONFLICT
                     || status == TOO_MANY_REQUESTS
                     || code.equals("RequestTimeout");
-            var text = Objects.requireNonNullElse(refusal.awsErrorDetails().errorMessage(), "request failed");
+            var text = Objects.requireNonNullElse(serviceError.awsErrorDetails().errorMessage(), "request failed");
             return new StoreException(url + ": " + text + " (" + (status + " " + code).strip() + ")", temporary);
         }
         var message = String.valueOf(failure.getMessage());
         if (failure instanceof SdkClientException && message.startsWith("Unable to load credentials from any")) {
-            return new StoreException(url + ": " + withoutCredentials(message), false);
+            return new StoreException(url + ": " + missingCredentialsMessage(message), false);
         }
         boolean temporary = false;
         for (var cause = failure; cause != null; cause = cause.getCause()) {
@@ -137,7 +138,7 @@ record S3Bucket(S3Client client, String name) {
     }
 
     /// Shortens the SDK's list of all providers to the one that was configured, if it can be told.
-    private static String withoutCredentials(String message) {
+    private static String missingCredentialsMessage(String message) {
         if (message.contains("'sso'") || message.contains("'signin'")) {
             return "the profile uses single sign-on or 'aws login', which is not supported; set the variables that"
                     + " 'aws configure export-credentials --format env' prints, or use it as a credential_process";

@@ -17,7 +17,7 @@ final class S3Download extends InputStream {
     private final S3Bucket bucket;
     private final String key;
     private final long size;
-    private final String version;
+    private final String eTag;
     private ResponseInputStream<GetObjectResponse> body;
     private long position;
 
@@ -27,23 +27,23 @@ final class S3Download extends InputStream {
         this.body = bucket.call(
                 key, 0, s3 -> s3.getObject(get -> get.bucket(bucket.name()).key(key)));
         this.size = Objects.requireNonNullElse(body.response().contentLength(), -1L);
-        this.version = body.response().eTag();
+        this.eTag = body.response().eTag();
     }
 
     @Override
     public int read() throws IOException {
-        var one = new byte[1];
-        return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        var singleByte = new byte[1];
+        return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int offset, int length) throws IOException {
+    public int read(byte[] buffer, int offset, int length) throws IOException {
         for (int attempt = 1; position != size; attempt++) {
             if (Thread.currentThread().isInterrupted()) {
                 throw new InterruptedIOException("interrupted");
             }
             try {
-                int count = body.read(into, offset, length);
+                int count = body.read(buffer, offset, length);
                 if (count < 0 && size >= 0) {
                     throw new EOFException("the response ended early");
                 }
@@ -59,7 +59,7 @@ final class S3Download extends InputStream {
                     key,
                     0,
                     s3 -> s3.getObject(get ->
-                            get.bucket(bucket.name()).key(key).ifMatch(version).range("bytes=" + position + "-")));
+                            get.bucket(bucket.name()).key(key).ifMatch(eTag).range("bytes=" + position + "-")));
         }
         return -1;
     }

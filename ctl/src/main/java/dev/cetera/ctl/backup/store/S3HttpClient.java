@@ -32,7 +32,7 @@ final class S3HttpClient implements SdkHttpClient {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
 
     /// The headers that the JDK's client sets itself.
-    private static final Set<String> RESTRICTED = Set.of("connection", "content-length", "expect", "host");
+    private static final Set<String> RESTRICTED_HEADERS = Set.of("connection", "content-length", "expect", "host");
 
     private final HttpClient client;
     private final ProxySettings proxies;
@@ -64,24 +64,27 @@ final class S3HttpClient implements SdkHttpClient {
     }
 
     private HttpRequest convert(HttpExecuteRequest request) {
-        var head = request.httpRequest();
-        long length =
-                head.firstMatchingHeader("Content-Length").map(Long::parseLong).orElse(0L);
+        var sdkRequest = request.httpRequest();
+        long length = sdkRequest
+                .firstMatchingHeader("Content-Length")
+                .map(Long::parseLong)
+                .orElse(0L);
         var body = request.contentStreamProvider()
                 .filter(_ -> length > 0)
                 .map(content -> BodyPublishers.fromPublisher(BodyPublishers.ofInputStream(content::newStream), length))
                 .orElseGet(BodyPublishers::noBody);
-        var converted = HttpRequest.newBuilder(head.getUri())
-                .method(head.method().name(), body)
-                .expectContinue(length > 0 && head.firstMatchingHeader("Expect").isPresent())
+        var builder = HttpRequest.newBuilder(sdkRequest.getUri())
+                .method(sdkRequest.method().name(), body)
+                .expectContinue(
+                        length > 0 && sdkRequest.firstMatchingHeader("Expect").isPresent())
                 .timeout(READ_TIMEOUT.plusSeconds(length / S3Bucket.MIN_BYTES_PER_SECOND));
-        head.forEachHeader((name, values) -> {
-            if (!RESTRICTED.contains(name.toLowerCase(Locale.ROOT))) {
-                values.forEach(value -> converted.header(name, value));
+        sdkRequest.forEachHeader((name, values) -> {
+            if (!RESTRICTED_HEADERS.contains(name.toLowerCase(Locale.ROOT))) {
+                values.forEach(value -> builder.header(name, value));
             }
         });
-        proxies.authorization(head.getUri()).ifPresent(value -> converted.header("Proxy-Authorization", value));
-        return converted.build();
+        proxies.authorization(sdkRequest.getUri()).ifPresent(value -> builder.header("Proxy-Authorization", value));
+        return builder.build();
     }
 
     private HttpExecuteResponse send(HttpRequest request) throws IOException {
@@ -123,14 +126,15 @@ final class S3HttpClient implements SdkHttpClient {
 
         @Override
         public int read() throws IOException {
-            var one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            var singleByte = new byte[1];
+            return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
         }
 
         @Override
-        public int read(byte[] into, int offset, int length) throws IOException {
-            var returned = new CompletableFuture<Boolean>();
-            var _ = returned.completeOnTimeout(false, READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            var readCompleted = new CompletableFuture<Boolean>();
+            var _ = readCompleted
+                    .completeOnTimeout(false, READ_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .thenAccept(inTime -> {
                         if (!inTime) {
                             timedOut = true;
@@ -138,7 +142,7 @@ final class S3HttpClient implements SdkHttpClient {
                         }
                     });
             try {
-                int count = in.read(into, offset, length);
+                int count = in.read(buffer, offset, length);
                 if (!timedOut) {
                     return count;
                 }
@@ -147,7 +151,7 @@ final class S3HttpClient implements SdkHttpClient {
                     throw e;
                 }
             } finally {
-                returned.complete(true);
+                readCompleted.complete(true);
             }
             throw new SocketTimeoutException("Read timed out");
         }

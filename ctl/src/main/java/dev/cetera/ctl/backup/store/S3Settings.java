@@ -74,7 +74,7 @@ record S3Settings(Map<String, String> environment, ProfileFile profiles) {
     Optional<Path> caBundle() {
         return setting("ca_bundle", "AWS_CA_BUNDLE")
                 .map(Path::of)
-                .or(() -> Optional.ofNullable(Target.systemAuthorities()));
+                .or(() -> Optional.ofNullable(Target.systemCaBundle()));
     }
 
     private AwsCredentialsProvider credentials() {
@@ -116,6 +116,7 @@ record S3Settings(Map<String, String> environment, ProfileFile profiles) {
     }
 
     private Optional<String> profile(String property) {
-        return profiles.profile(variable("AWS_PROFILE").orElse("default")).flatMap(each -> each.property(property));
+        return profiles.profile(variable("AWS_PROFILE").orElse("default"))
+                .flatMap(selected -> selected.property(property));
     }
 }

@@ -33,14 +33,14 @@ final class S3Store implements ObjectStore {
     }
 
     static ObjectStore open(String url, Map<String, String> environment) throws IOException {
-        var parts = URL.matcher(url);
-        if (!parts.matches()) {
+        var matcher = URL.matcher(url);
+        if (!matcher.matches()) {
             throw new IllegalArgumentException(GoStrconv.quote(url) + ": expected s3://BUCKET/PREFIX");
         }
-        var prefix = Objects.requireNonNullElse(parts.group(2), "");
+        var prefix = Objects.requireNonNullElse(matcher.group(2), "");
         try {
             var client = new S3Settings(environment, ProfileFile.defaultProfileFile()).client();
-            return new S3Store(new S3Bucket(client, parts.group(1)), prefix.isEmpty() ? "" : prefix + "/");
+            return new S3Store(new S3Bucket(client, matcher.group(1)), prefix.isEmpty() ? "" : prefix + "/");
         } catch (SdkException e) {
             throw new IllegalArgumentException("AWS settings: " + e.getMessage(), e);
         }
@@ -53,12 +53,12 @@ final class S3Store implements ObjectStore {
     }
 
     @Override
-    public List<String> list(String prefix, String after) throws IOException {
+    public List<String> list(String prefix, String startAfter) throws IOException {
         var request = ListObjectsV2Request.builder()
                 .bucket(bucket.name())
                 .prefix(directory + prefix)
                 .delimiter("/")
-                .startAfter(after.isEmpty() ? null : directory + after);
+                .startAfter(startAfter.isEmpty() ? null : directory + startAfter);
         var names = new ArrayList<String>();
         while (true) {
             var page = bucket.call(directory, 0, s3 -> s3.listObjectsV2(request.build()));

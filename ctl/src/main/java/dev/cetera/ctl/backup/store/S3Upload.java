@@ -40,14 +40,14 @@ final class S3Upload extends OutputStream {
 
     @Override
     public void write(byte[] bytes, int offset, int count) throws IOException {
-        for (int done = 0; done < count; ) {
+        for (int copiedBytes = 0; copiedBytes < count; ) {
             if (length == part.length) {
                 uploadPart();
             }
-            int step = Math.min(count - done, part.length - length);
-            System.arraycopy(bytes, offset + done, part, length, step);
-            length += step;
-            done += step;
+            int chunkBytes = Math.min(count - copiedBytes, part.length - length);
+            System.arraycopy(bytes, offset + copiedBytes, part, length, chunkBytes);
+            length += chunkBytes;
+            copiedBytes += chunkBytes;
         }
     }
 
@@ -68,7 +68,7 @@ final class S3Upload extends OutputStream {
         var _ = bucket.call(
                 key,
                 part.length,
-                s3 -> s3.completeMultipartUpload(end -> end.bucket(bucket.name())
+                s3 -> s3.completeMultipartUpload(request -> request.bucket(bucket.name())
                         .key(key)
                         .uploadId(uploadId)
                         .multipartUpload(upload -> upload.parts(parts))));
@@ -101,7 +101,7 @@ final class S3Upload extends OutputStream {
                                     start -> start.bucket(bucket.name()).key(key)))
                     .uploadId();
         }
-        int number = parts.size() + 1;
+        int partNumber = parts.size() + 1;
         var source = ObjectStore.Source.of(part, length);
         var md5 = S3Bucket.md5(source);
         var response = bucket.upload(
@@ -111,11 +111,13 @@ final class S3Upload extends OutputStream {
                         upload -> upload.bucket(bucket.name())
                                 .key(key)
                                 .uploadId(uploadId)
-                                .partNumber(number)
+                                .partNumber(partNumber)
                                 .contentMD5(md5),
                         S3Bucket.body(source)));
-        parts.add(
-                CompletedPart.builder().partNumber(number).eTag(response.eTag()).build());
+        parts.add(CompletedPart.builder()
+                .partNumber(partNumber)
+                .eTag(response.eTag())
+                .build());
         length = 0;
     }
 }

@@ -33,7 +33,7 @@ public final class TemporaryFile implements Closeable {
     }
 
     /// Returns the file under a name for messages. Closing the result has no effect.
-    public DiskFile named(Path name) {
+    public DiskFile withName(Path name) {
         return new ForwardingDisk.ForwardingFile(file) {
             @Override
             public Path path() {
@@ -46,11 +46,11 @@ public final class TemporaryFile implements Closeable {
     }
 
     /// Returns a disk on which `name` opens this file.
-    public Disk on(Path name) {
+    public Disk asDisk(Path name) {
         return new ForwardingDisk(disk) {
             @Override
             public DiskFile open(Path path, OpenMode mode) throws IOException {
-                return path.equals(name) ? named(name) : super.open(path, mode);
+                return path.equals(name) ? withName(name) : super.open(path, mode);
             }
         };
     }

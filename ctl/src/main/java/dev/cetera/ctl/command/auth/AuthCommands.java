@@ -29,9 +29,9 @@ public final class AuthCommands {
     private AuthCommands() {}
 
     private static void enable(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "auth enable command does not accept any arguments.");
+        session.require(session.args().isEmpty(), "auth enable command does not accept any arguments.");
         try {
-            var _ = session.order(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+            var _ = session.callOnce(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
         } catch (CommandException e) {
             if (!"etcdserver: root user does not have root role".equals(e.getMessage())) {
                 throw e;
@@ -41,22 +41,22 @@ public final class AuthCommands {
                     .setUser(ROOT)
                     .setRole(ROOT)
                     .build();
-            var _ = session.order(AuthGrpc.getRoleAddMethod(), role);
-            var _ = session.order(AuthGrpc.getUserGrantRoleMethod(), grant);
-            var _ = session.order(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
+            var _ = session.callOnce(AuthGrpc.getRoleAddMethod(), role);
+            var _ = session.callOnce(AuthGrpc.getUserGrantRoleMethod(), grant);
+            var _ = session.callOnce(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
         }
-        session.say("Authentication Enabled");
+        session.println("Authentication Enabled");
     }
 
     private static void status(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "auth status command does not accept any arguments");
+        session.require(session.args().isEmpty(), "auth status command does not accept any arguments");
         session.print(AuthPrinter.status(
-                session.ask(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance())));
+                session.callIdempotent(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance())));
     }
 
     private static void disable(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "auth disable command does not accept any arguments.");
-        var _ = session.order(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
-        session.say("Authentication Disabled");
+        session.require(session.args().isEmpty(), "auth disable command does not accept any arguments.");
+        var _ = session.callOnce(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
+        session.println("Authentication Disabled");
     }
 }

@@ -47,53 +47,53 @@ public final class RoleCommands {
     private RoleCommands() {}
 
     private static void add(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "role add command requires role name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "role add command requires role name as its argument.");
+        var name = session.arg(0);
         var request = AuthRoleAddRequest.newBuilder().setName(name).build();
-        var response = session.order(AuthGrpc.getRoleAddMethod(), request);
-        session.print(Printable.headed(response, response.getHeader(), "Role " + name + " created"));
+        var response = session.callOnce(AuthGrpc.getRoleAddMethod(), request);
+        session.print(Printable.ofHeader(response, response.getHeader(), "Role " + name + " created"));
     }
 
     private static void delete(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "role delete command requires role name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "role delete command requires role name as its argument.");
+        var name = session.arg(0);
         var request = AuthRoleDeleteRequest.newBuilder().setRole(name).build();
-        var response = session.order(AuthGrpc.getRoleDeleteMethod(), request);
-        session.print(Printable.headed(response, response.getHeader(), "Role " + name + " deleted"));
+        var response = session.callOnce(AuthGrpc.getRoleDeleteMethod(), request);
+        session.print(Printable.ofHeader(response, response.getHeader(), "Role " + name + " deleted"));
     }
 
     private static void get(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "role get command requires role name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "role get command requires role name as its argument.");
+        var name = session.arg(0);
         var request = AuthRoleGetRequest.newBuilder().setRole(name).build();
-        session.print(AuthPrinter.role(name, session.ask(AuthGrpc.getRoleGetMethod(), request)));
+        session.print(AuthPrinter.role(name, session.callIdempotent(AuthGrpc.getRoleGetMethod(), request)));
     }
 
     private static void list(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "role list command requires no arguments.");
-        session.print(
-                AuthPrinter.roles(session.ask(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())));
+        session.require(session.args().isEmpty(), "role list command requires no arguments.");
+        session.print(AuthPrinter.roles(
+                session.callIdempotent(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance())));
     }
 
     private static void grant(Session session) throws CommandException, IOException {
-        var words = session.words();
-        session.needs(
-                words.size() >= 3,
+        var arguments = session.args();
+        session.require(
+                arguments.size() >= 3,
                 "role grant command requires role name, permission type, and key [endkey] as its argument.");
-        var type = type(words.get(1));
-        var span = Span.of(session, words.subList(2, words.size()));
+        var type = parsePermissionType(arguments.get(1));
+        var range = PermissionRange.of(session, arguments.subList(2, arguments.size()));
         var request = AuthRoleGrantPermissionRequest.newBuilder()
-                .setName(session.word(0))
+                .setName(session.arg(0))
                 .setPerm(Permission.newBuilder()
                         .setPermType(type)
-                        .setKey(span.key())
-                        .setRangeEnd(span.end()))
+                        .setKey(range.key())
+                        .setRangeEnd(range.end()))
                 .build();
-        var response = session.order(AuthGrpc.getRoleGrantPermissionMethod(), request);
-        session.print(Printable.headed(response, response.getHeader(), "Role " + session.word(0) + " updated"));
+        var response = session.callOnce(AuthGrpc.getRoleGrantPermissionMethod(), request);
+        session.print(Printable.ofHeader(response, response.getHeader(), "Role " + session.arg(0) + " updated"));
     }
 
-    private static Permission.Type type(String name) throws CommandException {
+    private static Permission.Type parsePermissionType(String name) throws CommandException {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "READ" -> Permission.Type.READ;
             case "WRITE" -> Permission.Type.WRITE;
@@ -103,50 +103,51 @@ public final class RoleCommands {
     }
 
     private static void revoke(Session session) throws CommandException, IOException {
-        var words = session.words();
-        session.needs(
-                words.size() >= 2,
+        var arguments = session.args();
+        session.require(
+                arguments.size() >= 2,
                 "role revoke-permission command requires role name and key [endkey] as its argument.");
-        var span = Span.of(session, words.subList(1, words.size()));
+        var range = PermissionRange.of(session, arguments.subList(1, arguments.size()));
         var request = AuthRoleRevokePermissionRequest.newBuilder()
-                .setRole(session.word(0))
-                .setKey(span.key())
-                .setRangeEnd(span.end())
+                .setRole(session.arg(0))
+                .setKey(range.key())
+                .setRangeEnd(range.end())
                 .build();
-        var response = session.order(AuthGrpc.getRoleRevokePermissionMethod(), request);
-        var key = session.word(1);
-        var what = span.end().isEmpty()
+        var response = session.callOnce(AuthGrpc.getRoleRevokePermissionMethod(), request);
+        var key = session.arg(1);
+        var description = range.end().isEmpty()
                 ? "key " + key
-                : span.end().equals(RangeEnds.NO_END)
+                : range.end().equals(RangeEnds.NO_END)
                         ? "range [" + key + ", <open ended>"
-                        : "range [" + key + ", " + span.end().toStringUtf8() + ")";
-        var text = "Permission of " + what + " is revoked from role " + session.word(0);
-        session.print(Printable.headed(response, response.getHeader(), text));
+                        : "range [" + key + ", " + range.end().toStringUtf8() + ")";
+        var text = "Permission of " + description + " is revoked from role " + session.arg(0);
+        session.print(Printable.ofHeader(response, response.getHeader(), text));
     }
 
     /// The key range of a permission.
-    private record Span(ByteString key, ByteString end) {
-        static Span of(Session session, List<String> words) throws CommandException {
+    private record PermissionRange(ByteString key, ByteString end) {
+        static PermissionRange of(Session session, List<String> arguments) throws CommandException {
             boolean prefix = session.flags().is("prefix");
             boolean fromKey = session.flags().is("from-key");
-            var key = Session.bytes(words.getFirst());
+            var key = Session.bytes(arguments.getFirst());
             if (key.isEmpty()) {
                 rejectConflictingFlags(prefix && fromKey);
-                return new Span(RangeEnds.NO_END, prefix || fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
+                return new PermissionRange(RangeEnds.NO_END, prefix || fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
             }
-            if (words.size() > 1) {
+            if (arguments.size() > 1) {
                 if (prefix || fromKey) {
                     var flag = prefix ? "--prefix" : "--from-key";
                     throw CommandException.badArguments("unexpected endkey argument with " + flag + " flag");
                 }
-                return new Span(key, Session.bytes(words.get(1)));
+                return new PermissionRange(key, Session.bytes(arguments.get(1)));
             }
             rejectConflictingFlags(prefix && fromKey);
-            return new Span(key, prefix ? RangeEnds.prefixEnd(key) : fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
+            return new PermissionRange(
+                    key, prefix ? RangeEnds.prefixEnd(key) : fromKey ? RangeEnds.NO_END : ByteString.EMPTY);
         }
 
-        private static void rejectConflictingFlags(boolean both) throws CommandException {
-            if (both) {
+        private static void rejectConflictingFlags(boolean conflict) throws CommandException {
+            if (conflict) {
                 throw CommandException.badArguments("--from-key and --prefix flags are mutually exclusive");
             }
         }

@@ -67,96 +67,96 @@ public final class UserCommands {
     private UserCommands() {}
 
     private static void add(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "user add command requires user name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "user add command requires user name as its argument.");
+        var name = session.arg(0);
         var request = AuthUserAddRequest.newBuilder().setName(name);
-        var given = session.flags().text("new-user-password");
+        var passwordFlag = session.flags().text("new-user-password");
         int colon = name.indexOf(':');
         if (session.flags().is("no-password")) {
             // etcd 3.3 ignores the option, and would accept the empty password. Later releases ignore the password.
             request.setPassword(UUID.randomUUID().toString())
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true));
-        } else if (!given.isEmpty()) {
-            request.setPassword(given);
+        } else if (!passwordFlag.isEmpty()) {
+            request.setPassword(passwordFlag);
         } else if (colon < 0) {
-            request.setPassword(password(session, name));
+            request.setPassword(readPassword(session, name));
         } else {
-            session.needs(colon != 0, "empty user name is not allowed.");
+            session.require(colon != 0, "empty user name is not allowed.");
             request.setName(name.substring(0, colon)).setPassword(name.substring(colon + 1));
         }
-        var response = session.order(AuthGrpc.getUserAddMethod(), request.build());
-        session.print(Printable.headed(response, response.getHeader(), "User " + request.getName() + " created"));
+        var response = session.callOnce(AuthGrpc.getUserAddMethod(), request.build());
+        session.print(Printable.ofHeader(response, response.getHeader(), "User " + request.getName() + " created"));
     }
 
-    private static String password(Session session, String user) throws CommandException, IOException {
+    private static String readPassword(Session session, String user) throws CommandException, IOException {
         return session.flags().is("interactive")
-                ? session.passwords().choose(user)
-                : session.passwords().word();
+                ? session.passwords().readNewPassword(user)
+                : session.passwords().readWord();
     }
 
     private static void delete(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "user delete command requires user name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "user delete command requires user name as its argument.");
+        var name = session.arg(0);
         var request = AuthUserDeleteRequest.newBuilder().setName(name).build();
-        var response = session.order(AuthGrpc.getUserDeleteMethod(), request);
-        session.print(Printable.headed(response, response.getHeader(), "User " + name + " deleted"));
+        var response = session.callOnce(AuthGrpc.getUserDeleteMethod(), request);
+        session.print(Printable.ofHeader(response, response.getHeader(), "User " + name + " deleted"));
     }
 
     private static void get(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "user get command requires user name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "user get command requires user name as its argument.");
+        var name = session.arg(0);
         var request = AuthUserGetRequest.newBuilder().setName(name).build();
-        var response = session.ask(AuthGrpc.getUserGetMethod(), request);
+        var response = session.callIdempotent(AuthGrpc.getUserGetMethod(), request);
         if (!session.flags().is("detail")) {
             session.print(AuthPrinter.user(name, response));
             return;
         }
-        session.say("User: " + name);
+        session.println("User: " + name);
         for (var role : response.getRolesList()) {
-            session.say("");
+            session.println("");
             var roleRequest = AuthRoleGetRequest.newBuilder().setRole(role).build();
-            session.print(AuthPrinter.role(role, session.ask(AuthGrpc.getRoleGetMethod(), roleRequest)));
+            session.print(AuthPrinter.role(role, session.callIdempotent(AuthGrpc.getRoleGetMethod(), roleRequest)));
         }
     }
 
     private static void list(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "user list command requires no arguments.");
-        session.print(
-                AuthPrinter.users(session.ask(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())));
+        session.require(session.args().isEmpty(), "user list command requires no arguments.");
+        session.print(AuthPrinter.users(
+                session.callIdempotent(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance())));
     }
 
     private static void changePassword(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "user passwd command requires user name as its argument.");
-        var name = session.word(0);
+        session.require(session.args().size() == 1, "user passwd command requires user name as its argument.");
+        var name = session.arg(0);
         var request = AuthUserChangePasswordRequest.newBuilder()
                 .setName(name)
-                .setPassword(password(session, name))
+                .setPassword(readPassword(session, name))
                 .build();
-        var response = session.order(AuthGrpc.getUserChangePasswordMethod(), request);
-        session.print(Printable.headed(response, response.getHeader(), "Password updated"));
+        var response = session.callOnce(AuthGrpc.getUserChangePasswordMethod(), request);
+        session.print(Printable.ofHeader(response, response.getHeader(), "Password updated"));
     }
 
     private static void grant(Session session) throws CommandException, IOException {
-        session.needs(
-                session.words().size() == 2, "user grant command requires user name and role name as its argument.");
+        session.require(
+                session.args().size() == 2, "user grant command requires user name and role name as its argument.");
         var request = AuthUserGrantRoleRequest.newBuilder()
-                .setUser(session.word(0))
-                .setRole(session.word(1))
+                .setUser(session.arg(0))
+                .setRole(session.arg(1))
                 .build();
-        var response = session.order(AuthGrpc.getUserGrantRoleMethod(), request);
-        var text = "Role " + session.word(1) + " is granted to user " + session.word(0);
-        session.print(Printable.headed(response, response.getHeader(), text));
+        var response = session.callOnce(AuthGrpc.getUserGrantRoleMethod(), request);
+        var text = "Role " + session.arg(1) + " is granted to user " + session.arg(0);
+        session.print(Printable.ofHeader(response, response.getHeader(), text));
     }
 
     private static void revoke(Session session) throws CommandException, IOException {
-        session.needs(
-                session.words().size() == 2, "user revoke-role requires user name and role name as its argument.");
+        session.require(
+                session.args().size() == 2, "user revoke-role requires user name and role name as its argument.");
         var request = AuthUserRevokeRoleRequest.newBuilder()
-                .setName(session.word(0))
-                .setRole(session.word(1))
+                .setName(session.arg(0))
+                .setRole(session.arg(1))
                 .build();
-        var response = session.order(AuthGrpc.getUserRevokeRoleMethod(), request);
-        var text = "Role " + session.word(1) + " is revoked from user " + session.word(0);
-        session.print(Printable.headed(response, response.getHeader(), text));
+        var response = session.callOnce(AuthGrpc.getUserRevokeRoleMethod(), request);
+        var text = "Role " + session.arg(1) + " is revoked from user " + session.arg(0);
+        session.print(Printable.ofHeader(response, response.getHeader(), text));
     }
 }

@@ -52,24 +52,24 @@ public final class CaCommands {
     private CaCommands() {}
 
     private static void init(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "ca init takes one argument: the file");
-        var file = Path.of(session.word(0));
+        session.require(session.args().size() == 1, "ca init takes one argument: the file");
+        var file = Path.of(session.arg(0));
         var ca = ClusterCa.generate(Instant.now(), validity(session));
         try {
             ClusterCaFile.create(file, ca);
         } catch (FileAlreadyExistsException _) {
             throw new CommandException(ExitCode.ERROR, file + " exists; to replace its CAs, use 'ca rotate'");
         }
-        session.say("Created CA " + ca.activeId() + " in " + file + ", valid until " + ca.activeExpiry() + ".");
-        session.say("Keep the file secret. Copy it to each member, and start them with --cluster-ca.");
+        session.println("Created CA " + ca.activeId() + " in " + file + ", valid until " + ca.activeExpiry() + ".");
+        session.println("Keep the file secret. Copy it to each member, and start them with --cluster-ca.");
     }
 
     private static void rotate(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "ca rotate takes one argument: the file");
+        session.require(session.args().size() == 1, "ca rotate takes one argument: the file");
         var flags = session.flags();
-        session.needs(flags.is("drop") || !flags.is("force"), "--force requires --drop");
-        session.needs(!flags.is("drop") || !flags.isGiven("validity"), "--validity cannot be used with --drop");
-        var file = Path.of(session.word(0));
+        session.require(flags.is("drop") || !flags.is("force"), "--force requires --drop");
+        session.require(!flags.is("drop") || !flags.isSet("validity"), "--validity cannot be used with --drop");
+        var file = Path.of(session.arg(0));
         var ca = ClusterCaFile.read(file);
         if (flags.is("drop")) {
             drop(session, file, ca);
@@ -83,11 +83,11 @@ public final class CaCommands {
         }
         var next = ca.rotate(Instant.now(), validity(session));
         ClusterCaFile.replace(file, next);
-        session.say("Added CA " + next.activeId() + " to " + file + ", valid until " + next.activeExpiry() + ". CA "
+        session.println("Added CA " + next.activeId() + " to " + file + ", valid until " + next.activeExpiry() + ". CA "
                 + next.retiringId() + " is still trusted. Next:");
-        session.say("1. Copy the file to each member.");
-        session.say("2. Give each client and each etcd member new files from 'ca issue'.");
-        session.say("3. Run 'ca rotate --drop', and copy the file again.");
+        session.println("1. Copy the file to each member.");
+        session.println("2. Give each client and each etcd member new files from 'ca issue'.");
+        session.println("3. Run 'ca rotate --drop', and copy the file again.");
     }
 
     private static void drop(Session session, Path file, ClusterCa ca) throws CommandException, IOException {
@@ -104,7 +104,7 @@ public final class CaCommands {
             }
         }
         ClusterCaFile.replace(file, ca.dropRetiring());
-        session.say("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
+        session.println("Dropped CA " + ca.retiringId() + " from " + file + ". Copy the file to each member.");
     }
 
     private static List<String> obstacles(ClusterStatusResponse status, String activeId) {
@@ -126,7 +126,7 @@ public final class CaCommands {
 
     private static Duration validity(Session session) throws CommandException {
         var validity = session.flags().duration("validity");
-        session.needs(validity.toSeconds() > 0, "--validity must be at least 1s");
+        session.require(validity.toSeconds() > 0, "--validity must be at least 1s");
         return validity;
     }
 }

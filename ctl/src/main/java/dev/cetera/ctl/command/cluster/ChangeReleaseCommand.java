@@ -44,13 +44,13 @@ final class ChangeReleaseCommand {
     static void run(Session session, boolean downgrade) throws CommandException, IOException, InterruptedException {
         var expected =
                 "expected " + Releases.DEFAULT.shortText() + " to " + Releases.NEWEST.shortText() + ", or latest";
-        session.needs(session.words().size() == 1, "exactly one release is needed: " + expected);
-        var target = Releases.named(session.word(0));
+        session.require(session.args().size() == 1, "exactly one release is needed: " + expected);
+        var target = Releases.byName(session.arg(0));
         if (target == null) {
             throw CommandException.badArguments(
-                    "unsupported release " + GoStrconv.quote(session.word(0)) + ": " + expected);
+                    "unsupported release " + GoStrconv.quote(session.arg(0)) + ": " + expected);
         }
-        session.needs(!session.flags().duration("timeout").isNegative(), "--timeout must not be negative");
+        session.require(!session.flags().duration("timeout").isNegative(), "--timeout must not be negative");
         if (session.format() != Format.SIMPLE) {
             throw new CommandException(
                     ExitCode.BAD_FEATURE, session.format().flag() + " not supported as output format");
@@ -62,9 +62,9 @@ final class ChangeReleaseCommand {
         var findings = Doctor.examine(session, target).stream()
                 .filter(finding -> finding.severity() != Severity.INFO)
                 .toList();
-        FindingsPrinter.lines(findings).forEach(session::say);
+        FindingsPrinter.lines(findings).forEach(session::println);
         if (Severity.highest(findings) == Severity.UNSAFE) {
-            throw refused(List.of("the doctor's findings above make it unsafe"));
+            throw rejectionError(List.of("the doctor's findings above make it unsafe"));
         }
         var client = new ReleaseClient(session);
         var plan = plan(client);
@@ -84,20 +84,20 @@ final class ChangeReleaseCommand {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
         if (plan.getObstaclesCount() > 0) {
-            throw refused(plan.getObstaclesList());
+            throw rejectionError(plan.getObstaclesList());
         }
         var unresponsive = plan.getMembersList().stream()
                 .filter(member -> member.getRelease().isEmpty())
-                .map(ChangeReleaseCommand::pending)
+                .map(ChangeReleaseCommand::describePending)
                 .toList();
         if (!unresponsive.isEmpty()) {
-            throw refused(unresponsive);
+            throw rejectionError(unresponsive);
         }
         printPlan(plan);
         return plan;
     }
 
-    private CommandException refused(List<String> reasons) {
+    private CommandException rejectionError(List<String> reasons) {
         return new CommandException(
                 ExitCode.ERROR,
                 FindingsPrinter.escape("cannot change the release to " + target.shortText()
@@ -120,7 +120,7 @@ final class ChangeReleaseCommand {
                             : " which must be from that CA and valid for client authentication."));
         }
         if (session.flags().is("dry-run")) {
-            var next = plan.getStep().isEmpty() ? waitingFor(plan) : plan.getStep();
+            var next = plan.getStep().isEmpty() ? describeWait(plan) : plan.getStep();
             print(plan.getComplete() ? "Nothing to do." : "Next step: " + next + ". Nothing was changed.");
         }
     }
@@ -128,16 +128,16 @@ final class ChangeReleaseCommand {
     private boolean mayLockOutClients(ChangeReleaseResponse plan) throws CommandException, IOException {
         var encryption = session.target().encryption();
         return Feature.TRUSTED_CA_REQUIRES_CERTS.in(target)
-                && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(Releases.named(plan.getClusterVersion()))
-                && (encryption.wanted() == Target.TlsMode.UNLESS_HTTP
+                && !Feature.TRUSTED_CA_REQUIRES_CERTS.in(Releases.byName(plan.getClusterVersion()))
+                && (encryption.mode() == Target.TlsMode.UNLESS_HTTP
                         || session.target().endpoints().stream().anyMatch(url -> url.startsWith("https:")));
     }
 
     private void execute(ReleaseClient client) throws CommandException, InterruptedException {
         var timeout = session.flags().duration("timeout");
-        long started = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (!advance(client)) {
-            if (!timeout.isZero() && System.nanoTime() - started > timeout.toNanos()) {
+            if (!timeout.isZero() && System.nanoTime() - startNanos > timeout.toNanos()) {
                 throw new CommandException(
                         ExitCode.ERROR,
                         "the change to " + target.shortText() + " is not complete; run the command again to continue");
@@ -152,7 +152,7 @@ final class ChangeReleaseCommand {
         try {
             response = client.change(request);
         } catch (ReleaseClient.UnavailableException e) {
-            progress("wait for a Cetera member to respond (" + e.getMessage() + ")");
+            printProgress("wait for a Cetera member to respond (" + e.getMessage() + ")");
             return false;
         }
         if (response.getObstaclesCount() > 0) {
@@ -162,26 +162,26 @@ final class ChangeReleaseCommand {
                             + String.join("; ", response.getObstaclesList())));
         }
         if (!response.getComplete()) {
-            progress(response.getStep().isEmpty() ? waitingFor(response) : response.getStep());
+            printProgress(response.getStep().isEmpty() ? describeWait(response) : response.getStep());
         }
         return response.getComplete();
     }
 
-    private static String waitingFor(ChangeReleaseResponse response) {
+    private static String describeWait(ChangeReleaseResponse response) {
         var members = response.getMembersList().stream()
                 .filter(member -> !member.getPending().isEmpty())
-                .map(ChangeReleaseCommand::pending)
+                .map(ChangeReleaseCommand::describePending)
                 .collect(Collectors.joining("; "));
         return members.isEmpty()
                 ? "wait for the leader to change the cluster version"
                 : "wait at cluster version " + response.getClusterVersion() + ": " + members;
     }
 
-    private static String pending(MemberRelease member) {
+    private static String describePending(MemberRelease member) {
         return "member " + member.getName() + " " + member.getPending();
     }
 
-    private void progress(String step) {
+    private void printProgress(String step) {
         if (!step.equals(lastProgress)) {
             lastProgress = step;
             print("Step: " + step + ".");
@@ -190,7 +190,7 @@ final class ChangeReleaseCommand {
 
     /// Prints a line, escaped because member names are user input.
     private void print(String line) {
-        session.say(FindingsPrinter.escape(line));
+        session.println(FindingsPrinter.escape(line));
         session.terminal().out().flush();
     }
 }

@@ -34,7 +34,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /// The `check` commands, which measure a cluster's write performance and its memory use for a given amount of data.
 public final class CheckCommands {
-    private static final int SECONDS = 60;
+    private static final int DURATION_SECONDS = 60;
     private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(30);
     /// The number of connections shared by a check's clients. Requests on one connection are multiplexed.
     private static final int CONNECTIONS = 8;
@@ -44,7 +44,7 @@ public final class CheckCommands {
     private static final Flag DEFRAGMENT = Flag.bool("auto-defrag", false, "defragment the backend after the check");
 
     /// Returns the `check` group, with a command that belongs to another package.
-    public static Command<Session> with(Command<Session> offlineCheck) {
+    public static Command<Session> group(Command<Session> offlineCheck) {
         return Command.group(
                 "check <subcommand>",
                 "Checks a cluster's performance and memory use, or a data directory",
@@ -55,7 +55,7 @@ public final class CheckCommands {
                                 "Measures write throughput and latency for 60 seconds",
                                 CheckCommands::performance,
                                 load("performance check's"),
-                                prefix("/etcdctl-check-perf/", "performance check's"),
+                                prefixFlag("/etcdctl-check-perf/", "performance check's"),
                                 COMPACT,
                                 DEFRAGMENT),
                         Command.of(
@@ -63,10 +63,10 @@ public final class CheckCommands {
                                         "Measures the memory that a member needs for a given amount of data",
                                         CheckCommands::dataScale,
                                         load("datascale check's"),
-                                        prefix("/etcdctl-check-datascale/", "datascale check's"),
+                                        prefixFlag("/etcdctl-check-datascale/", "datascale check's"),
                                         COMPACT,
                                         DEFRAGMENT)
-                                .telling("""
+                                .withDescription("""
                                     Measures the first of --endpoints, which is the local member by default.
                                     """),
                         offlineCheck));
@@ -74,12 +74,13 @@ public final class CheckCommands {
 
     private CheckCommands() {}
 
-    private static Flag load(String owner) {
-        return Flag.text("load", "s", "the " + owner + " load: s (small), m (medium), l (large) or xl (extra large)");
+    private static Flag load(String checkName) {
+        return Flag.text(
+                "load", "s", "the " + checkName + " load: s (small), m (medium), l (large) or xl (extra large)");
     }
 
-    private static Flag prefix(String defaultValue, String owner) {
-        return Flag.text("prefix", defaultValue, "prefix of the " + owner + " keys");
+    private static Flag prefixFlag(String defaultValue, String checkName) {
+        return Flag.text("prefix", defaultValue, "prefix of the " + checkName + " keys");
     }
 
     private static LoadProfile load(Session session) throws CommandException {
@@ -90,19 +91,19 @@ public final class CheckCommands {
 
     private static void performance(Session session) throws CommandException, IOException, InterruptedException {
         var load = load(session);
-        var prefix = emptyPrefix(session, "first.");
+        var prefix = requireEmptyPrefix(session, "first.");
         var latencySamples = new LatencySamples();
-        var loadGenerator = writers(session, load, prefix, 256, 1024, latencySamples);
+        var loadGenerator = newLoadGenerator(session, load, prefix, 256, 1024, latencySamples);
         long startNanos = System.nanoTime();
         var rateLimiter = new RateLimiter(
                 load.writesPerSecond(),
                 load.clients(),
                 startNanos,
-                Duration.ofSeconds(SECONDS).toNanos());
-        try (var bar = session.progress(ProgressBar.Visibility.AT_ONCE, SECONDS, String::valueOf)) {
+                Duration.ofSeconds(DURATION_SECONDS).toNanos());
+        try (var bar = session.progress(ProgressBar.Visibility.IMMEDIATE, DURATION_SECONDS, String::valueOf)) {
             var clock = Thread.ofVirtual().name("clock").start(() -> {
                 try {
-                    for (int i = 0; i < SECONDS; i++) {
+                    for (int i = 0; i < DURATION_SECONDS; i++) {
                         Thread.sleep(Duration.ofSeconds(1));
                         bar.add(1);
                     }
@@ -110,7 +111,7 @@ public final class CheckCommands {
                     Thread.currentThread().interrupt();
                 }
             });
-            loadGenerator.atPace(rateLimiter);
+            loadGenerator.runAtRate(rateLimiter);
             clock.join();
         }
         var summary = latencySamples.summary(System.nanoTime() - startNanos);
@@ -124,58 +125,59 @@ public final class CheckCommands {
         printErrors(session, summary);
         int rate = (int) summary.perSecond() + 1;
         boolean throughputOk = summary.perSecond() / load.writesPerSecond() > 0.9;
-        session.say(
+        session.println(
                 throughputOk
                         ? "PASS: Throughput is " + rate + " writes/s"
                         : "FAIL: Throughput too low: " + rate + " writes/s");
-        boolean latencyOk = summary.slowest() <= 0.5;
-        session.say((latencyOk ? "PASS: Slowest request took " : "Slowest request took too long: ")
-                + seconds(summary.slowest()));
-        boolean deviationOk = summary.deviation() <= 0.1;
-        session.say((deviationOk ? "PASS: Stddev is " : "Stddev too high: ") + seconds(summary.deviation()));
+        boolean latencyOk = summary.slowestSeconds() <= 0.5;
+        session.println((latencyOk ? "PASS: Slowest request took " : "Slowest request took too long: ")
+                + formatSeconds(summary.slowestSeconds()));
+        boolean deviationOk = summary.stddevSeconds() <= 0.1;
+        session.println(
+                (deviationOk ? "PASS: Stddev is " : "Stddev too high: ") + formatSeconds(summary.stddevSeconds()));
         if (!(noErrors && throughputOk && latencyOk && deviationOk)) {
-            session.say("FAIL");
-            throw CommandException.told(ExitCode.ERROR);
+            session.println("FAIL");
+            throw CommandException.alreadyReported(ExitCode.ERROR);
         }
-        session.say("PASS");
+        session.println("PASS");
     }
 
-    private static String seconds(double value) {
+    private static String formatSeconds(double value) {
         return String.format(Locale.ROOT, "%fs", value);
     }
 
     private static void printErrors(Session session, LatencySamples.Summary summary) {
         if (!summary.errors().isEmpty()) {
-            session.say("FAIL: too many errors");
-            summary.errors().forEach((error, count) -> session.say("FAIL: ERROR(" + error + ") -> " + count));
+            session.println("FAIL: too many errors");
+            summary.errors().forEach((error, count) -> session.println("FAIL: ERROR(" + error + ") -> " + count));
         }
     }
 
     private static void dataScale(Session session) throws CommandException, IOException, InterruptedException {
         var load = load(session);
-        var prefix = emptyPrefix(session, "first");
+        var prefix = requireEmptyPrefix(session, "first");
         var latencySamples = new LatencySamples();
-        double before = memory(session, "before");
-        session.say("Start data scale check for work load [" + load.pairs()
+        double bytesBefore = residentBytes(session, "before");
+        session.println("Start data scale check for work load [" + load.keyCount()
                 + " key-value pairs, 1024 bytes per key-value, " + load.clients() + " concurrent clients].");
         session.terminal().out().flush();
-        var loadGenerator = writers(session, load, prefix, 512, 512, latencySamples);
-        try (var bar = session.progress(ProgressBar.Visibility.AT_ONCE, load.pairs(), String::valueOf)) {
-            loadGenerator.all(load.pairs(), () -> bar.add(1));
+        var loadGenerator = newLoadGenerator(session, load, prefix, 512, 512, latencySamples);
+        try (var bar = session.progress(ProgressBar.Visibility.IMMEDIATE, load.keyCount(), String::valueOf)) {
+            loadGenerator.runUnthrottled(load.keyCount(), () -> bar.add(1));
         }
-        double after = memory(session, "after");
+        double bytesAfter = residentBytes(session, "after");
         cleanUp(session, prefix);
         var summary = latencySamples.summary(1);
         if (!summary.errors().isEmpty()) {
             printErrors(session, summary);
-            throw CommandException.told(ExitCode.ERROR);
+            throw CommandException.alreadyReported(ExitCode.ERROR);
         }
-        var megabytes = String.format(Locale.ROOT, "%.2f", (after - before) / (1024 * 1024));
-        session.say("PASS: Approximate system memory used : " + megabytes + " MB.");
+        var megabytes = String.format(Locale.ROOT, "%.2f", (bytesAfter - bytesBefore) / (1024 * 1024));
+        session.println("PASS: Approximate system memory used : " + megabytes + " MB.");
     }
 
     /// Returns the resident memory of the first endpoint's process, in bytes.
-    private static double memory(Session session, String when)
+    private static double residentBytes(Session session, String phase)
             throws CommandException, IOException, InterruptedException {
         var metric = "process_resident_memory_bytes";
         var target = session.target();
@@ -183,16 +185,17 @@ public final class CheckCommands {
             var response = http.get(target.endpoints().getFirst(), "/metrics");
             var bytes = MemberMetrics.parse(response.body(), metric).value(metric);
             if (bytes.isEmpty()) {
-                session.say(response.status() == 0 ? response.failure() : "could not find: " + metric);
-                session.say("FAIL: Could not read " + metric + " " + when + " the put operations.");
-                throw CommandException.told(ExitCode.ERROR);
+                session.println(response.status() == 0 ? response.failure() : "could not find: " + metric);
+                session.println("FAIL: Could not read " + metric + " " + phase + " the put operations.");
+                throw CommandException.alreadyReported(ExitCode.ERROR);
             }
             return (double) bytes.getAsLong();
         }
     }
 
     /// Returns the prefix after checking that it has no keys, which the final cleanup would otherwise delete.
-    private static ByteString emptyPrefix(Session session, String lastWord) throws CommandException, IOException {
+    private static ByteString requireEmptyPrefix(Session session, String messageSuffix)
+            throws CommandException, IOException {
         var prefix = session.flags().text("prefix");
         var bytes = Session.bytes(session.flags().raw("prefix"));
         var request = RangeRequest.newBuilder()
@@ -201,12 +204,16 @@ public final class CheckCommands {
                 .setLimit(1)
                 .build();
         var response = session.call(
-                KVGrpc.getRangeMethod(), request, RetryPolicy.ALWAYS, Duration.ofSeconds(SECONDS), ExitCode.ERROR);
+                KVGrpc.getRangeMethod(),
+                request,
+                RetryPolicy.ALWAYS,
+                Duration.ofSeconds(DURATION_SECONDS),
+                ExitCode.ERROR);
         if (response.getKvsCount() > 0) {
             throw new CommandException(
                     ExitCode.INVALID_INPUT,
                     "prefix " + GoStrconv.quote(prefix) + " has keys. Delete with etcdctl del --prefix " + prefix + " "
-                            + lastWord);
+                            + messageSuffix);
         }
         return bytes;
     }
@@ -215,7 +222,7 @@ public final class CheckCommands {
         return prefix.isEmpty() ? RangeEnds.NO_END : prefix;
     }
 
-    private static LoadGenerator writers(
+    private static LoadGenerator newLoadGenerator(
             Session session,
             LoadProfile load,
             ByteString prefix,
@@ -243,10 +250,10 @@ public final class CheckCommands {
                 .setKey(startKey(prefix))
                 .setRangeEnd(RangeEnds.prefixEnd(prefix))
                 .build();
-        var deleted = session.call(
+        var response = session.call(
                 KVGrpc.getDeleteRangeMethod(), delete, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
         if (session.flags().is("auto-compact")) {
-            compact(session, deleted.getHeader().getRevision());
+            compact(session, response.getHeader().getRevision());
         }
         if (session.flags().is("auto-defrag")) {
             for (var endpoint : session.target().endpoints()) {
@@ -256,18 +263,18 @@ public final class CheckCommands {
     }
 
     private static void compact(Session session, long revision) throws CommandException, IOException {
-        session.say("Compacting with revision " + revision);
+        session.println("Compacting with revision " + revision);
         var request = CompactionRequest.newBuilder()
                 .setRevision(revision)
                 .setPhysical(true)
                 .build();
         var _ = session.call(
                 KVGrpc.getCompactMethod(), request, RetryPolicy.IF_NOT_SENT, CLEANUP_TIMEOUT, ExitCode.ERROR);
-        session.say("Compacted with revision " + revision);
+        session.println("Compacted with revision " + revision);
     }
 
     private static void defragment(Session session, String endpoint) throws CommandException, IOException {
-        session.say("Defragmenting " + GoStrconv.quote(endpoint));
+        session.println("Defragmenting " + GoStrconv.quote(endpoint));
         try {
             var _ = session.rpc()
                     .callAt(
@@ -278,6 +285,6 @@ public final class CheckCommands {
         } catch (RpcException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
-        session.say("Defragmented " + GoStrconv.quote(endpoint));
+        session.println("Defragmented " + GoStrconv.quote(endpoint));
     }
 }

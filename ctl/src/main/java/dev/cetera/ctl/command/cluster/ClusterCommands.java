@@ -29,7 +29,7 @@ public final class ClusterCommands {
                                             "wal-dir",
                                             "",
                                             "the WAL directory of each --data-dir, if they are separate"))
-                            .telling("""
+                            .withDescription("""
                             Exit codes: 0 healthy, 10 warning, 11 unsafe. Any other code means that the examination failed.
 
                             """),
@@ -37,7 +37,7 @@ public final class ClusterCommands {
                                     "status",
                                     "Shows each member's role, health and lag, and what autopilot is doing",
                                     session -> StatusCommand.run(session))
-                            .telling("""
+                            .withDescription("""
                             The exit code is 1 if the cluster has no quorum.
 
                             """),

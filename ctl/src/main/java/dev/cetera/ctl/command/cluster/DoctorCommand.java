@@ -25,7 +25,7 @@ final class DoctorCommand {
     private DoctorCommand() {}
 
     static void run(Session session) throws CommandException, IOException, InterruptedException {
-        session.needs(session.words().isEmpty(), "cluster doctor takes no arguments");
+        session.require(session.args().isEmpty(), "cluster doctor takes no arguments");
         var format = session.format();
         if (format != Format.SIMPLE && format != Format.JSON) {
             throw new CommandException(ExitCode.BAD_FEATURE, format.flag() + " not supported as output format");
@@ -40,30 +40,33 @@ final class DoctorCommand {
         session.print(FindingsPrinter.report(findings, target));
         switch (Severity.highest(findings)) {
             case INFO -> {}
-            case WARNING -> throw CommandException.told(ExitCode.DOCTOR_WARNING);
-            case UNSAFE -> throw CommandException.told(ExitCode.DOCTOR_UNSAFE);
+            case WARNING -> throw CommandException.alreadyReported(ExitCode.DOCTOR_WARNING);
+            case UNSAFE -> throw CommandException.alreadyReported(ExitCode.DOCTOR_UNSAFE);
         }
     }
 
     private static List<DataDirectory> directories(Session session) throws CommandException, IOException {
-        var data = paths(session, "data-dir");
-        var wal = paths(session, "wal-dir");
-        session.needs(wal.isEmpty() || wal.size() == data.size(), "--wal-dir must be given once for each --data-dir");
-        return IntStream.range(0, data.size())
-                .mapToObj(
-                        i -> wal.isEmpty() ? DataDirectory.of(data.get(i)) : new DataDirectory(data.get(i), wal.get(i)))
+        var dataDirs = paths(session, "data-dir");
+        var walDirs = paths(session, "wal-dir");
+        session.require(
+                walDirs.isEmpty() || walDirs.size() == dataDirs.size(),
+                "--wal-dir must be given once for each --data-dir");
+        return IntStream.range(0, dataDirs.size())
+                .mapToObj(i -> walDirs.isEmpty()
+                        ? DataDirectory.of(dataDirs.get(i))
+                        : new DataDirectory(dataDirs.get(i), walDirs.get(i)))
                 .distinct()
                 .toList();
     }
 
     /// An empty value, as from an unset shell variable, must not select the live cluster or the working directory.
     private static List<Path> paths(Session session, String flag) throws CommandException, IOException {
-        if (!session.flags().isGiven(flag)) {
+        if (!session.flags().isSet(flag)) {
             return List.of();
         }
         var text = session.flags().text(flag);
         var names = Files.isDirectory(Path.of(text)) ? List.of(text) : List.of(text.split(",", -1));
-        session.needs(!names.contains(""), "empty string is passed to --" + flag + " option");
+        session.require(!names.contains(""), "empty string is passed to --" + flag + " option");
         var paths = new ArrayList<Path>();
         for (var name : names) {
             // The recovery steps copy and rename these paths, which must not be links.
@@ -75,9 +78,9 @@ final class DoctorCommand {
 
     private static @Nullable Version target(Session session) throws CommandException {
         var name = session.flags().text("target");
-        var release = Releases.named(name);
-        session.needs(
-                release != null || !session.flags().isGiven("target"),
+        var release = Releases.byName(name);
+        session.require(
+                release != null || !session.flags().isSet("target"),
                 "unsupported --target " + GoStrconv.quote(name) + ": expected " + Releases.DEFAULT.shortText() + " to "
                         + Releases.NEWEST.shortText() + ", or latest");
         return release;

@@ -34,10 +34,10 @@ public final class DowngradeCommands {
     private DowngradeCommands() {}
 
     private static String target(Session session) throws CommandException {
-        session.needs(!session.words().isEmpty(), "TARGET_VERSION not provided");
-        session.needs(session.words().size() == 1, "too many arguments");
-        session.needs(!session.word(0).isEmpty(), "target version not provided");
-        return session.word(0);
+        session.require(!session.args().isEmpty(), "TARGET_VERSION not provided");
+        session.require(session.args().size() == 1, "too many arguments");
+        session.require(!session.arg(0).isEmpty(), "target version not provided");
+        return session.arg(0);
     }
 
     /// Cancels a downgrade. etcd then raises the cluster version automatically, whereas Cetera raises it only on
@@ -51,11 +51,11 @@ public final class DowngradeCommands {
                 .build();
         try {
             var version =
-                    Releases.named(new ReleaseClient(session).change(request).getClusterVersion());
+                    Releases.byName(new ReleaseClient(session).change(request).getClusterVersion());
             if (version != null && !version.equals(Releases.NEWEST)) {
-                session.complain("The cluster stays at release " + version.shortText()
+                session.warn("The cluster stays at release " + version.shortText()
                         + ", because Cetera raises it only on request: ceteractl cluster upgrade "
-                        + VersionPolicy.following(version).shortText());
+                        + VersionPolicy.nextMinor(version).shortText());
             }
         } catch (CommandException | ReleaseClient.UnavailableException _) {
             // No Cetera member responded, but the cancellation has succeeded.
@@ -68,7 +68,7 @@ public final class DowngradeCommands {
                 .setAction(action)
                 .setVersion(version)
                 .build();
-        var response = session.order(MaintenanceGrpc.getDowngradeMethod(), request);
+        var response = session.callOnce(MaintenanceGrpc.getDowngradeMethod(), request);
         session.print(ClusterPrinter.downgrade(action.name().toLowerCase(Locale.ROOT), response));
     }
 }

@@ -39,7 +39,7 @@ public final class EndpointCommands {
                                     "status",
                                     "Shows each endpoint's version, database size and Raft state",
                                     EndpointCommands::status)
-                            .telling("""
+                            .withDescription("""
                                     The simple output format is one line per endpoint, with comma-separated fields:
                                     endpoint, ID, version, database size, whether it is the leader, Raft term, Raft index.
                                     --output-release adds the columns of later releases.
@@ -56,34 +56,35 @@ public final class EndpointCommands {
     private static void health(Session session) throws CommandException, IOException, InterruptedException {
         var target = session.target();
         var timeout = session.timeout();
-        boolean alarms = session.has(Feature.CTL_HEALTH_ALARMS);
+        boolean checkAlarms = session.has(Feature.CTL_HEALTH_ALARMS);
         // Results are in completion order.
         var results = new ConcurrentLinkedQueue<Health>();
         var threads = new ArrayList<Thread>();
         for (var endpoint : session.selectedEndpoints()) {
             threads.add(Thread.ofVirtual()
                     .name("health")
-                    .start(() -> results.add(health(endpoint, target.at(List.of(endpoint)), timeout, alarms))));
+                    .start(() -> results.add(
+                            health(endpoint, target.withEndpoints(List.of(endpoint)), timeout, checkAlarms))));
         }
         for (var thread : threads) {
             thread.join();
         }
-        var all = List.copyOf(results);
-        var stderr = new Output(session.terminal().err(), Output.Bytes.RAW, Output.Pairs.KEYS_AND_VALUES);
-        session.print(EndpointPrinter.health(all, stderr));
-        if (!all.stream().allMatch(Health::isGood)) {
+        var healths = List.copyOf(results);
+        var stderr = new Output(session.terminal().err(), Output.Encoding.RAW, Output.KeyValueMode.KEYS_AND_VALUES);
+        session.print(EndpointPrinter.health(healths, stderr));
+        if (!healths.stream().allMatch(Health::isHealthy)) {
             throw new CommandException(ExitCode.ERROR, "unhealthy cluster");
         }
     }
 
-    /// An endpoint is healthy if it can read a key and, with `alarms`, has no active alarm.
-    private static Health health(String endpoint, Target target, Duration timeout, boolean alarms) {
+    /// An endpoint is healthy if it can read a key and, with `checkAlarms`, has no active alarm.
+    private static Health health(String endpoint, Target target, Duration timeout, boolean checkAlarms) {
         long startNanos = System.nanoTime();
-        try (var rpc = Rpc.to(target)) {
+        try (var rpc = Rpc.connect(target)) {
             startNanos = System.nanoTime();
             read(rpc, timeout);
-            var took = Duration.ofNanos(System.nanoTime() - startNanos);
-            return new Health(endpoint, took, alarms ? alarms(rpc, timeout.minus(took)) : "");
+            var latency = Duration.ofNanos(System.nanoTime() - startNanos);
+            return new Health(endpoint, latency, checkAlarms ? describeAlarms(rpc, timeout.minus(latency)) : "");
         } catch (RpcException | IllegalArgumentException e) {
             return new Health(
                     endpoint, Duration.ofNanos(System.nanoTime() - startNanos), String.valueOf(e.getMessage()));
@@ -103,17 +104,17 @@ public final class EndpointCommands {
     }
 
     /// Returns the error text for the active alarms; empty if there are none.
-    private static String alarms(Rpc rpc, Duration timeout) {
+    private static String describeAlarms(Rpc rpc, Duration timeout) {
         try {
-            var active = rpc.call(
+            var activeAlarms = rpc.call(
                             MaintenanceGrpc.getAlarmMethod(),
                             AlarmRequest.getDefaultInstance(),
                             RetryPolicy.ALWAYS,
                             timeout)
                     .getAlarmsList();
-            return active.isEmpty()
+            return activeAlarms.isEmpty()
                     ? ""
-                    : active.stream()
+                    : activeAlarms.stream()
                             .map(alarm -> switch (alarm.getAlarm()) {
                                 case NOSPACE, CORRUPT -> alarm.getAlarm().name();
                                 case NONE, UNRECOGNIZED -> "UNKNOWN";
@@ -127,7 +128,7 @@ public final class EndpointCommands {
     private static void status(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
         var results = new ArrayList<EndpointPrinter.Status>();
-        var failed = false;
+        var hasFailure = false;
         for (var endpoint : session.selectedEndpoints()) {
             try {
                 var response = rpc.callAt(
@@ -137,13 +138,13 @@ public final class EndpointCommands {
                         session.timeout());
                 results.add(new EndpointPrinter.Status(endpoint, response));
             } catch (RpcException e) {
-                failed = true;
-                session.complain("Failed to get the status of endpoint " + endpoint + " (" + e.getMessage() + ")");
+                hasFailure = true;
+                session.warn("Failed to get the status of endpoint " + endpoint + " (" + e.getMessage() + ")");
             }
         }
         session.print(EndpointPrinter.status(results, session.out()));
-        if (failed) {
-            throw CommandException.told(ExitCode.ERROR);
+        if (hasFailure) {
+            throw CommandException.alreadyReported(ExitCode.ERROR);
         }
     }
 
@@ -160,7 +161,7 @@ public final class EndpointCommands {
                 results.add(new EndpointPrinter.Hash(endpoint, response));
             } catch (RpcException e) {
                 failure = String.valueOf(e.getMessage());
-                session.complain("Failed to get the hash of endpoint " + endpoint + " (" + failure + ")");
+                session.warn("Failed to get the hash of endpoint " + endpoint + " (" + failure + ")");
             }
         }
         session.print(EndpointPrinter.hashes(results, session.out()));

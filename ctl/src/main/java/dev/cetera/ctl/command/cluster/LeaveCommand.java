@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// session's thread.
 final class LeaveCommand {
     /// For five seconds after a peer has connected, members reject a removal that depends on it.
-    private static final Duration RETRY_LIMIT = Duration.ofSeconds(20);
+    private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(20);
 
     private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
 
@@ -45,12 +45,12 @@ final class LeaveCommand {
     }
 
     static void run(Session session) throws CommandException, IOException, InterruptedException {
-        session.needs(session.words().size() == 1, "cluster leave needs the name or ID of one member");
-        var argument = session.word(0);
+        session.require(session.args().size() == 1, "cluster leave needs the name or ID of one member");
+        var argument = session.arg(0);
         var status = StatusCommand.query(session);
         if (!status.getHasQuorum()) {
             // The member list of such an observer may be outdated, so not even --if-present can succeed.
-            throw refusal("the cluster has no quorum; see 'ceteractl cluster status'");
+            throw cannotLeaveError("the cluster has no quorum; see 'ceteractl cluster status'");
         }
         var members = status.getMembersList().stream()
                 .map(member -> Member.newBuilder()
@@ -60,38 +60,38 @@ final class LeaveCommand {
                 .toList();
         var id = MemberArgument.find(session, argument, members);
         if (id == null) {
-            id = unstartedAt(status, argument);
+            id = findUnstartedByHost(status, argument);
         }
         if (id != null) {
             new LeaveCommand(session, id).leave(status);
         } else if (session.flags().is("if-present")) {
-            session.say("No member has the name or ID " + GoStrconv.quote(argument));
+            session.println("No member has the name or ID " + GoStrconv.quote(argument));
         } else {
-            throw MemberArgument.unknown(argument, members);
+            throw MemberArgument.unknownMemberError(argument, members);
         }
     }
 
     /// Returns the only member that has no name yet and whose peer URL has this host, or one whose first label it is.
     /// `--if-present` would otherwise report success while that member stays.
-    static @Nullable Long unstartedAt(ClusterStatusResponse status, String name) {
+    static @Nullable Long findUnstartedByHost(ClusterStatusResponse status, String name) {
         var host = Pattern.compile("://" + Pattern.quote(name) + "[.:]");
-        var found = status.getMembersList().stream()
+        var matches = status.getMembersList().stream()
                 .filter(member -> member.getName().isEmpty()
                         && member.getPeerURLsList().stream().anyMatch(host.asPredicate()))
                 .toList();
-        return found.size() == 1 && !name.matches("\\d+") ? found.getFirst().getID() : null;
+        return matches.size() == 1 && !name.matches("\\d+") ? matches.getFirst().getID() : null;
     }
 
-    private void leave(ClusterStatusResponse first) throws CommandException, IOException, InterruptedException {
-        long deadline = System.nanoTime() + RETRY_LIMIT.toNanos();
-        for (var status = first; ; status = StatusCommand.query(session)) {
+    private void leave(ClusterStatusResponse initialStatus) throws CommandException, IOException, InterruptedException {
+        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+        for (var status = initialStatus; ; status = StatusCommand.query(session)) {
             try {
-                attempt(status);
-                session.say("Member " + Long.toHexString(id) + " has left the cluster");
+                tryRemove(status);
+                session.println("Member " + Long.toHexString(id) + " has left the cluster");
                 return;
-            } catch (RpcException failed) {
-                if (!isTransient(failed) || System.nanoTime() - deadline > 0) {
-                    throw new CommandException(ExitCode.ERROR, failed.getMessage());
+            } catch (RpcException e) {
+                if (!isTransient(e) || System.nanoTime() - deadline > 0) {
+                    throw new CommandException(ExitCode.ERROR, e.getMessage());
                 }
                 Thread.sleep(RETRY_PAUSE);
             }
@@ -103,21 +103,21 @@ final class LeaveCommand {
                 .anyMatch(refusal -> refusal.text().equals(failure.getMessage()));
     }
 
-    private void attempt(ClusterStatusResponse status) throws CommandException, IOException {
-        var leaving = status.getMembersList().stream()
+    private void tryRemove(ClusterStatusResponse status) throws CommandException, IOException {
+        var leavingMember = status.getMembersList().stream()
                 .filter(member -> member.getID() == id)
                 .findFirst()
                 .orElse(null);
-        if (leaving == null) {
+        if (leavingMember == null) {
             return;
         }
-        var healthy = remainingHealthyVoters(status, id);
-        if (leaving.getRole() == MemberStatus.Role.LEADER) {
-            moveLeader(leaving, healthy.getFirst());
+        var healthyVoters = remainingHealthyVoters(status, id);
+        if (leavingMember.getRole() == MemberStatus.Role.LEADER) {
+            moveLeader(leavingMember, healthyVoters.getFirst());
         }
         var request = MemberRemoveRequest.newBuilder().setID(id).build();
         // The member itself may stop before it has responded.
-        var endpoint = endpointOfAny(healthy);
+        var endpoint = endpointOfAny(healthyVoters);
         var _ = endpoint == null
                 ? rpc.call(ClusterGrpc.getMemberRemoveMethod(), request, RetryPolicy.IF_NOT_SENT, session.timeout())
                 : rpc.callAt(endpoint, ClusterGrpc.getMemberRemoveMethod(), request, session.timeout());
@@ -126,34 +126,35 @@ final class LeaveCommand {
     /// Returns the healthy voters other than the leaving member, with the least lag first.
     ///
     /// @throws CommandException if they would not be a quorum
-    static List<MemberStatus> remainingHealthyVoters(ClusterStatusResponse status, long leaving)
+    static List<MemberStatus> remainingHealthyVoters(ClusterStatusResponse status, long leavingId)
             throws CommandException {
         var voters = status.getMembersList().stream()
-                .filter(member -> member.getID() != leaving && member.getRole() != MemberStatus.Role.LEARNER)
+                .filter(member -> member.getID() != leavingId && member.getRole() != MemberStatus.Role.LEARNER)
                 .toList();
         if (voters.isEmpty()) {
-            throw refusal("it is the only voter");
+            throw cannotLeaveError("it is the only voter");
         }
-        var healthy = voters.stream()
+        var healthyVoters = voters.stream()
                 .filter(member -> member.getHealth() == MemberStatus.Health.HEALTHY)
                 .sorted(Comparator.comparingLong(member -> member.getLag() < 0 ? Long.MAX_VALUE : member.getLag()))
                 .toList();
-        if (healthy.size() <= voters.size() / 2) {
-            throw refusal("only " + healthy.size() + " of the " + voters.size()
+        if (healthyVoters.size() <= voters.size() / 2) {
+            throw cannotLeaveError("only " + healthyVoters.size() + " of the " + voters.size()
                     + " remaining voters would be healthy, which is no quorum; see 'ceteractl cluster status'");
         }
-        return healthy;
+        return healthyVoters;
     }
 
     private void moveLeader(MemberStatus leader, MemberStatus successor) throws CommandException, IOException {
         var endpoint = endpointOfAny(List.of(leader));
         if (endpoint == null) {
-            throw refusal("it is the leader, and its client URLs do not respond; add its address to --endpoints");
+            throw cannotLeaveError(
+                    "it is the leader, and its client URLs do not respond; add its address to --endpoints");
         }
         var request =
                 MoveLeaderRequest.newBuilder().setTargetID(successor.getID()).build();
         var _ = rpc.callAt(endpoint, MaintenanceGrpc.getMoveLeaderMethod(), request, session.timeout());
-        session.say(
+        session.println(
                 "Leadership transferred from " + Long.toHexString(id) + " to " + Long.toHexString(successor.getID()));
     }
 
@@ -164,19 +165,19 @@ final class LeaveCommand {
         members.forEach(member -> endpoints.addAll(member.getClientURLsList()));
         for (var endpoint : endpoints) {
             try {
-                long responder = rpc.callAt(
+                long responderId = rpc.callAt(
                                 endpoint,
                                 MaintenanceGrpc.getStatusMethod(),
                                 StatusRequest.getDefaultInstance(),
                                 session.timeout())
                         .getHeader()
                         .getMemberId();
-                if (members.stream().anyMatch(member -> member.getID() == responder)) {
+                if (members.stream().anyMatch(member -> member.getID() == responderId)) {
                     return endpoint;
                 }
-            } catch (RpcException failed) {
-                if (Refusal.PERMISSION_DENIED.text().equals(failed.getMessage())) {
-                    throw failed;
+            } catch (RpcException e) {
+                if (Refusal.PERMISSION_DENIED.text().equals(e.getMessage())) {
+                    throw e;
                 }
             } catch (IllegalArgumentException _) {
                 // A member may advertise an invalid URL.
@@ -185,7 +186,7 @@ final class LeaveCommand {
         return null;
     }
 
-    private static CommandException refusal(String reason) {
+    private static CommandException cannotLeaveError(String reason) {
         return new CommandException(ExitCode.ERROR, "the member cannot leave: " + reason);
     }
 }

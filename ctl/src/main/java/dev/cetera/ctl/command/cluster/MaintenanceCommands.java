@@ -22,19 +22,19 @@ public final class MaintenanceCommands {
             List.of(),
             List.of(
                     Command.of("disarm", "Clears all active alarms", MaintenanceCommands::disarm),
-                    Command.of("list", "Shows the active alarms", MaintenanceCommands::alarms)));
+                    Command.of("list", "Shows the active alarms", MaintenanceCommands::listAlarms)));
     public static final Command<Session> MOVE_LEADER = Command.of(
             "move-leader <transferee-member-id>", "Makes another member the leader", MaintenanceCommands::moveLeader);
 
     private MaintenanceCommands() {}
 
-    private static void alarms(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "alarm list command accepts no arguments");
+    private static void listAlarms(Session session) throws CommandException, IOException {
+        session.require(session.args().isEmpty(), "alarm list command accepts no arguments");
         session.print(ClusterPrinter.alarms(activeAlarms(session)));
     }
 
     private static AlarmResponse activeAlarms(Session session) throws CommandException, IOException {
-        return session.ask(
+        return session.callIdempotent(
                 MaintenanceGrpc.getAlarmMethod(),
                 AlarmRequest.newBuilder()
                         .setAction(AlarmRequest.AlarmAction.GET)
@@ -42,23 +42,23 @@ public final class MaintenanceCommands {
     }
 
     private static void disarm(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "alarm disarm command accepts no arguments");
-        var all = AlarmResponse.newBuilder();
+        session.require(session.args().isEmpty(), "alarm disarm command accepts no arguments");
+        var disarmed = AlarmResponse.newBuilder();
         for (var alarm : activeAlarms(session).getAlarmsList()) {
             var request = AlarmRequest.newBuilder()
                     .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
                     .setMemberID(alarm.getMemberID())
                     .setAlarm(alarm.getAlarm())
                     .build();
-            all.addAllAlarms(
-                    session.ask(MaintenanceGrpc.getAlarmMethod(), request).getAlarmsList());
+            disarmed.addAllAlarms(session.callIdempotent(MaintenanceGrpc.getAlarmMethod(), request)
+                    .getAlarmsList());
         }
-        session.print(ClusterPrinter.alarms(all.build()));
+        session.print(ClusterPrinter.alarms(disarmed.build()));
     }
 
     private static void moveLeader(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "move-leader command needs 1 argument");
-        long to = MemberArgument.resolve(session, session.word(0));
+        session.require(session.args().size() == 1, "move-leader command needs 1 argument");
+        long transfereeId = MemberArgument.resolve(session, session.arg(0));
         var rpc = session.rpc();
         try {
             for (var endpoint : session.target().endpoints()) {
@@ -68,10 +68,12 @@ public final class MaintenanceCommands {
                         StatusRequest.getDefaultInstance(),
                         session.timeout());
                 if (status.getLeader() == status.getHeader().getMemberId()) {
-                    var request = MoveLeaderRequest.newBuilder().setTargetID(to).build();
+                    var request = MoveLeaderRequest.newBuilder()
+                            .setTargetID(transfereeId)
+                            .build();
                     var response =
                             rpc.callAt(endpoint, MaintenanceGrpc.getMoveLeaderMethod(), request, session.timeout());
-                    session.print(ClusterPrinter.movedLeader(status.getLeader(), to, response));
+                    session.print(ClusterPrinter.moveLeader(status.getLeader(), transfereeId, response));
                     return;
                 }
             }

@@ -17,40 +17,41 @@ final class MemberArgument {
 
     /// Returns the member ID. A name such as `db1` is also a valid ID, and a member with that ID takes precedence.
     static long resolve(Session session, String argument) throws CommandException, IOException {
-        session.needs(!argument.isEmpty(), "member ID is not provided");
+        session.require(!argument.isEmpty(), "member ID is not provided");
         Long id = parseId(argument);
         // Generated IDs almost always have at least 12 digits. Skip the lookup for them, so that they work wherever
         // they do with etcdctl.
         if (id != null && argument.length() >= 12) {
             return id;
         }
-        List<Member> members = session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+        List<Member> members = session.callIdempotent(
+                        ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
                 .getMembersList();
-        var found = find(session, argument, members);
-        if (found != null) {
-            return found;
+        var memberId = find(session, argument, members);
+        if (memberId != null) {
+            return memberId;
         }
         if (id == null) {
-            throw unknown(argument, members);
+            throw unknownMemberError(argument, members);
         }
         return id;
     }
 
     /// Returns the ID of the listed member with that ID or name, or null.
     static @Nullable Long find(Session session, String argument, List<Member> members) throws CommandException {
-        session.needs(!argument.isEmpty(), "member ID is not provided");
+        session.require(!argument.isEmpty(), "member ID is not provided");
         Long id = parseId(argument);
         if (id != null && members.stream().anyMatch(member -> member.getID() == id)) {
             return id;
         }
-        var named = members.stream()
+        var matches = members.stream()
                 .filter(member -> member.getName().equals(argument))
                 .toList();
-        session.needs(named.size() <= 1, "several members have that name; use an ID: " + describe(named));
-        return named.isEmpty() ? null : named.getFirst().getID();
+        session.require(matches.size() <= 1, "several members have that name; use an ID: " + describe(matches));
+        return matches.isEmpty() ? null : matches.getFirst().getID();
     }
 
-    static CommandException unknown(String argument, List<Member> members) {
+    static CommandException unknownMemberError(String argument, List<Member> members) {
         return CommandException.badArguments(
                 "no member has the name or ID " + GoStrconv.quote(argument) + "; the members are " + describe(members));
     }

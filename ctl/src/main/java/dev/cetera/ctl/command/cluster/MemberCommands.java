@@ -50,7 +50,7 @@ public final class MemberCommands {
                                     "promote <memberID>",
                                     "Makes a learner a voting member, given its ID or name",
                                     MemberCommands::promote)
-                            .telling("""
+                            .withDescription("""
                                     Makes a non-voting learner a voting member of the cluster.
                                     """),
                     Command.<Session>of(
@@ -61,7 +61,7 @@ public final class MemberCommands {
                                             "consistency",
                                             "",
                                             "l (linearizable) or s (serializable); s by default, and l from --output-release=3.5 on"))
-                            .telling("""
+                            .withDescription("""
                                     The simple output format is one line per member, with comma-separated fields:
                                     ID, status, name, peer URLs, client URLs.
                                     """)));
@@ -69,8 +69,8 @@ public final class MemberCommands {
     private MemberCommands() {}
 
     private static void add(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "member name not provided.");
-        var urls = urls(session);
+        session.require(session.args().size() == 1, "member name not provided.");
+        var urls = peerUrls(session);
         try {
             var _ = PeerUrls.parse(urls);
         } catch (BadClusterException e) {
@@ -80,8 +80,8 @@ public final class MemberCommands {
                 .addAllPeerURLs(urls)
                 .setIsLearner(session.flags().is("learner"))
                 .build();
-        var response = session.order(ClusterGrpc.getMemberAddMethod(), request);
-        session.print(ClusterPrinter.added(response, session.out()));
+        var response = session.callOnce(ClusterGrpc.getMemberAddMethod(), request);
+        session.print(ClusterPrinter.memberAdd(response, session.out()));
         if (session.format() == Format.SIMPLE) {
             printStartupEnvironment(session, response);
         }
@@ -89,43 +89,43 @@ public final class MemberCommands {
 
     /// Prints the environment variables with which to start the new member.
     private static void printStartupEnvironment(Session session, MemberAddResponse response) {
-        var name = session.word(0);
+        var name = session.arg(0);
         var cluster = new ArrayList<String>();
         for (var member : response.getMembersList()) {
             var memberName = member.getID() == response.getMember().getID() ? name : member.getName();
             member.getPeerURLsList().forEach(url -> cluster.add(memberName + "=" + url));
         }
-        session.say("");
-        session.say("ETCD_NAME=" + GoStrconv.quote(name));
-        session.say("ETCD_INITIAL_CLUSTER=" + GoStrconv.quote(String.join(",", cluster)));
-        session.say("ETCD_INITIAL_ADVERTISE_PEER_URLS="
+        session.println("");
+        session.println("ETCD_NAME=" + GoStrconv.quote(name));
+        session.println("ETCD_INITIAL_CLUSTER=" + GoStrconv.quote(String.join(",", cluster)));
+        session.println("ETCD_INITIAL_ADVERTISE_PEER_URLS="
                 + GoStrconv.quote(session.flags().text("peer-urls")));
-        session.say("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+        session.println("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
     }
 
     private static void remove(Session session) throws CommandException, IOException {
-        long id = id(session);
+        long id = memberId(session);
         var request = MemberRemoveRequest.newBuilder().setID(id).build();
-        session.print(
-                ClusterPrinter.removed(id, session.order(ClusterGrpc.getMemberRemoveMethod(), request), session.out()));
+        session.print(ClusterPrinter.memberRemove(
+                id, session.callOnce(ClusterGrpc.getMemberRemoveMethod(), request), session.out()));
     }
 
     private static void update(Session session) throws CommandException, IOException {
-        long id = id(session);
+        long id = memberId(session);
         var request = MemberUpdateRequest.newBuilder()
                 .setID(id)
-                .addAllPeerURLs(urls(session))
+                .addAllPeerURLs(peerUrls(session))
                 .build();
-        session.print(
-                ClusterPrinter.updated(id, session.order(ClusterGrpc.getMemberUpdateMethod(), request), session.out()));
+        session.print(ClusterPrinter.memberUpdate(
+                id, session.callOnce(ClusterGrpc.getMemberUpdateMethod(), request), session.out()));
     }
 
     /// Promotes a learner. Clusters before 3.4 have no learners and respond with `Unimplemented`.
     private static void promote(Session session) throws CommandException, IOException {
-        long id = id(session);
+        long id = memberId(session);
         var request = MemberPromoteRequest.newBuilder().setID(id).build();
-        session.print(ClusterPrinter.promoted(
-                id, session.order(ClusterGrpc.getMemberPromoteMethod(), request), session.out()));
+        session.print(ClusterPrinter.memberPromote(
+                id, session.callOnce(ClusterGrpc.getMemberPromoteMethod(), request), session.out()));
     }
 
     private static void list(Session session) throws CommandException, IOException {
@@ -133,7 +133,7 @@ public final class MemberCommands {
         boolean linearizable = consistency.isEmpty()
                 ? session.has(Feature.CTL_LINEARIZABLE_MEMBER_LIST)
                 : !Session.isSerializable(consistency);
-        var response = session.ask(
+        var response = session.callIdempotent(
                 ClusterGrpc.getMemberListMethod(),
                 MemberListRequest.newBuilder().setLinearizable(linearizable).build());
         session.print(ClusterPrinter.members(response, session.out()));
@@ -142,18 +142,18 @@ public final class MemberCommands {
         boolean humanReadable = session.format() == Format.SIMPLE || session.format() == Format.TABLE;
         if (!learners.isEmpty() && humanReadable && !session.has(Feature.CTL_LEARNER_COLUMNS)) {
             // Printed to standard error, because scripts parse the columns on standard output.
-            session.complain("Learners, which do not vote: " + MemberArgument.describe(learners));
+            session.warn("Learners, which do not vote: " + MemberArgument.describe(learners));
         }
     }
 
-    private static List<String> urls(Session session) throws CommandException {
+    private static List<String> peerUrls(Session session) throws CommandException {
         var urls = session.flags().text("peer-urls");
-        session.needs(!urls.isEmpty(), "member peer urls not provided.");
+        session.require(!urls.isEmpty(), "member peer urls not provided.");
         return Arrays.asList(urls.split(",", -1));
     }
 
-    private static long id(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "member ID is not provided");
-        return MemberArgument.resolve(session, session.word(0));
+    private static long memberId(Session session) throws CommandException, IOException {
+        session.require(session.args().size() == 1, "member ID is not provided");
+        return MemberArgument.resolve(session, session.arg(0));
     }
 }

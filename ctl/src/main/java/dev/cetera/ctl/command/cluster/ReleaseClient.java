@@ -43,11 +43,11 @@ final class ReleaseClient {
     private final List<String> endpoints;
 
     ReleaseClient(Session session) throws CommandException, IOException {
-        var all = new LinkedHashSet<>(session.target().endpoints());
-        session.ask(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
+        var urls = new LinkedHashSet<>(session.target().endpoints());
+        session.callIdempotent(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
                 .getMembersList()
-                .forEach(member -> all.addAll(member.getClientURLsList()));
-        this.endpoints = new ArrayList<>(all);
+                .forEach(member -> urls.addAll(member.getClientURLsList()));
+        this.endpoints = new ArrayList<>(urls);
         this.session = session;
         this.target = session.target();
     }
@@ -86,7 +86,7 @@ final class ReleaseClient {
     private Rpc connection(String endpoint) throws CommandException {
         var rpc = connections.get(endpoint);
         if (rpc == null) {
-            rpc = session.connect(target.at(List.of(endpoint)));
+            rpc = session.connect(target.withEndpoints(List.of(endpoint)));
             connections.put(endpoint, rpc);
         }
         return rpc;

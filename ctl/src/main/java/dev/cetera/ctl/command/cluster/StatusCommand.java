@@ -14,11 +14,11 @@ final class StatusCommand {
     private StatusCommand() {}
 
     static void run(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "cluster status takes no arguments");
+        session.require(session.args().isEmpty(), "cluster status takes no arguments");
         var status = query(session);
         session.print(ClusterStatusPrinter.status(status));
         if (!status.getHasQuorum()) {
-            throw CommandException.told(ExitCode.ERROR);
+            throw CommandException.alreadyReported(ExitCode.ERROR);
         }
     }
 
@@ -29,8 +29,8 @@ final class StatusCommand {
                             () -> new CommandException(
                                     ExitCode.ERROR,
                                     "no Cetera member responds; for etcd, use 'endpoint status --cluster' and 'member remove'"));
-        } catch (RpcException failed) {
-            throw new CommandException(ExitCode.ERROR, failed.getMessage());
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 }

@@ -26,12 +26,12 @@ final class TopCommand {
     static void run(Session session) throws CommandException, IOException {
         var printer = printer(session);
         var format = session.format();
-        session.needs(
+        session.require(
                 format == Format.SIMPLE || format == Format.TABLE || format == Format.JSON,
                 "top supports the output formats simple, table and json");
         var report = query(session);
         if (format == Format.JSON) {
-            session.say(printer.json(report));
+            session.println(printer.json(report));
         } else if (session.flags().is("once")
                 || session.terminal().console().get().isEmpty()) {
             session.out().text(printer.text(report));
@@ -40,8 +40,8 @@ final class TopCommand {
             while (awaitRefresh()) {
                 try {
                     show(session, printer.text(query(session)));
-                } catch (CommandException failed) {
-                    show(session, "Error: " + failed.getMessage() + "\n");
+                } catch (CommandException e) {
+                    show(session, "Error: " + e.getMessage() + "\n");
                 }
             }
         }
@@ -51,11 +51,11 @@ final class TopCommand {
         long rows = session.flags().number("limit");
         var sort = session.flags().text("sort");
         var order = Stream.of(UsagePrinter.Order.values())
-                .filter(each -> each.name().toLowerCase(Locale.ROOT).equals(sort))
+                .filter(candidate -> candidate.name().toLowerCase(Locale.ROOT).equals(sort))
                 .findFirst();
-        session.needs(session.words().isEmpty(), "top takes no arguments");
-        session.needs(rows >= 1 && rows <= MAX_ROWS, "--limit must be from 1 to " + MAX_ROWS + ", not " + rows);
-        session.needs(order.isPresent(), "--sort must be requests, read, written, events, time or keys");
+        session.require(session.args().isEmpty(), "top takes no arguments");
+        session.require(rows >= 1 && rows <= MAX_ROWS, "--limit must be from 1 to " + MAX_ROWS + ", not " + rows);
+        session.require(order.isPresent(), "--sort must be requests, read, written, events, time or keys");
         return new UsagePrinter(order.orElseThrow(), (int) rows);
     }
 
@@ -66,8 +66,8 @@ final class TopCommand {
     }
 
     private static boolean awaitRefresh() {
-        var due = new CompletableFuture<Boolean>().completeOnTimeout(true, REFRESH_SECONDS, TimeUnit.SECONDS);
-        return InterruptibleWait.untilSignalOr(due) != InterruptibleWait.End.SIGNAL;
+        var timer = new CompletableFuture<Boolean>().completeOnTimeout(true, REFRESH_SECONDS, TimeUnit.SECONDS);
+        return InterruptibleWait.untilSignalOr(timer) != InterruptibleWait.Reason.SIGNAL;
     }
 
     private static UsageReport query(Session session) throws CommandException, IOException {
@@ -75,8 +75,8 @@ final class TopCommand {
             return UsageQuery.send(session.rpc(), session.target().endpoints(), session.timeout())
                     .orElseThrow(() -> new CommandException(
                             ExitCode.ERROR, "no member reports its usage; etcd members and older releases do not"));
-        } catch (RpcException failed) {
-            throw new CommandException(ExitCode.ERROR, failed.getMessage());
+        } catch (RpcException e) {
+            throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
     }
 }

@@ -29,27 +29,27 @@ public final class ElectCommand {
             "Campaigns in an election, or observes it",
             ElectCommand::run,
             Flag.bool("listen", false, "print each leader instead of campaigning")
-                    .or("l"));
+                    .withShorthand("l"));
 
     private ElectCommand() {}
 
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
-        int count = session.words().size();
-        session.needs(
+        int count = session.args().size();
+        session.require(
                 count == 1 || count == 2, "elect takes one election name argument and an optional proposal argument.");
         boolean listen = session.flags().is("listen");
-        session.needs(count == 2 || listen, "no proposal argument but -l not set");
-        session.needs(count == 1 || !listen, "proposal given but -l is set");
-        var election = new Election(session.word(0));
+        session.require(count == 2 || listen, "no proposal argument but -l not set");
+        session.require(count == 1 || !listen, "proposal given but -l is set");
+        var election = new Election(session.arg(0));
         try {
             if (listen) {
                 observe(session, election);
             } else {
-                var proposal = Session.bytes(session.words().get(1));
+                var proposal = Session.bytes(session.args().get(1));
                 campaign(session, election, Value.of(proposal.asReadOnlyByteBuffer()));
             }
         } catch (EtcdException e) {
-            throw new CommandException(ExitCode.ERROR, RpcException.told(e));
+            throw new CommandException(ExitCode.ERROR, RpcException.goMessage(e));
         }
     }
 
@@ -57,41 +57,43 @@ public final class ElectCommand {
             throws CommandException, IOException, InterruptedException {
         var _ = session.target(); // may prompt for a password, and a terminal read is not interruptible
         // Handle signals from the first step on. Otherwise a newly granted lease would outlive the process.
-        try (var _ = Signals.leaveTime();
-                var lease = InterruptibleWait.interruptibly(
+        try (var _ = Signals.withGracePeriod();
+                var leaseSession = InterruptibleWait.interruptibly(
                         () -> dev.cetera.client.concurrency.Session.open(session.client()))) {
-            var leadership = InterruptibleWait.interruptibly(() -> election.campaign(lease, proposal));
+            var leadership = InterruptibleWait.interruptibly(() -> election.campaign(leaseSession, proposal));
             var request = RangeRequest.newBuilder()
                     .setKey(ByteString.copyFrom(leadership.key().buffer()))
                     .build();
-            session.print(KeyPrinter.range(session.ask(KVGrpc.getRangeMethod(), request)));
-            switch (InterruptibleWait.untilSignalOr(lease.lost())) {
+            session.print(KeyPrinter.range(session.callIdempotent(KVGrpc.getRangeMethod(), request)));
+            switch (InterruptibleWait.untilSignalOr(leaseSession.lost())) {
                 case SIGNAL -> leadership.resign();
-                case LOST -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
+                case COMPLETED -> throw new CommandException(ExitCode.ERROR, "elect: session expired");
             }
         }
     }
 
     private static void observe(Session session, Election election) throws CommandException, IOException {
         // Leaders are printed on other threads, so a failure must be passed to the command's thread.
-        var failed = new CompletableFuture<CommandException>();
-        try (var view = election.observe(session.client(), leader -> printLeader(session, leader, failed))) {
-            if (InterruptibleWait.untilSignalOr(CompletableFuture.anyOf(view.ended(), failed))
-                    == InterruptibleWait.End.LOST) {
-                throw failed.getNow(new CommandException(ExitCode.ERROR, "elect: observer lost"));
+        var printFailure = new CompletableFuture<CommandException>();
+        try (var observation =
+                election.observe(session.client(), leader -> printLeader(session, leader, printFailure))) {
+            if (InterruptibleWait.untilSignalOr(CompletableFuture.anyOf(observation.ended(), printFailure))
+                    == InterruptibleWait.Reason.COMPLETED) {
+                throw printFailure.getNow(new CommandException(ExitCode.ERROR, "elect: observer lost"));
             }
         }
     }
 
-    private static void printLeader(Session session, KeyValue leader, CompletableFuture<CommandException> failed) {
+    private static void printLeader(
+            Session session, KeyValue leader, CompletableFuture<CommandException> printFailure) {
         var response = RangeResponse.newBuilder()
                 .setHeader(ResponseHeader.newBuilder().setRevision(leader.modRevision()))
-                .addKvs(ProtoMessages.pair(leader))
+                .addKvs(ProtoMessages.keyValue(leader))
                 .build();
         try {
             session.print(KeyPrinter.range(response));
         } catch (CommandException e) {
-            failed.complete(e);
+            printFailure.complete(e);
         }
     }
 }

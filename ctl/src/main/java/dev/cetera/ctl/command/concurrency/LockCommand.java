@@ -31,33 +31,34 @@ public final class LockCommand {
     private LockCommand() {}
 
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
-        var words = session.words();
-        session.needs(!words.isEmpty(), "lock takes a lock name argument and an optional command to execute.");
+        var arguments = session.args();
+        session.require(!arguments.isEmpty(), "lock takes a lock name argument and an optional command to execute.");
         var ttl = Duration.ofSeconds(session.flags().number("ttl"));
         var _ = session.target(); // may prompt for a password, and a terminal read is not interruptible
         // Handle signals from the first step on. Otherwise a newly granted lease would outlive the process.
-        try (var _ = Signals.leaveTime();
-                var lease = InterruptibleWait.interruptibly(
+        try (var _ = Signals.withGracePeriod();
+                var leaseSession = InterruptibleWait.interruptibly(
                         () -> dev.cetera.client.concurrency.Session.open(session.client(), ttl))) {
-            var held = InterruptibleWait.interruptibly(() -> new Mutex(lease, Session.key(words.getFirst())).lock());
-            if (words.size() > 1) {
-                exec(session, held, words.subList(1, words.size()));
+            var lock = InterruptibleWait.interruptibly(
+                    () -> new Mutex(leaseSession, Session.key(arguments.getFirst())).lock());
+            if (arguments.size() > 1) {
+                exec(session, lock, arguments.subList(1, arguments.size()));
             } else {
-                hold(session, lease, held);
+                hold(session, leaseSession, lock);
             }
         } catch (EtcdException e) {
-            throw new CommandException(ExitCode.ERROR, RpcException.told(e));
+            throw new CommandException(ExitCode.ERROR, RpcException.goMessage(e));
         }
     }
 
-    private static void exec(Session session, Mutex.Held held, List<String> command)
+    private static void exec(Session session, Mutex.Held lock, List<String> command)
             throws CommandException, IOException, InterruptedException {
         var environment =
-                Map.of("ETCD_LOCK_KEY", held.key().string(), "ETCD_LOCK_REV", String.valueOf(held.fencingToken()));
+                Map.of("ETCD_LOCK_KEY", lock.key().string(), "ETCD_LOCK_REV", String.valueOf(lock.fencingToken()));
         // Defer signals while the child runs, so that it does not outlive the lock. They are not deferred for the
         // unlock, which can block for the lease's TTL if no member responds.
-        var outcome = InterruptibleWait.undisturbed(() -> Exec.run(session, command, environment));
-        held.unlock();
+        var outcome = InterruptibleWait.uninterruptibly(() -> Exec.run(session, command, environment));
+        lock.unlock();
         if (outcome.code() != 0) {
             throw session.has(Feature.CTL_LOCK_EXIT_CODE)
                     ? CommandException.ofChild(outcome)
@@ -65,19 +66,19 @@ public final class LockCommand {
         }
     }
 
-    private static void hold(Session session, dev.cetera.client.concurrency.Session lease, Mutex.Held held)
+    private static void hold(Session session, dev.cetera.client.concurrency.Session leaseSession, Mutex.Held lock)
             throws CommandException, IOException {
         var request = RangeRequest.newBuilder()
-                .setKey(com.google.protobuf.ByteString.copyFrom(held.key().buffer()))
+                .setKey(com.google.protobuf.ByteString.copyFrom(lock.key().buffer()))
                 .build();
-        var response = session.ask(KVGrpc.getRangeMethod(), request);
+        var response = session.callIdempotent(KVGrpc.getRangeMethod(), request);
         if (response.getKvsCount() == 0) {
             throw new CommandException(ExitCode.ERROR, "lock lost on init");
         }
         session.print(KeyPrinter.range(response));
-        switch (InterruptibleWait.untilSignalOr(lease.lost())) {
-            case SIGNAL -> held.unlock();
-            case LOST -> throw new CommandException(ExitCode.ERROR, "session expired");
+        switch (InterruptibleWait.untilSignalOr(leaseSession.lost())) {
+            case SIGNAL -> lock.unlock();
+            case COMPLETED -> throw new CommandException(ExitCode.ERROR, "session expired");
         }
     }
 }

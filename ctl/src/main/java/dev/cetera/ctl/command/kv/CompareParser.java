@@ -11,13 +11,13 @@ public final class CompareParser {
     private CompareParser() {}
 
     public static Compare parse(String line) throws CommandException {
-        int open = line.indexOf('(');
-        if (open < 0) {
+        int parenIndex = line.indexOf('(');
+        if (parenIndex < 0) {
             throw invalidInput("malformed comparison: " + line);
         }
-        var target = line.substring(0, open);
+        var target = line.substring(0, parenIndex);
         var parts = new Parts();
-        parts.read(line.substring(open + 1));
+        parts.read(line.substring(parenIndex + 1));
         if (parts.fieldsParsed < 3) {
             throw invalidInput("malformed comparison: " + line + "; got " + target + "(" + GoStrconv.quote(parts.key)
                     + ") " + parts.operator + " " + GoStrconv.quote(parts.value));
@@ -25,13 +25,14 @@ public final class CompareParser {
         var compare = Compare.newBuilder().setKey(parts.key);
         switch (target) {
             case "ver", "version" ->
-                compare.setTarget(Compare.CompareTarget.VERSION).setVersion(number(parts.value, line));
+                compare.setTarget(Compare.CompareTarget.VERSION).setVersion(parseNumber(parts.value, line));
             case "c", "create" ->
-                compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(number(parts.value, line));
-            case "m", "mod" -> compare.setTarget(Compare.CompareTarget.MOD).setModRevision(number(parts.value, line));
+                compare.setTarget(Compare.CompareTarget.CREATE).setCreateRevision(parseNumber(parts.value, line));
+            case "m", "mod" ->
+                compare.setTarget(Compare.CompareTarget.MOD).setModRevision(parseNumber(parts.value, line));
             case "val", "value" ->
                 compare.setTarget(Compare.CompareTarget.VALUE).setValue(parts.value);
-            case "lease" -> compare.setTarget(Compare.CompareTarget.LEASE).setLease(lease(parts.value, line));
+            case "lease" -> compare.setTarget(Compare.CompareTarget.LEASE).setLease(parseLeaseId(parts.value, line));
             default -> throw invalidInput("malformed comparison: " + line + " (unknown target " + target + ")");
         }
         return compare.setResult(
@@ -47,7 +48,7 @@ public final class CompareParser {
                 .build();
     }
 
-    private static long number(ByteString value, String line) throws CommandException {
+    private static long parseNumber(ByteString value, String line) throws CommandException {
         try {
             return GoStrconv.parseInt(value.toStringUtf8(), 10);
         } catch (IllegalArgumentException e) {
@@ -56,7 +57,7 @@ public final class CompareParser {
     }
 
     /// Parses a lease ID, which is hexadecimal as in all other commands.
-    private static long lease(ByteString value, String line) throws CommandException {
+    private static long parseLeaseId(ByteString value, String line) throws CommandException {
         try {
             return GoStrconv.parseInt(value.toStringUtf8(), 16);
         } catch (IllegalArgumentException e) {
@@ -76,43 +77,43 @@ public final class CompareParser {
         private int fieldsParsed;
 
         void read(String text) {
-            var first = LineSplitter.unquoted(text, 0);
-            if (first.isEmpty()) {
+            var quotedKey = LineSplitter.unquote(text, 0);
+            if (quotedKey.isEmpty()) {
                 return;
             }
-            key = first.get().value();
+            key = quotedKey.get().value();
             fieldsParsed = 1;
-            int at = first.get().end();
-            if (at >= text.length() || text.charAt(at) != ')') {
+            int position = quotedKey.get().end();
+            if (position >= text.length() || text.charAt(position) != ')') {
                 return;
             }
-            int whitespaceStart = at + 1;
-            at = skipWhitespace(text, whitespaceStart);
-            if (at == whitespaceStart) {
+            int whitespaceStart = position + 1;
+            position = skipWhitespace(text, whitespaceStart);
+            if (position == whitespaceStart) {
                 return;
             }
-            int end = at;
+            int end = position;
             while (end < text.length() && !Character.isWhitespace(text.charAt(end))) {
                 end++;
             }
-            if (end == at) {
+            if (end == position) {
                 return;
             }
-            operator = text.substring(at, end);
+            operator = text.substring(position, end);
             fieldsParsed = 2;
-            var second = LineSplitter.unquoted(text, skipWhitespace(text, end));
-            if (second.isPresent()) {
-                value = second.get().value();
+            var quotedValue = LineSplitter.unquote(text, skipWhitespace(text, end));
+            if (quotedValue.isPresent()) {
+                value = quotedValue.get().value();
                 fieldsParsed = 3;
             }
         }
 
         private static int skipWhitespace(String text, int from) {
-            int at = from;
-            while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
-                at++;
+            int position = from;
+            while (position < text.length() && Character.isWhitespace(text.charAt(position))) {
+                position++;
             }
-            return at;
+            return position;
         }
     }
 }

@@ -27,7 +27,7 @@ public final class KeyCommands {
                     "Sets the value of a key",
                     KeyCommands::put,
                     KeyRequests.PUT)
-            .telling("""
+            .withDescription("""
                     Sets the value of a key.
 
                     If <value> is omitted and --ignore-value is not set, the value is read from standard input:
@@ -54,26 +54,27 @@ public final class KeyCommands {
 
     private static void get(Session session) throws CommandException, IOException {
         if (session.has(Feature.CTL_REVISED_USAGE_ERRORS)) {
-            session.needs(
-                    !session.words().isEmpty(),
+            session.require(
+                    !session.args().isEmpty(),
                     "get command needs one argument as key and an optional argument as range_end");
         }
         var request = KeyRequests.get(session.line());
-        session.needs(
+        session.require(
                 !request.getCountOnly() || session.format() == Format.FIELDS,
                 "--count-only is only for `--write-out=fields`");
         var response = session.flags().is("stream")
-                ? streamed(session, request)
-                : session.ask(KVGrpc.getRangeMethod(), request);
+                ? getStreamed(session, request)
+                : session.callIdempotent(KVGrpc.getRangeMethod(), request);
         var out = session.out();
         if (session.flags().is("print-value-only")) {
-            session.needs(session.format() == Format.SIMPLE, "print-value-only is only for `--write-out=simple`.");
-            out = out.showing(Output.Pairs.VALUES);
+            session.require(session.format() == Format.SIMPLE, "print-value-only is only for `--write-out=simple`.");
+            out = out.withMode(Output.KeyValueMode.VALUES);
         }
         session.print(KeyPrinter.range(response), out);
     }
 
-    private static RangeResponse streamed(Session session, RangeRequest request) throws CommandException, IOException {
+    private static RangeResponse getStreamed(Session session, RangeRequest request)
+            throws CommandException, IOException {
         var merged = RangeResponse.newBuilder();
         try {
             session.rpc()
@@ -87,31 +88,31 @@ public final class KeyCommands {
 
     private static void put(Session session) throws CommandException, IOException {
         var request = KeyRequests.put(session.line(), session.terminal().in());
-        session.print(KeyPrinter.put(session.order(KVGrpc.getPutMethod(), request)));
+        session.print(KeyPrinter.put(session.callOnce(KVGrpc.getPutMethod(), request)));
     }
 
     private static void delete(Session session) throws CommandException, IOException, InterruptedException {
         var request = KeyRequests.delete(session.line());
-        if (session.words().size() > 1
+        if (session.args().size() > 1
                 && !session.flags().is("range")
                 && session.has(Feature.CTL_RANGE_DELETE_WARNING)) {
-            session.complain("Warning: Keys between " + GoStrconv.quote(request.getKey()) + " and "
+            session.warn("Warning: Keys between " + GoStrconv.quote(request.getKey()) + " and "
                     + GoStrconv.quote(request.getRangeEnd())
                     + " will be deleted. Please interrupt the command within next 2 seconds to cancel."
                     + " You can provide `--range` flag to avoid the delay.");
             Thread.sleep(Duration.ofSeconds(2));
         }
-        session.print(KeyPrinter.delete(session.order(KVGrpc.getDeleteRangeMethod(), request)));
+        session.print(KeyPrinter.delete(session.callOnce(KVGrpc.getDeleteRangeMethod(), request)));
     }
 
     private static void compact(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "compaction command needs 1 argument.");
-        long revision = Session.number(session.word(0), ExitCode.ERROR, "", "", 10);
+        session.require(session.args().size() == 1, "compaction command needs 1 argument.");
+        long revision = Session.parseNumber(session.arg(0), ExitCode.ERROR, "", "", 10);
         var request = CompactionRequest.newBuilder()
                 .setRevision(revision)
                 .setPhysical(session.flags().is("physical"))
                 .build();
-        var _ = session.order(KVGrpc.getCompactMethod(), request);
-        session.say("compacted revision " + revision);
+        var _ = session.callOnce(KVGrpc.getCompactMethod(), request);
+        session.println("compacted revision " + revision);
     }
 }

@@ -49,26 +49,26 @@ final class KeyRequests {
 
     private KeyRequests() {}
 
-    private record Span(ByteString key, ByteString end) {}
+    private record KeyBounds(ByteString key, ByteString end) {}
 
-    private static Span span(CommandLine<?> line) throws CommandException {
-        var words = line.words();
+    private static KeyBounds parseBounds(CommandLine<?> line) throws CommandException {
+        var arguments = line.args();
         boolean prefix = line.flags().is("prefix");
         boolean fromKey = line.flags().is("from-key");
-        if (words.size() > 1 && (prefix || fromKey)) {
+        if (arguments.size() > 1 && (prefix || fromKey)) {
             throw CommandException.badArguments(
                     "too many arguments, only accept one argument when `--prefix` or `--from-key`" + " is set.");
         }
-        var key = Session.bytes(words.getFirst());
-        if (words.size() > 1) {
-            return new Span(key, Session.bytes(words.get(1)));
+        var key = Session.bytes(arguments.getFirst());
+        if (arguments.size() > 1) {
+            return new KeyBounds(key, Session.bytes(arguments.get(1)));
         }
         if (prefix && !key.isEmpty()) {
-            return new Span(key, RangeEnds.prefixEnd(key));
+            return new KeyBounds(key, RangeEnds.prefixEnd(key));
         }
         return prefix || fromKey
-                ? new Span(key.isEmpty() ? RangeEnds.NO_END : key, RangeEnds.NO_END)
-                : new Span(key, ByteString.EMPTY);
+                ? new KeyBounds(key.isEmpty() ? RangeEnds.NO_END : key, RangeEnds.NO_END)
+                : new KeyBounds(key, ByteString.EMPTY);
     }
 
     private static void rejectConflictingFlags(CommandLine<?> line) throws CommandException {
@@ -80,7 +80,7 @@ final class KeyRequests {
 
     static RangeRequest get(CommandLine<?> line) throws CommandException {
         var flags = line.flags();
-        if (line.words().isEmpty()) {
+        if (line.args().isEmpty()) {
             throw CommandException.badArguments("range command needs arguments.");
         }
         rejectConflictingFlags(line);
@@ -89,15 +89,15 @@ final class KeyRequests {
                     "`--keys-only` and `--count-only` cannot be set at the same time, choose one");
         }
         boolean serializable = Session.isSerializable(flags.text("consistency"));
-        var span = span(line);
-        var order = order(flags.text("order"));
-        var target = target(flags.text("sort-by"));
+        var bounds = parseBounds(line);
+        var order = parseSortOrder(flags.text("order"));
+        var target = parseSortTarget(flags.text("sort-by"));
         if (target == RangeRequest.SortTarget.KEY && order == RangeRequest.SortOrder.ASCEND) {
             order = RangeRequest.SortOrder.NONE; // already the default order of a response
         }
         return RangeRequest.newBuilder()
-                .setKey(span.key())
-                .setRangeEnd(span.end())
+                .setKey(bounds.key())
+                .setRangeEnd(bounds.end())
                 .setSerializable(serializable)
                 .setLimit(flags.number("limit"))
                 .setRevision(Math.max(0, flags.number("rev")))
@@ -121,7 +121,7 @@ final class KeyRequests {
         return Math.max(0, max);
     }
 
-    private static RangeRequest.SortOrder order(String name) throws CommandException {
+    private static RangeRequest.SortOrder parseSortOrder(String name) throws CommandException {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "ASCEND" -> RangeRequest.SortOrder.ASCEND;
             case "DESCEND" -> RangeRequest.SortOrder.DESCEND;
@@ -130,7 +130,7 @@ final class KeyRequests {
         };
     }
 
-    private static RangeRequest.SortTarget target(String name) throws CommandException {
+    private static RangeRequest.SortTarget parseSortTarget(String name) throws CommandException {
         return switch (name.toUpperCase(Locale.ROOT)) {
             case "CREATE" -> RangeRequest.SortTarget.CREATE;
             case "KEY", "" -> RangeRequest.SortTarget.KEY;
@@ -146,28 +146,28 @@ final class KeyRequests {
     /// @param in supplies the value if it is not given as an argument
     static PutRequest put(CommandLine<?> line, InputStream in) throws CommandException, IOException {
         var flags = line.flags();
-        var words = line.words();
+        var arguments = line.args();
         var usage = "put command needs 1 argument and input from stdin or 2 arguments.";
-        if (words.isEmpty()) {
+        if (arguments.isEmpty()) {
             throw CommandException.badArguments(usage);
         }
         var value = ByteString.EMPTY;
         if (flags.is("ignore-value")) {
-            if (words.size() > 1) {
+            if (arguments.size() > 1) {
                 throw CommandException.badArguments("put command needs only 1 argument when 'ignore-value' is set.");
             }
-        } else if (words.size() > 1) {
-            value = Session.bytes(words.get(1));
+        } else if (arguments.size() > 1) {
+            value = Session.bytes(arguments.get(1));
         } else {
             value = ByteString.readFrom(in);
             if (value.isEmpty()) {
                 throw CommandException.badArguments(usage);
             }
         }
-        long lease = Session.number(
+        long lease = Session.parseNumber(
                 flags.text("lease"), ExitCode.BAD_ARGUMENTS, "bad lease ID (", "), expecting ID in Hex", 16);
         return PutRequest.newBuilder()
-                .setKey(Session.bytes(words.getFirst()))
+                .setKey(Session.bytes(arguments.getFirst()))
                 .setValue(value)
                 .setLease(lease)
                 .setPrevKv(flags.is("prev-kv"))
@@ -177,15 +177,15 @@ final class KeyRequests {
     }
 
     static DeleteRangeRequest delete(CommandLine<?> line) throws CommandException {
-        if (line.words().isEmpty() || line.words().size() > 2) {
+        if (line.args().isEmpty() || line.args().size() > 2) {
             throw CommandException.badArguments(
                     "del command needs one argument as key and an optional argument as range_end.");
         }
         rejectConflictingFlags(line);
-        var span = span(line);
+        var bounds = parseBounds(line);
         return DeleteRangeRequest.newBuilder()
-                .setKey(span.key())
-                .setRangeEnd(span.end())
+                .setKey(bounds.key())
+                .setRangeEnd(bounds.end())
                 .setPrevKv(line.flags().is("prev-kv"))
                 .build();
     }

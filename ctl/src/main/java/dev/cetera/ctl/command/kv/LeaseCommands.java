@@ -48,22 +48,22 @@ public final class LeaseCommands {
     private LeaseCommands() {}
 
     private static void grant(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "lease grant command needs TTL argument.");
-        long ttl = Session.number(session.word(0), ExitCode.BAD_ARGUMENTS, "bad TTL (", ")", 10);
+        session.require(session.args().size() == 1, "lease grant command needs TTL argument.");
+        long ttl = Session.parseNumber(session.arg(0), ExitCode.BAD_ARGUMENTS, "bad TTL (", ")", 10);
         try {
             var request = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
-            session.print(LeasePrinter.granted(session.order(LeaseGrpc.getLeaseGrantMethod(), request)));
+            session.print(LeasePrinter.grant(session.callOnce(LeaseGrpc.getLeaseGrantMethod(), request)));
         } catch (CommandException e) {
             throw wrapError("failed to grant lease (", e);
         }
     }
 
     private static void revoke(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "lease revoke command needs 1 argument");
-        long id = id(session.word(0));
+        session.require(session.args().size() == 1, "lease revoke command needs 1 argument");
+        long id = parseLeaseId(session.arg(0));
         try {
             var request = LeaseRevokeRequest.newBuilder().setID(id).build();
-            session.print(LeasePrinter.revoked(id, session.order(LeaseGrpc.getLeaseRevokeMethod(), request)));
+            session.print(LeasePrinter.revoke(id, session.callOnce(LeaseGrpc.getLeaseRevokeMethod(), request)));
         } catch (CommandException e) {
             throw wrapError("failed to revoke lease (", e);
         }
@@ -71,21 +71,21 @@ public final class LeaseCommands {
 
     /// Wraps a server error in etcdctl's description of the operation, which scripts match.
     private static CommandException wrapError(String prefix, CommandException failure) {
-        return failure.exit() == ExitCode.ERROR
+        return failure.exitCode() == ExitCode.ERROR
                 ? new CommandException(ExitCode.ERROR, prefix + failure.getMessage() + ")\n")
                 : failure;
     }
 
     private static void timeToLive(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "lease timetolive command needs lease ID as argument");
-        boolean keys = session.flags().is("keys");
+        session.require(session.args().size() == 1, "lease timetolive command needs lease ID as argument");
+        boolean showKeys = session.flags().is("keys");
         var request = LeaseTimeToLiveRequest.newBuilder()
-                .setID(id(session.word(0)))
-                .setKeys(keys)
+                .setID(parseLeaseId(session.arg(0)))
+                .setKeys(showKeys)
                 .build();
         var response = session.call(
                 LeaseGrpc.getLeaseTimeToLiveMethod(), request, RetryPolicy.ALWAYS, null, ExitCode.BAD_CONNECTION);
-        session.print(LeasePrinter.timeToLive(response, keys ? LeasePrinter.Keys.SHOWN : LeasePrinter.Keys.HIDDEN));
+        session.print(LeasePrinter.timeToLive(response, showKeys ? LeasePrinter.Keys.SHOWN : LeasePrinter.Keys.HIDDEN));
     }
 
     private static void list(Session session) throws CommandException, IOException {
@@ -99,14 +99,14 @@ public final class LeaseCommands {
     }
 
     private static void keepAlive(Session session) throws Exception {
-        session.needs(session.words().size() == 1, "lease keep-alive command needs lease ID as argument");
-        long id = id(session.word(0));
+        session.require(session.args().size() == 1, "lease keep-alive command needs lease ID as argument");
+        long id = parseLeaseId(session.arg(0));
         var leases = session.client().lease();
         if (session.flags().is("once")) {
             try {
-                session.print(LeasePrinter.kept(message(leases.keepAliveOnce(id))));
+                session.print(LeasePrinter.keepAlive(toProto(leases.keepAliveOnce(id))));
             } catch (EtcdException e) {
-                throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.told(e));
+                throw new CommandException(ExitCode.BAD_CONNECTION, RpcException.goMessage(e));
             }
             return;
         }
@@ -115,37 +115,37 @@ public final class LeaseCommands {
             @Override
             public void onRenewed(Lease.KeepAliveResponse renewal) {
                 events.add(() -> {
-                    session.print(LeasePrinter.kept(message(renewal)));
-                    return KeepAliveMode.ON;
+                    session.print(LeasePrinter.keepAlive(toProto(renewal)));
+                    return LoopAction.CONTINUE;
                 });
             }
 
             @Override
             public void onLost(EtcdException cause) {
-                events.add(() -> KeepAliveMode.NO_FURTHER);
+                events.add(() -> LoopAction.STOP);
             }
         });
-        session.atEnd(keepAlive::close);
-        while (events.take().run() == KeepAliveMode.ON) {
+        session.onClose(keepAlive::close);
+        while (events.take().run() == LoopAction.CONTINUE) {
             // each iteration prints one renewal
         }
         if (session.format() == Format.SIMPLE) {
-            session.say("lease " + HexIds.lease(id) + " expired or revoked.");
+            session.println("lease " + HexIds.lease(id) + " expired or revoked.");
         }
     }
 
     /// Whether the keep-alive loop continues after an event.
-    private enum KeepAliveMode {
-        ON,
-        NO_FURTHER
+    private enum LoopAction {
+        CONTINUE,
+        STOP
     }
 
     /// A keep-alive event, to be handled on the command's thread.
     private interface KeepAliveEvent {
-        KeepAliveMode run() throws CommandException;
+        LoopAction run() throws CommandException;
     }
 
-    private static LeaseKeepAliveResponse message(Lease.KeepAliveResponse renewal) {
+    private static LeaseKeepAliveResponse toProto(Lease.KeepAliveResponse renewal) {
         return LeaseKeepAliveResponse.newBuilder()
                 .setHeader(ProtoMessages.header(renewal.header()))
                 .setID(renewal.id())
@@ -153,7 +153,7 @@ public final class LeaseCommands {
                 .build();
     }
 
-    private static long id(String text) throws CommandException {
-        return Session.number(text, ExitCode.BAD_ARGUMENTS, "bad lease ID arg (", "), expecting ID in Hex", 16);
+    private static long parseLeaseId(String text) throws CommandException {
+        return Session.parseNumber(text, ExitCode.BAD_ARGUMENTS, "bad lease ID arg (", "), expecting ID in Hex", 16);
     }
 }

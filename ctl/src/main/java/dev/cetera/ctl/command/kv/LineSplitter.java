@@ -21,41 +21,41 @@ final class LineSplitter {
 
     private LineSplitter() {}
 
-    static List<String> of(String line) throws CommandException {
-        var all = new ArrayList<String>();
+    static List<String> split(String line) throws CommandException {
+        var words = new ArrayList<String>();
         var matcher = WORD.matcher(line);
         while (matcher.find()) {
             var word = matcher.group();
             if (word.startsWith("'")) {
-                all.add(word.substring(1, word.length() - 1));
+                words.add(word.substring(1, word.length() - 1));
             } else if (word.startsWith("\"")) {
-                all.add(unquoted(word, 0)
-                        .map(each -> RawText.of(each.value()))
+                words.add(unquote(word, 0)
+                        .map(quoted -> RawText.of(quoted.value()))
                         .orElseThrow(() -> new CommandException(ExitCode.INVALID_INPUT, "invalid syntax")));
             } else {
-                all.add(word);
+                words.add(word);
             }
         }
-        return all;
+        return words;
     }
 
     /// An unquoted value and the index after its closing quote.
     record Quoted(ByteString value, int end) {}
 
-    /// Parses the double-quoted string that starts at `at`. Returns empty if it is missing or malformed.
-    static Optional<Quoted> unquoted(String text, int at) {
-        if (at >= text.length() || text.charAt(at) != '"') {
+    /// Parses the double-quoted string that starts at `offset`. Returns empty if it is missing or malformed.
+    static Optional<Quoted> unquote(String text, int offset) {
+        if (offset >= text.length() || text.charAt(offset) != '"') {
             return Optional.empty();
         }
         var bytes = new ByteArrayOutputStream();
-        int i = at + 1;
+        int i = offset + 1;
         while (i < text.length()) {
             char c = text.charAt(i);
             if (c == '"') {
                 return Optional.of(new Quoted(ByteString.copyFrom(bytes.toByteArray()), i + 1));
             }
             if (c == '\\') {
-                int consumed = escape(text, i + 1, bytes);
+                int consumed = decodeEscape(text, i + 1, bytes);
                 if (consumed == 0) {
                     return Optional.empty();
                 }
@@ -74,31 +74,31 @@ final class LineSplitter {
 
     /// Decodes one of Go's escape sequences. Returns the number of characters consumed, or 0 if the sequence is
     /// invalid.
-    private static int escape(String text, int at, ByteArrayOutputStream bytes) {
-        if (at >= text.length()) {
+    private static int decodeEscape(String text, int offset, ByteArrayOutputStream bytes) {
+        if (offset >= text.length()) {
             return 0;
         }
-        int simple = "abfnrtv\\\"".indexOf(text.charAt(at));
-        if (simple >= 0) {
-            bytes.write("\u0007\b\f\n\r\t\u000b\\\"".charAt(simple));
+        int escapeIndex = "abfnrtv\\\"".indexOf(text.charAt(offset));
+        if (escapeIndex >= 0) {
+            bytes.write("\u0007\b\f\n\r\t\u000b\\\"".charAt(escapeIndex));
             return 1;
         }
-        return switch (text.charAt(at)) {
-            case 'x' -> decodeNumericEscape(text, at + 1, 2, 16, bytes) ? 3 : 0;
-            case 'u' -> decodeNumericEscape(text, at + 1, 4, 16, bytes) ? 5 : 0;
-            case 'U' -> decodeNumericEscape(text, at + 1, 8, 16, bytes) ? 9 : 0;
-            case '0', '1', '2', '3' -> decodeNumericEscape(text, at, 3, 8, bytes) ? 3 : 0;
+        return switch (text.charAt(offset)) {
+            case 'x' -> decodeNumericEscape(text, offset + 1, 2, 16, bytes) ? 3 : 0;
+            case 'u' -> decodeNumericEscape(text, offset + 1, 4, 16, bytes) ? 5 : 0;
+            case 'U' -> decodeNumericEscape(text, offset + 1, 8, 16, bytes) ? 9 : 0;
+            case '0', '1', '2', '3' -> decodeNumericEscape(text, offset, 3, 8, bytes) ? 3 : 0;
             default -> 0;
         };
     }
 
     private static boolean decodeNumericEscape(
-            String text, int at, int digits, int radix, ByteArrayOutputStream bytes) {
-        if (at + digits > text.length()) {
+            String text, int offset, int digits, int radix, ByteArrayOutputStream bytes) {
+        if (offset + digits > text.length()) {
             return false;
         }
         long value = 0;
-        for (int i = at; i < at + digits; i++) {
+        for (int i = offset; i < offset + digits; i++) {
             char digit = text.charAt(i);
             if (!HexFormat.isHexDigit(digit) || HexFormat.fromHexDigit(digit) >= radix) {
                 return false;

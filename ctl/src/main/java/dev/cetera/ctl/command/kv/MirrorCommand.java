@@ -58,7 +58,7 @@ public final class MirrorCommand {
     /// The maximum number of operations per transaction; 0 for no limit.
     private final long maxTxnOps;
 
-    private final AtomicLong copied = new AtomicLong();
+    private final AtomicLong copiedKeys = new AtomicLong();
 
     private MirrorCommand(Client destination, Key prefix, Key newPrefix, long maxTxnOps) {
         this.maxTxnOps = maxTxnOps;
@@ -69,19 +69,19 @@ public final class MirrorCommand {
 
     private static void run(Session session) throws CommandException, IOException {
         var flags = session.flags();
-        session.needs(session.words().size() == 1, "make-mirror takes one destination argument.");
-        session.needs(
+        session.require(session.args().size() == 1, "make-mirror takes one destination argument.");
+        session.require(
                 !flags.is("no-dest-prefix") || flags.text("dest-prefix").isEmpty(),
                 "`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one.");
         var prefix = Session.key(flags.raw("prefix"));
         var newPrefix = flags.is("no-dest-prefix") || !flags.text("dest-prefix").isEmpty()
                 ? Session.key(flags.raw("dest-prefix"))
                 : prefix;
-        long maxTxnOps = flags.isGiven("max-txn-ops") || !session.has(Feature.CTL_MIRROR_TXN_LIMIT)
+        long maxTxnOps = flags.isSet("max-txn-ops") || !session.has(Feature.CTL_MIRROR_TXN_LIMIT)
                 ? flags.number("max-txn-ops")
                 : ETCD_MAX_TXN_OPS;
-        session.needs(maxTxnOps >= 0, "--max-txn-ops must not be negative");
-        var destination = session.client(destination(session));
+        session.require(maxTxnOps >= 0, "--max-txn-ops must not be negative");
+        var destination = session.client(destinationTarget(session));
         var source = session.client();
         var mirror = new MirrorCommand(destination, prefix, newPrefix, maxTxnOps);
         var _ = Thread.ofVirtual().name("mirror-count").start(() -> mirror.reportProgress(session));
@@ -91,11 +91,11 @@ public final class MirrorCommand {
             // Revision 1 is the empty store, whose history may be compacted, so etcdctl does a full copy for it.
             mirror.follow(revision > 1 ? Mirror.at(source, keys, revision - 1) : mirror.copy(Mirror.of(source, keys)));
         } catch (EtcdException e) {
-            throw new CommandException(ExitCode.ERROR, RpcException.told(e));
+            throw new CommandException(ExitCode.ERROR, RpcException.goMessage(e));
         }
     }
 
-    private static Target destination(Session session) throws CommandException, IOException {
+    private static Target destinationTarget(Session session) throws CommandException, IOException {
         var flags = session.flags();
         var certificate = file(flags, "dest-cert");
         var key = file(flags, "dest-key");
@@ -103,15 +103,15 @@ public final class MirrorCommand {
         boolean encrypted =
                 certificate != null || key != null || caFile != null || !flags.is("dest-insecure-transport");
         return session.target()
-                .as(GlobalFlags.login(flags.text("dest-user"), flags.text("dest-password"), session.passwords()))
-                .at(List.of(session.word(0)))
-                .with(new Target.Encryption(
+                .withLogin(GlobalFlags.login(flags.text("dest-user"), flags.text("dest-password"), session.passwords()))
+                .withEndpoints(List.of(session.arg(0)))
+                .with(new Target.TlsSettings(
                         caFile,
                         certificate,
                         key,
                         null,
                         encrypted ? Target.TlsMode.UNLESS_HTTP : Target.TlsMode.FOR_HTTPS,
-                        Target.Checks.ALL));
+                        Target.CertVerification.ALL));
     }
 
     private static @Nullable Path file(Flags flags, String name) {
@@ -121,9 +121,9 @@ public final class MirrorCommand {
 
     private Mirror copy(Mirror mirror) {
         mirror.base(page -> {
-            for (var pair : page.kvs()) {
-                destination.kv().put(destinationKey(pair.key()), pair.value());
-                copied.incrementAndGet();
+            for (var keyValue : page.kvs()) {
+                destination.kv().put(destinationKey(keyValue.key()), keyValue.value());
+                copiedKeys.incrementAndGet();
             }
         });
         return mirror;
@@ -154,7 +154,7 @@ public final class MirrorCommand {
     private void commit(List<Op> ops) {
         if (!ops.isEmpty()) {
             destination.kv().commit(Txn.of(ops.toArray(new Op[0])));
-            copied.addAndGet(ops.size());
+            copiedKeys.addAndGet(ops.size());
             ops.clear();
         }
     }
@@ -167,7 +167,7 @@ public final class MirrorCommand {
         try {
             while (true) {
                 Thread.sleep(REPORT_INTERVAL);
-                session.say(String.valueOf(copied.get()));
+                session.println(String.valueOf(copiedKeys.get()));
                 session.terminal().out().flush();
             }
         } catch (InterruptedException e) {

@@ -28,7 +28,7 @@ public final class TxnCommand {
             "Runs a transaction read from standard input",
             TxnCommand::run,
             Flag.bool("interactive", false, "prompt for each part of the transaction")
-                    .or("i"));
+                    .withShorthand("i"));
 
     private static final Command<Session> REQUESTS = Command.group(
             "",
@@ -45,12 +45,12 @@ public final class TxnCommand {
         return Command.of(name, "", session -> {}, flags);
     }
 
-    private interface Line {
-        void read(String line) throws CommandException, IOException;
+    private interface LineHandler {
+        void handle(String line) throws CommandException, IOException;
     }
 
     private static void run(Session session) throws CommandException, IOException {
-        session.needs(session.words().isEmpty(), "txn command does not accept argument.");
+        session.require(session.args().isEmpty(), "txn command does not accept argument.");
         var _ = session.rpc();
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
         var txn = TxnRequest.newBuilder();
@@ -66,45 +66,45 @@ public final class TxnCommand {
 
     private static void prompt(Session session, String text) {
         if (session.flags().is("interactive")) {
-            session.say(text);
+            session.println(text);
             session.terminal().out().flush();
         }
     }
 
-    private static void readBlock(Session session, BufferedReader in, Line each) throws CommandException, IOException {
+    private static void readBlock(Session session, BufferedReader in, LineHandler handler)
+            throws CommandException, IOException {
         while (true) {
             var rawLine = in.readLine();
             if (rawLine == null) {
-                session.complain(
-                        "The input ended early. A transaction has three parts (comparisons, success requests and"
-                                + " failure requests), and each ends with an empty line.");
+                session.warn("The input ended early. A transaction has three parts (comparisons, success requests and"
+                        + " failure requests), and each ends with an empty line.");
                 throw new CommandException(ExitCode.INVALID_INPUT, "EOF");
             }
             var line = RawText.ofLatin1(rawLine);
             if (line.isBlank()) {
                 return;
             }
-            each.read(line.strip());
+            handler.handle(line.strip());
         }
     }
 
     /// Parses one line of the success or failure requests.
     public static RequestOp request(String line) throws CommandException, IOException {
-        var words = LineSplitter.of(line);
-        if (words.size() < 2) {
+        var arguments = LineSplitter.split(line);
+        if (arguments.size() < 2) {
             throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn compare request: " + line);
         }
-        CommandLine<Session> read;
+        CommandLine<Session> commandLine;
         try {
-            read = CommandLine.read(REQUESTS, words);
+            commandLine = CommandLine.read(REQUESTS, arguments);
         } catch (UsageException | CommandLine.NoSuchCommandException e) {
             throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + line);
         }
         var op = RequestOp.newBuilder();
-        switch (read.command().name()) {
-            case "get" -> op.setRequestRange(KeyRequests.get(read));
-            case "put" -> op.setRequestPut(KeyRequests.put(read, InputStream.nullInputStream()));
-            case "del" -> op.setRequestDeleteRange(KeyRequests.delete(read));
+        switch (commandLine.command().name()) {
+            case "get" -> op.setRequestRange(KeyRequests.get(commandLine));
+            case "put" -> op.setRequestPut(KeyRequests.put(commandLine, InputStream.nullInputStream()));
+            case "del" -> op.setRequestDeleteRange(KeyRequests.delete(commandLine));
             default -> throw new CommandException(ExitCode.INVALID_INPUT, "invalid txn request: " + line);
         }
         return op.build();

@@ -14,57 +14,58 @@ import java.util.Map;
 ///
 /// @param exec the command to run for each event; empty for none
 record WatchArguments(KeyRange keys, WatchOption option, List<String> exec) {
-    private static final String KEY = "ETCDCTL_WATCH_KEY";
-    private static final String RANGE_END = "ETCDCTL_WATCH_RANGE_END";
-    private static final String BAD_NUMBER = "bad number of arguments";
+    private static final String KEY_VARIABLE = "ETCDCTL_WATCH_KEY";
+    private static final String RANGE_END_VARIABLE = "ETCDCTL_WATCH_RANGE_END";
+    private static final String BAD_ARGUMENT_COUNT = "bad number of arguments";
 
     /// Parses the parameters of a watch.
     ///
-    /// @param raw the unparsed arguments, used to locate `--`
-    static WatchArguments of(CommandLine<Session> line, List<String> raw, Map<String, String> environment)
+    /// @param rawArguments the unparsed arguments, used to locate `--`
+    static WatchArguments of(CommandLine<Session> line, List<String> rawArguments, Map<String, String> environment)
             throws CommandException {
-        var preset = preset(environment);
-        int dashes = raw.indexOf("--");
-        if (dashes >= 0 && dashes == raw.size() - 1) {
-            throw CommandException.badArguments(BAD_NUMBER + " (found separator --, but no commands)");
+        var environmentKeys = keysFromEnvironment(environment);
+        int separatorIndex = rawArguments.indexOf("--");
+        if (separatorIndex >= 0 && separatorIndex == rawArguments.size() - 1) {
+            throw CommandException.badArguments(BAD_ARGUMENT_COUNT + " (found separator --, but no commands)");
         }
-        var words = line.words().subList(0, line.beforeDashes());
-        if (!words.isEmpty() && !preset.isEmpty()) {
-            throw CommandException.badArguments(BAD_NUMBER + " (found conflicting environment key)");
+        var arguments = line.args().subList(0, line.argsBeforeSeparator());
+        if (!arguments.isEmpty() && !environmentKeys.isEmpty()) {
+            throw CommandException.badArguments(BAD_ARGUMENT_COUNT + " (found conflicting environment key)");
         }
-        var keys = preset.isEmpty() ? words : preset;
+        var keys = environmentKeys.isEmpty() ? arguments : environmentKeys;
         if (keys.isEmpty()) {
-            throw CommandException.badArguments(BAD_NUMBER);
+            throw CommandException.badArguments(BAD_ARGUMENT_COUNT);
         }
-        var exec = line.words().subList(line.beforeDashes(), line.words().size());
+        var exec = line.args().subList(line.argsBeforeSeparator(), line.args().size());
         return new WatchArguments(range(keys, line), option(line), List.copyOf(exec));
     }
 
     /// Returns the key and range end that are set in the environment, if any.
-    static List<String> preset(Map<String, String> environment) throws CommandException {
-        var key = environment.getOrDefault(KEY, "");
-        var end = environment.getOrDefault(RANGE_END, "");
+    static List<String> keysFromEnvironment(Map<String, String> environment) throws CommandException {
+        var key = environment.getOrDefault(KEY_VARIABLE, "");
+        var end = environment.getOrDefault(RANGE_END_VARIABLE, "");
         if (key.isEmpty() && !end.isEmpty()) {
-            throw CommandException.badArguments(KEY + " is empty but got " + RANGE_END + "=" + GoStrconv.quote(end));
+            throw CommandException.badArguments(
+                    KEY_VARIABLE + " is empty but got " + RANGE_END_VARIABLE + "=" + GoStrconv.quote(end));
         }
-        var all = new ArrayList<String>();
+        var bounds = new ArrayList<String>();
         if (!key.isEmpty()) {
-            all.add(key);
+            bounds.add(key);
         }
         if (!end.isEmpty()) {
-            all.add(end);
+            bounds.add(end);
         }
-        return all;
+        return bounds;
     }
 
-    private static KeyRange range(List<String> words, CommandLine<Session> line) throws CommandException {
+    private static KeyRange range(List<String> arguments, CommandLine<Session> line) throws CommandException {
         boolean prefix = line.flags().is("prefix");
-        var key = Session.key(words.getFirst());
-        if (words.size() == 2) {
+        var key = Session.key(arguments.getFirst());
+        if (arguments.size() == 2) {
             if (prefix) {
                 throw CommandException.badArguments("`range_end` and `--prefix` are mutually exclusive");
             }
-            return KeyRange.between(key, Session.key(words.get(1)));
+            return KeyRange.between(key, Session.key(arguments.get(1)));
         }
         return prefix ? KeyRange.prefix(key) : KeyRange.of(key);
     }

@@ -35,7 +35,7 @@ public final class WatchCommand {
             "Prints changes to a key or range as they happen",
             WatchCommand::run,
             Flag.bool("interactive", false, "read watch commands from standard input")
-                    .or("i"),
+                    .withShorthand("i"),
             Flag.bool("prefix", false, "watch all keys that start with the given key"),
             Flag.number("rev", 0, "start at this revision; 0 for new changes only"),
             Flag.bool("progress-notify", false, "also print the periodic progress notifications"),
@@ -45,56 +45,60 @@ public final class WatchCommand {
 
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var environment = session.terminal().environment();
-        var preset = WatchArguments.preset(environment);
+        var environmentKeys = WatchArguments.keysFromEnvironment(environment);
         if (session.flags().is("interactive")) {
-            interactive(session, preset);
+            runInteractive(session, environmentKeys);
             return;
         }
-        var words = WatchArguments.of(session.line(), session.arguments(), environment);
-        follow(session, session.client(), words, new AtomicInteger());
+        var arguments = WatchArguments.of(session.line(), session.rawArguments(), environment);
+        runWatch(session, session.client(), arguments, new AtomicInteger());
         throw new CommandException(ExitCode.INTERRUPTED, "watch is canceled by the server");
     }
 
     /// Runs watch commands from standard input. As in etcdctl, the end of the input is an error.
-    private static void interactive(Session session, List<String> preset) throws CommandException, IOException {
+    private static void runInteractive(Session session, List<String> environmentKeys)
+            throws CommandException, IOException {
         var client = session.client();
         var progressRequests = new AtomicInteger();
         var in = new BufferedReader(new InputStreamReader(session.terminal().in(), StandardCharsets.ISO_8859_1));
         for (var rawLine = in.readLine(); rawLine != null; rawLine = in.readLine()) {
             var line = RawText.ofLatin1(rawLine);
-            var words = LineSplitter.of(line);
-            if (words.equals(List.of("progress"))) {
+            var arguments = LineSplitter.split(line);
+            if (arguments.equals(List.of("progress"))) {
                 progressRequests.incrementAndGet();
                 client.watch().requestProgress();
-            } else if ((words.size() < 2 && preset.isEmpty()) || words.isEmpty()) {
-                session.complain("Invalid command " + line + " (command type or key is not provided)");
-            } else if (!words.getFirst().equals("watch")) {
-                session.complain("Invalid command " + line + " (only support watch)");
+            } else if ((arguments.size() < 2 && environmentKeys.isEmpty()) || arguments.isEmpty()) {
+                session.warn("Invalid command " + line + " (command type or key is not provided)");
+            } else if (!arguments.getFirst().equals("watch")) {
+                session.warn("Invalid command " + line + " (only support watch)");
             } else {
-                startWatch(session, client, words.subList(1, words.size()), progressRequests);
+                startWatch(session, client, arguments.subList(1, arguments.size()), progressRequests);
             }
         }
         throw new CommandException(ExitCode.INVALID_INPUT, "Error reading watch request line: EOF");
     }
 
-    private static void startWatch(Session session, Client client, List<String> words, AtomicInteger progressRequests)
+    private static void startWatch(
+            Session session, Client client, List<String> arguments, AtomicInteger progressRequests)
             throws CommandException {
         WatchArguments watch;
         try {
             watch = WatchArguments.of(
-                    CommandLine.flags(WATCH, words), words, session.terminal().environment());
+                    CommandLine.flags(WATCH, arguments),
+                    arguments,
+                    session.terminal().environment());
         } catch (UsageException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
         var _ = Thread.ofVirtual().name("watch").start(() -> {
             try {
-                follow(session, client, watch, progressRequests);
+                runWatch(session, client, watch, progressRequests);
             } catch (CommandException e) {
-                if (!e.isTold()) {
-                    session.complain("Error: " + e.getMessage());
+                if (!e.isReported()) {
+                    session.warn("Error: " + e.getMessage());
                 }
                 // As in etcdctl, a failed exec command terminates the process.
-                Runtime.getRuntime().halt(e.exit().code());
+                Runtime.getRuntime().halt(e.exitCode().code());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -105,17 +109,20 @@ public final class WatchCommand {
     ///
     /// @param progressRequests counts the `progress` lines of interactive mode; each causes the next notification
     ///     to be printed
-    private static void follow(Session session, Client client, WatchArguments words, AtomicInteger progressRequests)
+    private static void runWatch(
+            Session session, Client client, WatchArguments arguments, AtomicInteger progressRequests)
             throws CommandException, InterruptedException {
-        int served = progressRequests.get();
-        try (var batches = client.watch().open(words.keys(), words.option().withProgress())) {
+        int servedRequests = progressRequests.get();
+        try (var batches =
+                client.watch().open(arguments.keys(), arguments.option().withProgress())) {
             while (batches.hasNext()) {
                 var batch = batches.next();
                 if (!batch.isProgress()) {
-                    printAndExec(session, ProtoMessages.watch(batch), words.exec());
-                } else if (words.option().progress() == WatchOption.Progress.TOLD || served < progressRequests.get()) {
-                    served = Math.min(served + 1, progressRequests.get());
-                    session.say("progress notify: " + batch.header().revision());
+                    printAndExec(session, ProtoMessages.watch(batch), arguments.exec());
+                } else if (arguments.option().progress() == WatchOption.Progress.TOLD
+                        || servedRequests < progressRequests.get()) {
+                    servedRequests = Math.min(servedRequests + 1, progressRequests.get());
+                    session.println("progress notify: " + batch.header().revision());
                     session.print(KeyPrinter.watch(ProtoMessages.watch(batch)));
                 }
             }
@@ -123,12 +130,14 @@ public final class WatchCommand {
             // The program is exiting for another reason, which is reported separately.
             return;
         } catch (EtcdException e) {
-            session.complain("watch was canceled (" + RpcException.told(e) + ")");
-            var end = WatchResponse.newBuilder().setCanceled(true);
+            session.warn("watch was canceled (" + RpcException.goMessage(e) + ")");
+            var cancelResponse = WatchResponse.newBuilder().setCanceled(true);
             if (e instanceof CompactedException compacted) {
-                end.setHeader(ProtoMessages.header(compacted.header())).setCompactRevision(compacted.compactRevision());
+                cancelResponse
+                        .setHeader(ProtoMessages.header(compacted.header()))
+                        .setCompactRevision(compacted.compactRevision());
             }
-            session.print(KeyPrinter.watch(end.build()));
+            session.print(KeyPrinter.watch(cancelResponse.build()));
         }
     }
 
@@ -154,8 +163,8 @@ public final class WatchCommand {
                     .failure();
             if (!failure.isEmpty()) {
                 var quoted = exec.stream().map(GoStrconv::quote).collect(Collectors.joining(" ", "[", "]"));
-                session.complain("command " + quoted + " error (" + failure + ")");
-                throw CommandException.told(ExitCode.ERROR);
+                session.warn("command " + quoted + " error (" + failure + ")");
+                throw CommandException.alreadyReported(ExitCode.ERROR);
             }
         }
     }

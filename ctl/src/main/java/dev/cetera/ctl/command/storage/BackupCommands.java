@@ -37,7 +37,7 @@ public final class BackupCommands {
                                     session -> BackupList.run(session),
                                     FROM,
                                     IDENTITY)
-                            .telling("""
+                            .withDescription("""
                                     The simple output format has a line of comma-separated fields for each range:
                                     chain, cluster ID, first revision, last revision, first time, last time, snapshots, gap before.
                                     """),
@@ -56,7 +56,7 @@ public final class BackupCommands {
                             "restore --from <backup> (--to-revision <revision> | --to-time <time> | --to-latest) [options]",
                             "Creates a member's data directory with the keys of a past moment",
                             session -> BackupRestore.run(session),
-                            RestoreFlags.and(
+                            RestoreFlags.plus(
                                     FROM,
                                     IDENTITY,
                                     Flag.number("to-revision", 0, "the last revision to restore"),
@@ -86,7 +86,7 @@ public final class BackupCommands {
                                     Flag.number("rev", 0, "the first revision to list"),
                                     Flag.text("since", "", "list only what was received from this RFC 3339 time on"),
                                     Flag.number("chain", 0, "list only this chain"))
-                            .telling("""
+                            .withDescription("""
                                     The simple output format has a line of comma-separated fields for each change:
                                     chain, revision, time, PUT or DELETE, quoted key.
                                     """),

@@ -23,7 +23,7 @@ final class BackupList {
             "last time",
             "snapshots",
             "gap before");
-    private static final List<String> RANGE_NAMES = List.of(
+    private static final List<String> RANGE_JSON_NAMES = List.of(
             "chain", "clusterID", "firstRevision", "lastRevision", "firstTime", "lastTime", "snapshots", "gapBefore");
 
     private BackupList() {}
@@ -33,7 +33,7 @@ final class BackupList {
         var rows = new ArrayList<List<String>>();
         var json = new StringJoiner(",", "[", "]");
         for (var chain : catalog.restorable()) {
-            chain.problems().forEach(problem -> session.complain("Warning: " + problem));
+            chain.problems().forEach(problem -> session.warn("Warning: " + problem));
             var gap = chain.header()
                     .filter(header -> header.gap() != Gap.NONE)
                     .map(header -> header.gap().text())
@@ -47,7 +47,7 @@ final class BackupList {
         }
         for (var chain : catalog.chains()) {
             if (chain.snapshots().isEmpty()) {
-                session.complain("Warning: " + chain.withoutSnapshot());
+                session.warn("Warning: " + chain.noSnapshotMessage());
             }
         }
         var table = new Table(RANGE_COLUMNS, rows);
@@ -77,8 +77,8 @@ final class BackupList {
         var json = new JsonPrinter().open();
         for (int i = 0; i < values.size(); i++) {
             var _ = values.get(i) instanceof String text
-                    ? json.name(RANGE_NAMES.get(i)).text(text)
-                    : json.name(RANGE_NAMES.get(i)).raw(values.get(i));
+                    ? json.name(RANGE_JSON_NAMES.get(i)).text(text)
+                    : json.name(RANGE_JSON_NAMES.get(i)).raw(values.get(i));
         }
         return json.close().toString();
     }

@@ -36,7 +36,7 @@ final class BackupLog {
             new BackupLog(session, format == Format.JSON).list();
         } catch (IOException e) {
             if (session.terminal().out().checkError()) {
-                throw CommandException.told(ExitCode.UNREAD);
+                throw CommandException.alreadyReported(ExitCode.BROKEN_PIPE);
             }
             throw e;
         }
@@ -44,22 +44,23 @@ final class BackupLog {
 
     private void list() throws CommandException, IOException {
         var flags = session.flags();
-        session.needs(flags.number("rev") >= 0, "--rev must not be negative");
-        var since = Objects.requireNonNullElse(BackupMoment.time(session, "since"), Instant.MIN);
+        session.require(flags.number("rev") >= 0, "--rev must not be negative");
+        var since = Objects.requireNonNullElse(RestoreTarget.parseTime(session, "since"), Instant.MIN);
         var source = BackupSource.open(session);
-        long number = flags.number("chain");
+        long chainNumber = flags.number("chain");
         var chains = source.catalog().chains().stream()
-                .filter(chain -> number == 0 || chain.number() == number)
+                .filter(chain -> chainNumber == 0 || chain.number() == chainNumber)
                 .toList();
         if (chains.isEmpty()) {
-            throw new CommandException(ExitCode.INVALID_INPUT, source.catalog().location() + " has no chain " + number);
+            throw new CommandException(
+                    ExitCode.INVALID_INPUT, source.catalog().location() + " has no chain " + chainNumber);
         }
         var prefix = Session.bytes(flags.raw("prefix"));
         var scratch = session.terminal().temporaryDirectory();
         try (var listing = new ChangeListing(source.disk(), prefix, flags.number("rev"), since, scratch)) {
             for (var chain : chains) {
                 listing.list(chain, this::print, problem -> {
-                    session.complain("Warning: " + problem);
+                    session.warn("Warning: " + problem);
                     problems++;
                 });
             }
@@ -72,7 +73,7 @@ final class BackupLog {
     private void print(ChangeListing.Change change) throws IOException {
         var type = change.delete() ? "DELETE" : "PUT";
         if (json) {
-            session.say(new JsonPrinter()
+            session.println(new JsonPrinter()
                     .open()
                     .name("chain")
                     .raw(change.chain())
@@ -87,7 +88,7 @@ final class BackupLog {
                     .close()
                     .toString());
         } else {
-            session.say(change.chain() + ", " + change.revision() + ", " + change.time() + ", " + type + ", "
+            session.println(change.chain() + ", " + change.revision() + ", " + change.time() + ", " + type + ", "
                     + GoStrconv.quote(change.key()));
         }
         if (++lines % LINES_PER_CHECK == 0 && session.terminal().out().checkError()) {

@@ -1,6 +1,6 @@
 package dev.cetera.ctl.command.storage;
 
-import static dev.cetera.ctl.command.storage.BackupVerify.count;
+import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import dev.cetera.ctl.backup.BackupException;
 import dev.cetera.ctl.backup.DamagedLogException;
@@ -41,15 +41,15 @@ final class BackupRestore {
     }
 
     private void restore() throws CommandException, IOException, InterruptedException {
-        var moment = BackupMoment.of(session);
+        var restoreTarget = RestoreTarget.of(session);
         checkFlags();
         var source = BackupSource.open(session);
 
         var destination = RestoreDestination.of(session);
         var _ = InterruptibleWait.interruptibly(() -> {
             try {
-                var point = moment.in(source.disk(), source.catalog());
-                destination.restore(snap -> replay(source, point, snap));
+                var point = restoreTarget.resolve(source.disk(), source.catalog());
+                destination.restore(snapDirectory -> replay(source, point, snapDirectory));
                 return point;
             } catch (DamagedLogException e) {
                 throw new CommandException(
@@ -64,46 +64,48 @@ final class BackupRestore {
                 throw e;
             }
         });
-        report.forEach(session::say);
+        report.forEach(session::println);
     }
 
     private void checkFlags() throws CommandException {
         var flags = session.flags();
-        session.needs(bump >= 0 && bump <= MAX_BUMP, "--bump-revision must be between 0 and " + MAX_BUMP);
-        session.needs(
-                !flags.isGiven("mark-compacted") || (bump > 0) == flags.is("mark-compacted"),
+        session.require(bump >= 0 && bump <= MAX_BUMP, "--bump-revision must be between 0 and " + MAX_BUMP);
+        session.require(
+                !flags.isSet("mark-compacted") || (bump > 0) == flags.is("mark-compacted"),
                 "a raised revision is always marked as compacted; --bump-revision=0 turns off both");
-        session.needs(unknownTtl.toSeconds() > 0, "--unknown-lease-ttl must be at least 1s");
+        session.require(unknownTtl.toSeconds() > 0, "--unknown-lease-ttl must be at least 1s");
     }
 
-    private RestoreDestination.Backend replay(BackupSource source, RestorePoint point, Path snap) throws IOException {
-        long highest = source.catalog().highestRevision();
+    private RestoreDestination.Backend replay(BackupSource source, RestorePoint point, Path snapDirectory)
+            throws IOException {
+        long highestRevision = source.catalog().highestRevision();
         // A multiple of the bump, so that members agree on it while a running recorder raises the highest revision.
-        long revision = bump == 0 ? point.revision() : (highest / bump + 2) * bump;
-        var result = Replay.to(
+        long revision = bump == 0 ? point.revision() : (highestRevision / bump + 2) * bump;
+        var result = Replay.writeBackend(
                 source.disk(),
                 point,
-                snap.resolve("db"),
+                snapDirectory.resolve("db"),
                 new Replay.Options(bump == 0, unknownTtl.toSeconds()),
-                problem -> session.complain("Warning: " + problem));
-        report.add("Restored " + count(result.keys(), "key", "s") + " as of revision " + point.revision() + " of chain "
-                + point.chain().number() + ".");
+                problem -> session.warn("Warning: " + problem));
+        report.add("Restored " + pluralize(result.keys(), "key", "s") + " as of revision " + point.revision()
+                + " of chain " + point.chain().number() + ".");
         if (point.completeAt() != null) {
             report.add("Changes made after " + point.completeAt() + " may be missing.");
         }
         report.add(
                 "Users and roles are those of the snapshot of " + result.base().time() + ".");
         if (result.alarmsCleared() > 0) {
-            report.add("Cleared " + count(result.alarmsCleared(), "alarm", "s") + " of that snapshot.");
+            report.add("Cleared " + pluralize(result.alarmsCleared(), "alarm", "s") + " of that snapshot.");
         }
         if (result.unknownTtls() > 0) {
-            report.add("Gave " + count(result.unknownTtls(), "lease", "s") + " without a recorded TTL one of "
+            report.add("Gave " + pluralize(result.unknownTtls(), "lease", "s") + " without a recorded TTL one of "
                     + unknownTtl.toSeconds() + " s.");
         }
         if (bump > 0) {
             report.add("The member starts at revision " + revision + ", with its history compacted.");
-        } else if (highest > revision) {
-            session.complain("Warning: clients may have seen revisions up to " + highest + "; restart all that watch");
+        } else if (highestRevision > revision) {
+            session.warn(
+                    "Warning: clients may have seen revisions up to " + highestRevision + "; restart all that watch");
         }
         return new RestoreDestination.Backend(revision - point.revision(), "/" + result.fingerprint() + "/" + revision);
     }

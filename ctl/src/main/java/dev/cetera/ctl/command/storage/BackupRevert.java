@@ -1,6 +1,6 @@
 package dev.cetera.ctl.command.storage;
 
-import static dev.cetera.ctl.command.storage.BackupVerify.count;
+import static dev.cetera.ctl.command.storage.BackupVerify.pluralize;
 
 import com.google.protobuf.ByteString;
 import dev.cetera.api.Refusal;
@@ -25,7 +25,8 @@ import java.util.Set;
 /// The `backup revert` command: it plans, shows the plan, asks, and applies. Confined to the thread that runs it.
 final class BackupRevert {
     /// The size limit for a response. A parsed one takes several times its wire size in heap.
-    private static final int RESPONSE_BYTES = Math.clamp(Runtime.getRuntime().maxMemory() / 8, 4 << 20, 512 << 20);
+    private static final int MAX_RESPONSE_BYTES =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 8, 4 << 20, 512 << 20);
 
     private final Session session;
     private final ByteString prefix;
@@ -34,25 +35,25 @@ final class BackupRevert {
     private BackupRevert(Session session, ByteString prefix) throws CommandException, IOException {
         this.session = session;
         this.prefix = prefix;
-        var rpc = session.connect(session.target().limitedTo(RESPONSE_BYTES));
+        var rpc = session.connect(session.target().withMaxMessageBytes(MAX_RESPONSE_BYTES));
         this.cluster = new LivePrefix(rpc, session.timeout(), prefix, session::log);
     }
 
     static void run(Session session) throws CommandException, IOException {
         var flags = session.flags();
         var prefix = Session.bytes(flags.raw("prefix"));
-        session.needs(session.words().isEmpty(), "backup revert takes no arguments; name the keys with --prefix");
-        session.needs(!prefix.isEmpty(), "backup revert requires a --prefix that is not empty");
-        var moment = BackupMoment.of(session);
-        session.needs(
-                flags.isGiven("from") || (moment.time() == null && moment.chain() == 0),
+        session.require(session.args().isEmpty(), "backup revert takes no arguments; name the keys with --prefix");
+        session.require(!prefix.isEmpty(), "backup revert requires a --prefix that is not empty");
+        var restoreTarget = RestoreTarget.of(session);
+        session.require(
+                flags.isSet("from") || (restoreTarget.time() == null && restoreTarget.chain() == 0),
                 "--to-time and --chain require --from; a cluster's own history has only revisions");
         if (session.format() != Format.SIMPLE) {
             throw new CommandException(
                     ExitCode.BAD_FEATURE, flags.text("write-out") + " not supported as output format");
         }
         try {
-            new BackupRevert(session, prefix).revert(moment);
+            new BackupRevert(session, prefix).revert(restoreTarget);
         } catch (BackupException e) {
             throw new CommandException(ExitCode.INVALID_INPUT, e.getMessage());
         } catch (RpcException e) {
@@ -60,19 +61,20 @@ final class BackupRevert {
         }
     }
 
-    private void revert(BackupMoment moment) throws CommandException, IOException {
+    private void revert(RestoreTarget restoreTarget) throws CommandException, IOException {
         try (var plan = new RevertPlan(cluster, session.terminal().temporaryDirectory())) {
-            long revision = session.flags().isGiven("from") ? readBackup(moment, plan) : readHistory(moment, plan);
+            long revision =
+                    session.flags().isSet("from") ? readBackup(restoreTarget, plan) : readHistory(restoreTarget, plan);
             plan.compare();
             if (plan.hasNoKeys()) {
-                session.complain("Warning: no key starts with " + GoStrconv.quote(prefix) + ", at revision " + revision
+                session.warn("Warning: no key starts with " + GoStrconv.quote(prefix) + ", at revision " + revision
                         + " or now; check the prefix");
             }
-            plan.forEach(step -> session.say(describe(step)));
+            plan.forEach(step -> session.println(describe(step)));
             long creates = plan.count(Step.Action.CREATE);
             long changes = plan.count(Step.Action.CHANGE);
             long deletes = plan.count(Step.Action.DELETE);
-            session.say("Reverting " + GoStrconv.quote(prefix) + " to revision " + revision + ": " + creates
+            session.println("Reverting " + GoStrconv.quote(prefix) + " to revision " + revision + ": " + creates
                     + " to create, " + changes + " to change, " + deletes + " to delete, "
                     + plan.count(Step.Action.SKIP) + " skipped.");
             if (session.flags().is("dry-run")) {
@@ -86,26 +88,27 @@ final class BackupRevert {
             if (skipped > 0 && !session.flags().is("allow-skipped")) {
                 throw new CommandException(
                         ExitCode.ERROR,
-                        count(skipped, "key", "s")
+                        pluralize(skipped, "key", "s")
                                 + " not reverted because of an ended lease; --allow-skipped accepts that");
             }
         }
     }
 
-    private long readBackup(BackupMoment moment, RevertPlan plan) throws CommandException, IOException {
+    private long readBackup(RestoreTarget restoreTarget, RevertPlan plan) throws CommandException, IOException {
         var source = BackupSource.open(session);
-        var point = moment.in(source.disk(), source.catalog());
-        long live = cluster.clusterId();
-        long recorded = point.chain().header().map(SegmentHeader::clusterId).orElse(live);
-        if (recorded != live) {
-            session.complain("Warning: the backup is of cluster " + Long.toHexString(recorded)
-                    + ", and the endpoints belong to cluster " + Long.toHexString(live));
+        var point = restoreTarget.resolve(source.disk(), source.catalog());
+        long liveClusterId = cluster.clusterId();
+        long recordedClusterId =
+                point.chain().header().map(SegmentHeader::clusterId).orElse(liveClusterId);
+        if (recordedClusterId != liveClusterId) {
+            session.warn("Warning: the backup is of cluster " + Long.toHexString(recordedClusterId)
+                    + ", and the endpoints belong to cluster " + Long.toHexString(liveClusterId));
         }
         if (point.completeAt() != null) {
-            session.say("Changes made after " + point.completeAt() + " may be reverted too.");
+            session.println("Changes made after " + point.completeAt() + " may be reverted too.");
         }
         var scratch = session.terminal().temporaryDirectory();
-        Replay.keys(source.disk(), point, scratch, problem -> session.complain("Warning: " + problem), row -> {
+        Replay.forEachKey(source.disk(), point, scratch, problem -> session.warn("Warning: " + problem), row -> {
             var keyValue = KeyValue.parseFrom(row);
             if (keyValue.getKey().startsWith(prefix)) {
                 plan.addPast(keyValue);
@@ -114,14 +117,14 @@ final class BackupRevert {
         return point.revision();
     }
 
-    private long readHistory(BackupMoment moment, RevertPlan plan) throws IOException {
+    private long readHistory(RestoreTarget restoreTarget, RevertPlan plan) throws IOException {
         try {
-            cluster.scan(moment.revision(), plan::addPast);
-            return moment.revision();
+            cluster.scan(restoreTarget.revision(), plan::addPast);
+            return restoreTarget.revision();
         } catch (RpcException e) {
             if (Refusal.COMPACTED.text().equals(e.getMessage())) {
-                throw new BackupException(
-                        "the cluster has compacted revision " + moment.revision() + "; name a backup with --from");
+                throw new BackupException("the cluster has compacted revision " + restoreTarget.revision()
+                        + "; name a backup with --from");
             }
             throw e;
         }
@@ -134,7 +137,7 @@ final class BackupRevert {
         var out = session.terminal().out();
         out.print("Apply these changes? [y/N] ");
         out.flush();
-        if (!Set.of("y", "yes").contains(session.passwords().word().toLowerCase(Locale.ROOT))) {
+        if (!Set.of("y", "yes").contains(session.passwords().readWord().toLowerCase(Locale.ROOT))) {
             out.println();
             throw new CommandException(ExitCode.ERROR, "not confirmed, so nothing was changed; scripts can use --yes");
         }
@@ -142,18 +145,18 @@ final class BackupRevert {
 
     /// Returns the number of keys whose lease has ended since the plan.
     private long apply(RevertPlan plan) throws CommandException, IOException {
-        var reverter = new Reverter(cluster, (step, obstacle) -> session.say(describe(step, obstacle)));
+        var reverter = new Reverter(cluster, (step, obstacle) -> session.println(describe(step, obstacle)));
         try {
             reverter.apply(plan);
         } catch (RpcException e) {
             throw new CommandException(
                     ExitCode.ERROR,
-                    e.getMessage() + "; at least " + count(reverter.reverted(), "key", "s")
+                    e.getMessage() + "; at least " + pluralize(reverter.reverted(), "key", "s")
                             + " reverted; repeat the command to continue");
         }
-        session.say("Reverted " + count(reverter.reverted(), "key", "s") + ".");
+        session.println("Reverted " + pluralize(reverter.reverted(), "key", "s") + ".");
         if (reverter.failed() > 0) {
-            throw new CommandException(ExitCode.ERROR, count(reverter.failed(), "key", "s") + " not reverted");
+            throw new CommandException(ExitCode.ERROR, pluralize(reverter.failed(), "key", "s") + " not reverted");
         }
         return reverter.skipped();
     }

@@ -43,30 +43,30 @@ final class BackupRun {
         var recording = recording(session);
         var metrics = new RecorderMetrics();
         if (!session.flags().text("listen-metrics").isEmpty()) {
-            serve(session, metrics);
+            serveMetrics(session, metrics);
         }
         var recorder = new Recorder(settings, metrics);
-        var done = new CompletableFuture<Recorder>();
+        var completion = new CompletableFuture<Recorder>();
         Thread.ofPlatform().name("backup").start(() -> {
             try {
                 recording.run(recorder);
-                done.complete(recorder);
+                completion.complete(recorder);
             } catch (Throwable e) { // the command must not outlive its recorder
-                done.completeExceptionally(e);
+                completion.completeExceptionally(e);
             }
         });
-        var _ = InterruptibleWait.untilSignalOr(done);
+        var _ = InterruptibleWait.untilSignalOr(completion);
         recorder.stop();
         try {
-            var _ = done.join();
+            var _ = completion.join();
         } catch (CompletionException e) {
             throw switch (e.getCause()) {
-                case BackupException refused -> new CommandException(ExitCode.ERROR, refused.getMessage());
-                case IOException failed -> new CommandException(ExitCode.IO, IoErrors.of(failed));
-                case Recorder.UnavailableException failed ->
-                    new CommandException(ExitCode.BAD_CONNECTION, failed.getMessage());
-                case IllegalArgumentException invalid ->
-                    CommandException.badArguments(String.valueOf(invalid.getMessage()));
+                case BackupException error -> new CommandException(ExitCode.ERROR, error.getMessage());
+                case IOException error -> new CommandException(ExitCode.IO, IoErrors.describe(error));
+                case Recorder.UnavailableException error ->
+                    new CommandException(ExitCode.BAD_CONNECTION, error.getMessage());
+                case IllegalArgumentException error ->
+                    CommandException.badArguments(String.valueOf(error.getMessage()));
                 case null, default -> new CommandException(ExitCode.ERROR, String.valueOf(e.getCause()));
             };
         }
@@ -74,15 +74,18 @@ final class BackupRun {
 
     /// A local directory without encryption has format 1, unless it already holds an archive.
     private static Recording recording(Session session) throws CommandException, IOException {
-        var to = session.flags().text("to");
+        var location = session.flags().text("to");
         long spoolLimit = session.flags().number("spool-limit");
-        session.needs(spoolLimit >= MIN_SPOOL_BYTES, "--spool-limit must be at least " + MIN_SPOOL_BYTES);
+        session.require(spoolLimit >= MIN_SPOOL_BYTES, "--spool-limit must be at least " + MIN_SPOOL_BYTES);
         var encryption = StoreFlags.encryption(session);
-        boolean remote = ObjectStore.isRemote(to);
+        boolean remote = ObjectStore.isRemote(location);
         var store = StoreFlags.store(
-                session, remote ? to : Path.of(to).toAbsolutePath().normalize().toString());
-        if (!remote && !encryption.isOn() && !ArchiveCatalog.existsIn(store)) {
-            return recorder -> recorder.run(Disk.real(), Path.of(to));
+                session,
+                remote
+                        ? location
+                        : Path.of(location).toAbsolutePath().normalize().toString());
+        if (!remote && !encryption.isEnabled() && !ArchiveCatalog.existsIn(store)) {
+            return recorder -> recorder.run(Disk.real(), Path.of(location));
         }
         var spool = spoolRoot(session);
         return recorder -> {
@@ -94,19 +97,19 @@ final class BackupRun {
 
     /// The default has a fixed name, so that a restarted recorder finds it. Other users can predict that name.
     private static Path spoolRoot(Session session) throws CommandException, IOException {
-        var given = session.flags().text("spool-dir");
-        if (!given.isEmpty()) {
-            return Path.of(given);
+        var spoolDir = session.flags().text("spool-dir");
+        if (!spoolDir.isEmpty()) {
+            return Path.of(spoolDir);
         }
         var temporary = session.terminal().temporaryDirectory();
         var probe = Files.createTempFile(temporary, "ceteractl-", ".tmp");
-        var user = Files.getAttribute(probe, "unix:uid");
+        var uid = Files.getAttribute(probe, "unix:uid");
         Files.delete(probe);
-        var root = temporary.resolve("ceteractl-spool-" + user);
+        var root = temporary.resolve("ceteractl-spool-" + uid);
         Disk.real().createDirectories(root);
-        session.needs(
+        session.require(
                 Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)
-                        && user.equals(Files.getAttribute(root, "unix:uid", LinkOption.NOFOLLOW_LINKS))
+                        && uid.equals(Files.getAttribute(root, "unix:uid", LinkOption.NOFOLLOW_LINKS))
                         && Disk.real().mode(root).equals(Disk.OWNER_ONLY_MODE),
                 root + " is not a private directory of this user; name another with --spool-dir");
         return root;
@@ -114,17 +117,17 @@ final class BackupRun {
 
     private static RecorderSettings settings(Session session) throws CommandException, IOException {
         var flags = session.flags();
-        session.needs(session.words().isEmpty(), "backup run takes no arguments; name the directory with --to");
-        session.needs(!flags.text("to").isEmpty(), "backup run requires --to");
-        session.needs(
+        session.require(session.args().isEmpty(), "backup run takes no arguments; name the directory with --to");
+        session.require(!flags.text("to").isEmpty(), "backup run requires --to");
+        session.require(
                 flags.duration("snapshot-interval").compareTo(Duration.ofSeconds(1)) >= 0,
                 "--snapshot-interval must be at least 1s");
-        session.needs(!flags.duration("retention").isNegative(), "--retention must not be negative");
-        session.needs(!flags.duration("hash-interval").isNegative(), "--hash-interval must not be negative");
-        session.needs(session.timeout().isPositive(), "--command-timeout must be positive");
+        session.require(!flags.duration("retention").isNegative(), "--retention must not be negative");
+        session.require(!flags.duration("hash-interval").isNegative(), "--hash-interval must not be negative");
+        session.require(session.timeout().isPositive(), "--command-timeout must be positive");
         var cluster = session.target();
         // Reject a malformed endpoint now rather than when the recorder fails over to it.
-        session.connect(cluster.as(null)).close();
+        session.connect(cluster.withLogin(null)).close();
         var terminal = session.terminal();
         return new RecorderSettings(
                 cluster,
@@ -136,19 +139,19 @@ final class BackupRun {
                 line -> terminal.log('W', line));
     }
 
-    private static void serve(Session session, RecorderMetrics metrics) throws CommandException {
+    private static void serveMetrics(Session session, RecorderMetrics metrics) throws CommandException {
         var text = session.flags().text("listen-metrics");
         var flag = "--listen-metrics " + GoStrconv.quote(text);
-        var parts = HOST_AND_PORT.matcher(text);
-        session.needs(
-                parts.matches() && !text.contains("/") && Integer.parseInt(parts.group(2)) <= MAX_PORT,
+        var matcher = HOST_AND_PORT.matcher(text);
+        session.require(
+                matcher.matches() && !text.contains("/") && Integer.parseInt(matcher.group(2)) <= MAX_PORT,
                 flag + ": expected host:port");
-        var host = parts.group(1);
-        int port = Integer.parseInt(parts.group(2));
+        var host = matcher.group(1);
+        int port = Integer.parseInt(matcher.group(2));
         try {
             var server = new MetricsServer(
                     host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port), metrics);
-            session.atEnd(server::close);
+            session.onClose(server::close);
             session.log("serving metrics at http://" + host + ":" + server.port() + "/metrics");
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, flag + ": " + e.getMessage());

@@ -26,12 +26,12 @@ record BackupSource(Disk disk, Catalog catalog) {
     /// As [#open(Session)], for a command that opens it repeatedly. Standard input gives its identities only once.
     static BackupSource open(Session session, Decryption decryption) throws CommandException, IOException {
         var command = "backup " + session.line().command().name();
-        var from = session.flags().text("from");
-        session.needs(session.words().isEmpty(), command + " takes no arguments; name the directory with --from");
-        session.needs(!from.isEmpty(), command + " requires --from");
+        var location = session.flags().text("from");
+        session.require(session.args().isEmpty(), command + " takes no arguments; name the directory with --from");
+        session.require(!location.isEmpty(), command + " requires --from");
         var _ = session.format();
         try {
-            var source = read(session, from, decryption);
+            var source = read(session, location, decryption);
             var _ = source.catalog.restorable();
             return source;
         } catch (BackupException e) {
@@ -39,21 +39,21 @@ record BackupSource(Disk disk, Catalog catalog) {
         }
     }
 
-    private static BackupSource read(Session session, String from, Decryption decryption)
+    private static BackupSource read(Session session, String location, Decryption decryption)
             throws CommandException, IOException {
-        boolean remote = ObjectStore.isRemote(from);
-        if (!remote && !Files.isDirectory(Path.of(from))) {
-            throw new BackupException(from + " is not a directory");
+        boolean remote = ObjectStore.isRemote(location);
+        if (!remote && !Files.isDirectory(Path.of(location))) {
+            throw new BackupException(location + " is not a directory");
         }
-        var store = StoreFlags.store(session, from);
-        boolean archive = ArchiveCatalog.existsIn(store);
-        if (!remote && !archive) {
-            return new BackupSource(Disk.real(), Catalog.read(Disk.real(), Path.of(from)));
+        var store = StoreFlags.store(session, location);
+        boolean isArchive = ArchiveCatalog.existsIn(store);
+        if (!remote && !isArchive) {
+            return new BackupSource(Disk.real(), Catalog.read(Disk.real(), Path.of(location)));
         }
         var scratch = session.terminal().temporaryDirectory().toAbsolutePath();
-        var cache = StoreFlags.closing(session, new ObjectCache(Disk.real(), store, decryption, scratch));
+        var cache = StoreFlags.closeWithSession(session, new ObjectCache(Disk.real(), store, decryption, scratch));
         // Without an archive, the prefix may hold a copy of a backup directory.
-        var catalog = archive
+        var catalog = isArchive
                 ? ArchiveCatalog.read(store)
                 : new Catalog(
                         store.location(), Catalog.read(cache, ObjectCache.ROOT).chains());

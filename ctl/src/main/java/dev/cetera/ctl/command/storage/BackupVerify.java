@@ -34,8 +34,8 @@ final class BackupVerify {
     /// Verifies the backup, and starts over if a running recorder deletes expired files concurrently.
     static void run(Session session) throws CommandException, IOException {
         var flags = session.flags();
-        session.needs(
-                !flags.isGiven("max-age") || flags.duration("max-age").isPositive(), "--max-age must be positive");
+        session.require(
+                !flags.isSet("max-age") || flags.duration("max-age").isPositive(), "--max-age must be positive");
         var decryption = StoreFlags.decryption(session);
         for (int attempt = 1; ; attempt++) {
             try {
@@ -50,10 +50,10 @@ final class BackupVerify {
         }
     }
 
-    private void verify(Instant listed) throws CommandException, IOException {
-        var results = session.flags().is("to-latest") ? new ArrayList<Verification.Result>() : olderChains();
-        var newest = newestChain();
-        results.add(ageProblem(listed).map(newest::with).orElse(newest));
+    private void verify(Instant listingTime) throws CommandException, IOException {
+        var results = session.flags().is("to-latest") ? new ArrayList<Verification.Result>() : verifyOlderChains();
+        var newest = verifyNewestChain();
+        results.add(ageProblem(listingTime).map(newest::withProblem).orElse(newest));
 
         var lines = new ArrayList<String>();
         var json = new StringJoiner(",", "[", "]");
@@ -66,17 +66,17 @@ final class BackupVerify {
         }
         session.print(new Printable(out -> lines.forEach(out::line), null, null, json::toString, null));
         if (problems > 0) {
-            throw new CommandException(ExitCode.INVALID_INPUT, "the backup has " + count(problems, "problem", "s"));
+            throw new CommandException(ExitCode.INVALID_INPUT, "the backup has " + pluralize(problems, "problem", "s"));
         }
     }
 
     /// A later chain has replaced each of these, so one without a snapshot is only a warning.
-    private List<Verification.Result> olderChains() throws IOException {
+    private List<Verification.Result> verifyOlderChains() throws IOException {
         var chains = source.catalog().chains();
         var results = new ArrayList<Verification.Result>();
         for (var chain : chains.subList(0, chains.size() - 1)) {
             if (chain.snapshots().isEmpty()) {
-                warn(chain.withoutSnapshot());
+                warn(chain.noSnapshotMessage());
             } else {
                 results.add(Verification.of(source.disk(), chain, scratch));
             }
@@ -84,10 +84,10 @@ final class BackupVerify {
         return results;
     }
 
-    private Verification.Result newestChain() throws IOException {
+    private Verification.Result verifyNewestChain() throws IOException {
         var chain = source.catalog().chains().getLast();
         if (chain.snapshots().isEmpty()) {
-            return Verification.Result.failed(chain, chain.withoutSnapshot());
+            return Verification.Result.failed(chain, chain.noSnapshotMessage());
         }
         return session.flags().is("to-latest")
                 ? Verification.ofEnd(source.disk(), chain, scratch, this::warn)
@@ -95,30 +95,32 @@ final class BackupVerify {
     }
 
     private void warn(String problem) {
-        session.complain("Warning: " + problem);
+        session.warn("Warning: " + problem);
     }
 
     private Optional<String> ageProblem(Instant now) throws BackupException {
-        var limit = session.flags().duration("max-age");
-        var moment = source.catalog().restorable().getLast().ranges().getLast().lastTime();
-        var age = Duration.between(moment, now);
-        if (limit.isZero() || age.abs().compareTo(limit) <= 0) {
+        var maxAge = session.flags().duration("max-age");
+        var lastTime =
+                source.catalog().restorable().getLast().ranges().getLast().lastTime();
+        var age = Duration.between(lastTime, now);
+        if (maxAge.isZero() || age.abs().compareTo(maxAge) <= 0) {
             return Optional.empty();
         }
-        return Optional.of(
-                "the newest restorable moment, " + moment + ", is " + age.abs().toSeconds() + " s "
-                        + (age.isNegative() ? "ahead of this machine's clock" : "old") + ", which exceeds --max-age");
+        return Optional.of("the newest restorable moment, " + lastTime + ", is "
+                + age.abs().toSeconds() + " s " + (age.isNegative() ? "ahead of this machine's clock" : "old")
+                + ", which exceeds --max-age");
     }
 
     private static String summary(Verification.Result result) {
         return "chain " + result.chain() + ": " + (result.problems().isEmpty() ? "ok" : "FAILED") + "; read "
-                + count(result.snapshots(), "snapshot", "s") + " and " + count(result.revisions(), "revision", "s")
-                + "; " + count(result.matchedHashes(), "hash", "es") + " matched"
+                + pluralize(result.snapshots(), "snapshot", "s") + " and "
+                + pluralize(result.revisions(), "revision", "s")
+                + "; " + pluralize(result.matchedHashes(), "hash", "es") + " matched"
                 + (result.matchedHashes() == 0 ? "" : ", up to revision " + result.hashedRevision())
                 + (result.skippedHashes() == 0 ? "" : "; " + result.skippedHashes() + " could not be compared");
     }
 
-    static String count(long number, String noun, String plural) {
+    static String pluralize(long number, String noun, String plural) {
         return number + " " + noun + (number == 1 ? "" : plural);
     }
 

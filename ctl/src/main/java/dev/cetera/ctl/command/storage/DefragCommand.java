@@ -42,20 +42,20 @@ public final class DefragCommand {
     private static void run(Session session) throws CommandException, IOException, InterruptedException {
         var directory = session.flags().text("data-dir");
         if (directory.isEmpty()) {
-            online(session);
+            defragmentOnline(session);
             return;
         }
         try {
-            offline(session, database(directory));
+            defragmentOffline(session, backendPath(directory));
         } catch (IOException e) {
-            session.complain("Failed to defragment etcd data[" + directory + "] (" + e.getMessage() + ")");
-            throw CommandException.told(ExitCode.ERROR);
+            session.warn("Failed to defragment etcd data[" + directory + "] (" + e.getMessage() + ")");
+            throw CommandException.alreadyReported(ExitCode.ERROR);
         }
     }
 
-    private static void online(Session session) throws CommandException, IOException {
+    private static void defragmentOnline(Session session) throws CommandException, IOException {
         var rpc = session.rpc();
-        var failed = false;
+        var hasFailure = false;
         for (var endpoint : session.selectedEndpoints()) {
             long startNanos = System.nanoTime();
             try {
@@ -64,25 +64,26 @@ public final class DefragCommand {
                         MaintenanceGrpc.getDefragmentMethod(),
                         DefragmentRequest.getDefaultInstance(),
                         session.timeout());
-                session.say("Finished defragmenting etcd member[" + endpoint + "]" + took(session, startNanos, ""));
+                session.println("Finished defragmenting etcd member[" + endpoint + "]"
+                        + durationSuffix(session, startNanos, ""));
             } catch (RpcException e) {
-                failed = true;
-                session.complain("Failed to defragment etcd member[" + endpoint + "]" + took(session, startNanos, ".")
-                        + " (" + e.getMessage() + ")");
+                hasFailure = true;
+                session.warn("Failed to defragment etcd member[" + endpoint + "]"
+                        + durationSuffix(session, startNanos, ".") + " (" + e.getMessage() + ")");
             }
         }
-        if (failed) {
-            throw CommandException.told(ExitCode.ERROR);
+        if (hasFailure) {
+            throw CommandException.alreadyReported(ExitCode.ERROR);
         }
     }
 
-    private static String took(Session session, long startNanos, String end) {
+    private static String durationSuffix(Session session, long startNanos, String end) {
         return session.has(Feature.CTL_DETAILED_MESSAGES)
-                ? ". took " + GoDuration.text(Duration.ofNanos(System.nanoTime() - startNanos)) + end
+                ? ". took " + GoDuration.format(Duration.ofNanos(System.nanoTime() - startNanos)) + end
                 : "";
     }
 
-    static Path database(String directory) throws IOException {
+    static Path backendPath(String directory) throws IOException {
         var path = Path.of(directory).resolve("member").resolve("snap").resolve("db");
         if (!Files.exists(path)) {
             throw new IOException("open " + path + ": no such file or directory");
@@ -90,7 +91,7 @@ public final class DefragCommand {
         return path;
     }
 
-    private static void offline(Session session, Path path) throws IOException, InterruptedException {
+    private static void defragmentOffline(Session session, Path path) throws IOException, InterruptedException {
         var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(path.toString())
                 + ". To defrag a running etcd instance, omit --data-dir.";
         try (var backend = openWhenUnlocked(session, path, hint)) {
@@ -104,18 +105,18 @@ public final class DefragCommand {
     /// Opens the backend, waiting until no member holds its lock. Prints `hint` if the wait exceeds a second.
     static Backend openWhenUnlocked(Session session, Path path, String hint) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
-        var limit = session.flags().duration(LOCK_TIMEOUT.name());
+        var timeout = session.flags().duration(LOCK_TIMEOUT.name());
         boolean hintPrinted = false;
         while (true) {
             try {
                 return Backend.open(Disk.real(), path);
             } catch (LockedException e) {
-                if (limit.isPositive() && System.nanoTime() - startNanos > limit.toNanos()) {
+                if (timeout.isPositive() && System.nanoTime() - startNanos > timeout.toNanos()) {
                     throw new IOException("timed out waiting for the lock on " + GoStrconv.quote(path.toString()), e);
                 }
                 if (!hintPrinted && System.nanoTime() - startNanos > HINT_DELAY.toNanos()) {
                     hintPrinted = true;
-                    session.complain(hint);
+                    session.warn(hint);
                 }
                 Thread.sleep(LOCK_RETRY_INTERVAL);
             }

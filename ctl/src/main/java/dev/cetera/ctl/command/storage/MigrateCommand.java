@@ -38,39 +38,40 @@ public final class MigrateCommand {
 
     private static void run(Session session) throws CommandException, InterruptedException {
         var flags = session.flags();
-        if (flags.isGiven("target-version")) {
+        if (flags.isSet("target-version")) {
             changeStorageVersion(session);
             return;
         }
-        session.needs(!flags.is("force"), "--force requires --target-version");
+        session.require(!flags.is("force"), "--force requires --target-version");
         var transformer = flags.text("transformer");
         if (transformer.isEmpty()) {
-            session.say("using default transformer");
+            session.println("using default transformer");
         }
-        var member = Path.of(flags.text("data-dir")).resolve("member");
-        var snap = member.resolve("snap");
-        var wal = flags.text("wal-dir").isEmpty() ? member.resolve("wal") : Path.of(flags.text("wal-dir"));
+        var memberDirectory = Path.of(flags.text("data-dir")).resolve("member");
+        var snapDirectory = memberDirectory.resolve("snap");
+        var walDirectory =
+                flags.text("wal-dir").isEmpty() ? memberDirectory.resolve("wal") : Path.of(flags.text("wal-dir"));
         try {
-            for (var directory : List.of(snap, wal)) {
+            for (var directory : List.of(snapDirectory, walDirectory)) {
                 if (!Files.isDirectory(directory)) {
                     throw new IOException("open " + directory + ": no such file or directory");
                 }
             }
-            if (loadV2Store(snap, wal).isEmpty()) {
-                session.say("no v2 keys to migrate");
+            if (loadV2Store(snapDirectory, walDirectory).isEmpty()) {
+                session.println("no v2 keys to migrate");
                 return;
             }
-            write(session, snap, wal, transformer);
+            write(session, snapDirectory, walDirectory, transformer);
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
-        session.say("finished transforming keys");
+        session.println("finished transforming keys");
     }
 
     private static void changeStorageVersion(Session session) throws CommandException, InterruptedException {
         var flags = session.flags();
-        session.needs(!flags.text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
-        session.needs(
+        session.require(!flags.text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
+        session.require(
                 !flags.is("no-ttl") && flags.text("transformer").isEmpty(),
                 "--no-ttl and --transformer cannot be used with --target-version");
         Version target;
@@ -80,7 +81,7 @@ public final class MigrateCommand {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
         try {
-            var database = DefragCommand.database(flags.text("data-dir"));
+            var database = DefragCommand.backendPath(flags.text("data-dir"));
             var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
             try (var backend = DefragCommand.openWhenUnlocked(session, database, hint)) {
                 var migration = new StorageVersionMigration(backend, target);
@@ -106,18 +107,18 @@ public final class MigrateCommand {
         }
     }
 
-    private static V2StoreLoader loadV2Store(Path snap, Path wal) throws IOException {
-        var now = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
-        return V2StoreLoader.read(Disk.real(), snap, wal, now);
+    private static V2StoreLoader loadV2Store(Path snapDirectory, Path walDirectory) throws IOException {
+        var nowNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis());
+        return V2StoreLoader.read(Disk.real(), snapDirectory, walDirectory, nowNanos);
     }
 
-    private static void write(Session session, Path snap, Path wal, String transformer)
+    private static void write(Session session, Path snapDirectory, Path walDirectory, String transformer)
             throws CommandException, IOException, InterruptedException {
-        var database = snap.resolve("db");
+        var database = snapDirectory.resolve("db");
         var hint = "waiting for etcd to close and release its lock on " + GoStrconv.quote(database.toString());
         try (var backend = DefragCommand.openWhenUnlocked(session, database, hint)) {
             // Reread the WAL, because a member may have appended to it for as long as it held the backend's lock.
-            var v2Store = loadV2Store(snap, wal);
+            var v2Store = loadV2Store(snapDirectory, walDirectory);
             if (v2Store.lastV3Index() > backend.consistentIndex()) {
                 throw new CommandException(
                         ExitCode.ERROR,
@@ -134,16 +135,16 @@ public final class MigrateCommand {
     private static void transform(Session session, Migration migration, List<V2Node> nodes, String transformer)
             throws IOException, InterruptedException {
         if (transformer.isEmpty()) {
-            migration.asTheyAre(nodes);
+            migration.migrateUnchanged(nodes);
             return;
         }
         var program = new ProcessBuilder(transformer)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try {
-            migration.madeBy(program, nodes);
+            migration.migrateWithTransformer(program, nodes);
         } catch (IOException e) {
-            session.say("failed to transform keys");
+            session.println("failed to transform keys");
             throw e;
         }
     }

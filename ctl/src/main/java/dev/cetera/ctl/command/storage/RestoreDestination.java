@@ -36,43 +36,44 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
         var flags = session.flags();
         var name = flags.text("name");
         var _ = memberId(bootstrap(session, ""), name);
-        var base = Path.of(flags.text("data-dir").isEmpty() ? name + ".etcd" : flags.text("data-dir"));
+        var dataDir = Path.of(flags.text("data-dir").isEmpty() ? name + ".etcd" : flags.text("data-dir"));
         var wal = flags.text("wal-dir").isEmpty()
-                ? base.resolve("member").resolve("wal")
+                ? dataDir.resolve("member").resolve("wal")
                 : Path.of(flags.text("wal-dir"));
-        if (!RestoreDirectories.isVacant(base)) {
+        if (!RestoreDirectories.isAbsentOrEmpty(dataDir)) {
             var problem = session.has(Feature.CTL_NOT_EMPTY_ERROR) ? " not empty or could not be read" : " exists";
             throw new CommandException(
-                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(base.toString()) + problem);
+                    ExitCode.INVALID_INPUT, "data-dir " + GoStrconv.quote(dataDir.toString()) + problem);
         }
-        if (!RestoreDirectories.isVacant(wal)) {
+        if (!RestoreDirectories.isAbsentOrEmpty(wal)) {
             throw new CommandException(
                     ExitCode.INVALID_INPUT, "wal-dir " + GoStrconv.quote(wal.toString()) + " exists");
         }
-        return new RestoreDestination(session, base, wal);
+        return new RestoreDestination(session, dataDir, wal);
     }
 
     /// Creates the member's directories. A failure leaves nothing behind.
     void restore(Source source) throws CommandException, IOException {
-        InitialCluster.Resolved resolved;
+        InitialCluster.Resolved cluster;
         try (var directories = new RestoreDirectories(Disk.real(), dataDirectory, walDirectory)) {
             directories.create();
             var backend = source.writeTo(directories.snap());
-            resolved = bootstrap(session, backend.tokenSuffix);
-            long member = memberId(resolved, session.flags().text("name"));
-            new Restore(Disk.real(), directories.snap(), directories.wal(), resolved, member, backend.revisionBump)
+            cluster = bootstrap(session, backend.tokenSuffix);
+            long localId = memberId(cluster, session.flags().text("name"));
+            new Restore(Disk.real(), directories.snap(), directories.wal(), cluster, localId, backend.revisionBump)
                     .run();
             directories.publish();
         }
-        for (var each : resolved.members()) {
-            session.log("etcdserver/membership: added member " + Long.toHexString(each.id()) + " ["
-                    + String.join(" ", each.peerUrls()) + "] to cluster " + Long.toHexString(resolved.clusterId()));
+        for (var clusterMember : cluster.members()) {
+            session.log("etcdserver/membership: added member " + Long.toHexString(clusterMember.id()) + " ["
+                    + String.join(" ", clusterMember.peerUrls()) + "] to cluster "
+                    + Long.toHexString(cluster.clusterId()));
         }
     }
 
     private static long memberId(InitialCluster.Resolved cluster, String name) throws CommandException {
         return cluster.members().stream()
-                .filter(each -> each.name().equals(name))
+                .filter(clusterMember -> clusterMember.name().equals(name))
                 .findFirst()
                 .map(Member::id)
                 .orElseThrow(() -> CommandException.badArguments(
@@ -88,7 +89,7 @@ record RestoreDestination(Session session, Path dataDirectory, Path walDirectory
             var advertised = PeerUrls.parse(
                     Arrays.asList(flags.text("initial-advertise-peer-urls").split(",", -1)));
             cluster.checkAdvertised(name, advertised, UnaryOperator.identity());
-            return cluster.found(flags.text("initial-cluster-token") + tokenSuffix);
+            return cluster.bootstrap(flags.text("initial-cluster-token") + tokenSuffix);
         } catch (BadClusterException e) {
             // The prefix applies only to member startup.
             throw CommandException.badArguments(

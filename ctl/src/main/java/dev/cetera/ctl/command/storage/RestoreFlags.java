@@ -10,8 +10,8 @@ final class RestoreFlags {
     private RestoreFlags() {}
 
     /// Returns these flags, followed by a command's own.
-    static Flag[] and(Flag... own) {
-        var all = new ArrayList<>(List.of(
+    static Flag[] plus(Flag... commandFlags) {
+        var flags = new ArrayList<>(List.of(
                 Flag.text("data-dir", "", "the member's data directory"),
                 Flag.text("wal-dir", "", "the member's WAL directory; inside --data-dir if omitted"),
                 Flag.text(
@@ -27,7 +27,7 @@ final class RestoreFlags {
                         "http://localhost:2380",
                         "URLs at which the other members reach this one"),
                 Flag.text("name", "default", "this member's name in --initial-cluster")));
-        all.addAll(List.of(own));
-        return all.toArray(new Flag[0]);
+        flags.addAll(List.of(commandFlags));
+        return flags.toArray(new Flag[0]);
     }
 }

@@ -50,7 +50,7 @@ public final class SnapshotCommands {
                             "restore <filename> [options]",
                             "Creates a member's data directory from a snapshot",
                             SnapshotCommands::restore,
-                            RestoreFlags.and(
+                            RestoreFlags.plus(
                                     Flag.number(
                                             "bump-revision",
                                             0,
@@ -71,7 +71,7 @@ public final class SnapshotCommands {
                                     "Shows the hash, revision, key count and size of a snapshot",
                                     SnapshotCommands::status,
                                     BackupCommands.IDENTITY)
-                            .telling("""
+                            .withDescription("""
                                     The simple output format is one line of comma-separated fields:
                                     hash, revision, total keys, total size.
                                     """)));
@@ -87,14 +87,14 @@ public final class SnapshotCommands {
     private SnapshotCommands() {}
 
     private static void save(Session session) throws CommandException, IOException {
-        session.needs(session.words().size() == 1, "snapshot save expects one argument");
+        session.require(session.args().size() == 1, "snapshot save expects one argument");
         var encryption = StoreFlags.encryption(session);
-        var version = encryption.isOn() || ObjectStore.isRemote(session.word(0))
+        var version = encryption.isEnabled() || ObjectStore.isRemote(session.arg(0))
                 ? saveToStore(session, encryption)
                 : saveToFile(session);
-        session.say("Snapshot saved at " + session.word(0));
+        session.println("Snapshot saved at " + session.arg(0));
         if (!version.isEmpty() && session.has(Feature.CTL_STORAGE_COLUMNS)) {
-            session.say("Server version " + version);
+            session.println("Server version " + version);
         }
     }
 
@@ -105,34 +105,35 @@ public final class SnapshotCommands {
             destination.save(snapshot, encryption);
             return snapshot.storageVersion();
         } catch (EtcdException e) {
-            throw new CommandException(ExitCode.INTERRUPTED, RpcException.told(e));
+            throw new CommandException(ExitCode.INTERRUPTED, RpcException.goMessage(e));
         }
     }
 
     private static String saveToFile(Session session) throws CommandException, IOException {
-        var path = Path.of(session.word(0));
-        var part = Path.of(session.word(0) + ".part");
+        var path = Path.of(session.arg(0));
+        var partFile = Path.of(session.arg(0) + ".part");
         try {
-            Files.write(part, new byte[0]);
+            Files.write(partFile, new byte[0]);
         } catch (IOException e) {
-            throw CommandException.badArguments("could not open " + part + " (" + reason(e, "open") + ")");
+            throw CommandException.badArguments("could not open " + partFile + " (" + reason(e, "open") + ")");
         }
         String version;
         try {
-            version = receive(session, part);
+            version = receive(session, partFile);
         } catch (EtcdException | IOException | CommandException e) {
-            Files.deleteIfExists(part);
+            Files.deleteIfExists(partFile);
             throw switch (e) {
                 case CommandException failure -> failure;
-                case EtcdException failure -> new CommandException(ExitCode.INTERRUPTED, RpcException.told(failure));
-                default -> new CommandException(ExitCode.INTERRUPTED, IoErrors.of((IOException) e));
+                case EtcdException failure ->
+                    new CommandException(ExitCode.INTERRUPTED, RpcException.goMessage(failure));
+                default -> new CommandException(ExitCode.INTERRUPTED, IoErrors.describe((IOException) e));
             };
         }
         try {
-            Files.move(part, path, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(partFile, path, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new CommandException(
-                    ExitCode.IO, "could not rename " + part + " to " + path + " (" + reason(e, "rename") + ")");
+                    ExitCode.IO, "could not rename " + partFile + " to " + path + " (" + reason(e, "rename") + ")");
         }
         Disk.real().syncDirectory(path.toAbsolutePath().resolveSibling(""));
         return version;
@@ -141,56 +142,54 @@ public final class SnapshotCommands {
     /// Returns the maintenance client. A snapshot has a timeout only if `--command-timeout` is on the command line,
     /// because the environment variable is meant for short commands.
     private static Maintenance maintenance(Session session) throws CommandException, IOException {
-        var maintenance = session.connected().maintenance();
-        var limit = session.timeout();
-        return session.flags().isGiven("command-timeout") && limit.isPositive()
-                ? maintenance.within(limit)
+        var maintenance = session.connectedClient().maintenance();
+        var timeout = session.timeout();
+        return session.flags().isSet("command-timeout") && timeout.isPositive()
+                ? maintenance.within(timeout)
                 : maintenance;
     }
 
     /// Returns the storage version that the member reports; empty for none.
-    private static String receive(Session session, Path part) throws CommandException, IOException {
+    private static String receive(Session session, Path partFile) throws CommandException, IOException {
         try (var snapshot = maintenance(session).snapshot();
-                var out = FileChannel.open(part, StandardOpenOption.WRITE)) {
-            var checked = new SnapshotStream(snapshot);
+                var out = FileChannel.open(partFile, StandardOpenOption.WRITE)) {
+            var stream = new SnapshotStream(snapshot);
             var chunk = new byte[CHUNK_BYTES];
-            int read = checked.read(chunk);
+            int count = stream.read(chunk);
             session.log("clientv3: opened snapshot stream; downloading");
             try (var progress = session.progress(
-                    ProgressBar.Visibility.WHEN_IT_TAKES_LONG,
-                    Math.max(1, read + snapshot.remaining()),
-                    GoHumanize::bytes)) {
-                for (; read >= 0; read = checked.read(chunk)) {
-                    for (var bytes = ByteBuffer.wrap(chunk, 0, read); bytes.hasRemaining(); ) {
+                    ProgressBar.Visibility.DELAYED, Math.max(1, count + snapshot.remaining()), GoHumanize::bytes)) {
+                for (; count >= 0; count = stream.read(chunk)) {
+                    for (var bytes = ByteBuffer.wrap(chunk, 0, count); bytes.hasRemaining(); ) {
                         var _ = out.write(bytes);
                     }
-                    progress.add(read);
+                    progress.add(count);
                 }
             }
             session.log("clientv3: completed snapshot read; closing");
-            checked.checkHash();
+            stream.checkHash();
             out.force(true);
             return snapshot.storageVersion();
         }
     }
 
     private static void status(Session session) throws CommandException {
-        session.needs(session.words().size() == 1, "snapshot status requires exactly one argument");
+        session.require(session.args().size() == 1, "snapshot status requires exactly one argument");
         var _ = session.format();
-        boolean storage = session.has(Feature.CTL_STORAGE_COLUMNS);
+        boolean showStorageVersion = session.has(Feature.CTL_STORAGE_COLUMNS);
         try {
-            var stored = StoredSnapshot.isNeeded(session) ? StoredSnapshot.of(session) : null;
+            var stored = StoredSnapshot.isRemoteOrEncrypted(session) ? StoredSnapshot.of(session) : null;
             var path = stored == null ? existingFile(session) : Path.of(stored.name());
             var disk = stored == null ? Disk.real() : stored.download();
             var status = SnapshotStatus.of(disk, path);
             var scratch = session.terminal().temporaryDirectory();
-            long keys = storage ? KeyHistory.liveKeys(disk, path, scratch) : status.totalKeys();
+            long keys = showStorageVersion ? KeyHistory.liveKeys(disk, path, scratch) : status.totalKeys();
             session.print(SnapshotPrinter.status(
                     status.hash(),
                     status.revision(),
                     keys,
                     status.totalSize(),
-                    storage ? status.storageVersion() : null));
+                    showStorageVersion ? status.storageVersion() : null));
         } catch (NoSuchFileException e) {
             throw new CommandException(ExitCode.ERROR, reason(e, "stat"));
         } catch (IOException e) {
@@ -199,16 +198,16 @@ public final class SnapshotCommands {
     }
 
     private static void hashKv(Session session) throws CommandException {
-        session.needs(session.words().size() == 1, "hashkv requires exactly one argument");
+        session.require(session.args().size() == 1, "hashkv requires exactly one argument");
         var path = existingFile(session);
         try {
             var scratch = session.terminal().temporaryDirectory();
             switch (KeyHistory.hash(Disk.real(), path, session.flags().number("rev"), scratch)) {
-                case Outcome.Done(var hash) ->
+                case Outcome.Success(var hash) ->
                     session.print(SnapshotPrinter.hashKv(
                             Integer.toUnsignedLong(hash.hash()), hash.revision(), hash.compactRevision()));
-                case Outcome.Refused(var why) ->
-                    throw new CommandException(ExitCode.ERROR, why.text().replace("etcdserver: ", ""));
+                case Outcome.Refused(var refusal) ->
+                    throw new CommandException(ExitCode.ERROR, refusal.text().replace("etcdserver: ", ""));
             }
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
@@ -217,7 +216,7 @@ public final class SnapshotCommands {
 
     private static Path existingFile(Session session) throws CommandException {
         var _ = session.format();
-        var path = Path.of(session.word(0));
+        var path = Path.of(session.arg(0));
         if (!Files.exists(path)) {
             throw new CommandException(ExitCode.ERROR, "stat " + path + ": no such file or directory");
         }
@@ -226,42 +225,42 @@ public final class SnapshotCommands {
 
     private static void restore(Session session) throws CommandException, IOException {
         var flags = session.flags();
-        session.needs(session.words().size() == 1, "snapshot restore requires exactly one argument");
+        session.require(session.args().size() == 1, "snapshot restore requires exactly one argument");
         long bump = flags.number("bump-revision");
-        session.needs(bump >= 0, "--bump-revision must not be negative");
-        session.needs((bump > 0) == flags.is("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
+        session.require(bump >= 0, "--bump-revision must not be negative");
+        session.require((bump > 0) == flags.is("mark-compacted"), "--mark-compacted required if --revision-bump > 0");
         var destination = RestoreDestination.of(session);
-        destination.restore(snap -> {
-            copy(session, snap);
+        destination.restore(snapDirectory -> {
+            copy(session, snapDirectory);
             return new RestoreDestination.Backend(bump, "");
         });
     }
 
-    private static void copy(Session session, Path snap) throws CommandException, IOException {
+    private static void copy(Session session, Path snapDirectory) throws CommandException, IOException {
         try {
-            if (StoredSnapshot.isNeeded(session)) {
-                copy(session, StoredSnapshot.of(session).read(), snap, Progress.UNSEEN);
+            if (StoredSnapshot.isRemoteOrEncrypted(session)) {
+                copy(session, StoredSnapshot.of(session).read(), snapDirectory, Progress.NONE);
                 return;
             }
         } catch (NoSuchFileException e) {
             throw new CommandException(ExitCode.INVALID_INPUT, reason(e, "open"));
         }
-        var from = Path.of(session.word(0));
-        if (!Files.exists(from)) {
-            throw new CommandException(ExitCode.INVALID_INPUT, "open " + from + ": no such file or directory");
+        var source = Path.of(session.arg(0));
+        if (!Files.exists(source)) {
+            throw new CommandException(ExitCode.INVALID_INPUT, "open " + source + ": no such file or directory");
         }
         try (var progress = session.progress(
-                        ProgressBar.Visibility.WHEN_IT_TAKES_LONG, Math.max(1, Files.size(from)), GoHumanize::bytes);
-                var in = Files.newInputStream(from)) {
-            copy(session, in, snap, progress);
+                        ProgressBar.Visibility.DELAYED, Math.max(1, Files.size(source)), GoHumanize::bytes);
+                var in = Files.newInputStream(source)) {
+            copy(session, in, snapDirectory, progress);
         }
     }
 
-    private static void copy(Session session, InputStream from, Path snap, Progress progress)
+    private static void copy(Session session, InputStream source, Path snapDirectory, Progress progress)
             throws CommandException, IOException {
         var checks = session.flags().is("skip-hash-check") ? SnapshotFile.Checks.NONE : SnapshotFile.Checks.HASH;
         try {
-            SnapshotFile.copy(from, snap.resolve("db"), checks, progress::add);
+            SnapshotFile.copy(source, snapDirectory.resolve("db"), checks, progress::add);
         } catch (SnapshotFile.MissingHashException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         } catch (SnapshotFile.WrongHashException e) {
@@ -270,8 +269,8 @@ public final class SnapshotCommands {
     }
 
     private static String reason(IOException e, String call) {
-        return e instanceof NoSuchFileException missing
-                ? call + " " + missing.getFile() + ": no such file or directory"
-                : IoErrors.of(e);
+        return e instanceof NoSuchFileException notFound
+                ? call + " " + notFound.getFile() + ": no such file or directory"
+                : IoErrors.describe(e);
     }
 }

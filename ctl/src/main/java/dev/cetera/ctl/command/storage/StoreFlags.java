@@ -17,19 +17,21 @@ final class StoreFlags {
     /// Opens a directory or an S3 URL, and closes it with the session.
     static ObjectStore store(Session session, String location) throws CommandException, IOException {
         try {
-            return closing(session, ObjectStore.at(location, session.terminal().environment()));
+            return closeWithSession(
+                    session,
+                    ObjectStore.forLocation(location, session.terminal().environment()));
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments(String.valueOf(e.getMessage()));
         }
     }
 
     /// Closes a resource that holds no unsaved data with the session.
-    static <T extends Closeable> T closing(Session session, T resource) {
-        session.atEnd(() -> {
+    static <T extends Closeable> T closeWithSession(Session session, T resource) {
+        session.onClose(() -> {
             try {
                 resource.close();
             } catch (IOException e) {
-                session.complain("Warning: " + IoErrors.of(e));
+                session.warn("Warning: " + IoErrors.describe(e));
             }
         });
         return resource;
@@ -43,7 +45,7 @@ final class StoreFlags {
                 .map(String::strip)
                 .toList();
         // An unset shell variable must not turn encryption off.
-        session.needs(!flags.isGiven("encrypt-to") || !recipients.isEmpty(), "--encrypt-to: expected a public key");
+        session.require(!flags.isSet("encrypt-to") || !recipients.isEmpty(), "--encrypt-to: expected a public key");
         try {
             return Encryption.to(recipients);
         } catch (IllegalArgumentException e) {
@@ -54,8 +56,8 @@ final class StoreFlags {
     static Decryption decryption(Session session) throws CommandException {
         var files = session.flags().list("identity");
         // The messages below quote the file's name.
-        session.needs(
-                files.stream().noneMatch(each -> each.contains(Decryption.IDENTITY_PREFIX)),
+        session.require(
+                files.stream().noneMatch(file -> file.contains(Decryption.IDENTITY_PREFIX)),
                 "--identity: got a private key; give the name of the file that holds it");
         try {
             return Decryption.with(
@@ -63,7 +65,7 @@ final class StoreFlags {
         } catch (IllegalArgumentException e) {
             throw CommandException.badArguments("--identity " + e.getMessage());
         } catch (IOException e) {
-            throw CommandException.badArguments("--identity " + IoErrors.of(e));
+            throw CommandException.badArguments("--identity " + IoErrors.describe(e));
         }
     }
 }

@@ -24,11 +24,11 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
     private static final Pattern KEY = Pattern.compile("(s3://[^/]+(?:/.*)?)/([^/]+)");
 
     static StoredSnapshot of(Session session) throws CommandException, IOException {
-        var argument = session.word(0);
+        var argument = session.arg(0);
         if (ObjectStore.isRemote(argument)) {
-            var parts = KEY.matcher(argument);
-            session.needs(parts.matches(), GoStrconv.quote(argument) + ": expected s3://BUCKET/KEY");
-            return new StoredSnapshot(session, StoreFlags.store(session, parts.group(1)), parts.group(2));
+            var matcher = KEY.matcher(argument);
+            session.require(matcher.matches(), GoStrconv.quote(argument) + ": expected s3://BUCKET/KEY");
+            return new StoredSnapshot(session, StoreFlags.store(session, matcher.group(1)), matcher.group(2));
         }
         var path = Path.of(argument).toAbsolutePath();
         var directory = Objects.requireNonNullElse(path.getParent(), path);
@@ -37,35 +37,35 @@ record StoredSnapshot(Session session, ObjectStore store, String name) {
     }
 
     /// Whether the argument needs this class to be read.
-    static boolean isNeeded(Session session) throws IOException {
-        return ObjectStore.isRemote(session.word(0)) || Decryption.isEncrypted(Path.of(session.word(0)));
+    static boolean isRemoteOrEncrypted(Session session) throws IOException {
+        return ObjectStore.isRemote(session.arg(0)) || Decryption.isEncrypted(Path.of(session.arg(0)));
     }
 
     /// Stores a member's snapshot. An incomplete one never gets the name.
     void save(Snapshot snapshot, Encryption encryption) throws IOException {
-        var checked = new SnapshotStream(snapshot);
-        int first = checked.read();
+        var stream = new SnapshotStream(snapshot);
+        int firstByte = stream.read();
         session.log("clientv3: opened snapshot stream; downloading");
-        store.put(name, snapshot.remaining(), encryption.of(out -> {
-            out.write(first);
-            var _ = checked.transferTo(out);
+        store.put(name, snapshot.remaining(), encryption.encrypt(out -> {
+            out.write(firstByte);
+            var _ = stream.transferTo(out);
             session.log("clientv3: completed snapshot read; closing");
-            checked.checkHash();
+            stream.checkHash();
         }));
     }
 
     /// Returns the decrypted bytes, which are closed with the session.
     InputStream read() throws CommandException, IOException {
         var decryption = StoreFlags.decryption(session);
-        return decryption.open(Path.of(name), StoreFlags.closing(session, store.read(name)));
+        return decryption.open(Path.of(name), StoreFlags.closeWithSession(session, store.read(name)));
     }
 
     /// Downloads and decrypts the snapshot, and returns a disk on which its name opens the result.
     Disk download() throws CommandException, IOException {
         var in = read();
-        var file = StoreFlags.closing(
+        var file = StoreFlags.closeWithSession(
                 session, new TemporaryFile(Disk.real(), session.terminal().temporaryDirectory()));
         var _ = FileStreams.write(file.file(), 0, in::transferTo);
-        return file.on(Path.of(name));
+        return file.asDisk(Path.of(name));
     }
 }

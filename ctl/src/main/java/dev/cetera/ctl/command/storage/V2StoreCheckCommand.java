@@ -26,30 +26,30 @@ public final class V2StoreCheckCommand {
     private V2StoreCheckCommand() {}
 
     private static void run(Session session) throws CommandException {
-        session.needs(!session.flags().text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
-        V2Content found;
+        session.require(!session.flags().text("data-dir").isEmpty(), "required flag(s) \"data-dir\" not set");
+        V2Content content;
         try {
-            found = V2Content.of(readLog(session.flags()));
+            content = V2Content.of(readLog(session.flags()));
         } catch (IOException e) {
             throw new CommandException(ExitCode.ERROR, e.getMessage());
         }
-        if (found.inStore() && found.inWal()) {
+        if (content.inStore() && content.inWal()) {
             throw new CommandException(ExitCode.ERROR, "detected custom v2 content in both v2store and WAL records");
         }
-        if (found.inStore()) {
+        if (content.inStore()) {
             throw new CommandException(ExitCode.ERROR, "detected custom content in v2store");
         }
-        if (found.inWal()) {
+        if (content.inWal()) {
             throw new CommandException(ExitCode.ERROR, "detected custom v2 content in WAL records");
         }
-        session.say("No custom content found in both v2store and WAL records.");
+        session.println("No custom content found in both v2store and WAL records.");
     }
 
     /// Reads the log of the member that `--data-dir` and `--wal-dir` name.
     static MemberLog readLog(Flags flags) throws IOException {
-        var member = Path.of(flags.text("data-dir")).resolve("member");
-        var snap = member.resolve("snap");
-        var wal = flags.text("wal-dir").isEmpty() ? member.resolve("wal") : Path.of(flags.text("wal-dir"));
+        var memberDirectory = Path.of(flags.text("data-dir")).resolve("member");
+        var snap = memberDirectory.resolve("snap");
+        var wal = flags.text("wal-dir").isEmpty() ? memberDirectory.resolve("wal") : Path.of(flags.text("wal-dir"));
         for (var directory : List.of(snap, wal)) {
             if (!Files.isDirectory(directory)) {
                 throw new IOException("open " + directory + ": no such file or directory");

@@ -58,29 +58,30 @@ final class ArchiveTest {
     private Encryption encryption = Encryption.NONE;
     private Decryption decryption = Decryption.with(List.of());
     private long nanos;
-    private long sealed;
+    private long sealedRevision;
 
     ArchiveTest(@TempDir Path root) throws IOException {
         this.root = root;
     }
 
     /// An active recorder without its threads. It takes over at once if its spool does not continue the log.
-    private final class Active implements Closeable {
+    private final class ActiveRecorder implements Closeable {
         final Archive archive;
         final ArchiveWriter writer;
 
-        Active(ObjectStore to, Disk disk) throws IOException {
-            archive = Archive.open(to, encryption, disk, SPOOL);
+        ActiveRecorder(ObjectStore objectStore, Disk disk) throws IOException {
+            archive = Archive.open(objectStore, encryption, disk, SPOOL);
             try {
-                var own = archive.resume(warnings::add);
-                writer = archive.writer(own.isPresent() ? own.get() : archive.checkedLast(Envelope.NONE), () -> nanos);
+                var resumed = archive.resume(warnings::add);
+                writer = archive.writer(
+                        resumed.isPresent() ? resumed.get() : archive.checkedLastEnvelope(Envelope.NONE), () -> nanos);
             } catch (StoreException | BackupException e) {
                 archive.close();
                 throw e;
             }
         }
 
-        Active() throws IOException {
+        ActiveRecorder() throws IOException {
             this(store, new FakeDisk(1));
         }
 
@@ -92,17 +93,17 @@ final class ArchiveTest {
         }
 
         /// Commits up to a revision after the upload interval, which seals an object.
-        Active log(long upTo) throws IOException {
+        ActiveRecorder log(long maxRevision) throws IOException {
             nanos += ArchiveWriter.INTERVAL.toNanos();
-            cluster.log(writer, Math.max(revision(), upTo));
+            cluster.appendLog(writer, Math.max(revision(), maxRevision));
             return this;
         }
 
-        Active upload() throws IOException {
+        ActiveRecorder upload() throws IOException {
             return archive.uploadNext() ? upload() : this;
         }
 
-        Active snapshot(long revision) throws IOException {
+        ActiveRecorder snapshot(long revision) throws IOException {
             try (var file = archive.temporaryFile()) {
                 file.file().write(ByteBuffer.wrap(cluster.snapshotBytes(revision)), 0);
                 int chain = writer.committed().chain();
@@ -120,36 +121,36 @@ final class ArchiveTest {
     }
 
     /// Continues the backup up to revision 7, with snapshots at 1, 3 and 5.
-    private void record(ObjectStore to, Disk disk, boolean retention) throws IOException {
-        try (var active = new Active(to, disk)) {
-            for (long revision = active.revision(); revision <= 7; revision++) {
-                active.log(revision);
-                sealed = revision;
+    private void record(ObjectStore objectStore, Disk disk, boolean retention) throws IOException {
+        try (var recorder = new ActiveRecorder(objectStore, disk)) {
+            for (long revision = recorder.revision(); revision <= 7; revision++) {
+                recorder.log(revision);
+                sealedRevision = revision;
                 if (revision % 2 == 1) {
-                    active.upload();
+                    recorder.upload();
                 }
                 if (revision % 2 == 1 && revision < 7) {
-                    active.snapshot(revision);
+                    recorder.snapshot(revision);
                 }
             }
             if (retention) {
-                var _ = active.archive.expire(ModelCluster.time(4));
+                var _ = recorder.archive.expire(ModelCluster.time(4));
             }
         }
     }
 
-    private Chain chain(ObjectStore from) throws IOException {
-        return ArchiveCatalog.read(from).chains().getLast();
+    private Chain chain(ObjectStore objectStore) throws IOException {
+        return ArchiveCatalog.read(objectStore).chains().getLast();
     }
 
-    private ObjectCache cache(ObjectStore from) {
+    private ObjectCache cache(ObjectStore objectStore) {
         var disk = new FakeDisk(1);
-        return new ObjectCache(disk, from, decryption, Path.of("/"));
+        return new ObjectCache(disk, objectStore, decryption, Path.of("/"));
     }
 
-    private List<String> log(ObjectStore from) throws IOException {
-        try (var cache = cache(from)) {
-            return ModelCluster.logOf(cache, chain(from));
+    private List<String> log(ObjectStore objectStore) throws IOException {
+        try (var cache = cache(objectStore)) {
+            return ModelCluster.logOf(cache, chain(objectStore));
         }
     }
 
@@ -158,7 +159,7 @@ final class ArchiveTest {
         Files.deleteIfExists(db);
         try (var cache = new ObjectCache(new UnsyncedDisk(Disk.real()), store, decryption, root)) {
             var point = RestorePoint.atRevision(ArchiveCatalog.read(store).restorable(), revision);
-            var result = Replay.to(cache, point, db, new Replay.Options(false, 600), warnings::add);
+            var result = Replay.writeBackend(cache, point, db, new Replay.Options(false, 600), warnings::add);
             assertThat(ModelCluster.keysIn(db)).isEqualTo(cluster.keys(revision));
             return result;
         }
@@ -168,24 +169,24 @@ final class ArchiveTest {
     @EnumSource(names = {"CRASH", "SHORT_WRITE"})
     void aDiskFaultAtAnyOperationLosesNoSealedRevision(Fault fault) throws IOException {
         var directory = Path.of("/backup");
-        var whole = new FakeDisk(1);
-        record(new DirectoryStore(whole, directory), whole, true);
-        for (long operation = 1; operation <= whole.operations(); operation++) {
-            sealed = 0;
+        var faultlessDisk = new FakeDisk(1);
+        record(new DirectoryStore(faultlessDisk, directory), faultlessDisk, true);
+        for (long operation = 1; operation <= faultlessDisk.operations(); operation++) {
+            sealedRevision = 0;
             var disk = new FakeDisk(operation);
             disk.failAt(operation, fault);
             assertThatThrownBy(() -> record(new DirectoryStore(disk, directory), disk, true))
                     .isInstanceOfAny(IOException.class, SimulatedCrash.class);
-            long promised = sealed;
+            long durableRevision = sealedRevision;
 
-            for (var after : List.of(disk.kill(), disk.crash())) {
-                var files = new DirectoryStore(after, directory);
+            for (var recoveredDisk : List.of(disk.kill(), disk.crash())) {
+                var files = new DirectoryStore(recoveredDisk, directory);
                 for (var chain : ArchiveCatalog.read(files).chains()) {
                     assertThat(chain.problems()).as("at %d", operation).isEmpty();
                 }
-                try (var active = new Active(files, after)) {
-                    assertThat(active.revision()).as("at %d", operation).isGreaterThanOrEqualTo(promised);
-                    active.log(7).upload();
+                try (var recorder = new ActiveRecorder(files, recoveredDisk)) {
+                    assertThat(recorder.revision()).as("at %d", operation).isGreaterThanOrEqualTo(durableRevision);
+                    recorder.log(7).upload();
                 }
                 assertThat(chain(files).number()).isEqualTo(1);
                 var log = log(files);
@@ -197,21 +198,21 @@ final class ArchiveTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anyRequestMayFailBeforeOrAfterItsEffect(boolean afterEffect) throws IOException {
-        var counting = new ModelStore();
-        try (var active = new Active(counting, new FakeDisk(1))) {
-            int before = counting.requests;
-            active.log(3).log(5).log(7).upload();
-            for (int request = 1; request <= counting.requests - before; request++) {
-                var failing = new ModelStore();
-                try (var other = new Active(failing, new FakeDisk(1))) {
-                    failing.failingRequest = failing.requests + request;
-                    failing.failsAfterEffect = afterEffect;
-                    other.log(3).log(5).log(7);
-                    assertThatThrownBy(other::upload).isInstanceOf(StoreException.class);
-                    assertThat(other.upload().archive.pendingBytes()).isZero();
+    void uploadRecoversFromAnyFailedRequest(boolean afterEffect) throws IOException {
+        var countingStore = new ModelStore();
+        try (var recorder = new ActiveRecorder(countingStore, new FakeDisk(1))) {
+            int initialRequests = countingStore.requests;
+            recorder.log(3).log(5).log(7).upload();
+            for (int request = 1; request <= countingStore.requests - initialRequests; request++) {
+                var failingStore = new ModelStore();
+                try (var retrying = new ActiveRecorder(failingStore, new FakeDisk(1))) {
+                    failingStore.failingRequest = failingStore.requests + request;
+                    failingStore.failsAfterEffect = afterEffect;
+                    retrying.log(3).log(5).log(7);
+                    assertThatThrownBy(retrying::upload).isInstanceOf(StoreException.class);
+                    assertThat(retrying.upload().archive.pendingBytes()).isZero();
                 }
-                assertThat(log(failing)).isEqualTo(LOG);
+                assertThat(log(failingStore)).isEqualTo(LOG);
             }
         }
     }
@@ -219,13 +220,13 @@ final class ArchiveTest {
     @Test
     void aRestartWhileTheStoreIsDownContinuesInTheSpool() throws IOException {
         var disk = new FakeDisk(1);
-        var first = new Active(store, disk).log(3).upload();
+        var first = new ActiveRecorder(store, disk).log(3).upload();
         store.down = true;
         first.log(5);
-        try (var second = new Active(store, disk.crash())) {
+        try (var second = new ActiveRecorder(store, disk.crash())) {
             assertThat(second.revision()).isEqualTo(5);
             assertThatThrownBy(() -> second.log(7).upload()).isInstanceOf(StoreException.class);
-            assertThatThrownBy(Active::new).isInstanceOf(StoreException.class);
+            assertThatThrownBy(ActiveRecorder::new).isInstanceOf(StoreException.class);
             store.down = false;
             second.upload();
         }
@@ -233,31 +234,31 @@ final class ArchiveTest {
     }
 
     @Test
-    void objectsAreFiveSecondsApartAndAnIdleLogHasNone() throws IOException {
-        try (var active = new Active().log(2).upload()) {
+    void logObjectsAreSealedEveryFiveSecondsUnlessIdle() throws IOException {
+        try (var recorder = new ActiveRecorder().log(2).upload()) {
             nanos += ArchiveWriter.INTERVAL.toNanos() - 1;
-            cluster.log(active.writer, 3);
-            assertThat(active.archive.pendingBytes()).isZero();
+            cluster.appendLog(recorder.writer, 3);
+            assertThat(recorder.archive.pendingBytes()).isZero();
             nanos++;
-            active.writer.sealIfDue(false);
-            assertThat(active.upload().archive.hasLog(1, 3)).isTrue();
+            recorder.writer.sealIfDue(false);
+            assertThat(recorder.upload().archive.hasLog(1, 3)).isTrue();
 
             int requests = store.requests;
-            active.log(3).log(3).upload();
+            recorder.log(3).log(3).upload();
             assertThat(store.requests).isEqualTo(requests);
-            active.writer.sealIfDue(true);
-            active.writer.release();
-            active.upload();
+            recorder.writer.sealIfDue(true);
+            recorder.writer.release();
+            recorder.upload();
             assertThat(store.logNames()).hasSize(4);
-            assertThat(active.archive.last(Envelope.NONE).released()).isTrue();
+            assertThat(recorder.archive.lastEnvelope(Envelope.NONE).released()).isTrue();
         }
     }
 
     @Test
-    void ofTwoRecordersOneContinuesAndTheOtherAddsNothing() throws IOException {
+    void supersededRecorderUploadsNothing() throws IOException {
         var disk = new FakeDisk(1);
-        try (var first = new Active(store, disk).log(3).upload().snapshot(3);
-                var second = new Active()) {
+        try (var first = new ActiveRecorder(store, disk).log(3).upload().snapshot(3);
+                var second = new ActiveRecorder()) {
             // The first recorder has seen another cluster ID, and both give a new chain the same number.
             first.writer.endChain(Gap.OTHER_CLUSTER);
             first.log(2);
@@ -269,7 +270,7 @@ final class ArchiveTest {
             assertThatThrownBy(() -> first.snapshot(2)).isInstanceOf(IllegalStateException.class);
             assertThat(store.objects).isEqualTo(objects);
         }
-        try (var restarted = new Active(store, disk)) {
+        try (var restarted = new ActiveRecorder(store, disk)) {
             assertThat(restarted.writer.committed().gap()).isEqualTo(Gap.COMPACTED);
             restarted.log(7).upload();
         }
@@ -278,10 +279,10 @@ final class ArchiveTest {
 
     @Test
     void aRecorderThatWasPausedBeyondTheRetentionIsSuperseded() throws IOException {
-        try (var paused = new Active().log(1).upload()) {
+        try (var paused = new ActiveRecorder().log(1).upload()) {
             record(store, new FakeDisk(2), false);
-            try (var active = new Active()) {
-                assertThat(active.archive.expire(ModelCluster.time(5))).isEqualTo(8);
+            try (var recorder = new ActiveRecorder()) {
+                assertThat(recorder.archive.expire(ModelCluster.time(5))).isEqualTo(8);
             }
             assertThatThrownBy(() -> paused.log(2).upload()).isInstanceOf(SupersededException.class);
         }
@@ -290,22 +291,22 @@ final class ArchiveTest {
     }
 
     @Test
-    void anEmptiedStoreOrADamagedSpoolIsNoticed() throws IOException {
+    void uploadFailsOnAnEmptiedStoreOrADamagedSpool() throws IOException {
         var disk = new FakeDisk(1);
-        try (var active = new Active(store, disk).log(2).upload().log(3)) {
-            var file = active.archive.spoolDirectory().resolve(new LogName(2, 1, 2).text());
+        try (var recorder = new ActiveRecorder(store, disk).log(2).upload().log(3)) {
+            var file = recorder.archive.spoolDirectory().resolve(new LogName(2, 1, 2).text());
             disk.flipBit(file, disk.size(file) - 1, 0);
-            assertThatThrownBy(active::upload).hasMessage(file + " is damaged");
+            assertThatThrownBy(recorder::upload).hasMessage(file + " is damaged");
             assertThat(store.logNames()).hasSize(1);
         }
-        try (var active = new Active().log(3).upload()) {
+        try (var recorder = new ActiveRecorder().log(3).upload()) {
             store.objects.clear();
-            assertThatThrownBy(() -> active.log(4).upload()).isInstanceOf(SupersededException.class);
+            assertThatThrownBy(() -> recorder.log(4).upload()).isInstanceOf(SupersededException.class);
         }
     }
 
     @Test
-    void aListingNeedsTwoEnvelopesAndShowsAMissingObject() throws IOException {
+    void catalogReadsOnlyTwoEnvelopesAndReportsAMissingObject() throws IOException {
         record(store, new FakeDisk(1), false);
         store.envelopeReads = 0;
         assertThat(chain(store).ranges())
@@ -323,9 +324,9 @@ final class ArchiveTest {
     void aDamagedLastObjectIsKeptAndFollowedByANewChain(int offset) throws IOException {
         record(store, new FakeDisk(1), false);
         Objects.requireNonNull(store.objects.get(store.logNames().getLast()))[offset] ^= 1;
-        try (var active = new Active()) {
-            assertThat(active.writer.gap()).isEqualTo(Gap.DAMAGED_LOG);
-            active.log(7).upload();
+        try (var recorder = new ActiveRecorder()) {
+            assertThat(recorder.writer.gap()).isEqualTo(Gap.DAMAGED_LOG);
+            recorder.log(7).upload();
         }
         assertThat(log(store)).isEqualTo(LOG);
         assertThatThrownBy(() -> restore(7)).hasMessageEndingWith("the last good revision is 6");
@@ -333,30 +334,31 @@ final class ArchiveTest {
     }
 
     @Test
-    void anEncryptedArchiveIsContinuedWithThePublicKeyAndReadWithThePrivateOne() throws Exception {
-        var key = AgeKey.in(root);
+    void encryptedArchiveIsWrittenWithThePublicKeyAndReadWithThePrivateKey() throws Exception {
+        var key = AgeKey.generate(root);
         encryption = key.encryption();
         record(store, new FakeDisk(1), false);
         var digest = new Position.Digest(0x11223344, 0x55667788);
-        try (var active = new Active()) {
-            active.writer.hash(cluster.hash(7, 0));
-            active.writer.commit(new Position(7, 2, digest, 7000, 7));
-            active.upload().snapshot(7);
+        try (var recorder = new ActiveRecorder()) {
+            recorder.writer.hash(cluster.hash(7, 0));
+            recorder.writer.commit(new Position(7, 2, digest, 7000, 7));
+            recorder.upload().snapshot(7);
         }
         for (var object : store.objects.values()) {
             assertThat(HexFormat.of().formatHex(object))
                     .doesNotContain("11223344", HexFormat.of().formatHex("secret-".getBytes(UTF_8)));
         }
-        try (var active = new Active()) {
-            assertThat(active.writer.committed().end().digest()).isEqualTo(digest);
-            assertThat(active.archive.newestSnapshot(1).orElseThrow().auth()).isEqualTo(42);
+        try (var recorder = new ActiveRecorder()) {
+            assertThat(recorder.writer.committed().end().digest()).isEqualTo(digest);
+            assertThat(recorder.archive.newestSnapshot(1).orElseThrow().authFingerprint())
+                    .isEqualTo(42);
         }
 
         assertThatThrownBy(() -> log(store)).hasMessageContaining("--identity");
-        var other = AgeKey.in(root);
-        decryption = other.decryption();
-        assertThatThrownBy(() -> restore(7)).hasMessageStartingWith("wrong key: no identity in " + other.file());
-        decryption = Decryption.with(List.of(other.file(), key.file()));
+        var otherKey = AgeKey.generate(root);
+        decryption = otherKey.decryption();
+        assertThatThrownBy(() -> restore(7)).hasMessageStartingWith("wrong key: no identity in " + otherKey.file());
+        decryption = Decryption.with(List.of(otherKey.file(), key.file()));
         for (int revision = 1; revision <= 7; revision++) {
             var _ = restore(revision);
         }
@@ -366,17 +368,18 @@ final class ArchiveTest {
         }
 
         // New recipients cannot unmask the digest, and need a snapshot of their own.
-        encryption = other.encryption();
-        try (var active = new Active()) {
-            assertThat(active.writer.committed().end().digest()).isNull();
-            assertThat(active.archive.newestSnapshot(1).orElseThrow().auth()).isNotEqualTo(42);
+        encryption = otherKey.encryption();
+        try (var recorder = new ActiveRecorder()) {
+            assertThat(recorder.writer.committed().end().digest()).isNull();
+            assertThat(recorder.archive.newestSnapshot(1).orElseThrow().authFingerprint())
+                    .isNotEqualTo(42);
         }
     }
 
     @ParameterizedTest
     @ValueSource(ints = {40, 1000})
-    void aDamagedEncryptedSnapshotIsNamedAndAnOlderOneIsUsed(int offset) throws Exception {
-        var key = AgeKey.in(root);
+    void damagedEncryptedSnapshotIsReportedAndAnOlderOneIsUsed(int offset) throws Exception {
+        var key = AgeKey.generate(root);
         encryption = key.encryption();
         decryption = key.decryption();
         record(store, new FakeDisk(1), false);
@@ -386,22 +389,22 @@ final class ArchiveTest {
     }
 
     @Test
-    void anotherKindOfBackupAndAStoreWithoutConditionsAreRefused() throws Exception {
-        var key = AgeKey.in(root);
-        new Active().close();
+    void otherFormatOrStoreWithoutConditionalWritesIsRejected() throws Exception {
+        var key = AgeKey.generate(root);
+        new ActiveRecorder().close();
         encryption = key.encryption();
-        assertThatThrownBy(Active::new).hasMessageContaining("holds an unencrypted backup;");
+        assertThatThrownBy(ActiveRecorder::new).hasMessageContaining("holds an unencrypted backup;");
         store.objects.clear();
-        new Active().close();
+        new ActiveRecorder().close();
         encryption = Encryption.NONE;
-        assertThatThrownBy(Active::new).hasMessageContaining("--encrypt-to");
+        assertThatThrownBy(ActiveRecorder::new).hasMessageContaining("--encrypt-to");
         store.objects.put(FormatMarker.NAME, "cetera backup format 3\n".getBytes(UTF_8));
-        assertThatThrownBy(Active::new).hasMessageContaining("reads formats 1 and 2");
+        assertThatThrownBy(ActiveRecorder::new).hasMessageContaining("reads formats 1 and 2");
         store.objects.clear();
         store.objects.put("00000001-0000000000000000003.log", new byte[0]);
-        assertThatThrownBy(Active::new).hasMessageContaining("format 1");
+        assertThatThrownBy(ActiveRecorder::new).hasMessageContaining("format 1");
         store.objects.clear();
         store.ignoresConditions = true;
-        assertThatThrownBy(Active::new).hasMessageContaining("ignores conditional writes");
+        assertThatThrownBy(ActiveRecorder::new).hasMessageContaining("ignores conditional writes");
     }
 }

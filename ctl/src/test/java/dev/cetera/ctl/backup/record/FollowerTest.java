@@ -29,8 +29,8 @@ final class FollowerTest implements RevisionReader {
     private final List<Long> leases = new ArrayList<>();
     private ModelCluster cluster = new ModelCluster();
     private long clusterId = ModelCluster.ID;
-    private long compacted;
-    private long now = 1_000_000;
+    private long compactRevision;
+    private long nowMillis = 1_000_000;
     private Follower follower = attach();
 
     FollowerTest() throws IOException {
@@ -46,18 +46,18 @@ final class FollowerTest implements RevisionReader {
 
     @Override
     public Optional<Head> headUnlessCompacted(long revision) {
-        return revision < compacted ? Optional.empty() : Optional.of(head());
+        return revision < compactRevision ? Optional.empty() : Optional.of(head());
     }
 
     @Override
     public OptionalLong countKeys(long revision) {
-        return revision < compacted
+        return revision < compactRevision
                 ? OptionalLong.empty()
                 : OptionalLong.of(cluster.keys(revision).size());
     }
 
     private Follower attach() throws IOException {
-        return Follower.attach(this, writer, () -> Instant.ofEpochMilli(now), new RecorderMetrics(), leases::add);
+        return Follower.attach(this, writer, () -> Instant.ofEpochMilli(nowMillis), new RecorderMetrics(), leases::add);
     }
 
     private void reconnect() throws IOException {
@@ -81,18 +81,19 @@ final class FollowerTest implements RevisionReader {
                         .addAllEvents(events)
                         .setFragment(fragment)
                         .build(),
-                now);
+                nowMillis);
     }
 
     private void tick() throws IOException {
-        now += Follower.COMMIT_INTERVAL_MILLIS;
+        nowMillis += Follower.COMMIT_INTERVAL_MILLIS;
         follower.commitIfDue();
     }
 
     /// Returns the first chain's log after revision 3, as a power loss would leave it.
-    private List<String> durable() throws IOException {
-        var after = disk.copy().crash();
-        var log = ModelCluster.logOf(after, Catalog.read(after, DIR).chains().getFirst());
+    private List<String> durableLog() throws IOException {
+        var crashedDisk = disk.copy().crash();
+        var log = ModelCluster.logOf(
+                crashedDisk, Catalog.read(crashedDisk, DIR).chains().getFirst());
         assertThat(log).startsWith("2: a", "3: b");
         return log.subList(2, log.size());
     }
@@ -109,16 +110,16 @@ final class FollowerTest implements RevisionReader {
         cluster.txn("c=" + "v".repeat(2 << 20), "d=1@7", "-a");
         send(cluster.events(4).subList(0, 2), true);
         tick();
-        assertThat(durable()).isEmpty();
+        assertThat(durableLog()).isEmpty();
 
         reconnect();
-        assertThat(durable()).isEmpty();
+        assertThat(durableLog()).isEmpty();
         assertThat(writer.committed().end().highestRevision()).isEqualTo(4);
         send(3);
         send(cluster.events(4).subList(0, 1), true);
         tick();
         send(cluster.events(4).subList(1, 3), false);
-        assertThat(durable()).containsExactly("4: c d -a");
+        assertThat(durableLog()).containsExactly("4: c d -a");
         assertThat(leases).contains(7L);
     }
 
@@ -126,54 +127,54 @@ final class FollowerTest implements RevisionReader {
     void theLastRevisionsOfALostClusterAreCommitted() throws IOException {
         cluster.txn("c=1");
         send(4);
-        assertThat(durable()).isEmpty();
+        assertThat(durableLog()).isEmpty();
         follower.detach(false);
-        assertThat(durable()).containsExactly("4: c");
+        assertThat(durableLog()).containsExactly("4: c");
     }
 
     @Test
     void aDeleteLostToACompactionEndsTheChainBeforeItsRevision() throws IOException {
         cluster.txn("c=1", "-a").txn("d=1");
-        compacted = 4;
+        compactRevision = 4;
         send(cluster.events(4).subList(0, 1), false);
         send(5);
         assertThatThrownBy(this::tick).isInstanceOf(Follower.GapException.class);
-        assertThat(durable()).isEmpty();
+        assertThat(durableLog()).isEmpty();
         assertNewChain(Gap.MISSING_EVENTS);
     }
 
     @Test
     void aCompactionThatLosesNothingLeavesNoGap() throws IOException {
         cluster.txn("c=1", "-a").txn("d=1");
-        compacted = 5;
+        compactRevision = 5;
         send(4);
         tick();
-        assertThat(durable()).as("revision 4 cannot be checked yet").isEmpty();
+        assertThat(durableLog()).as("revision 4 cannot be checked yet").isEmpty();
         send(5);
         tick();
-        assertThat(durable()).containsExactly("4: c -a", "5: d");
+        assertThat(durableLog()).containsExactly("4: c -a", "5: d");
     }
 
     @Test
-    void revisionsThatCouldNotBeCheckedAreDropped() throws IOException {
+    void revisionsCompactedBeforeTheirCheckAreDropped() throws IOException {
         cluster.txn("c=1").txn("d=1");
-        compacted = 5;
+        compactRevision = 5;
         send(4);
         tick();
         assertNewChain(Gap.COMPACTED);
-        assertThat(durable()).isEmpty();
+        assertThat(durableLog()).isEmpty();
     }
 
     @Test
-    void theRepeatedRevisionMayLackItsDeletes() throws IOException {
+    void resentRevisionMayLackItsDeletesAfterACompaction() throws IOException {
         cluster.txn("c=1", "-a").txn("d=1");
         send(4);
         reconnect();
-        compacted = 4;
+        compactRevision = 4;
         send(cluster.events(4).subList(0, 1), false);
         send(5);
         tick();
-        assertThat(durable()).containsExactly("4: c -a", "5: d");
+        assertThat(durableLog()).containsExactly("4: c -a", "5: d");
     }
 
     @Test
@@ -190,40 +191,40 @@ final class FollowerTest implements RevisionReader {
     }
 
     @Test
-    void aLowerRevisionStartsANewChainThatRemembersTheHighest() throws IOException {
+    void lowerRevisionStartsANewChainThatKeepsTheHighestRevision() throws IOException {
         cluster = new ModelCluster().txn("a=1");
         assertNewChain(Gap.REVISION_DECREASED);
         assertThat(writer.committed().end().highestRevision()).isEqualTo(3);
     }
 
     @Test
-    void aRestoredClusterThatHasCaughtUpDiffersInItsKeyCount() throws IOException {
+    void restoredClusterIsDetectedByItsKeyCount() throws IOException {
         cluster = new ModelCluster().txn("a=1").txn("a=2").txn("c=1");
         assertNewChain(Gap.OTHER_HISTORY);
     }
 
     @Test
-    void aRestoredClusterWithTheSameKeyCountDiffersInTheRepeatedRevision() throws IOException {
+    void restoredClusterIsDetectedByTheDigestOfTheLastRevision() throws IOException {
         cluster = new ModelCluster().txn("a=1").txn("b=other").txn("c=1");
         reconnect();
         assertThatThrownBy(() -> send(3, 4)).isInstanceOf(Follower.GapException.class);
-        assertThat(durable()).isEmpty();
+        assertThat(durableLog()).isEmpty();
         assertNewChain(Gap.OTHER_HISTORY);
     }
 
     @Test
-    void theLogIsCompleteAsOfTheLastProbeThatItHasReached() throws IOException {
+    void completeTimeAdvancesOnlyWhenTheLogReachesAProbedRevision() throws IOException {
         cluster.txn("c=1");
         tick();
-        long probedAtFour = now;
+        long probeMillis = nowMillis;
         cluster.txn("d=1");
         tick();
         send(4);
         tick();
         assertThat(follower.isBehind()).isTrue();
-        assertThat(writer.committed().end().completeMillis()).isEqualTo(probedAtFour);
+        assertThat(writer.committed().end().completeMillis()).isEqualTo(probeMillis);
         send(5);
         tick();
-        assertThat(writer.committed().end().completeMillis()).isEqualTo(now);
+        assertThat(writer.committed().end().completeMillis()).isEqualTo(nowMillis);
     }
 }

@@ -13,7 +13,7 @@ final class SnapshotScheduleTest {
     @Test
     void aSnapshotIsDueAtTheStartAfterTheIntervalAndAfterAKnownAuthChange() {
         assertThat(schedule.isDue(HOUR, 0)).isTrue();
-        schedule.taken(new Destination.SnapshotInfo(HOUR, 7));
+        schedule.recordSnapshot(new Destination.SnapshotInfo(HOUR, 7));
         assertThat(schedule.isDue(2 * HOUR - 1, 7)).isFalse();
         assertThat(schedule.isDue(2 * HOUR - 1, AuthFingerprint.UNKNOWN)).isFalse();
         assertThat(schedule.isDue(HOUR, 8)).isTrue();
@@ -22,14 +22,14 @@ final class SnapshotScheduleTest {
 
     @Test
     void constantAuthChangesCauseABoundedNumberOfSnapshots() {
-        int taken = 0;
+        int snapshots = 0;
         for (long now = HOUR; now < 11 * HOUR; now += 5_000) {
             if (schedule.isDue(now, now)) {
-                schedule.taken(new Destination.SnapshotInfo(now, now));
-                taken++;
+                schedule.recordSnapshot(new Destination.SnapshotInfo(now, now));
+                snapshots++;
             }
         }
         int bound = 1 + SnapshotSchedule.BURST + 10 * SnapshotSchedule.PER_INTERVAL;
-        assertThat(taken).isBetween(bound - 1, bound);
+        assertThat(snapshots).isBetween(bound - 1, bound);
     }
 }

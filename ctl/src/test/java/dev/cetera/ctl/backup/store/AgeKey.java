@@ -11,7 +11,7 @@ import java.util.List;
 
 /// A new age key pair, with its private key in a file.
 public record AgeKey(String recipient, Path file) {
-    public static AgeKey in(Path directory) throws IOException, GeneralSecurityException {
+    public static AgeKey generate(Path directory) throws IOException, GeneralSecurityException {
         var pair = new X25519KeyPairGenerator().generateKeyPair();
         var file = Files.createTempFile(directory, "key-", ".txt");
         Files.writeString(file, "# a comment\n\n" + new String(pair.getPrivate().getEncoded(), UTF_8) + "\n");

@@ -18,9 +18,9 @@ final class EncryptionTest {
     private static final Path NAME = Path.of("object");
 
     @Test
-    void sizesAroundAChunkAreReadBackAndTruncationIsDamage(@TempDir Path directory) throws Exception {
-        var key = AgeKey.in(directory);
-        var encryption = Encryption.to(List.of(AgeKey.in(directory).recipient(), key.recipient()));
+    void sizesAroundAChunkRoundTripAndTruncationIsDetected(@TempDir Path directory) throws Exception {
+        var key = AgeKey.generate(directory);
+        var encryption = Encryption.to(List.of(AgeKey.generate(directory).recipient(), key.recipient()));
         var decryption = key.decryption();
         int overhead = encrypt(encryption, new byte[0]).length;
         for (int size : new int[] {1, 65_551 - overhead, 65_552 - overhead, 65_553 - overhead, 65_536, 131_072}) {
@@ -30,8 +30,8 @@ final class EncryptionTest {
             assertThat(decryption.open(NAME, new ByteArrayInputStream(stored)).readAllBytes())
                     .isEqualTo(plain);
             for (int length : new int[] {30, overhead - 16, stored.length - 1, Math.max(25, stored.length - 65_552)}) {
-                var cut = new ByteArrayInputStream(stored, 0, length);
-                assertThatThrownBy(() -> decryption.open(NAME, cut).readAllBytes())
+                var truncated = new ByteArrayInputStream(stored, 0, length);
+                assertThatThrownBy(() -> decryption.open(NAME, truncated).readAllBytes())
                         .as("%d of %d bytes", length, stored.length)
                         .isInstanceOfAny(CorruptionException.class, WrongIdentityException.class);
             }
@@ -40,13 +40,13 @@ final class EncryptionTest {
 
     private static byte[] encrypt(Encryption encryption, byte[] plain) throws IOException {
         var out = new ByteArrayOutputStream();
-        encryption.of(each -> each.write(plain)).writeTo(out);
+        encryption.encrypt(sink -> sink.write(plain)).writeTo(out);
         return out.toByteArray();
     }
 
     @Test
     void invalidKeysAreRefusedWithoutQuotingAPrivateOne(@TempDir Path directory) throws Exception {
-        var key = AgeKey.in(directory);
+        var key = AgeKey.generate(directory);
         var secret = Files.readAllLines(key.file()).getLast();
         assertThatThrownBy(() -> Encryption.to(List.of(secret))).hasMessageNotContaining(secret);
         for (var text : List.of("", "age1", key.recipient() + "q", "ssh-ed25519 AAAA")) {

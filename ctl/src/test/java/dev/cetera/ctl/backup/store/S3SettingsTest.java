@@ -49,15 +49,15 @@ final class S3SettingsTest {
         "HTTPS_PROXY, s3.corp.test:9000, false",
         "HTTPS_PROXY, *, false"
     })
-    void theProxyFollowsTheSchemeAndTheExemptions(String variable, String exempt, boolean used) {
-        var proxies = new ProxySettings(Map.of(variable, "http://user:p%40ss@proxy.test:3128", "NO_PROXY", exempt));
+    void proxyIsSelectedBySchemeAndNoProxy(String variable, String noProxy, boolean usesProxy) {
+        var proxies = new ProxySettings(Map.of(variable, "http://user:p%40ss@proxy.test:3128", "NO_PROXY", noProxy));
 
-        assertThat(proxies.select(STORE).toString().contains("proxy.test")).isEqualTo(used);
-        assertThat(proxies.authorization(STORE).orElse("")).isEqualTo(used ? "Basic dXNlcjpwQHNz" : "");
+        assertThat(proxies.select(STORE).toString().contains("proxy.test")).isEqualTo(usesProxy);
+        assertThat(proxies.authorization(STORE).orElse("")).isEqualTo(usesProxy ? "Basic dXNlcjpwQHNz" : "");
     }
 
     @Test
-    void anInvalidProxyIsNamedWithoutItsPassword() {
+    void invalidProxyIsReportedWithoutItsPassword() {
         assertThatThrownBy(
                         () -> new ProxySettings(Map.of("https_proxy", "socks5://user:secret@proxy.test")).select(STORE))
                 .hasMessageStartingWith("HTTPS_PROXY: expected a URL")

@@ -38,7 +38,7 @@ final class S3StoreTest {
     }
 
     private static ObjectStore open(String url, String endpoint) throws IOException {
-        return ObjectStore.at(
+        return ObjectStore.forLocation(
                 url,
                 Map.of(
                         "AWS_ENDPOINT_URL", endpoint,
@@ -78,7 +78,7 @@ final class S3StoreTest {
         responses.add(new Response(status, body, body.length()));
     }
 
-    private void refuse(int status, String code) {
+    private void replyWithError(int status, String code) {
         reply(status, "<Error><Code>" + code + "</Code><Message>no</Message></Error>");
     }
 
@@ -89,7 +89,7 @@ final class S3StoreTest {
                 200,
                 page.formatted(
                         "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>", "x1"));
-        refuse(500, "InternalError");
+        replyWithError(500, "InternalError");
         reply(200, page.formatted("<IsTruncated>false</IsTruncated>", "x2"));
         assertThat(store.list("x", "x0")).containsExactly("x1", "x2");
         assertThat(requests.getFirst()).contains("GET /bucket?", "prefix=a%2Fb%2Fx", "start-after=a%2Fb%2Fx0");
@@ -97,7 +97,7 @@ final class S3StoreTest {
     }
 
     @Test
-    void aBrokenDownloadContinuesWithTheSameVersion() throws IOException {
+    void interruptedDownloadResumesWithTheSameETag() throws IOException {
         responses.add(new Response(200, "0123", 10));
         reply(206, "456789");
         try (var in = store.read("x")) {
@@ -109,21 +109,21 @@ final class S3StoreTest {
     @Test
     void creationIsConditionalAndFailuresAreClassified() throws IOException {
         var source = ObjectStore.Source.of(new byte[1], 1);
-        refuse(412, "PreconditionFailed");
+        replyWithError(412, "PreconditionFailed");
         assertThat(store.create("x", source)).isFalse();
         assertThat(requests).containsExactly("PUT /bucket/a/b/x If-None-Match=* Content-MD5=k7iFrf4NoInN9jSQT9WfcQ==");
-        refuse(409, "ConditionalRequestConflict");
+        replyWithError(409, "ConditionalRequestConflict");
         assertThatThrownBy(() -> store.create("x", source)).hasFieldOrPropertyWithValue("temporary", true);
-        refuse(403, "AccessDenied");
+        replyWithError(403, "AccessDenied");
         assertThatThrownBy(() -> store.create("x", source))
                 .hasMessage("s3://bucket/a/b/x: no (403 AccessDenied)")
                 .hasFieldOrPropertyWithValue("temporary", false);
-        refuse(404, "NoSuchKey");
+        replyWithError(404, "NoSuchKey");
         assertThatThrownBy(() -> store.readStart("x", 1)).isInstanceOf(NoSuchFileException.class);
     }
 
     @Test
-    void aFailedContentAbortsItsUpload() {
+    void failedWriteAbortsTheMultipartUpload() {
         reply(200, "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>");
         reply(200, "");
         reply(204, "");
@@ -138,14 +138,14 @@ final class S3StoreTest {
     }
 
     @Test
-    void invalidSettingsAreNamed() {
+    void invalidUrlOrEndpointIsRejected() {
         assertThatThrownBy(() -> open("s3:///x", "http://127.0.0.1:1")).hasMessageContaining("s3://BUCKET/PREFIX");
         assertThatThrownBy(() -> open("s3://bucket", "127.0.0.1:1")).hasMessageContaining("expected a URL");
     }
 
     @Test
     void aRedirectToTheRegionOfTheBucketIsFollowed() throws IOException {
-        refuse(301, "PermanentRedirect");
+        replyWithError(301, "PermanentRedirect");
         reply(200, "<ListBucketResult/>");
 
         assertThat(store.list("", "")).isEmpty();
@@ -154,7 +154,7 @@ final class S3StoreTest {
 
     @Test
     void aStoreWithoutConditionalWritesIsAPermanentFailure() {
-        refuse(501, "NotImplemented");
+        replyWithError(501, "NotImplemented");
 
         assertThatThrownBy(() -> store.create("x", ObjectStore.Source.of(new byte[1], 1)))
                 .hasMessageContaining("conditional writes (If-None-Match)")

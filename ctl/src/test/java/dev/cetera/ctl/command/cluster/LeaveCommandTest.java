@@ -14,8 +14,8 @@ final class LeaveCommandTest {
                 .addMembers(MemberStatus.newBuilder().setID(2).addPeerURLs("http://db-10.peers:2380"))
                 .build();
 
-        assertThat(LeaveCommand.unstartedAt(status, "db-10")).isEqualTo(2);
-        assertThat(LeaveCommand.unstartedAt(status, "db-1")).isNull();
-        assertThat(LeaveCommand.unstartedAt(status, "db-0")).isNull();
+        assertThat(LeaveCommand.findUnstartedByHost(status, "db-10")).isEqualTo(2);
+        assertThat(LeaveCommand.findUnstartedByHost(status, "db-1")).isNull();
+        assertThat(LeaveCommand.findUnstartedByHost(status, "db-0")).isNull();
     }
 }

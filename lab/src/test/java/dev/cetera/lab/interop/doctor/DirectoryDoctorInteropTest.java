@@ -1,6 +1,6 @@
 package dev.cetera.lab.interop.doctor;
 
-import static dev.cetera.lab.interop.Ceteractl.onDirectories;
+import static dev.cetera.lab.interop.Ceteractl.doctorOnDataDirs;
 import static dev.cetera.lab.interop.doctor.LiveDoctorInteropTest.FAST_START;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -39,18 +39,18 @@ class DirectoryDoctorInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private Cluster single(String release) throws IOException {
-        return LiveDoctorInteropTest.single(evidence, Program.etcd(release));
+    private Cluster startSingleMember(String release) throws IOException {
+        return LiveDoctorInteropTest.startSingleMember(evidence, Program.etcd(release));
     }
 
     @Test
-    void aRestoreByEtcdctl34LeavesAZombieThatCeteraRemoves() throws Exception {
-        var old = single("3.4").member(0);
+    void etcdctl34RestoreLeavesAZombieMemberThatCeteraRemoves() throws Exception {
+        var original = startSingleMember("3.4").member(0);
         var backup = evidence.directory().resolve("backup.db");
-        Ceteractl.at(old).ok("put key value");
-        Ceteractl.at(old).ok("snapshot save " + backup);
-        old.kill();
-        var restored = evidence.closing(Member.in(evidence.directory(), "restored"));
+        Ceteractl.forMember(original).runOk("put key value");
+        Ceteractl.forMember(original).runOk("snapshot save " + backup);
+        original.kill();
+        var restored = evidence.closing(Member.create(evidence.directory(), "restored"));
         var restore = new ProcessBuilder(
                         ReferencePrograms.path("etcd-3.4", "etcdctl").toString(),
                         "snapshot",
@@ -63,119 +63,121 @@ class DirectoryDoctorInteropTest {
                 .redirectErrorStream(true)
                 .redirectOutput(evidence.directory().resolve("restore.log").toFile());
         assertThat(restore.start().waitFor()).isZero();
-        assertThat(onDirectories("", restored).findings())
+        assertThat(doctorOnDataDirs("", restored).findings())
                 .extracting(Finding::check)
                 .containsExactly("zombie-member", "stale-member-row", "no-checksums");
 
         restored.start(Program.etcd("3.4"), FAST_START);
         restored.terminate();
-        var report = onDirectories("--target 3.6", restored);
+        var report = doctorOnDataDirs("--target 3.6", restored);
         assertThat(report.problems()).containsExactly("UNSAFE zombie-member restored", "UNSAFE v2-entries restored");
-        assertThat(report.messages("zombie-member").getFirst()).contains("(m1 " + old.peerUrl() + ")");
+        assertThat(report.messages("zombie-member").getFirst()).contains("(m1 " + original.peerUrl() + ")");
 
         restored.start(Program.underTest(), FAST_START);
         restored.terminate();
-        assertThat(onDirectories("", restored).problems()).isEmpty();
+        assertThat(doctorOnDataDirs("", restored).problems()).isEmpty();
     }
 
     @Test
-    void aMemberUpdateOfEtcd34ClearsTheMarkOfALearner() throws Exception {
-        var cluster = single("3.4");
+    void doctorFindsLearnerFlagClearedByEtcd34MemberUpdate() throws Exception {
+        var cluster = startSingleMember("3.4");
         var member = cluster.member(0);
         var learner = cluster.addLearner("learner", member);
         var id = Long.toHexString(cluster.idOf(learner, member));
-        Ceteractl.at(member)
-                .ok("member update " + id + " --peer-urls " + learner.peerUrl().replace("http:", "https:"));
-        Ceteractl.at(member).ok("put key value");
+        Ceteractl.forMember(member)
+                .runOk("member update " + id + " --peer-urls "
+                        + learner.peerUrl().replace("http:", "https:"));
+        Ceteractl.forMember(member).runOk("put key value");
         member.terminate();
 
-        var report = onDirectories("--target 3.6", member);
+        var report = doctorOnDataDirs("--target 3.6", member);
         assertThat(report.problems()).contains("UNSAFE learner-mismatch m1", "UNSAFE member-not-started " + id);
         assertThat(report.messages("learner-mismatch"))
                 .hasSize(2)
-                .allMatch(each -> each.endsWith("as a voter, but it is a learner"));
-        assertThat(onDirectories("--target 3.3", member).problems())
+                .allMatch(message -> message.endsWith("as a voter, but it is a learner"));
+        assertThat(doctorOnDataDirs("--target 3.3", member).problems())
                 .contains("UNSAFE learners", "UNSAFE newer-version m1", "UNSAFE newer-entries m1");
     }
 
     @Test
-    void theLastPatchOf37SkipsTheMembershipEntriesOf35() throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "m1"));
+    void v2MembershipEntriesOf35AreOnlyAWarningForTarget37() throws Exception {
+        var member = evidence.closing(Member.create(evidence.directory(), "m1"));
         member.start(Program.etcd("3.5"), FAST_START);
-        Ceteractl.at(member).ok("put key value");
+        Ceteractl.forMember(member).runOk("put key value");
         member.terminate();
         member.start(Program.etcd("3.6"), FAST_START);
         member.kill();
-        assertThat(onDirectories("--target 3.7", member).problems()).containsExactly("WARNING v2-entries m1");
+        assertThat(doctorOnDataDirs("--target 3.7", member).problems()).containsExactly("WARNING v2-entries m1");
 
         member.start(Program.etcd("3.7"), FAST_START);
         assertThat(member.logFrom(0)).contains("dropping legacy v2 WAL request");
-        assertThat(Ceteractl.at(member).ok("get key")).contains("value");
+        assertThat(Ceteractl.forMember(member).runOk("get key")).contains("value");
     }
 
     @Test
-    void whatEtcd33LeavesBehind() throws Exception {
-        var cluster = single("3.3");
+    void doctorFindsUpgradeBlockersInAnEtcd33DataDir() throws Exception {
+        var cluster = startSingleMember("3.3");
         var member = cluster.member(0);
-        var ctl = Ceteractl.at(member);
-        ctl.ok("user add alice:secret");
-        ctl.ok("role add inverted");
+        var ctl = Ceteractl.forMember(member);
+        ctl.runOk("user add alice:secret");
+        ctl.runOk("role add inverted");
         var permission =
                 Permission.newBuilder().setKey(ByteString.copyFromUtf8("b")).setRangeEnd(ByteString.copyFromUtf8("a"));
-        var _ = AuthGrpc.newBlockingStub(cluster.direct(member).channel())
+        var _ = AuthGrpc.newBlockingStub(cluster.connection(member).channel())
                 .roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
                         .setName("inverted")
                         .setPerm(permission)
                         .build());
-        ctl.ok("put key value");
+        ctl.runOk("put key value");
         member.terminate();
 
-        var report = onDirectories("--target 3.5", member);
+        var report = doctorOnDataDirs("--target 3.5", member);
         assertThat(report.problems()).containsExactly("WARNING empty-permissions");
         assertThat(report.messages("users-without-options").getFirst()).endsWith(": alice");
 
         // The health check at the start has added a v2 entry.
-        assertThat(onDirectories("--target 3.6", member).problems())
+        assertThat(doctorOnDataDirs("--target 3.6", member).problems())
                 .containsExactly("UNSAFE v2-entries m1", "WARNING empty-permissions");
         member.launch(Program.etcd("3.6"));
         assertThat(member.awaitExit()).isNotZero();
         assertThat(member.logFrom(0)).contains("detected disallowed v2 WAL");
 
         member.start(Program.etcd("3.3"));
-        Ceteractl.v2(member, "set /_hidden value");
+        Ceteractl.runV2(member, "set /_hidden value");
         assertThat(ctl.doctor("--target 3.6").messages("not-checked"))
-                .anyMatch(each -> each.startsWith("hidden v2 keys"));
+                .anyMatch(message -> message.startsWith("hidden v2 keys"));
         member.kill();
-        assertThat(onDirectories("--target 3.6", member).problems()).contains("UNSAFE v2-content");
+        assertThat(doctorOnDataDirs("--target 3.6", member).problems()).contains("UNSAFE v2-content");
     }
 
     @Test
-    void etcd35OnADirectoryOf34HasNoConfState() throws Exception {
+    void doctorFindsMissingConfStateAfterUpgradeFrom34To35() throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, FAST_START));
         var member = cluster.start(List.of(Program.etcd("3.4").withFlags("--snapshot-count=1")))
                 .member(0);
-        cluster.direct(member).putAll(5, LiveDoctorInteropTest::put);
+        cluster.connection(member).putAll(5, LiveDoctorInteropTest::put);
         member.terminate();
         member.start(Program.etcd("3.5").withFlags("--snapshot-count=1"));
         cluster.eventually(
                 "the cluster version is 3.5",
                 () -> member.get("/version").body().contains("\"3.5.0\""));
-        cluster.direct(member).putAll(5, LiveDoctorInteropTest::put);
+        cluster.connection(member).putAll(5, LiveDoctorInteropTest::put);
         member.terminate();
 
-        assertThat(onDirectories("--target 3.6", member).problems()).containsExactly("WARNING missing-conf-state m1");
+        assertThat(doctorOnDataDirs("--target 3.6", member).problems())
+                .containsExactly("WARNING missing-conf-state m1");
     }
 
     @Test
-    void aDirectoryOfEtcd36() throws Exception {
-        var cluster = single("3.6");
+    void doctorFindsNewerVersionAndStaleMemberRowsInA36DataDir() throws Exception {
+        var cluster = startSingleMember("3.6");
         var member = cluster.member(0);
         long id = cluster.idOf(member, member);
         member.terminate();
-        assertThat(onDirectories("--target 3.7", member).findings())
+        assertThat(doctorOnDataDirs("--target 3.7", member).findings())
                 .extracting(Finding::check)
                 .containsExactly("no-checksums");
-        assertThat(onDirectories("--target 3.4", member).problems())
+        assertThat(doctorOnDataDirs("--target 3.4", member).problems())
                 .containsExactly("UNSAFE newer-version m1", "UNSAFE newer-entries m1");
 
         var key = Long.toHexString(id).getBytes(ISO_8859_1);
@@ -189,7 +191,7 @@ class DirectoryDoctorInteropTest {
             backend.consistentIndex(backend.consistentIndex());
             backend.commit();
         }
-        var report = onDirectories("--target 3.7", member);
+        var report = doctorOnDataDirs("--target 3.7", member);
         assertThat(report.problems())
                 .containsExactly(
                         "UNSAFE learner-mismatch m1",
@@ -207,58 +209,58 @@ class DirectoryDoctorInteropTest {
         var removed = cluster.leader();
         var remaining = cluster.others(removed).getFirst();
         var id = Long.toHexString(cluster.idOf(removed, removed));
-        Ceteractl.at(remaining).ok("member remove " + id);
+        Ceteractl.forMember(remaining).runOk("member remove " + id);
         int _ = removed.awaitExit();
-        assertThat(onDirectories("", removed).problems()).containsExactly("UNSAFE member-removed " + id);
+        assertThat(doctorOnDataDirs("", removed).problems()).containsExactly("UNSAFE member-removed " + id);
 
         remaining.terminate();
-        var foreign = evidence.closing(Member.in(evidence.directory(), "foreign"));
+        var foreign = evidence.closing(Member.create(evidence.directory(), "foreign"));
         foreign.start(Program.etcd("3.5"), FAST_START);
         foreign.terminate();
-        assertThat(onDirectories("", remaining, foreign).problems()).containsExactly("UNSAFE cluster-id-mismatch");
+        assertThat(doctorOnDataDirs("", remaining, foreign).problems()).containsExactly("UNSAFE cluster-id-mismatch");
     }
 
     @Test
-    void alarmChangesThatAreOnlyInTheWalCount() throws Exception {
-        var cluster =
-                LiveDoctorInteropTest.single(evidence, Program.etcd("3.4").withFlags("--backend-batch-interval=1h"));
+    void doctorSeesAlarmChangesThatAreOnlyInTheWal() throws Exception {
+        var cluster = LiveDoctorInteropTest.startSingleMember(
+                evidence, Program.etcd("3.4").withFlags("--backend-batch-interval=1h"));
         var member = cluster.member(0);
         LiveDoctorInteropTest.raiseCorruptAlarm(cluster, member);
         member.kill();
-        assertThat(onDirectories("", member).problems()).containsExactly("UNSAFE alarm-corrupt m1");
+        assertThat(doctorOnDataDirs("", member).problems()).containsExactly("UNSAFE alarm-corrupt m1");
 
         // A clean shutdown commits the alarm to the backend. The member is not healthy while it is raised.
         launchWithAlarm(cluster, member);
         member.terminate();
         launchWithAlarm(cluster, member);
-        Ceteractl.at(member).ok("alarm disarm");
+        Ceteractl.forMember(member).runOk("alarm disarm");
         member.kill();
-        assertThat(onDirectories("", member).problems()).isEmpty();
+        assertThat(doctorOnDataDirs("", member).problems()).isEmpty();
     }
 
     private static void launchWithAlarm(Cluster cluster, Member member) throws IOException {
         member.launch(member.program());
         cluster.eventually(
                 "the alarm is listed",
-                () -> Ceteractl.at(member).ok("alarm list").contains("CORRUPT"));
+                () -> Ceteractl.forMember(member).runOk("alarm list").contains("CORRUPT"));
     }
 
     @Test
-    void aTornTailIsLeftAloneAndOtherDamageIsReported() throws Exception {
-        var member = single("3.5").member(0);
-        Ceteractl.at(member).ok("put first EARLY");
-        Ceteractl.at(member).ok("put second " + "x".repeat(4000) + "LATE");
+    void doctorAcceptsATornWalTailAndReportsOtherCorruption() throws Exception {
+        var member = startSingleMember("3.5").member(0);
+        Ceteractl.forMember(member).runOk("put first EARLY");
+        Ceteractl.forMember(member).runOk("put second " + "x".repeat(4000) + "LATE");
         member.kill();
         var segment = member.dataDir().resolve("member/wal/0000000000000000-0000000000000000.wal");
 
         // A power loss leaves the last sectors of a write unwritten.
         overwrite(segment, (offsetOf("LATE", segment) - 1024) / 512 * 512L, new byte[4096]);
-        assertThat(onDirectories("", member).findings())
+        assertThat(doctorOnDataDirs("", member).findings())
                 .extracting(Finding::check)
                 .containsExactly("no-checksums");
 
         overwrite(segment, offsetOf("EARLY", segment), "WRONG".getBytes(ISO_8859_1));
-        var report = onDirectories("", member);
+        var report = doctorOnDataDirs("", member);
         assertThat(report.problems()).containsExactly("UNSAFE directory-damaged");
         assertThat(report.messages("directory-damaged").getFirst()).contains(segment.toString());
     }
@@ -279,64 +281,67 @@ class DirectoryDoctorInteropTest {
     }
 
     @Test
-    void aDivergedMemberIsFoundAndPassedOverByTheRecovery() throws Exception {
+    void doctorFindsADivergedMemberAndRecoversFromAnother() throws Exception {
         // Without the strict check, a member can be added without waiting 5 s after the previous one.
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3, "--strict-reconfig-check=false"))
                 .start(Collections.nCopies(3, Program.etcd("3.5")));
         var best = cluster.leader();
-        var behind = cluster.others(best).getFirst();
+        var lagging = cluster.others(best).getFirst();
         var diverged = cluster.others(best).getLast();
-        var ctl = Ceteractl.at(best);
-        ctl.ok("put key ORIGINAL");
-        cluster.awaitSame();
+        var ctl = Ceteractl.forMember(best);
+        ctl.runOk("put key ORIGINAL");
+        cluster.awaitConvergence();
         diverged.terminate();
         var backend = diverged.dataDir().resolve("member/snap/db");
         Files.writeString(backend, Files.readString(backend, ISO_8859_1).replace("ORIGINAL", "MODIFIED"), ISO_8859_1);
         diverged.start(diverged.program());
         assertThat(ctl.doctor("").faults()).containsExactly("UNSAFE hash-mismatch " + diverged.name());
 
-        behind.terminate();
-        cluster.direct(best).putAll(20, LiveDoctorInteropTest::put);
-        var data = ctl.ok("get --prefix key");
+        lagging.terminate();
+        cluster.connection(best).putAll(20, LiveDoctorInteropTest::put);
+        var data = ctl.runOk("get --prefix key");
         // The leader hands over to the diverged member, whose log then is the longest.
         best.terminate();
         diverged.kill();
 
-        var report = onDirectories("", behind, diverged, best);
+        var report = doctorOnDataDirs("", lagging, diverged, best);
         assertThat(report.problems()).containsExactly("UNSAFE hash-mismatch " + diverged.name());
-        assertThat(onDirectories("", behind, diverged).of("recovery").getFirst().member())
+        assertThat(doctorOnDataDirs("", lagging, diverged)
+                        .findingsOf("recovery")
+                        .getFirst()
+                        .member())
                 .isEqualTo(diverged.name());
-        var recovery = report.of("recovery").getFirst();
+        var recovery = report.findingsOf("recovery").getFirst();
         assertThat(recovery.member()).isEqualTo(best.name());
 
         for (var step :
                 recovery.remedy().lines().filter(line -> !line.startsWith("#")).toList()) {
             runStep(cluster, step);
         }
-        cluster.awaitSame();
-        assertThat(Ceteractl.at(diverged).ok("get --prefix key"))
+        cluster.awaitConvergence();
+        assertThat(Ceteractl.forMember(diverged).runOk("get --prefix key"))
                 .isEqualTo(data)
                 .contains("ORIGINAL");
-        assertThat(ctl.ok("member list").lines()).hasSize(3);
+        assertThat(ctl.runOk("member list").lines()).hasSize(3);
         assertThat(ctl.doctor("").faults()).isEmpty();
     }
 
     private static void runStep(Cluster cluster, String step) throws Exception {
-        var words = new ArrayList<>(List.of(step.split(" ", -1)));
-        switch (words.getFirst()) {
+        var arguments = new ArrayList<>(List.of(step.split(" ", -1)));
+        switch (arguments.getFirst()) {
             case "cetera" -> {
-                var name = words.get(words.indexOf("--name") + 1);
+                var name = arguments.get(arguments.indexOf("--name") + 1);
                 var member = cluster.members().stream()
-                        .filter(each -> each.name().equals(name))
+                        .filter(candidate -> candidate.name().equals(name))
                         .findFirst()
                         .orElseThrow();
                 // The member supplies OTHER_FLAGS, and the step's flags override them.
-                var program = words.contains("--force-new-cluster") ? Program.underTest() : member.program();
+                var program = arguments.contains("--force-new-cluster") ? Program.underTest() : member.program();
                 cluster.awaitListed(member);
-                member.start(program, words.subList(2, words.size()).toArray(String[]::new));
+                member.start(program, arguments.subList(2, arguments.size()).toArray(String[]::new));
             }
             case "ceteractl" ->
-                Ceteractl.OFFLINE.with("--command-timeout=20s").ok(step.substring("ceteractl ".length()));
+                Ceteractl.OFFLINE.withFlags("--command-timeout=20s").runOk(step.substring("ceteractl ".length()));
             default ->
                 assertThat(new ProcessBuilder("sh", "-c", step).start().waitFor())
                         .as(step)

@@ -1,6 +1,6 @@
 package dev.cetera.lab.interop.doctor;
 
-import static dev.cetera.lab.interop.Ceteractl.onDirectories;
+import static dev.cetera.lab.interop.Ceteractl.doctorOnDataDirs;
 import static dev.cetera.lab.interop.doctor.LiveDoctorInteropTest.FAST_START;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -47,7 +47,7 @@ class KeyIndexInteropTest {
     final Evidence evidence = new Evidence();
 
     /// A small heap has small memtables, so few keys fill one.
-    private final Program cetera = Program.underTest().with(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
+    private final Program cetera = Program.underTest().withEnvironment(Map.of("CETERA_JAVA_OPTS", "-Xmx128m"));
 
     private Member member;
     private Ceteractl ctl;
@@ -57,39 +57,39 @@ class KeyIndexInteropTest {
 
     @BeforeEach
     void createMember() throws IOException {
-        member = evidence.closing(Member.in(evidence.directory(), "solo"));
-        ctl = Ceteractl.at(member);
+        member = evidence.closing(Member.create(evidence.directory(), "solo"));
+        ctl = Ceteractl.forMember(member);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "3.7"})
-    void etcdTakesOverAndHandsBack(String release) throws Exception {
+    void goEtcdIgnoresTheKeyIndexAndCeteraRebuildsItAfterwards(String release) throws Exception {
         var etcd = Program.etcd(release);
         var _ = start(etcd);
         member.terminate();
         var _ = start(cetera);
         fill();
-        var ours = contents();
+        var ceteraContents = contents();
         member.terminate();
-        assertThat(checks()).isEmpty();
+        assertThat(indexFindings()).isEmpty();
 
         assertThat(start(etcd))
                 .doesNotContain(".run", "member/index", "invalid file", "ignored file", "unexpected non");
-        assertThat(contents()).isEqualTo(ours);
-        ctl.ok("put key/10000 detached");
-        ctl.ok("put by-etcd attached --lease " + LEASE);
-        ctl.ok("del --prefix key/11");
-        ctl.ok("put last value");
-        ctl.ok("compaction --physical " + (ours.revision() + 4));
-        ctl.ok("defrag");
-        ctl.ok("put after compaction");
-        var theirs = contents();
-        assertThat(theirs.leaseKeys()).contains("by-etcd", "key/10010").doesNotContain("key/10000", "key/11000");
+        assertThat(contents()).isEqualTo(ceteraContents);
+        ctl.runOk("put key/10000 detached");
+        ctl.runOk("put by-etcd attached --lease " + LEASE);
+        ctl.runOk("del --prefix key/11");
+        ctl.runOk("put last value");
+        ctl.runOk("compaction --physical " + (ceteraContents.revision() + 4));
+        ctl.runOk("defrag");
+        ctl.runOk("put after compaction");
+        var etcdContents = contents();
+        assertThat(etcdContents.leaseKeys()).contains("by-etcd", "key/10010").doesNotContain("key/10000", "key/11000");
         member.terminate();
-        assertThat(checks()).contains("no-checksums");
+        assertThat(indexFindings()).contains("no-checksums");
 
         assertThat(start(cetera)).contains(REBUILD, "last written by another program");
-        assertThat(contents()).isEqualTo(theirs);
+        assertThat(contents()).isEqualTo(etcdContents);
     }
 
     @Test
@@ -104,16 +104,16 @@ class KeyIndexInteropTest {
         member.kill();
         var _ = start(etcd);
         assertThat(hash()).isEqualTo(expected);
-        ctl.ok("put key/10000 detached");
-        var changed = hash();
+        ctl.runOk("put key/10000 detached");
+        var changedHash = hash();
         member.terminate();
 
         launchUntilProgressIsSaved();
         assertThat(member.terminate()).isEqualTo(143);
         assertThat(start(cetera)).contains("resuming the rebuild of the key index");
-        assertThat(hash()).isEqualTo(changed);
-        ctl.ok("lease revoke " + LEASE);
-        assertThat(ctl.ok("get --prefix key/ --limit 1 -w fields"))
+        assertThat(hash()).isEqualTo(changedHash);
+        ctl.runOk("lease revoke " + LEASE);
+        assertThat(ctl.runOk("get --prefix key/ --limit 1 -w fields"))
                 .contains("\"Count\" : " + (LARGE_TXNS * TXN_KEYS / 10 * 9 + 1));
     }
 
@@ -123,13 +123,13 @@ class KeyIndexInteropTest {
 
     /// Launches Cetera, and returns once its rebuild has written a state other than the one that it found.
     private void launchUntilProgressIsSaved() throws IOException {
-        long logged = member.logLength();
+        long logOffset = member.logLength();
         member.launch(cetera, FAST_START);
         // The stale state is deleted before this line is logged.
         Await.await(
                 "the rebuild has saved its progress",
-                Cluster.PATIENCE,
-                () -> member.logFrom(logged).contains(REBUILD) && Files.exists(rebuildState()));
+                Cluster.WAIT_TIMEOUT,
+                () -> member.logFrom(logOffset).contains(REBUILD) && Files.exists(rebuildState()));
     }
 
     private int hash() {
@@ -142,18 +142,19 @@ class KeyIndexInteropTest {
     void aCrashNeedsNoRebuildAndADamagedIndexGetsOne() throws Exception {
         var _ = start(cetera);
         fill();
-        var before = contents();
+        var contentsBefore = contents();
         member.kill();
-        assertThat(checks()).isEmpty();
+        assertThat(indexFindings()).isEmpty();
         assertThat(start(cetera)).doesNotContain(REBUILD);
-        assertThat(contents()).isEqualTo(before);
+        assertThat(contents()).isEqualTo(contentsBefore);
 
-        ctl.ok("lease revoke " + LEASE);
-        assertThat(ctl.ok("get --prefix key/ --keys-only").lines().filter(line -> !line.isEmpty()))
-                .hasSize(TXNS * TXN_KEYS - before.leaseKeys().size())
+        ctl.runOk("lease revoke " + LEASE);
+        assertThat(ctl.runOk("get --prefix key/ --keys-only").lines().filter(line -> !line.isEmpty()))
+                .hasSize(TXNS * TXN_KEYS - contentsBefore.leaseKeys().size())
                 .doesNotContain(
-                        before.leaseKeys().getFirst(), before.leaseKeys().getLast());
-        var revoked = contents();
+                        contentsBefore.leaseKeys().getFirst(),
+                        contentsBefore.leaseKeys().getLast());
+        var contentsAfterRevoke = contents();
         member.terminate();
 
         for (var file : indexFiles()) {
@@ -161,74 +162,77 @@ class KeyIndexInteropTest {
             bytes[bytes.length / 2] ^= 1;
             Files.write(file, bytes);
         }
-        assertThat(checks()).containsExactly("key-index");
+        assertThat(indexFindings()).containsExactly("key-index");
         assertThat(start(cetera)).contains(REBUILD, "damaged");
-        assertThat(contents()).isEqualTo(revoked);
+        assertThat(contents()).isEqualTo(contentsAfterRevoke);
     }
 
     @Test
     void aDamagedValueIsNeverServedOrCopied() throws Exception {
         var _ = start(cetera);
-        ctl.ok("put first FIRST-A");
-        ctl.ok("put second SECOND-A");
+        ctl.runOk("put first FIRST-A");
+        ctl.runOk("put second SECOND-A");
         fill();
-        ctl.ok("user add root:secret");
-        ctl.ok("user grant-role root root");
-        ctl.ok("auth enable");
-        var root = ctl.with("--user=root:secret", "--command-timeout=5s");
+        ctl.runOk("user add root:secret");
+        ctl.runOk("user grant-role root root");
+        ctl.runOk("auth enable");
+        var root = ctl.withFlags("--user=root:secret", "--command-timeout=5s");
         member.terminate();
 
         flipLastBit("FIRST-A");
-        assertThat(damage())
+        assertThat(damageMessage())
                 .contains("checksum mismatch at key revision 2:", backend().toString());
         var _ = start(cetera);
-        assertThat(root.ok("get second")).contains("SECOND-A");
-        long logged = member.logLength();
+        assertThat(root.runOk("get second")).contains("SECOND-A");
+        long logOffset = member.logLength();
         var get = root.run("get first");
         assertThat(get.code()).isNotZero();
         assertThat(get.out()).isEmpty();
-        assertExitsOverTheDamage(logged);
+        assertExitsWithChecksumMismatch(logOffset);
 
-        logged = member.logLength();
+        logOffset = member.logLength();
         var _ = start(cetera);
-        var saved = Files.createDirectory(evidence.directory().resolve("saved"));
-        assertThat(root.run("snapshot save " + saved.resolve("db")).code()).isNotZero();
-        assertThat(saved).isEmptyDirectory();
-        assertExitsOverTheDamage(logged);
+        var snapshotDir = Files.createDirectory(evidence.directory().resolve("saved"));
+        assertThat(root.run("snapshot save " + snapshotDir.resolve("db")).code())
+                .isNotZero();
+        assertThat(snapshotDir).isEmptyDirectory();
+        assertExitsWithChecksumMismatch(logOffset);
 
         flipLastBit("SECOND-A");
-        assertThat(damage()).contains("several records").endsWith("first damaged key revisions: 2_0, 3_0");
+        assertThat(damageMessage()).contains("several records").endsWith("first damaged key revisions: 2_0, 3_0");
         flipLastBit("SECOND-@");
 
         for (var file : indexFiles()) {
             Files.delete(file);
         }
         Files.delete(member.dataDir().resolve("member/index"));
-        logged = member.logLength();
+        logOffset = member.logLength();
         member.launch(cetera);
-        assertExitsOverTheDamage(logged);
-        assertThat(damage()).contains("checksum mismatch at key revision 2:");
+        assertExitsWithChecksumMismatch(logOffset);
+        assertThat(damageMessage()).contains("checksum mismatch at key revision 2:");
     }
 
     /// Returns what the program logs until it is healthy.
     private String start(Program program) throws IOException, InterruptedException {
-        long logged = Files.exists(member.log()) ? member.logLength() : 0;
+        long logOffset = Files.exists(member.log()) ? member.logLength() : 0;
         member.start(program, FAST_START);
-        return member.logFrom(logged);
+        return member.logFrom(logOffset);
     }
 
     /// Writes keys, and waits until some are in index files.
     private void fill() {
         fill(TXNS);
         Await.await(
-                "the index has a file", Cluster.PATIENCE, () -> !indexFiles().isEmpty());
+                "the index has a file",
+                Cluster.WAIT_TIMEOUT,
+                () -> !indexFiles().isEmpty());
     }
 
     /// Writes keys, every tenth with the lease.
     private void fill(int txns) {
         try (var connection = new RawConnection(member)) {
             var grant = LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(3600);
-            var _ = connection.lease(Cluster.PATIENCE).leaseGrant(grant.build());
+            var _ = connection.lease(Cluster.WAIT_TIMEOUT).leaseGrant(grant.build());
             for (int i = 0; i < txns; i++) {
                 var txn = TxnRequest.newBuilder();
                 for (int number = i * TXN_KEYS; number < (i + 1) * TXN_KEYS; number++) {
@@ -238,7 +242,7 @@ class KeyIndexInteropTest {
                             .setLease(number % 10 == 0 ? LEASE : 0);
                     txn.addSuccess(RequestOp.newBuilder().setRequestPut(put));
                 }
-                var _ = connection.kv(Cluster.PATIENCE).txn(txn.build());
+                var _ = connection.kv(Cluster.WAIT_TIMEOUT).txn(txn.build());
             }
         }
     }
@@ -247,11 +251,13 @@ class KeyIndexInteropTest {
         try (var connection = new RawConnection(member)) {
             var hash = connection.hash();
             var request = LeaseTimeToLiveRequest.newBuilder().setID(LEASE).setKeys(true);
-            var leaseKeys = connection.lease(Cluster.PATIENCE).leaseTimeToLive(request.build()).getKeysList().stream()
-                    .map(ByteString::toStringUtf8)
-                    .sorted()
-                    .toList();
-            return new Contents(hash.getHash(), hash.getHeader().getRevision(), ctl.ok("get --from-key a"), leaseKeys);
+            var leaseKeys =
+                    connection.lease(Cluster.WAIT_TIMEOUT).leaseTimeToLive(request.build()).getKeysList().stream()
+                            .map(ByteString::toStringUtf8)
+                            .sorted()
+                            .toList();
+            return new Contents(
+                    hash.getHash(), hash.getHeader().getRevision(), ctl.runOk("get --from-key a"), leaseKeys);
         }
     }
 
@@ -273,8 +279,8 @@ class KeyIndexInteropTest {
                 backend(), Files.readString(backend(), ISO_8859_1).replace(text, new String(flipped)), ISO_8859_1);
     }
 
-    private List<String> checks() throws IOException {
-        var report = onDirectories("", member);
+    private List<String> indexFindings() throws IOException {
+        var report = doctorOnDataDirs("", member);
         assertThat(report.problems()).isEmpty();
         return report.findings().stream()
                 .map(Finding::check)
@@ -282,14 +288,15 @@ class KeyIndexInteropTest {
                 .toList();
     }
 
-    private String damage() throws IOException {
-        var report = onDirectories("", member);
+    private String damageMessage() throws IOException {
+        var report = doctorOnDataDirs("", member);
         assertThat(report.problems()).containsExactly("UNSAFE directory-damaged");
         return report.messages("directory-damaged").getFirst();
     }
 
-    private void assertExitsOverTheDamage(long logged) throws IOException, InterruptedException {
+    private void assertExitsWithChecksumMismatch(long logOffset) throws IOException, InterruptedException {
         assertThat(member.awaitExit()).isNotZero();
-        assertThat(member.logFrom(logged)).containsPattern("checksum mismatch at key revision 2[_:].*member/snap/db");
+        assertThat(member.logFrom(logOffset))
+                .containsPattern("checksum mismatch at key revision 2[_:].*member/snap/db");
     }
 }

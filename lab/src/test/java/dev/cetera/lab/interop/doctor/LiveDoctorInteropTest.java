@@ -15,8 +15,8 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -38,7 +38,7 @@ class LiveDoctorInteropTest {
     final Evidence evidence = new Evidence();
 
     /// Starts a cluster of one member, and waits until its cluster version is decided.
-    static Cluster single(Evidence evidence, Program program) throws IOException {
+    static Cluster startSingleMember(Evidence evidence, Program program) throws IOException {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 1, FAST_START))
                 .start(List.of(program));
         cluster.eventually(
@@ -53,12 +53,12 @@ class LiveDoctorInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3.2", "3.3", "3.4", "3.5", "3.6", "3.7", "cetera"})
-    void aHealthyMemberHasNoFaultsAndAFullOneHas(String release) throws Exception {
-        var cluster = single(evidence, program(release).withFlags("--quota-backend-bytes=1000000"));
+    void doctorReportsNoSpaceAlarmAndItsRemedyClearsIt(String release) throws Exception {
+        var cluster = startSingleMember(evidence, program(release).withFlags("--quota-backend-bytes=1000000"));
         var member = cluster.member(0);
-        var ctl = Ceteractl.at(member);
-        ctl.ok("put key value");
-        ctl.ok("compaction 2");
+        var ctl = Ceteractl.forMember(member);
+        ctl.runOk("put key value");
+        ctl.runOk("compaction 2");
         long index = cluster.status(member).getRaftIndex();
 
         assertThat(ctl.doctor("--target 3.7").faults()).isEmpty();
@@ -70,69 +70,74 @@ class LiveDoctorInteropTest {
 
         var put = "put big " + "x".repeat(100_000);
         cluster.eventually("the quota is exceeded", () -> ctl.run(put).err().contains("space exceeded"));
-        cluster.eventually("the alarm is raised", () -> ctl.ok("alarm list").contains("NOSPACE"));
+        cluster.eventually("the alarm is raised", () -> ctl.runOk("alarm list").contains("NOSPACE"));
         cluster.eventually(
                 "the writes are committed", () -> cluster.status(member).getDbSize() >= 800_000);
-        var full = ctl.doctor("");
-        assertThat(full.faults()).contains("UNSAFE alarm-nospace m1");
-        assertThat(full.messages("alarm-nospace").getFirst()).endsWith("of live keys: \"big\" 100 kB, \"key\" 8 B");
+        var noSpaceReport = ctl.doctor("");
+        assertThat(noSpaceReport.faults()).contains("UNSAFE alarm-nospace m1");
+        assertThat(noSpaceReport.messages("alarm-nospace").getFirst())
+                .endsWith("of live keys: \"big\" 100 kB, \"key\" 8 B");
         // Cetera's default at release 3.3 rejects foreign origins.
-        assertThat(full.of("open-to-web-pages")).hasSize(release.equals("cetera") ? 0 : 1);
+        assertThat(noSpaceReport.findingsOf("open-to-web-pages")).hasSize(release.equals("cetera") ? 0 : 1);
         assertThat(ctl.doctor("--target 3.7").faults())
                 .contains("WARNING alarm-nospace m1")
-                .noneMatch(each -> each.startsWith("UNSAFE"));
+                .noneMatch(fault -> fault.startsWith("UNSAFE"));
         if (!release.equals("3.2")) {
-            assertThat(full.messages("quota")).singleElement().asString().contains("% of the quota of 1.0 MB");
+            assertThat(noSpaceReport.messages("quota"))
+                    .singleElement()
+                    .asString()
+                    .contains("% of the quota of 1.0 MB");
         }
 
-        applyRemedy(ctl, full.of("alarm-nospace").getFirst());
+        applyRemedy(ctl, noSpaceReport.findingsOf("alarm-nospace").getFirst());
         assertThat(ctl.doctor("").faults()).isEmpty();
-        ctl.ok("put key again");
+        ctl.runOk("put key again");
 
         var inUse = Ceteractl.OFFLINE.run("cluster doctor --data-dir " + member.dataDir());
         assertThat(inUse.code()).isOne();
         assertThat(inUse.err()).contains(member.dataDir() + " is in use");
         member.kill();
-        assertThat(Ceteractl.onDirectories("", member).problems()).isEmpty();
+        assertThat(Ceteractl.doctorOnDataDirs("", member).problems()).isEmpty();
     }
 
     private static void applyRemedy(Ceteractl ctl, Finding finding) {
         finding.remedy()
                 .lines()
                 .filter(line -> line.startsWith("ceteractl "))
-                .forEach(line -> ctl.ok(line.substring("ceteractl ".length()).replaceFirst("#.*", "")));
+                .forEach(line -> ctl.runOk(line.substring("ceteractl ".length()).replaceFirst("#.*", "")));
     }
 
     @Test
-    void stoppedMembersAndAlarms() throws Exception {
+    void doctorReportsUnreachableMembersAlarmsAndQuorumLoss() throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3))
                 .start(Collections.nCopies(3, Program.etcd("3.6")));
         var first = cluster.member(0);
-        var ctl = Ceteractl.at(first);
+        var ctl = Ceteractl.forMember(first);
         cluster.moveLeader(first);
-        cluster.direct(first).putAll(50, LiveDoctorInteropTest::put);
+        cluster.connection(first).putAll(50, LiveDoctorInteropTest::put);
         assertThat(ctl.doctor("").findings())
                 .allMatch(finding -> finding.check().matches("slow-disk|open-to-web-pages"));
-        String dead;
-        try (var closed = Ports.hold()) {
-            dead = "--endpoints=127.0.0.1:" + closed.getLocalPort();
+        String closedEndpointFlag;
+        try (var reserved = Ports.reserve()) {
+            closedEndpointFlag = "--endpoints=127.0.0.1:" + reserved.getLocalPort();
         }
-        assertThat(ctl.with(dead).doctor("").faults()).containsExactly("WARNING endpoint-unreachable");
+        assertThat(ctl.withFlags(closedEndpointFlag).doctor("").faults())
+                .containsExactly("WARNING endpoint-unreachable");
 
         raiseCorruptAlarm(cluster, cluster.member(1));
         cluster.member(2).kill();
         assertThat(ctl.doctor("").faults()).containsExactly("UNSAFE alarm-corrupt m2", "WARNING member-unreachable m3");
-        assertThat(ctl.doctor("").of("alarm-corrupt").getFirst().remedy())
+        assertThat(ctl.doctor("").findingsOf("alarm-corrupt").getFirst().remedy())
                 .contains("ceteractl member add m2 --peer-urls "
                         + cluster.member(1).peerUrl() + " --endpoints=" + first.endpoint());
-        ctl.ok("alarm disarm");
+        ctl.runOk("alarm disarm");
         assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE member-unreachable m3");
 
         cluster.member(1).kill();
         cluster.eventually("the leader steps down", () -> cluster.status(first).getLeader() == 0);
-        var text = ctl.run("cluster doctor");
-        assertThat(text.code()).isEqualTo(11);
-        assertThat(text.out())
+        var noQuorumResult = ctl.run("cluster doctor");
+        assertThat(noQuorumResult.code()).isEqualTo(11);
+        assertThat(noQuorumResult.out())
                 .startsWith("UNSAFE   no-quorum: no member has a leader; 1 of 3 respond\n")
                 .contains(
                         "WARNING  member-unreachable (m2): " + cluster.member(1).endpoint() + ": connection refused")
@@ -140,9 +145,9 @@ class LiveDoctorInteropTest {
                 .endsWith("\nResult: unsafe.\n");
 
         first.kill();
-        var nothing = ctl.run("cluster doctor");
-        assertThat(nothing.code()).isEqualTo(2);
-        assertThat(nothing.err()).contains("no endpoint responds", "--data-dir");
+        var noEndpointResult = ctl.run("cluster doctor");
+        assertThat(noEndpointResult.code()).isEqualTo(2);
+        assertThat(noEndpointResult.err()).contains("no endpoint responds", "--data-dir");
     }
 
     static void raiseCorruptAlarm(Cluster cluster, Member member) {
@@ -150,7 +155,9 @@ class LiveDoctorInteropTest {
                 .setAction(AlarmRequest.AlarmAction.ACTIVATE)
                 .setAlarm(AlarmType.CORRUPT)
                 .setMemberID(cluster.idOf(member, member));
-        var _ = cluster.direct(cluster.member(0)).maintenance(Cluster.PATIENCE).alarm(request.build());
+        var _ = cluster.connection(cluster.member(0))
+                .maintenance(Cluster.WAIT_TIMEOUT)
+                .alarm(request.build());
     }
 
     static PutRequest put(long number) {
@@ -161,64 +168,66 @@ class LiveDoctorInteropTest {
     }
 
     @Test
-    void learnersAndMembersThatNeverStarted() throws Exception {
-        var cluster = single(
+    void doctorReportsLearnersAndUnstartedMembers() throws Exception {
+        var cluster = startSingleMember(
                 evidence,
-                Program.etcd("3.6").withFlags("--strict-reconfig-check=false").with(Map.of("ETCD_MAX_LEARNERS", "2")));
+                Program.etcd("3.6")
+                        .withFlags("--strict-reconfig-check=false")
+                        .withEnvironment(Map.of("ETCD_MAX_LEARNERS", "2")));
         var first = cluster.member(0);
-        var ctl = Ceteractl.at(first);
+        var ctl = Ceteractl.forMember(first);
         cluster.addLearner("learner", first).start(first.program());
-        ctl.ok("put key value");
+        ctl.runOk("put key value");
         assertThat(ctl.doctor("--target 3.4").faults()).isEmpty();
         assertThat(ctl.doctor("--target 3.3").faults()).containsExactly("UNSAFE learners");
 
-        var absent = Long.toHexString(cluster.idOf(cluster.addLearner("absent", first), first));
+        var unstartedId = Long.toHexString(cluster.idOf(cluster.addLearner("absent", first), first));
         assertThat(ctl.doctor("").faults())
-                .containsExactly("WARNING member-not-started " + absent, "WARNING learner-not-promoted learner");
-        assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE member-not-started " + absent);
+                .containsExactly("WARNING member-not-started " + unstartedId, "WARNING learner-not-promoted learner");
+        assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE member-not-started " + unstartedId);
         var report = ctl.doctor("--target 3.5");
-        assertThat(report.faults()).containsExactly("UNSAFE member-not-started " + absent, "UNSAFE learners");
+        assertThat(report.faults()).containsExactly("UNSAFE member-not-started " + unstartedId, "UNSAFE learners");
 
-        applyRemedy(ctl, report.of("member-not-started").getFirst());
+        applyRemedy(ctl, report.findingsOf("member-not-started").getFirst());
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
 
         assertThat(ctl.run("member list").err())
                 .matches("Learners, which do not vote: \\p{XDigit}+ \\(\"learner\"\\)\n");
         assertThat(ctl.run("member promote other").err())
                 .contains("no member has the name or ID \"other\"", "(\"m1\")");
-        ctl.ok("member promote learner");
+        ctl.runOk("member promote learner");
         assertThat(ctl.doctor("").faults()).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"3.3", "cetera"})
     void v2ContentPreventsAReleaseAbove35(String release) throws Exception {
-        var member = single(evidence, program(release)).member(0);
-        var ctl = Ceteractl.at(member);
-        ctl.ok("user add root:secret");
-        ctl.ok("auth enable");
-        assertThat(ctl.with("--user=root:secret").doctor("").of("open-to-web-pages"))
+        var member = startSingleMember(evidence, program(release)).member(0);
+        var ctl = Ceteractl.forMember(member);
+        ctl.runOk("user add root:secret");
+        ctl.runOk("auth enable");
+        assertThat(ctl.withFlags("--user=root:secret").doctor("").findingsOf("open-to-web-pages"))
                 .isEmpty();
-        assertThat(ctl.with("--user=root:secret").doctor("--target 3.6").faults())
+        assertThat(ctl.withFlags("--user=root:secret").doctor("--target 3.6").faults())
                 .as("with v3 users only")
                 .isEmpty();
-        ctl.with("--user=root:secret").ok("auth disable");
+        ctl.withFlags("--user=root:secret").runOk("auth disable");
 
-        Ceteractl.v2(member, "mkdir /empty");
+        Ceteractl.runV2(member, "mkdir /empty");
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
         assertThat(ctl.doctor("--target 3.6").faults()).containsExactly("UNSAFE v2-content");
 
-        Ceteractl.v2(member, "rm --recursive /empty");
-        Ceteractl.v2(member, "user add root:secret");
+        Ceteractl.runV2(member, "rm --recursive /empty");
+        Ceteractl.runV2(member, "user add root:secret");
         assertThat(ctl.doctor("--target 3.7").messages("v2-content"))
                 .singleElement()
                 .asString()
                 .contains("has users or roles");
-        Ceteractl.v2(member, "auth enable");
+        Ceteractl.runV2(member, "auth enable");
         assertThat(ctl.doctor("--target 3.7").faults()).containsExactly("UNSAFE v2-content");
 
         member.kill();
-        assertThat(Ceteractl.onDirectories("--target 3.6", member).messages("v2-content"))
+        assertThat(Ceteractl.doctorOnDataDirs("--target 3.6", member).messages("v2-content"))
                 .singleElement()
                 .asString()
                 .contains("has users or roles");
@@ -226,20 +235,20 @@ class LiveDoctorInteropTest {
 
     @Test
     void anExpiredPeerCertificateIsUnsafe() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "authority");
-        var usual = Wish.of("member", "IP:127.0.0.1");
-        var valid = authority.sign("member", usual);
+        var ca = new TestCa(evidence.directory(), "authority");
+        var template = CertificateSpec.of("member", "IP:127.0.0.1");
+        var valid = ca.sign("member", template);
         // Valid from a day ago for an hour.
-        var expired =
-                authority.sign("peer", new Wish("peer", usual.names(), Duration.ofHours(1), usual.purposes(), null));
-        var tls = new ClusterTls(authority.file(), valid.certificate(), valid.key());
-        var member = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1, FAST_START))
+        var expired = ca.sign(
+                "peer", new CertificateSpec("peer", template.names(), Duration.ofHours(1), template.purposes(), null));
+        var tls = new ClusterTls(ca.file(), valid.certificate(), valid.key());
+        var member = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1, FAST_START))
                 .member(0);
         member.start(
                 Program.etcd("3.6"), "--peer-cert-file=" + expired.certificate(), "--peer-key-file=" + expired.key());
 
-        var report = Ceteractl.at(member)
-                .with("--cacert=" + authority.file(), "--cert=" + valid.certificate(), "--key=" + valid.key())
+        var report = Ceteractl.forMember(member)
+                .withFlags("--cacert=" + ca.file(), "--cert=" + valid.certificate(), "--key=" + valid.key())
                 .doctor("");
 
         assertThat(report.faults()).containsOnly("UNSAFE certificate-expiry m1");
@@ -251,53 +260,57 @@ class LiveDoctorInteropTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"cetera", "3.6"})
-    void tlsAndAuthentication(String release) throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "authority");
-        var usual = Wish.of("member", "IP:127.0.0.1");
+    void doctorReportsCertificateExpiryAndChecksThatNeedRoot(String release) throws Exception {
+        var ca = new TestCa(evidence.directory(), "authority");
+        var template = CertificateSpec.of("member", "IP:127.0.0.1");
         // Valid from a day ago for 25 hours.
-        var signed = authority.sign(
-                "member", new Wish("member", usual.names(), Duration.ofHours(25), usual.purposes(), null));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var cluster = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1, FAST_START));
+        var memberCertificate = ca.sign(
+                "member",
+                new CertificateSpec("member", template.names(), Duration.ofHours(25), template.purposes(), null));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var cluster = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1, FAST_START));
         // Cetera presents 3.4, the release that shows its status only to root.
-        var program = program(release).withFlags("--bcrypt-cost=4").with(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.4"));
+        var program = program(release)
+                .withFlags("--bcrypt-cost=4")
+                .withEnvironment(Map.of("ETCD_INITIAL_CLUSTER_RELEASE", "3.4"));
         var member = cluster.start(List.of(program)).member(0);
-        var client = authority.sign("client", Wish.of("client"));
-        var ctl = Ceteractl.at(member)
-                .with("--cacert=" + authority.file(), "--cert=" + client.certificate(), "--key=" + client.key());
-        ctl.ok("user add root:secret");
-        ctl.ok("user add reader:secret");
-        ctl.ok("auth enable");
+        var client = ca.sign("client", CertificateSpec.of("client"));
+        var ctl = Ceteractl.forMember(member)
+                .withFlags("--cacert=" + ca.file(), "--cert=" + client.certificate(), "--key=" + client.key());
+        ctl.runOk("user add root:secret");
+        ctl.runOk("user add reader:secret");
+        ctl.runOk("auth enable");
 
-        var asRoot = ctl.with("--user=root:secret").doctor("");
+        var asRoot = ctl.withFlags("--user=root:secret").doctor("");
         assertThat(asRoot.faults()).containsOnly("WARNING certificate-expiry m1");
         assertThat(asRoot.messages("certificate-expiry"))
                 .anyMatch(message -> message.contains("\"CN=member\" of " + member.peerUrl() + " expires"))
                 .anyMatch(message -> message.contains(member.endpoint()));
-        assertThat(asRoot.of("not-checked")).isEmpty();
+        assertThat(asRoot.findingsOf("not-checked")).isEmpty();
 
-        var asReader = ctl.with("--user=reader:secret").doctor("");
+        var asReader = ctl.withFlags("--user=reader:secret").doctor("");
         assertThat(asReader.faults())
                 .containsAll(asRoot.faults())
                 .anyMatch(fault -> fault.startsWith("WARNING not-checked"))
                 .allMatch(fault -> asRoot.faults().contains(fault) || fault.startsWith("WARNING not-checked"));
         assertThat(asReader.messages("not-checked")).contains("hashes: only root may request them");
 
-        var rejected = ctl.with("--user=root:wrong").run("cluster doctor");
+        var rejected = ctl.withFlags("--user=root:wrong").run("cluster doctor");
         assertThat(rejected.code()).isEqualTo(2);
         assertThat(rejected.err()).contains("authentication failed");
 
         if (release.equals("cetera")) {
-            assertThat(asReader.messages("not-checked")).anyMatch(each -> each.contains("may not read its status"));
+            assertThat(asReader.messages("not-checked"))
+                    .anyMatch(message -> message.contains("may not read its status"));
             return;
         }
         // A second voter that never starts costs the quorum, without which nobody can log in.
-        try (var unused = Ports.hold()) {
-            ctl.with("--user=root:secret")
-                    .ok("member add absent --peer-urls https://127.0.0.1:" + unused.getLocalPort());
+        try (var unused = Ports.reserve()) {
+            ctl.withFlags("--user=root:secret")
+                    .runOk("member add absent --peer-urls https://127.0.0.1:" + unused.getLocalPort());
             cluster.eventually(
                     "the leader steps down", () -> member.get("/metrics").body().contains("etcd_server_has_leader 0"));
-            assertThat(ctl.with("--user=root:secret", "--dial-timeout=200ms")
+            assertThat(ctl.withFlags("--user=root:secret", "--dial-timeout=200ms")
                             .doctor("")
                             .faults())
                     .contains("UNSAFE no-quorum");
@@ -305,42 +318,42 @@ class LiveDoctorInteropTest {
     }
 
     @Test
-    void flagsThatTheTargetLacksAndADisabledV2Api() throws Exception {
+    void doctorReportsRemovedFlagsAndUncheckedV2Store() throws Exception {
         var program = Program.etcd("3.5").withFlags("--enable-v2=false", "-experimental-initial-corrupt-check");
-        var ctl = Ceteractl.at(single(evidence, program).member(0));
+        var ctl = Ceteractl.forMember(startSingleMember(evidence, program).member(0));
         assertThat(ctl.doctor("--target 3.5").faults()).isEmpty();
         var report = ctl.doctor("--target 3.7");
         assertThat(report.faults()).containsExactly("WARNING target-flags m1");
         assertThat(report.messages("target-flags").getFirst())
                 .endsWith(": --enable-v2, --experimental-initial-corrupt-check");
-        assertThat(report.of("not-checked"))
-                .anyMatch(each -> each.message().startsWith("v2 keys and users")
-                        && each.remedy().contains("--data-dir"));
+        assertThat(report.findingsOf("not-checked"))
+                .anyMatch(finding -> finding.message().startsWith("v2 keys and users")
+                        && finding.remedy().contains("--data-dir"));
 
         // etcd 3.5 applies this request, but never responds to it.
-        assertThat(ctl.with("--command-timeout=500ms")
+        assertThat(ctl.withFlags("--command-timeout=500ms")
                         .run("downgrade enable 3.4")
                         .code())
                 .isOne();
         Await.await(
                 "the downgrade is found",
-                Cluster.PATIENCE,
+                Cluster.WAIT_TIMEOUT,
                 () -> ctl.doctor("").faults().equals(List.of("WARNING downgrade-enabled")));
     }
 
     @Test
-    void aDowngradeLeftEnabled() throws Exception {
-        var cluster = single(evidence, Program.etcd("3.6"));
-        var ctl = Ceteractl.at(cluster.member(0));
-        ctl.ok("downgrade enable 3.5");
+    void doctorWarnsOfAnEnabledDowngradeAndItsRemedyCancelsIt() throws Exception {
+        var cluster = startSingleMember(evidence, Program.etcd("3.6"));
+        var ctl = Ceteractl.forMember(cluster.member(0));
+        ctl.runOk("downgrade enable 3.5");
         assertThat(ctl.doctor("--target 3.6").faults()).containsExactly("WARNING downgrade-enabled");
 
         var member = cluster.member(0);
         member.terminate();
-        assertThat(Ceteractl.onDirectories("--target 3.6", member).problems())
+        assertThat(Ceteractl.doctorOnDataDirs("--target 3.6", member).problems())
                 .containsExactly("WARNING downgrade-enabled");
         member.start(member.program());
-        applyRemedy(ctl, ctl.doctor("").of("downgrade-enabled").getFirst());
+        applyRemedy(ctl, ctl.doctor("").findingsOf("downgrade-enabled").getFirst());
         assertThat(ctl.doctor("").faults()).isEmpty();
     }
 }

@@ -19,14 +19,14 @@ class WipedMemberInteropTest {
     final Evidence evidence = new Evidence();
 
     @Test
-    void itsFailedStartLeavesNothingAndItRejoinsAfterTheRemedy() throws Exception {
+    void wipedMemberFailsToStartCleanlyAndRejoinsWhenReadded() throws Exception {
         var go = Program.etcd("3.7").withFlags("--strict-reconfig-check=false");
         var cetera = Program.underTest().withFlags("--initial-cluster-release=3.7");
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3)).start(List.of(go, go, cetera));
         var wiped = cluster.member(2);
-        var ctl = Ceteractl.at(cluster.member(0));
+        var ctl = Ceteractl.forMember(cluster.member(0));
         cluster.moveLeader(cluster.member(0));
-        Ceteractl.at(wiped).ok("put key value");
+        Ceteractl.forMember(wiped).runOk("put key value");
         wiped.kill();
         Files.move(wiped.dataDir(), evidence.directory().resolve("lost"));
 
@@ -38,10 +38,11 @@ class WipedMemberInteropTest {
                 .doesNotContain("\tat ");
         assertThat(wiped.dataDir()).doesNotExist();
 
-        ctl.ok("member remove m3");
-        ctl.ok("member add m3 --peer-urls " + wiped.peerUrl());
+        ctl.runOk("member remove m3");
+        ctl.runOk("member add m3 --peer-urls " + wiped.peerUrl());
         cluster.awaitListed(wiped);
         wiped.start(cetera, "--initial-cluster-state=existing");
-        assertThat(Ceteractl.at(wiped).ok("get key --print-value-only")).isEqualTo("value\n");
+        assertThat(Ceteractl.forMember(wiped).runOk("get key --print-value-only"))
+                .isEqualTo("value\n");
     }
 }

@@ -30,51 +30,51 @@ class AuthRulesInteropTest {
 
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"3.4", "3.5", "3.7"})
-    void bothKindsAcceptTheSameTokensAndRanges(String release) throws Exception {
+    void goAndCeteraAgreeOnSimpleTokensAndInvertedRanges(String release) throws Exception {
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 2, "--bcrypt-cost=4"));
         cluster.start(List.of(Program.etcd(release), CETERA.withFlags("--initial-cluster-release=" + release)));
         var go = Session.anonymous(cluster, cluster.member(0));
-        var ours = go.at(cluster.member(1));
-        go.protect();
+        var cetera = go.withMember(cluster.member(1));
+        go.enableAuth();
 
-        go.login("app").at(ours.member()).put("/app/token-of-go");
-        var ourToken = ours.login("root");
+        go.login("app").withMember(cetera.member()).put("/app/token-of-go");
+        var ceteraRoot = cetera.login("root");
         // Go waits only for the index that the token names, which from 3.5 on is before the token's own entry.
         go.login("root").keys();
-        ourToken.at(go.member()).put("/app/token-of-ours");
+        ceteraRoot.withMember(go.member()).put("/app/token-of-ours");
 
         var random = new Random(1);
         var outcomes = new HashSet<String>();
         for (int user = 0; user < USERS; user++) {
-            outcomes.addAll(compareInvertedRanges(go.login("root"), ours.member(), "user" + user, random));
+            outcomes.addAll(compareInvertedRanges(go.login("root"), cetera.member(), "user" + user, random));
         }
         assertThat(outcomes).containsExactlyInAnyOrder(Session.OK, "etcdserver: permission denied");
-        assertThat(ours.login("root").keys()).isEqualTo(go.login("root").keys());
+        assertThat(cetera.login("root").keys()).isEqualTo(go.login("root").keys());
     }
 
     /// Every queried key is permitted, so each refusal is due to the shape of etcd's interval tree.
-    private static List<String> compareInvertedRanges(Session root, Member ours, String user, Random random) {
+    private static List<String> compareInvertedRanges(Session root, Member cetera, String user, Random random) {
         root.addUser(user);
         root.grant(user, "~", "~~");
-        var permitted = new ArrayList<String>();
+        var permittedKeys = new ArrayList<String>();
         for (int i = 0; i < PERMISSIONS; i++) {
             char first = (char) ('b' + random.nextInt(12));
-            permitted.add(first + "0");
+            permittedKeys.add(first + "0");
             root.grant(user, String.valueOf(first), first + String.valueOf(1 + random.nextInt(9)));
         }
-        var atGo = root.login(user);
-        var atOurs = root.at(ours).login(user);
+        var goSession = root.login(user);
+        var ceteraSession = root.withMember(cetera).login(user);
         var outcomes = new ArrayList<String>();
         for (int i = 0; i < RANGES; i++) {
-            var key = permitted.get(random.nextInt(permitted.size()));
+            var key = permittedKeys.get(random.nextInt(permittedKeys.size()));
             var end = String.valueOf((char) ('a' + random.nextInt(key.charAt(0) - 'a' + 1)));
             var delete = RequestOp.newBuilder()
                     .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
                             .setKey(Session.bytes(key))
                             .setRangeEnd(Session.bytes(end)));
-            var written = "~" + user + "/" + i;
-            var expected = Session.outcome(() -> atGo.putWith(written + "/go", delete));
-            assertThat(Session.outcome(() -> atOurs.putWith(written + "/ours", delete)))
+            var keyPrefix = "~" + user + "/" + i;
+            var expected = Session.outcome(() -> goSession.putWith(keyPrefix + "/go", delete));
+            assertThat(Session.outcome(() -> ceteraSession.putWith(keyPrefix + "/ours", delete)))
                     .as("%s deletes from %s to %s", user, key, end)
                     .isEqualTo(expected);
             outcomes.add(expected);

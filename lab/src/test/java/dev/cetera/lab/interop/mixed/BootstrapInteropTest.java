@@ -27,8 +27,8 @@ class BootstrapInteropTest {
         Program majority = Releases.ALL.indexOf(release) % 2 == 0 ? go : cetera;
         var mixed = MixedCluster.start(evidence, cluster, release, List.of(cetera, go, majority));
 
-        mixed.lead(cluster.member(0));
-        mixed.lead(cluster.member(1));
+        mixed.makeLeader(cluster.member(0));
+        mixed.makeLeader(cluster.member(1));
         // Without a snapshot, each kind replays the bootstrap entries that the other one wrote.
         mixed.replace(cluster.member(0), go);
         mixed.replace(cluster.member(1), CETERA);

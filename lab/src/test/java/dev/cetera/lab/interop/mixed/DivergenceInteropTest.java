@@ -25,31 +25,33 @@ class DivergenceInteropTest {
     @ValueSource(strings = {"etcd-3.3", "etcd-3.7", "cetera"})
     void aMemberThatDiffersFromTheMajorityStopsServing(String kind) throws Exception {
         var peer = kind.equals("cetera") ? CETERA : Program.named(kind);
-        Path older = evidence.directory().resolve("older.db");
-        Path newer = evidence.directory().resolve("newer.db");
-        try (var source = Member.in(evidence.directory(), "source").start(peer)) {
+        Path olderSnapshot = evidence.directory().resolve("older.db");
+        Path newerSnapshot = evidence.directory().resolve("newer.db");
+        try (var source = Member.create(evidence.directory(), "source").start(peer)) {
             Tools.etcdctl(source, "put", "first", "1");
-            Tools.etcdctl(source, "snapshot", "save", older.toString());
+            Tools.etcdctl(source, "snapshot", "save", olderSnapshot.toString());
             Tools.etcdctl(source, "put", "second", "2");
-            Tools.etcdctl(source, "snapshot", "save", newer.toString());
+            Tools.etcdctl(source, "snapshot", "save", newerSnapshot.toString());
         }
         var cluster = evidence.closing(Cluster.of(evidence.directory(), 3));
-        var odd = cluster.member(2);
+        var diverged = cluster.member(2);
         for (var member : cluster.members()) {
-            Tools.restore(member == odd ? older : newer, cluster, member);
-            member.launch(member == odd ? CETERA : peer);
+            Tools.restore(member == diverged ? olderSnapshot : newerSnapshot, cluster, member);
+            member.launch(member == diverged ? CETERA : peer);
         }
 
         cluster.eventually(
-                "the member finds the difference", () -> odd.logFrom(0).contains("has diverged from the majority"));
-        cluster.eventually("the member fails /health", () -> odd.get("/health").statusCode() == 503);
-        assertThat(odd.logFrom(0)).contains("this member has revision 2", " has revision 3");
-        assertThat(odd.get("/readyz").body()).contains("data_corruption failed: this member has revision 2");
-        assertThat(odd.get("/livez").statusCode()).isEqualTo(200);
-        assertThatThrownBy(() -> Session.anonymous(cluster, odd).keys())
+                "the member finds the difference",
+                () -> diverged.logFrom(0).contains("has diverged from the majority"));
+        cluster.eventually(
+                "the member fails /health", () -> diverged.get("/health").statusCode() == 503);
+        assertThat(diverged.logFrom(0)).contains("this member has revision 2", " has revision 3");
+        assertThat(diverged.get("/readyz").body()).contains("data_corruption failed: this member has revision 2");
+        assertThat(diverged.get("/livez").statusCode()).isEqualTo(200);
+        assertThatThrownBy(() -> Session.anonymous(cluster, diverged).keys())
                 .hasMessage("UNAVAILABLE: etcdserver: member has diverged from the cluster");
-        for (var member : cluster.others(odd)) {
-            member.awaitHealthy(Cluster.PATIENCE);
+        for (var member : cluster.others(diverged)) {
+            member.awaitHealthy(Cluster.WAIT_TIMEOUT);
             assertThat(Session.anonymous(cluster, member).keys()).containsExactly("first", "second");
         }
     }

@@ -36,7 +36,7 @@ class DowngradeInteropTest {
         var cases = new ArrayList<Arguments>();
         for (String release : Releases.selectedOf("3.6", "3.7")) {
             for (Leader leader : Leader.values()) {
-                if ((leader == Leader.GO) == release.equals("3.6") || Releases.fullMatrix()) {
+                if ((leader == Leader.GO) == release.equals("3.6") || Releases.isFullMatrix()) {
                     cases.add(Arguments.of(release, leader));
                 }
             }
@@ -46,7 +46,7 @@ class DowngradeInteropTest {
 
     @ParameterizedTest(name = "from {0}, led by {1}", allowZeroInvocations = true)
     @MethodSource("cases")
-    void theClusterIsDowngradedByOneRelease(String release, Leader kind) throws Exception {
+    void theClusterIsDowngradedByOneRelease(String release, Leader leaderKind) throws Exception {
         String target = Releases.previous(release);
         Program newer = Program.etcd(release);
         Program older = Program.etcd(target);
@@ -57,9 +57,9 @@ class DowngradeInteropTest {
                 release,
                 List.of(CETERA.withFlags("--initial-cluster-release=" + release), newer, newer));
         Member cetera = cluster.member(0);
-        Member leader = kind == Leader.CETERA ? cetera : cluster.member(1);
-        Member endpoint = kind == Leader.CETERA ? cluster.member(1) : cetera;
-        mixed.lead(leader);
+        Member leader = leaderKind == Leader.CETERA ? cetera : cluster.member(1);
+        Member endpoint = leaderKind == Leader.CETERA ? cluster.member(1) : cetera;
+        mixed.makeLeader(leader);
 
         assertThat(Tools.etcdctl(endpoint, "downgrade", "validate", target))
                 .contains("Downgrade validate success, cluster version " + release);
@@ -82,8 +82,8 @@ class DowngradeInteropTest {
         mixed.expectCeteraRelease(null);
         mixed.replace(cetera, CETERA);
         mixed.replace(cluster.member(1), older);
-        mixed.lead(leader);
-        if (kind == Leader.CETERA) {
+        mixed.makeLeader(leader);
+        if (leaderKind == Leader.CETERA) {
             // A Go 3.5 leader would end the downgrade at once, because it looks only at the cluster version.
             awaitDowngradeEnabled(cluster, true);
         }

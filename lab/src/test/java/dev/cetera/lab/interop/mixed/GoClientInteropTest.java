@@ -18,7 +18,7 @@ class GoClientInteropTest {
 
     @Test
     void theNewestGoClientPassesItsChecks() throws Exception {
-        Member member = evidence.closing(Member.in(evidence.directory(), "m1"))
+        Member member = evidence.closing(Member.create(evidence.directory(), "m1"))
                 .start(MixedCluster.CETERA, "--initial-cluster-release=latest");
         String client = ReferencePrograms.path("go-client", "go-client").toString();
 

@@ -26,12 +26,12 @@ class GoUpgradeInteropTest {
     final Evidence evidence = new Evidence();
 
     static List<String> releases() {
-        return Releases.fullMatrix() ? Releases.selectedOf("3.4", "3.5", "3.6") : Releases.selectedOf("3.5");
+        return Releases.isFullMatrix() ? Releases.selectedOf("3.4", "3.5", "3.6") : Releases.selectedOf("3.5");
     }
 
     @ParameterizedTest(name = "from {0}", allowZeroInvocations = true)
     @MethodSource("releases")
-    void theUpgradeFinishesOnRequest(String release) throws Exception {
+    void clusterUpgradeCommandFinishesAGoRollingUpgrade(String release) throws Exception {
         String target = Releases.next(release);
         Program older = Program.etcd(release);
         Program newer = Program.etcd(target);
@@ -43,12 +43,12 @@ class GoUpgradeInteropTest {
                 List.of(CETERA.withFlags("--initial-cluster-release=" + release), older, older));
         Member last = cluster.member(2);
         // The endpoint is an etcd member, so the command must find the Cetera member itself.
-        var upgrade = Tools.ceteractl(cluster.member(1), null, "cluster", "upgrade", target);
+        var upgrade = Tools.ceteractlCommand(cluster.member(1), null, "cluster", "upgrade", target);
 
         mixed.replace(cluster.member(1), newer);
-        mixed.lead(cluster.member(0));
+        mixed.makeLeader(cluster.member(0));
         var output = evidence.directory().resolve("upgrade.txt");
-        var waiting = new ProcessBuilder(upgrade)
+        var upgradeProcess = new ProcessBuilder(upgrade)
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
@@ -58,25 +58,25 @@ class GoUpgradeInteropTest {
                     () -> Files.readString(output)
                             .contains("member " + last.name() + " must be restarted with etcd " + target));
         } finally {
-            waiting.destroyForcibly().waitFor();
+            upgradeProcess.destroyForcibly().waitFor();
         }
         mixed.replace(last, newer);
         mixed.addUserAndLease(cluster.member(0));
-        mixed.lead(cluster.member(1));
+        mixed.makeLeader(cluster.member(1));
         mixed.awaitLeaseExpiry();
 
         assertThat(Tools.run(upgrade)).endsWith("The cluster presents release " + target + ".\n");
         mixed.awaitRelease(target);
         mixed.replace(cluster.member(0), newer);
         mixed.replace(cluster.member(0), CETERA);
-        mixed.lead(cluster.member(0));
+        mixed.makeLeader(cluster.member(0));
         mixed.verify();
     }
 
     @Test
-    void aRollingChangeOfTheProgramAndOneSettingUpgrade36To37() throws Exception {
+    void rollingRestartWithAutoUpgradeReleaseUpgrades36To37() throws Exception {
         Program older = Program.etcd("3.6");
-        Program upgrading = CETERA.with(Map.of("ETCD_AUTO_UPGRADE_RELEASE", "3.7"));
+        Program upgrading = CETERA.withEnvironment(Map.of("ETCD_AUTO_UPGRADE_RELEASE", "3.7"));
         Cluster cluster = Cluster.of(evidence.directory(), 3);
         var mixed = MixedCluster.start(evidence, cluster, "3.6", List.of(older, older, older));
         mixed.expectCeteraRelease("3.7");

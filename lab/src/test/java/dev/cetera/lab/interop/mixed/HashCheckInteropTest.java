@@ -49,7 +49,7 @@ class HashCheckInteropTest {
         List<Member> leaders = List.of(cluster.member(1), cluster.member(0));
 
         for (Member leader : leaders) {
-            mixed.lead(leader);
+            mixed.makeLeader(leader);
             awaitAgreement(mixed, leader, compactAtTombstone(cluster, leader));
             // A member that was down computes the hash when it catches up.
             Member other = leaders.get(1 - leaders.indexOf(leader));
@@ -62,10 +62,10 @@ class HashCheckInteropTest {
     }
 
     /// Returns the compacted revision. A tombstone at exactly that revision is kept, but not hashed.
-    private static long compactAtTombstone(Cluster cluster, Member through) {
+    private static long compactAtTombstone(Cluster cluster, Member member) {
         var key = ByteString.copyFromUtf8("deleted");
-        return Requests.retried(cluster, () -> {
-            var kv = cluster.direct(through).kv(Requests.DEADLINE);
+        return Requests.retry(cluster, () -> {
+            var kv = cluster.connection(member).kv(Requests.DEADLINE);
             var _ = kv.put(PutRequest.newBuilder().setKey(key).build());
             var delete = DeleteRangeRequest.newBuilder().setKey(key).build();
             long revision = kv.deleteRange(delete).getHeader().getRevision();
@@ -77,10 +77,11 @@ class HashCheckInteropTest {
 
     /// Waits until `leader` has found its own hash on every member. Skipping a member does not count.
     private static void awaitAgreement(MixedCluster mixed, Member leader, long revision) {
-        var agreed = Pattern.compile("successfully checked hash on whole cluster.*revision\\W+" + revision + "\\b");
+        var successPattern =
+                Pattern.compile("successfully checked hash on whole cluster.*revision\\W+" + revision + "\\b");
         mixed.cluster().eventually(leader.name() + " finds equal hashes at revision " + revision, () -> {
             mixed.cluster().moveLeader(leader);
-            return agreed.matcher(leader.logFrom(0)).find();
+            return successPattern.matcher(leader.logFrom(0)).find();
         });
         mixed.assertNoAlarm();
     }

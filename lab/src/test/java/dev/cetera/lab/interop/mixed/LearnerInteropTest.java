@@ -32,16 +32,16 @@ class LearnerInteropTest {
         Cluster cluster = Cluster.of(evidence.directory(), 1, "--strict-reconfig-check=false");
         var mixed = MixedCluster.start(
                 evidence, cluster, release, List.of(CETERA.withFlags("--initial-cluster-release=" + release)));
-        Member founder = cluster.member(0);
+        Member initialMember = cluster.member(0);
 
-        Member go = addAndPromote(mixed, "go", Program.etcd(release), founder);
-        mixed.lead(go);
+        Member go = addAndPromote(mixed, "go", Program.etcd(release), initialMember);
+        mixed.makeLeader(go);
         // As a follower, the initial member forwards the promotion to the Go leader.
-        Member cetera = addAndPromote(mixed, "cetera", CETERA, founder);
-        mixed.lead(cetera);
+        Member cetera = addAndPromote(mixed, "cetera", CETERA, initialMember);
+        mixed.makeLeader(cetera);
 
         // Each promotion must have reached the records that the other kind reads at its start.
-        mixed.replace(founder, Program.etcd(release));
+        mixed.replace(initialMember, Program.etcd(release));
         mixed.replace(go, CETERA);
         for (Member member : cluster.members()) {
             assertThat(learners(cluster, member))
@@ -51,56 +51,57 @@ class LearnerInteropTest {
         mixed.verify();
     }
 
-    private static Member addAndPromote(MixedCluster mixed, String name, Program kind, Member through)
+    private static Member addAndPromote(MixedCluster mixed, String name, Program program, Member contact)
             throws Exception {
         Cluster cluster = mixed.cluster();
-        Member learner = cluster.addLearner(name, through);
-        long id = Requests.retried(cluster, () -> cluster.idOf(learner, through));
+        Member learner = cluster.addLearner(name, contact);
+        long id = Requests.retry(cluster, () -> cluster.idOf(learner, contact));
         mixed.awaitListed(learner);
         for (Member voter : cluster.others(learner)) {
             assertThat(learners(cluster, voter))
                     .as("learners on %s", voter.name())
                     .containsExactly(id);
         }
-        assertRefusesPromotionAndSecondLearner(cluster, through, id);
+        assertRefusesPromotionAndSecondLearner(cluster, contact, id);
 
-        mixed.restart(learner, kind);
-        var status = Requests.retried(cluster, () -> cluster.status(learner));
+        mixed.restart(learner, program);
+        var status = Requests.retry(cluster, () -> cluster.status(learner));
         assertThat(status.getIsLearner()).isTrue();
         var put = PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("refused"))
                 .build();
-        assertThatThrownBy(() -> cluster.direct(learner).kv(Requests.DEADLINE).put(put))
+        assertThatThrownBy(
+                        () -> cluster.connection(learner).kv(Requests.DEADLINE).put(put))
                 .hasMessageContaining("rpc not supported for learner");
 
-        cluster.promote(learner, through);
+        cluster.promote(learner, contact);
         mixed.writers().include(learner);
         return learner;
     }
 
-    private static void assertRefusesPromotionAndSecondLearner(Cluster cluster, Member through, long id) {
-        var connection = cluster.direct(through);
+    private static void assertRefusesPromotionAndSecondLearner(Cluster cluster, Member contact, long id) {
+        var connection = cluster.connection(contact);
         var promote = MemberPromoteRequest.newBuilder().setID(id).build();
-        assertThatThrownBy(() -> Requests.retried(
+        assertThatThrownBy(() -> Requests.retry(
                         cluster, () -> connection.cluster(Requests.DEADLINE).memberPromote(promote)))
                 .hasMessageContaining("can only promote a learner member which is in sync with leader");
         // Any URL that is not a member's peer URL will do.
         var add = MemberAddRequest.newBuilder()
-                .addPeerURLs(through.endpoint())
+                .addPeerURLs(contact.endpoint())
                 .setIsLearner(true)
                 .build();
-        assertThatThrownBy(() -> Requests.retried(
+        assertThatThrownBy(() -> Requests.retry(
                         cluster, () -> connection.cluster(Requests.DEADLINE).memberAdd(add)))
                 .hasMessageContaining("too many learner members in cluster");
     }
 
-    private static List<Long> learners(Cluster cluster, Member through) {
-        var listed = Requests.retried(
+    private static List<Long> learners(Cluster cluster, Member contact) {
+        var response = Requests.retry(
                 cluster,
-                () -> cluster.direct(through)
+                () -> cluster.connection(contact)
                         .cluster(Requests.DEADLINE)
                         .memberList(MemberListRequest.getDefaultInstance()));
-        return listed.getMembersList().stream()
+        return response.getMembersList().stream()
                 .filter(member -> member.getIsLearner())
                 .map(member -> member.getID())
                 .toList();

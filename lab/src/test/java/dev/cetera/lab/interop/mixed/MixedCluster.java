@@ -15,8 +15,8 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.Writers;
 import dev.cetera.lab.cluster.Writers.Pace;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ final class MixedCluster {
     private static final String PROVISIONAL = "3.0";
 
     private final Cluster cluster;
-    private final Accounts accounts;
+    private final UserFixture users;
     private final Writers writers;
     private final Map<Long, ByteString> leasedKeys = new LinkedHashMap<>();
 
@@ -63,7 +63,7 @@ final class MixedCluster {
     private MixedCluster(Cluster cluster, String release, Writers writers) {
         this.cluster = cluster;
         this.release = release;
-        this.accounts = new Accounts(cluster);
+        this.users = new UserFixture(cluster);
         this.writers = writers;
     }
 
@@ -74,16 +74,16 @@ final class MixedCluster {
         var mixed =
                 new MixedCluster(cluster, release, evidence.closing(Writers.start(cluster.members(), Pace.LIGHT, 1)));
         mixed.awaitRelease(release);
-        mixed.accounts.add(Accounts.ROOT, cluster.member(0));
+        mixed.users.add(UserFixture.ROOT, cluster.member(0));
         mixed.addUserAndLease(cluster.member(0));
         return mixed;
     }
 
     /// Creates a certificate whose common name makes root the user of every request without a token.
     static ClusterTls rootCertificate(Path directory) {
-        var authority = new TestAuthority(directory, "authority");
-        var signed = authority.sign("member", Wish.of(Accounts.ROOT, "IP:127.0.0.1"));
-        return new ClusterTls(authority.file(), signed.certificate(), signed.key());
+        var ca = new TestCa(directory, "authority");
+        var memberCertificate = ca.sign("member", CertificateSpec.of(UserFixture.ROOT, "IP:127.0.0.1"));
+        return new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
     }
 
     static boolean isCetera(Member member) {
@@ -94,8 +94,8 @@ final class MixedCluster {
         return cluster;
     }
 
-    Accounts accounts() {
-        return accounts;
+    UserFixture users() {
+        return users;
     }
 
     Writers writers() {
@@ -103,40 +103,40 @@ final class MixedCluster {
     }
 
     /// Adds a user, and a key with a lease that outlasts the test.
-    void addUserAndLease(Member through) {
+    void addUserAndLease(Member member) {
         String name = "tenant" + leasedKeys.size();
-        accounts.add(name, through);
+        users.add(name, member);
         var key = ByteString.copyFromUtf8("leased/" + name);
-        leasedKeys.put(putWithLease(through, key, LONG_TTL), key);
+        leasedKeys.put(putWithLease(member, key, LONG_TTL), key);
     }
 
-    private long putWithLease(Member through, ByteString key, long ttl) {
-        var connection = cluster.direct(through);
+    private long putWithLease(Member member, ByteString key, long ttl) {
+        var connection = cluster.connection(member);
         var grant = LeaseGrantRequest.newBuilder().setTTL(ttl).build();
-        long lease = Requests.retried(
+        long lease = Requests.retry(
                         cluster, () -> connection.lease(Requests.DEADLINE).leaseGrant(grant))
                 .getID();
         var put = PutRequest.newBuilder().setKey(key).setLease(lease).build();
-        Requests.retried(cluster, () -> connection.kv(Requests.DEADLINE).put(put));
+        Requests.retry(cluster, () -> connection.kv(Requests.DEADLINE).put(put));
         return lease;
     }
 
-    /// Stops a member with SIGTERM and starts `next` on its directory.
-    void replace(Member member, Program next) throws Exception {
+    /// Stops a member with SIGTERM and starts `nextProgram` on its directory.
+    void replace(Member member, Program nextProgram) throws Exception {
         member.terminate();
-        restart(member, next);
+        restart(member, nextProgram);
     }
 
-    /// Starts `next` on the directory of a stopped member, which has missed some writes by then.
-    void restart(Member member, Program next) throws Exception {
+    /// Starts `nextProgram` on the directory of a stopped member, which has missed some writes by then.
+    void restart(Member member, Program nextProgram) throws Exception {
         writers.awaitMore(WRITES_PER_STEP);
-        member.start(next);
+        member.start(nextProgram);
         writers.awaitMore(WRITES_PER_STEP);
         assertRelease();
     }
 
     /// Makes `member` the leader, and lets it commit some writes.
-    void lead(Member member) throws Exception {
+    void makeLeader(Member member) throws Exception {
         cluster.moveLeader(member);
         writers.awaitMore(WRITES_PER_STEP);
         assertRelease();
@@ -157,7 +157,7 @@ final class MixedCluster {
         var range = RangeRequest.newBuilder().setKey(key).build();
         cluster.eventually("the lease expires", () -> {
             writers.awaitMore(WRITES_PER_STEP);
-            return cluster.direct(leader).kv(Requests.DEADLINE).range(range).getCount() == 0;
+            return cluster.connection(leader).kv(Requests.DEADLINE).range(range).getCount() == 0;
         });
         assertRelease();
     }
@@ -198,9 +198,9 @@ final class MixedCluster {
         leasedKeys.forEach((id, key) -> {
             var request =
                     LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build();
-            var lease = Requests.retried(
+            var lease = Requests.retry(
                     cluster,
-                    () -> cluster.direct(member).lease(Requests.DEADLINE).leaseTimeToLive(request));
+                    () -> cluster.connection(member).lease(Requests.DEADLINE).leaseTimeToLive(request));
             assertThat(lease.getGrantedTTL())
                     .as("granted TTL on %s", member.name())
                     .isEqualTo(LONG_TTL);
@@ -209,7 +209,7 @@ final class MixedCluster {
                     .as("leased keys on %s", member.name())
                     .containsExactly(key);
         });
-        accounts.verify(member);
+        users.verify(member);
     }
 
     /// Stops the writes and checks every member: no acknowledged write is lost, HashKV agrees, leases and users are
@@ -217,7 +217,7 @@ final class MixedCluster {
     void verify() throws Exception {
         writers.awaitMore(WRITES_PER_STEP);
         writers.stop();
-        assertThat(cluster.awaitSame().history()).as("HashKV").isPresent();
+        assertThat(cluster.awaitConvergence().historyHash()).as("HashKV").isPresent();
         assertRelease();
         for (Member member : cluster.members()) {
             writers.verify(member);
@@ -228,8 +228,8 @@ final class MixedCluster {
     }
 
     void assertNoAlarm() {
-        var connection = cluster.direct(cluster.member(0));
-        var alarms = Requests.retried(
+        var connection = cluster.connection(cluster.member(0));
+        var alarms = Requests.retry(
                 cluster, () -> connection.maintenance(Requests.DEADLINE).alarm(AlarmRequest.getDefaultInstance()));
         assertThat(alarms.getAlarmsList()).as("alarms").isEmpty();
     }

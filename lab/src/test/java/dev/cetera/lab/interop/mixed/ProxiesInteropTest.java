@@ -36,17 +36,17 @@ class ProxiesInteropTest {
     private Proxy start(String command, String readyLine, String... flags) throws IOException {
         var program = Program.underTest();
         var log = evidence.directory().resolve(command + ".log");
-        var line = new ArrayList<>(program.command());
+        var commandLine = new ArrayList<>(program.command());
         String address;
-        try (var port = Ports.hold()) {
+        try (var port = Ports.reserve()) {
             address = "127.0.0.1:" + port.getLocalPort();
         }
-        line.addAll(List.of(command, "start", "--listen-addr=" + address));
-        line.addAll(List.of(flags));
-        var builder = new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(log.toFile());
+        commandLine.addAll(List.of(command, "start", "--listen-addr=" + address));
+        commandLine.addAll(List.of(flags));
+        var builder = new ProcessBuilder(commandLine).redirectErrorStream(true).redirectOutput(log.toFile());
         builder.environment().putAll(program.environment());
         var proxy = evidence.closing(new Proxy(builder.start(), "http://" + address));
-        await(readyLine, Cluster.PATIENCE, () -> Files.readString(log).contains(readyLine));
+        await(readyLine, Cluster.WAIT_TIMEOUT, () -> Files.readString(log).contains(readyLine));
         return proxy;
     }
 
@@ -60,7 +60,7 @@ class ProxiesInteropTest {
     }
 
     private Member member(String name) throws IOException {
-        return evidence.closing(Member.in(evidence.directory(), name));
+        return evidence.closing(Member.create(evidence.directory(), name));
     }
 
     @Test
@@ -78,14 +78,14 @@ class ProxiesInteropTest {
                 .isNotEmpty()
                 .allMatch(key -> key.startsWith("ns/"));
 
-        for (var each : List.of(gateway, proxy)) {
-            each.process().destroy();
-            assertThat(each.process().waitFor()).isEqualTo(143);
+        for (var running : List.of(gateway, proxy)) {
+            running.process().destroy();
+            assertThat(running.process().waitFor()).isEqualTo(143);
         }
     }
 
     @Test
-    void aSharedWatchSurvivesTheRestartOfAnOldMember() throws Exception {
+    void grpcProxySharedWatchSurvivesAnEtcd33Restart() throws Exception {
         var member = member("go").start(Program.etcd("3.3"));
         var proxy = grpcProxy(member, "--endpoints-auto-sync-interval=100ms");
         try (var client = Client.connect(proxy.endpoint());
@@ -93,12 +93,12 @@ class ProxiesInteropTest {
                 var second = client.watch().open(KeyRange.prefix("k"), WatchOption.DEFAULTS)) {
             await(
                     "one watcher",
-                    Cluster.PATIENCE,
+                    Cluster.WAIT_TIMEOUT,
                     () -> member.get("/metrics").body().contains("mvcc_watcher_total 1\n"));
             for (var value : List.of("before", "after")) {
                 Tools.etcdctl(member, "put", "k", value);
                 for (var watch : List.of(first, second)) {
-                    assertThat(watch.poll(Cluster.PATIENCE).orElseThrow().events())
+                    assertThat(watch.poll(Cluster.WAIT_TIMEOUT).orElseThrow().events())
                             .extracting(event -> event.kv().value().string())
                             .containsExactly(value);
                 }
@@ -110,37 +110,37 @@ class ProxiesInteropTest {
         }
     }
 
-    private static String etcdctlV2(Member at, String... arguments) throws Exception {
+    private static String etcdctlV2(Member member, String... arguments) throws Exception {
         var etcdctl = ReferencePrograms.path("etcd-3.3", "etcdctl").toString();
-        var line =
-                new ArrayList<>(List.of("env", "ETCDCTL_API=2", etcdctl, "--no-sync", "--endpoints=" + at.endpoint()));
-        line.addAll(List.of(arguments));
-        return Tools.run(line).strip();
+        var commandLine = new ArrayList<>(
+                List.of("env", "ETCDCTL_API=2", etcdctl, "--no-sync", "--endpoints=" + member.endpoint()));
+        commandLine.addAll(List.of(arguments));
+        return Tools.run(commandLine).strip();
     }
 
     @Test
-    void aLateMemberBecomesAV2ProxyWhoseDirectoryEtcdTakesOverAndHandsBack() throws Exception {
+    void fullDiscoveryFallsBackToAV2ProxyWithAGoCompatibleDataDir() throws Exception {
         var service = member("service").start(Program.etcd("3.3"));
         etcdctlV2(service, "set", "/token/_config/size", "1");
         var discovery = "--discovery=" + service.endpoint() + "/v2/keys/token";
-        var founder = member("founder");
-        var late = member("late");
-        founder.omitInitialCluster();
-        late.omitInitialCluster();
-        founder.start(Program.etcd("3.3"), discovery);
+        var initialMember = member("founder");
+        var lateMember = member("late");
+        initialMember.omitInitialCluster();
+        lateMember.omitInitialCluster();
+        initialMember.start(Program.etcd("3.3"), discovery);
 
-        late.start(Program.underTest(), discovery);
-        assertThat(late.logFrom(0))
+        lateMember.start(Program.underTest(), discovery);
+        assertThat(lateMember.logFrom(0))
                 .contains("discovery cluster full, falling back to proxy", "httpproxy: endpoints found");
-        etcdctlV2(late, "set", "/k", "v");
-        assertThat(etcdctlV2(founder, "get", "/k")).isEqualTo("v");
-        assertThat(etcdctlV2(late, "watch", "--after-index=1", "/k")).isEqualTo("v");
+        etcdctlV2(lateMember, "set", "/k", "v");
+        assertThat(etcdctlV2(initialMember, "get", "/k")).isEqualTo("v");
+        assertThat(etcdctlV2(lateMember, "watch", "--after-index=1", "/k")).isEqualTo("v");
 
         service.kill();
         for (var program : List.of(Program.etcd("3.3"), Program.underTest())) {
-            late.terminate();
-            late.start(program, discovery);
-            assertThat(etcdctlV2(late, "get", "/k")).isEqualTo("v");
+            lateMember.terminate();
+            lateMember.start(program, discovery);
+            assertThat(etcdctlV2(lateMember, "get", "/k")).isEqualTo("v");
         }
     }
 }

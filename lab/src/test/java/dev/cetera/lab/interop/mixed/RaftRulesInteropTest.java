@@ -30,7 +30,7 @@ class RaftRulesInteropTest {
     final Evidence evidence = new Evidence();
 
     static List<String> releases() {
-        return Releases.fullMatrix()
+        return Releases.isFullMatrix()
                 ? Releases.selected()
                 : List.of(Releases.selected().getLast());
     }
@@ -50,25 +50,25 @@ class RaftRulesInteropTest {
         Member learner = cluster.addLearner("learner", go).start(CETERA);
         long learnerId = cluster.idOf(learner, go);
         put(cluster, go);
-        long applied = cluster.status(go).getRaftIndex();
+        long leaderIndex = cluster.status(go).getRaftIndex();
         cluster.eventually(
-                "the learner catches up", () -> cluster.status(learner).getRaftAppliedIndex() >= applied);
+                "the learner catches up", () -> cluster.status(learner).getRaftAppliedIndex() >= leaderIndex);
         learner.terminate();
         var promote = MemberPromoteRequest.newBuilder().setID(learnerId).build();
-        Requests.retried(
-                cluster, () -> cluster.direct(go).cluster(Requests.DEADLINE).memberPromote(promote));
+        Requests.retry(
+                cluster, () -> cluster.connection(go).cluster(Requests.DEADLINE).memberPromote(promote));
         go.terminate();
         appendUncommitted(go, learner);
 
-        long logged = go.logLength();
+        long logOffset = go.logLength();
         go.launch(Program.etcd(release));
         learner.launch(CETERA);
 
         put(cluster, go);
-        assertThat(go.logFrom(logged)).contains("cast MsgVote for " + Long.toHexString(learnerId));
+        assertThat(go.logFrom(logOffset)).contains("cast MsgVote for " + Long.toHexString(learnerId));
         cluster.eventually(
                 "the promotion is applied", () -> !cluster.status(learner).getIsLearner());
-        assertThat(cluster.awaitSame().history()).isPresent();
+        assertThat(cluster.awaitConvergence().historyHash()).isPresent();
     }
 
     /// Gives the stopped `follower` the rest of the leader's log and one more entry, and leaves its commit index.
@@ -79,8 +79,9 @@ class RaftRulesInteropTest {
         var start = Wal.validSnapshots(Disk.real(), wal(follower)).getLast();
         var opened = Wal.open(Disk.real(), wal(follower), start, (_, _) -> {});
         try (var wal = opened.wal()) {
-            long last = start.index() + opened.replay().entries().size();
-            var missing = log.stream().filter(entry -> entry.index() > last).toList();
+            long lastIndex = start.index() + opened.replay().entries().size();
+            var missing =
+                    log.stream().filter(entry -> entry.index() > lastIndex).toList();
             assertThat(missing).anyMatch(entry -> entry.type() == EntryType.CONF_CHANGE);
             wal.append(opened.replay().hardState(), missing);
         }
@@ -108,9 +109,9 @@ class RaftRulesInteropTest {
         assertThat(cluster.leader()).isSameAs(go);
     }
 
-    private static void put(Cluster cluster, Member through) {
+    private static void put(Cluster cluster, Member member) {
         var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
-        Requests.retried(
-                cluster, () -> cluster.direct(through).kv(Requests.DEADLINE).put(put));
+        Requests.retry(
+                cluster, () -> cluster.connection(member).kv(Requests.DEADLINE).put(put));
     }
 }

@@ -24,16 +24,16 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Order(3)
 class ReleaseChangeInteropTest {
     /// The strict check would delay each change of membership until all members have been connected for 5 s.
-    private static final String LENIENT = "--strict-reconfig-check=false";
+    private static final String NO_STRICT_RECONFIG = "--strict-reconfig-check=false";
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
     static List<Arguments> cases() {
         var cases = new ArrayList<Arguments>();
-        for (String release : Releases.fullMatrix() ? Releases.selected() : Releases.selectedOf("3.7")) {
+        for (String release : Releases.isFullMatrix() ? Releases.selected() : Releases.selectedOf("3.7")) {
             cases.add(Arguments.of(release, true));
-            if (Releases.fullMatrix()) {
+            if (Releases.isFullMatrix()) {
                 cases.add(Arguments.of(release, false));
             }
         }
@@ -42,16 +42,16 @@ class ReleaseChangeInteropTest {
 
     @ParameterizedTest(name = "to {0}, with TLS and auth: {1}", allowZeroInvocations = true)
     @MethodSource("cases")
-    void from32ToALaterReleaseAndBackTo33(String release, boolean secure) throws Exception {
+    void clusterUpgradesFrom32AndDowngradesTo33UnderWrites(String release, boolean secure) throws Exception {
         var tls = secure ? MixedCluster.rootCertificate(evidence.directory()) : null;
         var cluster = tls == null
-                ? Cluster.of(evidence.directory(), 3, LENIENT)
-                : Cluster.encrypted(tls, evidence.directory(), 3, LENIENT);
+                ? Cluster.of(evidence.directory(), 3, NO_STRICT_RECONFIG)
+                : Cluster.withTls(tls, evidence.directory(), 3, NO_STRICT_RECONFIG);
         var oldest = Program.etcd("3.2");
         var mixed = MixedCluster.start(evidence, cluster, "3.2", List.of(oldest, oldest, oldest));
         var first = cluster.member(0);
         if (secure) {
-            mixed.accounts().enable(first);
+            mixed.users().enableAuth(first);
         }
         for (Member member : cluster.members()) {
             mixed.writers().awaitMore(30);
@@ -60,7 +60,7 @@ class ReleaseChangeInteropTest {
         }
         mixed.awaitRelease("3.3");
 
-        assertThat(Tools.run(Tools.ceteractl(first, tls, "cluster", "upgrade", release)))
+        assertThat(Tools.run(Tools.ceteractlCommand(first, tls, "cluster", "upgrade", release)))
                 .endsWith("The cluster presents release " + release + ".\n");
         handOver(mixed, release);
         mixed.addUserAndLease(first);
@@ -68,7 +68,7 @@ class ReleaseChangeInteropTest {
             mixed.replace(member, CETERA);
         }
 
-        assertThat(Tools.run(Tools.ceteractl(first, tls, "cluster", "downgrade", "3.3")))
+        assertThat(Tools.run(Tools.ceteractlCommand(first, tls, "cluster", "downgrade", "3.3")))
                 .endsWith("The cluster presents release 3.3.\n");
         handOver(mixed, "3.3");
         mixed.verify();
@@ -101,20 +101,21 @@ class ReleaseChangeInteropTest {
     }
 
     @Test
-    void theCommandsOfTheManualRun() throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "member")).start(CETERA);
+    void commandsInUpgradingDocRun() throws Exception {
+        var member =
+                evidence.closing(Member.create(evidence.directory(), "member")).start(CETERA);
         var commands = Files.readAllLines(Program.repository().resolve("docs/upgrading.md")).stream()
                 .filter(line -> line.startsWith("ceteractl "))
                 .map(line -> line.replaceFirst("\\s+#.*", ""))
                 .toList();
         var versions = new ArrayList<String>();
         for (String command : commands) {
-            var words = command.substring("ceteractl ".length())
+            var arguments = command.substring("ceteractl ".length())
                     .replace(
                             "backup.db",
                             evidence.directory().resolve("backup.db").toString())
                     .split(" ");
-            Tools.run(Tools.ceteractl(member, null, words));
+            Tools.run(Tools.ceteractlCommand(member, null, arguments));
             addIfNew(versions, member);
         }
         assertThat(versions).containsExactly("3.3", "3.7", "3.5");

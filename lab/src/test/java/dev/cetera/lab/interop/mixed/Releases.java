@@ -25,7 +25,7 @@ final class Releases {
         return selected().stream().filter(List.of(candidates)::contains).toList();
     }
 
-    static boolean fullMatrix() {
+    static boolean isFullMatrix() {
         return "full".equals(System.getProperty("cetera.matrix"));
     }
 

@@ -42,13 +42,13 @@ class ReplacementInteropTest {
         KILL
     }
 
-    private static final Map<String, Variant> USUAL =
+    private static final Map<String, Variant> DEFAULT_VARIANTS =
             Map.of("3.5", Variant.KILL, "3.6", Variant.TLS_AND_AUTH, "3.7", Variant.PLAIN);
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private int joiners;
+    private int joinerCount;
 
     /// Each release has one variant, unless the full matrix is selected. 3.4 has none, to save time: the bootstrap and
     /// learner tests also replace its members.
@@ -56,7 +56,7 @@ class ReplacementInteropTest {
         var cases = new ArrayList<Arguments>();
         for (String release : Releases.selected()) {
             for (Variant variant : Variant.values()) {
-                if (variant == USUAL.get(release) || Releases.fullMatrix()) {
+                if (variant == DEFAULT_VARIANTS.get(release) || Releases.isFullMatrix()) {
                     cases.add(Arguments.of(release, variant));
                 }
             }
@@ -74,40 +74,40 @@ class ReplacementInteropTest {
         Member second = cluster.member(1);
         Member third = cluster.member(2);
         if (variant == Variant.TLS_AND_AUTH) {
-            mixed.accounts().enable(first);
+            mixed.users().enableAuth(first);
         }
-        cluster.direct(cluster.leader()).putAll(BACKLOG, ReplacementInteropTest::backlogPut);
+        cluster.connection(cluster.leader()).putAll(BACKLOG, ReplacementInteropTest::backlogPut);
         // An open watch delays a Go member's graceful stop by 7 s.
         var watcher = variant == Variant.KILL ? evidence.closing(VerifyingWatcher.start(cluster.members(), 0)) : null;
 
         replace(mixed, first, CETERA, variant);
-        feedEmptyMember(mixed, second, CETERA, variant);
+        sendSnapshotToNewMember(mixed, second, CETERA, variant);
         mixed.addUserAndLease(first);
         // The leader is replaced here, and a follower before.
         replace(mixed, second, CETERA, variant);
-        feedEmptyMember(mixed, first, go, variant);
+        sendSnapshotToNewMember(mixed, first, go, variant);
         mixed.verifyLeasesAndUsers(third);
         replace(mixed, third, CETERA, variant);
 
         mixed.awaitLeaseExpiry();
         mixed.verifyLeasesAndUsers(second);
-        cluster.awaitSame();
+        cluster.awaitConvergence();
 
-        mixed.lead(first);
+        mixed.makeLeader(first);
         replace(mixed, first, go, variant);
-        mixed.lead(first);
+        mixed.makeLeader(first);
         replace(mixed, second, go, variant);
-        mixed.lead(third);
+        mixed.makeLeader(third);
         replace(mixed, third, go, variant);
 
         mixed.verify();
         if (watcher != null) {
-            watcher.verify(first, mixed.writers().timeline().newestRevision());
+            watcher.verify(first, mixed.writers().writeLog().newestRevision());
         }
         if (variant != Variant.TLS_AND_AUTH) {
             // Passwords can be checked only with auth enabled.
-            mixed.accounts().enable(first);
-            mixed.accounts().verify(first);
+            mixed.users().enableAuth(first);
+            mixed.users().verify(first);
         }
     }
 
@@ -116,7 +116,7 @@ class ReplacementInteropTest {
             return Cluster.of(evidence.directory(), 3, FLAGS);
         }
         var tls = MixedCluster.rootCertificate(evidence.directory());
-        return Cluster.encrypted(tls, evidence.directory(), 3, FLAGS);
+        return Cluster.withTls(tls, evidence.directory(), 3, FLAGS);
     }
 
     private static PutRequest backlogPut(long number) {
@@ -126,26 +126,28 @@ class ReplacementInteropTest {
                 .build();
     }
 
-    private static void replace(MixedCluster mixed, Member member, Program next, Variant variant) throws Exception {
+    private static void replace(MixedCluster mixed, Member member, Program nextProgram, Variant variant)
+            throws Exception {
         if (variant == Variant.KILL) {
             member.kill();
-            mixed.restart(member, next);
+            mixed.restart(member, nextProgram);
         } else {
-            mixed.replace(member, next);
+            mixed.replace(member, nextProgram);
         }
     }
 
     /// Lets `leader` send a snapshot to an empty member of the other kind. That member then hands its directory to the
     /// leader's kind, and leaves. An unplanned election can change the sender, and then another member joins.
-    private void feedEmptyMember(MixedCluster mixed, Member leader, Program kind, Variant variant) throws Exception {
+    private void sendSnapshotToNewMember(MixedCluster mixed, Member leader, Program joinerProgram, Variant variant)
+            throws Exception {
         Cluster cluster = mixed.cluster();
-        String leaderId = Long.toHexString(Requests.retried(cluster, () -> cluster.idOf(leader, leader)));
+        String leaderId = Long.toHexString(Requests.retry(cluster, () -> cluster.idOf(leader, leader)));
         var senders = new ArrayList<String>();
         for (int attempt = 0; attempt < JOIN_ATTEMPTS && !senders.contains(leaderId); attempt++) {
-            mixed.lead(leader);
-            Member joiner = cluster.add("joiner" + ++joiners, leader);
+            mixed.makeLeader(leader);
+            Member joiner = cluster.add("joiner" + ++joinerCount, leader);
             mixed.awaitListed(joiner);
-            mixed.restart(joiner, kind);
+            mixed.restart(joiner, joinerProgram);
             cluster.eventually(
                     joiner.name() + " has received a snapshot",
                     () -> senders.addAll(SNAPSHOT_SENDER
@@ -153,10 +155,10 @@ class ReplacementInteropTest {
                             .results()
                             .map(match -> match.group(1))
                             .toList()));
-            cluster.awaitSame();
+            cluster.awaitConvergence();
             mixed.verifyLeasesAndUsers(joiner);
             replace(mixed, joiner, leader.program(), variant);
-            cluster.awaitSame();
+            cluster.awaitConvergence();
             cluster.remove(joiner, leader);
             joiner.kill();
         }

@@ -20,7 +20,7 @@ final class Requests {
     private Requests() {}
 
     /// Returns the response to a request that is safe to repeat.
-    static <T> T retried(Cluster cluster, Supplier<T> request) {
+    static <T> T retry(Cluster cluster, Supplier<T> request) {
         var responses = new ArrayList<T>();
         var errors = new ArrayList<StatusRuntimeException>();
         cluster.eventually("a request gets a response", () -> {
@@ -39,12 +39,12 @@ final class Requests {
         return responses.getFirst();
     }
 
-    /// Makes a request take effect. An error that contains `repeated` means that an earlier attempt did.
-    static void once(Cluster cluster, String repeated, Supplier<?> request) {
+    /// Makes a request take effect. An error that contains `alreadyAppliedError` means that an earlier attempt did.
+    static void applyOnce(Cluster cluster, String alreadyAppliedError, Supplier<?> request) {
         try {
-            retried(cluster, request);
+            retry(cluster, request);
         } catch (StatusRuntimeException e) {
-            if (!Objects.toString(e.getStatus().getDescription(), "").contains(repeated)) {
+            if (!Objects.toString(e.getStatus().getDescription(), "").contains(alreadyAppliedError)) {
                 throw e;
             }
         }

@@ -46,8 +46,8 @@ record Session(Cluster cluster, Member member, String token) {
         try {
             call.run();
             return OK;
-        } catch (StatusRuntimeException refused) {
-            return String.valueOf(refused.getStatus().getDescription());
+        } catch (StatusRuntimeException e) {
+            return String.valueOf(e.getStatus().getDescription());
         }
     }
 
@@ -59,8 +59,8 @@ record Session(Cluster cluster, Member member, String token) {
                 anonymous(cluster, member).auth().authenticate(request.build()).getToken());
     }
 
-    Session at(Member other) {
-        return new Session(cluster, other, token);
+    Session withMember(Member otherMember) {
+        return new Session(cluster, otherMember, token);
     }
 
     /// Adds a user with a role of the same name.
@@ -77,7 +77,7 @@ record Session(Cluster cluster, Member member, String token) {
     }
 
     /// Enables auth with root, and the user `app` for the prefix `/app/`.
-    void protect() {
+    void enableAuth() {
         addUser("root");
         addUser("app");
         grant("app", "/app/", "/app0");
@@ -100,15 +100,15 @@ record Session(Cluster cluster, Member member, String token) {
     }
 
     /// Runs a transaction that puts a key and has one more operation.
-    void putWith(String key, RequestOp.Builder other) {
+    void putWith(String key, RequestOp.Builder operation) {
         var put = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(bytes(key)));
-        kv().txn(TxnRequest.newBuilder().addSuccess(put).addSuccess(other).build());
+        kv().txn(TxnRequest.newBuilder().addSuccess(put).addSuccess(operation).build());
     }
 
     /// All keys, by a linearizable read.
     List<String> keys() {
-        var all = RangeRequest.newBuilder().setKey(bytes("\0")).setRangeEnd(bytes("\0"));
-        return kv().range(all.build()).getKvsList().stream()
+        var request = RangeRequest.newBuilder().setKey(bytes("\0")).setRangeEnd(bytes("\0"));
+        return kv().range(request.build()).getKvsList().stream()
                 .map(kv -> kv.getKey().toStringUtf8())
                 .toList();
     }
@@ -126,7 +126,7 @@ record Session(Cluster cluster, Member member, String token) {
         if (!token.isEmpty()) {
             headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
         }
-        var channel = cluster.direct(member).channel();
+        var channel = cluster.connection(member).channel();
         channel.resetConnectBackoff();
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
     }

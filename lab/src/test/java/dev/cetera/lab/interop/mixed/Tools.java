@@ -26,8 +26,8 @@ final class Tools {
 
     /// Restores a backup with etcdutl 3.7 for one initial member of `cluster`.
     static void restore(Path backup, Cluster cluster, Member member) throws IOException, InterruptedException {
-        var founders = cluster.members().stream()
-                .map(each -> each.name() + "=" + each.peerUrl())
+        var initialCluster = cluster.members().stream()
+                .map(peer -> peer.name() + "=" + peer.peerUrl())
                 .collect(Collectors.joining(","));
         run(List.of(
                 ReferencePrograms.path("etcdctl-3.7", "etcdutl").toString(),
@@ -36,7 +36,7 @@ final class Tools {
                 backup.toString(),
                 "--name=" + member.name(),
                 "--data-dir=" + member.dataDir(),
-                "--initial-cluster=" + founders,
+                "--initial-cluster=" + initialCluster,
                 "--initial-advertise-peer-urls=" + member.peerUrl()));
     }
 
@@ -51,7 +51,7 @@ final class Tools {
     }
 
     /// Returns the command line of ceteractl for `member`. A change of release gives up after a minute.
-    static List<String> ceteractl(Member member, @Nullable ClusterTls tls, String... arguments) {
+    static List<String> ceteractlCommand(Member member, @Nullable ClusterTls tls, String... arguments) {
         var command = new ArrayList<>(List.of(
                 "env",
                 "CETERA_BUILD=never",
@@ -60,7 +60,7 @@ final class Tools {
                 "--command-timeout=30s",
                 "--dial-timeout=30s"));
         if (tls != null) {
-            command.addAll(List.of("--cacert=" + tls.authority(), "--cert=" + tls.certificate(), "--key=" + tls.key()));
+            command.addAll(List.of("--cacert=" + tls.caFile(), "--cert=" + tls.certificate(), "--key=" + tls.key()));
         }
         command.addAll(List.of(arguments));
         if (command.contains("upgrade") || command.contains("downgrade")) {

@@ -32,7 +32,7 @@ class VersionGapInteropTest {
     @RegisterExtension
     final Evidence evidence = new Evidence();
 
-    private Cluster cluster() throws Exception {
+    private Cluster newCluster() throws Exception {
         return evidence.closing(Cluster.of(evidence.directory(), 3, "--bcrypt-cost=4"));
     }
 
@@ -43,7 +43,7 @@ class VersionGapInteropTest {
         cluster.member(2).launch(new Program("true", List.of("true"), Map.of()));
         cluster.member(0).launch(go);
         cluster.member(1).start(go);
-        cluster.member(0).awaitHealthy(Cluster.PATIENCE);
+        cluster.member(0).awaitHealthy(Cluster.WAIT_TIMEOUT);
         awaitVersion(cluster, cluster.member(0), "3.0");
     }
 
@@ -56,24 +56,24 @@ class VersionGapInteropTest {
     /// Debian's 3.4.23 accepts the permission, unlike the last patch release of 3.4.
     @ParameterizedTest(name = "{0}")
     @CsvSource({"3.4, OK", "3.5, etcdserver: invalid auth management"})
-    void aLateFounderAppliesProvisionalEntriesAsTheGoMembersDid(String release, String outcome) throws Exception {
-        var cluster = cluster();
+    void lateInitialMemberAppliesProvisionalEntriesLikeGoMembers(String release, String outcome) throws Exception {
+        var cluster = newCluster();
         startTwo(cluster, Program.etcd(release));
         var go = Session.anonymous(cluster, cluster.member(0));
-        go.protect();
+        go.enableAuth();
         assertThat(Session.outcome(() -> go.login("root").grant("app", "/z", "/a")))
                 .isEqualTo(outcome);
         go.login("app").put("/app/early");
 
-        var late = cluster.member(2).start(CETERA, "--initial-cluster-release=" + release);
-        awaitVersion(cluster, late, release);
+        var lateMember = cluster.member(2).start(CETERA, "--initial-cluster-release=" + release);
+        awaitVersion(cluster, lateMember, release);
         assertThat(Session.outcome(() -> go.login("root").grant("app", "/y", "/b")))
                 .isEqualTo(outcome);
         go.login("app").put("/app/late");
-        go.at(late).login("app").put("/app/ours");
+        go.withMember(lateMember).login("app").put("/app/ours");
 
         for (var member : cluster.members()) {
-            assertThat(go.at(member).login("root").keys())
+            assertThat(go.withMember(member).login("root").keys())
                     .as(member.name())
                     .containsExactly("/app/early", "/app/late", "/app/ours");
         }
@@ -81,14 +81,14 @@ class VersionGapInteropTest {
 
     @Test
     void aTakeoverAtTheProvisionalVersionKeepsTheRelease() throws Exception {
-        var cluster = cluster();
+        var cluster = newCluster();
         var go = Program.etcd("3.7");
         startTwo(cluster, go);
-        var ours = cluster.member(1);
-        Session.anonymous(cluster, ours).put("colour");
-        ours.terminate();
-        ours.start(CETERA);
-        assertThat(ours.get("/version").body()).contains("\"etcdserver\":\"3.7.");
+        var cetera = cluster.member(1);
+        Session.anonymous(cluster, cetera).put("colour");
+        cetera.terminate();
+        cetera.start(CETERA);
+        assertThat(cetera.get("/version").body()).contains("\"etcdserver\":\"3.7.");
 
         cluster.member(0).terminate();
         cluster.member(0).start(go);
@@ -98,32 +98,33 @@ class VersionGapInteropTest {
 
     @ParameterizedTest(name = "backup of {0} for {1}, Cetera leads: {2}")
     @CsvSource({"3.5, 3.6, false", "3.5, 3.7, true", "3.4, 3.7, false"})
-    void anOlderBackupIsRestoredBesideNewerGoMembers(String old, String release, boolean leads) throws Exception {
+    void anOlderBackupIsRestoredBesideNewerGoMembers(String backupRelease, String release, boolean ceteraLeads)
+            throws Exception {
         Path backup = evidence.directory().resolve("backup.db");
-        try (var source = Member.in(evidence.directory(), "source").start(Program.etcd(old))) {
+        try (var source = Member.create(evidence.directory(), "source").start(Program.etcd(backupRelease))) {
             Tools.etcdctl(source, "put", "colour", "green");
             Await.await(
                     "the source has a version",
-                    Cluster.PATIENCE,
-                    () -> source.get("/version").body().contains(old + ".0\""));
+                    Cluster.WAIT_TIMEOUT,
+                    () -> source.get("/version").body().contains(backupRelease + ".0\""));
             Tools.etcdctl(source, "snapshot", "save", backup.toString());
         }
-        var cluster = cluster();
+        var cluster = newCluster();
         for (var member : cluster.members()) {
             Tools.restore(backup, cluster, member);
         }
-        String[] slow = {"--election-timeout=50000", "--initial-election-tick-advance=false"};
-        var go = leads ? Program.etcd(release).withFlags(slow) : Program.etcd(release);
+        String[] slowElectionFlags = {"--election-timeout=50000", "--initial-election-tick-advance=false"};
+        var go = ceteraLeads ? Program.etcd(release).withFlags(slowElectionFlags) : Program.etcd(release);
         cluster.member(0).launch(go);
         cluster.member(1).launch(go);
-        if (!leads) {
-            cluster.member(0).awaitHealthy(Cluster.PATIENCE);
+        if (!ceteraLeads) {
+            cluster.member(0).awaitHealthy(Cluster.WAIT_TIMEOUT);
         }
-        var ours = cluster.member(2).start(CETERA);
+        var cetera = cluster.member(2).start(CETERA);
 
-        assertThat(cluster.leader() == ours).isEqualTo(leads);
+        assertThat(cluster.leader() == cetera).isEqualTo(ceteraLeads);
         for (var member : cluster.members()) {
-            awaitVersion(cluster, member, old);
+            awaitVersion(cluster, member, backupRelease);
             assertThat(Session.anonymous(cluster, member).keys())
                     .as(member.name())
                     .containsExactly("colour");
@@ -131,14 +132,14 @@ class VersionGapInteropTest {
     }
 
     @Test
-    void go37MembersOfA33ClusterSurviveAndAgree() throws Exception {
-        var cluster = cluster();
+    void go37MembersInA33ClusterGetNoV2EntryAndAgreeOnAuth() throws Exception {
+        var cluster = newCluster();
         cluster.start(List.of(Program.etcd("3.7"), Program.etcd("3.7"), CETERA));
-        var ours = cluster.member(2);
-        awaitVersion(cluster, ours, "3.3");
+        var cetera = cluster.member(2);
+        awaitVersion(cluster, cetera, "3.3");
         try (var http =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-            var v2Put = HttpRequest.newBuilder(URI.create(ours.endpoint() + "/v2/keys/key?value=1"))
+            var v2Put = HttpRequest.newBuilder(URI.create(cetera.endpoint() + "/v2/keys/key?value=1"))
                     .PUT(HttpRequest.BodyPublishers.noBody());
             assertThat(http.send(v2Put.build(), HttpResponse.BodyHandlers.ofString())
                             .body())
@@ -146,7 +147,7 @@ class VersionGapInteropTest {
         }
 
         var go = Session.anonymous(cluster, cluster.member(0));
-        go.protect();
+        go.enableAuth();
         var app = go.login("app");
         var forbidden =
                 RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(Session.bytes("/other")));
@@ -157,7 +158,9 @@ class VersionGapInteropTest {
         app.put("/app/permitted");
 
         for (var member : cluster.members()) {
-            assertThat(go.at(member).login("root").keys()).as(member.name()).containsExactly("/app/permitted");
+            assertThat(go.withMember(member).login("root").keys())
+                    .as(member.name())
+                    .containsExactly("/app/permitted");
         }
     }
 }

@@ -29,11 +29,11 @@ final class AlertCases {
     /// the fault ends, and must have resolved two hours later.
     ///
     /// @param series each a selector, its values during the fault, and those after it, in promtool's notation
-    void lasts(String alert, String... series) {
+    void addLastingFault(String alert, String... series) {
         alerts.add(alert);
         begin(alert);
-        for (var each : series) {
-            var parts = each.split(" ", -1);
+        for (var spec : series) {
+            var parts = spec.split(" ", -1);
             input(
                     parts[0],
                     parts[1] + "x" + FAULT_HOURS * SAMPLES_PER_HOUR + " " + parts[2] + "x" + 3 * SAMPLES_PER_HOUR);
@@ -46,17 +46,17 @@ final class AlertCases {
     /// Adds a case in which the alert must fire at one time.
     ///
     /// @param series each a selector, a space, and its values in promtool's notation
-    void firesAt(int minute, String alert, String... series) {
+    void expectFiringAt(int minute, String alert, String... series) {
         begin(alert);
-        for (var each : series) {
-            var parts = each.split(" ", 2);
+        for (var spec : series) {
+            var parts = spec.split(" ", 2);
             input(parts[0], parts[1]);
         }
         text.append("    promql_expr_test:\n");
         expect("count(" + firing(alert) + ")", minute, 1);
     }
 
-    /// Returns the alerts that [#lasts] has a case for.
+    /// Returns the alerts that [#addLastingFault] has a case for.
     Set<String> alerts() {
         return alerts;
     }

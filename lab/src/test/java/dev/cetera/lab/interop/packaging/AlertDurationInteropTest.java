@@ -19,65 +19,72 @@ class AlertDurationInteropTest {
     @Test
     void eachAlertFiresForAFaultFromTheFirstScrapeAndLastsUntilItEnds() throws Exception {
         var cases = new AlertCases();
-        cases.lasts(
+        cases.addLastingFault(
                 "CeteraQuotaAlmostFull",
                 "etcd_mvcc_db_total_size_in_bytes{job='etcd'} 81 10",
                 "etcd_server_quota_backend_bytes{job='etcd'} 100 100");
-        cases.lasts(
+        cases.addLastingFault(
                 "CeteraQuotaFullSoon",
                 "etcd_mvcc_db_total_size_in_bytes{job='etcd'} 0+1 465",
                 "etcd_server_quota_backend_bytes{job='etcd'} 600 100000");
-        cases.lasts("CeteraNoSpaceAlarm", "etcd_debugging_server_alarms{job='etcd',alarm_type='NOSPACE'} 1 0");
-        cases.lasts("CeteraCorruptAlarm", "etcd_debugging_server_alarms{job='etcd',alarm_type='CORRUPT'} 1 0");
-        cases.lasts(
+        cases.addLastingFault(
+                "CeteraNoSpaceAlarm", "etcd_debugging_server_alarms{job='etcd',alarm_type='NOSPACE'} 1 0");
+        cases.addLastingFault(
+                "CeteraCorruptAlarm", "etcd_debugging_server_alarms{job='etcd',alarm_type='CORRUPT'} 1 0");
+        cases.addLastingFault(
                 "CeteraDiskAlmostFull",
                 "cetera_disk_available_bytes{job='etcd'} 5 50",
                 "cetera_disk_size_bytes{job='etcd'} 100 100");
-        cases.lasts(
+        cases.addLastingFault(
                 "CeteraDiskSlow",
                 "etcd_disk_wal_fsync_duration_seconds_bucket{job='etcd',le='0.256'} 0 0+9",
                 "etcd_disk_wal_fsync_duration_seconds_bucket{job='etcd',le='0.1'} 0 0+9",
                 "etcd_disk_wal_fsync_duration_seconds_bucket{job='etcd',le='+Inf'} 0+9 0+9");
-        cases.lasts("CeteraMembersDown", "up{job='etcd'} 0 1");
-        cases.lasts("CeteraNoLeader", "etcd_server_has_leader{job='etcd'} 0 1");
-        cases.lasts(
+        cases.addLastingFault("CeteraMembersDown", "up{job='etcd'} 0 1");
+        cases.addLastingFault("CeteraNoLeader", "etcd_server_has_leader{job='etcd'} 0 1");
+        cases.addLastingFault(
                 "CeteraMemberLagging",
                 "etcd_server_proposals_applied_total{job='etcd'} 1 9",
                 "etcd_server_proposals_committed_total{job='etcd'} 9 9");
-        cases.lasts(
+        cases.addLastingFault(
                 "CeteraStateMemoryAlmostFull",
                 "cetera_memory_budget_used_bytes{job='etcd',budget='state'} 90 10",
                 "cetera_memory_budget_limit_bytes{job='etcd',budget='state'} 100 100");
-        cases.lasts(
+        cases.addLastingFault(
                 "CeteraCertificateExpiresSoon", "cetera_certificate_expiry_timestamp_seconds{job='etcd'} 1 9000000");
-        cases.lasts("CeteraCertificateExpiring", "cetera_certificate_expiry_timestamp_seconds{job='etcd'} 1 9000000");
-        cases.lasts("CeteraBackupLagging", "cetera_backup_lag_seconds{job='etcd'} 30 1");
-        cases.lasts("CeteraBackupSnapshotOld", "cetera_backup_last_snapshot_timestamp_seconds{job='etcd'} 0 120000");
-        cases.lasts("CeteraBackupGap", "cetera_backup_gaps_total{job='etcd'} 1+1 466");
-        cases.lasts(
+        cases.addLastingFault(
+                "CeteraCertificateExpiring", "cetera_certificate_expiry_timestamp_seconds{job='etcd'} 1 9000000");
+        cases.addLastingFault("CeteraBackupLagging", "cetera_backup_lag_seconds{job='etcd'} 30 1");
+        cases.addLastingFault(
+                "CeteraBackupSnapshotOld", "cetera_backup_last_snapshot_timestamp_seconds{job='etcd'} 0 120000");
+        cases.addLastingFault("CeteraBackupGap", "cetera_backup_gaps_total{job='etcd'} 1+1 466");
+        cases.addLastingFault(
                 "CeteraLimitAlmostReached",
                 "cetera_limit_used{job='etcd',limit='max-keys'} 95 5",
                 "cetera_limit_max{job='etcd',limit='max-keys'} 100 100");
-        cases.lasts("CeteraLimitRefusing", "cetera_limit_refusals_total{job='etcd'} 1+1 466");
-        cases.lasts("CeteraLimitsFileInvalid", "cetera_limits_file_valid{job='etcd'} 0 1");
-        cases.lasts("CeteraAuditLinesDropped", "cetera_audit_dropped_lines_total{job='etcd'} 1+1 466");
+        cases.addLastingFault("CeteraLimitRefusing", "cetera_limit_refusals_total{job='etcd'} 1+1 466");
+        cases.addLastingFault("CeteraLimitsFileInvalid", "cetera_limits_file_valid{job='etcd'} 0 1");
+        cases.addLastingFault("CeteraAuditLinesDropped", "cetera_audit_dropped_lines_total{job='etcd'} 1+1 466");
 
-        var down = "CeteraBackupRecorderDown";
-        cases.lasts(down, "up{job='cetera-backup'} 0 1", "cetera_backup_revision{job='cetera-backup'} _ 1");
-        cases.lasts(down, "cetera_backup_revision{job='any'} 1 1", "cetera_backup_connected{job='any'} 0 1");
-        cases.firesAt(30 * 60, down, "up{job='any'} 1 0x460", "cetera_backup_revision{job='any'} 1 stale");
+        var recorderDownAlert = "CeteraBackupRecorderDown";
+        cases.addLastingFault(
+                recorderDownAlert, "up{job='cetera-backup'} 0 1", "cetera_backup_revision{job='cetera-backup'} _ 1");
+        cases.addLastingFault(
+                recorderDownAlert, "cetera_backup_revision{job='any'} 1 1", "cetera_backup_connected{job='any'} 0 1");
+        cases.expectFiringAt(
+                30 * 60, recorderDownAlert, "up{job='any'} 1 0x460", "cetera_backup_revision{job='any'} 1 stale");
 
         // Single events before the first scrape: of a new target, after a long outage, and with the previous count.
         var gaps = "cetera_backup_gaps_total{job='any'} ";
-        cases.firesAt(52, "CeteraBackupGap", gaps + "1x20");
-        cases.firesAt(52, "CeteraBackupGap", gaps + "1 stale");
-        cases.firesAt(140, "CeteraBackupGap", gaps + "0x5 stale _x22 1x20");
-        cases.firesAt(
+        cases.expectFiringAt(52, "CeteraBackupGap", gaps + "1x20");
+        cases.expectFiringAt(52, "CeteraBackupGap", gaps + "1 stale");
+        cases.expectFiringAt(140, "CeteraBackupGap", gaps + "0x5 stale _x22 1x20");
+        cases.expectFiringAt(
                 140,
                 "CeteraBackupGap",
                 gaps + "1x40",
                 "cetera_backup_last_gap_timestamp_seconds{job='any'} 1x29 7200x10");
-        cases.firesAt(8, "CeteraAuditLinesDropped", "cetera_audit_dropped_lines_total{job='any'} 7x5");
+        cases.expectFiringAt(8, "CeteraAuditLinesDropped", "cetera_audit_dropped_lines_total{job='any'} 7x5");
 
         var rules = Files.readString(Program.repository().resolve("packaging/helm/cetera/monitoring/alerts.yaml"));
         assertThat(Pattern.compile("- alert: (\\w+)").matcher(rules).results().map(match -> match.group(1)))

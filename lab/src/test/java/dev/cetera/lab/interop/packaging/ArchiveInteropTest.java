@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.version.Releases;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ class ArchiveInteropTest {
     /// A test that fails must not leave a member on the ports of the next one.
     @AfterEach
     void endMembers() throws Exception {
-        sandbox.endJobs();
+        sandbox.killJobs();
     }
 
     private static String asNobody(String script) throws Exception {
@@ -57,7 +57,7 @@ class ArchiveInteropTest {
     }
 
     @Test
-    void servesFromTheMovedCaches() throws Exception {
+    void relocatedArchiveStartsFromItsAotCaches() throws Exception {
         var log = "_JAVA_OPTIONS=-Xlog:class+load:file=";
         var member = sandbox.start(AS_NOBODY, log + "server.log exec cetera --data-dir plain");
         sandbox.awaitHealthy(member, "http://127.0.0.1:2379/health");
@@ -77,7 +77,7 @@ class ArchiveInteropTest {
     /// options would make it skip such code.
     @ParameterizedTest
     @CsvSource({"launcher, -XX:+UseCompactObjectHeaders", "ctl, -XX:+UseSerialGC"})
-    void theCachesHoldNoMachineCode(String module, String option) throws Exception {
+    void aotCachesHoldNoMachineCode(String module, String option) throws Exception {
         assertThat(sandbox.run("""
                 home=$1
                 . "$home/lib/installed.sh"
@@ -88,7 +88,7 @@ class ArchiveInteropTest {
     }
 
     @Test
-    void underEtcdsNamesItIsTheNewestRelease() throws Exception {
+    void etcdAliasesPresentTheNewestRelease() throws Exception {
         var newest = Releases.NEWEST.text();
         assertThat(asNobody("etcd --version"))
                 .startsWith("etcd Version: " + newest)
@@ -116,8 +116,8 @@ class ArchiveInteropTest {
     }
 
     @Test
-    void theRuntimeHasWhatTlsProfilingAndDiscoveryLoad() throws Exception {
-        new TestAuthority(EVIDENCE.directory(), "ca").sign("member", Wish.of("member", "IP:127.0.0.1"));
+    void bundledRuntimeHasTheModulesForTlsPprofAndDns() throws Exception {
+        new TestCa(EVIDENCE.directory(), "ca").sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
         sandbox.run("install -o nobody /shared/{ca.pem,member.pem,member.key} /srv/work; mkdir -m 777 /srv/work/tmp");
         var member = sandbox.start(AS_NOBODY, """
                 CETERA_JAVA_OPTS=-Djava.io.tmpdir=tmp exec cetera --data-dir tls --enable-pprof \
@@ -142,14 +142,14 @@ class ArchiveInteropTest {
     }
 
     @Test
-    void theSumsAndTheSbomDescribeTheFiles() throws Exception {
+    void checksumsAndSbomMatchTheFiles() throws Exception {
         sandbox.run(
                 "cd /packages; sha256sum --check --strict SHA256SUMS; cmp \"$1/sbom.cdx.json\" *linux-a??64.cdx.json",
                 HOME);
-        var listed = sandbox.run("""
+        var sbomChecksums = sandbox.run("""
                 jq -r '.components[] | select(.hashes) | "\\(.hashes[0].content)  \\(.properties[0].value)"' "$1/sbom.cdx.json"
                 """, HOME);
-        assertThat(listed.lines())
+        assertThat(sbomChecksums.lines())
                 .containsExactlyInAnyOrderElementsOf(sandbox.run("cd \"$1\"; sha256sum lib/jars/*", HOME)
                         .lines()
                         .toList());
@@ -178,7 +178,7 @@ class ArchiveInteropTest {
     }
 
     @Test
-    void nothingInItDependsOnTheBuildMachine() throws Exception {
+    void archiveHasNoBuildMachinePathsOwnersOrTimes() throws Exception {
         assertThat(sandbox.run(
                         "grep -rlF -e \"$2/\" -e \"$3\" \"$1\" || [ $? = 1 ]; find \"$1\" -name cacerts -o -xtype l",
                         HOME,

@@ -10,8 +10,8 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import dev.cetera.version.Releases;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ class ChartInteropTest {
     }
 
     @Test
-    void passesLintAndRefusesAMisspelledValue() throws Exception {
+    void chartPassesLintAndRejectsAMisspelledValue() throws Exception {
         assertThat(helm("lint --strict CHART").result()).contains("0 chart(s) failed");
         assertThat(helm("lint --strict CHART " + TLS + " " + OPTIONS).result()).contains("0 chart(s) failed");
         var misspelled = helm("template CHART --set=tls.peer.secret=peer");
@@ -72,7 +72,7 @@ class ChartInteropTest {
     }
 
     @Test
-    void anApiServerAcceptsItAndAnUpgradeDoesNotChangeThePeerUrls() throws Exception {
+    void chartInstallsAndPeerUrlChangesNeedConfirmation() throws Exception {
         var api = apiServer();
         var definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
         assertThat(api.post(definitions, SERVICE_MONITOR)).isEqualTo(201);
@@ -80,7 +80,7 @@ class ChartInteropTest {
                 {"metadata": {"name": "strict", "labels": {"pod-security.kubernetes.io/warn": "restricted"}}}""")).isEqualTo(201);
         Await.await(
                 "the ServiceMonitor resource",
-                Cluster.PATIENCE,
+                Cluster.WAIT_TIMEOUT,
                 () -> api.get("/apis/monitoring.coreos.com/v1").contains("ServiceMonitor"));
 
         for (var release : List.of("plain CHART", "full CHART " + TLS + " " + OPTIONS)) {
@@ -111,18 +111,18 @@ class ChartInteropTest {
 
     /// Runs an upgrade that must be refused, and returns the setting that the refusal asks for.
     private String confirmationFor(String upgrade) throws Exception {
-        var refused = helm(upgrade);
-        assertThat(refused.exitCode()).as(upgrade).isOne();
-        var setting = Pattern.compile("confirmMembers=members-\\w+").matcher(refused.log());
-        assertThat(setting.find()).as(refused.log()).isTrue();
+        var result = helm(upgrade);
+        assertThat(result.exitCode()).as(upgrade).isOne();
+        var setting = Pattern.compile("confirmMembers=members-\\w+").matcher(result.log());
+        assertThat(setting.find()).as(result.log()).isTrue();
         return setting.group();
     }
 
     private ApiServer apiServer() throws Exception {
-        var authority = new TestAuthority(evidence.directory(), "ca");
-        var signed = authority.sign("member", Wish.of("member", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var store = evidence.closing(Cluster.encrypted(tls, evidence.directory(), 1));
+        var ca = new TestCa(evidence.directory(), "ca");
+        var memberCertificate = ca.sign("member", CertificateSpec.of("member", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), memberCertificate.certificate(), memberCertificate.key());
+        var store = evidence.closing(Cluster.withTls(tls, evidence.directory(), 1));
         store.start(List.of(Program.etcd("3.6")));
         var api = evidence.closing(
                 new ApiServer(evidence.directory(), tls, store.member(0).endpoint()));
@@ -133,25 +133,26 @@ class ChartInteropTest {
 
     @Test
     void threeContainersWithTheRenderedArgumentsFormAClusterWithTls() throws Exception {
-        var set = render("statefulset", "");
+        var statefulSet = render("statefulset", "");
         var config = render("configmap", "");
-        var spec = Yaml.at(set, "spec.template.spec.containers.0");
-        var domain = Yaml.text(set, "spec.serviceName") + ".prod.svc.cluster.local";
+        var spec = Yaml.get(statefulSet, "spec.template.spec.containers.0");
+        var domain = Yaml.text(statefulSet, "spec.serviceName") + ".prod.svc.cluster.local";
         var sandbox = Container.prepare(evidence.closing(new Sandbox(evidence.directory())));
-        new TestAuthority(evidence.directory(), "ca").sign("tls", Wish.of("member", "DNS:*." + domain));
+        new TestCa(evidence.directory(), "ca").sign("tls", CertificateSpec.of("member", "DNS:*." + domain));
         sandbox.run(
                 "cd /shared; install -D -t /srv/secret tls.key; install tls.pem /srv/secret/tls.crt; install ca.pem /srv/secret/ca.crt");
-        var limits = Yaml.at(render("limits", ""), "data").getAsJsonObject().get("limits.yaml");
+        var limits = Yaml.get(render("limits", ""), "data").getAsJsonObject().get("limits.yaml");
         sandbox.run("mkdir /srv/limits; echo \"$1\" >/srv/limits/limits.yaml", limits.getAsString());
         assertThat(Yaml.text(spec, "image"))
                 .isEqualTo(sandbox.run("jq -r '.[0].RepoTags[0]' /srv/layout/manifest.json"));
 
         var pods = new ArrayList<Container>();
         var members = new ArrayList<Job>();
-        int user = Yaml.at(set, "spec.template.spec.securityContext.runAsUser").getAsInt();
-        for (int i = 0; i < Yaml.at(set, "spec.replicas").getAsInt(); i++) {
-            var name = Yaml.text(set, "metadata.name") + "-" + i;
-            pods.add(new Container(sandbox, i + 1, user).named(name + "." + domain));
+        int user = Yaml.get(statefulSet, "spec.template.spec.securityContext.runAsUser")
+                .getAsInt();
+        for (int i = 0; i < Yaml.get(statefulSet, "spec.replicas").getAsInt(); i++) {
+            var name = Yaml.text(statefulSet, "metadata.name") + "-" + i;
+            pods.add(new Container(sandbox, i + 1, user).addHostName(name + "." + domain));
             members.add(start(pods.get(i), spec, config, name));
             // The first one is alive without a quorum, and before the names of its peers resolve.
             sandbox.awaitHealthy(members.get(i), probe(pods.get(i), spec, "startupProbe"));
@@ -174,8 +175,8 @@ class ChartInteropTest {
                 .allMatch(line -> line.contains(Releases.NEWEST.text()));
 
         // The job of a scale-down, which reads the old count.
-        var leave = Yaml.at(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
-        start(new Container(sandbox, 1, user), leave, config, "leave").result();
+        var leaveContainer = Yaml.get(render("leave", ",replicaCount=2"), "spec.template.spec.containers.0");
+        start(new Container(sandbox, 1, user), leaveContainer, config, "leave").result();
         assertThat(members.get(2).exitCode()).isZero();
         assertThat(pods.get(0)
                         .etcdctl(tls + "0." + domain + ":2379 member list")
@@ -195,9 +196,9 @@ class ChartInteropTest {
         for (var mount : Yaml.list(spec, "volumeMounts")) {
             var path = Yaml.text(mount, "mountPath");
             var _ = switch (Yaml.text(mount, "name")) {
-                case "client-tls", "peer-tls" -> pod.readOnly("/srv/secret", path);
-                case "limits" -> pod.readOnly("/srv/limits", path);
-                default -> pod.volume(path);
+                case "client-tls", "peer-tls" -> pod.mountReadOnly("/srv/secret", path);
+                case "limits" -> pod.mountReadOnly("/srv/limits", path);
+                default -> pod.mountVolume(path);
             };
         }
         var variables = new HashMap<String, String>();
@@ -208,7 +209,7 @@ class ChartInteropTest {
             }
             variables.put(Yaml.text(variable, "name"), value);
         }
-        variables.forEach(pod::variable);
+        variables.forEach(pod::setEnv);
         return pod.start(Stream.concat(Yaml.list(spec, "command").stream(), Yaml.listOrEmpty(spec, "args").stream())
                 .map(argument -> Yaml.expand(argument.getAsString(), variables))
                 .toList());

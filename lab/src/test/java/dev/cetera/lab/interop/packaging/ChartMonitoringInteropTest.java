@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("interop")
 class ChartMonitoringInteropTest {
     private static final Path CHART = Program.repository().resolve("packaging/helm/cetera");
-    private static final String RULES = "--set=serviceMonitor.enabled=true,prometheusRule.enabled=true";
+    private static final String ENABLE_RULES = "--set=serviceMonitor.enabled=true,prometheusRule.enabled=true";
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -45,15 +45,15 @@ class ChartMonitoringInteropTest {
     @Test
     void rulesAndDashboardAreOffByDefault() throws Exception {
         assertThat(helm().result()).doesNotContain("PrometheusRule", "grafana_dashboard");
-        var unscraped = helm("--set=prometheusRule.enabled=true");
-        assertThat(unscraped.exitCode()).isOne();
-        assertThat(unscraped.log()).contains("needs serviceMonitor.enabled");
+        var withoutServiceMonitor = helm("--set=prometheusRule.enabled=true");
+        assertThat(withoutServiceMonitor.exitCode()).isOne();
+        assertThat(withoutServiceMonitor.log()).contains("needs serviceMonitor.enabled");
     }
 
     @Test
     void theRulesSelectOnlyTheJobsOfTheirRelease() throws Exception {
-        var spec =
-                Yaml.at(render("prometheusrule", RULES + ",prometheusRule.runbookBaseUrl=https://a.invalid/"), "spec");
+        var spec = Yaml.get(
+                render("prometheusrule", ENABLE_RULES + ",prometheusRule.runbookBaseUrl=https://a.invalid/"), "spec");
         var rules = Yaml.list(spec, "groups").stream().flatMap(group -> Yaml.list(group, "rules").stream());
         var unscoped =
                 Pattern.compile("\\b(etcd|cetera)_\\w++(?!\\{namespace=\"prod\",job=~\"db-cetera-\\(etcd\\|backup)");
@@ -66,21 +66,22 @@ class ChartMonitoringInteropTest {
         assertThat(Job.run(evidence.directory(), promtool, "check", "rules", file.toString()))
                 .contains("SUCCESS");
 
-        var jobLabel = Yaml.text(render("servicemonitor", RULES), "spec.jobLabel");
-        assertThat(helm(RULES, "--set=backup.to=s3://backups/a").result())
+        var jobLabel = Yaml.text(render("servicemonitor", ENABLE_RULES), "spec.jobLabel");
+        assertThat(helm(ENABLE_RULES, "--set=backup.to=s3://backups/a").result())
                 .containsOnlyOnce(jobLabel + ": db-cetera-etcd\n")
                 .contains("kind: Service\nmetadata:\n  name: db-cetera-backup\n");
     }
 
     @Test
-    void aJobThatNeverHadATargetRaisesAnAlertUntilItHasOne() throws Exception {
-        var rules = Yaml.at(render("prometheusrule", RULES + ",backup.to=s3://backups/a"), "spec");
+    void alertFiresForAPrometheusJobThatNeverHadATarget() throws Exception {
+        var rules = Yaml.get(render("prometheusrule", ENABLE_RULES + ",backup.to=s3://backups/a"), "spec");
         var cases = new AlertCases();
-        cases.lasts("CeteraMembersDown", "up{namespace='prod',job='db-cetera-etcd'} _ 1");
-        cases.lasts("CeteraBackupRecorderDown", "cetera_backup_revision{namespace='prod',job='db-cetera-backup'} _ 1");
+        cases.addLastingFault("CeteraMembersDown", "up{namespace='prod',job='db-cetera-etcd'} _ 1");
+        cases.addLastingFault(
+                "CeteraBackupRecorderDown", "cetera_backup_revision{namespace='prod',job='db-cetera-backup'} _ 1");
         cases.run(evidence.directory(), rules.toString());
 
-        assertThat(render("prometheusrule", RULES).toString()).doesNotContain("absent(cetera_backup");
+        assertThat(render("prometheusrule", ENABLE_RULES).toString()).doesNotContain("absent(cetera_backup");
     }
 
     @ParameterizedTest
@@ -101,9 +102,9 @@ class ChartMonitoringInteropTest {
         var values = Files.writeString(evidence.directory().resolve("values.yaml"), "limits: [" + entries + "]");
 
         assertThatThrownBy(() -> LimitsFile.load(values)).hasMessageContaining("line 1");
-        var refused = helm("--values=" + values);
-        assertThat(refused.exitCode()).isOne();
-        assertThat(refused.log()).contains("limits");
+        var result = helm("--values=" + values);
+        assertThat(result.exitCode()).isOne();
+        assertThat(result.log()).contains("limits");
     }
 
     @Test
@@ -114,7 +115,7 @@ class ChartMonitoringInteropTest {
                   - {address: "::1", user: a, prefix: "1", read-bytes-per-second: 1024, writes-per-second: "0"}
                   - {address: 10.0.0.7, writes-per-second: 5}
                 """);
-        var text = Yaml.at(render("limits", "--values=" + values), "data")
+        var text = Yaml.get(render("limits", "--values=" + values), "data")
                 .getAsJsonObject()
                 .get("limits.yaml");
 
@@ -124,15 +125,15 @@ class ChartMonitoringInteropTest {
 
     /// Tools such as Argo CD run the job before they create anything, and may know nothing of the cluster's APIs.
     @Test
-    void theRenderedHookNeedsNothingThatTheFirstSyncCreates() throws Exception {
-        var pod = Yaml.at(
+    void leaveHookRunsBeforeTheReleasesOtherResourcesExist() throws Exception {
+        var pod = Yaml.get(
                 render("leave", "--set=auth.rootSecretName=root,tls.client.certManager=true"), "spec.template.spec");
         var references = Pattern.compile("\"(secret|secretKeyRef|configMapKeyRef)\":\\{[^}]*}")
                 .matcher(pod.toString());
 
         assertThat(references.results().map(MatchResult::group))
                 .hasSize(3)
-                .allMatch(each -> each.contains("\"optional\":true"));
+                .allMatch(reference -> reference.contains("\"optional\":true"));
         assertThat(Job.run(
                         evidence.directory(),
                         "env",
@@ -144,10 +145,10 @@ class ChartMonitoringInteropTest {
     }
 
     @Test
-    void theSidecarGetsTheDashboardUnchanged() throws Exception {
-        var map = render("dashboard", "--set=grafanaDashboard.enabled=true");
-        assertThat(Yaml.text(map, "metadata.labels.grafana_dashboard")).isEqualTo("1");
-        assertThat(Yaml.at(map, "data")
+    void grafanaConfigMapHoldsTheDashboardUnchanged() throws Exception {
+        var configMap = render("dashboard", "--set=grafanaDashboard.enabled=true");
+        assertThat(Yaml.text(configMap, "metadata.labels.grafana_dashboard")).isEqualTo("1");
+        assertThat(Yaml.get(configMap, "data")
                         .getAsJsonObject()
                         .get("cetera.json")
                         .getAsString()
@@ -162,18 +163,22 @@ class ChartMonitoringInteropTest {
                 limits:
                   - {prefix: /registry/events/, max-bytes: 200MiB, max-keys: 10000000}
                 """);
-        var set = render("statefulset", values);
-        assertThat(set).isEqualTo(render("statefulset", "--set=replicaCount=3"));
+        var statefulSet = render("statefulset", values);
+        assertThat(statefulSet).isEqualTo(render("statefulset", "--set=replicaCount=3"));
 
-        var map = render("limits", values);
-        assertThat(Yaml.at(map, "data").getAsJsonObject().get("limits.yaml").getAsString())
+        var configMap = render("limits", values);
+        assertThat(Yaml.get(configMap, "data")
+                        .getAsJsonObject()
+                        .get("limits.yaml")
+                        .getAsString())
                 .containsSubsequence("limits:\n", "max-bytes: 200MiB\n", "max-keys: 10000000\n", "/registry/events/");
-        var pod = Yaml.at(set, "spec.template.spec");
+        var pod = Yaml.get(statefulSet, "spec.template.spec");
         assertThat(Yaml.texts(pod, "containers.0.args")).contains("--limits-file=/etc/cetera/limits/limits.yaml");
         assertThat(Yaml.list(pod, "containers.0.volumeMounts"))
                 .contains(Yaml.parse("{name: limits, mountPath: /etc/cetera/limits, readOnly: true}"));
         assertThat(Yaml.list(pod, "volumes"))
-                .contains(Yaml.parse("{name: limits, configMap: {name: " + Yaml.text(map, "metadata.name") + "}}"));
+                .contains(
+                        Yaml.parse("{name: limits, configMap: {name: " + Yaml.text(configMap, "metadata.name") + "}}"));
 
         var misspelled = helm("--set=limits[0].prefix=/a,limits[0].max-key=1");
         assertThat(misspelled.exitCode()).isOne();

@@ -13,8 +13,8 @@ import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.interop.Ceteractl;
 import dev.cetera.testkit.Await;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,10 +34,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// real processes of a [Kubelet].
 @Tag("interop")
 class ChartOperationsInteropTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final String WAIT = " --wait --timeout=" + PATIENCE.toSeconds() + "s";
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final String WAIT_FLAGS = " --wait --timeout=" + TIMEOUT.toSeconds() + "s";
     /// A resource of cert-manager, without a schema.
-    private static final String DEFINITION = """
+    private static final String CRD_TEMPLATE = """
             {"metadata": {"name": "PLURAL.cert-manager.io"},
              "spec": {"group": "cert-manager.io", "scope": "Namespaced", "names": {"plural": "PLURAL", "kind": "KIND"},
                "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema":
@@ -46,7 +46,7 @@ class ChartOperationsInteropTest {
     @RegisterExtension
     static final Evidence EVIDENCE = new Evidence();
 
-    private static ControlPlane plane;
+    private static ControlPlane controlPlane;
     private static Kubelet kubelet;
 
     /// The name of the release, of its namespace and of its StatefulSet.
@@ -57,8 +57,8 @@ class ChartOperationsInteropTest {
 
     @BeforeAll
     static void startKubernetes() throws Exception {
-        plane = new ControlPlane(EVIDENCE);
-        kubelet = EVIDENCE.closing(new Kubelet(plane, EVIDENCE.directory()));
+        controlPlane = new ControlPlane(EVIDENCE);
+        kubelet = EVIDENCE.closing(new Kubelet(controlPlane, EVIDENCE.directory()));
     }
 
     @AfterEach
@@ -66,18 +66,18 @@ class ChartOperationsInteropTest {
         helm("uninstall RELEASE --ignore-not-found").result();
         Await.await(
                 "the end of the members",
-                PATIENCE,
+                TIMEOUT,
                 () -> names("pods").stream().noneMatch(pod -> pod.matches(release + "-\\d")));
     }
 
     @Test
-    void aReleaseOfTheFirstChartUpgradesScalesAndHeals() throws Exception {
+    void releaseFromThePreviousChartUpgradesScalesAndHeals() throws Exception {
         createNamespace("cetera-a");
-        var first = EVIDENCE.directory().resolve("first.tgz");
+        var previousChart = EVIDENCE.directory().resolve("first.tgz");
         try (var in = requireNonNull(getClass().getResourceAsStream("chart-6b7a59f8.tgz"))) {
-            Files.copy(in, first);
+            Files.copy(in, previousChart);
         }
-        helm("install RELEASE " + first + WAIT).result();
+        helm("install RELEASE " + previousChart + WAIT_FLAGS).result();
         ctl("put key value");
         ctl("user add root:secret");
         ctl("auth enable");
@@ -85,12 +85,12 @@ class ChartOperationsInteropTest {
         createSecret("root", Map.of("password", "secret"));
         var ids = memberIds(3);
 
-        var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT + " --set=";
-        assertThat(refusal(upgrade + "replicaCount=5")).contains("Upgrade with replicaCount=3 first");
+        var upgrade = "upgrade RELEASE CHART --reuse-values" + WAIT_FLAGS + " --set=";
+        assertThat(helmError(upgrade + "replicaCount=5")).contains("Upgrade with replicaCount=3 first");
         kubelet.resetRecords();
         helm(upgrade + "auth.rootSecretName=root").result();
         assertThat(kubelet.starts()).containsExactly(pod(2), pod(1), pod(0));
-        assertThat(kubelet.fewestReady()).isEqualTo(2);
+        assertThat(kubelet.minReady()).isEqualTo(2);
 
         kubelet.resetRecords();
         helm(upgrade + "replicaCount=5").result();
@@ -99,61 +99,62 @@ class ChartOperationsInteropTest {
         assertThat(memberIds(3)).isEqualTo(ids);
         assertThat(names("persistentvolumeclaims")).containsExactly(claim(0), claim(1), claim(2));
         assertThat(kubelet.starts()).doesNotContain(pod(0), pod(1), pod(2));
-        assertThat(kubelet.fewestReady()).isEqualTo(3);
+        assertThat(kubelet.minReady()).isEqualTo(3);
 
         // The first pod is the one that could bootstrap a cluster, and the one that a rolling update does not wait for.
-        kubelet.hold(pod(0));
+        kubelet.block(pod(0));
         loseVolume(0);
         var restart = "upgrade RELEASE CHART --reuse-values --dry-run=server --set=podAnnotations.a=b";
-        var refusal = refusal(restart);
-        assertThat(refusal).contains(pod(0) + " is not ready");
-        var confirmation = Pattern.compile("confirmRestart=revision-\\d+").matcher(refusal);
-        assertThat(confirmation.find()).as(refusal).isTrue();
+        var error = helmError(restart);
+        assertThat(error).contains(pod(0) + " is not ready");
+        var confirmation = Pattern.compile("confirmRestart=revision-\\d+").matcher(error);
+        assertThat(confirmation.find()).as(error).isTrue();
         helm(restart + "," + confirmation.group()).result();
-        kubelet.release(pod(0));
+        kubelet.unblock(pod(0));
         awaitReady(0);
         assertThat(memberIds(3)).doesNotContain(ids.getFirst()).containsAll(ids.subList(1, 3));
         assertThat(ctl("get key --consistency=s")).isEqualTo("key\nvalue");
     }
 
     @Test
-    void aReleaseWithAClusterCaIsRecordedAndScalesDown() throws Exception {
+    void helmReleaseWithClusterCaIsBackedUpAndScalesDown() throws Exception {
         createNamespace("cetera-c");
         var file = EVIDENCE.directory().resolve("cluster.pem");
         var client = EVIDENCE.directory().resolve("alice");
-        Ceteractl.OFFLINE.ok("ca init " + file);
-        Ceteractl.OFFLINE.ok("ca issue " + file + " alice --output-dir=" + client);
+        Ceteractl.OFFLINE.runOk("ca init " + file);
+        Ceteractl.OFFLINE.runOk("ca issue " + file + " alice --output-dir=" + client);
         createSecret("ca", Map.of("cluster.pem", Files.readString(file)));
         var store = EVIDENCE.closing(
                         new Minio(Files.createDirectory(EVIDENCE.directory().resolve("store-c"))))
                 .start();
         createSecret("s3", store.environment());
         var backup = Minio.BUCKET + "/cluster-ca";
-        var install = "install RELEASE CHART" + WAIT
+        var install = "install RELEASE CHART" + WAIT_FLAGS
                 + " --set=tls.clusterCa.secretName=ca,replicaCount=2,s3.secretName=s3,backup.to=" + backup;
-        assertThat(refusal(install + ",tls.peer.secretName=peer")).contains("must keep their defaults");
+        assertThat(helmError(install + ",tls.peer.secretName=peer")).contains("must keep their defaults");
 
         helm(install).result();
         scheme = "https";
         credentials = " --cacert=DIR/ca.crt --cert=DIR/alice.crt --key=DIR/alice.key".replace("DIR", client.toString());
         ctl("put key recorded");
         awaitFirstPut(store, backup);
-        helm("upgrade RELEASE CHART --reuse-values --set=replicaCount=1" + WAIT).result();
+        helm("upgrade RELEASE CHART --reuse-values --set=replicaCount=1" + WAIT_FLAGS)
+                .result();
         memberIds(1);
     }
 
     private void awaitFirstPut(Minio store, String backup) {
-        var log = new ArrayList<>(List.of("env"));
-        store.environment().forEach((name, value) -> log.add(name + "=" + value));
-        log.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
-        Await.await("the put in the backup", PATIENCE, () -> {
-            var list = kubelet.exec(pod(0), log);
+        var listCommand = new ArrayList<>(List.of("env"));
+        store.environment().forEach((name, value) -> listCommand.add(name + "=" + value));
+        listCommand.addAll(List.of("ceteractl", "backup", "list", "--from=" + backup, "--write-out=json"));
+        Await.await("the put in the backup", TIMEOUT, () -> {
+            var list = kubelet.exec(pod(0), listCommand);
             return list.exitCode() == 0 && lastRevision(list.result()) >= 2;
         });
     }
 
     @Test
-    void aReleaseWithCertificatesIsRecordedAndRestored() throws Exception {
+    void helmReleaseWithCertManagerIsBackedUpAndRestored() throws Exception {
         createNamespace("cetera-b");
         var store = EVIDENCE.closing(new Minio(EVIDENCE.directory())).start();
         var key = AgeKeyFile.create(EVIDENCE.directory().resolve("key.txt"));
@@ -162,7 +163,7 @@ class ChartOperationsInteropTest {
         var backup = Minio.BUCKET + "/chart";
         var install = "install RELEASE CHART --set=tls.client.certManager=true,tls.peer.certManager=true"
                 + ",s3.secretName=s3,backup.to=" + backup + ",backup.encryptTo[0]=" + key.recipient();
-        assertThat(refusal(install)).contains("needs cert-manager");
+        assertThat(helmError(install)).contains("needs cert-manager");
         defineCertManager();
         helm(install + ",replicaCount=2").result();
         issueCertificate("client");
@@ -174,24 +175,24 @@ class ChartOperationsInteropTest {
         awaitFirstPut(store, backup);
 
         uninstall();
-        var restore = install + ",replicaCount=2,restore.from=" + backup + WAIT;
-        assertThat(refusal(restore)).contains("the volume claims " + claim(0) + ", " + claim(1) + " exist");
+        var restore = install + ",replicaCount=2,restore.from=" + backup + WAIT_FLAGS;
+        assertThat(helmError(restore)).contains("the volume claims " + claim(0) + ", " + claim(1) + " exist");
         delete("persistentvolumeclaims/" + claim(0));
         delete("persistentvolumeclaims/" + claim(1));
-        Await.await("no claims", PATIENCE, () -> names("persistentvolumeclaims").isEmpty());
+        Await.await("no claims", TIMEOUT, () -> names("persistentvolumeclaims").isEmpty());
         helm(restore + " --set=restore.identitySecretName=identity").result();
         assertThat(ctl("get key")).isEqualTo("key\nrecorded");
         delete("secrets/identity");
 
         // A rollback removes the member and leaves its claim, on which a pod could not join again.
-        var grow = "upgrade RELEASE CHART --reuse-values --set=replicaCount=3" + WAIT;
+        var scaleUp = "upgrade RELEASE CHART --reuse-values --set=replicaCount=3" + WAIT_FLAGS;
         var ids = memberIds(2);
-        helm(grow).result();
-        helm("rollback RELEASE 1" + WAIT).result();
+        helm(scaleUp).result();
+        helm("rollback RELEASE 1" + WAIT_FLAGS).result();
         assertThat(memberIds(2)).isEqualTo(ids);
-        Await.await("the end of the last pod", PATIENCE, () -> !names("pods").contains(pod(2)));
+        Await.await("the end of the last pod", TIMEOUT, () -> !names("pods").contains(pod(2)));
         assertThat(names("persistentvolumeclaims")).contains(claim(2));
-        helm(grow).result();
+        helm(scaleUp).result();
 
         ctl("put key later");
         loseVolume(0);
@@ -201,7 +202,7 @@ class ChartOperationsInteropTest {
     }
 
     private static long lastRevision(String list) {
-        return Yaml.at(JsonParser.parseString(list), "0.lastRevision").getAsLong();
+        return Yaml.get(JsonParser.parseString(list), "0.lastRevision").getAsLong();
     }
 
     // Helm
@@ -209,15 +210,15 @@ class ChartOperationsInteropTest {
     /// @param line arguments separated by spaces, in which RELEASE and CHART stand for the release and the chart
     private Job helm(String line) throws Exception {
         var chart = Program.repository().resolve("packaging/helm/cetera").toString();
-        return plane.helm(Stream.of((line + " --namespace RELEASE").split(" "))
+        return controlPlane.helm(Stream.of((line + " --namespace RELEASE").split(" "))
                 .map(word -> word.equals("CHART") ? chart : word.replace("RELEASE", release))
                 .toList());
     }
 
-    private String refusal(String line) throws Exception {
-        var refused = helm(line);
-        assertThat(refused.exitCode()).as(line).isOne();
-        return refused.log();
+    private String helmError(String line) throws Exception {
+        var job = helm(line);
+        assertThat(job.exitCode()).as(line).isOne();
+        return job.log();
     }
 
     // Members
@@ -249,8 +250,9 @@ class ChartOperationsInteropTest {
     private void awaitReady(int ordinal) {
         Await.await(
                 pod(ordinal) + " is ready",
-                PATIENCE,
-                () -> plane.get(path("pods/" + pod(ordinal)))
+                TIMEOUT,
+                () -> controlPlane
+                        .get(path("pods/" + pod(ordinal)))
                         .filter(pod -> Yaml.listOrEmpty(pod, "status.conditions").stream()
                                 .anyMatch(condition -> Yaml.text(condition, "type")
                                                 .equals("Ready")
@@ -261,13 +263,14 @@ class ChartOperationsInteropTest {
     /// Deletes a claim and its pod, and waits until that pod is gone.
     private void loseVolume(int ordinal) throws Exception {
         var path = path("pods/" + pod(ordinal));
-        var uid = Yaml.text(plane.get(path).orElseThrow(), "metadata.uid");
+        var uid = Yaml.text(controlPlane.get(path).orElseThrow(), "metadata.uid");
         delete("persistentvolumeclaims/" + claim(ordinal));
         delete("pods/" + pod(ordinal));
         Await.await(
                 "the end of " + pod(ordinal),
-                PATIENCE,
-                () -> plane.get(path)
+                TIMEOUT,
+                () -> controlPlane
+                        .get(path)
                         .filter(pod -> Yaml.text(pod, "metadata.uid").equals(uid))
                         .isEmpty());
     }
@@ -279,17 +282,17 @@ class ChartOperationsInteropTest {
     }
 
     private List<String> names(String resource) throws Exception {
-        return plane.list(path(resource)).stream()
+        return controlPlane.list(path(resource)).stream()
                 .map(object -> Yaml.text(object, "metadata.name"))
                 .toList();
     }
 
     private void delete(String object) throws Exception {
-        assertThat(plane.send("DELETE", path(object), "")).as(object).isPresent();
+        assertThat(controlPlane.send("DELETE", path(object), "")).as(object).isPresent();
     }
 
     private static void create(String path, String json) throws Exception {
-        assertThat(plane.send("POST", path, json)).as(path).isPresent();
+        assertThat(controlPlane.send("POST", path, json)).as(path).isPresent();
     }
 
     /// The API server rejects every pod in it that does not meet the restricted Pod Security Standard.
@@ -298,7 +301,7 @@ class ChartOperationsInteropTest {
         var labels = Map.of("pod-security.kubernetes.io/enforce", "restricted");
         create("/api/v1/namespaces", new Gson().toJson(Map.of("metadata", Map.of("name", name, "labels", labels))));
         Await.await(
-                "the service account", PATIENCE, () -> !names("serviceaccounts").isEmpty());
+                "the service account", TIMEOUT, () -> !names("serviceaccounts").isEmpty());
     }
 
     private void createSecret(String name, Map<String, String> data) throws Exception {
@@ -319,12 +322,13 @@ class ChartOperationsInteropTest {
                 Map.of("issuers", "Issuer", "certificates", "Certificate").entrySet()) {
             create(
                     "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
-                    DEFINITION.replace("PLURAL", kind.getKey()).replace("KIND", kind.getValue()));
+                    CRD_TEMPLATE.replace("PLURAL", kind.getKey()).replace("KIND", kind.getValue()));
         }
         Await.await(
                 "cert-manager's resources",
-                Cluster.PATIENCE,
-                () -> plane.get("/apis/cert-manager.io/v1")
+                Cluster.WAIT_TIMEOUT,
+                () -> controlPlane
+                        .get("/apis/cert-manager.io/v1")
                         .filter(group -> Yaml.list(group, "resources").size() == 2)
                         .isPresent());
     }
@@ -332,27 +336,27 @@ class ChartOperationsInteropTest {
     /// Follows one side's certificate to its self-signed CA, and writes its secret with the requested names.
     private void issueCertificate(String side) throws Exception {
         var group = "/apis/cert-manager.io/v1/namespaces/" + release;
-        var certificates = plane.list(group + "/certificates");
-        var issuers = plane.list(group + "/issuers");
+        var certificates = controlPlane.list(group + "/certificates");
+        var issuers = controlPlane.list(group + "/issuers");
         var leaf = find(certificates, "metadata.name", release + "-" + side);
         var issuer = find(issuers, "metadata.name", Yaml.text(leaf, "spec.issuerRef.name"));
         var ca = find(certificates, "spec.secretName", Yaml.text(issuer, "spec.ca.secretName"));
-        assertThat(Yaml.at(ca, "spec.isCA").getAsBoolean()).isTrue();
+        assertThat(Yaml.get(ca, "spec.isCA").getAsBoolean()).isTrue();
         assertThat(Yaml.has(find(issuers, "metadata.name", Yaml.text(ca, "spec.issuerRef.name")), "spec.selfSigned"))
                 .isTrue();
         assertThat(Yaml.texts(leaf, "spec.usages")).contains("server auth", "client auth");
 
         Path directory = Files.createDirectory(EVIDENCE.directory().resolve(side + "-certificates"));
-        var authority = new TestAuthority(directory, Yaml.text(ca, "spec.commonName"));
+        var issuerCa = new TestCa(directory, Yaml.text(ca, "spec.commonName"));
         var names = Yaml.texts(leaf, "spec.dnsNames").stream()
                 .map(name -> "DNS:" + name)
                 .toArray(String[]::new);
-        var signed = authority.sign("leaf", Wish.of(Yaml.text(leaf, "spec.commonName"), names));
+        var certificate = issuerCa.sign("leaf", CertificateSpec.of(Yaml.text(leaf, "spec.commonName"), names));
         createSecret(
                 Yaml.text(leaf, "spec.secretName"),
                 Map.of(
-                        "ca.crt", Files.readString(authority.file()),
-                        "tls.crt", Files.readString(signed.certificate()),
-                        "tls.key", Files.readString(signed.key())));
+                        "ca.crt", Files.readString(issuerCa.file()),
+                        "tls.crt", Files.readString(certificate.certificate()),
+                        "tls.key", Files.readString(certificate.key())));
     }
 }

@@ -8,7 +8,7 @@ import java.util.List;
 /// read-only root, no capabilities, and its command as process 1. Confined to the test's thread.
 final class Container {
     /// Unpacks the image, and connects the hosts 10.0.0.1 to 10.0.0.3, in the network namespaces `host1` to `host3`.
-    private static final String PREPARE = """
+    private static final String PREPARE_SCRIPT = """
             mkdir -p /srv/layout && cd /srv
             tar -C layout -xf "$1"
             umoci unpack --image "layout:$(umoci list --layout layout)" bundle
@@ -29,7 +29,7 @@ final class Container {
             mkdir -p bundle/rootfs/etc/{cetera/{client,peer,limits},kubernetes/pki/etcd}
             echo 127.0.0.1 localhost >hosts
             """;
-    private static final String RUN = """
+    private static final String RUN_SCRIPT = """
             host=$1 user=$2
             shift 2
             cd /srv/bundle
@@ -54,7 +54,7 @@ final class Container {
 
     /// Prepares a sandbox for containers.
     static Sandbox prepare(Sandbox sandbox) throws IOException, InterruptedException {
-        sandbox.run(PREPARE, Packages.inSandbox("-image.tar"));
+        sandbox.run(PREPARE_SCRIPT, Packages.inSandbox("-image.tar"));
         return sandbox;
     }
 
@@ -66,32 +66,32 @@ final class Container {
     }
 
     /// Gives its address a name in all containers.
-    Container named(String name) throws IOException, InterruptedException {
+    Container addHostName(String name) throws IOException, InterruptedException {
         sandbox.run("echo \"$1\" >>/srv/hosts", address() + " " + name);
         return this;
     }
 
     /// Mounts a new, empty directory that its user owns.
-    Container volume(String target) throws IOException, InterruptedException {
+    Container mountVolume(String target) throws IOException, InterruptedException {
         var source = sandbox.run("cd \"$(mktemp -d /srv/volume.XXXXXX)\"; chown \"$1\" .; pwd", String.valueOf(user));
         options.addAll(List.of("--bind", source, target));
         return this;
     }
 
     /// Mounts a new named volume, which takes the owner and mode of the image's directory, as in Docker.
-    Container namedVolume(String target) throws IOException, InterruptedException {
+    Container mountNamedVolume(String target) throws IOException, InterruptedException {
         var source =
                 sandbox.run("cd \"$(mktemp -d /srv/volume.XXXXXX)\"; cp -a \"/srv/bundle/rootfs$1/.\" .; pwd", target);
         options.addAll(List.of("--bind", source, target));
         return this;
     }
 
-    Container readOnly(String source, String target) {
+    Container mountReadOnly(String source, String target) {
         options.addAll(List.of("--ro-bind", source, target));
         return this;
     }
 
-    Container variable(String name, String value) {
+    Container setEnv(String name, String value) {
         options.addAll(List.of("--setenv", name, value));
         return this;
     }
@@ -105,7 +105,7 @@ final class Container {
         var arguments = new ArrayList<>(List.of(String.valueOf(host), String.valueOf(user)));
         arguments.addAll(options);
         arguments.addAll(command);
-        return sandbox.start(RUN, arguments.toArray(String[]::new));
+        return sandbox.start(RUN_SCRIPT, arguments.toArray(String[]::new));
     }
 
     /// Runs the image's `etcdctl`, and returns its output.

@@ -9,8 +9,8 @@ import dev.cetera.lab.cluster.ClusterTls;
 import dev.cetera.lab.cluster.Program;
 import dev.cetera.lab.cluster.ReferencePrograms;
 import dev.cetera.testkit.Evidence;
-import dev.cetera.tls.TestAuthority;
-import dev.cetera.tls.TestAuthority.Wish;
+import dev.cetera.tls.TestCa;
+import dev.cetera.tls.TestCa.CertificateSpec;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -41,17 +41,17 @@ final class ControlPlane {
     /// Starts the processes, which `evidence` ends.
     ControlPlane(Evidence evidence) throws IOException, GeneralSecurityException {
         directory = Files.createDirectory(evidence.directory().resolve("control-plane"));
-        var authority = new TestAuthority(directory, "ca");
-        var signed = authority.sign("server", Wish.of("server", "IP:127.0.0.1"));
-        var tls = new ClusterTls(authority.file(), signed.certificate(), signed.key());
-        var store = evidence.closing(Cluster.encrypted(tls, directory, 1));
+        var ca = new TestCa(directory, "ca");
+        var serverCertificate = ca.sign("server", CertificateSpec.of("server", "IP:127.0.0.1"));
+        var tls = new ClusterTls(ca.file(), serverCertificate.certificate(), serverCertificate.key());
+        var store = evidence.closing(Cluster.withTls(tls, directory, 1));
         store.start(List.of(Program.etcd("3.6")));
         var api = evidence.closing(new ApiServer(directory, tls, store.member(0).endpoint()));
         kubeconfig = Files.writeString(directory.resolve("kubeconfig"), api.kubeconfig());
         var config = Yaml.parse(api.kubeconfig());
         url = Yaml.text(config, "clusters.0.cluster.server");
         token = Yaml.text(config, "users.0.user.token");
-        http = HttpClient.newBuilder().sslContext(trusting(authority)).build();
+        http = HttpClient.newBuilder().sslContext(sslContextTrusting(ca)).build();
         var _ = evidence.<AutoCloseable>closing(http::shutdownNow);
         api.awaitReady();
 
@@ -67,14 +67,14 @@ final class ControlPlane {
         var _ = evidence.<AutoCloseable>closing(manager::kill);
     }
 
-    private static SSLContext trusting(TestAuthority authority) throws IOException, GeneralSecurityException {
+    private static SSLContext sslContextTrusting(TestCa ca) throws IOException, GeneralSecurityException {
         var store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
-        store.setCertificateEntry("ca", authority.certificate());
-        var trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(store);
+        store.setCertificateEntry("ca", ca.certificate());
+        var trustManagerFactory = TrustManagerFactory.getInstance("PKIX");
+        trustManagerFactory.init(store);
         var context = SSLContext.getInstance("TLS");
-        context.init(null, trust.getTrustManagers(), null);
+        context.init(null, trustManagerFactory.getTrustManagers(), null);
         return context;
     }
 
@@ -101,7 +101,7 @@ final class ControlPlane {
         var request = HttpRequest.newBuilder(URI.create(url + path))
                 .header("Authorization", "Bearer " + token)
                 .header("Content-Type", method.equals("PATCH") ? "application/merge-patch+json" : "application/json")
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .method(method, HttpRequest.BodyPublishers.ofString(json));
         var response = http.send(request.build(), HttpResponse.BodyHandlers.ofString());
         if (response.statusCode() == HttpURLConnection.HTTP_NOT_FOUND) {

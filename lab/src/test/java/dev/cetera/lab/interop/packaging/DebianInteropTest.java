@@ -44,8 +44,8 @@ class DebianInteropTest {
     }
 
     @Test
-    void servesAndKeepsItsDataWhenPurged() throws Exception {
-        var sandbox = installed();
+    void debianServiceRunsAndPurgeKeepsTheData() throws Exception {
+        var sandbox = newSandboxWithPackage();
         assertThat(sandbox.run("systemd-analyze verify --man=no cetera.service 2>&1"))
                 .isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera.service");
@@ -71,8 +71,8 @@ class DebianInteropTest {
     }
 
     @Test
-    void theBackupServiceRecordsWithTheSettingsOfItsFile() throws Exception {
-        var sandbox = installed();
+    void backupServiceUsesTheSettingsInItsDefaultsFile() throws Exception {
+        var sandbox = newSandboxWithPackage();
         assertThat(sandbox.run("systemd-analyze verify --man=no cetera-backup.service 2>&1"))
                 .isEmpty();
         sandbox.run("systemd-analyze security --offline=true --threshold=20 cetera-backup.service");
@@ -97,8 +97,8 @@ class DebianInteropTest {
     }
 
     @Test
-    void theDropInTakesOverTheDirectoryOfEtcdServerAndGivesItBack() throws Exception {
-        var sandbox = installed();
+    void systemdDropInSwitchesEtcdServiceToCeteraAndBack() throws Exception {
+        var sandbox = newSandboxWithPackage();
         sandbox.run("mount -t tmpfs -o uid=$(id -u etcd),mode=700 empty /var/lib/etcd");
         // The file names another directory than the unit's ETCD_DATA_DIR.
         sandbox.run("""
@@ -125,8 +125,8 @@ class DebianInteropTest {
     }
 
     @Test
-    void anUpgradeEndsAlthoughTheRestartWaitsForAQuorum() throws Exception {
-        var sandbox = installed();
+    void packageUpgradeFinishesWhileTheRestartWaitsForQuorum() throws Exception {
+        var sandbox = newSandboxWithPackage();
         assertThat(sandbox.run("""
                 mkdir -p /run/systemd/system
                 rm -f /usr/sbin/policy-rc.d
@@ -137,7 +137,7 @@ class DebianInteropTest {
         assertThat(sandbox.run("dpkg --status cetera")).contains("Status: install ok installed");
     }
 
-    private Sandbox installed() throws Exception {
+    private Sandbox newSandboxWithPackage() throws Exception {
         var sandbox = evidence.closing(new Sandbox(evidence.directory()));
         install(sandbox);
         return sandbox;
@@ -149,14 +149,14 @@ class DebianInteropTest {
 
     /// Starts a unit's command, and waits for its notification.
     private static Job start(Sandbox sandbox, String unit) throws Exception {
-        var manager = sandbox.start(RECEIVE_NOTIFICATION);
+        var notifyListener = sandbox.start(RECEIVE_NOTIFICATION);
         Await.await(
                 "the notification socket",
                 Duration.ofMinutes(1),
-                () -> manager.log().contains("listening"));
+                () -> notifyListener.log().contains("listening"));
         var service = sandbox.start(START_UNIT, unit);
-        manager.exitCode();
-        assertThat(manager.log()).as(service.log()).contains("READY=1");
+        notifyListener.exitCode();
+        assertThat(notifyListener.log()).as(service.log()).contains("READY=1");
         return service;
     }
 }

@@ -25,7 +25,7 @@ class ImageInteropTest {
     private static final long LIMIT_BYTES = 256 << 20;
 
     /// Prints the file with the memory limit of the current control group, in version 1 or 2.
-    private static final String LIMIT_FILE = """
+    private static final String LIMIT_FILE_SCRIPT = """
             group=$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup)
             if [ -n "$group" ]; then
               echo "/sys/fs/cgroup/memory$group/memory.limit_in_bytes"
@@ -34,7 +34,7 @@ class ImageInteropTest {
             fi
             """;
     /// Debian's etcdctl: 10,000 puts from 50 clients, then 40 MB in values of 1 MB, which are read in one response.
-    private static final String LOAD = """
+    private static final String LOAD_SCRIPT = """
             ctl='etcdctl --endpoints=10.0.0.1:2379 --command-timeout=2m --dial-timeout=1m'
             $ctl check datascale --load=s >&2
             head -c 1000000 /dev/zero | tr '\\0' v >/srv/value
@@ -58,19 +58,20 @@ class ImageInteropTest {
     void theDefaultCommandWorksIn256MiBAsAnyUser() throws Exception {
         sandbox.run("echo \"$1\" >/srv/limit", String.valueOf(LIMIT_BYTES));
         var container = new Container(sandbox, 1, 1234)
-                .namedVolume("/var/lib/etcd")
-                .readOnly("/srv/limit", sandbox.run(LIMIT_FILE))
-                .variable("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379")
-                .variable("ETCD_ADVERTISE_CLIENT_URLS", "http://10.0.0.1:2379");
+                .mountNamedVolume("/var/lib/etcd")
+                .mountReadOnly("/srv/limit", sandbox.run(LIMIT_FILE_SCRIPT))
+                .setEnv("ETCD_LISTEN_CLIENT_URLS", "http://0.0.0.0:2379")
+                .setEnv("ETCD_ADVERTISE_CLIENT_URLS", "http://10.0.0.1:2379");
         var member = container.start(Container.defaultCommand(sandbox));
         sandbox.awaitHealthy(member, "http://10.0.0.1:2379/readyz");
-        assertThat(number("heap of at most (\\d+) MiB", member.log()) << 20).isLessThanOrEqualTo(LIMIT_BYTES / 2);
+        assertThat(extractNumber("heap of at most (\\d+) MiB", member.log()) << 20)
+                .isLessThanOrEqualTo(LIMIT_BYTES / 2);
 
         var status = Path.of("/proc/" + member.server().pid() + "/status");
         var peak = new AtomicLong();
-        var load = sandbox.start(LOAD);
+        var load = sandbox.start(LOAD_SCRIPT);
         Await.await("the end of the load", Duration.ofMinutes(10), () -> {
-            peak.accumulateAndGet(number("RssAnon:\\s+(\\d+) kB", Files.readString(status)) << 10, Math::max);
+            peak.accumulateAndGet(extractNumber("RssAnon:\\s+(\\d+) kB", Files.readString(status)) << 10, Math::max);
             return !load.isAlive();
         });
         assertThat(load.result()).isEqualTo("40000040");
@@ -85,7 +86,7 @@ class ImageInteropTest {
                 .result();
     }
 
-    private static long number(String pattern, String text) throws IOException {
+    private static long extractNumber(String pattern, String text) throws IOException {
         var matcher = Pattern.compile(pattern).matcher(text);
         if (!matcher.find()) {
             throw new IOException("no " + pattern + " in " + text);
@@ -116,7 +117,8 @@ class ImageInteropTest {
                 cat /etc/kubernetes/manifests/etcd.yaml
                 """));
         var pki = "/etc/kubernetes/pki/etcd";
-        var container = new Container(sandbox, 1, 0).volume("/var/lib/etcd").readOnly(pki, pki);
+        var container =
+                new Container(sandbox, 1, 0).mountVolume("/var/lib/etcd").mountReadOnly(pki, pki);
         var member = container.start(Yaml.texts(pod, "spec.containers.0.command"));
 
         // The probes use the host's loopback address.
@@ -145,12 +147,12 @@ class ImageInteropTest {
         for (var service : project.getAsJsonObject("services").entrySet()) {
             assertThat(Yaml.text(service.getValue(), "image")).isEqualTo(image);
             var container = new Container(sandbox, containers.size() + 1, 0)
-                    .named(service.getKey())
-                    .volume(Yaml.text(service.getValue(), "volumes.0.target"));
-            Yaml.at(service.getValue(), "environment")
+                    .addHostName(service.getKey())
+                    .mountVolume(Yaml.text(service.getValue(), "volumes.0.target"));
+            Yaml.get(service.getValue(), "environment")
                     .getAsJsonObject()
                     .asMap()
-                    .forEach((name, value) -> container.variable(name, value.getAsString()));
+                    .forEach((name, value) -> container.setEnv(name, value.getAsString()));
             containers.add(container);
         }
         var members = new ArrayList<Job>();

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /// A child process whose output goes to files. Confined to the test's thread.
 final class Job {
-    private static final long LIMIT_MINUTES = 15;
+    private static final long TIMEOUT_MINUTES = 15;
 
     private final List<String> command;
     private final Path out;
@@ -45,7 +45,7 @@ final class Job {
 
     /// Waits for the end.
     int exitCode() throws IOException, InterruptedException {
-        if (!process.waitFor(LIMIT_MINUTES, TimeUnit.MINUTES)) {
+        if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
             kill();
             throw new AssertionError(command + " did not end:\n" + log());
         }
@@ -59,9 +59,9 @@ final class Job {
 
     void kill() {
         if (process.isAlive()) {
-            var all = Stream.concat(process.descendants(), Stream.of(process.toHandle()))
+            var processes = Stream.concat(process.descendants(), Stream.of(process.toHandle()))
                     .toList();
-            all.forEach(ProcessHandle::destroyForcibly);
+            processes.forEach(ProcessHandle::destroyForcibly);
             process.onExit().join();
         }
     }
@@ -73,7 +73,7 @@ final class Job {
     /// Returns the innermost process: the server behind the programs that set up its namespaces.
     ProcessHandle server() {
         return process.descendants()
-                .filter(each -> each.children().findAny().isEmpty())
+                .filter(descendant -> descendant.children().findAny().isEmpty())
                 .findFirst()
                 .orElseThrow();
     }

@@ -39,12 +39,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe. Its own thread polls the API server.
 final class Kubelet implements AutoCloseable {
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final Duration RESTART_DELAY = Duration.ofSeconds(3);
     private static final Duration READY_PROBE_PERIOD = Duration.ofSeconds(2);
     private static final int FAILURE_THRESHOLD = 3;
 
-    private final ControlPlane plane;
+    private final ControlPlane controlPlane;
     private final Path directory;
     private final Map<String, String> baseEnvironment;
     private final HttpClient http =
@@ -55,17 +55,17 @@ final class Kubelet implements AutoCloseable {
     private final Map<String, Pod> pods = new HashMap<>();
 
     private final List<String> starts = new ArrayList<>();
-    private final Set<String> held = new HashSet<>();
+    private final Set<String> blockedPods = new HashSet<>();
     private final Thread thread;
-    private int fewestReady;
+    private int minReady;
     private volatile boolean closed;
 
-    Kubelet(ControlPlane plane, Path root) throws IOException {
-        this.plane = plane;
+    Kubelet(ControlPlane controlPlane, Path root) throws IOException {
+        this.controlPlane = controlPlane;
         directory = Files.createDirectory(root.resolve("kubelet"));
         for (var port : List.of(":2379", ":2380", ":2381")) {
-            try (var free = Ports.hold()) {
-                ports.put(port, ":" + free.getLocalPort());
+            try (var freePort = Ports.reserve()) {
+                ports.put(port, ":" + freePort.getLocalPort());
             }
         }
         baseEnvironment = new HashMap<>(Program.underTest().environment());
@@ -87,67 +87,67 @@ final class Kubelet implements AutoCloseable {
     }
 
     /// Returns the lowest number of members that were ready and not terminating since [#resetRecords].
-    synchronized int fewestReady() {
-        return fewestReady;
+    synchronized int minReady() {
+        return minReady;
     }
 
     synchronized void resetRecords() {
         starts.clear();
-        fewestReady = Integer.MAX_VALUE;
+        minReady = Integer.MAX_VALUE;
     }
 
-    /// Starts no container of this pod until [#release].
-    synchronized void hold(String pod) {
-        held.add(pod);
+    /// Starts no container of this pod until [#unblock].
+    synchronized void block(String pod) {
+        blockedPods.add(pod);
     }
 
-    synchronized void release(String pod) {
-        held.remove(pod);
+    synchronized void unblock(String pod) {
+        blockedPods.remove(pod);
     }
 
     /// Starts a command with the addresses and mount points of a pod, but without its variables.
     synchronized Job exec(String name, List<String> command) throws IOException {
         var pod = pods.values().stream()
-                .filter(each -> each.name.equals(name))
+                .filter(candidate -> candidate.name.equals(name))
                 .findFirst()
                 .orElseThrow();
-        var line = new ArrayList<>(List.of("env", "-i"));
-        baseEnvironment.forEach((variable, value) -> line.add(variable + "=" + value));
-        command.stream().map(pod::rewrite).forEach(line::add);
-        return new Job(directory, line);
+        var commandLine = new ArrayList<>(List.of("env", "-i"));
+        baseEnvironment.forEach((variable, value) -> commandLine.add(variable + "=" + value));
+        command.stream().map(pod::rewrite).forEach(commandLine::add);
+        return new Job(directory, commandLine);
     }
 
     private void run() {
         while (!closed) {
             try {
-                sync(plane.list("/api/v1/pods"));
-            } catch (IOException | InterruptedException | RuntimeException | AssertionError failed) {
-                log("cannot synchronize the pods: " + failed);
+                sync(controlPlane.list("/api/v1/pods"));
+            } catch (IOException | InterruptedException | RuntimeException | AssertionError e) {
+                log("cannot synchronize the pods: " + e);
             }
-            LockSupport.parkNanos(POLL.toNanos());
+            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 
     private synchronized void sync(List<JsonElement> objects) throws IOException, InterruptedException {
         writeHosts(objects);
-        var present = new HashSet<String>();
-        int ready = 0;
+        var presentUids = new HashSet<String>();
+        int readyCount = 0;
         for (var object : objects) {
             var uid = Yaml.text(object, "metadata.uid");
-            present.add(uid);
+            presentUids.add(uid);
             var pod = pods.computeIfAbsent(uid, _ -> new Pod(object));
             try {
                 pod.sync(object);
-            } catch (IOException waiting) {
-                log(pod.name + ": " + waiting.getMessage());
+            } catch (IOException e) {
+                log(pod.name + ": " + e.getMessage());
             }
             if (pod.ready && Yaml.has(object, "spec.subdomain")) {
-                ready++;
+                readyCount++;
             }
         }
-        fewestReady = Math.min(fewestReady, ready);
-        pods.values().stream().filter(pod -> !present.contains(pod.uid)).forEach(Pod::kill);
-        pods.keySet().retainAll(present);
+        minReady = Math.min(minReady, readyCount);
+        pods.values().stream().filter(pod -> !presentUids.contains(pod.uid)).forEach(Pod::kill);
+        pods.keySet().retainAll(presentUids);
     }
 
     private void writeHosts(List<JsonElement> objects) throws IOException {
@@ -162,8 +162,8 @@ final class Kubelet implements AutoCloseable {
                 lines.add("127.0.0.1 " + service);
             }
         }
-        var next = Files.write(directory.resolve("hosts.new"), lines);
-        Files.move(next, directory.resolve("hosts"), StandardCopyOption.ATOMIC_MOVE);
+        var tempFile = Files.write(directory.resolve("hosts.new"), lines);
+        Files.move(tempFile, directory.resolve("hosts"), StandardCopyOption.ATOMIC_MOVE);
     }
 
     private String address(String pod) {
@@ -171,15 +171,15 @@ final class Kubelet implements AutoCloseable {
         return String.valueOf(addresses.get(pod));
     }
 
-    private void log(String line) {
+    private void log(String message) {
         try {
             Files.writeString(
                     directory.resolve("kubelet.log"),
-                    Instant.now() + " " + line + "\n",
+                    Instant.now() + " " + message + "\n",
                     StandardOpenOption.CREATE,
                     StandardOpenOption.APPEND);
         } catch (IOException _) {
-            System.err.println(line);
+            System.err.println(message);
         }
     }
 
@@ -214,14 +214,14 @@ final class Kubelet implements AutoCloseable {
         private int failures;
         private boolean ready;
         private boolean signalled;
-        private String reported = "";
+        private String reportedState = "";
 
         Pod(JsonElement object) {
             name = Yaml.text(object, "metadata.name");
             uid = Yaml.text(object, "metadata.uid");
             namespacePath = "/api/v1/namespaces/" + Yaml.text(object, "metadata.namespace") + "/";
-            spec = Yaml.at(object, "spec");
-            container = Yaml.at(spec, "containers.0");
+            spec = Yaml.get(object, "spec");
+            container = Yaml.get(spec, "containers.0");
         }
 
         void sync(JsonElement object) throws IOException, InterruptedException {
@@ -231,7 +231,7 @@ final class Kubelet implements AutoCloseable {
                 mount();
                 send("POST", "/binding", "{'metadata': {'name': '" + name + "'}, 'target': {'name': 'node'}}");
             } else if (process == null) {
-                if (!held.contains(name) && Instant.now().isAfter(nextStart)) {
+                if (!blockedPods.contains(name) && Instant.now().isAfter(nextStart)) {
                     start();
                 }
             } else if (process.isAlive()) {
@@ -286,7 +286,7 @@ final class Kubelet implements AutoCloseable {
                     }
                 }
                 if (Yaml.has(volume, "configMap")) {
-                    var data = Yaml.at(read("configmaps/" + Yaml.text(volume, "configMap.name")), "data");
+                    var data = Yaml.get(read("configmaps/" + Yaml.text(volume, "configMap.name")), "data");
                     for (var entry : data.getAsJsonObject().entrySet()) {
                         Files.writeString(
                                 source.resolve(entry.getKey()), entry.getValue().getAsString());
@@ -304,11 +304,11 @@ final class Kubelet implements AutoCloseable {
         private void start() throws IOException, InterruptedException {
             var variables = variables();
             var command = new ArrayList<String>();
-            for (var word : Stream.concat(
+            for (var argument : Stream.concat(
                             Yaml.listOrEmpty(container, "command").stream(),
                             Yaml.listOrEmpty(container, "args").stream())
                     .toList()) {
-                command.add(rewrite(Yaml.expand(word.getAsString(), variables)));
+                command.add(rewrite(Yaml.expand(argument.getAsString(), variables)));
             }
             var builder = new ProcessBuilder(command)
                     .directory(directory.toFile())
@@ -334,11 +334,11 @@ final class Kubelet implements AutoCloseable {
             for (var variable : Yaml.listOrEmpty(container, "env")) {
                 String value;
                 if (Yaml.has(variable, "valueFrom.configMapKeyRef")) {
-                    var reference = Yaml.at(variable, "valueFrom.configMapKeyRef");
+                    var reference = Yaml.get(variable, "valueFrom.configMapKeyRef");
                     value = Yaml.text(
                             read("configmaps/" + Yaml.text(reference, "name")), "data." + Yaml.text(reference, "key"));
                 } else if (Yaml.has(variable, "valueFrom.secretKeyRef")) {
-                    var reference = Yaml.at(variable, "valueFrom.secretKeyRef");
+                    var reference = Yaml.get(variable, "valueFrom.secretKeyRef");
                     value = secret(Yaml.text(reference, "name")).getOrDefault(Yaml.text(reference, "key"), "");
                 } else {
                     value = Yaml.has(variable, "valueFrom.fieldRef") ? name : Yaml.text(variable, "value");
@@ -350,7 +350,7 @@ final class Kubelet implements AutoCloseable {
 
         private Map<String, String> secret(String secret) throws IOException, InterruptedException {
             var entries = new HashMap<String, String>();
-            Yaml.at(read("secrets/" + secret), "data")
+            Yaml.get(read("secrets/" + secret), "data")
                     .getAsJsonObject()
                     .asMap()
                     .forEach((key, value) ->
@@ -382,7 +382,7 @@ final class Kubelet implements AutoCloseable {
                 nextProbe = Instant.now().plus(ready ? READY_PROBE_PERIOD : Duration.ZERO);
             } else if (probe == null && Instant.now().isAfter(nextProbe)) {
                 var url = rewrite("http://0.0.0.0" + Yaml.probeTarget(container, "readinessProbe"));
-                var request = HttpRequest.newBuilder(URI.create(url)).timeout(Cluster.PATIENCE);
+                var request = HttpRequest.newBuilder(URI.create(url)).timeout(Cluster.WAIT_TIMEOUT);
                 probe = http.sendAsync(request.build(), HttpResponse.BodyHandlers.discarding())
                         .thenApply(response -> response.statusCode() == HttpURLConnection.HTTP_OK)
                         .exceptionally(_ -> false);
@@ -392,21 +392,21 @@ final class Kubelet implements AutoCloseable {
         private void report(String phase) throws IOException, InterruptedException {
             var state = "'phase': '" + phase + "', 'conditions': [{'type': 'Ready', 'status': '"
                     + (ready ? "True" : "False") + "'";
-            if (!state.equals(reported)) {
+            if (!state.equals(reportedState)) {
                 var time = Instant.ofEpochSecond(Instant.now().getEpochSecond());
                 send("PATCH", "/status", "{'status': {" + state + ", 'lastTransitionTime': '" + time + "'}]}}");
-                reported = state;
+                reportedState = state;
                 log(name + " is " + phase + (ready ? " and ready" : ""));
             }
         }
 
         /// @param json with single quotes
         private void send(String method, String subresource, String json) throws IOException, InterruptedException {
-            var _ = plane.send(method, namespacePath + "pods/" + name + subresource, json.replace('\'', '"'));
+            var _ = controlPlane.send(method, namespacePath + "pods/" + name + subresource, json.replace('\'', '"'));
         }
 
         private JsonElement read(String object) throws IOException, InterruptedException {
-            return plane.get(namespacePath + object).orElseThrow(() -> new IOException("waiting for " + object));
+            return controlPlane.get(namespacePath + object).orElseThrow(() -> new IOException("waiting for " + object));
         }
     }
 }

@@ -15,9 +15,9 @@ final class Packages {
     private Packages() {}
 
     static synchronized Path directory() throws IOException, InterruptedException {
-        var given = System.getProperty("cetera.packages");
-        if (given != null) {
-            return Program.repository().resolve(given);
+        var configuredDir = System.getProperty("cetera.packages");
+        if (configuredDir != null) {
+            return Program.repository().resolve(configuredDir);
         }
         var target = Files.createDirectories(Program.repository().resolve("lab/target"));
         var output = target.resolve("packages");
@@ -40,9 +40,9 @@ final class Packages {
     }
 
     /// Returns the file of the last build whose name has this ending.
-    static Path file(String ending) throws IOException, InterruptedException {
+    static Path file(String suffix) throws IOException, InterruptedException {
         return Files.readAllLines(directory().resolve("SHA256SUMS")).stream()
-                .filter(line -> line.endsWith(ending))
+                .filter(line -> line.endsWith(suffix))
                 .map(line -> line.substring(line.indexOf("  ") + 2))
                 .findFirst()
                 .map(directory()::resolve)
@@ -50,7 +50,7 @@ final class Packages {
     }
 
     /// Returns that file's path in a [Sandbox].
-    static String inSandbox(String ending) throws IOException, InterruptedException {
-        return "/packages/" + file(ending).getFileName();
+    static String inSandbox(String suffix) throws IOException, InterruptedException {
+        return "/packages/" + file(suffix).getFileName();
     }
 }

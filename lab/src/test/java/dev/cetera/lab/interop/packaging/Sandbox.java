@@ -15,7 +15,7 @@ import java.util.List;
 /// install packages and use etcd's default ports. Everything in it ends when it is closed, or when the test's JVM ends.
 /// `/packages` holds the packages, and `/shared` is the test's directory. Confined to the test's thread.
 final class Sandbox implements AutoCloseable {
-    private static final String SETUP = """
+    private static final String SETUP_SCRIPT = """
             set -eu
             shared=$1 packages=$2
             shift 2
@@ -45,33 +45,34 @@ final class Sandbox implements AutoCloseable {
     private static final String PATH = "PATH=/usr/sbin:/usr/bin:/sbin:/bin";
 
     private final Path directory;
-    private final Process holder;
-    private final long init;
+    private final Process namespaceHolder;
+    private final long initPid;
     private final List<Job> jobs = new ArrayList<>();
 
     Sandbox(Path directory) throws IOException, InterruptedException {
         this.directory = directory;
         Files.createDirectory(directory.resolve("layers"));
-        var errors = directory.resolve("sandbox.err");
+        var errorFile = directory.resolve("sandbox.err");
         var command =
                 new ArrayList<>(List.of("unshare --mount --pid --net --uts --ipc --fork --kill-child".split(" ")));
-        command.addAll(List.of("env", "-i", PATH, "bash", "-c", SETUP, "sandbox", directory.toString()));
+        command.addAll(List.of("env", "-i", PATH, "bash", "-c", SETUP_SCRIPT, "sandbox", directory.toString()));
         command.addAll(List.of(
                 Packages.directory().toString(),
                 Program.repository().toString(),
                 System.getProperty("java.home"),
                 "/usr/lib/jvm",
                 System.getProperty("user.home") + "/.m2"));
-        holder = new ProcessBuilder(command).redirectError(errors.toFile()).start();
-        if (!"ready".equals(holder.inputReader().readLine())) {
-            throw new IOException("cannot create the sandbox, which needs root: " + Files.readString(errors));
+        namespaceHolder =
+                new ProcessBuilder(command).redirectError(errorFile.toFile()).start();
+        if (!"ready".equals(namespaceHolder.inputReader().readLine())) {
+            throw new IOException("cannot create the sandbox, which needs root: " + Files.readString(errorFile));
         }
-        init = holder.children().findFirst().orElseThrow().pid();
+        initPid = namespaceHolder.children().findFirst().orElseThrow().pid();
     }
 
     /// Starts a bash script as root, with an empty environment. The first command that fails ends it.
     Job start(String script, String... arguments) throws IOException {
-        var command = new ArrayList<>(List.of("nsenter", "--target", String.valueOf(init)));
+        var command = new ArrayList<>(List.of("nsenter", "--target", String.valueOf(initPid)));
         command.addAll(List.of("--mount --pid --net --uts --ipc --root --wd env -i".split(" ")));
         command.addAll(List.of(PATH, "bash", "-euo", "pipefail", "-c", script, "script"));
         command.addAll(List.of(arguments));
@@ -89,7 +90,7 @@ final class Sandbox implements AutoCloseable {
     void awaitHealthy(Job server, String url) throws IOException {
         Await.await(
                 url,
-                Cluster.PATIENCE.multipliedBy(2),
+                Cluster.WAIT_TIMEOUT.multipliedBy(2),
                 () -> !server.isAlive()
                         || start("curl -fsS --max-time 10 \"$1\" || { sleep 0.1; false; }", url)
                                         .exitCode()
@@ -100,14 +101,14 @@ final class Sandbox implements AutoCloseable {
     }
 
     /// Kills the scripts that are still running.
-    void endJobs() {
+    void killJobs() {
         jobs.forEach(Job::kill);
         jobs.clear();
     }
 
     @Override
     public void close() throws IOException {
-        holder.getOutputStream().close();
-        holder.onExit().join();
+        namespaceHolder.getOutputStream().close();
+        namespaceHolder.onExit().join();
     }
 }

@@ -20,7 +20,7 @@ final class Yaml {
     }
 
     /// Returns the element at a path of keys and indexes, such as `spec.containers.0`.
-    static JsonElement at(JsonElement root, String path) {
+    static JsonElement get(JsonElement root, String path) {
         var element = find(root, path);
         if (element == null) {
             throw new AssertionError("no " + path + " in " + root);
@@ -34,10 +34,10 @@ final class Yaml {
 
     private static @Nullable JsonElement find(JsonElement root, String path) {
         var element = root;
-        for (var step : path.split("\\.", -1)) {
+        for (var segment : path.split("\\.", -1)) {
             element = element.isJsonArray()
-                    ? element.getAsJsonArray().get(Integer.parseInt(step))
-                    : element.getAsJsonObject().get(step);
+                    ? element.getAsJsonArray().get(Integer.parseInt(segment))
+                    : element.getAsJsonObject().get(segment);
             if (element == null) {
                 return null;
             }
@@ -46,11 +46,11 @@ final class Yaml {
     }
 
     static String text(JsonElement root, String path) {
-        return at(root, path).getAsString();
+        return get(root, path).getAsString();
     }
 
     static List<JsonElement> list(JsonElement root, String path) {
-        return at(root, path).getAsJsonArray().asList();
+        return get(root, path).getAsJsonArray().asList();
     }
 
     static List<String> texts(JsonElement root, String path) {
@@ -73,9 +73,9 @@ final class Yaml {
     /// Returns the part of a probe's URL after the host, such as `:2381/readyz`.
     static String probeTarget(JsonElement container, String probe) {
         var port = list(container, "ports").stream()
-                .filter(each -> text(each, "name").equals(text(container, probe + ".httpGet.port")))
+                .filter(candidate -> text(candidate, "name").equals(text(container, probe + ".httpGet.port")))
                 .findFirst()
                 .orElseThrow();
-        return ":" + at(port, "containerPort").getAsInt() + text(container, probe + ".httpGet.path");
+        return ":" + get(port, "containerPort").getAsInt() + text(container, probe + ".httpGet.path");
     }
 }

@@ -24,16 +24,17 @@ import org.jspecify.annotations.Nullable;
 /// between two runs of etcd: times, raft positions, the ID of an added member, and the order of an unsorted listing.
 /// Confined to one thread.
 final class Transcript {
-    private static final Set<String> FRAMING = Set.of("date", "content-length", "transfer-encoding", "connection");
+    private static final Set<String> FRAMING_HEADERS =
+            Set.of("date", "content-length", "transfer-encoding", "connection");
 
     private final V2Http http;
     private final Member member;
     private final List<String> entries = new ArrayList<>();
     private String authorization = "";
     private String contentType = "";
-    private String added = "{added}";
+    private String addedMemberId = "{added}";
     private long index;
-    private long mark;
+    private long markedIndex;
     private @Nullable BufferedReader watch;
 
     Transcript(V2Http http, Member member) {
@@ -46,35 +47,37 @@ final class Transcript {
     }
 
     void run(String line) throws IOException, InterruptedException {
-        var words = line.split(" ", 2);
-        var rest = words.length > 1 ? words[1] : "";
-        switch (words[0]) {
+        var parts = line.split(" ", 2);
+        var arguments = parts.length > 1 ? parts[1] : "";
+        switch (parts[0]) {
             case "", "#" -> {}
-            case "AUTH" -> authorization = rest;
+            case "AUTH" -> authorization = arguments;
             case "USER" ->
-                authorization = "Basic " + Base64.getEncoder().encodeToString(rest.getBytes(StandardCharsets.UTF_8));
-            case "TYPE" -> contentType = rest;
-            case "MARK" -> mark = index;
+                authorization =
+                        "Basic " + Base64.getEncoder().encodeToString(arguments.getBytes(StandardCharsets.UTF_8));
+            case "TYPE" -> contentType = arguments;
+            case "MARK" -> markedIndex = index;
             case "OPEN" -> {
                 if (watch != null) {
                     watch.close();
                 }
-                var response = http.client.send(request("GET", rest), BodyHandlers.ofInputStream());
+                var response = http.client.send(request("GET", arguments), BodyHandlers.ofInputStream());
                 watch = new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8));
-                record(line, head(response));
+                record(line, formatHead(response));
             }
             case "NEXT" ->
                 record(line, String.valueOf(Objects.requireNonNull(watch).readLine()));
-            default -> send(line, request(words[0], rest));
+            default -> send(line, request(parts[0], arguments));
         }
     }
 
-    private HttpRequest request(String method, String rest) {
-        var parts = rest.replace("{mark}", Long.toString(mark))
+    private HttpRequest request(String method, String arguments) {
+        var parts = arguments
+                .replace("{mark}", Long.toString(markedIndex))
                 .replace("{index}", Long.toString(index))
-                .replace("{added}", added)
+                .replace("{added}", addedMemberId)
                 .replace("{peer}", member.peerUrl())
-                .replace("{3MB}", rest.contains("{3MB}") ? "x".repeat(3_000_000) : "")
+                .replace("{3MB}", arguments.contains("{3MB}") ? "x".repeat(3_000_000) : "")
                 .replace("{8KB}", "y".repeat(8_000))
                 .split(" ", 2);
         var request = V2Http.request(member, method, parts[0], parts.length > 1 ? parts[1] : "");
@@ -91,7 +94,8 @@ final class Transcript {
         var response = http.client.send(request, BodyHandlers.ofString());
         var body = response.body();
         if (line.startsWith("POST /v2/members") && response.statusCode() == 201) {
-            added = JsonParser.parseString(body).getAsJsonObject().get("id").getAsString();
+            addedMemberId =
+                    JsonParser.parseString(body).getAsJsonObject().get("id").getAsString();
         }
         if (body.contains("\"nodes\"") && !line.contains("sorted=true")) {
             var event = JsonParser.parseString(body).getAsJsonObject();
@@ -101,7 +105,7 @@ final class Transcript {
         if (line.contains("/v2/stats/self")) {
             body = body.replaceAll("(\"startTime\"|\"uptime\"):\"[^\"]+\"", "$1:TIME");
         }
-        record(line, head(response) + "\n" + body);
+        record(line, formatHead(response) + "\n" + body);
     }
 
     private static void sort(JsonObject node) {
@@ -111,17 +115,17 @@ final class Transcript {
         }
     }
 
-    private String head(HttpResponse<?> response) {
+    private String formatHead(HttpResponse<?> response) {
         index = Math.max(
                 index, response.headers().firstValueAsLong("X-Etcd-Index").orElse(0));
         var headers = new TreeMap<>(response.headers().map());
-        headers.keySet().removeAll(FRAMING);
+        headers.keySet().removeAll(FRAMING_HEADERS);
         headers.replaceAll((name, values) -> name.startsWith("x-raft-") ? List.of("N") : values);
         return response.statusCode() + " " + headers;
     }
 
     private void record(String line, String response) {
-        var masked = response.replace(added, "{added}")
+        var masked = response.replace(addedMemberId, "{added}")
                 .replaceAll("\"expiration\":\"[-0-9]{10}T[:0-9]{8}(\\.[0-9]+)?Z\"", "\"expiration\":TIME")
                 .replaceAll("\"ttl\":(9[0-9][0-9]|1000)\\b", "\"ttl\":1000");
         entries.add("#" + entries.size() + " " + line + "\n"

@@ -20,20 +20,20 @@ final class V2BytesInteropTest {
     private final V2Http http = new V2Http();
 
     @Test
-    void requestsThatDifferInAnInvalidByteAreReplayedAsEtcdAppliedThem() throws Exception {
-        var member = evidence.closing(Member.in(evidence.directory(), "member"));
+    void v2ReplayComparesNonUtf8KeysAndValuesAsBytes() throws Exception {
+        var member = evidence.closing(Member.create(evidence.directory(), "member"));
         member.start(Program.etcd("3.3"));
         assertThat(put(member, "k", "value=%ff%fd")).isEqualTo(201);
         assertThat(put(member, "k", "value=swapped&prevValue=%ff%fe")).isEqualTo(412);
         assertThat(put(member, "dir/%ff%fd", "value=first")).isEqualTo(201);
         assertThat(put(member, "dir/%ff%fe", "value=second")).isEqualTo(201);
-        var all = "/v2/keys?recursive=true&sorted=true&quorum=true";
-        var expected = member.get(all).body();
+        var listAllPath = "/v2/keys?recursive=true&sorted=true&quorum=true";
+        var expected = member.get(listAllPath).body();
         assertThat(expected).contains("first", "second").doesNotContain("swapped");
 
         member.terminate();
         member.start(Program.underTest());
-        assertThat(member.get(all).body()).isEqualTo(expected);
+        assertThat(member.get(listAllPath).body()).isEqualTo(expected);
     }
 
     private int put(Member member, String key, String form) throws Exception {

@@ -19,7 +19,7 @@ final class V2Http implements AutoCloseable {
 
     static HttpRequest.Builder request(Member member, String method, String target, String body) {
         return HttpRequest.newBuilder(URI.create(member.endpoint() + target))
-                .timeout(Cluster.PATIENCE)
+                .timeout(Cluster.WAIT_TIMEOUT)
                 .method(method, BodyPublishers.ofString(body))
                 .header("Content-Type", body.startsWith("{") ? "application/json" : FORM);
     }

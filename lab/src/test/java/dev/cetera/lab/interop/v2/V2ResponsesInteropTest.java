@@ -27,10 +27,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("interop")
 final class V2ResponsesInteropTest {
 
-    private static final int GENERATED = 800;
+    private static final int GENERATED_REQUESTS = 800;
 
     /// Successful writes, which together with the others overflow the history of 1,000 events.
-    private static final int FILLERS = 700;
+    private static final int FILLER_WRITES = 700;
 
     @TempDir
     private Path dir;
@@ -42,13 +42,13 @@ final class V2ResponsesInteropTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void responsesAreThoseOfEtcd(long seed) throws Exception {
+    void v2ResponsesMatchEtcd33(long seed) throws Exception {
         var lines = script(seed);
-        try (var member = Member.in(dir, "m1")) {
+        try (var member = Member.create(dir, "m1")) {
             var expected = transcript(member, Program.etcd("3.3"), lines);
             Files.move(member.dataDir(), dir.resolve("etcd-data"));
             var actual = transcript(member, Program.underTest(), lines);
-            assertThat(actual).hasSameSizeAs(expected).hasSizeGreaterThan(GENERATED + FILLERS + 300);
+            assertThat(actual).hasSameSizeAs(expected).hasSizeGreaterThan(GENERATED_REQUESTS + FILLER_WRITES + 300);
             var softly = new SoftAssertions();
             for (int i = 0; i < expected.size() && softly.errorsCollected().size() < 20; i++) {
                 softly.assertThat(actual.get(i)).isEqualTo(expected.get(i));
@@ -61,7 +61,7 @@ final class V2ResponsesInteropTest {
         member.start(program);
         try (var http = new V2Http()) {
             // The member, its attributes and the cluster version are the first three changes.
-            Await.await("the cluster version", Cluster.PATIENCE, () -> V2Http.index(member.get("/v2/keys")) == 3);
+            Await.await("the cluster version", Cluster.WAIT_TIMEOUT, () -> V2Http.index(member.get("/v2/keys")) == 3);
             var transcript = new Transcript(http, member);
             for (var line : lines) {
                 transcript.run(line);
@@ -80,10 +80,10 @@ final class V2ResponsesInteropTest {
                     .lines()
                     .toList()) {
                 if (line.equals("GENERATE")) {
-                    for (int i = 0; i < GENERATED; i++) {
+                    for (int i = 0; i < GENERATED_REQUESTS; i++) {
                         lines.add(generate(random));
                     }
-                    lines.addAll(Collections.nCopies(FILLERS, "PUT /v2/keys/filler"));
+                    lines.addAll(Collections.nCopies(FILLER_WRITES, "PUT /v2/keys/filler"));
                 } else {
                     lines.add(line);
                 }

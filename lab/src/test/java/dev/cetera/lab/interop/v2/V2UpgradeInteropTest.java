@@ -31,8 +31,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class V2UpgradeInteropTest {
     private static final int LARGE_VALUES = 110;
-    private static final String LARGE = "x".repeat(500_000);
-    private static final String ALL = "/v2/keys?recursive=true&sorted=true&quorum=true";
+    private static final String LARGE_VALUE = "x".repeat(500_000);
+    private static final String LIST_ALL_PATH = "/v2/keys?recursive=true&sorted=true&quorum=true";
 
     @RegisterExtension
     final Evidence evidence = new Evidence();
@@ -72,15 +72,15 @@ final class V2UpgradeInteropTest {
         assertThat(writer.get()).isGreaterThanOrEqualTo(acknowledged.size());
 
         for (var member : members) {
-            var stored = new TreeMap<String, Long>();
+            var storedIndexes = new TreeMap<String, Long>();
             for (var child :
                     node(member.get("/v2/keys/load?quorum=true").body()).getAsJsonArray("nodes")) {
                 var file = child.getAsJsonObject();
-                stored.put(
+                storedIndexes.put(
                         file.get("value").getAsString(),
                         file.get("modifiedIndex").getAsLong());
             }
-            assertThat(stored).as(member.name()).containsAllEntriesOf(acknowledged);
+            assertThat(storedIndexes).as(member.name()).containsAllEntriesOf(acknowledged);
             var login = V2Http.request(member, "GET", "/v2/auth/users/root", "")
                     .header("Authorization", "Basic cm9vdDpw"); // root:p
             assertThat(http.client
@@ -137,13 +137,14 @@ final class V2UpgradeInteropTest {
                 .start(List.of(Program.etcd("3.2")));
         var first = cluster.member(0);
         for (int i = 0; i < LARGE_VALUES; i++) {
-            put(first, "/v2/keys/large/" + i + "?noValueOnSuccess=true", "value=" + i + LARGE);
+            put(first, "/v2/keys/large/" + i + "?noValueOnSuccess=true", "value=" + i + LARGE_VALUE);
         }
         // etcd keeps 5,000 entries behind a snapshot.
-        var small = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
-        cluster.direct(first).putAll(5_200, _ -> small);
+        var smallPut =
+                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
+        cluster.connection(first).putAll(5_200, _ -> smallPut);
         cluster.eventually("the log is compacted", () -> first.logFrom(0).contains("compacted raft log at"));
-        var expected = first.get(ALL).body();
+        var expected = first.get(LIST_ALL_PATH).body();
         assertThat(expected.length()).isGreaterThan(50 << 20);
 
         var second = cluster.add("m2", first);
@@ -159,12 +160,13 @@ final class V2UpgradeInteropTest {
     }
 
     private static void catchUp(Member member, Program program, String expected, String source) throws Exception {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         member.launch(program);
         member.awaitHealthy(Duration.ofMinutes(2));
-        System.out.printf("%s caught up %s in %.1f s%n", program.name(), source, (System.nanoTime() - began) / 1e9);
+        System.out.printf(
+                "%s caught up %s in %.1f s%n", program.name(), source, (System.nanoTime() - startNanos) / 1e9);
         // Not isEqualTo, which would print both.
-        assertThat(member.get(ALL).body().equals(expected))
+        assertThat(member.get(LIST_ALL_PATH).body().equals(expected))
                 .as("all keys, %s", source)
                 .isTrue();
     }

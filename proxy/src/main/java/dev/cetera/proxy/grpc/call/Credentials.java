@@ -19,14 +19,14 @@ public record Credentials(Map<String, String> metadata) {
     }
 
     public static Credentials of(Metadata headers) {
-        var kept = new HashMap<String, String>();
+        var forwarded = new HashMap<String, String>();
         for (var key : MetadataKeys.ALL) {
             var values = headers.getAll(key);
             if (values != null && !key.equals(MetadataKeys.CLIENT_VERSION)) {
-                kept.put(key.name(), values.iterator().next());
+                forwarded.put(key.name(), values.iterator().next());
             }
         }
-        return new Credentials(kept);
+        return new Credentials(forwarded);
     }
 
     /// Returns the settings for an upstream call on this caller's behalf.

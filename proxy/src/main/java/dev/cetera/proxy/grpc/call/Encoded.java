@@ -37,25 +37,27 @@ public final class Encoded {
     /// Reads a member's response.
     private static Payload read(InputStream stream) {
         try {
-            return Spool.resolve(Payload.of(stream instanceof KnownLength ? readKnown(stream) : stream.readAllBytes()));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return Spool.resolve(
+                    Payload.of(stream instanceof KnownLength ? readKnownLength(stream) : stream.readAllBytes()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private static byte[] readKnown(InputStream stream) throws IOException {
+    private static byte[] readKnownLength(InputStream stream) throws IOException {
         var bytes = new byte[stream.available()];
         new DataInputStream(stream).readFully(bytes);
         return bytes;
     }
 
     /// Returns a copy of the method whose responses are not parsed.
-    public static <Q> MethodDescriptor<Q, Payload> responses(MethodDescriptor<Q, ?> method) {
-        return responses(method, Function.identity());
+    public static <Q> MethodDescriptor<Q, Payload> withRawResponses(MethodDescriptor<Q, ?> method) {
+        return withRawResponses(method, Function.identity());
     }
 
     /// Returns a copy of the method whose responses are converted on a thread of the transport.
-    public static <Q, A> MethodDescriptor<Q, A> responses(MethodDescriptor<Q, ?> method, Function<Payload, A> convert) {
+    public static <Q, A> MethodDescriptor<Q, A> withRawResponses(
+            MethodDescriptor<Q, ?> method, Function<Payload, A> convert) {
         var marshaller = new MethodDescriptor.Marshaller<A>() {
             @Override
             public InputStream stream(A response) {
@@ -78,19 +80,21 @@ public final class Encoded {
             var in = message.toByteString().newCodedInput();
             in.enableAliasing(true);
             return parser.parseFrom(in);
-        } catch (InvalidProtocolBufferException malformed) {
+        } catch (InvalidProtocolBufferException e) {
             throw Status.INTERNAL
-                    .withDescription("malformed response from a member: " + malformed.getMessage())
+                    .withDescription("malformed response from a member: " + e.getMessage())
                     .asRuntimeException();
         }
     }
 
     /// Returns a function that applies a transformation to an encoded message; see [PiecewiseChange] for its rules.
-    public static <A extends Message> UnaryOperator<Payload> changing(Parser<A> parser, UnaryOperator<A> change) {
+    public static <A extends Message> UnaryOperator<Payload> transformer(Parser<A> parser, UnaryOperator<A> transform) {
         var type = parse(Payload.EMPTY, parser).getDescriptorForType();
-        UnaryOperator<Payload> whole =
-                message -> Payload.of(change.apply(parse(message, parser)).toByteArray());
-        return message -> message.isSpooled() ? PiecewiseChange.apply(message, type, whole) : whole.apply(message);
+        UnaryOperator<Payload> transformInMemory =
+                message -> Payload.of(transform.apply(parse(message, parser)).toByteArray());
+        return message -> message.isSpooled()
+                ? PiecewiseChange.apply(message, type, transformInMemory)
+                : transformInMemory.apply(message);
     }
 
     /// Implements the interfaces that let gRPC and the listener copy a message directly into their buffers.

@@ -29,98 +29,99 @@ public record Namespace(ByteString prefix) {
     /// Returns the end of the range of all keys that start with `prefix`.
     public static ByteString prefixEnd(ByteString prefix) {
         var bytes = prefix.toByteArray();
-        for (int last = bytes.length - 1; last >= 0; last--) {
-            if (++bytes[last] != 0) {
-                return ByteString.copyFrom(bytes, 0, last + 1);
+        for (int i = bytes.length - 1; i >= 0; i--) {
+            if (++bytes[i] != 0) {
+                return ByteString.copyFrom(bytes, 0, i + 1);
             }
         }
         return UNBOUNDED;
     }
 
     /// Maps a range end into the namespace.
-    public ByteString end(ByteString end) {
+    public ByteString mapRangeEnd(ByteString end) {
         return end.isEmpty() ? end : end.equals(UNBOUNDED) ? prefixEnd(prefix) : prefix.concat(end);
     }
 
     /// Prefixes a key. An empty single key stays empty, so that the member rejects it.
-    private ByteString key(ByteString key, ByteString end) {
+    private ByteString mapKey(ByteString key, ByteString end) {
         return key.isEmpty() && end.isEmpty() ? key : prefix.concat(key);
     }
 
-    public RangeRequest add(RangeRequest request) {
+    public RangeRequest addPrefix(RangeRequest request) {
         return request.toBuilder()
-                .setKey(key(request.getKey(), request.getRangeEnd()))
-                .setRangeEnd(end(request.getRangeEnd()))
+                .setKey(mapKey(request.getKey(), request.getRangeEnd()))
+                .setRangeEnd(mapRangeEnd(request.getRangeEnd()))
                 .build();
     }
 
-    public PutRequest add(PutRequest request) {
+    public PutRequest addPrefix(PutRequest request) {
         return request.toBuilder()
-                .setKey(key(request.getKey(), ByteString.EMPTY))
+                .setKey(mapKey(request.getKey(), ByteString.EMPTY))
                 .build();
     }
 
-    public DeleteRangeRequest add(DeleteRangeRequest request) {
+    public DeleteRangeRequest addPrefix(DeleteRangeRequest request) {
         return request.toBuilder()
-                .setKey(key(request.getKey(), request.getRangeEnd()))
-                .setRangeEnd(end(request.getRangeEnd()))
+                .setKey(mapKey(request.getKey(), request.getRangeEnd()))
+                .setRangeEnd(mapRangeEnd(request.getRangeEnd()))
                 .build();
     }
 
-    public TxnRequest add(TxnRequest request) {
+    public TxnRequest addPrefix(TxnRequest request) {
         var txn = request.toBuilder();
         for (var compare : txn.getCompareBuilderList()) {
-            compare.setKey(key(compare.getKey(), compare.getRangeEnd())).setRangeEnd(end(compare.getRangeEnd()));
+            compare.setKey(mapKey(compare.getKey(), compare.getRangeEnd()))
+                    .setRangeEnd(mapRangeEnd(compare.getRangeEnd()));
         }
-        txn.getSuccessBuilderList().forEach(this::addTo);
-        txn.getFailureBuilderList().forEach(this::addTo);
+        txn.getSuccessBuilderList().forEach(this::addPrefixTo);
+        txn.getFailureBuilderList().forEach(this::addPrefixTo);
         return txn.build();
     }
 
-    private void addTo(RequestOp.Builder op) {
+    private void addPrefixTo(RequestOp.Builder op) {
         switch (op.getRequestCase()) {
-            case REQUEST_RANGE -> op.setRequestRange(add(op.getRequestRange()));
-            case REQUEST_PUT -> op.setRequestPut(add(op.getRequestPut()));
-            case REQUEST_DELETE_RANGE -> op.setRequestDeleteRange(add(op.getRequestDeleteRange()));
-            case REQUEST_TXN -> op.setRequestTxn(add(op.getRequestTxn()));
+            case REQUEST_RANGE -> op.setRequestRange(addPrefix(op.getRequestRange()));
+            case REQUEST_PUT -> op.setRequestPut(addPrefix(op.getRequestPut()));
+            case REQUEST_DELETE_RANGE -> op.setRequestDeleteRange(addPrefix(op.getRequestDeleteRange()));
+            case REQUEST_TXN -> op.setRequestTxn(addPrefix(op.getRequestTxn()));
             case REQUEST_NOT_SET -> {}
         }
     }
 
-    public RangeResponse remove(RangeResponse response) {
+    public RangeResponse removePrefix(RangeResponse response) {
         var builder = response.toBuilder();
-        builder.getKvsBuilderList().forEach(this::removeFrom);
+        builder.getKvsBuilderList().forEach(this::removePrefixFrom);
         return builder.build();
     }
 
-    public RangeStreamResponse remove(RangeStreamResponse response) {
+    public RangeStreamResponse removePrefix(RangeStreamResponse response) {
         return response.toBuilder()
-                .setRangeResponse(remove(response.getRangeResponse()))
+                .setRangeResponse(removePrefix(response.getRangeResponse()))
                 .build();
     }
 
-    public PutResponse remove(PutResponse response) {
+    public PutResponse removePrefix(PutResponse response) {
         var builder = response.toBuilder();
         if (builder.hasPrevKv()) {
-            removeFrom(builder.getPrevKvBuilder());
+            removePrefixFrom(builder.getPrevKvBuilder());
         }
         return builder.build();
     }
 
-    public DeleteRangeResponse remove(DeleteRangeResponse response) {
+    public DeleteRangeResponse removePrefix(DeleteRangeResponse response) {
         var builder = response.toBuilder();
-        builder.getPrevKvsBuilderList().forEach(this::removeFrom);
+        builder.getPrevKvsBuilderList().forEach(this::removePrefixFrom);
         return builder.build();
     }
 
-    public TxnResponse remove(TxnResponse response) {
+    public TxnResponse removePrefix(TxnResponse response) {
         var builder = response.toBuilder();
-        builder.getResponsesBuilderList().forEach(this::removeFrom);
+        builder.getResponsesBuilderList().forEach(this::removePrefixFrom);
         return builder.build();
     }
 
     /// Removes the prefix from the lease's keys and drops those outside the namespace.
-    public LeaseTimeToLiveResponse remove(LeaseTimeToLiveResponse response) {
+    public LeaseTimeToLiveResponse removePrefix(LeaseTimeToLiveResponse response) {
         var keys = response.getKeysList().stream()
                 .filter(key -> key.startsWith(prefix))
                 .map(key -> key.substring(prefix.size()))
@@ -128,29 +129,29 @@ public record Namespace(ByteString prefix) {
         return response.toBuilder().clearKeys().addAllKeys(keys).build();
     }
 
-    public Event remove(Event event) {
+    public Event removePrefix(Event event) {
         if (isEmpty()) {
             return event;
         }
         var builder = event.toBuilder();
-        removeFrom(builder.getKvBuilder());
+        removePrefixFrom(builder.getKvBuilder());
         if (builder.hasPrevKv()) {
-            removeFrom(builder.getPrevKvBuilder());
+            removePrefixFrom(builder.getPrevKvBuilder());
         }
         return builder.build();
     }
 
-    private void removeFrom(ResponseOp.Builder op) {
+    private void removePrefixFrom(ResponseOp.Builder op) {
         switch (op.getResponseCase()) {
-            case RESPONSE_RANGE -> op.setResponseRange(remove(op.getResponseRange()));
-            case RESPONSE_PUT -> op.setResponsePut(remove(op.getResponsePut()));
-            case RESPONSE_DELETE_RANGE -> op.setResponseDeleteRange(remove(op.getResponseDeleteRange()));
-            case RESPONSE_TXN -> op.setResponseTxn(remove(op.getResponseTxn()));
+            case RESPONSE_RANGE -> op.setResponseRange(removePrefix(op.getResponseRange()));
+            case RESPONSE_PUT -> op.setResponsePut(removePrefix(op.getResponsePut()));
+            case RESPONSE_DELETE_RANGE -> op.setResponseDeleteRange(removePrefix(op.getResponseDeleteRange()));
+            case RESPONSE_TXN -> op.setResponseTxn(removePrefix(op.getResponseTxn()));
             case RESPONSE_NOT_SET -> {}
         }
     }
 
-    private void removeFrom(KeyValue.Builder kv) {
+    private void removePrefixFrom(KeyValue.Builder kv) {
         kv.setKey(kv.getKey().substring(prefix.size()));
     }
 }

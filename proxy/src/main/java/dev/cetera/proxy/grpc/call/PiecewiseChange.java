@@ -28,30 +28,30 @@ final class PiecewiseChange {
             } finally {
                 out.discard();
             }
-        } catch (IOException failed) {
+        } catch (IOException e) {
             throw Status.RESOURCE_EXHAUSTED
-                    .withDescription("grpcproxy: cannot spool a response: " + failed.getMessage())
+                    .withDescription("grpcproxy: cannot spool a response: " + e.getMessage())
                     .asRuntimeException();
         }
     }
 
     private static void write(Payload message, Descriptor type, UnaryOperator<Payload> change, Spool.SpoolFile out)
             throws IOException {
-        int written = 0;
+        int writtenOffset = 0;
         for (var fields = new FieldCursor(message); fields.next(); ) {
             var field = type.findFieldByNumber(fields.number());
             if (fields.end() - fields.start() > PIECE_BYTES && field != null && isDivisible(field)) {
-                writePiece(message.slice(written, fields.start()), change, out);
-                var content = apply(fields.value(), field.getMessageType(), within(field.getNumber(), change));
-                out.write(ByteBuffer.wrap(prefix(field.getNumber(), content.size())));
+                writePiece(message.slice(writtenOffset, fields.start()), change, out);
+                var content = apply(fields.value(), field.getMessageType(), nestedChange(field.getNumber(), change));
+                out.write(ByteBuffer.wrap(fieldPrefix(field.getNumber(), content.size())));
                 out.write(content.buffer());
-                written = fields.end();
-            } else if (fields.end() - written >= PIECE_BYTES) {
-                writePiece(message.slice(written, fields.end()), change, out);
-                written = fields.end();
+                writtenOffset = fields.end();
+            } else if (fields.end() - writtenOffset >= PIECE_BYTES) {
+                writePiece(message.slice(writtenOffset, fields.end()), change, out);
+                writtenOffset = fields.end();
             }
         }
-        writePiece(message.slice(written), change, out);
+        writePiece(message.slice(writtenOffset), change, out);
     }
 
     private static void writePiece(Payload piece, UnaryOperator<Payload> change, Spool.SpoolFile out)
@@ -69,9 +69,9 @@ final class PiecewiseChange {
     }
 
     /// Returns the change for the content of a field.
-    private static UnaryOperator<Payload> within(int number, UnaryOperator<Payload> change) {
+    private static UnaryOperator<Payload> nestedChange(int fieldNumber, UnaryOperator<Payload> change) {
         return piece -> {
-            var prefix = prefix(number, piece.size());
+            var prefix = fieldPrefix(fieldNumber, piece.size());
             var field = ByteBuffer.allocate(prefix.length + piece.size())
                     .put(prefix)
                     .put(piece.buffer());
@@ -81,15 +81,15 @@ final class PiecewiseChange {
     }
 
     /// Returns the tag and the length of a field.
-    private static byte[] prefix(int number, int length) {
-        var bytes =
-                new byte[CodedOutputStream.computeTagSize(number) + CodedOutputStream.computeUInt32SizeNoTag(length)];
+    private static byte[] fieldPrefix(int fieldNumber, int length) {
+        var bytes = new byte
+                [CodedOutputStream.computeTagSize(fieldNumber) + CodedOutputStream.computeUInt32SizeNoTag(length)];
         var out = CodedOutputStream.newInstance(bytes);
         try {
-            out.writeTag(number, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+            out.writeTag(fieldNumber, WireFormat.WIRETYPE_LENGTH_DELIMITED);
             out.writeUInt32NoTag(length);
-        } catch (IOException wrongSize) {
-            throw new IllegalStateException("a field prefix differs from its computed size", wrongSize);
+        } catch (IOException e) {
+            throw new IllegalStateException("a field prefix differs from its computed size", e);
         }
         return bytes;
     }

@@ -13,10 +13,10 @@ import java.util.function.Consumer;
 public final class ProxyThread implements Executor, AutoCloseable {
 
     private final ScheduledThreadPoolExecutor executor;
-    private final Consumer<Throwable> fatal;
+    private final Consumer<Throwable> onFatalError;
 
-    public ProxyThread(String name, Consumer<Throwable> fatal) {
-        this.fatal = fatal;
+    public ProxyThread(String name, Consumer<Throwable> onFatalError) {
+        this.onFatalError = onFatalError;
         this.executor = new ScheduledThreadPoolExecutor(
                 1, Thread.ofPlatform().name(name).daemon().factory(), new ThreadPoolExecutor.DiscardPolicy());
     }
@@ -33,11 +33,11 @@ public final class ProxyThread implements Executor, AutoCloseable {
     private void run(Runnable task) {
         try {
             task.run();
-        } catch (RuntimeException | Error failed) {
+        } catch (RuntimeException | Error e) {
             if (executor.isShutdown()) {
                 return; // the task used a connection or an event loop that was closed concurrently
             }
-            fatal.accept(failed);
+            onFatalError.accept(e);
         }
     }
 

@@ -26,14 +26,14 @@ public final class Spool implements MessageSpool {
     private static final long MAX_BYTES = 8L << 30;
 
     /// The files grow by this much between two forced garbage collections; they put no pressure on the heap.
-    private static final long COLLECTION_BYTES = 512 << 20;
+    private static final long GC_INTERVAL_BYTES = 512 << 20;
 
     /// How long a finished response waits for its marshaller, which a canceled call never runs.
-    private static final long CLAIM_SECONDS = 60;
+    private static final long CLAIM_TIMEOUT_SECONDS = 60;
 
     private static final Log LOG = Log.of("proxy/grpcproxy");
-    private static final AtomicLong BYTES = new AtomicLong();
-    private static final AtomicLong BYTES_EVER = new AtomicLong();
+    private static final AtomicLong BYTES_IN_USE = new AtomicLong();
+    private static final AtomicLong TOTAL_BYTES_SPOOLED = new AtomicLong();
     private static final AtomicLong NEXT_ID = new AtomicLong();
     private static final Map<Long, Payload> UNCLAIMED = new ConcurrentHashMap<>();
 
@@ -51,8 +51,8 @@ public final class Spool implements MessageSpool {
         }
         try {
             return new SpoolFile(length);
-        } catch (IOException failed) {
-            LOG.warning("cannot spool a response of " + length + " bytes: " + failed
+        } catch (IOException e) {
+            LOG.warning("cannot spool a response of " + length + " bytes: " + e
                     + "; free space in java.io.tmpdir, or find the clients that do not read");
             return null;
         }
@@ -77,12 +77,13 @@ public final class Spool implements MessageSpool {
 
         /// @param maxBytes the most that will be written
         SpoolFile(long maxBytes) throws IOException {
-            long ever = BYTES_EVER.addAndGet(maxBytes);
-            if (ever / COLLECTION_BYTES != (ever - maxBytes) / COLLECTION_BYTES && BYTES.get() > 0) {
+            long totalBytes = TOTAL_BYTES_SPOOLED.addAndGet(maxBytes);
+            if (totalBytes / GC_INTERVAL_BYTES != (totalBytes - maxBytes) / GC_INTERVAL_BYTES
+                    && BYTES_IN_USE.get() > 0) {
                 System.gc();
             }
-            if (BYTES.get() + maxBytes > MAX_BYTES) {
-                throw new IOException("responses use " + BYTES.get() + " of " + MAX_BYTES + " bytes");
+            if (BYTES_IN_USE.get() + maxBytes > MAX_BYTES) {
+                throw new IOException("responses use " + BYTES_IN_USE.get() + " of " + MAX_BYTES + " bytes");
             }
             channel = FileChannel.open(
                     Files.createTempFile("cetera-proxy-", null),
@@ -90,7 +91,7 @@ public final class Spool implements MessageSpool {
                     StandardOpenOption.WRITE,
                     StandardOpenOption.DELETE_ON_CLOSE);
             reservedBytes = maxBytes;
-            BYTES.addAndGet(maxBytes);
+            BYTES_IN_USE.addAndGet(maxBytes);
         }
 
         @Override
@@ -105,7 +106,7 @@ public final class Spool implements MessageSpool {
             var mapped = channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.position());
             channel.close();
             long reserved = reservedBytes;
-            CLEANER.register(mapped, () -> BYTES.addAndGet(-reserved));
+            CLEANER.register(mapped, () -> BYTES_IN_USE.addAndGet(-reserved));
             return new Payload(mapped);
         }
 
@@ -113,7 +114,8 @@ public final class Spool implements MessageSpool {
         public byte[] finish() throws IOException {
             long id = NEXT_ID.incrementAndGet();
             UNCLAIMED.put(id, map());
-            CompletableFuture.delayedExecutor(CLAIM_SECONDS, TimeUnit.SECONDS).execute(() -> UNCLAIMED.remove(id));
+            CompletableFuture.delayedExecutor(CLAIM_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .execute(() -> UNCLAIMED.remove(id));
             return ByteBuffer.allocate(PLACEHOLDER_BYTES).putLong(id).array();
         }
 
@@ -121,11 +123,11 @@ public final class Spool implements MessageSpool {
         @Override
         public void discard() {
             if (channel.isOpen()) {
-                BYTES.addAndGet(-reservedBytes);
+                BYTES_IN_USE.addAndGet(-reservedBytes);
                 try {
                     channel.close();
-                } catch (IOException failed) {
-                    LOG.warning("cannot close a spool file: " + failed);
+                } catch (IOException e) {
+                    LOG.warning("cannot close a spool file: " + e);
                 }
             }
         }

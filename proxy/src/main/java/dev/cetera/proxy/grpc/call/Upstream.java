@@ -20,11 +20,11 @@ public final class Upstream {
     /// Receives the events of an upstream stream, on the executor passed to [Upstream#open].
     public interface StreamObserver<A> {
         /// Called when the stream is ready to accept requests.
-        void opened();
+        void onOpen();
 
-        void message(A message);
+        void onMessage(A message);
 
-        void closed(Status status);
+        void onClose(Status status);
     }
 
     public Upstream(RawClient client) {
@@ -44,28 +44,28 @@ public final class Upstream {
 
     /// Opens a stream as soon as a member is connected. The observer is notified of the opening before any message.
     ///
-    /// @param failed an earlier stream whose member should be avoided, or null
+    /// @param failedStream an earlier stream whose member should be avoided, or null
     /// @param executor must run tasks serially, and start none before the current task has returned
     public <Q, A> StreamCall<Q, A> open(
             MethodDescriptor<Q, A> method,
             CallSettings settings,
-            @Nullable StreamCall<?, ?> failed,
+            @Nullable StreamCall<?, ?> failedStream,
             Executor executor,
             StreamObserver<A> observer) {
-        return client.open(method, settings, failed, new StreamCall.Listener<>() {
+        return client.open(method, settings, failedStream, new StreamCall.Listener<>() {
             @Override
-            public void opened(StreamCall<Q, A> stream, String endpoint) {
-                executor.execute(observer::opened);
+            public void onOpen(StreamCall<Q, A> stream, String endpoint) {
+                executor.execute(observer::onOpen);
             }
 
             @Override
-            public void message(StreamCall<Q, A> stream, A message) {
-                executor.execute(() -> observer.message(message));
+            public void onMessage(StreamCall<Q, A> stream, A message) {
+                executor.execute(() -> observer.onMessage(message));
             }
 
             @Override
-            public void closed(StreamCall<Q, A> stream, @Nullable CallFailure failure) {
-                executor.execute(() -> observer.closed(failure == null ? Status.OK : status(failure)));
+            public void onClose(StreamCall<Q, A> stream, @Nullable CallFailure failure) {
+                executor.execute(() -> observer.onClose(failure == null ? Status.OK : status(failure)));
             }
         });
     }

@@ -28,22 +28,22 @@ import org.jspecify.annotations.Nullable;
 /// The listener methods run on the event loop and only submit tasks. Everything else is confined to the coalescer's
 /// thread.
 final class ClientStream extends ServerCall.Listener<InputStream> {
-    private static final long NO_WATCH = -1;
+    private static final long NO_WATCH_ID = -1;
     private static final String DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
-    private static final String TOO_MANY =
+    private static final String TOO_MANY_WATCHERS =
             "rpc error: code = ResourceExhausted desc = grpcproxy: too many watchers; cancel some, or raise -Xmx";
 
-    private final WatchCoalescer hub;
+    private final WatchCoalescer coalescer;
     private final ServerCall<InputStream, ByteString> call;
     private final Credentials credentials;
     private final ResponseWriter writer;
     private final Map<Long, Watcher> watchers = new LinkedHashMap<>();
 
     /// Watchers that may have something to send, served round-robin.
-    private final Queue<Watcher> queue = new ArrayDeque<>();
+    private final Queue<Watcher> sendQueue = new ArrayDeque<>();
 
     /// The watchers that still await an upstream response to the current progress request.
-    private final Set<Watcher> unconfirmed = new HashSet<>();
+    private final Set<Watcher> awaitingProgress = new HashSet<>();
 
     private boolean progressRequested;
 
@@ -55,26 +55,26 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
     private boolean requestHandled;
     private boolean closed;
 
-    ClientStream(WatchCoalescer hub, ServerCall<InputStream, ByteString> call, Credentials credentials) {
-        this.hub = hub;
+    ClientStream(WatchCoalescer coalescer, ServerCall<InputStream, ByteString> call, Credentials credentials) {
+        this.coalescer = coalescer;
         this.call = call;
         this.credentials = credentials;
-        this.writer = new ResponseWriter(hub, call, () -> hub.markDirty(this));
+        this.writer = new ResponseWriter(coalescer, call, () -> coalescer.markDirty(this));
     }
 
     @Override
     public void onMessage(InputStream message) {
         try {
-            var request = RequestParser.parse(message, WatchRequest.parser(), hub.maxRequestBytes);
-            hub.thread.execute(() -> handle(request));
-        } catch (StatusException malformed) {
-            hub.thread.execute(() -> close(malformed.getStatus()));
+            var request = RequestParser.parse(message, WatchRequest.parser(), coalescer.maxRequestBytes);
+            coalescer.thread.execute(() -> handle(request));
+        } catch (StatusException e) {
+            coalescer.thread.execute(() -> close(e.getStatus()));
         }
     }
 
     @Override
     public void onCancel() {
-        hub.thread.execute(this::release);
+        coalescer.thread.execute(this::release);
     }
 
     // Requests
@@ -102,7 +102,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
 
     private void acceptNextRequest() {
         requestHandled = true;
-        hub.markDirty(this);
+        coalescer.markDirty(this);
     }
 
     private void create(WatchCreateRequest request) {
@@ -113,38 +113,38 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
             }
             id = nextId;
         } else if (watchers.containsKey(id)) {
-            refuse(response().setCanceled(true).setCancelReason(DUPLICATE_ID));
+            reject(response().setCanceled(true).setCancelReason(DUPLICATE_ID));
             return;
         }
-        var watcher = new Watcher(this, WatchKey.of(credentials, request, hub.namespace), id, request);
-        if (hub.admit(watcher)) {
+        var watcher = new Watcher(this, WatchKey.of(credentials, request, coalescer.namespace), id, request);
+        if (coalescer.admit(watcher)) {
             watchers.put(id, watcher);
-            probe = hub.create(watcher);
+            probe = coalescer.create(watcher);
         } else {
-            refuse(response().setCanceled(true).setCancelReason(TOO_MANY));
+            reject(response().setCanceled(true).setCancelReason(TOO_MANY_WATCHERS));
         }
     }
 
-    private void refuse(WatchResponse.Builder refusal) {
-        writer.write(refusal.setWatchId(NO_WATCH).setCreated(true).build());
+    private void reject(WatchResponse.Builder rejection) {
+        writer.write(rejection.setWatchId(NO_WATCH_ID).setCreated(true).build());
         acceptNextRequest();
     }
 
     private WatchResponse.Builder response() {
-        return WatchResponse.newBuilder().setHeader(hub.header());
+        return WatchResponse.newBuilder().setHeader(coalescer.header());
     }
 
     /// Called when a member has established the watcher's upstream watch. Sends the `created` response, unless
     /// already sent.
-    void confirm(Watcher watcher, ResponseHeader current) {
+    void confirm(Watcher watcher, ResponseHeader header) {
         if (!watcher.created) {
             watcher.created = true;
-            watcher.startAfter(current);
+            watcher.startAfter(header);
             if (watcher.id == nextId) {
                 nextId++;
             }
             writer.write(WatchResponse.newBuilder()
-                    .setHeader(Objects.requireNonNull(watcher.creation))
+                    .setHeader(Objects.requireNonNull(watcher.createdHeader))
                     .setWatchId(watcher.id)
                     .setCreated(true)
                     .build());
@@ -160,13 +160,13 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
             return;
         }
         watchers.remove(watcher.id);
-        unconfirmed.remove(watcher);
-        hub.release(watcher);
+        awaitingProgress.remove(watcher);
+        coalescer.release(watcher);
         if (watcher.created) {
             writer.write(response.toBuilder().setWatchId(watcher.id).build());
-            hub.markDirty(this);
+            coalescer.markDirty(this);
         } else {
-            refuse(response.toBuilder());
+            reject(response.toBuilder());
         }
     }
 
@@ -174,30 +174,30 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
 
     void enqueue(Watcher watcher) {
         if (!watcher.queued) {
-            if (queue.isEmpty()) {
-                hub.markDirty(this);
+            if (sendQueue.isEmpty()) {
+                coalescer.markDirty(this);
             }
             watcher.queued = true;
-            queue.add(watcher);
+            sendQueue.add(watcher);
         }
     }
 
     /// Sends as much as the client's window allows.
     void sendPending() {
-        if (!closed && writer.isInTransfer() && hub.hasCapacityFor(this)) {
+        if (!closed && writer.isInTransfer() && coalescer.hasCapacityFor(this)) {
             writer.continueTransfer();
         }
-        while (!closed && writer.isReady() && hub.hasCapacityFor(this)) {
-            var watcher = queue.poll();
+        while (!closed && writer.isReady() && coalescer.hasCapacityFor(this)) {
+            var watcher = sendQueue.poll();
             if (watcher == null) {
-                if (progressRequested && unconfirmed.isEmpty()) {
+                if (progressRequested && awaitingProgress.isEmpty()) {
                     respondToProgressRequest();
                 }
                 break;
             }
             watcher.queued = false;
             if (!watcher.ended && watcher.created) {
-                serve(watcher);
+                sendEvents(watcher);
             }
         }
         if (closed) {
@@ -210,31 +210,31 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         }
     }
 
-    private void serve(Watcher watcher) {
+    private void sendEvents(Watcher watcher) {
         var source = watcher.source;
         if (source == null) {
-            hub.place(watcher);
+            coalescer.assignUpstreamWatch(watcher);
             return;
         }
         var batch = source.batchAt(watcher.position);
         if (batch != null) {
             writer.write(batch, watcher);
             watcher.position = batch.lastRevision() + 1;
-            watcher.reported = batch.lastRevision();
-            if (watcher.position < source.next()) {
+            watcher.reportedRevision = batch.lastRevision();
+            if (watcher.position < source.nextRevision()) {
                 enqueue(watcher);
                 return;
             }
         }
-        watcher.position = Math.max(watcher.position, source.next());
+        watcher.position = Math.max(watcher.position, source.nextRevision());
         if (watcher.progressDue) {
             watcher.progressDue = false;
             notifyProgress(watcher);
         }
-        if (watcher.progressArrived != 0) {
-            watcher.confirmed = Math.max(watcher.confirmed, watcher.progressArrived);
-            watcher.progressArrived = 0;
-            unconfirmed.remove(watcher);
+        if (watcher.pendingProgressRevision != 0) {
+            watcher.confirmedRevision = Math.max(watcher.confirmedRevision, watcher.pendingProgressRevision);
+            watcher.pendingProgressRevision = 0;
+            awaitingProgress.remove(watcher);
         }
     }
 
@@ -248,7 +248,7 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         progressRequested = true;
         for (var watcher : watchers.values()) {
             if (watcher.created) {
-                unconfirmed.add(watcher);
+                awaitingProgress.add(watcher);
                 if (watcher.source != null) {
                     watcher.source.requestProgress(watcher);
                 }
@@ -257,20 +257,22 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
     }
 
     boolean awaitsProgress(Watcher watcher) {
-        return unconfirmed.contains(watcher);
+        return awaitingProgress.contains(watcher);
     }
 
     /// Responds to the current progress request. A client applies a response without a watch ID to all its watches
     /// and resumes them after that revision, so one is sent only for a revision that every watcher has reached and
     /// none has passed. Otherwise each watcher gets its own notification.
     private void respondToProgressRequest() {
-        var active = watchers.values().stream().filter(each -> each.created).toList();
-        long common = active.stream().mapToLong(Watcher::completeRevision).min().orElse(0);
-        if (common > 0
-                && common <= hub.header().getRevision()
-                && active.stream().allMatch(each -> each.reported <= common)) {
-            writer.write(progress(NO_WATCH, common));
-            active.forEach(each -> each.reported = common);
+        var active =
+                watchers.values().stream().filter(watcher -> watcher.created).toList();
+        long commonRevision =
+                active.stream().mapToLong(Watcher::completeRevision).min().orElse(0);
+        if (commonRevision > 0
+                && commonRevision <= coalescer.header().getRevision()
+                && active.stream().allMatch(watcher -> watcher.reportedRevision <= commonRevision)) {
+            writer.write(progress(NO_WATCH_ID, commonRevision));
+            active.forEach(watcher -> watcher.reportedRevision = commonRevision);
         } else {
             active.forEach(this::notifyProgress);
         }
@@ -278,22 +280,22 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         if (progressRequestedAgain) {
             progressRequestedAgain = false;
             requestProgress();
-            hub.markDirty(this);
+            coalescer.markDirty(this);
         }
     }
 
     /// Sends a progress notification, unless the watcher is waiting for a future revision.
     private void notifyProgress(Watcher watcher) {
         long revision = watcher.completeRevision();
-        if (revision > 0 && revision <= hub.header().getRevision()) {
+        if (revision > 0 && revision <= coalescer.header().getRevision()) {
             writer.write(progress(watcher.id, revision));
-            watcher.reported = revision;
+            watcher.reportedRevision = revision;
         }
     }
 
     private WatchResponse progress(long watchId, long revision) {
         return WatchResponse.newBuilder()
-                .setHeader(hub.header().toBuilder().setRevision(revision))
+                .setHeader(coalescer.header().toBuilder().setRevision(revision))
                 .setWatchId(watchId)
                 .build();
     }
@@ -320,10 +322,10 @@ final class ClientStream extends ServerCall.Listener<InputStream> {
         if (probe != null) {
             probe.cancel(false);
         }
-        List.copyOf(watchers.values()).forEach(hub::release);
+        List.copyOf(watchers.values()).forEach(coalescer::release);
         watchers.clear();
-        queue.clear();
-        unconfirmed.clear();
-        hub.forget(this);
+        sendQueue.clear();
+        awaitingProgress.clear();
+        coalescer.removeStream(this);
     }
 }

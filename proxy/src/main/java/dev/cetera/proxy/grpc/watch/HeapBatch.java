@@ -15,7 +15,7 @@ final class HeapBatch implements EventBatch {
 
     private static final int INDEX_BYTES_PER_EVENT = Long.BYTES + Integer.BYTES;
 
-    private static final byte[] FRAGMENT =
+    private static final byte[] FRAGMENT_FLAG =
             WatchResponse.newBuilder().setFragment(true).build().toByteArray();
 
     private final byte[] header;
@@ -25,17 +25,17 @@ final class HeapBatch implements EventBatch {
     /// The offset of each event in `events`, followed by the length of that array.
     private final int[] offsets;
 
-    /// @param received at least one event
-    HeapBatch(ResponseHeader upstreamHeader, List<Event> received, Namespace namespace) {
-        var all = received.stream().map(namespace::remove).toList();
+    /// @param upstreamEvents at least one event
+    HeapBatch(ResponseHeader upstreamHeader, List<Event> upstreamEvents, Namespace namespace) {
+        var mappedEvents = upstreamEvents.stream().map(namespace::removePrefix).toList();
         header = WatchResponse.newBuilder().setHeader(upstreamHeader).build().toByteArray();
-        events = WatchResponse.newBuilder().addAllEvents(all).build().toByteArray();
-        revisions = new long[all.size()];
-        offsets = new int[all.size() + 1];
-        for (int i = 0; i < all.size(); i++) {
-            revisions[i] = all.get(i).getKv().getModRevision();
-            offsets[i + 1] =
-                    offsets[i] + CodedOutputStream.computeMessageSize(WatchResponse.EVENTS_FIELD_NUMBER, all.get(i));
+        events = WatchResponse.newBuilder().addAllEvents(mappedEvents).build().toByteArray();
+        revisions = new long[mappedEvents.size()];
+        offsets = new int[mappedEvents.size() + 1];
+        for (int i = 0; i < mappedEvents.size(); i++) {
+            revisions[i] = mappedEvents.get(i).getKv().getModRevision();
+            offsets[i + 1] = offsets[i]
+                    + CodedOutputStream.computeMessageSize(WatchResponse.EVENTS_FIELD_NUMBER, mappedEvents.get(i));
         }
     }
 
@@ -61,28 +61,28 @@ final class HeapBatch implements EventBatch {
 
     /// Writes the events from a revision on, as one response or as fragments of at most `maxBytes` each.
     ///
-    /// @param from at most [#lastRevision]
+    /// @param fromRevision at most [#lastRevision]
     /// @param watchId the encoded `watch_id` field
-    void writeTo(MessageFramer out, long from, byte[] watchId, int maxBytes) {
+    void writeTo(MessageFramer out, long fromRevision, byte[] watchId, int maxBytes) {
         int first = 0;
-        while (revisions[first] < from) {
+        while (revisions[first] < fromRevision) {
             first++;
         }
         while (first < revisions.length) {
             int end = revisions.length;
-            int room = maxBytes - header.length - watchId.length - FRAGMENT.length;
-            if (offsets[end] - offsets[first] > room) {
+            int maxEventBytes = maxBytes - header.length - watchId.length - FRAGMENT_FLAG.length;
+            if (offsets[end] - offsets[first] > maxEventBytes) {
                 end = first + 1;
-                while (end < revisions.length && offsets[end + 1] - offsets[first] <= room) {
+                while (end < revisions.length && offsets[end + 1] - offsets[first] <= maxEventBytes) {
                     end++;
                 }
             }
             int length = offsets[end] - offsets[first];
-            int flag = end < revisions.length ? FRAGMENT.length : 0;
-            out.begin(header.length + watchId.length + flag + length);
+            int fragmentFlagBytes = end < revisions.length ? FRAGMENT_FLAG.length : 0;
+            out.begin(header.length + watchId.length + fragmentFlagBytes + length);
             out.write(header, 0, header.length);
             out.write(watchId, 0, watchId.length);
-            out.write(FRAGMENT, 0, flag);
+            out.write(FRAGMENT_FLAG, 0, fragmentFlagBytes);
             out.write(events, offsets[first], length);
             first = end;
         }

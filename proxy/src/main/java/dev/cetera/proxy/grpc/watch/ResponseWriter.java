@@ -21,22 +21,22 @@ final class ResponseWriter {
     private static final int WINDOW_BYTES = 128 << 10;
 
     /// The heap overhead of one write, excluding its messages.
-    private static final int WRITE_BYTES = 512;
+    private static final int WRITE_OVERHEAD_BYTES = 512;
 
     /// The coalescer's ticks, of one second, for which a client may read nothing of a spooled batch.
     private static final int MAX_STALLED_TICKS = 60;
 
-    private final WatchCoalescer hub;
+    private final WatchCoalescer coalescer;
     private final ServerCall<?, ByteString> call;
     private final DirectConnection connection;
-    private final int stream;
-    private final Runnable ready;
+    private final int streamId;
+    private final Runnable onReady;
     private final MessageFramer framer = new MessageFramer();
-    private final AtomicLong unsent = new AtomicLong();
+    private final AtomicLong unsentBytes = new AtomicLong();
     private volatile boolean stalled;
 
     /// The rest of the spooled batch that is being sent, which nothing may interrupt.
-    private SpooledBatch.@Nullable Parts transfer;
+    private SpooledBatch.@Nullable PartWriter transfer;
 
     /// The responses that wait for the end of the transfer. No request is read until then, which bounds them.
     private final List<WatchResponse> deferred = new ArrayList<>();
@@ -45,17 +45,17 @@ final class ResponseWriter {
 
     /// Must be called from `startCall`.
     ///
-    /// @param ready runs on the coalescer's thread when the window reopens
-    ResponseWriter(WatchCoalescer hub, ServerCall<?, ByteString> call, Runnable ready) {
-        this.hub = hub;
+    /// @param onReady runs on the coalescer's thread when the window reopens
+    ResponseWriter(WatchCoalescer coalescer, ServerCall<?, ByteString> call, Runnable onReady) {
+        this.coalescer = coalescer;
         this.call = call;
         this.connection = (DirectConnection) Objects.requireNonNull(ChunkedResponseSink.of(call));
-        this.stream = connection.beginning();
-        this.ready = ready;
+        this.streamId = connection.startingStreamId();
+        this.onReady = onReady;
     }
 
     boolean isReady() {
-        return transfer == null && unsent.get() < WINDOW_BYTES;
+        return transfer == null && unsentBytes.get() < WINDOW_BYTES;
     }
 
     void write(WatchResponse response) {
@@ -71,14 +71,14 @@ final class ResponseWriter {
 
     /// Writes the events of a batch, starting at the watcher's position.
     void write(EventBatch batch, Watcher watcher) {
-        int maxBytes = watcher.acceptsFragments ? hub.limits.fragmentBytes() : Integer.MAX_VALUE;
+        int maxBytes = watcher.acceptsFragments ? coalescer.limits.fragmentBytes() : Integer.MAX_VALUE;
         switch (batch) {
-            case HeapBatch small -> {
-                small.writeTo(framer, watcher.position, watcher.encodedId, maxBytes);
+            case HeapBatch heapBatch -> {
+                heapBatch.writeTo(framer, watcher.position, watcher.encodedId, maxBytes);
                 flushIfFull();
             }
-            case SpooledBatch large -> {
-                transfer = large.new Parts(watcher.position, watcher.id, maxBytes);
+            case SpooledBatch spooledBatch -> {
+                transfer = spooledBatch.new PartWriter(watcher.position, watcher.id, maxBytes);
                 continueTransfer();
             }
         }
@@ -90,7 +90,7 @@ final class ResponseWriter {
 
     /// Writes one part if the window allows it, and lets the other streams have their turn before the next.
     void continueTransfer() {
-        if (transfer == null || unsent.get() >= WINDOW_BYTES) {
+        if (transfer == null || unsentBytes.get() >= WINDOW_BYTES) {
             return;
         }
         stalledTicks = 0;
@@ -101,13 +101,13 @@ final class ResponseWriter {
             deferred.forEach(this::write);
             deferred.clear();
         }
-        hub.thread.execute(ready);
+        coalescer.thread.execute(onReady);
     }
 
     /// Resets the stream if its client has stalled in a transfer, which holds a file.
     void tick() {
-        if (transfer != null && unsent.get() >= WINDOW_BYTES && ++stalledTicks == MAX_STALLED_TICKS) {
-            connection.abort(stream);
+        if (transfer != null && unsentBytes.get() >= WINDOW_BYTES && ++stalledTicks == MAX_STALLED_TICKS) {
+            connection.abort(streamId);
         }
     }
 
@@ -119,41 +119,41 @@ final class ResponseWriter {
 
     void flush() {
         if (framer.size() > 0) {
-            long bytes = WRITE_BYTES + (long) framer.size();
+            long bytes = WRITE_OVERHEAD_BYTES + (long) framer.size();
             var frames = framer.take();
-            hub.sentMessages.add(frames.number());
-            unsent.addAndGet(bytes);
-            hub.unsentBytes.addAndGet(bytes);
-            connection.pass(stream, frames, () -> sent(bytes));
+            coalescer.sentMessages.add(frames.messageCount());
+            unsentBytes.addAndGet(bytes);
+            coalescer.unsentBytes.addAndGet(bytes);
+            connection.sendFrames(streamId, frames, () -> onSent(bytes));
         }
     }
 
-    private void sent(long bytes) {
+    private void onSent(long bytes) {
         stalled = false;
-        if (fallsBelow(unsent, bytes, WINDOW_BYTES)) {
-            hub.thread.execute(ready);
+        if (decrementCrossesLimit(unsentBytes, bytes, WINDOW_BYTES)) {
+            coalescer.thread.execute(onReady);
         }
-        if (fallsBelow(hub.unsentBytes, bytes, hub.limits.budgetBytes())) {
-            hub.thread.execute(hub::resumeThrottled);
+        if (decrementCrossesLimit(coalescer.unsentBytes, bytes, coalescer.limits.budgetBytes())) {
+            coalescer.thread.execute(coalescer::resumeThrottled);
         }
     }
 
-    private static boolean fallsBelow(AtomicLong count, long decrease, long limit) {
-        long before = count.getAndAdd(-decrease);
-        return before >= limit && before - decrease < limit;
+    private static boolean decrementCrossesLimit(AtomicLong count, long decrease, long limit) {
+        long previous = count.getAndAdd(-decrease);
+        return previous >= limit && previous - decrease < limit;
     }
 
     /// Resets the stream if it has unsent responses and has sent none since the previous call. The client then
     /// resumes its watches.
     void resetIfStalled() {
         if (stalled) {
-            connection.abort(stream);
+            connection.abort(streamId);
         }
-        stalled = unsent.get() > 0;
+        stalled = unsentBytes.get() > 0;
     }
 
     void close(Status status) {
         flush();
-        connection.after(() -> call.close(status, new Metadata()));
+        connection.runAfterWrites(() -> call.close(status, new Metadata()));
     }
 }

@@ -25,11 +25,11 @@ final class SharedWatch {
     private static final long HISTORY_BYTES = 64 << 10;
 
     /// The maximum number of upstream responses queued on the thread.
-    private static final int WINDOW = 4;
+    private static final int MAX_QUEUED_RESPONSES = 4;
 
-    private static final long UNKNOWN = Long.MAX_VALUE;
+    private static final long UNKNOWN_REVISION = Long.MAX_VALUE;
     private static final Duration RESUME_DELAY = Duration.ofMillis(100);
-    private static final WatchRequest PROGRESS = WatchRequest.newBuilder()
+    private static final WatchRequest PROGRESS_REQUEST = WatchRequest.newBuilder()
             .setProgressRequest(WatchProgressRequest.getDefaultInstance())
             .build();
 
@@ -39,7 +39,7 @@ final class SharedWatch {
 
     final WatchKey key;
 
-    private final WatchCoalescer hub;
+    private final WatchCoalescer coalescer;
     private final Set<Watcher> watchers = new LinkedHashSet<>();
 
     /// The buffered batches, keyed by last revision.
@@ -50,14 +50,14 @@ final class SharedWatch {
     private final Set<Watcher> awaitingNextProgress = new LinkedHashSet<>();
 
     private long bufferBytes;
-    private long from;
-    private long next;
+    private long firstRevision;
+    private long nextRevision;
 
     /// A lower bound of the attached watchers' positions.
-    private long lowestPosition = UNKNOWN;
+    private long lowestPosition = UNKNOWN_REVISION;
 
     /// The last revision of the latest spooled batch.
-    private long spooledThrough;
+    private long lastSpooledRevision;
 
     private Attempt attempt;
 
@@ -66,21 +66,21 @@ final class SharedWatch {
 
     private boolean closed;
 
-    /// @param start the start revision, or 0 for the member's next revision
-    SharedWatch(WatchCoalescer hub, WatchKey key, long start) {
-        this.hub = hub;
+    /// @param startRevision the start revision, or 0 for the member's next revision
+    SharedWatch(WatchCoalescer coalescer, WatchKey key, long startRevision) {
+        this.coalescer = coalescer;
         this.key = key;
-        this.from = start <= 0 ? UNKNOWN : start;
-        this.next = start;
-        this.attempt = new Attempt(start, null);
+        this.firstRevision = startRevision <= 0 ? UNKNOWN_REVISION : startRevision;
+        this.nextRevision = startRevision;
+        this.attempt = new Attempt(startRevision, null);
     }
 
-    long next() {
-        return next;
+    long nextRevision() {
+        return nextRevision;
     }
 
     boolean covers(Watcher watcher) {
-        return watcher.position >= from;
+        return watcher.position >= firstRevision;
     }
 
     boolean isEstablished() {
@@ -90,7 +90,7 @@ final class SharedWatch {
     /// Returns the first batch with an event at `position` or later, or null.
     @Nullable
     EventBatch batchAt(long position) {
-        var entry = position >= next ? null : buffer.ceilingEntry(position);
+        var entry = position >= nextRevision ? null : buffer.ceilingEntry(position);
         return entry == null ? null : entry.getValue();
     }
 
@@ -99,7 +99,7 @@ final class SharedWatch {
         watchers.add(watcher);
         lowestPosition = Math.min(lowestPosition, watcher.position);
         if (header != null) {
-            watcher.stream.confirm(watcher, hub.header());
+            watcher.stream.confirm(watcher, coalescer.header());
         }
         if (watcher.stream.awaitsProgress(watcher)) {
             requestProgress(watcher);
@@ -109,14 +109,14 @@ final class SharedWatch {
     /// Detaches a watcher, and closes the upstream watch if it was the last one.
     void detach(Watcher watcher) {
         watcher.source = null;
-        watcher.progressArrived = 0; // valid only after this buffer's events have been sent
+        watcher.pendingProgressRevision = 0; // valid only after this buffer's events have been sent
         watchers.remove(watcher);
         awaitingProgress.remove(watcher);
         awaitingNextProgress.remove(watcher);
         if (watchers.isEmpty() && !closed) {
             closed = true;
             attempt.call.cancel();
-            hub.closed(this, buffer.values());
+            coalescer.onWatchClosed(this, buffer.values());
             buffer.clear();
         }
     }
@@ -135,7 +135,7 @@ final class SharedWatch {
     void requestProgress(Watcher watcher) {
         awaitingNextProgress.add(watcher);
         if (awaitingProgress.isEmpty()) {
-            hub.thread.execute(this::startProgressRound); // so that the stream's other watchers join the round
+            coalescer.thread.execute(this::startProgressRound); // so that the stream's other watchers join the round
             awaitingProgress.add(watcher);
         }
     }
@@ -150,7 +150,7 @@ final class SharedWatch {
     /// that arrives while its watcher is catching up.
     private void sendProgressRequest() {
         if (header != null && !closed && !(awaitingProgress.isEmpty() && awaitingNextProgress.isEmpty())) {
-            attempt.call.send(PROGRESS);
+            attempt.call.send(PROGRESS_REQUEST);
         }
     }
 
@@ -158,10 +158,10 @@ final class SharedWatch {
     void evictOldest() {
         var batch = buffer.pollFirstEntry().getValue();
         bufferBytes -= batch.heapBytes();
-        hub.evicted(batch);
-        from = batch.lastRevision() + 1;
-        if (lowestPosition < from) {
-            lowestPosition = from;
+        coalescer.onBatchEvicted(batch);
+        firstRevision = batch.lastRevision() + 1;
+        if (lowestPosition < firstRevision) {
+            lowestPosition = firstRevision;
             watchers.stream().filter(watcher -> !covers(watcher)).toList().forEach(this::detach);
         }
     }
@@ -169,82 +169,83 @@ final class SharedWatch {
     /// Repeats a progress request, and frees the files of spooled batches that every watcher has been given.
     void tick() {
         sendProgressRequest();
-        if (spooledThrough >= from && watchers.stream().allMatch(watcher -> watcher.position > spooledThrough)) {
-            while (!buffer.isEmpty() && buffer.firstKey() <= spooledThrough) {
+        if (lastSpooledRevision >= firstRevision
+                && watchers.stream().allMatch(watcher -> watcher.position > lastSpooledRevision)) {
+            while (!buffer.isEmpty() && buffer.firstKey() <= lastSpooledRevision) {
                 evictOldest();
             }
         }
     }
 
-    private void receive(UpstreamResponse received) {
-        var response = received.parsed();
-        hub.observe(response.getHeader());
+    private void receive(UpstreamResponse upstreamResponse) {
+        var response = upstreamResponse.parsed();
+        coalescer.observeHeader(response.getHeader());
         if (response.getCanceled() || (response.getCreated() && response.getWatchId() < 0)) {
-            canceled(response);
+            onCanceled(response);
             return;
         }
         header = response.getHeader();
         if (response.getCreated()) {
-            created(response.getHeader());
-        } else if (received.spooled() != null) {
-            appendSpooled(received.spooled());
+            onCreated(response.getHeader());
+        } else if (upstreamResponse.spooled() != null) {
+            appendSpooled(upstreamResponse.spooled());
         } else if (response.getEventsCount() > 0) {
             append(response);
         } else {
-            progress(response);
+            onProgress(response);
         }
     }
 
-    private void created(ResponseHeader current) {
-        if (from == UNKNOWN && next == 0) {
-            from = current.getRevision() + 1;
-            next = from;
+    private void onCreated(ResponseHeader createdHeader) {
+        if (firstRevision == UNKNOWN_REVISION && nextRevision == 0) {
+            firstRevision = createdHeader.getRevision() + 1;
+            nextRevision = firstRevision;
         }
-        boolean live = true;
+        boolean allCaughtUp = true;
         for (var watcher : watchers) {
-            watcher.stream.confirm(watcher, current);
-            live &= watcher.position > current.getRevision();
+            watcher.stream.confirm(watcher, createdHeader);
+            allCaughtUp &= watcher.position > createdHeader.getRevision();
         }
         sendProgressRequest();
-        if (live) { // otherwise the member may still report the start revision as compacted
-            hub.merge(this, 0);
+        if (allCaughtUp) { // otherwise the member may still report the start revision as compacted
+            coalescer.merge(this, 0);
         }
     }
 
     private void append(WatchResponse response) {
         // A resumed watch may start one revision early.
         var events = response.getEventsList();
-        int seen = 0;
-        while (seen < events.size() && events.get(seen).getKv().getModRevision() < next) {
-            seen++;
+        int duplicates = 0;
+        while (duplicates < events.size() && events.get(duplicates).getKv().getModRevision() < nextRevision) {
+            duplicates++;
         }
-        if (seen < events.size()) {
-            append(new HeapBatch(response.getHeader(), events.subList(seen, events.size()), hub.namespace));
+        if (duplicates < events.size()) {
+            append(new HeapBatch(response.getHeader(), events.subList(duplicates, events.size()), coalescer.namespace));
         }
     }
 
     /// Repeated events stay in the batch. They are below the position of every watcher that reaches it.
     private void appendSpooled(SpooledBatch batch) {
-        if (batch.lastRevision() >= next) {
-            spooledThrough = batch.lastRevision();
+        if (batch.lastRevision() >= nextRevision) {
+            lastSpooledRevision = batch.lastRevision();
             append(batch);
         }
     }
 
     private void append(EventBatch batch) {
-        lowestPosition = UNKNOWN;
+        lowestPosition = UNKNOWN_REVISION;
         for (var watcher : watchers) {
             skipTo(watcher, batch.firstRevision());
             lowestPosition = Math.min(lowestPosition, watcher.position);
             watcher.stream.enqueue(watcher);
         }
-        next = batch.lastRevision() + 1;
+        nextRevision = batch.lastRevision() + 1;
         buffer.put(batch.lastRevision(), batch);
         bufferBytes += batch.heapBytes();
-        hub.buffered(this, batch, (long) batch.count() * (watchers.size() - 1));
+        coalescer.onBatchBuffered(this, batch, (long) batch.count() * (watchers.size() - 1));
         trim();
         if (!closed) {
-            hub.merge(this, next);
+            coalescer.merge(this, nextRevision);
         }
     }
 
@@ -259,16 +260,16 @@ final class SharedWatch {
         while (bufferBytes > HISTORY_BYTES && !buffer.isEmpty() && buffer.firstKey() < lowestPosition) {
             evictOldest();
         }
-        if (bufferBytes > hub.limits.watchBufferBytes() || hub.isOverBudget()) {
-            hub.flush(); // lets every reading client advance before any is detached
-            while (bufferBytes > hub.limits.watchBufferBytes() && buffer.size() > 1) {
+        if (bufferBytes > coalescer.limits.watchBufferBytes() || coalescer.isOverBudget()) {
+            coalescer.flush(); // lets every reading client advance before any is detached
+            while (bufferBytes > coalescer.limits.watchBufferBytes() && buffer.size() > 1) {
                 evictOldest();
             }
-            hub.enforceBudget();
+            coalescer.enforceBudget();
         }
     }
 
-    private void progress(WatchResponse response) {
+    private void onProgress(WatchResponse response) {
         long revision = response.getHeader().getRevision();
         if (response.getWatchId() >= 0) {
             for (var watcher : watchers) {
@@ -278,38 +279,42 @@ final class SharedWatch {
                     watcher.stream.enqueue(watcher);
                 }
             }
-            next = Math.max(next, revision + 1);
+            nextRevision = Math.max(nextRevision, revision + 1);
             return;
         }
         for (var watcher : awaitingProgress) {
-            watcher.progressArrived = revision;
+            watcher.pendingProgressRevision = revision;
             watcher.stream.enqueue(watcher);
         }
         awaitingProgress.clear();
         startProgressRound();
     }
 
-    private void canceled(WatchResponse response) {
-        long compacted = response.getCompactRevision();
-        long start = attempt.start;
-        var affected = List.copyOf(watchers);
-        affected.forEach(this::detach);
-        hub.observe(response.getHeader().toBuilder().setRevision(compacted).build());
-        for (var watcher : affected) {
+    private void onCanceled(WatchResponse response) {
+        long compactRevision = response.getCompactRevision();
+        long startRevision = attempt.startRevision;
+        var detached = List.copyOf(watchers);
+        detached.forEach(this::detach);
+        coalescer.observeHeader(
+                response.getHeader().toBuilder().setRevision(compactRevision).build());
+        for (var watcher : detached) {
             if (response.getCreated() && watcher.created) {
                 watcher.stream.close(NOT_RESUMED);
-            } else if (!watcher.ended && compacted != 0 && watcher.position >= compacted && watcher.position > start) {
-                hub.place(watcher); // only the shared start revision was compacted
+            } else if (!watcher.ended
+                    && compactRevision != 0
+                    && watcher.position >= compactRevision
+                    && watcher.position > startRevision) {
+                coalescer.assignUpstreamWatch(watcher); // only the shared start revision was compacted
             } else {
                 watcher.stream.end(watcher, response);
             }
         }
     }
 
-    private void failed(Status status) {
+    private void onStreamFailure(Status status) {
         header = null;
         if (Upstream.isConnectionLoss(status)) {
-            hub.thread.schedule(this::resume, RESUME_DELAY);
+            coalescer.thread.schedule(this::resume, RESUME_DELAY);
         } else {
             List.copyOf(watchers).forEach(watcher -> watcher.stream.close(status));
         }
@@ -317,30 +322,31 @@ final class SharedWatch {
 
     private void resume() {
         if (!closed) {
-            attempt = new Attempt(hub.startRevision(next), attempt.call);
+            attempt = new Attempt(coalescer.startRevision(nextRevision), attempt.call);
         }
     }
 
     /// One upstream stream of the watch.
     private final class Attempt implements Upstream.StreamObserver<UpstreamResponse> {
-        private final long start;
+        private final long startRevision;
         private final StreamCall<WatchRequest, UpstreamResponse> call;
 
-        Attempt(long start, @Nullable StreamCall<?, ?> failed) {
-            this.start = start;
-            this.call = hub.upstream.open(hub.upstreamMethod, key.credentials().settings(), failed, hub.thread, this);
+        Attempt(long startRevision, @Nullable StreamCall<?, ?> failedStream) {
+            this.startRevision = startRevision;
+            this.call = coalescer.upstream.open(
+                    coalescer.upstreamMethod, key.credentials().settings(), failedStream, coalescer.thread, this);
         }
 
         @Override
-        public void opened() {
+        public void onOpen() {
             call.send(WatchRequest.newBuilder()
-                    .setCreateRequest(key.request(start))
+                    .setCreateRequest(key.createRequest(startRevision))
                     .build());
-            call.request(WINDOW);
+            call.request(MAX_QUEUED_RESPONSES);
         }
 
         @Override
-        public void message(UpstreamResponse response) {
+        public void onMessage(UpstreamResponse response) {
             if (!closed) {
                 receive(response);
                 call.request(1);
@@ -348,9 +354,9 @@ final class SharedWatch {
         }
 
         @Override
-        public void closed(Status status) {
+        public void onClose(Status status) {
             if (!closed) {
-                failed(status);
+                onStreamFailure(status);
             }
         }
     }

@@ -10,12 +10,12 @@ import dev.cetera.rpc.watch.MessageFramer;
 /// A batch that is in a [dev.cetera.proxy.grpc.call.Spool] file, and is sent to each watcher in parts. Immutable.
 final class SpooledBatch implements EventBatch {
     /// What a file counts as, so that the limits on buffered events also bound the number of files.
-    private static final long COUNTED_BYTES = 1 << 20;
+    private static final long ACCOUNTED_BYTES = 1 << 20;
 
     private static final int PART_BYTES = 64 << 10;
 
     /// The response without its events.
-    final WatchResponse head;
+    final WatchResponse responseWithoutEvents;
 
     private final Payload events;
     private final long firstRevision;
@@ -26,19 +26,19 @@ final class SpooledBatch implements EventBatch {
     SpooledBatch(Payload response) {
         var fields = new FieldCursor(response);
         while (fields.next() && fields.number() != WatchResponse.EVENTS_FIELD_NUMBER) {}
-        head = Encoded.parse(response.slice(0, fields.start()), WatchResponse.parser());
+        responseWithoutEvents = Encoded.parse(response.slice(0, fields.start()), WatchResponse.parser());
         events = response.slice(fields.start());
         firstRevision = revision(fields);
-        int found = 1;
+        int eventCount = 1;
         while (fields.end() < response.size() && fields.next()) {
-            found++;
+            eventCount++;
         }
-        count = found;
+        count = eventCount;
         lastRevision = revision(fields);
     }
 
-    private static long revision(FieldCursor atEvent) {
-        return Encoded.parse(atEvent.value(), Event.parser()).getKv().getModRevision();
+    private static long revision(FieldCursor cursor) {
+        return Encoded.parse(cursor.value(), Event.parser()).getKv().getModRevision();
     }
 
     @Override
@@ -58,33 +58,34 @@ final class SpooledBatch implements EventBatch {
 
     @Override
     public long heapBytes() {
-        return COUNTED_BYTES;
+        return ACCOUNTED_BYTES;
     }
 
     /// Writes the events from a revision on, as one response or as fragments. Confined to one thread.
-    final class Parts {
+    final class PartWriter {
         private final WatchResponse response;
         private final int maxBytes;
-        private final long from;
+        private final long fromRevision;
         private final FieldCursor fields = new FieldCursor(events);
         private boolean skipping;
 
         // Offsets in the events
-        private int written;
+        private int writtenOffset;
         private int messageEnd;
 
-        /// @param from at most [#lastRevision]
+        /// @param fromRevision at most [#lastRevision]
         /// @param maxBytes the size of a fragment; [Integer#MAX_VALUE] for a single response
-        Parts(long from, long watchId, int maxBytes) {
-            this.response = head.toBuilder().setWatchId(watchId).build();
+        PartWriter(long fromRevision, long watchId, int maxBytes) {
+            this.response =
+                    responseWithoutEvents.toBuilder().setWatchId(watchId).build();
             this.maxBytes = maxBytes;
-            this.from = from;
-            this.skipping = from > firstRevision;
+            this.fromRevision = fromRevision;
+            this.skipping = fromRevision > firstRevision;
             var _ = fields.next();
         }
 
         boolean hasNext() {
-            return written < events.size();
+            return writtenOffset < events.size();
         }
 
         /// Writes the next bytes, which may end anywhere in a message, or skips as many.
@@ -93,40 +94,40 @@ final class SpooledBatch implements EventBatch {
                 skip();
                 return;
             }
-            if (written == messageEnd) {
-                begin(out);
+            if (writtenOffset == messageEnd) {
+                beginMessage(out);
             }
-            var part = events.slice(written, written + Math.min(messageEnd - written, PART_BYTES))
+            var part = events.slice(writtenOffset, writtenOffset + Math.min(messageEnd - writtenOffset, PART_BYTES))
                     .toByteArray();
             out.write(part, 0, part.length);
-            written += part.length;
+            writtenOffset += part.length;
         }
 
         private void skip() {
-            while (revision(fields) < from) {
+            while (revision(fields) < fromRevision) {
                 var _ = fields.next();
-                if (fields.start() - written >= PART_BYTES) {
-                    written = fields.start();
+                if (fields.start() - writtenOffset >= PART_BYTES) {
+                    writtenOffset = fields.start();
                     return;
                 }
             }
             skipping = false;
-            written = fields.start();
-            messageEnd = written;
+            writtenOffset = fields.start();
+            messageEnd = writtenOffset;
         }
 
-        private void begin(MessageFramer out) {
+        private void beginMessage(MessageFramer out) {
             var fragment = response.toBuilder().setFragment(true).build();
-            int room = maxBytes - fragment.getSerializedSize();
+            int maxEventBytes = maxBytes - fragment.getSerializedSize();
             if (maxBytes == Integer.MAX_VALUE) {
                 messageEnd = events.size();
             } else {
-                while (fields.next() && fields.end() - written <= room) {}
+                while (fields.next() && fields.end() - writtenOffset <= maxEventBytes) {}
                 messageEnd = fields.start();
             }
-            var first = (messageEnd < events.size() ? fragment : response).toByteArray();
-            out.begin(first.length + messageEnd - written);
-            out.write(first, 0, first.length);
+            var headerBytes = (messageEnd < events.size() ? fragment : response).toByteArray();
+            out.begin(headerBytes.length + messageEnd - writtenOffset);
+            out.write(headerBytes, 0, headerBytes.length);
         }
     }
 }

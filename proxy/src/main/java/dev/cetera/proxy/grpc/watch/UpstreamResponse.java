@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
 record UpstreamResponse(WatchResponse parsed, @Nullable SpooledBatch spooled) {
     /// Returns the Watch method. Its marshaller scans large responses, so that the coalescer's thread need not.
     static MethodDescriptor<WatchRequest, UpstreamResponse> method(Namespace namespace) {
-        var removal = Encoded.changing(
+        var removePrefix = Encoded.transformer(
                 WatchResponse.parser(),
                 response -> response.toBuilder()
                         .clearEvents()
                         .addAllEvents(response.getEventsList().stream()
-                                .map(namespace::remove)
+                                .map(namespace::removePrefix)
                                 .toList())
                         .build());
-        return Encoded.responses(WatchGrpc.getWatchMethod(), bytes -> {
+        return Encoded.withRawResponses(WatchGrpc.getWatchMethod(), bytes -> {
             if (!bytes.isSpooled()) {
                 return new UpstreamResponse(Encoded.parse(bytes, WatchResponse.parser()), null);
             }
-            var batch = new SpooledBatch(namespace.isEmpty() ? bytes : removal.apply(bytes));
-            return new UpstreamResponse(batch.head, batch);
+            var batch = new SpooledBatch(namespace.isEmpty() ? bytes : removePrefix.apply(bytes));
+            return new UpstreamResponse(batch.responseWithoutEvents, batch);
         });
     }
 }

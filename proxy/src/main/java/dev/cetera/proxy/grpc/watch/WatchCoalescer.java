@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to its own thread, except for [#startCall] and [#close].
 public final class WatchCoalescer implements ServerCallHandler<InputStream, ByteString>, AutoCloseable {
-    private static final Duration TICK = Duration.ofSeconds(1);
+    private static final Duration TICK_INTERVAL = Duration.ofSeconds(1);
 
     /// The heap size of an upstream watch, including its gRPC stream.
     private static final long SHARED_WATCH_BYTES = 8 << 10;
@@ -57,14 +57,14 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     final AtomicLong unsentBytes = new AtomicLong();
 
     private final GrpcProxyMetrics metrics;
-    private final Map<WatchKey, Set<SharedWatch>> shared = new HashMap<>();
+    private final Map<WatchKey, Set<SharedWatch>> sharedWatches = new HashMap<>();
     private final Set<ClientStream> streams = new LinkedHashSet<>();
 
     /// Streams that have something to send.
-    private final SequencedSet<ClientStream> dirty = new LinkedHashSet<>();
+    private final SequencedSet<ClientStream> dirtyStreams = new LinkedHashSet<>();
 
     /// Streams that wait for `unsentBytes` to fall below the budget.
-    private final Set<ClientStream> throttled = new LinkedHashSet<>();
+    private final Set<ClientStream> throttledStreams = new LinkedHashSet<>();
 
     /// All buffered batches, oldest first.
     private final SequencedMap<EventBatch, SharedWatch> batches = new LinkedHashMap<>();
@@ -77,14 +77,14 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     private long watcherCount;
     private long sharedCount;
 
-    /// @param fatal called on an unexpected exception, after which the proxy must stop
+    /// @param onFatalError called on an unexpected exception, after which the proxy must stop
     public WatchCoalescer(
             Upstream upstream,
             Namespace namespace,
             WatchLimits limits,
             int maxRequestBytes,
             GrpcProxyMetrics metrics,
-            Consumer<Throwable> fatal) {
+            Consumer<Throwable> onFatalError) {
         this.upstream = upstream;
         this.upstreamMethod = UpstreamResponse.method(namespace);
         this.namespace = namespace;
@@ -93,7 +93,7 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         this.metrics = metrics;
         MethodTraits.registerMetrics(WatchGrpc.getServiceDescriptor(), metrics.grpc);
         sentMessages = metrics.grpc.of(WatchGrpc.getWatchMethod()).sent;
-        thread = new ProxyThread("proxy-watch", fatal);
+        thread = new ProxyThread("proxy-watch", onFatalError);
         thread.execute(this::tick);
     }
 
@@ -117,9 +117,9 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         return header;
     }
 
-    void observe(ResponseHeader seen) {
-        if (seen.getRevision() >= header.getRevision() || seen.getClusterId() != header.getClusterId()) {
-            header = seen;
+    void observeHeader(ResponseHeader received) {
+        if (received.getRevision() >= header.getRevision() || received.getClusterId() != header.getClusterId()) {
+            header = received;
         }
     }
 
@@ -159,38 +159,38 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     /// @return the probe in flight, or null
     @Nullable
     Future<?> create(Watcher watcher) {
-        long start = watcher.position;
-        if (start < 0 || (start == 0 && !shared.containsKey(watcher.key))) {
-            open(watcher, start);
+        long fromRevision = watcher.position;
+        if (fromRevision < 0 || (fromRevision == 0 && !sharedWatches.containsKey(watcher.key))) {
+            open(watcher, fromRevision);
             return null;
         }
         var probe = upstream.call(
                 KVGrpc.getTxnMethod(),
-                watcher.key.probe(start <= header.getRevision() ? start : 0),
+                watcher.key.probeRequest(fromRevision <= header.getRevision() ? fromRevision : 0),
                 watcher.key.credentials().settings());
-        var _ = probe.whenComplete(
-                (response, _) -> thread.execute(() -> probed(watcher, response == null ? null : response.getHeader())));
+        var _ = probe.whenComplete((response, _) ->
+                thread.execute(() -> onProbeResult(watcher, response == null ? null : response.getHeader())));
         return probe;
     }
 
-    private void probed(Watcher watcher, @Nullable ResponseHeader current) {
+    private void onProbeResult(Watcher watcher, @Nullable ResponseHeader probeHeader) {
         if (watcher.ended) {
             return;
         }
-        if (current == null) {
+        if (probeHeader == null) {
             open(watcher, watcher.position);
             return;
         }
-        observe(current);
-        watcher.startAfter(current);
-        place(watcher);
+        observeHeader(probeHeader);
+        watcher.startAfter(probeHeader);
+        assignUpstreamWatch(watcher);
     }
 
     /// Attaches a watcher to the most advanced upstream watch that covers its position, or to a new one.
-    void place(Watcher watcher) {
+    void assignUpstreamWatch(Watcher watcher) {
         SharedWatch best = null;
-        for (var candidate : shared.getOrDefault(watcher.key, Set.of())) {
-            if (candidate.covers(watcher) && (best == null || candidate.next() > best.next())) {
+        for (var candidate : sharedWatches.getOrDefault(watcher.key, Set.of())) {
+            if (candidate.covers(watcher) && (best == null || candidate.nextRevision() > best.nextRevision())) {
                 best = candidate;
             }
         }
@@ -201,9 +201,9 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         }
     }
 
-    private void open(Watcher watcher, long start) {
-        var watch = new SharedWatch(this, watcher.key, start);
-        shared.computeIfAbsent(watcher.key, _ -> new LinkedHashSet<>()).add(watch);
+    private void open(Watcher watcher, long fromRevision) {
+        var watch = new SharedWatch(this, watcher.key, fromRevision);
+        sharedWatches.computeIfAbsent(watcher.key, _ -> new LinkedHashSet<>()).add(watch);
         sharedCount++;
         publishGauges();
         watch.attach(watcher);
@@ -211,16 +211,17 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
 
     /// Moves the watchers of `watch` to the upstream watches with the same key that have reached `revision`.
     void merge(SharedWatch watch, long revision) {
-        for (var other : shared.getOrDefault(watch.key, Set.of())) {
-            if (other != watch && other.isEstablished() && other.next() >= revision && watch.mergeInto(other)) {
+        for (var other : sharedWatches.getOrDefault(watch.key, Set.of())) {
+            if (other != watch && other.isEstablished() && other.nextRevision() >= revision && watch.mergeInto(other)) {
                 return;
             }
         }
     }
 
-    void closed(SharedWatch watch, Collection<EventBatch> buffer) {
-        buffer.forEach(this::evicted);
-        shared.computeIfPresent(watch.key, (_, watches) -> watches.remove(watch) && watches.isEmpty() ? null : watches);
+    void onWatchClosed(SharedWatch watch, Collection<EventBatch> buffer) {
+        buffer.forEach(this::onBatchEvicted);
+        sharedWatches.computeIfPresent(
+                watch.key, (_, watches) -> watches.remove(watch) && watches.isEmpty() ? null : watches);
         sharedCount--;
         publishGauges();
     }
@@ -233,14 +234,14 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
     // Buffered events
 
     /// @param savedEvents how many more events the member would have sent without coalescing
-    void buffered(SharedWatch watch, EventBatch batch, long savedEvents) {
+    void onBatchBuffered(SharedWatch watch, EventBatch batch, long savedEvents) {
         batches.put(batch, watch);
         bufferBytes += batch.heapBytes();
         metrics.watchBufferBytes.set((double) bufferBytes);
         metrics.eventsCoalescing.add(savedEvents);
     }
 
-    void evicted(EventBatch batch) {
+    void onBatchEvicted(EventBatch batch) {
         batches.remove(batch);
         bufferBytes -= batch.heapBytes();
         metrics.watchBufferBytes.set((double) bufferBytes);
@@ -261,15 +262,15 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
 
     /// Schedules the stream to send its pending responses after the currently queued tasks.
     void markDirty(ClientStream stream) {
-        if (dirty.isEmpty()) {
+        if (dirtyStreams.isEmpty()) {
             thread.execute(this::flush);
         }
-        dirty.add(stream);
+        dirtyStreams.add(stream);
     }
 
     void flush() {
-        while (!dirty.isEmpty()) {
-            dirty.removeFirst().sendPending();
+        while (!dirtyStreams.isEmpty()) {
+            dirtyStreams.removeFirst().sendPending();
         }
     }
 
@@ -278,26 +279,26 @@ public final class WatchCoalescer implements ServerCallHandler<InputStream, Byte
         if (unsentBytes.get() < limits.budgetBytes()) {
             return true;
         }
-        throttled.add(stream);
+        throttledStreams.add(stream);
         return false;
     }
 
     void resumeThrottled() {
-        throttled.forEach(this::markDirty);
-        throttled.clear();
+        throttledStreams.forEach(this::markDirty);
+        throttledStreams.clear();
     }
 
-    void forget(ClientStream stream) {
+    void removeStream(ClientStream stream) {
         streams.remove(stream);
-        throttled.remove(stream);
+        throttledStreams.remove(stream);
     }
 
     private void tick() {
-        shared.values().forEach(watches -> watches.forEach(SharedWatch::tick));
+        sharedWatches.values().forEach(watches -> watches.forEach(SharedWatch::tick));
         streams.forEach(ClientStream::tick);
         if (unsentBytes.get() >= limits.budgetBytes()) {
             List.copyOf(streams).forEach(ClientStream::resetIfStalled);
         }
-        thread.schedule(this::tick, TICK);
+        thread.schedule(this::tick, TICK_INTERVAL);
     }
 }

@@ -24,7 +24,7 @@ record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<Fil
         return new WatchKey(
                 credentials,
                 copy(key.isEmpty() ? SMALLEST_KEY : key),
-                copy(namespace.end(request.getRangeEnd())),
+                copy(namespace.mapRangeEnd(request.getRangeEnd())),
                 request.getFiltersList().stream()
                         .filter(filter -> filter != FilterType.UNRECOGNIZED)
                         .collect(Collectors.toUnmodifiableSet()),
@@ -40,7 +40,7 @@ record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<Fil
         return key.size() + end.size();
     }
 
-    WatchCreateRequest request(long startRevision) {
+    WatchCreateRequest createRequest(long startRevision) {
         return WatchCreateRequest.newBuilder()
                 .setKey(key)
                 .setRangeEnd(end)
@@ -53,7 +53,7 @@ record WatchKey(Credentials credentials, ByteString key, ByteString end, Set<Fil
 
     /// Returns a request that yields the current revision if the caller may read the range and `revision` is not
     /// compacted. The range is in the branch that does not run, so it is authorized but not scanned.
-    TxnRequest probe(long revision) {
+    TxnRequest probeRequest(long revision) {
         var range = RangeRequest.newBuilder().setKey(key).setSerializable(true).setCountOnly(true);
         return TxnRequest.newBuilder()
                 .addSuccess(RequestOp.newBuilder().setRequestRange(range.clone().setRevision(revision)))

@@ -25,11 +25,11 @@ final class Watcher {
     long position;
 
     /// The revision after which the client would resume this watch. Progress must not be reported below it.
-    long reported;
+    long reportedRevision;
 
     /// The latest revision that a member returned for a progress request. It does not advance [#position], because
     /// some etcd releases respond before they have sent all earlier events.
-    long confirmed;
+    long confirmedRevision;
 
     /// The upstream watch. Null before the watcher is attached, and while it is too far behind.
     @Nullable
@@ -37,7 +37,7 @@ final class Watcher {
 
     /// The header of the `created` response, once it is known.
     @Nullable
-    ResponseHeader creation;
+    ResponseHeader createdHeader;
 
     /// Whether the `created` response has been sent.
     boolean created;
@@ -50,8 +50,9 @@ final class Watcher {
     /// Whether a periodic progress notification is to follow the buffered events.
     boolean progressDue;
 
-    /// The revision of a member's progress response, or 0. It becomes [#confirmed] once the buffered events are sent.
-    long progressArrived;
+    /// The revision of a member's progress response, or 0. It becomes [#confirmedRevision] once the buffered events are
+    /// sent.
+    long pendingProgressRevision;
 
     Watcher(ClientStream stream, WatchKey key, long id, WatchCreateRequest request) {
         this.stream = stream;
@@ -64,17 +65,17 @@ final class Watcher {
     }
 
     /// Sets the revision at which the watch is created, unless it is already set.
-    void startAfter(ResponseHeader current) {
-        if (creation == null) {
-            creation = current;
-            position = position == 0 ? current.getRevision() + 1 : position;
-            reported = position - 1;
+    void startAfter(ResponseHeader header) {
+        if (createdHeader == null) {
+            createdHeader = header;
+            position = position == 0 ? header.getRevision() + 1 : position;
+            reportedRevision = position - 1;
         }
     }
 
     /// Returns the revision up to which the client has received all events.
     long completeRevision() {
-        return Math.max(position - 1, confirmed);
+        return Math.max(position - 1, confirmedRevision);
     }
 
     long heapBytes() {

@@ -1,0 +1,68 @@
+package dev.cetera.ctl.command.storage;
+
+import dev.cetera.ctl.backup.BackupException;
+import dev.cetera.ctl.backup.Catalog;
+import dev.cetera.ctl.backup.RestorePoint;
+import dev.cetera.ctl.session.CommandException;
+import dev.cetera.ctl.session.Session;
+import dev.cetera.disk.Disk;
+import dev.cetera.golang.GoStrconv;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import org.jspecify.annotations.Nullable;
+
+/// The past moment that the flags of `backup restore` and `backup revert` select. Immutable.
+///
+/// @param revision used if `time` is null; 0 for the latest
+/// @param chain 0 for any
+record RestoreTarget(long revision, @Nullable Instant time, long chain) {
+    static RestoreTarget of(Session session) throws CommandException {
+        var flags = session.flags();
+        if (flags.accepts("to-latest") && flags.is("to-latest")) {
+            session.require(
+                    !flags.isSet("to-revision") && !flags.isSet("to-time"),
+                    "--to-latest excludes --to-revision and --to-time");
+            return new RestoreTarget(0, null, flags.number("chain"));
+        }
+        session.require(
+                flags.isSet("to-revision") != flags.isSet("to-time"),
+                "backup " + session.line().command().name() + " requires either --to-revision or --to-time"
+                        + (flags.accepts("to-latest") ? ", or --to-latest" : ""));
+        session.require(flags.isSet("to-time") || flags.number("to-revision") > 0, "--to-revision must be positive");
+        return new RestoreTarget(flags.number("to-revision"), parseTime(session, "to-time"), flags.number("chain"));
+    }
+
+    /// Returns the time in a flag, or null if the flag is not given.
+    static @Nullable Instant parseTime(Session session, String flag) throws CommandException {
+        var text = session.flags().text(flag);
+        try {
+            return session.flags().isSet(flag)
+                    ? OffsetDateTime.parse(text.replace(' ', 'T')).toInstant()
+                    : null;
+        } catch (DateTimeParseException e) {
+            throw CommandException.badArguments("--" + flag + " " + GoStrconv.quote(text)
+                    + ": expected an RFC 3339 time with a zone, such as 2026-01-31T09:30:00Z");
+        }
+    }
+
+    RestorePoint resolve(Disk disk, Catalog catalog) throws IOException {
+        var chains = catalog.restorable().stream()
+                .filter(candidate -> chain == 0 || candidate.number() == chain)
+                .toList();
+        if (chains.isEmpty()) {
+            throw new BackupException(catalog.location() + " has no restorable chain " + chain);
+        }
+        var newest = catalog.chains().getLast();
+        if (time == null && revision == 0 && chain == 0 && newest.snapshots().isEmpty()) {
+            throw new BackupException(
+                    newest.noSnapshotMessage() + "; to restore the older state before the gap, add --chain "
+                            + chains.getLast().number());
+        }
+        if (time != null) {
+            return RestorePoint.atTime(disk, chains, time);
+        }
+        return revision == 0 ? RestorePoint.atEnd(chains.getLast()) : RestorePoint.atRevision(chains, revision);
+    }
+}
